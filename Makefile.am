@@ -91,15 +91,20 @@ protocol_sources = \
 	agents/protocol/core/lease.c \
 	agents/protocol/core/message.c agents/protocol/core/message.h \
 	agents/protocol/core/paths.h \
+	agents/protocol/core/proof.c \
+	agents/protocol/core/quorum.c agents/protocol/core/quorum.h \
 	agents/protocol/core/rank.c agents/protocol/core/rank.h \
 	agents/protocol/core/server.c \
 	agents/protocol/core/state.h \
+	agents/protocol/core/voting.c \
 	agents/protocol/policy/deposed.c \
 	agents/protocol/policy/early_promotion.c \
 	agents/protocol/policy/hang.c \
 	agents/protocol/policy/isolation.c \
 	agents/protocol/policy/policy.h \
 	agents/protocol/policy/reachability.c \
+	agents/protocol/policy/reconfiguration.c \
+	agents/protocol/policy/rejected_writes.c \
 	agents/protocol/policy/auto_switchover.c \
 	agents/protocol/policy/score.c \
 	agents/protocol/policy/state_message.c
@@ -378,6 +383,7 @@ unit_tests = \
 	tests/unit/test_clock \
 	tests/unit/test_dual_file \
 	tests/unit/test_gate_barrier \
+	tests/unit/test_quorum \
 	tests/unit/test_compatibility \
 	tests/unit/test_haproxy_config \
 	tests/unit/test_haproxy_updater \
@@ -523,7 +529,7 @@ source_dirs = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker l
 	agents/findings agents/cli agents/cli/facts agents/cli/render agents/cli/rules agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(source_dirs:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	.github mkdocs.yml tests/docs_site \
-	tests/agent tests/apps tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/compat tests/fuzz tests/lab tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py
+	tests/agent tests/apps tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/compat tests/fuzz tests/lab tests/model tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py
 dist-hook:
 	find '$(distdir)' -depth \( -name __pycache__ -o -name .pytest_cache -o -name .deps -o -name .dirstamp \
 	  -o -name '*.o' \) -exec rm -rf {} +

@@ -297,9 +297,7 @@ const struct verb verb_table[] = {
                      "Use a recommended set of options, to which you can add others. `standard` is "
                      "`--haproxy --sentinel`. `fast` adds `--fast-failover --vrrp`. `durable` is "
                      "`fast` without Sentinel, with "
-                     "`--synchronous`, `appendonly yes` and `appendfsync always`; it is "
-                     "incomplete, because two overlapping failures can still lose acknowledged "
-                     "writes."},
+                     "`--synchronous`, `appendonly yes` and `appendfsync always`."},
                 {.name = "no-haproxy",
                  .help = "Omit HAProxy. The virtual IP then runs on the primary."},
                 {.name = "haproxy",

@@ -82,6 +82,7 @@ static void on_local_result(void *data, int rc, const struct barrier_position *p
     if (barrier_on_primary(poller->barrier, position, clock_us())) {
         log_notice("closing all clients: %s",
                    rc ? server->query.problem : "the server's role or replication ID has changed");
+        gate_relay_update(poller->relay);
         gate_relay_disconnect_all(poller->relay);
     } else if (poller->barrier->is_stalled && !was_stalled) {
         log_error("closing all clients: too few replicas have confirmed writes in time");
@@ -94,10 +95,13 @@ static void on_local_result(void *data, int rc, const struct barrier_position *p
 static void on_replica_result(void *data, int rc, const struct barrier_position *position)
 {
     struct server *server = data;
+    struct gate_poller *poller = server->poller;
+    size_t index = (size_t)(server - poller->replica);
 
     record_result(server, position);
-    barrier_on_replica(server->poller->barrier, (size_t)(server - server->poller->replica),
-                       position);
+    barrier_on_replica(poller->barrier, index, position);
+    if (poller->barrier->replica[index].offset >= poller->local.offset) /* It may confirm reads. */
+        server->misses = 0;
 }
 
 /* ---- Connections ---- */
@@ -173,6 +177,17 @@ static int64_t due_time(const struct server *server, bool is_needed)
     }
 }
 
+static void send_query(struct server *server)
+{
+    struct gate_poller *poller = server->poller;
+
+    if (server == &poller->local)
+        barrier_ask_primary(poller->barrier);
+    else
+        barrier_ask_replica(poller->barrier, (size_t)(server - poller->replica));
+    query_send(&server->query, server != &poller->local && poller->barrier->orders.is_durable);
+}
+
 /* Takes the server's next step if it is due. Returns the time of the next check. */
 static int64_t advance(struct server *server, bool is_needed, int64_t now_us)
 {
@@ -185,9 +200,7 @@ static int64_t advance(struct server *server, bool is_needed, int64_t now_us)
     } else {
         if (!is_needed)
             server->misses = 0;
-        if (server == &server->poller->local)
-            barrier_begin_query(server->poller->barrier);
-        query_send(&server->query);
+        send_query(server);
     }
     /* A result that has arrived already may have changed what is needed of any server. */
     return server->query.state == QUERY_PENDING ? due_time(server, is_needed) : now_us;
@@ -250,12 +263,37 @@ static void set_address(struct server *server, const char *address)
 }
 
 /* Returns a numeric setting, or 0 if it is missing or invalid. */
-static uint32_t number_setting(const struct gate_poller *poller, const char *name)
+static uint64_t number_setting(const struct gate_poller *poller, const char *name)
 {
     const char *text = setting(poller, name);
     int64_t value;
 
-    return text && parse_int64(text, 0, UINT32_MAX, &value) == 0 ? (uint32_t)value : 0;
+    return text && parse_int64(text, 0, INT64_MAX, &value) == 0 ? (uint64_t)value : 0;
+}
+
+static void apply_orders(struct gate_poller *poller)
+{
+    const char *replid = setting(poller, GATE_SETTING_REPLID);
+    struct barrier_orders orders = {
+        .ended = number_setting(poller, GATE_SETTING_ENDED),
+        .epoch = number_setting(poller, GATE_SETTING_EPOCH),
+        .is_durable = number_setting(poller, GATE_SETTING_DURABLE),
+        .required = number_setting(poller, GATE_SETTING_REQUIRED),
+    };
+
+    snprintf(orders.replid, sizeof(orders.replid), "%s", replid ? replid : "");
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
+        cleanup_free char *name = xasprintf(GATE_SETTING_ON_DISK "%zu", i);
+
+        orders.on_disk[i] = (int64_t)number_setting(poller, name);
+    }
+    if (orders.epoch > poller->barrier->orders.epoch)
+        poller->local.misses = 0;
+    if (barrier_configure(poller->barrier, &orders)) {
+        log_notice("closing all clients: the epoch has ended");
+        gate_relay_update(poller->relay);
+        gate_relay_disconnect_all(poller->relay);
+    }
 }
 
 void gate_poller_configure(struct gate_poller *poller, struct strlist *settings)
@@ -264,8 +302,8 @@ void gate_poller_configure(struct gate_poller *poller, struct strlist *settings)
     poller->settings = *settings;
     *settings = (struct strlist){0};
 
-    poller->barrier->required = number_setting(poller, GATE_SETTING_REQUIRED);
-    poller->owner.uid = number_setting(poller, GATE_SETTING_OWNER);
+    apply_orders(poller);
+    poller->owner.uid = (uid_t)number_setting(poller, GATE_SETTING_OWNER);
     set_address(&poller->local, setting(poller, GATE_SETTING_SERVER));
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
         cleanup_free char *name = xasprintf(GATE_SETTING_REPLICA "%zu", i);
@@ -305,7 +343,10 @@ void gate_poller_describe(const struct gate_poller *poller, struct gate_status *
         snprintf(status->problem, sizeof(status->problem), "cannot query %s: %.98s", server->host,
                  server->query.problem);
     status->state = current_state(poller);
-    status->required = (uint32_t)poller->barrier->required;
+    status->required = (uint32_t)poller->barrier->orders.required;
+    status->ended = poller->barrier->orders.ended;
+    status->released_epoch = poller->barrier->released_epoch;
+    status->released_offset = (uint64_t)poller->barrier->released_offset;
     status->linked = (uint32_t)barrier_linked_replicas(poller->barrier);
 }
 

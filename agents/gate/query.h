@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The gate's own connection to a server, on which it sends one INFO replication at a time.
+ * The gate's own connection to a server, on which it has one query for its position at a time.
  */
 #ifndef RHA_GATE_QUERY_H
 #define RHA_GATE_QUERY_H
@@ -35,12 +35,14 @@ struct query {
     struct redis_wire wire;
     struct event *readable, *writable;
     bool has_password;
+    bool wants_persistence;
+    char *replication; /* That section of INFO, while the one about persistence is outstanding. */
 };
 
 /* Starts connecting. This and the next two functions may call `done` before they return. */
 void query_connect(struct query *query, const struct redis_endpoint *endpoint);
-/* Sends a query. The state must be QUERY_IDLE. */
-void query_send(struct query *query);
+/* Sends a query, optionally for the state of the AOF too. The state must be QUERY_IDLE. */
+void query_send(struct query *query, bool wants_persistence);
 /* Closes the connection if it is open, and passes the negative errno value `rc` to `done`. */
 void query_close(struct query *query, int rc);
 

@@ -69,6 +69,7 @@ static void dispatch_silence(struct protocol *p, uint64_t silent_ms)
 static void dispatch_server_exit(struct protocol *p)
 {
     protocol_on_server_exit(p);
+    protocol_track_copies(p);
     protocol_reset_pause(p, true);
 }
 
@@ -120,9 +121,13 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         break;
     case PROTOCOL_EVENT_SNAPSHOT:
         protocol_on_snapshot(p, &event->snapshot);
+        protocol_track_copies(p);
         break;
     case PROTOCOL_EVENT_CONNECTIVITY:
         protocol_on_connectivity(p, &event->connectivity);
+        break;
+    case PROTOCOL_EVENT_GATE:
+        protocol_on_gate(p, &event->gate);
         break;
     case PROTOCOL_EVENT_SERVER_REFUSES:
         protocol_on_refusal(p);
@@ -174,10 +179,15 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_interim_ring(p);
     protocol_reconcile_lease(p);
     protocol_reconcile_current(p);
+    protocol_reconcile_configuration(p);
+    protocol_reconcile_vote(p);
     protocol_reconcile_election(p);
     /* This precedes the claim module so that no claim starts in the event that ends another. */
     protocol_consider_early_promotion(p);
     protocol_reconcile_claim(p);
+    if (protocol_is_claiming(
+            p)) /* The vote then shares a write of the epoch file with the claim. */
+        protocol_reconcile_vote(p);
     protocol_reconcile_early_primary(p);
     protocol_reconcile_deposed(p);
     protocol_reconcile_server(p);

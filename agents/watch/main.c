@@ -19,6 +19,7 @@
 #include "watch/cluster/membership.h"
 #include "watch/cluster/ticks.h"
 #include "watch/core/node_map.h"
+#include "watch/gate/mode.h"
 #include "watch/monitor/certificates.h"
 #include "watch/monitor/poller.h"
 #include "watch/monitor/snapshot.h"
@@ -117,6 +118,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     for (size_t i = 0; i < effects.count; i++)
         apply_effect(watch, &effects.effect[i]);
 
+    gate_mode_update(watch->gate_mode);
     drain_update(watch->drain);
     announcer_update(watch->announcer);
     epoch_store_update(watch->epoch_store);

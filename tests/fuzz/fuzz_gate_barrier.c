@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Fuzzes the gate's barrier against a model that takes each reply through the three steps on its
+ * Fuzzes the gate's barrier against a model that takes each reply through both steps on its
  * own. Every two bytes are a call and its argument. The input is also parsed as a gate's status,
  * which must survive a round trip.
  */
@@ -30,6 +30,8 @@ struct reply {
     uint64_t ticket;
     bool is_queried; /* A query has been sent since it was read. */
     int64_t offset;  /* This is the result of step 1, or -1. */
+    uint64_t query;  /* The number of the query that has given that result. */
+    bool has_passed;
 };
 
 struct model {
@@ -39,7 +41,7 @@ struct model {
     bool has_been_full; /* The barrier has merged batches, so it may release later. */
     int64_t offset, now_us;
     int64_t shown[REPLICAS];
-    int64_t passed_step_2, passed_step_3;
+    uint64_t queries, asked[REPLICAS], answered[REPLICAS]; /* These count queries to the primary. */
     size_t count;
     struct reply reply[CALLS_MAX];
 };
@@ -50,23 +52,27 @@ static void require(bool condition)
         abort();
 }
 
-static bool is_replicated(const struct model *model, int64_t offset)
+static bool is_replicated(const struct model *model, const struct reply *reply)
 {
-    size_t count = 0;
+    size_t count = 0, required = model->barrier.orders.required;
 
     for (size_t i = 0; i < REPLICAS; i++)
-        count += model->shown[i] >= offset;
-    return model->replid && model->barrier.required && count >= model->barrier.required;
+        count += model->shown[i] >= reply->offset && model->answered[i] >= reply->query;
+    return reply->offset >= 0 && required && count >= required;
+}
+
+static void pass_replies(struct model *model)
+{
+    for (size_t i = 0; i < model->count; i++)
+        model->reply[i].has_passed |= is_replicated(model, &model->reply[i]);
 }
 
 /* Sends a query. If one is outstanding, it counts as answered with BUSY. */
 static void begin_query(struct model *model)
 {
-    barrier_begin_query(&model->barrier);
+    barrier_ask_primary(&model->barrier);
     model->has_query = true;
-    model->passed_step_2 = model->offset + 1;
-    while (model->passed_step_2 >= 0 && !is_replicated(model, model->passed_step_2))
-        model->passed_step_2--;
+    model->queries++;
     for (size_t i = 0; i < model->count; i++)
         model->reply[i].is_queried = true;
 }
@@ -77,15 +83,16 @@ static void reset_session(struct model *model, char replid)
     model->count = 0;
     model->offset = 0;
     model->has_been_full = false;
-    model->passed_step_3 = -1;
-    for (size_t i = 0; i < REPLICAS; i++)
+    for (size_t i = 0; i < REPLICAS; i++) {
         model->shown[i] = -1;
+        model->asked[i] = 0;
+    }
 }
 
 static void on_primary(struct model *model, const struct barrier_position *position)
 {
-    bool is_primary = position && position->is_primary;
-    bool ends = model->replid && (!is_primary || position->replid[0] != model->replid);
+    bool is_primary = position && position->is_primary && position->replid[0] == 'a';
+    bool ends = model->replid && !is_primary;
 
     if (position && !model->has_query)
         begin_query(model);
@@ -99,19 +106,26 @@ static void on_primary(struct model *model, const struct barrier_position *posit
     if (!model->replid)
         reset_session(model, position->replid[0]);
     model->offset = position->offset;
-    if (model->passed_step_2 > model->passed_step_3)
-        model->passed_step_3 = model->passed_step_2;
     for (size_t i = 0; i < model->count; i++)
-        if (model->reply[i].is_queried && model->reply[i].offset < 0)
+        if (model->reply[i].is_queried && model->reply[i].offset < 0) {
             model->reply[i].offset = position->offset;
+            model->reply[i].query = model->queries;
+        }
+    pass_replies(model);
 }
 
 static void on_replica(struct model *model, size_t replica, const struct barrier_position *position)
 {
-    bool counts = position && position->is_linked && position->replid[0] == model->replid;
+    bool counts = position && position->is_linked && position->replid[0] == model->replid &&
+                  position->offset >= 0;
 
     barrier_on_replica(&model->barrier, replica, position);
     model->shown[replica] = counts ? position->offset : -1;
+    model->answered[replica] = model->asked[replica];
+    if (counts)
+        pass_replies(model);
+    barrier_ask_replica(&model->barrier, replica);
+    model->asked[replica] = model->queries;
 }
 
 /* Makes one call. A primary's offset never decreases within a session, but a replica's may. */
@@ -125,7 +139,8 @@ static void make_call(struct model *model, enum call call, uint8_t argument)
         has_role = argument & 64;
     }
     if (call == CALL_HOLD && model->replid) {
-        model->reply[model->count++] = (struct reply){barrier_hold(&model->barrier), false, -1};
+        model->reply[model->count++] =
+            (struct reply){.ticket = barrier_hold(&model->barrier), .offset = -1};
     } else if (call == CALL_QUERY) {
         begin_query(model);
     } else if (call == CALL_PRIMARY || call == CALL_OTHER_PRIMARY) {
@@ -137,7 +152,7 @@ static void make_call(struct model *model, enum call call, uint8_t argument)
         position.offset = model->offset + 1 - argument / REPLICAS % 8;
         on_replica(model, argument % REPLICAS, &position);
     } else if (call == CALL_REQUIRE) {
-        model->barrier.required = argument % REPLICAS;
+        model->barrier.orders.required = argument % REPLICAS;
     } else if (call == CALL_CLOSE && argument & REPLICAS) {
         on_primary(model, NULL);
     } else if (call == CALL_CLOSE) {
@@ -155,15 +170,14 @@ static void compare(const struct model *model)
         needs_replica |= barrier_needs_replica(barrier, i);
     require(barrier->has_session == (model->replid != 0));
     for (const struct reply *reply = model->reply; reply < model->reply + model->count; reply++) {
-        bool has_passed = reply->offset >= 0 && reply->offset <= model->passed_step_3;
-
         if (reply->ticket <= barrier->released) {
-            require(has_passed);
+            require(reply->has_passed && reply->offset <= barrier->released_offset);
         } else if (!model->has_been_full) {
-            bool awaits_replicas = reply->offset >= 0 && !is_replicated(model, reply->offset);
-
-            require(!has_passed);
-            require(awaits_replicas ? needs_replica || !barrier->required : needs_primary);
+            require(!reply->has_passed);
+            if (reply->offset < 0)
+                require(needs_primary);
+            else if (barrier->orders.required && !is_replicated(model, reply))
+                require(needs_replica);
         }
     }
 }
@@ -188,7 +202,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct model model;
 
-    model = (struct model){.barrier.required = 1};
+    model = (struct model){.barrier.orders = {.epoch = 1, .replid = "a", .required = 1}};
     for (size_t i = 0; i < size / 2 && i < CALLS_MAX; i++) {
         model.now_us += BARRIER_LIMIT_US / 16;
         make_call(&model, (enum call)(data[2 * i] % CALLS), data[2 * i + 1]);

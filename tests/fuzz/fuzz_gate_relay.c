@@ -152,7 +152,7 @@ static void take_step(struct world *world, uint8_t code, uint8_t argument)
         read_from(&pair->server, length, pair->client.written);
         break;
     case QUERY:
-        barrier_begin_query(&world->barrier);
+        barrier_ask_primary(&world->barrier);
         for (size_t i = 0; i < CLIENTS; i++)
             world->pair[i].written_at_query = world->pair[i].server.written;
         break;

@@ -83,6 +83,7 @@ enum sim_event_kind {
     EV_OPERATOR,
     EV_WATCH_RESTART,
     EV_GATE_POLL,
+    EV_GATE_ORDERS,
     EV_GATE_READ,
     EV_GATE_QUERY,
     EV_GATE_REPLY,
@@ -122,6 +123,13 @@ enum sim_persistence {
     SIM_NOTHING
 };
 
+enum sim_profile {
+    PROFILE_ASYNCHRONOUS,
+    PROFILE_SYNCHRONOUS,
+    PROFILE_DURABLE, /* Synchronous, with an AOF and `appendfsync always` */
+    PROFILES
+};
+
 /* The history under one replication ID. A server's data is the first `length` entries of one. */
 struct sim_stream {
     int parent;
@@ -141,12 +149,13 @@ struct sim_write {
     uint64_t at;
     uint32_t position;
     int server, stream;
-    int promotion;          /* Its server's entry in sim.promotion */
-    bool on_manual_primary; /* An operator had promoted its server, which had no epoch */
-    bool wait;              /* Its client is blocked in WAIT */
-    uint64_t ticket;        /* Its place in the gate's barrier */
-    unsigned copies;        /* Mask of replicas that had it when they answered the gate */
-    uint64_t copied_at;     /* When the last of them first did so */
+    int promotion;                  /* Its server's entry in sim.promotion */
+    bool on_manual_primary;         /* An operator had promoted its server, which had no epoch */
+    bool wait;                      /* Its client is blocked in WAIT */
+    uint64_t ticket;                /* Its place in the gate's barrier */
+    unsigned copies;                /* Mask of replicas that had it when they answered the gate */
+    uint64_t copied_at;             /* When the last of them first did so */
+    uint64_t on_disk_at[SIM_NODES]; /* When their copies count, with `appendfsync always` */
     struct sim_acknowledgment acknowledgment[MODES];
 };
 
@@ -161,7 +170,9 @@ struct sim_promotion {
     uint64_t at;
     int node;
     bool by_operator;
+    bool is_proven;
     unsigned skipped;   /* Mask of servers that took no part in the election */
+    unsigned members;   /* Those that counted in the previous synchronous epoch */
     unsigned restarted; /* Those that had only what they had loaded from disk */
     unsigned given_up;  /* Those that an operator had written off, removed or promoted manually */
     struct sim_data memory[SIM_NODES], disk[SIM_NODES];
@@ -186,12 +197,14 @@ struct sim_gate_connection {
 struct sim_gate {
     bool running;
     uint64_t frozen_until;
-    int servers; /* As last reported by its daemon */
+    struct protocol_gate_orders orders;
+    uint64_t outdated_at; /* Since when its daemon has had other orders, or 0 */
     struct sim_gate_connection connection[SIM_NODES];
     struct barrier barrier;
     /* The replies to these writes are held from `first` on, and in transit from `unread` on. */
     size_t first, unread, end;
     uint16_t pending[SIM_WRITES];
+    uint64_t stale_ticket; /* The ticket of a held read that lacks an acknowledged write, or 0 */
 };
 
 struct sim_server {
@@ -212,8 +225,9 @@ struct sim_server {
     uint64_t link_generation;
     int stream;
     uint32_t length;
-    bool emptied;     /* Emptied by a failed full sync; reports no position */
-    int min_replicas; /* -1 until its daemon sets it */
+    uint32_t backlog_start; /* Its length at its start, or after its last full sync */
+    bool emptied;           /* Emptied by a failed full sync; reports no position */
+    int min_replicas;       /* -1 until its daemon sets it */
     uint32_t priority;
     bool has_replica[SIM_NODES]; /* Connected replicas, as seen by the primary */
     uint32_t ack_length[SIM_NODES];
@@ -221,6 +235,9 @@ struct sim_server {
     uint32_t unconfirmed_from; /* Index into sim.write */
     int disk_stream;
     uint32_t disk_length;
+    uint64_t rewrites_until; /* The end of an ordinary rewrite of the AOF */
+    bool is_truncated; /* Its files have lost data, whether or not the epoch file shows that */
+    bool had_files;    /* It found data files at its start */
     uint64_t aof_complete_at;  /* Until then, the AOF predates the last full sync */
     uint64_t saved_at;         /* Completion of the last save, as shown by INFO */
     bool saved, files_lost;    /* Shut down cleanly; lost data files since */
@@ -352,7 +369,9 @@ struct sim_options {
     int voters;                          /* This many of the last nodes only vote */
     uint64_t aim;                        /* Mask of preferred fault kinds; 0 for no preference */
     enum sim_mix mix;
-    unsigned expected; /* Mask of the defects that are counted as expected failures */
+    enum sim_profile profile;
+    bool checks_only_proofs; /* All other invariants are ignored, for a build without their rules */
+    unsigned expected;       /* Mask of the defects that are counted as expected failures */
     bool trace;
 };
 
@@ -379,6 +398,7 @@ struct sim {
     struct sim_vip vip;
     unsigned old_release; /* Mask of nodes whose daemons lack heartbeat support */
     enum sim_persistence persistence;
+    bool syncs_every_write;
     uint64_t aof_delay, score_delay; /* A scenario adds these to the random delays */
     bool lossless;                   /* A scenario forbids every loss, in both modes */
     uint64_t resumes_by; /* A scenario requires that clients can write at that time, or 0 */
@@ -421,7 +441,8 @@ struct sim {
     bool settled;        /* The cluster has been healthy at least once */
     uint64_t settled_at; /* When it first became healthy */
     uint64_t gate_random, gate_queries;
-    uint64_t gate_idle_since; /* Since when an acknowledgment has been due */
+    uint32_t last_acknowledged; /* The number of the latest write that a gate released, plus 1 */
+    uint64_t gate_idle_since;   /* Since when an acknowledgment has been due */
     uint64_t events;
     uint64_t action_hash;  /* Hash of all actions on servers, scores and clients */
     const char *violation; /* The violated invariant, or NULL */
@@ -513,6 +534,7 @@ bool sim_next(struct sim *sim, struct sim_event *event);
 void server_start(struct sim *sim, int node);
 void server_end(struct sim *sim, int node, bool clean, bool power);
 bool server_runs(const struct sim *sim, int node);
+void server_sync_aof(struct sim *sim, int node);
 bool server_accepts(const struct sim *sim, int node);
 bool server_is_full(const struct sim *sim, int node);
 void server_command(struct sim *sim, int node, const struct protocol_effect *command, bool *done);
@@ -576,6 +598,8 @@ bool watch_sim_event(struct sim *sim, const struct sim_event *event);
 
 /* sim_gate.c */
 void gate_enable(struct sim *sim);
+void gate_after_event(struct sim *sim, int node);
+bool gate_counts_all_servers(const struct sim *sim);
 void gate_end(struct sim *sim, int node);
 void gate_observe_write(struct sim *sim, uint32_t number);
 void gate_close_connections(struct sim *sim, int server);
@@ -597,6 +621,7 @@ bool vip_is_settled(const struct sim *sim);
 void check_vip(struct sim *sim);
 
 /* sim_operator.c */
+void operator_restore_votes(struct sim *sim);
 void operator_visit(struct sim *sim);
 void operator_switchover(struct sim *sim, int to);
 

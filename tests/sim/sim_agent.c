@@ -82,7 +82,7 @@ static void demote_without_daemon(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     bool daemon_responds = n->watch.running && !n->watch.frozen;
-    bool reported_hung = daemon_responds && n->watch.protocol.server.state == MEMBER_SERVER_HUNG;
+    bool reported_hung = daemon_responds && protocol_may_kill(&n->watch.protocol);
 
     /* As in redis_demote_hung(), this also kills a server that has just recovered. */
     if (n->server.up && (reported_hung || !server_runs(sim, node)))
@@ -186,6 +186,7 @@ void agent_step(struct sim *sim, const struct sim_event *event)
         /* A script blocks SHUTDOWN and SIGTERM until the agent sends SIGKILL. */
         server_end(sim, node, server_runs(sim, node) && !n->server.script, false);
         watch_end(sim, node);
+        gate_end(sim, node);
         finish_action(sim, node, true);
         break;
     case ACT_DEMOTE:

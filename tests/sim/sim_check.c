@@ -6,6 +6,8 @@
  */
 #include "sim.h"
 
+#include <sys/param.h>
+
 #define SENTINEL_DELAY  (3 * SECOND)
 #define STEP_DOWN_LIMIT (500 * MS) /* For a deposed primary; Pacemaker often takes longer */
 
@@ -237,6 +239,13 @@ static void check_reported(struct sim *sim, int node)
         if (!is_present_peer || !is_comparable || report->offset <= own->offset)
             continue;
         if (has_given_up_writes(sim, other, node))
+            continue;
+        /* The offset of a server that has loaded an AOF is only a lower limit. */
+        bool is_complete_aof = !own->exact && p->claim.timeline.proof == REDIS_PROOF_GIVEN;
+        struct sim_server reported = sim->node[other].server;
+        reported.length =
+            MIN(reported.length, (uint32_t)report->offset + sim->stream[reported.stream].shift);
+        if (is_complete_aof && !has_more(sim, &reported, &sim->node[node].server))
             continue;
         if (!server_runs(sim, other) ||
             sim->node[other].watch.protocol.server.state == MEMBER_SERVER_HUNG)
@@ -495,6 +504,13 @@ static void dump(struct sim *sim)
                   (unsigned long long)(p->record.timeline_count
                                            ? p->record.timelines[p->record.timeline_count - 1].epoch
                                            : 0));
+        const struct redis_vote *vote = &p->outgoing.vote;
+        sim_trace(sim, i,
+                  "  vote: valid %d ended %llu accepted %llu:%lld intact %d aof %llu; %u servers",
+                  vote->is_valid, (unsigned long long)vote->ended,
+                  (unsigned long long)vote->accepted.epoch, (long long)vote->accepted.offset,
+                  vote->is_intact, (unsigned long long)vote->epoch_in_aof,
+                  protocol_newest_timeline(p)->servers.count);
         for (size_t j = 0; j < p->member_count; j++) {
             const struct protocol_member *m = &p->member[j];
             sim_trace(sim, i,
@@ -801,6 +817,8 @@ void check_end(struct sim *sim)
         sim_violation(sim, "liveness", "not all servers replicate from n%d", primary + 1);
     else if (!vip_is_settled(sim))
         sim_violation(sim, "liveness", "the virtual IP is on the nodes %#x", vip_holders(sim));
+    else if (!gate_counts_all_servers(sim))
+        sim_violation(sim, "liveness", "the servers of the epoch are not those of the cluster");
     if (primary >= 0)
         loss_check(sim, primary);
 }

@@ -8,11 +8,8 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *const defect_names[DEFECTS] = {"D1", "D2", "D3", "X1"};
+const char *const defect_names[DEFECTS] = {"X1"};
 const char *const defect_invariants[DEFECTS] = {
-    [DEFECT_SKIPPED_SERVER] = "promotion waits for a majority",
-    [DEFECT_IGNORED_DISK] = "copy on disk survives",
-    [DEFECT_KILLED_COPY] = "last copy is not killed",
     [DEFECT_UNREPORTED_WRITES] = "newest data wins in a stalled ring",
 };
 
@@ -94,6 +91,8 @@ void sim_violation(struct sim *sim, const char *invariant, const char *format, .
 {
     va_list arguments;
 
+    if (sim->options.checks_only_proofs && strcmp(invariant, PROOF_INVARIANT) != 0)
+        return;
     if (count_if_expected(sim, invariant) || sim->violation)
         return;
     sim->violation = invariant;

@@ -239,7 +239,7 @@ static void replace(struct sim *sim, int node)
 
     node_power_off(sim, node);
     n->server.disk_stream = -1;
-    n->server.files_lost = false;
+    n->server.files_lost = n->server.is_truncated = false;
     n->disk = (struct protocol_record){0};
     n->sequence = n->sequence_on_disk = 0;
 }
@@ -280,6 +280,7 @@ static void lose_files(struct sim *sim, int node, bool all)
     if (all)
         server->disk_stream = -1;
     server->disk_length = all ? 0 : server->disk_length / 2;
+    server->is_truncated = true;
     server->files_lost = misses_data(sim, server, &sim->node[node].disk) &&
                          (!runs || misses_data(sim, server, &watch->protocol.record));
     sim_trace(sim, node, "its files have only %d:%u", server->disk_stream, server->disk_length);
@@ -502,6 +503,10 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     sim->faults_begun++;
     sim->last_fault_at = sim->now;
     sim->was_healthy = check_is_healthy(sim);
+    /* A durable cluster is DEGRADED, and does not rely on a replica, until that has its first AOF.
+     */
+    for (int i = 0; i < sim_servers(sim) && sim->syncs_every_write; i++)
+        sim->was_healthy = sim->was_healthy && sim->now >= sim->node[i].server.aof_complete_at;
     sim->vip.holders_at_fault = vip_holders(sim);
     sim->faulted_primary = sim->last_primary;
     sim->planned_moves += justifies_promotion(sim, fault->kind);

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Models redis-gate around the real barrier, in every schedule with at least three servers.
+ * Models redis-gate around the real barrier, in synchronous schedules.
  *
- * The gates only observe. Each write also counts as sent through its server's gate without WAIT,
- * provided that the gate admits clients. Their delays and faults come from a separate random
- * sequence, so the rest of a schedule is the same with and without them.
+ * Each write also counts as sent through its server's gate without WAIT, provided that the gate
+ * admits clients. A client also reads through every gate at each poll.
  */
 #include "sim.h"
 
-#include "common/redis/gate_status.h"
+#include "protocol/core/core.h"
 #include <string.h>
+#include <sys/param.h>
 
 #define POLL_INTERVAL  (100 * MS)
-#define FAULT_POLLS    200 /* A gate fails once in this many polls. */
+#define FAULT_POLLS    200    /* A gate fails once in this many polls. */
+#define HUNG_LIMIT     SECOND /* Its daemon kills a gate that takes no orders for this long. */
 #define RECOVERY_LIMIT (3 * SECOND)
 
 static uint64_t draw(struct sim *sim, uint64_t limit)
@@ -57,6 +58,7 @@ static void freeze(struct sim *sim, int node)
 static void discard_replies(struct sim_gate *gate)
 {
     gate->first = gate->unread = gate->end;
+    gate->stale_ticket = 0;
 }
 
 /* Passes a write that the server has just executed to its gate, which reads the reply later. */
@@ -77,14 +79,54 @@ static void read_replies(struct sim *sim, struct sim_gate *gate, size_t end)
         sim->write[gate->pending[gate->unread++]].ticket = barrier_hold(&gate->barrier);
 }
 
+/* Returns true if the nodes are a majority of that epoch's servers, as recorded by its primary. */
+static bool is_majority(const struct sim *sim, int primary, uint64_t epoch, unsigned nodes)
+{
+    const struct protocol_record *record = &sim->node[primary].disk;
+
+    for (size_t i = 0; i < record->timeline_count; i++) {
+        const struct quorum_servers *servers = &record->timelines[i].servers;
+        unsigned count = 0;
+
+        for (size_t j = 0; j < servers->count; j++)
+            count += nodes >> (servers->node[j] - 1) & 1;
+        if (record->timelines[i].epoch == epoch)
+            return 2 * count > servers->count;
+    }
+    return false;
+}
+
+/* Reads through the gate. Only a reply that lacks a write of a later primary needs tracking. */
+static void read_data(struct sim *sim, int node)
+{
+    const struct sim_server *server = &sim->node[node].server;
+    struct sim_gate *gate = &sim->node[node].gate;
+    uint32_t last = sim->last_acknowledged - 1;
+
+    if (!sim->last_acknowledged || !gate->barrier.has_session || !server_runs(sim, node))
+        return;
+    if (gate->stale_ticket || sim->write[last].promotion <= server->promotion || sim->loss_accepted)
+        return;
+    if (!data_has(sim, server->stream, server->length, last))
+        gate->stale_ticket = barrier_hold(&gate->barrier);
+}
+
 /* Records a reply that the gate releases, and checks that a majority has shown its write. */
 static void acknowledge(struct sim *sim, const struct sim_gate *gate, uint32_t number)
 {
     const struct sim_write *write = &sim->write[number];
     unsigned holders = write->copies | 1U << write->server;
+    /* force-promote does not wait for an AOF. The status then says that the copies are in memory.
+     */
+    bool is_forced_in_memory =
+        sim->promotion[write->promotion].by_operator && !gate->barrier.orders.is_durable;
 
+    for (int i = 0; i < sim_servers(sim); i++)
+        if (write->on_disk_at[i] > sim->now && !is_forced_in_memory)
+            holders &= ~(1U << i);
     loss_record_acknowledgment(sim, MODE_GATE, number, holders, write->copied_at);
-    if (2 * __builtin_popcount(holders) <= gate->servers)
+    sim->last_acknowledged = number + 1;
+    if (!is_majority(sim, write->server, gate->barrier.orders.epoch, holders))
         sim_violation(sim, "acknowledged write is on a majority",
                       "n%d acknowledged write %u, which %d replicas had shown", write->server + 1,
                       number, __builtin_popcount(write->copies));
@@ -92,6 +134,8 @@ static void acknowledge(struct sim *sim, const struct sim_gate *gate, uint32_t n
 
 static void release_replies(struct sim *sim, struct sim_gate *gate)
 {
+    if (gate->stale_ticket && gate->stale_ticket <= gate->barrier.released)
+        sim_violation(sim, "linearizable reads", "a read lacks an acknowledged write");
     for (; gate->first < gate->unread; gate->first++) {
         uint32_t number = gate->pending[gate->first];
 
@@ -118,7 +162,9 @@ static void send_query(struct sim *sim, int node, int target)
 
     gate->connection[target].query = ++sim->gate_queries;
     if (target == node)
-        barrier_begin_query(&gate->barrier);
+        barrier_ask_primary(&gate->barrier);
+    else
+        barrier_ask_replica(&gate->barrier, (size_t)target);
     schedule_message(sim, EV_GATE_QUERY, node, target);
 }
 
@@ -164,6 +210,9 @@ static struct barrier_position position_of(const struct sim *sim, const struct s
     return (struct barrier_position){
         .is_primary = server->role == MEMBER_ROLE_PRIMARY,
         .is_linked = server->role == MEMBER_ROLE_REPLICA && server->link == MEMBER_LINK_UP,
+        .has_aof = sim->persistence == SIM_AOF && !server->emptied,
+        .is_rewriting = sim->now < MAX(server->aof_complete_at, server->rewrites_until),
+        .backlog_start = server->backlog_start - sim->stream[server->stream].shift + 1,
         .replid = {(char)(server->stream + 1)},
         .offset = server->emptied ? 0 : server->length - sim->stream[server->stream].shift};
 }
@@ -176,8 +225,11 @@ static void record_copies(struct sim *sim, const struct sim_gate *gate, int repl
     for (size_t i = gate->first; i < gate->end; i++) {
         struct sim_write *write = &sim->write[gate->pending[i]];
 
-        if (data_has(sim, server->stream, server->length, gate->pending[i]) &&
-            !(write->copies >> replica & 1)) {
+        if (!data_has(sim, server->stream, server->length, gate->pending[i]))
+            continue;
+        if (!(write->copies >> replica & 1) || write->on_disk_at[replica] > sim->now)
+            write->on_disk_at[replica] = sim->syncs_every_write ? server->aof_complete_at : 0;
+        if (!(write->copies >> replica & 1)) {
             write->copies |= 1U << replica;
             write->copied_at = sim->now;
         }
@@ -237,10 +289,12 @@ static void receive_reply(struct sim *sim, int node, int target)
     if (target == node) {
         on_primary_reply(sim, node, position);
     } else {
-        int64_t previous = gate->barrier.replica_offset[target];
+        int64_t previous = gate->barrier.replica[target].offset;
+        uint64_t released = gate->barrier.released;
 
         barrier_on_replica(&gate->barrier, (size_t)target, position);
-        connection->awaits_poll = gate->barrier.replica_offset[target] <= previous;
+        connection->awaits_poll =
+            gate->barrier.replica[target].offset <= previous && gate->barrier.released == released;
     }
     release_replies(sim, gate);
     if (gate->barrier.is_stalled)
@@ -264,31 +318,26 @@ void gate_end(struct sim *sim, int node)
     memset(gate->connection, 0, sizeof(gate->connection));
 }
 
-/* Returns the mask of nodes that are in the daemon's ring and last reported a running server. */
-static unsigned running_peers(const struct protocol *p)
-{
-    unsigned mask = 0;
-
-    for (const struct protocol_member *m = p->member; m < p->member + p->member_count; m++) {
-        bool has_exited =
-            m->last.server == MEMBER_SERVER_GONE || m->last.server == MEMBER_SERVER_STOPPED;
-
-        if (m->in_ring && m->has_state && !has_exited)
-            mask |= 1U << (m->id - 1);
-    }
-    return mask;
-}
-
-/* Starts the gate if necessary and sends it the settings, as redis-watch does at each poll. */
-static void configure(struct sim *sim, int node)
+/* Applies the daemon's orders. Here, the index of a replica is that of its node. */
+static void apply_orders(struct sim *sim, int node)
 {
     struct sim_gate *gate = &sim->node[node].gate;
-    const struct protocol *p = &sim->node[node].watch.protocol;
-    unsigned targets = running_peers(p) | 1U << node;
+    const struct protocol_gate_orders *given = &gate->orders;
+    struct barrier_orders orders = {.ended = given->ended,
+                                    .epoch = given->epoch,
+                                    .replid = {(char)given->replid.byte[0]},
+                                    .is_durable = given->is_durable,
+                                    .required = given->required};
+    unsigned targets = 1U << node;
 
-    gate->servers = sim_listed_servers(sim);
-    gate->running = true;
-    gate->barrier.required = p->file.loaded ? barrier_confirmations((size_t)gate->servers) : 0;
+    for (int i = 0; i < SIM_NODES; i++) {
+        if (!given->replica[i])
+            continue;
+        targets |= 1U << (given->replica[i] - 1);
+        orders.on_disk[given->replica[i] - 1] = (int64_t)given->on_disk[i];
+    }
+    if (barrier_configure(&gate->barrier, &orders))
+        discard_replies(gate);
     for (int i = 0; i < sim_servers(sim); i++) {
         bool is_target = targets >> i & 1;
 
@@ -297,6 +346,51 @@ static void configure(struct sim *sim, int node)
         gate->connection[i] = (struct sim_gate_connection){.is_configured = is_target};
         barrier_on_replica(&gate->barrier, (size_t)i, NULL);
     }
+    send_needed_queries(sim, node);
+}
+
+/* Starts the gate if necessary, sends it the orders and reads its status, as redis-watch does. */
+static void configure(struct sim *sim, int node)
+{
+    struct sim_node *n = &sim->node[node];
+    struct sim_gate *gate = &n->gate;
+    const struct protocol *p = &n->watch.protocol;
+    struct protocol_event event;
+
+    if (!node_runs(n) || !watch_runs(&n->watch))
+        return;
+    if (sim->now < gate->frozen_until) {
+        if (!gate->outdated_at || sim->now < gate->outdated_at + HUNG_LIMIT)
+            return;
+        gate_end(sim, node);
+    }
+    gate->running = true;
+    gate->outdated_at = 0;
+    protocol_gate_orders(p, &gate->orders);
+    apply_orders(sim, node);
+    event.kind = PROTOCOL_EVENT_GATE;
+    event.gate = (struct protocol_gate){
+        .is_wanted = true,
+        .ended = gate->barrier.orders.ended,
+        .released = {gate->barrier.released_epoch, (uint64_t)gate->barrier.released_offset}};
+    if (!p->gate.is_wanted || p->gate.ended != event.gate.ended ||
+        p->gate.released.offset != event.gate.released.offset)
+        watch_event(sim, node, &event);
+}
+
+/* Has new orders sent at once. */
+void gate_after_event(struct sim *sim, int node)
+{
+    struct sim_gate *gate = &sim->node[node].gate;
+    struct protocol_gate_orders orders;
+
+    if (!sim->vip.uses_gate || gate->outdated_at)
+        return;
+    protocol_gate_orders(&sim->node[node].watch.protocol, &orders);
+    if (memcmp(&orders, &gate->orders, offsetof(struct protocol_gate_orders, on_disk)) == 0)
+        return;
+    gate->outdated_at = sim->now;
+    sim_at(sim, draw_arrival(sim), EV_GATE_ORDERS, node);
 }
 
 static void inject_fault(struct sim *sim, int node)
@@ -313,14 +407,13 @@ static void poll_gate(struct sim *sim, int node)
     struct sim_node *n = &sim->node[node];
     struct sim_gate *gate = &n->gate;
 
-    if (!node_runs(n) || sim->now < gate->frozen_until)
-        return;
-    if (watch_runs(&n->watch))
-        configure(sim, node);
-    if (!gate->running || (!gate->barrier.has_session && n->server.role != MEMBER_ROLE_PRIMARY))
+    configure(sim, node);
+    if (!gate_runs(sim, node) ||
+        (!gate->barrier.has_session && n->server.role != MEMBER_ROLE_PRIMARY))
         return;
     for (int i = 0; i < sim_servers(sim); i++)
         gate->connection[i].awaits_poll = false;
+    read_data(sim, node);
     if (!gate->connection[node].query)
         send_query(sim, node, node);
     send_needed_queries(sim, node);
@@ -340,11 +433,32 @@ static bool must_acknowledge(const struct sim *sim)
         bool is_usable = sim->node[i].watch.running && sim->now >= server->refuses_until;
         bool is_exhausted = server->length == SIM_WRITES || sim->write_count == SIM_WRITES;
 
+        if (sim->syncs_every_write && sim->now < server->aof_complete_at)
+            is_usable = false;
         if (server_accepts(sim, i) && (!is_usable || is_exhausted))
             return false;
+        if (server_accepts(sim, i)) /* A removed server counts until a majority has agreed. */
+            servers = MAX(servers, (int)newest_servers(&sim->node[i].watch.protocol)->count);
         usable += server->up && is_usable;
     }
     return usable > 1 && usable > servers / 2;
+}
+
+/* Returns false if the primary should have added or removed a server by now, and has not. */
+bool gate_counts_all_servers(const struct sim *sim)
+{
+    for (int primary = 0; primary < sim_servers(sim) && sim->vip.uses_gate; primary++) {
+        const struct quorum_servers *servers = newest_servers(&sim->node[primary].watch.protocol);
+
+        for (int i = 0; i < sim_servers(sim) && server_accepts(sim, primary); i++) {
+            const struct sim_node *n = &sim->node[i];
+            bool is_usable = n->up && sim->now >= n->server.refuses_until;
+
+            if (quorum_includes(servers, (uint32_t)i + 1) ? n->removed : is_usable)
+                return false;
+        }
+    }
+    return true;
 }
 
 static void poll_gates(struct sim *sim)
@@ -355,13 +469,14 @@ static void poll_gates(struct sim *sim)
         sim->gate_idle_since = sim->now;
     else if (sim->now > sim->gate_idle_since + RECOVERY_LIMIT)
         sim_violation(sim, "gate liveness", "no write is acknowledged in a healthy cluster");
+    else if (sim->now > sim->gate_idle_since + SECOND)
+        operator_restore_votes(sim);
     sim_at(sim, sim->now + POLL_INTERVAL, EV_GATE_POLL, 0);
 }
 
-/* Turns synchronous mode on, unless the layout has too few servers. It then stays on. */
 void gate_enable(struct sim *sim)
 {
-    if (sim_servers(sim) < SYNCHRONOUS_SERVERS_MIN)
+    if (!sim->vip.uses_gate)
         return;
     sim->gate_random = ~sim->seed * 7;
     sim->totals.mode[MODE_GATE].schedules = 1;
@@ -399,6 +514,9 @@ bool gate_event(struct sim *sim, const struct sim_event *event)
     switch ((int)event->kind) {
     case EV_GATE_POLL:
         poll_gates(sim);
+        return true;
+    case EV_GATE_ORDERS:
+        configure(sim, event->node);
         return true;
     case EV_GATE_READ:
     case EV_GATE_QUERY:

@@ -58,6 +58,8 @@ void loss_record_promotion(struct sim *sim, int node, bool by_operator)
 
     sim->node[node].server.promotion = sim->promotion_count++;
     *promotion = (struct sim_promotion){.at = sim->now, .node = node, .by_operator = by_operator};
+    promotion->is_proven =
+        !by_operator && sim->node[node].watch.protocol.claim.timeline.proof == REDIS_PROOF_GIVEN;
     for (int i = 0; i < sim_servers(sim); i++) {
         const struct sim_node *n = &sim->node[i];
         const struct sim_server *server = &n->server;
@@ -70,6 +72,8 @@ void loss_record_promotion(struct sim *sim, int node, bool by_operator)
             promotion->restarted |= 1U << i;
         if (n->written_off || (server->up && check_is_of_no_epoch(sim, server->stream)))
             promotion->given_up |= 1U << i;
+        if (quorum_includes(newest_servers(&sim->node[node].watch.protocol), (uint32_t)i + 1))
+            promotion->members |= 1U << i;
         if (!takes_part(sim, i, node))
             promotion->skipped |= 1U << i;
     }
@@ -185,21 +189,39 @@ static const char *find_violation(const struct sim *sim, const struct loss *loss
     return NULL;
 }
 
+static bool have_disks_survived(const struct sim *sim)
+{
+    for (const struct sim_fault *f = sim->fault; f < sim->fault + sim->fault_count; f++) {
+        bool loses_files = f->kind == FAULT_OLD_DISK || f->kind == FAULT_RESTART_EMPTY;
+
+        if (!f->dropped && (loses_files || f->kind == FAULT_REPLACE || f->kind == FAULT_GONE))
+            return false;
+    }
+    return true;
+}
+
 /*
- * Returns the defect by which synchronous mode lost the write, or DEFECTS if it could do no better:
- * an operator decided, or faults had destroyed all copies and the election heard every server.
+ * Returns the invariant of synchronous mode that the loss violates, or NULL if it could do no
+ * better: an operator decided, or faults had destroyed all copies and the election heard every
+ * server.
  */
-static enum sim_defect find_defect(const struct sim *sim, const struct loss *loss)
+static const char *find_synchronous_violation(const struct sim *sim, const struct loss *loss)
 {
     const struct sim_promotion *promotion = loss->promotion;
 
+    if (promotion->is_proven)
+        return PROOF_INVARIANT;
     if (loss->class == LOSS_FORCED)
-        return DEFECTS;
+        return NULL;
+    if (sim->syncs_every_write && have_disks_survived(sim))
+        return "durable write survives";
     if (loss->class == LOSS_COPY_EXISTED)
-        return loss->in_memory ? DEFECT_SKIPPED_SERVER : DEFECT_IGNORED_DISK;
+        return loss->in_memory ? "promotion waits for a majority" : "copy on disk survives";
     if (has_only_delays(sim))
-        return DEFECT_KILLED_COPY;
-    return promotion->skipped & ~promotion->given_up ? DEFECT_SKIPPED_SERVER : DEFECTS;
+        return "last copy is not killed";
+    return promotion->members & promotion->skipped & ~promotion->given_up
+               ? "promotion waits for a majority"
+               : NULL;
 }
 
 static void report(struct sim *sim, const char *invariant, const struct loss *loss)
@@ -218,15 +240,14 @@ static void judge(struct sim *sim, const struct loss *loss)
 {
     struct sim_mode_totals *totals = &sim->totals.mode[loss->mode];
     const char *invariant = find_violation(sim, loss);
-    enum sim_defect defect = loss->mode == MODE_GATE ? find_defect(sim, loss) : DEFECTS;
 
+    if (loss->mode == MODE_GATE && find_synchronous_violation(sim, loss))
+        report(sim, find_synchronous_violation(sim, loss), loss);
     totals->with_loss = 1;
     totals->lost[loss->class].schedules = 1;
     totals->lost[loss->class].writes++;
     if (invariant)
         report(sim, invariant, loss);
-    else if (defect != DEFECTS)
-        report(sim, defect_invariants[defect], loss);
 }
 
 /* Checks the data of the primary at the end of a schedule. */

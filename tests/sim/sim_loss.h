@@ -10,6 +10,8 @@
 
 struct sim;
 
+#define PROOF_INVARIANT "proven promotion loses nothing"
+
 /* How a client learns that its write is safe. One write can be acknowledged in both modes. */
 enum sim_mode {
     MODE_GATE, /* redis-gate has released the reply */
@@ -26,9 +28,6 @@ enum sim_loss_class {
 
 /* The known defects that random schedules find. Each has a scenario that shows it. */
 enum sim_defect {
-    DEFECT_SKIPPED_SERVER,
-    DEFECT_IGNORED_DISK,
-    DEFECT_KILLED_COPY,
     DEFECT_UNREPORTED_WRITES,
     DEFECTS
 };
@@ -52,6 +51,8 @@ struct sim_mode_totals {
 /* The results of one schedule, or the sum of many. */
 struct sim_totals {
     uint64_t promotions, interim_rings;
+    uint64_t
+        needed_operator; /* Schedules that an operator had to resume after all faults had ended */
     struct sim_mode_totals mode[MODES];
     uint64_t expected[DEFECTS]; /* Schedules with an expected failure */
 };

@@ -11,6 +11,8 @@
 
 static const char *const mix_names[MIXES] = {"usual", "single", "dense", "delays", "partial"};
 
+static const char *const profile_names[PROFILES] = {"asynchronous", "synchronous", "durable"};
+
 /* Returns the mask for a comma-separated list of names, or 0 if one is not among `known`. */
 static uint64_t parse_names(const char *names, const char *const *known, int count)
 {
@@ -31,6 +33,7 @@ static int usage(void)
     fputs("usage: sim --seeds FROM-TO [--jobs N] [--keep-going] [--hashes] [OPTION...]\n"
           "       sim --schedule SEED [OPTION...]\n"
           "options: --nodes 1-7|any [--voters N], --mix usual|single|dense|delays|partial,\n"
+          "         --mode asynchronous|synchronous|durable, --only-proofs,\n"
           "         --aim FAULT,..., --expect CASE,..., --scenario FILE\n",
           stderr);
     return 2;
@@ -129,6 +132,12 @@ static bool parse_option(const char *name, const char *value, struct sim_campaig
         options->mix = (enum sim_mix)mix;
         return mix >= 0;
     }
+    if (strcmp(name, "--mode") == 0) {
+        int profile = sim_find_name(value, strlen(value), profile_names, PROFILES);
+
+        options->profile = (enum sim_profile)profile;
+        return profile >= 0;
+    }
     if (strcmp(name, "--schedule") != 0)
         return false;
     options->trace = true;
@@ -146,6 +155,8 @@ int main(int argc, char **argv)
             campaign.keep_going = true;
         else if (strcmp(argv[i], "--hashes") == 0)
             campaign.action_hash = true;
+        else if (strcmp(argv[i], "--only-proofs") == 0)
+            campaign.options.checks_only_proofs = true;
         else if (i + 1 < argc && parse_option(argv[i], argv[i + 1], &campaign, &schedule))
             i++;
         else

@@ -13,6 +13,13 @@ static bool election_is_blocked(const struct protocol *p)
     return p->election.in_progress && p->election.rank.verdict == RANK_BLOCKED;
 }
 
+/* Returns true if the election waits for a node that will never return. */
+static bool awaits_lost_node(const struct sim *sim, const struct protocol *p)
+{
+    return p->election.rank.reason == RANK_REASON_HOLDER_ABSENT &&
+           sim->node[p->election.rank.node - 1].gone;
+}
+
 /* Returns the server with the most data among those in a blocked election, or -1. */
 static int find_waiting(const struct sim *sim)
 {
@@ -22,7 +29,7 @@ static int find_waiting(const struct sim *sim)
         const struct sim_node *n = &sim->node[i];
         const struct protocol *p = &n->watch.protocol;
         bool is_blocked = watch_runs(&n->watch) && protocol_quorate(p) && election_is_blocked(p);
-        bool is_eligible = server_runs(sim, i) && n->server.priority;
+        bool is_eligible = server_runs(sim, i) && (n->server.priority || awaits_lost_node(sim, p));
         if (!is_blocked || !is_eligible)
             continue;
         if (node < 0 || n->server.length > sim->node[node].server.length)
@@ -43,6 +50,7 @@ static bool needs_operator(const struct sim *sim, const struct protocol *p)
     case RANK_REASON_NO_CANDIDATE:
         return absent || !protocol_all_reported(p);
     case RANK_REASON_AHEAD:
+    case RANK_REASON_NO_PROOF:
         return absent;
     case RANK_REASON_UNRELATED_DATA:
     case RANK_REASON_NO_POSITION:
@@ -52,6 +60,7 @@ static bool needs_operator(const struct sim *sim, const struct protocol *p)
     case RANK_REASON_NOT_FINAL:
     case RANK_REASON_HOLDER_ABSENT:
     case RANK_REASON_LAG:
+    case RANK_REASON_AOF_INCOMPLETE:
         break;
     }
     return false;
@@ -88,11 +97,12 @@ void operator_switchover(struct sim *sim, int to)
 
 /*
  * Makes servers accept connections again where needed. A primary that refuses its daemon can be
- * neither paused nor resumed, and any such server may be the one an election or handover waits for.
+ * neither paused nor resumed, and any such server may be the one that an election, a handover or a
+ * change of the servers waits for.
  */
 static void fix_refusals(struct sim *sim)
 {
-    bool waits = false;
+    bool waits = !gate_counts_all_servers(sim);
 
     for (int i = 0; i < sim->nodes; i++) {
         const struct protocol *p = &sim->node[i].watch.protocol;
@@ -103,6 +113,28 @@ static void fix_refusals(struct sim *sim)
     for (int i = 0; i < sim->nodes; i++)
         if (waits || sim->node[i].server.role == MEMBER_ROLE_PRIMARY)
             sim->node[i].server.refuses_until = sim->now;
+}
+
+static void write_off(struct sim *sim, int node, int about)
+{
+    sim_trace(sim, node, "operator: writes off n%d", about + 1);
+    sim->node[about].written_off = true;
+    ring_send_request(sim, node, REDIS_MESSAGE_GIVE_UP, about);
+    sim->totals.needed_operator |= sim->healed;
+}
+
+/* Follows the advice of the finding replica-not-counted, for a node that reports having no vote. */
+void operator_restore_votes(struct sim *sim)
+{
+    for (int i = 0; i < sim_servers(sim); i++) {
+        const struct protocol *p = &sim->node[i].watch.protocol;
+
+        if (!sim->node[i].up || !sim->node[i].watch.running || p->record.vote.is_valid)
+            continue;
+        for (int lost = 0; lost < sim_servers(sim); lost++)
+            if (sim->node[lost].gone && protocol_is_retained(p, (uint32_t)lost + 1))
+                write_off(sim, i, lost);
+    }
 }
 
 /* Writes off a powered-off node that blocks an election, or else may force a promotion. */
@@ -123,14 +155,16 @@ void operator_visit(struct sim *sim)
         return;
     const struct protocol *p = &sim->node[node].watch.protocol;
     int about = (int)p->election.rank.node - 1;
-    if (p->election.rank.reason == RANK_REASON_HOLDER_ABSENT && !sim->node[about].up) {
-        sim_trace(sim, node, "operator: writes off n%d", about + 1);
-        sim->node[about].written_off = sim->loss_accepted = true;
-        ring_send_request(sim, node, REDIS_MESSAGE_GIVE_UP, about);
+    bool awaits_node = p->election.rank.reason == RANK_REASON_HOLDER_ABSENT ||
+                       p->election.rank.reason == RANK_REASON_NO_PROOF;
+    if (awaits_node && !sim->node[about].up) {
+        sim->loss_accepted = true;
+        write_off(sim, node, about);
     } else if (sim->healed ? needs_operator(sim, p) : sim_chance(sim, 50)) {
         sim_trace(sim, node, "operator: force, reason %d about n%d", p->election.rank.reason,
                   about + 1);
         sim->loss_accepted = true;
         ring_send_request(sim, node, REDIS_MESSAGE_FORCE, node);
+        sim->totals.needed_operator |= sim->healed;
     }
 }

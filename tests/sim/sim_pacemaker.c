@@ -329,9 +329,8 @@ static bool is_dead(const struct sim *sim, int node)
 
     if (!n->server.up || server_runs(sim, node))
         return !n->server.up;
-    return n->watch.running && !n->watch.frozen
-               ? n->watch.protocol.server.state == MEMBER_SERVER_HUNG
-               : sim->now > n->server.replied_at + 4 * SECOND;
+    return n->watch.running && !n->watch.frozen ? protocol_may_kill(&n->watch.protocol)
+                                                : sim->now > n->server.replied_at + 4 * SECOND;
 }
 
 /* Returns true if the monitor fails: the server is dead, deposed or in the wrong role. */

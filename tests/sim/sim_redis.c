@@ -148,9 +148,14 @@ void server_start(struct sim *sim, int node)
     server->stream = server->disk_stream;
     server->length = server->disk_length;
     server->saved_at = sim->now;
+    server->had_files = server->disk_stream >= 0;
+    server->rewrites_until = 0;
     server->files = sim->persistence == SIM_AOF && server->files_lost ? PROTOCOL_FILES_TRUNCATED
                     : server->saved                                   ? PROTOCOL_FILES_CLEAN
                                                                       : PROTOCOL_FILES_UNCLEAN;
+    /* Damage that the agent cannot notice is outside the guarantee of durable epochs. */
+    if (sim->syncs_every_write && server->is_truncated)
+        server->files = PROTOCOL_FILES_TRUNCATED;
     if (server->stream < 0) {
         server->stream = stream_new(sim, -1, 0);
         server->length = 0;
@@ -159,6 +164,7 @@ void server_start(struct sim *sim, int node)
         server->stream = stream_new(sim, server->stream, server->length);
         sim->stream[server->stream].shift = server->length;
     }
+    server->backlog_start = server->length;
     server->loading = sim->stream[server->stream].length > 0 && sim_chance(sim, 50);
     if (server->loading)
         sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 3 * SECOND), EV_LOADED, node)->a =
@@ -175,6 +181,18 @@ static bool is_fresh(const struct sim *sim, int node)
     uint16_t last = sim->stream[server->disk_stream].write[server->disk_length - 1];
 
     return last == SIM_PING || sim->write[last].at + SECOND > sim->now;
+}
+
+/* Records what the AOF has now. Redis stops writing it from a full sync until the next rewrite. */
+void server_sync_aof(struct sim *sim, int node)
+{
+    struct sim_server *server = &sim->node[node].server;
+
+    if (sim->persistence != SIM_AOF || server->emptied || sim->now < server->aof_complete_at)
+        return;
+    server->is_truncated = server->is_truncated && !server->live;
+    server->disk_stream = server->stream;
+    server->disk_length = server->length;
 }
 
 /* Determines what the data files contain after the process exits. */
@@ -199,9 +217,8 @@ static void keep_on_disk(struct sim *sim, int node, bool clean, bool power)
             sim->save_interrupted = sim->save_interrupted || clean;
             break;
         }
-        server->disk_stream = server->stream;
-        server->disk_length = server->length;
-        if (!power)
+        server_sync_aof(sim, node);
+        if (!power || sim->syncs_every_write || server->emptied)
             break;
         while (server->disk_length > 0 && is_fresh(sim, node) && sim_chance(sim, 80))
             server->disk_length--; /* appendfsync everysec */
@@ -314,9 +331,14 @@ void server_promoted(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
     struct sim_stream *stream = &sim->stream[server->stream];
+    const struct redis_timeline *timeline =
+        protocol_newest_timeline(&sim->node[node].watch.protocol);
 
     if (sim->node[node].watch.protocol.server.snapshot.run != server->run)
         return; /* The epoch was for a previous process. */
+    sim_trace(sim, node, "EPOCH %llu, proof %d, %u servers, durable %d",
+              (unsigned long long)timeline->epoch, timeline->proof, timeline->servers.count,
+              timeline->is_durable);
     if (!server->epoch_pending)
         loss_record_promotion(sim, node, check_is_forced(&sim->node[node]));
     if (!server->epoch_pending && check_is_of_no_epoch(sim, server->stream))
@@ -412,8 +434,13 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->loading = server->loading;
     snapshot->empty = server->loading || server->length == 0;
     snapshot->is_persistent = sim->persistence != SIM_NOTHING;
-    snapshot->aof = snapshot->from_aof = sim->persistence == SIM_AOF;
-    snapshot->saving = sim->now < server->aof_complete_at;
+    snapshot->from_aof = sim->persistence == SIM_AOF;
+    snapshot->aof = snapshot->from_aof && !server->emptied;
+    snapshot->syncs_every_write = sim->syncs_every_write;
+    snapshot->saving = sim->now < MAX(server->aof_complete_at, server->rewrites_until);
+    snapshot->rewrite = snapshot->saving ? PROTOCOL_REWRITE_ANY : PROTOCOL_REWRITE_NONE;
+    snapshot->stored_s = server->had_files;
+    snapshot->backlog_start = server->backlog_start - stream->shift + 1;
     snapshot->saved_s = server->saved_at;
     snapshot->files = server->files;
     snapshot->eligible = sim->now >= server->rejects_until && !pacemaker_awaits_fencing(sim, node);

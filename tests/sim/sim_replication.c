@@ -90,6 +90,7 @@ static void synced(struct sim *sim, const struct sim_event *event)
     if (event->a != replica->link_generation || !replica->up || primary < 0)
         return;
     struct sim_server *from = &sim->node[primary].server;
+    server_sync_aof(sim, event->node);
     bool is_same_primary = from->up && from->run == event->b && from->role == MEMBER_ROLE_PRIMARY;
     bool can_load = server_runs(sim, event->node) && !replica->disk_full &&
                     sim->now >= replica->sync_fails_until;
@@ -103,7 +104,7 @@ static void synced(struct sim *sim, const struct sim_event *event)
         sim_at(sim, sim->now + SECOND, EV_CONNECT, event->node)->a = event->a;
         return;
     }
-    replica->length = (uint32_t)event->c;
+    replica->backlog_start = replica->length = (uint32_t)event->c;
     link_up(sim, event->node, primary, false);
     if (sim->persistence == SIM_RDB) {
         replica->disk_stream = replica->stream; /* A full sync leaves its RDB file on disk. */
@@ -274,6 +275,17 @@ static void append(struct sim *sim, int node, bool wait)
     propagate(sim, node, sim->write_count++, wait);
 }
 
+/* Returns true if the primary's node has rebooted, so that it resets the replica's connection. */
+static bool is_link_stale(const struct sim *sim, int node)
+{
+    const struct sim_server *server = &sim->node[node].server;
+
+    if (server->link != MEMBER_LINK_UP || !redis_connected(sim, node, server->upstream))
+        return false;
+    return accepts_replicas(sim, server->upstream) &&
+           sim->node[server->upstream].server.stream != server->stream;
+}
+
 /* Runs the server's replication tasks, once per second. */
 static void cron(struct sim *sim, const struct sim_event *event)
 {
@@ -285,6 +297,8 @@ static void cron(struct sim *sim, const struct sim_event *event)
     if (is_responsive && server->link == MEMBER_LINK_UP &&
         !sim->node[server->upstream].server.paused)
         send_ack(sim, event->node);
+    if (is_responsive && is_link_stale(sim, event->node))
+        sim_at(sim, sim->now, EV_LINK_DOWN, event->node)->a = server->link_generation;
     /* A primary sends PING about every 10 s. In a handover, the worst case of 1 s is used. */
     bool hands_over = sim->node[event->node].watch.protocol.role.state >= PROTOCOL_PAUSING;
     bool may_ping = is_responsive && server->role == MEMBER_ROLE_PRIMARY;
@@ -371,6 +385,8 @@ bool server_event(struct sim *sim, const struct sim_event *event)
             server->disk_length = server->length;
             server->saved_at = sim->now;
         }
+        if (sim->syncs_every_write)
+            server->rewrites_until = sim->now + sim_below(sim, SECOND);
         sim_at(sim, sim->now + sim_delay(sim, SECOND, 20 * SECOND), EV_SNAPSHOT, event->node);
         return true;
     }

@@ -55,6 +55,7 @@ void report_violation(struct sim *sim, uint64_t seed, const struct sim_options *
 void totals_add(struct sim_totals *sum, const struct sim_totals *more)
 {
     sum->promotions += more->promotions;
+    sum->needed_operator += more->needed_operator;
     sum->interim_rings += more->interim_rings;
     for (int i = 0; i < DEFECTS; i++)
         sum->expected[i] += more->expected[i];
@@ -86,6 +87,7 @@ void report_losses(const struct sim_totals *totals, unsigned expected)
             printf("  %s: %" PRIu64 " writes in %" PRIu64 " schedules\n", classes[j],
                    mode->lost[j].writes, mode->lost[j].schedules);
     }
+    printf("an operator was needed in %" PRIu64 " schedules\n", totals->needed_operator);
     for (int i = 0; i < DEFECTS; i++)
         if (expected >> i & 1)
             printf("expected failure %s: %" PRIu64 " schedules violate '%s'\n", defect_names[i],

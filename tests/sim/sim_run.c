@@ -21,7 +21,10 @@ static void draw_shape(struct sim *sim)
     sim->options.nodes = sizes[sim_below(sim, sizeof(sizes))];
     sim->options.voters =
         sim_chance(sim, 50) ? 0 : (int)sim_below(sim, (uint64_t)sim->options.nodes);
-    if (sim->options.mix == MIX_PARTIAL && sim->options.nodes - sim->options.voters < 3) {
+
+    bool needs_three =
+        sim->options.mix == MIX_PARTIAL || sim->options.profile != PROFILE_ASYNCHRONOUS;
+    if (needs_three && sim->options.nodes - sim->options.voters < 3) {
         sim->options.nodes = 3;
         sim->options.voters = 0;
     }
@@ -130,6 +133,14 @@ static void draw_schedule(struct sim *sim)
     draw_timing(sim);
     if (sim->options.mix == MIX_PARTIAL)
         draw_layout(sim);
+    if (sim->options.profile != PROFILE_ASYNCHRONOUS) {
+        sim->vip.uses_gate = true;
+        sim->old_release = 0;
+    }
+    if (sim->options.profile == PROFILE_DURABLE) {
+        sim->persistence = SIM_AOF;
+        sim->syncs_every_write = true;
+    }
     fault_generate(sim);
 }
 
@@ -176,7 +187,7 @@ static void client(struct sim *sim)
         sim->settled_at = sim->now;
     }
     if (sim->healed && sim->now > sim->heal_at + 5 * SECOND && check_is_healthy(sim) &&
-        vip_is_settled(sim))
+        vip_is_settled(sim) && gate_counts_all_servers(sim))
         sim->ended = true;
 }
 

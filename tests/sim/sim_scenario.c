@@ -101,9 +101,11 @@ static void read_cluster(struct sim *sim, struct fields *fields)
     sim->requires_quorum = take_flag(fields, "requires_quorum");
     sim->demote_without_quorum = take_flag(fields, "demote_without_quorum");
     sim->lossless = take_flag(fields, "lossless");
+    sim->syncs_every_write = take_flag(fields, "fsync");
     sim->udpu = take_flag(fields, "udpu");
     sim->vip.layout = (enum sim_layout)take_name(fields, "layout", layout_names, LAYOUTS);
-    sim->vip.uses_gate = take_flag(fields, "synchronous");
+    sim->vip.uses_gate = take_flag(fields, "synchronous") ||
+                         (sim->options.profile != PROFILE_ASYNCHRONOUS && sim_servers(sim) >= 3);
     sim->has_client_network = take_flag(fields, "client_network");
     sim->checks_vip = take_flag(fields, "checks_vip");
     sim->sentinel = take_flag(fields, "sentinel");
@@ -230,6 +232,7 @@ static void print_cluster(const struct sim *sim)
     print_field("synchronous", sim->vip.uses_gate, 0);
     print_field("client_network", sim->has_client_network, 0);
     print_field("checks_vip", sim->checks_vip, 0);
+    print_field("fsync", sim->syncs_every_write, 0);
     print_field("udpu", sim->udpu, 0);
     print_field("sentinel", sim->sentinel, 0);
     print_field("impatient_operator", sim->impatient_operator, 0);

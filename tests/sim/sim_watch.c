@@ -106,6 +106,7 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     for (size_t i = 0; i < effects.count; i++)
         effect_execute(sim, node, &effects.effect[i]);
     write_cib(sim, node);
+    gate_after_event(sim, node);
     uint64_t wake = effects.wake_ms == UINT64_MAX
                         ? sim->now + SECOND
                         : effects.wake_ms * MS - n->clock_offset + n->clock_stopped;
@@ -125,6 +126,7 @@ void watch_start(struct sim *sim, int node)
                                      .down_after_ms = 1000,
                                      .node_down_after_ms = (uint32_t)(sim->node_down_after / MS),
                                      .session = sim->old_release >> node & 1 ? 0 : sim_random(sim),
+                                     .synchronous = sim->vip.uses_gate,
                                      .has_equal_votes = !sim->device,
                                      .priority = n->server.priority,
                                      .ring_change_ms = (uint32_t)(sim->ring_change / MS),
@@ -300,12 +302,14 @@ static void poll_sentinel(struct sim *sim, int node)
     watch_event(sim, node, &event);
 }
 
-/* Restarts a blocked daemon, as redis-watch does, if the node list has changed. */
+/* Restarts a blocked or synchronous daemon, as redis-watch does, if the node list has changed. */
 static void reload_node_list(struct sim *sim, int node)
 {
     const struct protocol *p = &sim->node[node].watch.protocol;
 
-    if (p->election.rank.verdict != RANK_BLOCKED || (int)p->config.node_count == sim->listed)
+    bool needs_list = p->election.rank.verdict == RANK_BLOCKED || sim->vip.uses_gate;
+
+    if (!needs_list || (int)p->config.node_count == sim->listed)
         return;
     watch_end(sim, node);
     sim_at(sim, sim->now + sim_delay(sim, 10 * MS, 60 * MS), EV_WATCH_RESTART, node);

@@ -258,8 +258,14 @@ static void enable_heartbeats(uint32_t node_down_after_ms)
     report_everywhere("link-state=1");
 }
 
+static void set_proof(enum redis_proof proof)
+{
+    facts.report.promotions[facts.report.promotion_count - 1].proof = proof;
+}
+
 static void enable_gates(void)
 {
+    facts.report.quorum_servers = 3;
     facts.wants_synchronous = true;
     for_each_node (node, &facts) {
         node->redis.gate =
@@ -510,8 +516,21 @@ static void report_reason(const char *name, char *reason)
     X(no_replica_seen_from_voter, DOWN, \
       "synchronous-replicas-missing | redis-stopped | redis-stopped | watch-unavailable", \
       enable_gates(); lose_watch(); stop_redis(n1); stop_redis(n3)) \
-    X(synchronous_failover, OK, "recent-failover counts_unacknowledged=yes", \
-      enable_gates(); add_promotion(REDIS_CAUSE_CRASHED, 2001, -1, 0)) \
+    X(synchronous_failover, OK, "recent-failover is_proven=yes", \
+      enable_gates(); add_promotion(REDIS_CAUSE_CRASHED, 2001, 0, 0); set_proof(REDIS_PROOF_GIVEN)) \
+    X(unproven_failover, OK, "promotion-unproven | recent-failover is_loss_unknown=yes", \
+      enable_gates(); add_promotion(REDIS_CAUSE_CRASHED, 2001, -1, 0); \
+      set_proof(REDIS_PROOF_MISSING)) \
+    X(no_proof, DOWN, "promotion-quorum-missing", \
+      block_election(RANK_REASON_NO_PROOF); n2->redis.awaited = true) \
+    X(aof_incomplete, DOWN, "successor-writing-aof", \
+      block_election(RANK_REASON_AOF_INCOMPLETE); n2->redis.awaited = true) \
+    X(hung_last_copy, DOWN, "last-copy-hung node=n2", \
+      n2->redis.is_hung = true; n2->redis.is_last_copy = true) \
+    X(replica_writes_aof, DEGRADED, "replica-not-counted is_writing_aof=yes", \
+      enable_gates(); n3->redis.vote = REPORT_VOTE_WRITING_AOF) \
+    X(mixed_releases, DEGRADED, "synchronous-upgrading", \
+      enable_gates(); facts.report.quorum_servers = 0) \
     X(link_down, DEGRADED, "replica-link-down address=192.0.2.12:6379", \
       n3->redis.status = PROTOCOL_STATUS_DISCONNECTED) \
     X(local_link_down, DEGRADED, "replica-link-down node=n1", \

@@ -15,6 +15,7 @@
 #define REPLICA(id, at) (&(struct barrier_position){.is_linked = true, .replid = id, .offset = at})
 #define SEALED(id, at)  (&(struct barrier_position){.replid = id, .offset = at})
 
+static const struct barrier_orders first_epoch = {.epoch = 1, .replid = "a", .required = 1};
 static struct barrier barrier;
 static int64_t now_us;
 static uint64_t ticket;
@@ -22,7 +23,7 @@ static uint64_t ticket;
 /* Completes a query to the local server. Returns true if that ends the session. */
 static bool query(const struct barrier_position *position)
 {
-    barrier_begin_query(&barrier);
+    barrier_ask_primary(&barrier);
     return barrier_on_primary(&barrier, position, now_us);
 }
 
@@ -39,70 +40,96 @@ static bool is_released(void)
     return barrier.released >= ticket;
 }
 
-/* Performs steps 2 and 3. Returns true if the latest reply has been released. */
+/* Completes a query to a replica. Returns true if the latest reply has been released. */
 static bool confirm(size_t replica, const struct barrier_position *position)
 {
+    barrier_ask_replica(&barrier, replica);
     barrier_on_replica(&barrier, replica, position);
-    assert_false(query(PRIMARY("a", barrier.offset)));
     return is_released();
 }
 
 /* Each test begins with a reply that waits for one replica to show offset 10. */
 static int setup(void **state)
 {
-    barrier = (struct barrier){.required = 1};
+    barrier = (struct barrier){0};
+    barrier_configure(&barrier, &first_epoch);
     now_us = 0;
-    query(PRIMARY("a", 0));
+    query(PRIMARY("a", 5));
     hold_at(10);
     return 0;
 }
 
-static void confirmations_make_a_majority(void **state)
-{
-    static const size_t expected[] = {1, 1, 1, 1, 2, 2, 3, 3};
-
-    for (size_t servers = 0; servers < sizeof(expected) / sizeof(expected[0]); servers++)
-        assert_int_equal(barrier_confirmations(servers), expected[servers]);
-}
-
-static void release_takes_three_steps(void **state)
+static void release_takes_two_steps(void **state)
 {
     assert_false(barrier_needs_primary(&barrier));
     assert_true(barrier_needs_replica(&barrier, 0));
-    barrier_on_replica(&barrier, 0, REPLICA("a", 10));
     assert_false(is_released());
+    assert_true(confirm(0, REPLICA("a", 10)));
     assert_false(barrier_needs_replica(&barrier, 1));
-    assert_true(barrier_needs_primary(&barrier));
-    query(PRIMARY("a", 10));
-    assert_true(is_released());
     assert_false(barrier_needs_primary(&barrier));
 }
 
 static void outstanding_query_is_not_step_1(void **state)
 {
-    assert_true(confirm(0, REPLICA("a", 10)));
-    barrier_begin_query(&barrier);
+    barrier_ask_primary(&barrier);
     ticket = barrier_hold(&barrier);
     barrier_on_primary(&barrier, PRIMARY("a", 10), now_us);
-    assert_false(is_released());
+    assert_false(confirm(0, REPLICA("a", 10)));
     assert_true(barrier_needs_primary(&barrier));
 }
 
-static void outstanding_query_is_not_step_3(void **state)
-{
-    barrier_begin_query(&barrier);
-    barrier_on_replica(&barrier, 0, REPLICA("a", 10));
-    barrier_on_primary(&barrier, PRIMARY("a", 10), now_us);
-    assert_false(is_released());
-    assert_true(barrier_needs_primary(&barrier));
-}
-
-static void confirmed_offset_needs_only_step_1(void **state)
+static void read_needs_a_later_query_to_a_replica(void **state)
 {
     assert_true(confirm(0, REPLICA("a", 10)));
-    barrier_on_replica(&barrier, 0, NULL);
+    barrier_ask_replica(&barrier, 0);
     hold_at(10);
-    assert_true(is_released());
+    barrier_on_replica(&barrier, 0, REPLICA("a", 10));
+    assert_false(is_released());
+    assert_true(barrier_needs_replica(&barrier, 0));
+    assert_true(confirm(0, REPLICA("a", 10)));
+}
+
+static void ended_epoch_is_never_served_again(void **state)
+{
+    assert_true(barrier_configure(&barrier, &(struct barrier_orders){.ended = 1}));
+    barrier_configure(&barrier, &first_epoch);
+    query(PRIMARY("a", 10));
+    assert_false(barrier.has_session);
+    assert_false(confirm(0, REPLICA("a", 10)));
+}
+
+static void released_offset_allows_for_an_earlier_gate(void **state)
+{
+    assert_int_equal(barrier.released_offset, 5);
+    confirm(0, REPLICA("a", 20));
+    hold_at(30);
+    assert_int_equal(barrier.released_epoch, 1);
+    assert_int_equal(barrier.released_offset, 10);
+}
+
+/* D5. */
+static void first_aof_after_a_full_sync_confirms_nothing(void **state)
+{
+    struct barrier_position *replica = REPLICA("a", 10);
+
+    barrier.orders.is_durable = true;
+    assert_false(confirm(0, replica));
+    replica->has_aof = replica->is_rewriting = true;
+    assert_false(confirm(0, replica));
+    replica->is_rewriting = false;
+    assert_true(confirm(0, replica));
+
+    replica->is_rewriting = true;
+    hold_at(replica->offset = 20);
+    assert_true(confirm(0, replica));
+    confirm(0, NULL); /* It restarts, and joins a snapshot that had begun at an earlier offset. */
+    hold_at(20);
+    assert_false(confirm(0, replica));
+    barrier.orders.on_disk[0] = 20;
+    assert_true(confirm(0, replica));
+    replica->backlog_start = 21;
+    hold_at(replica->offset = 30);
+    assert_false(confirm(0, replica));
 }
 
 static void replica_needs_replid_link_and_offset(void **state)
@@ -117,7 +144,7 @@ static void replica_needs_replid_link_and_offset(void **state)
 
 static void each_replica_counts_once(void **state)
 {
-    barrier.required = 2;
+    barrier.orders.required = 2;
     assert_false(confirm(0, REPLICA("a", 10)));
     assert_false(confirm(0, REPLICA("a", 11)));
     assert_true(confirm(BARRIER_REPLICAS_MAX - 1, REPLICA("a", 10)));
@@ -125,7 +152,7 @@ static void each_replica_counts_once(void **state)
 
 static void nothing_is_released_without_settings(void **state)
 {
-    barrier.required = 0;
+    assert_false(barrier_configure(&barrier, &(struct barrier_orders){0}));
     assert_false(confirm(0, REPLICA("a", 10)));
 }
 
@@ -135,10 +162,9 @@ static void session_ends_with_connection_role_or_replid(void **state)
 
     for (size_t i = 0; i < sizeof(replies) / sizeof(replies[0]); i++) {
         setup(state);
-        barrier_on_replica(&barrier, 0, REPLICA("a", 10));
         assert_true(query(replies[i]));
         assert_false(barrier.has_session);
-        assert_false(is_released());
+        assert_false(confirm(0, REPLICA("a", 10)));
         assert_false(query(NULL));
     }
 }
@@ -146,7 +172,8 @@ static void session_ends_with_connection_role_or_replid(void **state)
 static void new_session_forgets_confirmations(void **state)
 {
     assert_true(confirm(0, REPLICA("a", 10)));
-    assert_true(query(NULL));
+    assert_true(barrier_configure(
+        &barrier, &(struct barrier_orders){.epoch = 2, .replid = "b", .required = 1}));
     query(PRIMARY("b", 0));
     ticket = barrier_hold(&barrier);
     query(PRIMARY("b", 5));
@@ -156,19 +183,20 @@ static void new_session_forgets_confirmations(void **state)
 static void stall_lasts_while_replicas_are_late(void **state)
 {
     now_us = BARRIER_LIMIT_US - 1;
-    confirm(0, NULL);
+    query(PRIMARY("a", 10));
     assert_false(barrier.is_stalled);
     now_us++;
-    confirm(0, NULL);
+    query(PRIMARY("a", 10));
     assert_true(barrier.is_stalled);
     confirm(0, REPLICA("a", 10));
+    query(PRIMARY("a", 10));
     assert_false(barrier.is_stalled);
 }
 
 static void busy_primary_causes_no_stall(void **state)
 {
-    barrier_begin_query(&barrier);
-    barrier_on_replica(&barrier, 0, REPLICA("a", 10));
+    barrier_ask_primary(&barrier);
+    confirm(0, REPLICA("a", 10));
     barrier_on_primary(&barrier, PRIMARY("a", 20), BARRIER_LIMIT_US);
     assert_false(barrier.is_stalled);
 }
@@ -189,11 +217,12 @@ static void full_ring_releases_nothing_early(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test_setup(confirmations_make_a_majority, setup),
-        cmocka_unit_test_setup(release_takes_three_steps, setup),
+        cmocka_unit_test_setup(release_takes_two_steps, setup),
         cmocka_unit_test_setup(outstanding_query_is_not_step_1, setup),
-        cmocka_unit_test_setup(outstanding_query_is_not_step_3, setup),
-        cmocka_unit_test_setup(confirmed_offset_needs_only_step_1, setup),
+        cmocka_unit_test_setup(read_needs_a_later_query_to_a_replica, setup),
+        cmocka_unit_test_setup(ended_epoch_is_never_served_again, setup),
+        cmocka_unit_test_setup(released_offset_allows_for_an_earlier_gate, setup),
+        cmocka_unit_test_setup(first_aof_after_a_full_sync_confirms_nothing, setup),
         cmocka_unit_test_setup(replica_needs_replid_link_and_offset, setup),
         cmocka_unit_test_setup(each_replica_counts_once, setup),
         cmocka_unit_test_setup(nothing_is_released_without_settings, setup),

@@ -365,7 +365,7 @@ static void early_primary_that_cannot_write_steps_down(void **unused)
 }
 
 /* Makes the local server unresponsive, with node 3 as the second witness. */
-static void hang(void)
+static void fall_silent(void)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_SERVER_SILENT};
 
@@ -374,13 +374,29 @@ static void hang(void)
     inject_state(1050, 3, &peer[3]);
     event.silent_ms = 1500;
     inject(1051, event);
+}
+
+static void hang(void)
+{
+    fall_silent();
     assert_int_equal(machine.outgoing.server, MEMBER_SERVER_HUNG);
+}
+
+/* D3. The old primary has crashed, and the other replica has not caught up yet. */
+static void hung_primary_with_the_last_copy_is_spared(void **unused)
+{
+    promote_early();
+    fall_silent();
+    assert_true(machine.outgoing.is_last_copy);
+    assert_false(was_seen(PROTOCOL_EFFECT_KILL));
 }
 
 /* Pacemaker promotes another server without the demotion that would have killed this one. */
 static void hung_early_primary_is_killed_before_it_is_reported(void **unused)
 {
     promote_early();
+    peer[3].epoch = machine.own.epoch;
+    peer[3].offset = machine.own.offset;
     hang();
     assert_true(has_effect(PROTOCOL_EFFECT_KILL));
 }
@@ -479,6 +495,7 @@ int main(void)
         cmocka_unit_test(priority_0_server_hands_over_newest_data),
         cmocka_unit_test(recovered_epoch_file_is_no_approval),
         cmocka_unit_test(early_primary_that_cannot_write_steps_down),
+        cmocka_unit_test(hung_primary_with_the_last_copy_is_spared),
         cmocka_unit_test(hung_early_primary_is_killed_before_it_is_reported),
         cmocka_unit_test(promotion_waits_until_hung_primary_is_dead),
         cmocka_unit_test(hung_primary_is_killed_when_a_peer_claims),

@@ -301,6 +301,7 @@ static void verdict_survives_the_wire(void **unused)
     sent.state = machine.outgoing;
     sent.state.holder_count = REDIS_MEMBERS_MAX;
     sent.state.reachability.result_count = PATH_PEERS_MAX;
+    sent.state.newest.servers.count = QUORUM_SERVERS_MAX;
     length = redis_message_encode(&sent, bytes, sizeof(bytes));
     assert_true(length > 0);
     assert_int_equal(redis_message_decode(bytes, (size_t)length, &received), 0);

@@ -93,10 +93,12 @@ static void print_synchronous(FILE *out, const struct facts *facts)
 {
     enum synchronous_state state = facts_synchronous(facts);
     const struct gate_status *gate = facts_active_gate(facts);
+    const char *copies = facts->report.is_durable ? "disk" : "memory";
     const char *is_on = state == SYNCHRONOUS_ON ? "true" : "false";
 
     fprintf(out, ", \"synchronous\": %s", state == SYNCHRONOUS_UNKNOWN ? "null" : is_on);
     print_json_text(out, ", \"synchronous_state\": ", synchronous_state_names[state]);
+    print_json_text(out, ", \"copies\": ", gate ? copies : NULL);
     print_json_number(out, ", \"replicas_required\": ", gate ? (int64_t)gate->required : -1);
     print_json_number(out, ", \"replicas_confirming\": ", gate ? (int64_t)gate->linked : -1);
 }

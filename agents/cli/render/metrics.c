@@ -67,6 +67,21 @@ static double lost_bytes(const struct view *view)
     return if_known(lost > 0 || !may_have_lost, lost);
 }
 
+static double unproven_promotions(const struct view *view)
+{
+    const struct report *report = &view->facts->report;
+    double count = 0;
+
+    for (size_t i = 0; i < report->promotion_count; i++) {
+        const struct report_promotion *promotion = &report->promotions[i];
+
+        if (promotion->proof == REDIS_PROOF_MISSING &&
+            view->facts->now_s < promotion->when_s + LOSS_WINDOW_S)
+            count++;
+    }
+    return if_known(report->quorum_servers || count > 0, count);
+}
+
 static double failovers(const struct view *view)
 {
     const struct report *report = &view->facts->report;
@@ -254,6 +269,9 @@ static const struct metric {
      .of_resource = certificate_expiry_s},
     {"redis_ha_synchronous", "Whether synchronous mode is on and confirms writes.",
      .of_resource = is_synchronous},
+    {"redis_ha_unproven_promotions",
+     "Promotions in the last hour that may have lost acknowledged writes.",
+     .of_resource = unproven_promotions},
     {"redis_ha_gate_required_replicas", "Replicas that must confirm a write.",
      .of_gate = required_replicas},
     {"redis_ha_gate_confirming_replicas", "Replicas that can confirm a write.",

@@ -166,8 +166,9 @@ static void add_synchronous_mode(const struct facts *facts, struct strlist *line
     if (state == SYNCHRONOUS_ON)
         strlist_add(
             lines,
-            xasprintf("Synchronous mode is on: replies wait until %u servers have the write.",
-                      facts_active_gate(facts)->required + 1));
+            xasprintf("Synchronous mode is on: replies wait until %u servers have the write %s.",
+                      facts_active_gate(facts)->required + 1,
+                      facts->report.is_durable ? "on disk" : "in memory"));
     else if (facts->wants_synchronous && facts->watch != FACTS_RESPONDED)
         strlist_add(lines,
                     xstrdup("Synchronous mode is configured, but this node cannot verify it."));

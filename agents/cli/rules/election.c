@@ -46,6 +46,10 @@ static enum finding_id blocked_id(enum rank_reason reason)
         return FINDING_NEWEST_SERVER_UNUSABLE;
     case RANK_REASON_FILES_MISSING:
         return FINDING_DATA_FILES_MISSING;
+    case RANK_REASON_NO_PROOF:
+        return FINDING_PROMOTION_QUORUM_MISSING;
+    case RANK_REASON_AOF_INCOMPLETE:
+        return FINDING_SUCCESSOR_WRITING_AOF;
     case RANK_REASON_LAG:
         return FINDING_MAX_LAG_EXCEEDED;
     case RANK_REASON_UNRELATED_DATA:
@@ -60,7 +64,7 @@ static enum finding_id blocked_id(enum rank_reason reason)
 static bool is_about_one_node(enum finding_id id)
 {
     return id == FINDING_NEWEST_DATA_UNAVAILABLE || id == FINDING_NEWEST_SERVER_UNUSABLE ||
-           id == FINDING_DATA_FILES_MISSING;
+           id == FINDING_DATA_FILES_MISSING || id == FINDING_PROMOTION_QUORUM_MISSING;
 }
 
 static void describe_awaited_node(struct finding *finding, const struct facts_node *node)

@@ -96,7 +96,8 @@ static void report_promotion(const struct facts *facts, const struct report_prom
     bool began_earlier = is_failover(last) || promotion_was_slow(last);
     uint64_t began_s = last->when_s - (began_earlier ? last->downtime_ms / 1000 : 0);
     const char *backup = promotion_emptied_database(last) ? NULL : useful_backup(facts, last);
-    bool is_resolved = !backup && findings_state(findings) == SERVICE_OK;
+    bool is_resolved = !backup && findings_state(findings) == SERVICE_OK &&
+                       !findings_find(findings, FINDING_PROMOTION_UNPROVEN, NULL);
     struct finding *finding = findings_add(findings, FINDING_RECENT_FAILOVER, last->from);
 
     finding_set(finding, is_failover(last) ? "is_failover" : "is_other", finding_flag(true));
@@ -107,9 +108,10 @@ static void report_promotion(const struct facts *facts, const struct report_prom
     finding_set(finding, "backup", backup, "is_resolved", finding_flag(is_resolved));
     if (last->downtime_ms)
         finding_set(finding, "downtime", format_downtime(last));
-    if (is_failover(last) && last->lost != 0 && facts_synchronous(facts) == SYNCHRONOUS_ON)
-        finding_set(finding, "counts_unacknowledged", finding_flag(true));
-    describe_loss(finding, facts, last);
+    if (last->proof == REDIS_PROOF_GIVEN)
+        finding_set(finding, "is_proven", finding_flag(true));
+    else
+        describe_loss(finding, facts, last);
 }
 
 static bool has_more_keys_than_primary(const struct facts *facts, const struct facts_node *node)
@@ -129,10 +131,27 @@ static void report_empty_database(const struct facts *facts, const struct report
                  "no_persistence", finding_flag(!was_chosen && facts->lacks_persistence));
 }
 
+/* A later promotion does not bring those writes back, so it does not end this finding. */
+static void report_unproven(const struct facts *facts, struct findings *findings)
+{
+    for (size_t i = facts->report.promotion_count; i-- > 0;) {
+        const struct report_promotion *promotion = &facts->report.promotions[i];
+
+        if (promotion->proof != REDIS_PROOF_MISSING || facts->now_s >= promotion->when_s + RECENT_S)
+            continue;
+        findings_add(findings, FINDING_PROMOTION_UNPROVEN, NULL, "candidate", promotion->to, "time",
+                     format_time(promotion->when_s, facts->now_s));
+        return;
+    }
+}
+
 void rule_recent_promotion(const struct facts *facts, struct findings *findings)
 {
     const struct report_promotion *last = facts_last_promotion(&facts->report);
 
+    report_unproven(facts, findings);
+    while (last->cause == REDIS_CAUSE_RECONFIGURED && last > facts->report.promotions)
+        last--;
     if (!facts_active_primary(facts) || !last->when_s || facts->now_s >= last->when_s + RECENT_S)
         return;
     if (promotion_emptied_database(last))

@@ -61,6 +61,18 @@ void rule_primary_gate(const struct facts *facts, struct findings *findings)
         findings_add(findings, FINDING_GATE_STARTING, primary->name);
 }
 
+static void report_uncounted_replica(const struct facts_node *node, struct findings *findings)
+{
+    static const char *const reasons[REPORT_VOTES] = {
+        [REPORT_VOTE_JOINING] = "is_joining",         [REPORT_VOTE_MISSING] = "has_no_vote",
+        [REPORT_VOTE_WRITING_AOF] = "is_writing_aof", [REPORT_VOTE_NO_FSYNC] = "lacks_fsync",
+        [REPORT_VOTE_INCOMPLETE] = "is_incomplete",
+    };
+
+    findings_add(findings, FINDING_REPLICA_NOT_COUNTED, node->name, reasons[node->redis.vote],
+                 finding_flag(true));
+}
+
 void rule_replica_gate(const struct facts *facts, const struct facts_node *node,
                        struct findings *findings)
 {
@@ -69,6 +81,8 @@ void rule_replica_gate(const struct facts *facts, const struct facts_node *node,
     /* A gate also fails when its server does, which other rules report. */
     if (gate && gate->state == GATE_FAILED && facts_is_replicating(node))
         report_failed_gate(node, findings);
+    if (node->redis.vote != REPORT_VOTE_COUNTS && facts_is_replicating(node))
+        report_uncounted_replica(node, findings);
 }
 
 /* A replica that the gate cannot query looks healthy, but confirms nothing. */
@@ -110,6 +124,8 @@ void rule_synchronous(const struct facts *facts, struct findings *findings)
         return;
     switch (facts_synchronous(facts)) {
     case SYNCHRONOUS_ON:
+        if (!facts->report.quorum_servers)
+            findings_add(findings, FINDING_SYNCHRONOUS_UPGRADING, NULL);
         report_blocked_ports(facts, findings);
         report_unqueried_replica(facts, findings);
         break;

@@ -135,6 +135,11 @@ void rule_writes(const struct facts *facts, struct findings *findings)
 
     if (!primary)
         return;
+    if (primary->redis.is_last_copy) {
+        finding_escalate(findings_add(findings, FINDING_LAST_COPY_HUNG, primary->name),
+                         SERVICE_DOWN);
+        return;
+    }
     if (primary->redis.is_hung) {
         finding_escalate(findings_add(findings, FINDING_PRIMARY_UNRESPONSIVE, primary->name,
                                       "is_managed", finding_flag(is_managed(facts))),

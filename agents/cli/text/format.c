@@ -127,7 +127,7 @@ const char *format_keys(uint64_t keys)
 
 bool promotion_emptied_database(const struct report_promotion *promotion)
 {
-    return !promotion->keys && promotion->keys_before;
+    return !promotion->keys && promotion->keys_before && promotion->proof != REDIS_PROOF_GIVEN;
 }
 
 const char *format_loss(const struct report_promotion *promotion)
@@ -174,8 +174,9 @@ const char *format_cause(const struct report_promotion *promotion)
         [REDIS_CAUSE_LOST] = "%s lost power or its network connection",
         [REDIS_CAUSE_FORCED] = "forced by an operator",
         [REDIS_CAUSE_STAYED] = "the primary resumed after the other nodes had declared it failed",
-        [REDIS_CAUSE_FULL] =
-            "%s could not accept writes (full disk, maxmemory, or a failed redis-gate)",
+        [REDIS_CAUSE_FULL] = "%s could not accept writes (full disk or maxmemory)",
+        [REDIS_CAUSE_GATE] = "redis-gate on %s failed",
+        [REDIS_CAUSE_RECONFIGURED] = "synchronous mode was switched, or its servers changed",
         [REDIS_CAUSE_DETACHED] = "%s was partitioned or demoted",
         [REDIS_CAUSE_UNREACHABLE] = "%s was unreachable for clients",
         [REDIS_CAUSE_KILLED] = "Redis on %s was killed because its writes could not be paused",

@@ -11,6 +11,14 @@
 #define DAY_S 86400
 #define ROW   "%-12s  %-*s  %*s  %13s  %s\n"
 
+static const struct {
+    const char *text, *json;
+} proofs[] = {
+    [REDIS_PROOF_NOT_NEEDED] = {"", "null"},
+    [REDIS_PROOF_GIVEN] = {"; no acknowledged write was lost", "true"},
+    [REDIS_PROOF_MISSING] = {"; acknowledged writes may be lost", "false"},
+};
+
 static void print_table(const struct report *report)
 {
     int width = (int)strlen("PRIMARY"), downtime_width = (int)strlen("DOWNTIME");
@@ -26,7 +34,8 @@ static void print_table(const struct report *report)
         /* Formatting the time relative to the next day puts a date in every row. */
         printf(ROW, format_time(promotion->when_s, promotion->when_s + DAY_S), width,
                format_role_change(promotion), downtime_width, format_downtime(promotion),
-               format_loss(promotion), format_cause(promotion));
+               format_loss(promotion),
+               text_format("%s%s", format_cause(promotion), proofs[promotion->proof].text));
     }
 }
 
@@ -44,6 +53,7 @@ static void print_promotions_json(const struct report *report)
                           promotion->downtime_ms ? (int64_t)promotion->downtime_ms : -1);
         print_json_number(stdout, ", \"lost_bytes\": ", promotion->lost);
         print_json_text(stdout, ", \"why\": ", redis_cause_names[promotion->cause]);
+        printf(", \"proven\": %s", proofs[promotion->proof].json);
         fputs(i ? "}, " : "}", stdout);
     }
     puts("]}");

@@ -184,11 +184,15 @@ static bool has_rejoined(const struct maintenance_lock *lock, const struct repor
     /* A restarted server that had rejected writes is about to get a full sync. */
     if (!was_promoted && node->comparison.has_rejected_writes)
         return false;
+    if (node->vote == REPORT_VOTE_JOINING || node->vote == REPORT_VOTE_WRITING_AOF)
+        return false;
     return lock->tolerates_paused_primary || cli_accepts_writes(report);
 }
 
 static bool is_making_progress(const struct report_node *node)
 {
+    if (node->vote == REPORT_VOTE_WRITING_AOF && node->status == PROTOCOL_STATUS_REPLICA)
+        return true;
     return node->status == PROTOCOL_STATUS_LOADING || node->status == PROTOCOL_STATUS_SYNCING;
 }
 

@@ -150,9 +150,10 @@ static const char *find_incident(const struct restart *run, const struct report 
         return text_format("%s has lost quorum.", report->node);
     for (size_t i = 0; i < report->promotion_count; i++) {
         const struct report_promotion *promotion = &report->promotions[i];
-        bool is_clean_switchover = promotion->cause == REDIS_CAUSE_MOVED && promotion->lost == 0;
+        bool is_planned =
+            promotion->cause == REDIS_CAUSE_MOVED || promotion->cause == REDIS_CAUSE_RECONFIGURED;
 
-        if (promotion->when_s > run->last_promotion_s && !is_clean_switchover)
+        if (promotion->when_s > run->last_promotion_s && (!is_planned || promotion->lost))
             return text_format(
                 "there was a failover to %s during the restart (%s). `redis-ha history` "
                 "shows whether writes were lost.",
@@ -271,7 +272,7 @@ static bool is_dispensable(const struct report *report, const char *name)
 
     if (!primary || !node || primary->gate.state != GATE_OPEN)
         return true;
-    if (node != primary && !cli_is_replicating(report, node))
+    if (node != primary && (!cli_is_replicating(report, node) || node->vote > REPORT_VOTE_JOINING))
         return true;
     return primary->gate.linked > primary->gate.required;
 }

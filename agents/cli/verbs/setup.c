@@ -575,9 +575,6 @@ static void print_profile_note(const struct plan *plan)
               stderr);
     else
         fputs("It also sets `appendonly yes` and `appendfsync always`.\n", stderr);
-    fputs("This profile is incomplete: two overlapping failures can still lose acknowledged "
-          "writes.\n",
-          stderr);
 }
 
 static void print_instructions(const struct plan *plan)

@@ -54,6 +54,8 @@ static bool is_eligible(const struct report_node *node)
 {
     if (node->gate.state == GATE_FAILED || node->path.is_unfit_as_primary)
         return false;
+    if (node->vote == REPORT_VOTE_WRITING_AOF)
+        return false;
     return is_connected_replica(node) && node->priority != 0;
 }
 
@@ -130,6 +132,9 @@ static int refuse_target(const struct switchover *run, const struct report_node 
         return cli_refuse(
             "redis-gate on %s has failed, so clients could not write there. See redis-ha status.",
             node->name);
+    if (is_connected_replica(node) && node->vote == REPORT_VOTE_WRITING_AOF)
+        return cli_refuse("%s is still writing its AOF. Try again when it has finished.",
+                          node->name);
     if (is_connected_replica(node) && node->path.is_unfit_as_primary)
         return cli_refuse("port %d is blocked on %s, or was a moment ago, so clients could not "
                           "write there. See redis-ha status.",

@@ -18,10 +18,11 @@ const char *const gate_state_names[] = {
 char *gate_status_write(const struct gate_status *status)
 {
     return xasprintf("%s %d %" PRIu32 " %" PRIu32 " %" PRIu32 " %" PRIu64 " %" PRIu64 " %" PRIu64
-                     " %" PRIu64 " %" PRIu64 " %d :%.*s",
+                     " %" PRIu64 " %" PRIu64 " %d %" PRIu64 " %" PRIu64 " %" PRIu64 " :%.*s",
                      gate_state_names[status->state], status->port, status->required,
                      status->linked, status->clients, status->oldest_held_us, status->holds,
                      status->held_us, status->unanswered, status->age_ms, status->misses_primary,
+                     status->ended, status->released_epoch, status->released_offset,
                      (int)strcspn(status->problem, "\n"), status->problem);
 }
 
@@ -33,10 +34,11 @@ bool gate_status_read(const char *line, struct gate_status *status)
     int misses_primary = 0;
     int fields = sscanf(line,
                         "%15s %5d %" SCNu32 " %" SCNu32 " %" SCNu32 " %" SCNu64 " %" SCNu64
-                        " %" SCNu64 " %" SCNu64 " %" SCNu64 " %1d",
+                        " %" SCNu64 " %" SCNu64 " %" SCNu64 " %1d %" SCNu64 " %" SCNu64 " %" SCNu64,
                         state, &parsed.port, &parsed.required, &parsed.linked, &parsed.clients,
                         &parsed.oldest_held_us, &parsed.holds, &parsed.held_us, &parsed.unanswered,
-                        &parsed.age_ms, &misses_primary);
+                        &parsed.age_ms, &misses_primary, &parsed.ended, &parsed.released_epoch,
+                        &parsed.released_offset);
 
     if (fields < 10 || !problem)
         return false;
@@ -48,6 +50,7 @@ bool gate_status_read(const char *line, struct gate_status *status)
     /* The text reaches root's terminal, so it ends at the first unprintable character. */
     (void)sscanf(problem, ":%159[ -~]", parsed.problem);
     parsed.misses_primary = misses_primary;
+    parsed.knows_epochs = fields == 14;
     *status = parsed;
     return true;
 }

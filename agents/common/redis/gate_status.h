@@ -19,7 +19,7 @@ enum gate_state {
     GATE_REFUSED,  /* The parameter is set, but the layout has too few servers. No gate runs. */
     GATE_STARTING, /* The gate is being started or restarted. */
     GATE_FAILED,   /* The gate cannot be kept running, or cannot query its server. */
-    GATE_STANDBY,  /* The gate is running, and its server is not a primary. */
+    GATE_STANDBY,  /* The gate is running, and has no epoch to serve. */
     GATE_OPEN,     /* The gate relays clients to its primary. */
     GATE_STALLED,  /* Replicas have not confirmed in time, so the gate closes all clients. */
     GATE_STATES
@@ -39,6 +39,9 @@ struct gate_status {
     /* The age of this status on the reporting node. Nodes send it every second. */
     uint64_t age_ms;
     bool misses_primary; /* The primary's gate is open, but this node cannot connect to it. */
+    /* These are as in struct protocol_gate. The gate of release 1.1.0 does not know them. */
+    bool knows_epochs;
+    uint64_t ended, released_epoch, released_offset;
     /* Why the gate has failed, or why it cannot query a replica. This may be empty. */
     char problem[GATE_PROBLEM_SIZE];
 };

@@ -45,7 +45,9 @@
 /* This keyword introduces an endpoint probe. It is part of the wire format of release 1.0.0. */
 #define KEYWORD_ENDPOINT "way"
 
-#define PATH_FORMAT "path blocked=%u unfit=%u as_primary=%d inbound=%d outbound=%d port=%d host="
+#define VOTE_FORMAT   "vote state=%d last-copy=%d"
+#define QUORUM_FORMAT "quorum servers=%" PRIu32 " durable=%d"
+#define PATH_FORMAT   "path blocked=%u unfit=%u as_primary=%d inbound=%d outbound=%d port=%d host="
 
 const char *const report_status_names[] = {
     [PROTOCOL_STATUS_DOWN] = "down",       [PROTOCOL_STATUS_LOADING] = "loading",
@@ -65,8 +67,8 @@ const struct report_node *report_find(const struct report *report, const char *n
 
 bool report_is_handover(enum redis_cause cause)
 {
-    return cause == REDIS_CAUSE_MOVED || cause == REDIS_CAUSE_FULL ||
-           cause == REDIS_CAUSE_UNREACHABLE;
+    return cause == REDIS_CAUSE_MOVED || cause == REDIS_CAUSE_FULL || cause == REDIS_CAUSE_GATE ||
+           cause == REDIS_CAUSE_RECONFIGURED || cause == REDIS_CAUSE_UNREACHABLE;
 }
 
 static const char *name_or_dash(const char *name)
@@ -92,6 +94,8 @@ static void write_node(FILE *out, const struct report_node *node)
         fprintf(out, PATH_FORMAT "%s\n", node->path.blocked, node->path.unfit,
                 node->path.is_unfit_as_primary, node->path.is_inbound, node->path.is_outbound,
                 node->path.port, name_or_dash(node->path.host));
+    if (node->vote || node->is_last_copy)
+        fprintf(out, VOTE_FORMAT "\n", node->vote, node->is_last_copy);
     if (node->gate.state != GATE_OFF) {
         cleanup_free char *gate = gate_status_write(&node->gate);
 
@@ -144,8 +148,8 @@ char *report_write(const struct report *report)
         fprintf(out, "promotion %" PRIu64 " %d %" PRIu32 " %" PRId64 " %s %s", promotion->when_s,
                 promotion->cause, promotion->downtime_ms, promotion->lost,
                 name_or_dash(promotion->from), promotion->to);
-        fprintf(out, " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", promotion->keys,
-                promotion->keys_before, promotion->until_s, promotion->last_s);
+        fprintf(out, " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " proof=%d\n", promotion->keys,
+                promotion->keys_before, promotion->until_s, promotion->last_s, promotion->proof);
     }
     for (size_t i = 0; i < report->endpoint_count; i++)
         fprintf(out, KEYWORD_ENDPOINT " %s %s %d %d %" PRIu64 "\n", report->endpoints[i].node,
@@ -161,6 +165,8 @@ char *report_write(const struct report *report)
                 report->totals.switchovers, report->totals.downtime_ms);
     for (size_t i = 0; i < report->node_count; i++)
         report_write_comparison(out, report->nodes[i].name, &report->nodes[i].comparison);
+    if (report->quorum_servers)
+        fprintf(out, QUORUM_FORMAT "\n", report->quorum_servers, report->is_durable);
     write_heartbeats(out, &report->heartbeats);
     if (*report->obstacle)
         fprintf(out, "obstacle %s\n", report->obstacle);
@@ -196,7 +202,7 @@ static bool read_state(const char *line, struct report *report)
     clear_unknown(report->successor);
     report->is_down_since_exact = saw_end;
     report->state = (enum report_state)state;
-    report->reason = (enum rank_reason)enum_or_zero(reason, RANK_REASON_FILES_MISSING + 1);
+    report->reason = (enum rank_reason)enum_or_zero(reason, RANK_REASON_AOF_INCOMPLETE + 1);
     return state >= 0 && state < REPORT_STATES;
 }
 
@@ -270,6 +276,27 @@ static bool read_path(const char *line, struct report *report)
     return true;
 }
 
+static bool read_vote(const char *line, struct report *report)
+{
+    int vote, is_last_copy;
+
+    if (!report->node_count || sscanf(line, VOTE_FORMAT, &vote, &is_last_copy) != 2)
+        return false;
+    report->nodes[report->node_count - 1].vote = (enum report_vote)enum_or_zero(vote, REPORT_VOTES);
+    report->nodes[report->node_count - 1].is_last_copy = is_last_copy;
+    return true;
+}
+
+static bool read_quorum(const char *line, struct report *report)
+{
+    int is_durable;
+
+    if (sscanf(line, QUORUM_FORMAT, &report->quorum_servers, &is_durable) != 2)
+        return false;
+    report->is_durable = is_durable;
+    return true;
+}
+
 static bool read_gate(const char *line, struct report *report)
 {
     return report->node_count &&
@@ -305,22 +332,23 @@ static bool read_switchover(const char *line, struct report *report)
 static bool read_promotion(const char *line, struct report *report)
 {
     struct report_promotion *first = report->promotions, *promotion;
-    int cause;
+    int cause, proof = 0;
 
     if (report->promotion_count == ARRAY_SIZE(report->promotions))
         memmove(first, first + 1, --report->promotion_count * sizeof(*first));
     promotion = &first[report->promotion_count];
     if (sscanf(line,
                "promotion %" SCNu64 " %d %" SCNu32 " %" SCNd64 " %63s %63s %" SCNu64 " %" SCNu64
-               " %" SCNu64 " %" SCNu64,
+               " %" SCNu64 " %" SCNu64 " proof=%d",
                &promotion->when_s, &cause, &promotion->downtime_ms, &promotion->lost,
                promotion->from, promotion->to, &promotion->keys, &promotion->keys_before,
-               &promotion->until_s, &promotion->last_s) < 6)
+               &promotion->until_s, &promotion->last_s, &proof) < 6)
         return false;
     clear_unknown(promotion->from);
     promotion->cause = (enum redis_cause)enum_or_zero(cause, REDIS_CAUSE_LAST + 1);
+    promotion->proof = (enum redis_proof)enum_or_zero(proof, REDIS_PROOF_MISSING + 1);
     /* A redis-watch of 1.0.0 reports 0 whenever it knows of no loss. */
-    if (promotion->lost == 0 && !report_is_handover(promotion->cause))
+    if (promotion->lost == 0 && !promotion->proof && !report_is_handover(promotion->cause))
         promotion->lost = -1;
     report->promotion_count++;
     return true;
@@ -403,6 +431,10 @@ static bool read_line(const char *line, struct report *report)
         return read_peer(line, report);
     if (str_starts(line, "path "))
         return read_path(line, report);
+    if (str_starts(line, "vote "))
+        return read_vote(line, report);
+    if (str_starts(line, "quorum "))
+        return read_quorum(line, report);
     if (str_starts(line, "gate "))
         return read_gate(line, report);
     if (str_starts(line, "heartbeats "))

@@ -107,6 +107,18 @@ struct report_heartbeats {
     bool has_equal_votes; /* There is no quorum device, and no node has more votes than another. */
 };
 
+/* Whether a server plays its full part in a synchronous epoch, or why it does not. */
+enum report_vote {
+    REPORT_VOTE_COUNTS,
+    REPORT_VOTE_JOINING, /* It is being added, or is catching up after a restart. */
+    /* With the following values, it confirms no writes. */
+    REPORT_VOTE_MISSING, /* Its node has lost its epoch file, or runs an older release. */
+    REPORT_VOTE_WRITING_AOF,
+    REPORT_VOTE_NO_FSYNC,
+    REPORT_VOTE_INCOMPLETE, /* It has rejected a write. */
+    REPORT_VOTES
+};
+
 /* Apart from `name` and `presence`, the fields have the last values that the node has sent. */
 struct report_node {
     char name[REPORT_NAME_SIZE]; /* The node ID if the node was removed from the cluster. */
@@ -129,6 +141,8 @@ struct report_node {
     struct report_peer peer;
     struct report_path path;
     struct gate_status gate;
+    enum report_vote vote;
+    bool is_last_copy; /* The server is hung, but is not killed. */
 };
 
 struct report_promotion {
@@ -136,12 +150,13 @@ struct report_promotion {
     char to[REPORT_NAME_SIZE];
     char from[REPORT_NAME_SIZE]; /* Empty if there was no previous primary. */
     enum redis_cause cause;
-    uint32_t downtime_ms; /* Write downtime, or 0 if unknown. */
-    int64_t lost;         /* Bytes of writes that the new primary lacks, or -1 if unknown. */
-    uint64_t keys;        /* Keys on the new primary when it was promoted. */
-    uint64_t keys_before; /* Keys on the previous primary when it was last seen. */
-    uint64_t until_s;     /* The new primary has every write up to this time. */
-    uint64_t last_s;      /* The time of the last write to the previous primary. */
+    enum redis_proof proof; /* With REDIS_PROOF_GIVEN, `lost` counts only acknowledged writes. */
+    uint32_t downtime_ms;   /* Write downtime, or 0 if unknown. */
+    int64_t lost;           /* Bytes of writes that the new primary lacks, or -1 if unknown. */
+    uint64_t keys;          /* Keys on the new primary when it was promoted. */
+    uint64_t keys_before;   /* Keys on the previous primary when it was last seen. */
+    uint64_t until_s;       /* The new primary has every write up to this time. */
+    uint64_t last_s;        /* The time of the last write to the previous primary. */
 };
 
 /* The result of a node's last attempt to connect to a virtual IP the way clients do. */
@@ -173,7 +188,9 @@ struct report {
     /* The most recent promotion comes last. */
     size_t promotion_count;
     struct report_promotion promotions[PROTOCOL_TIMELINES];
-    bool has_totals; /* False for release 1.0.0, and until the epoch file has been read. */
+    uint32_t quorum_servers; /* The servers of the newest epoch; 0 unless that is synchronous. */
+    bool is_durable;         /* That epoch acknowledges writes only when they are on disk. */
+    bool has_totals;         /* False for release 1.0.0, and until the epoch file has been read. */
     struct redis_totals totals;
     size_t endpoint_count;
     struct report_endpoint_probe endpoints[REPORT_PROBES_MAX];

@@ -29,7 +29,7 @@ enum redis_watch_state {
     REDIS_WATCH_PAUSED,     /* The server is a primary whose writes have been paused for a while. */
     REDIS_WATCH_NO_PRIMARY, /* There has been no primary for a while. */
     REDIS_WATCH_ELECTED,    /* A server has been elected, but Pacemaker has not promoted it yet. */
-    REDIS_WATCH_HUNG,       /* Two witnesses get no response from the server. */
+    REDIS_WATCH_HUNG,       /* Two witnesses get no response, and the server may be killed. */
     REDIS_WATCH_DEPOSED,    /* The server is a primary whose epoch has ended. */
     /* The server permanently rejects a required command. redis-watch may not be running. */
     REDIS_WATCH_REJECTING,

@@ -1,48 +1,66 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Each reply of the primary is step 1 for the newest tickets, and step 3 for older ones. The
- * batches in between wait for replicas.
+ * Each reply of the primary closes a batch of tickets, which then waits for the replicas. They are
+ * asked again even if the offset is unchanged, as in Raft's ReadIndex: that they are still linked
+ * shows that no successor had been promoted when the reply was read.
  */
 #include "gate/core/barrier.h"
 
 #include <string.h>
+#include <sys/param.h>
 
-size_t barrier_confirmations(size_t servers)
+/* ---- Sessions ---- */
+
+static bool has_epoch(const struct barrier *barrier)
 {
-    return servers < 2 ? 1 : servers / 2;
+    return barrier->orders.epoch > barrier->orders.ended;
 }
 
-static size_t count_replicas_at(const struct barrier *barrier, int64_t offset)
+static bool is_of_epoch(const struct barrier *barrier, const struct barrier_position *position)
 {
-    size_t count = 0;
-
-    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
-        if (barrier->replica_offset[i] >= offset)
-            count++;
-    }
-    return count;
+    if (!position || !has_epoch(barrier))
+        return false;
+    return position->offset >= 0 && strcmp(position->replid, barrier->orders.replid) == 0;
 }
 
-/* Returns the highest offset that enough replicas have shown, or BARRIER_NO_OFFSET. */
-static int64_t replicated_offset(const struct barrier *barrier)
+static void begin_session(struct barrier *barrier, int64_t offset)
 {
-    int64_t highest = BARRIER_NO_OFFSET;
-
-    if (!barrier->has_session || !barrier->required)
-        return highest;
-    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
-        int64_t offset = barrier->replica_offset[i];
-
-        if (offset > highest && count_replicas_at(barrier, offset) >= barrier->required)
-            highest = offset;
-    }
-    return highest;
+    barrier->has_session = true;
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++)
+        barrier->replica[i] = (struct barrier_replica){.offset = BARRIER_NO_OFFSET};
+    if (barrier->released_epoch == barrier->orders.epoch)
+        return;
+    /* An earlier gate may have released anything that the server has by now. */
+    barrier->released_epoch = barrier->orders.epoch;
+    barrier->released_offset = offset;
 }
 
-size_t barrier_linked_replicas(const struct barrier *barrier)
+static bool end_session(struct barrier *barrier)
 {
-    return barrier->has_session ? count_replicas_at(barrier, 0) : 0;
+    bool had_session = barrier->has_session;
+
+    barrier->has_session = false;
+    barrier->is_stalled = false;
+    barrier->count = 0;
+    return had_session;
 }
+
+bool barrier_configure(struct barrier *barrier, const struct barrier_orders *orders)
+{
+    uint64_t ended = MAX(barrier->orders.ended, orders->ended);
+    bool is_new_epoch = orders->epoch > barrier->orders.epoch;
+
+    if (orders->epoch >= barrier->orders.epoch)
+        barrier->orders = *orders;
+    else
+        barrier->orders.required = 0;
+    barrier->orders.ended = ended;
+    if (is_new_epoch) /* An outstanding query may show an offset from before the epoch. */
+        barrier->asked = 0;
+    return (is_new_epoch || !has_epoch(barrier)) && end_session(barrier);
+}
+
+/* ---- Queries ---- */
 
 uint64_t barrier_hold(struct barrier *barrier)
 {
@@ -51,118 +69,121 @@ uint64_t barrier_hold(struct barrier *barrier)
     return barrier->issued;
 }
 
-static bool is_oldest_batch_replicated(const struct barrier *barrier)
-{
-    return barrier->batch[barrier->first].offset <= replicated_offset(barrier);
-}
-
 bool barrier_needs_primary(const struct barrier *barrier)
 {
     if (!barrier->has_session)
-        return false;
-    if (barrier->issued > barrier->stamped)
-        return true;
-    return barrier->count > 0 && is_oldest_batch_replicated(barrier);
+        return has_epoch(barrier) && !barrier->asked;
+    return barrier->issued > barrier->stamped;
+}
+
+static size_t newest_index(const struct barrier *barrier)
+{
+    return (barrier->first + barrier->count - 1) % BARRIER_BATCHES_MAX;
+}
+
+static bool confirms(const struct barrier_replica *replica, const struct barrier_batch *batch)
+{
+    return replica->answered >= batch->ticket && replica->offset >= batch->offset;
 }
 
 bool barrier_needs_replica(const struct barrier *barrier, size_t replica)
 {
-    if (!barrier->count || barrier->replica_offset[replica] >= barrier->offset)
+    if (!barrier->count)
         return false;
-    return replicated_offset(barrier) < barrier->offset;
+    return !confirms(&barrier->replica[replica], &barrier->batch[newest_index(barrier)]);
 }
 
-void barrier_begin_query(struct barrier *barrier)
+void barrier_ask_primary(struct barrier *barrier)
 {
-    barrier->queries++;
-    barrier->replicated_at_query = replicated_offset(barrier);
+    barrier->asked = ++barrier->queries;
 }
 
-static void begin_session(struct barrier *barrier, const struct barrier_position *position)
+void barrier_ask_replica(struct barrier *barrier, size_t replica)
 {
-    barrier->has_session = true;
-    memcpy(barrier->replid, position->replid, sizeof(barrier->replid));
-    barrier->confirmed = BARRIER_NO_OFFSET;
+    barrier->replica[replica].asked = ++barrier->queries;
+}
+
+/* ---- Replies ---- */
+
+static size_t count_confirmations(const struct barrier *barrier, const struct barrier_batch *batch)
+{
+    size_t count = 0;
+
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++)
-        barrier->replica_offset[i] = BARRIER_NO_OFFSET;
+        count += confirms(&barrier->replica[i], batch);
+    return count;
 }
 
-static void end_session(struct barrier *barrier)
+size_t barrier_linked_replicas(const struct barrier *barrier)
 {
-    barrier->has_session = false;
-    barrier->is_stalled = false;
-    barrier->count = 0;
+    return barrier->has_session ? count_confirmations(barrier, &(struct barrier_batch){0}) : 0;
 }
 
-static struct barrier_batch *newest_batch(struct barrier *barrier)
-{
-    return &barrier->batch[(barrier->first + barrier->count - 1) % BARRIER_BATCHES_MAX];
-}
-
-/* Performs step 1. If the buffer is full, the newest batch grows, which can only delay it. */
-static void stamp(struct barrier *barrier, int64_t offset, int64_t now_us)
-{
-    bool has_same_offset = barrier->count > 0 && offset == barrier->offset;
-
-    if (!has_same_offset && barrier->count < BARRIER_BATCHES_MAX) {
-        barrier->count++;
-        newest_batch(barrier)->since_us = now_us;
-    }
-    newest_batch(barrier)->ticket = barrier->queries;
-    newest_batch(barrier)->offset = offset;
-    barrier->stamped = barrier->queries;
-    barrier->offset = offset;
-}
-
-/* Performs step 3. Replicas that have responded since the query was sent do not count yet. */
 static void release(struct barrier *barrier)
 {
-    if (barrier->replicated_at_query > barrier->confirmed)
-        barrier->confirmed = barrier->replicated_at_query;
-    while (barrier->count > 0 && barrier->batch[barrier->first].offset <= barrier->confirmed) {
-        barrier->released = barrier->batch[barrier->first].ticket;
+    while (barrier->count && barrier->orders.required) {
+        const struct barrier_batch *oldest = &barrier->batch[barrier->first];
+
+        if (count_confirmations(barrier, oldest) < barrier->orders.required)
+            return;
+        barrier->released = oldest->ticket;
+        barrier->released_offset = MAX(barrier->released_offset, oldest->offset);
         barrier->first = (barrier->first + 1) % BARRIER_BATCHES_MAX;
         barrier->count--;
     }
 }
 
-/* Returns true if the replicas are late. A primary that is busy with a script is waited for. */
-static bool are_replicas_overdue(const struct barrier *barrier, int64_t now_us)
+/* Closes a batch. If the buffer is full, the newest one grows, which can only delay it. */
+static void stamp(struct barrier *barrier, int64_t offset, int64_t now_us)
 {
-    if (!barrier->count || is_oldest_batch_replicated(barrier))
-        return false;
-    return now_us - barrier->batch[barrier->first].since_us >= BARRIER_LIMIT_US;
-}
-
-static bool has_session_replid(const struct barrier *barrier,
-                               const struct barrier_position *position)
-{
-    return strcmp(position->replid, barrier->replid) == 0;
+    if (barrier->count < BARRIER_BATCHES_MAX) {
+        barrier->count++;
+        barrier->batch[newest_index(barrier)].since_us = now_us;
+    }
+    barrier->batch[newest_index(barrier)].ticket = barrier->asked;
+    barrier->batch[newest_index(barrier)].offset = offset;
+    barrier->stamped = barrier->asked;
 }
 
 bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *position,
                         int64_t now_us)
 {
-    bool is_primary = position && position->is_primary && position->offset >= 0;
-
-    if (barrier->has_session && (!is_primary || !has_session_replid(barrier, position))) {
-        end_session(barrier);
-        return true;
-    }
-    if (!is_primary)
-        return false;
+    if (!is_of_epoch(barrier, position) || !position->is_primary || !barrier->asked)
+        return end_session(barrier);
     if (!barrier->has_session)
-        begin_session(barrier, position);
+        begin_session(barrier, position->offset);
     stamp(barrier, position->offset, now_us);
     release(barrier);
-    barrier->is_stalled = are_replicas_overdue(barrier, now_us);
+    /* Only the replicas have a time limit. A primary that is busy with a script is waited for. */
+    barrier->is_stalled =
+        barrier->count && now_us - barrier->batch[barrier->first].since_us >= BARRIER_LIMIT_US;
     return false;
+}
+
+/*
+ * Returns true if the replica's AOF has its offset. The first rewrite after a full sync looks like
+ * any other, but a full sync also begins a new backlog.
+ */
+static bool is_on_disk(const struct barrier_position *position, int64_t known_offset)
+{
+    if (!position->has_aof)
+        return false;
+    return !position->is_rewriting || (known_offset && position->backlog_start <= known_offset);
 }
 
 void barrier_on_replica(struct barrier *barrier, size_t replica,
                         const struct barrier_position *position)
 {
-    bool is_replicating = position && position->is_linked && has_session_replid(barrier, position);
+    struct barrier_replica *state = &barrier->replica[replica];
+    int64_t known_offset = MAX(state->on_disk, barrier->orders.on_disk[replica]);
 
-    barrier->replica_offset[replica] = is_replicating ? position->offset : BARRIER_NO_OFFSET;
+    state->offset = BARRIER_NO_OFFSET;
+    state->on_disk = 0;
+    if (!is_of_epoch(barrier, position) || !position->is_linked)
+        return;
+    if (barrier->orders.is_durable && !is_on_disk(position, known_offset))
+        return;
+    state->answered = state->asked;
+    state->offset = state->on_disk = position->offset;
+    release(barrier);
 }

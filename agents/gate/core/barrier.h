@@ -3,17 +3,16 @@
  * The barrier decides when redis-gate may release a reply. It has no I/O and no clock, so the
  * simulation runs the same code. docs/dev/synchronous.md explains why the rule is sound.
  *
- * A reply is released after three steps, each of which serves all clients at once:
+ * A reply is released once queries that were sent after it was read have shown two things. Each
+ * query serves all clients at once.
  *
- * 1. After the reply was read, the primary is queried for its replication offset.
- * 2. Enough replicas show the primary's replication ID, a link, and at least that offset.
- * 3. After that, the primary responds once more in the same session.
+ * 1. The local server is the primary of the epoch, at some offset.
+ * 2. Enough replicas are linked to it, and have at least that offset. In a durable epoch, they have
+ *    it on disk.
  *
- * The last two steps are skipped for an offset that has already passed them.
- *
- * A session lasts while the local server is a primary with one replication ID, on one connection.
- * Clients may be connected to the server only within a session, and must be closed at its end.
- * Times are in microseconds of a monotonic clock.
+ * A session lasts while the first is true, on one connection. Clients may be connected to the
+ * server only within a session, and must be closed at its end. Times are in microseconds of a
+ * monotonic clock.
  */
 #ifndef RHA_GATE_CORE_BARRIER_H
 #define RHA_GATE_CORE_BARRIER_H
@@ -22,18 +21,31 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define BARRIER_REPLICAS_MAX 32
+#define BARRIER_REPLICAS_MAX 9
 #define BARRIER_BATCHES_MAX  256
 #define BARRIER_REPLID_SIZE  41
 #define BARRIER_LIMIT_US     4000000 /* Replicas have this long to show an offset. */
 #define BARRIER_NO_OFFSET    (-1)
 
-/* A server's reply to INFO replication. */
+/* A server's reply to INFO. The last three fields matter only for replicas in a durable epoch. */
 struct barrier_position {
     bool is_primary;
     bool is_linked; /* The server is a replica, and its link is up. */
     char replid[BARRIER_REPLID_SIZE];
     int64_t offset;
+    bool has_aof;
+    bool is_rewriting; /* A rewrite of the AOF is running or scheduled. */
+    int64_t backlog_start;
+};
+
+/* What redis-watch allows. See struct protocol_gate_orders. */
+struct barrier_orders {
+    uint64_t ended;
+    uint64_t epoch; /* With 0, a session continues, but nothing is confirmed. */
+    char replid[BARRIER_REPLID_SIZE];
+    bool is_durable;
+    size_t required;
+    int64_t on_disk[BARRIER_REPLICAS_MAX];
 };
 
 /* All replies up to `ticket` depend only on writes up to `offset`. */
@@ -43,27 +55,38 @@ struct barrier_batch {
     int64_t since_us;
 };
 
-/* A zeroed struct is ready for use once `required` is set. Callers only read the other fields. */
+struct barrier_replica {
+    uint64_t asked, answered; /* The numbers of its last query, and of its last valid reply. */
+    int64_t offset;           /* The offset in that reply, or BARRIER_NO_OFFSET. */
+    int64_t on_disk;          /* An offset at which its AOF was complete, or 0. */
+};
+
+/*
+ * Queries to all servers are numbered in one sequence. A ticket is the number of the first query
+ * that can count for a reply. A zeroed struct is ready for use, and callers only read its fields.
+ */
 struct barrier {
-    size_t required; /* The number of replicas that must confirm. With 0, nothing is confirmed. */
+    struct barrier_orders orders;
     bool has_session;
     bool is_stalled;   /* Replicas have exceeded the time limit, so clients must be closed. */
     uint64_t released; /* The session's replies with a ticket up to this one may be sent. */
+    /* No gate of this node has released a reply that depends on a later offset of this epoch. */
+    uint64_t released_epoch;
+    int64_t released_offset;
 
-    char replid[BARRIER_REPLID_SIZE];
-    uint64_t queries; /* The number of queries sent to the local server. */
-    uint64_t issued;  /* The latest ticket, which is the number of the query that it needs. */
-    uint64_t stamped; /* The latest query that has returned an offset. */
-    int64_t offset;   /* That offset. */
-    int64_t replica_offset[BARRIER_REPLICAS_MAX];
-    int64_t replicated_at_query; /* The offset that had passed step 2 at the latest query. */
-    int64_t confirmed;           /* The offset that has passed step 3. */
-    size_t first, count;         /* The unconfirmed batches, in a ring buffer. */
+    uint64_t queries;
+    uint64_t issued;         /* The latest ticket. */
+    uint64_t asked, stamped; /* The local server's last query, and its last with an offset. */
+    struct barrier_replica replica[BARRIER_REPLICAS_MAX];
+    size_t first, count; /* The unconfirmed batches, in a ring buffer. */
     struct barrier_batch batch[BARRIER_BATCHES_MAX];
 };
 
-/* Returns the confirmations that put a write on a majority of `servers`, but at least one. */
-size_t barrier_confirmations(size_t servers);
+/*
+ * Applies new orders. An epoch that has ended is never served again. Returns true if a session has
+ * ended. The caller must then discard all held replies and close all clients.
+ */
+bool barrier_configure(struct barrier *barrier, const struct barrier_orders *orders);
 
 /* Returns the ticket for bytes that have just been read from the server. Tickets never decrease. */
 uint64_t barrier_hold(struct barrier *barrier);
@@ -73,26 +96,24 @@ bool barrier_needs_primary(const struct barrier *barrier);
 bool barrier_needs_replica(const struct barrier *barrier, size_t replica);
 
 /*
- * Must be called before each query to the local server is sent. Only one may be outstanding. An
- * error reply, such as BUSY, need not be reported.
+ * These must be called before each query is sent. Only one may be outstanding for each server. An
+ * error reply, such as BUSY, need not be reported. `replica` is below BARRIER_REPLICAS_MAX.
  */
-void barrier_begin_query(struct barrier *barrier);
+void barrier_ask_primary(struct barrier *barrier);
+void barrier_ask_replica(struct barrier *barrier, size_t replica);
 
 /*
- * Records the reply to that query, or the loss of the connection if `position` is NULL. Returns
- * true if a session has ended. The caller must then discard all held replies and close all clients.
+ * Records the local server's reply, or the loss of the connection if `position` is NULL. The result
+ * is like that of barrier_configure().
  */
 bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *position,
                         int64_t now_us);
 
-/*
- * Records the reply of the replica with this index, which is below BARRIER_REPLICAS_MAX. NULL means
- * that its position is no longer known.
- */
+/* Records a replica's reply. NULL means that its position is no longer known. */
 void barrier_on_replica(struct barrier *barrier, size_t replica,
                         const struct barrier_position *position);
 
-/* Returns the number of replicas that were last seen replicating in this session. */
+/* Returns the number of replicas whose last reply in this session could confirm writes. */
 size_t barrier_linked_replicas(const struct barrier *barrier);
 
 #endif

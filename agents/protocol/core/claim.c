@@ -64,7 +64,8 @@ void protocol_on_promote_request(struct protocol *p, uint64_t deadline_ms, bool 
  */
 static uint64_t next_epoch(const struct protocol *p)
 {
-    uint64_t epoch = protocol_highest_epoch(p);
+    /* A promise ends the epochs before the claimed one, which must not be used again either. */
+    uint64_t epoch = protocol_highest_epoch(p) + 1;
     uint64_t ring_base = (p->ring.number >> 32) << PROTOCOL_PROMOTIONS_BITS;
 
     if (epoch < ring_base)
@@ -174,13 +175,14 @@ static void step_claiming(struct protocol *p)
 /* Rule 4: creates the timeline of the claimed epoch, which all nodes then persist in parallel. */
 static void begin_epoch(struct protocol *p)
 {
-    struct redis_timeline timeline = p->next;
+    struct redis_timeline timeline = p->claim.timeline;
 
     timeline.epoch = p->claim.epoch;
     timeline.replid = p->server.snapshot.replid;
     timeline.begin = protocol_new_epoch_offset(p);
     timeline.primary = p->config.self;
     protocol_timeline_add(p, &timeline);
+    p->claim.change = 0;
     protocol_mark_live(p);
     protocol_set_forced(p, false); /* A force-promote request is now fulfilled. */
     protocol_transition(p, PROTOCOL_PERSISTING);
@@ -353,15 +355,20 @@ static void renew_epoch(struct protocol *p)
 /* Rule 5: waits until no other server can accept writes, and then promotes the local one. */
 static void step_preparing(struct protocol *p)
 {
+    enum redis_proof proof;
+
     if (has_lost_election(p)) {
         protocol_abort_claim(p);
         return;
     }
     if (awaits_hung_primary(p) || !may_promote(p))
         return;
-    if (!protocol_require_recent_snapshot(p))
+    if (!protocol_check_claim(p, &proof) || !protocol_require_recent_snapshot(p))
         return;
 
+    p->claim.timeline = p->next;
+    p->claim.timeline.proof = proof;
+    protocol_configure_epoch(p, &p->claim.timeline);
     if (protocol_is_primary(p))
         renew_epoch(p);
     else if (promotion_is_approved(p))
@@ -518,7 +525,7 @@ static void validate_claim(struct protocol *p)
     check_deadline(p);
     if (!protocol_is_claiming(p) || protocol_is_promoting(p))
         return;
-    if (p->claim.since_ms < p->ring.since_ms)
+    if (p->claim.since_ms < p->ring.since_ms || p->claim.epoch <= p->record.ended)
         withdraw_claim(p);
 }
 
@@ -564,6 +571,17 @@ bool protocol_is_interim_primary(const struct protocol *p)
     if (protocol_is_primary(p))
         return p->early.promoted && p->early.interim;
     return must_be_interim(p);
+}
+
+/*
+ * Ends the local primary's epoch, so that it continues in a new one. `change` is a server to add or
+ * remove, or 0. An epoch ends only once, so no two of its successors have different changes.
+ */
+void protocol_request_renewal(struct protocol *p, uint32_t change)
+{
+    p->claim.change = change;
+    p->claim.change_after = newest_epoch(p);
+    protocol_end_epoch(p, newest_epoch(p));
 }
 
 /* Records that the local primary keeps its role although Pacemaker will consider it demoted. */

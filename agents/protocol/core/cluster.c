@@ -270,8 +270,13 @@ static bool has_plausible_epochs(const struct protocol *p, const struct redis_st
     uint64_t highest = protocol_highest_epoch(p);
     uint64_t from_clock = (p->unix_s + UINT32_MAX) << PROTOCOL_PROMOTIONS_BITS;
     uint64_t limit = MAX(highest, from_clock) + (1 << PROTOCOL_PROMOTIONS_BITS);
-    const uint64_t epochs[] = {state->epoch, state->claim, state->ended, state->primary_epoch,
-                               state->newest.epoch};
+    const uint64_t epochs[] = {state->epoch,
+                               state->claim,
+                               state->ended,
+                               state->primary_epoch,
+                               state->newest.epoch,
+                               state->vote.ended,
+                               state->vote.accepted.epoch};
 
     for (size_t i = 0; i < ARRAY_SIZE(epochs); i++)
         if (epochs[i] > limit)

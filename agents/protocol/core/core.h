@@ -40,6 +40,17 @@ static inline uint64_t newest_epoch(const struct protocol *p)
     return count ? p->record.timelines[count - 1].epoch : 0;
 }
 
+/* Returns the servers of the newest epoch. There are none unless it is synchronous. */
+static inline const struct quorum_servers *newest_servers(const struct protocol *p)
+{
+    static const struct quorum_servers none;
+    size_t count = p->record.timeline_count;
+
+    return count ? &p->record.timelines[count - 1].servers : &none;
+}
+
+typedef bool member_filter(const struct protocol *p, const struct protocol_member *m);
+
 /* Returns true if a state message describes a responding server with the given role. */
 static inline bool responds_as(const struct redis_state_message *state, enum member_role role)
 {
@@ -143,13 +154,6 @@ void protocol_on_interim_state(struct protocol *p, const struct redis_heartbeat 
 void protocol_leave_interim_ring(struct protocol *p);
 void protocol_reconcile_interim_ring(struct protocol *p);
 
-/* election.c ranks the servers while there is no primary. */
-bool protocol_has_start_of_epoch(const struct protocol *p, const struct protocol_member *m);
-bool protocol_can_pass_over(const struct protocol *p, const struct protocol_member *primary);
-void protocol_set_forced(struct protocol *p, bool forced);
-void protocol_reconcile_election(struct protocol *p);
-int protocol_own_rank(const struct protocol *p);
-
 /* role.c holds the role state machine and points a replica at its primary. */
 void protocol_transition(struct protocol *p, enum protocol_role to);
 void protocol_become_idle(struct protocol *p);
@@ -160,11 +164,41 @@ bool protocol_detach(struct protocol *p);
 bool protocol_is_sealed(const struct protocol *p);
 void protocol_reconcile_role(struct protocol *p);
 
+/* voting.c makes the local node an acceptor of the promotion quorum. */
+bool protocol_is_retained(const struct protocol *p, uint32_t node);
+struct quorum_servers protocol_known_servers(const struct protocol *p);
+size_t protocol_count_servers(const struct protocol *p, const struct quorum_servers *servers,
+                              member_filter *passes);
+uint32_t protocol_find_straggler(const struct protocol *p, member_filter *passes);
+bool protocol_can_vote(const struct protocol *p, const struct protocol_member *m);
+bool protocol_has_vote(const struct protocol *p, const struct protocol_member *m);
+bool protocol_has_old_server(const struct protocol *p);
+void protocol_on_gate(struct protocol *p, const struct protocol_gate *gate);
+void protocol_describe_vote(const struct protocol *p, struct redis_vote *vote);
+void protocol_reconcile_vote(struct protocol *p);
+
+/* proof.c applies that quorum to the election and to the local claim. */
+bool protocol_awaits_aof(const struct protocol *p, const struct redis_vote *vote);
+bool protocol_require_proof(const struct protocol *p, struct rank_result *rank, bool grace_expired);
+bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof);
+bool protocol_wants_quorum(const struct protocol *p);
+bool protocol_can_be_durable(const struct protocol *p, const struct quorum_servers *servers);
+void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *timeline);
+
+/* election.c ranks the servers while there is no primary. */
+bool protocol_has_stream(const struct protocol_member *m);
+bool protocol_has_start_of_epoch(const struct protocol *p, const struct protocol_member *m);
+bool protocol_can_pass_over(const struct protocol *p, const struct protocol_member *primary);
+void protocol_set_forced(struct protocol *p, bool forced);
+void protocol_reconcile_election(struct protocol *p);
+int protocol_own_rank(const struct protocol *p);
+
 /* claim.c promotes the local server. */
 void protocol_on_promote_request(struct protocol *p, uint64_t deadline_ms, bool fenced);
 void protocol_abort_claim(struct protocol *p);
 bool protocol_may_claim(const struct protocol *p);
 void protocol_start_claim(struct protocol *p);
+void protocol_request_renewal(struct protocol *p, uint32_t change);
 void protocol_await_promotion(struct protocol *p);
 void protocol_reconcile_claim(struct protocol *p);
 

@@ -37,7 +37,7 @@ static bool is_unwatched(const struct protocol *p, const struct protocol_member 
 }
 
 /* Returns true if `m` is a replica with a known position that has replicated since its start. */
-static bool has_stream(const struct protocol_member *m)
+bool protocol_has_stream(const struct protocol_member *m)
 {
     if (!m->fresh || !responds_as(&m->last, MEMBER_ROLE_REPLICA))
         return false;
@@ -49,7 +49,7 @@ bool protocol_has_start_of_epoch(const struct protocol *p, const struct protocol
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
 
-    if (p->record.timeline_count < 2 || !newest->begin || !has_stream(m))
+    if (p->record.timeline_count < 2 || !newest->begin || !protocol_has_stream(m))
         return false;
     return m->last.epoch == newest[-1].epoch && m->last.offset == newest->begin;
 }
@@ -71,7 +71,7 @@ bool protocol_can_pass_over(const struct protocol *p, const struct protocol_memb
         if (m->in_group && !m->last.reachability.targets.port[PATH_SERVER])
             return false;
         others++;
-        replicas += has_stream(m) && m->last.epoch == primary->last.epoch;
+        replicas += protocol_has_stream(m) && m->last.epoch == primary->last.epoch;
         outside += m->fresh && recorded < primary->last.epoch;
     }
     if (outside == others)
@@ -128,6 +128,7 @@ static void rank_members(struct protocol *p)
             input.primary_offset = m->last.offset;
     }
     rank_candidates(&input, &p->election.rank);
+    p->election.waives_proof = protocol_require_proof(p, &p->election.rank, input.grace_expired);
 }
 
 /* Returns true if a force-promote request for the local server no longer applies. */

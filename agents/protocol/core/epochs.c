@@ -24,20 +24,40 @@ const struct redis_timeline *protocol_newest_timeline(const struct protocol *p)
 }
 
 /*
+ * Returns the timeline whose data `timeline` has continued, or NULL if it is not known. Only a
+ * synchronous epoch names it; for the others, it is taken to be the previous one.
+ */
+static const struct redis_timeline *parent_of(const struct protocol *p,
+                                              const struct redis_timeline *timeline)
+{
+    for (size_t i = (size_t)(timeline - p->record.timelines); i-- > 0;) {
+        const struct redis_timeline *earlier = &p->record.timelines[i];
+
+        if (!timeline->servers.count || earlier->epoch == timeline->parent)
+            return earlier;
+        /* This node has missed an epoch in which the same primary continued. */
+        if (redis_replid_equal(&earlier->replid, &timeline->replid))
+            return earlier;
+    }
+    return NULL;
+}
+
+/*
  * Rule 3: returns the epoch of a replication position, or 0 if it belongs to none. In a partial
  * resynchronization a replica adopts the new replication ID before it has the data, so an offset
- * below the start of a timeline still belongs to the previous one.
+ * below the start of a timeline still belongs to its parent.
  */
 static uint64_t epoch_of(const struct protocol *p, const struct redis_replid *replid,
                          uint64_t offset)
 {
-    size_t i = p->record.timeline_count;
+    const struct redis_timeline *timeline = NULL;
 
-    while (i > 0 && !redis_replid_equal(&p->record.timelines[i - 1].replid, replid))
-        i--;
-    while (i > 0 && p->record.timelines[i - 1].begin > offset)
-        i--;
-    return i > 0 ? p->record.timelines[i - 1].epoch : 0;
+    for (size_t i = p->record.timeline_count; i > 0 && !timeline; i--)
+        if (redis_replid_equal(&p->record.timelines[i - 1].replid, replid))
+            timeline = &p->record.timelines[i - 1];
+    while (timeline && timeline->begin > offset)
+        timeline = parent_of(p, timeline);
+    return timeline ? timeline->epoch : 0;
 }
 
 /* Returns the epoch of the position in the local server's INFO, or 0 if it belongs to none. */
@@ -120,12 +140,12 @@ static bool loaded_less_than_stored(const struct protocol *p, const struct proto
 /*
  * Returns true if a disconnected replica at `offset` has received nothing of `timeline`. A timeline
  * that begins at 0 restarted the offsets after an AOF load, so they cannot be compared with those
- * of the previous one.
+ * of the previous one. A synchronous epoch always counts, because votes refer to it.
  */
 static bool has_nothing_of(const struct protocol *p, const struct redis_timeline *timeline,
                            uint64_t offset)
 {
-    if (p->server.snapshot.link == MEMBER_LINK_UP)
+    if (p->server.snapshot.link == MEMBER_LINK_UP || timeline->servers.count)
         return false;
     return timeline->begin && offset <= timeline->begin;
 }
@@ -259,8 +279,14 @@ void protocol_timeline_add(struct protocol *p, const struct redis_timeline *time
         return;
     while (at > 0 && timelines[at - 1].epoch > timeline->epoch)
         at--;
-    if (at > 0 && timelines[at - 1].epoch == timeline->epoch)
+    if (at > 0 && timelines[at - 1].epoch == timeline->epoch) {
+        /* Release 1.1.0 passes a timeline on without its servers. */
+        if (timeline->servers.count && !timelines[at - 1].servers.count) {
+            timelines[at - 1] = *timeline;
+            protocol_mark_record_dirty(p);
+        }
         return;
+    }
     if (record->timeline_count == PROTOCOL_TIMELINES) {
         if (at == 0)
             return;

@@ -38,6 +38,7 @@ struct protocol_config {
     uint64_t max_lag;        /* In bytes; 0 for no limit */
     uint32_t ring_change_ms; /* Corosync's token + consensus timeouts */
     uint64_t current_ring;   /* Ring in which the previous daemon was current, or 0 */
+    bool synchronous;        /* The parameter of that name */
     bool was_primary;        /* The server was the primary when this daemon started */
     bool was_promoted_early; /* Pacemaker had not promoted it yet */
     bool requires_quorum;    /* The resource has requires=quorum and need not wait for fencing */
@@ -77,6 +78,11 @@ struct protocol_record {
      */
     uint64_t served_s;
     struct redis_totals totals; /* Informational */
+    struct {
+        bool is_valid;
+        struct quorum_position accepted; /* Together with `ended`, this is a struct quorum_vote */
+        uint64_t aof_lost; /* The local AOF may lack writes of the epochs up to this one */
+    } vote;
 };
 
 /* The keyword of each enum redis_cause, as used in the epoch file. */
@@ -97,6 +103,14 @@ enum protocol_files {
     PROTOCOL_FILES_TRUNCATED, /* The append-only files are older or shorter than recorded */
 };
 
+/* Whether a rewrite of the AOF is running or scheduled. A first one that fails is scheduled again.
+ */
+enum protocol_rewrite {
+    PROTOCOL_REWRITE_NONE,
+    PROTOCOL_REWRITE_ANY,
+    PROTOCOL_REWRITE_FIRST, /* There is known to be no usable AOF until it ends */
+};
+
 #define PROTOCOL_RUN_UNKNOWN 1 /* The `run` of a server that has never responded */
 
 /* The state of the local server, taken from one INFO reply. */
@@ -109,9 +123,11 @@ struct info_snapshot {
     bool aof;           /* AOF is enabled */
     /* The data was loaded from an AOF, so the initial offset and ID are meaningless. */
     bool from_aof;
-    bool saving;      /* A new data file is being written and is not yet in use */
-    uint64_t saved_s; /* Completion time of the last RDB save */
+    bool saving;            /* A new data file is being written and is not yet in use */
+    bool syncs_every_write; /* It has an AOF with `appendfsync always`, even during a rewrite */
+    uint64_t saved_s;       /* Completion time of the last RDB save */
     enum protocol_files files;
+    enum protocol_rewrite rewrite;
     bool eligible;         /* Nothing on this node prevents a promotion */
     bool rejects_commands; /* It permanently rejects commands that change its role */
     enum member_role role;
@@ -124,6 +140,13 @@ struct info_snapshot {
      */
     struct redis_replid replid;
     uint64_t offset;
+    /* The first offset in the replication backlog. It moves only if that is full, or in a full
+     * sync. */
+    uint64_t backlog_start;
+    bool is_backlog_full;
+    /* The replica has rejected a write, so its data is complete only up to `complete_offset`. */
+    bool has_rejected_writes;
+    uint64_t complete_offset;
     uint64_t keys;
     int64_t changes; /* Changes since the last save; an increase shows that a client has written */
     /* The previous replication ID, and the offset up to which the data belongs to it. */
@@ -134,8 +157,29 @@ struct info_snapshot {
     bool replicas_late;       /* Replicas are connected, but soon none will count */
     bool lacks_replicas;      /* The user's own min-replicas-to-write is not met */
     uint64_t stored_s;        /* Unix time at which the loaded data was saved, or 0 */
-    bool full;                /* Disk or memory is full, or the gate has failed */
-    uint64_t memory_capacity; /* Memory limit in bytes; 0 if something else prevents writes */
+    bool full;                /* Disk or memory is full */
+    uint64_t memory_capacity; /* Memory limit in bytes; 0 if the disk prevents writes */
+};
+
+/* The state of the local redis-gate. All of this is zero while synchronous mode is off. */
+struct protocol_gate {
+    bool is_wanted; /* The layout allows the mode */
+    bool has_failed;
+    uint64_t ended; /* It releases nothing more in the epochs up to this one */
+    /* It and its predecessors have released nothing beyond this in that epoch; zero if unknown. */
+    struct quorum_position released;
+};
+
+/* What the local redis-gate may do. The arrays are in the order of the epoch's servers. */
+struct protocol_gate_orders {
+    uint64_t ended;
+    uint64_t
+        epoch; /* The epoch to serve. If this is 0, so is the rest, and nothing is confirmed. */
+    struct redis_replid replid;
+    bool is_durable;
+    uint32_t required;
+    uint32_t replica[QUORUM_SERVERS_MAX]; /* The nodes that may confirm, or 0 */
+    uint64_t on_disk[QUORUM_SERVERS_MAX]; /* An offset at which their AOF was complete, or 0 */
 };
 
 /* How the attempts to connect to another node have ended. These are masks of paths. */
@@ -193,6 +237,7 @@ enum protocol_event_kind {
     PROTOCOL_EVENT_SCHEDULER,
     PROTOCOL_EVENT_CONNECTIVITY, /* Path probes have ended, or a local interface has changed */
     PROTOCOL_EVENT_HEARTBEAT,    /* A heartbeat whose authentication code is valid */
+    PROTOCOL_EVENT_GATE,
 };
 
 /* A list of node IDs: the members of a ring or of the CPG group, or the connected links. */
@@ -212,6 +257,7 @@ struct protocol_event {
         struct protocol_record record;
         struct info_snapshot snapshot;
         struct connectivity connectivity;
+        struct protocol_gate gate;
         struct protocol_members members;
         struct redis_heartbeat heartbeat;
         struct {

@@ -144,7 +144,7 @@ bool protocol_can_take_over(const struct protocol *p, const struct protocol_memb
         return false;
     if (m->last.link != MEMBER_LINK_UP && !p->isolation.is_isolated)
         return false;
-    if (!is_promotable(&m->last))
+    if (!is_promotable(&m->last) || protocol_awaits_aof(p, &m->last.vote))
         return false;
     if (p->isolation.is_isolated && protocol_has_start_of_epoch(p, m))
         return true;
@@ -166,7 +166,8 @@ static bool may_catch_up(const struct protocol *p, const struct protocol_member 
     if (m->last.server == MEMBER_SERVER_LOADING)
         return true;
     if (m->last.server == MEMBER_SERVER_RESPONDING)
-        return m->last.link == MEMBER_LINK_SYNCING || may_connect;
+        return m->last.link == MEMBER_LINK_SYNCING || may_connect ||
+               protocol_awaits_aof(p, &m->last.vote);
     return m->last.server == MEMBER_SERVER_UNKNOWN && may_connect;
 }
 

@@ -28,9 +28,6 @@ static uint64_t grant_expiry(const struct protocol *p, const struct protocol_mem
     return m->peer.granted_ms + PROTOCOL_LEASE_MS;
 }
 
-/* Selects the nodes whose grants count. */
-typedef bool member_filter(const struct protocol *p, const struct protocol_member *m);
-
 static bool is_other(const struct protocol *p, const struct protocol_member *m)
 {
     return !is_self(p, m);

@@ -100,7 +100,7 @@ static const struct field state_extension_fields[] = {{NUMBER(address.host)},
                                                       {NUMBER(state.heartbeat.unheard_node)},
                                                       {NUMBER(state.heartbeat.longest_silence_ms)},
                                                       {FLAG(heartbeat.allows_interim_ring)}};
-/* These fields follow the list of probe results. New fields must be appended here. */
+/* These fields follow the list of probe results. */
 static const struct field reachability_fields[] = {
     {NUMBER(state.reachability.targets.port[PATH_SERVER])},
     {NUMBER(state.reachability.targets.port[PATH_GATE])},
@@ -116,6 +116,25 @@ static const struct field reachability_fields[] = {
     {NUMBER(state.reachability.unfit)},
     {FLAG(reachability.is_unfit_as_primary)},
     {FLAG(reachability.is_isolated)}};
+/* These fields follow the list of servers. New fields must be appended here. */
+static const struct field quorum_fields[] = {{NUMBER(state.newest.parent)},
+                                             {FLAG(newest.is_durable)},
+                                             {ENUM(newest.proof, REDIS_PROOF_MISSING)},
+                                             {FLAG(vote.is_supported)},
+                                             {FLAG(vote.is_valid)},
+                                             {NUMBER(state.vote.ended)},
+                                             {NUMBER(state.vote.accepted.epoch)},
+                                             {NUMBER(state.vote.accepted.offset)},
+                                             {FLAG(vote.is_open)},
+                                             {FLAG(vote.is_intact)},
+                                             {NUMBER(state.vote.request)},
+                                             {FLAG(vote.has_position)},
+                                             {FLAG(vote.has_rejected_writes)},
+                                             {FLAG(vote.lacks_fsync)},
+                                             {FLAG(vote.is_on_disk)},
+                                             {NUMBER(state.vote.epoch_in_aof)},
+                                             {FLAG(has_failed_gate)},
+                                             {FLAG(is_last_copy)}};
 
 static const struct field tick_fields[] = {{NUMBER(tick_ms)}};
 static const struct field node_fields[] = {{NUMBER(node)}};
@@ -212,6 +231,23 @@ static void walk_probe_results(struct cursor *cursor, struct redis_reachability 
     state->result_count = total < PATH_PEERS_MAX ? total : PATH_PEERS_MAX;
 }
 
+/* Encodes or decodes the servers of the newest epoch. A part of them would be a wrong quorum. */
+static void walk_servers(struct cursor *cursor, struct redis_state_message *state)
+{
+    static const struct field count = {.size = 4, .width = 1}, number = {.size = 4, .width = 4};
+    struct quorum_servers *servers = &state->newest.servers;
+
+    walk_field(cursor, &count, &servers->count);
+    if (servers->count > QUORUM_SERVERS_MAX) {
+        cursor->failed = true;
+        return;
+    }
+    for (size_t i = 0; i < servers->count; i++) {
+        walk_field(cursor, &number, &servers->node[i]);
+        walk_field(cursor, &number, &state->vote.answers[i]);
+    }
+}
+
 static bool is_numeric(const char *host, size_t size)
 {
     return memchr(host, '\0', size) && !host[strspn(host, "0123456789abcdef.:")];
@@ -242,6 +278,8 @@ static void walk_message(struct cursor *cursor, struct redis_message *message)
         WALK(cursor, state_extension_fields, message);
         walk_probe_results(cursor, &message->state.reachability);
         WALK(cursor, reachability_fields, message);
+        walk_servers(cursor, &message->state);
+        WALK(cursor, quorum_fields, message);
         sanitize_addresses(message);
         break;
     case REDIS_MESSAGE_TICK:
@@ -329,6 +367,13 @@ int redis_heartbeat_decode(const uint8_t *bytes, size_t length, struct redis_hea
         return -EBADMSG;
     heartbeat->state = message.state;
     return 0;
+}
+
+char *redis_replid_format(const struct redis_replid *replid, char text[REDIS_REPLID_DIGITS + 1])
+{
+    for (size_t i = 0; i < sizeof(replid->byte); i++)
+        snprintf(text + 2 * i, 3, "%02x", replid->byte[i]);
+    return text;
 }
 
 int redis_replid_parse(const char *text, struct redis_replid *replid)

@@ -12,6 +12,7 @@
 #define RHA_PROTOCOL_MESSAGE_H
 
 #include "protocol/core/paths.h"
+#include "protocol/core/quorum.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -21,7 +22,7 @@
 #define REDIS_MESSAGE_VERSION 10
 #define REDIS_MEMBERS_MAX     16   /* Servers of one resource */
 #define REDIS_NODES_MAX       128  /* Cluster nodes, including those without a server */
-#define REDIS_MESSAGE_SIZE    1024 /* Size in bytes of the longest message of this build */
+#define REDIS_MESSAGE_SIZE    1100 /* Size in bytes of the longest message of this build */
 #define REDIS_HEARTBEAT_SIZE  (REDIS_MESSAGE_SIZE + 80) /* Likewise, of the longest heartbeat */
 
 /* A replication ID in binary form. All zero means none. */
@@ -79,15 +80,24 @@ enum redis_cause {
     REDIS_CAUSE_MOVED,   /* Planned switchover */
     REDIS_CAUSE_CRASHED, /* The primary crashed */
     REDIS_CAUSE_HUNG,
-    REDIS_CAUSE_LOST,        /* The primary's node left the ring */
-    REDIS_CAUSE_FORCED,      /* The operator ran force-promote */
-    REDIS_CAUSE_STAYED,      /* The same primary continues in a new epoch */
-    REDIS_CAUSE_FULL,        /* The primary's disk or memory was full, or its gate had failed */
-    REDIS_CAUSE_DETACHED,    /* The primary was partitioned, or demoted without a successor */
-    REDIS_CAUSE_UNREACHABLE, /* Clients could not reach the primary's node */
-    REDIS_CAUSE_KILLED,      /* redis-watch killed a primary that did not pause */
+    REDIS_CAUSE_LOST,         /* The primary's node left the ring */
+    REDIS_CAUSE_FORCED,       /* The operator ran force-promote */
+    REDIS_CAUSE_STAYED,       /* The same primary continues in a new epoch */
+    REDIS_CAUSE_FULL,         /* The primary's disk or memory was full */
+    REDIS_CAUSE_DETACHED,     /* The primary was partitioned, or demoted without a successor */
+    REDIS_CAUSE_UNREACHABLE,  /* Clients could not reach the primary's node */
+    REDIS_CAUSE_KILLED,       /* redis-watch killed a primary that did not pause */
+    REDIS_CAUSE_GATE,         /* The primary's gate had failed */
+    REDIS_CAUSE_RECONFIGURED, /* The same primary continues with another mode or other servers */
 };
-#define REDIS_CAUSE_LAST REDIS_CAUSE_KILLED
+#define REDIS_CAUSE_LAST REDIS_CAUSE_RECONFIGURED
+
+/* Whether a promotion is known to have kept every write that a gate had acknowledged. */
+enum redis_proof {
+    REDIS_PROOF_NOT_NEEDED, /* The mode was off before it, or is off since */
+    REDIS_PROOF_GIVEN,
+    REDIS_PROOF_MISSING,
+};
 
 /* The last write of an epoch. Whatever the next epoch lacks up to this point is lost. */
 struct redis_last_offset {
@@ -100,13 +110,17 @@ struct redis_last_offset {
     uint64_t shared_s, last_s;
 };
 
-/* A completed promotion. The first four fields identify its data; the others are informational. */
+/* A completed promotion. The fields from `proof` on are informational. */
 struct redis_timeline {
     uint64_t epoch;
     struct redis_replid replid;
     uint64_t begin;   /* Offset at which the epoch began */
     uint32_t primary; /* Node ID of its primary */
-    uint32_t from;    /* Node ID of the previous primary, or 0 */
+    struct quorum_servers servers;
+    uint64_t parent; /* The epoch whose data a synchronous one has continued, or 0 */
+    bool is_durable; /* Its writes are acknowledged only when they are on disk */
+    enum redis_proof proof;
+    uint32_t from; /* Node ID of the previous primary, or 0 */
     enum redis_cause cause;
     uint64_t unix_s;      /* Time of the promotion on the new primary's clock */
     uint32_t downtime_ms; /* Write downtime; 0 if unknown */
@@ -150,6 +164,24 @@ struct redis_heartbeat_state {
     uint32_t longest_silence_ms; /* Longest past gap in a peer's heartbeats; 0 if unknown */
 };
 
+/* The part of a state message that concerns the quorum. Release 1.1.0 sends none of it. */
+struct redis_vote {
+    bool is_supported;
+    bool is_valid; /* `ended` and `accepted` are a struct quorum_vote */
+    uint64_t ended;
+    struct quorum_position accepted;
+    bool is_open;     /* It has accepted all of an epoch on disk, and that epoch has not ended */
+    bool is_intact;   /* See struct quorum_memory */
+    uint32_t request; /* A random number while it is recovering, or 0 */
+    uint32_t answers[QUORUM_SERVERS_MAX]; /* Requests that preceded the primary's `offset` */
+    /* The rest describes the sender's server. */
+    bool has_position; /* It really has the data at `epoch` and `offset` */
+    bool has_rejected_writes;
+    bool lacks_fsync;      /* It is known not to sync every write to disk */
+    bool is_on_disk;       /* Its AOF has all of its data, and is synced with every write */
+    uint64_t epoch_in_aof; /* It has all acknowledged writes up to this epoch, or 0 */
+};
+
 /*
  * The complete state of one node. `keys` must directly follow `offset`, and `holders` must be last,
  * because policy/state_message.c compares messages bytewise.
@@ -168,7 +200,7 @@ struct redis_state_message {
     bool exact;                         /* The offset is known, which it is not after an AOF load */
     bool empty;                         /* The server has no keys */
     bool eligible;                      /* Nothing on its node prevents a promotion */
-    bool full;              /* It is full (see struct info_snapshot), or unfit as a primary */
+    bool full;              /* It could not serve as a primary: full, unfit, or without a gate */
     bool yields;            /* Has just handed over, so it loses a tie */
     bool forced;            /* The operator has run force-promote for it */
     bool early;             /* A primary that Pacemaker has not promoted yet */
@@ -203,6 +235,9 @@ struct redis_state_message {
     uint64_t loaded_epoch, loaded_offset;
     struct redis_heartbeat_state heartbeat;
     struct redis_reachability reachability;
+    struct redis_vote vote;
+    bool has_failed_gate;
+    bool is_last_copy; /* The server is hung, but is spared; informational */
     uint8_t holder_count;
     struct redis_holder holders[REDIS_MEMBERS_MAX];
 };
@@ -275,6 +310,10 @@ static inline bool redis_replid_equal(const struct redis_replid *a, const struct
     return memcmp(a->byte, b->byte, sizeof(a->byte)) == 0;
 }
 
+#define REDIS_REPLID_DIGITS (2 * sizeof(struct redis_replid))
+
+/* Writes a replication ID as Redis shows it, and returns `text`. */
+char *redis_replid_format(const struct redis_replid *replid, char text[REDIS_REPLID_DIGITS + 1]);
 /* Parses 40 lowercase hexadecimal digits. Returns 0 on success, or -EINVAL. */
 int redis_replid_parse(const char *text, struct redis_replid *replid);
 

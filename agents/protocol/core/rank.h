@@ -58,6 +58,8 @@ enum rank_reason {
     RANK_REASON_NO_POSITION,    /* AOF offsets are unknown, and the last primary is absent */
     RANK_REASON_NO_CANDIDATE,   /* No server is eligible */
     RANK_REASON_FILES_MISSING,  /* The node's files had more data than any server has now */
+    RANK_REASON_NO_PROOF,       /* The node may have acknowledged writes that the others lack */
+    RANK_REASON_AOF_INCOMPLETE, /* The node has won, but its data is not on disk yet */
 };
 
 struct rank_result {

@@ -13,7 +13,6 @@
 
 #define MAGIC          "redis-ha-epochs"
 #define FORMAT_VERSION 2
-#define REPLID_DIGITS  (2 * sizeof(struct redis_replid))
 
 const char *const redis_cause_names[] = {
     [REDIS_CAUSE_FIRST] = "first",
@@ -28,16 +27,19 @@ const char *const redis_cause_names[] = {
     [REDIS_CAUSE_DETACHED] = "detached",
     [REDIS_CAUSE_UNREACHABLE] = "unreached",
     [REDIS_CAUSE_KILLED] = "killed",
+    [REDIS_CAUSE_GATE] = "gate",
+    [REDIS_CAUSE_RECONFIGURED] = "reconfigured",
 };
 
 /* Prints a replication ID as 40 hexadecimal digits. */
 static void print_replid(FILE *out, const struct redis_replid *replid)
 {
-    for (size_t i = 0; i < sizeof(replid->byte); i++)
-        fprintf(out, "%02x", replid->byte[i]);
+    char text[REDIS_REPLID_DIGITS + 1];
+
+    fputs(redis_replid_format(replid, text), out);
 }
 
-/* Prints a "timeline" line. */
+/* Prints a "timeline" line, and a "quorum" line after that of a synchronous epoch. */
 static void print_timeline(FILE *out, const struct redis_timeline *timeline)
 {
     fprintf(out, "timeline %" PRIu64 " %" PRIu32 " %" PRIu64 " %" PRIu32 " %s %" PRIu64 " ",
@@ -49,6 +51,13 @@ static void print_timeline(FILE *out, const struct redis_timeline *timeline)
     fprintf(out, " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", timeline->last_offset.offset,
             timeline->last_offset.shared_s, timeline->last_offset.last_s,
             timeline->last_offset.keys);
+    if (!timeline->servers.count)
+        return;
+    fprintf(out, "quorum parent=%" PRIu64 " durable=%d proof=%d", timeline->parent,
+            timeline->is_durable, timeline->proof);
+    for (size_t i = 0; i < timeline->servers.count; i++)
+        fprintf(out, " server=%" PRIu32, timeline->servers.node[i]);
+    fputc('\n', out);
 }
 
 char *redis_record_format(const struct protocol_record *record)
@@ -74,6 +83,9 @@ char *redis_record_format(const struct protocol_record *record)
                 record->holders[i].epoch, record->holders[i].written_off);
     fprintf(out, "totals %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", record->totals.epoch,
             record->totals.failovers, record->totals.switchovers, record->totals.downtime_ms);
+    if (record->vote.is_valid)
+        fprintf(out, "vote epoch=%" PRIu64 " offset=%" PRIu64 " aof-lost=%" PRIu64 "\n",
+                record->vote.accepted.epoch, record->vote.accepted.offset, record->vote.aof_lost);
     fputs("end\n", out);
     if (fclose(out))
         abort();
@@ -95,7 +107,7 @@ static bool parse_timeline(const char *line, struct protocol_record *record)
 {
     struct redis_timeline timeline = {0};
     struct redis_timeline *first = record->timelines;
-    char replid[REPLID_DIGITS + 1], cause[64] = "";
+    char replid[REDIS_REPLID_DIGITS + 1], cause[64] = "";
 
     if (sscanf(line,
                "timeline %" SCNu64 " %" SCNu32 " %" SCNu64 " %" SCNu32 " %63s %" SCNu64
@@ -113,6 +125,36 @@ static bool parse_timeline(const char *line, struct protocol_record *record)
         memmove(first, first + 1, --record->timeline_count * sizeof(*first));
     record->timelines[record->timeline_count++] = timeline;
     return true;
+}
+
+/* Parses a "quorum" line, which belongs to the preceding timeline. */
+static bool parse_quorum(const char *line, struct redis_timeline *timeline)
+{
+    struct quorum_servers *servers = &timeline->servers;
+    unsigned is_durable, proof;
+    uint32_t node;
+    int length;
+
+    if (sscanf(line, "quorum parent=%" SCNu64 " durable=%u proof=%u%n", &timeline->parent,
+               &is_durable, &proof, &length) != 3)
+        return false;
+    timeline->is_durable = is_durable;
+    timeline->proof = proof < REDIS_PROOF_MISSING ? proof : REDIS_PROOF_MISSING;
+    for (line += length; sscanf(line, " server=%" SCNu32 "%n", &node, &length) == 1;
+         line += length) {
+        if (servers->count == QUORUM_SERVERS_MAX)
+            return false;
+        servers->node[servers->count++] = node;
+    }
+    return servers->count;
+}
+
+static bool parse_vote(const char *line, struct protocol_record *record)
+{
+    record->vote.is_valid = true;
+    return sscanf(line, "vote epoch=%" SCNu64 " offset=%" SCNu64 " aof-lost=%" SCNu64,
+                  &record->vote.accepted.epoch, &record->vote.accepted.offset,
+                  &record->vote.aof_lost) == 3;
 }
 
 /* Parses a "held" line. Entries beyond REDIS_MEMBERS_MAX are ignored. */
@@ -133,7 +175,7 @@ static bool parse_holder(const char *line, struct protocol_record *record)
 /* Parses the "stored" line. The replication ID is optional. */
 static bool parse_stored(const char *line, struct protocol_record *record)
 {
-    char replid[REPLID_DIGITS + 1];
+    char replid[REDIS_REPLID_DIGITS + 1];
     int exact, count;
 
     count = sscanf(line, "stored %" SCNu64 " %" SCNu64 " %d %*u %40[0-9a-f]", &record->stored.epoch,
@@ -156,6 +198,11 @@ static bool parse_line(const char *line, struct protocol_record *record)
 {
     if (str_starts(line, "timeline "))
         return parse_timeline(line, record);
+    if (str_starts(line, "quorum "))
+        return record->timeline_count &&
+               parse_quorum(line, &record->timelines[record->timeline_count - 1]);
+    if (str_starts(line, "vote "))
+        return parse_vote(line, record);
     if (str_starts(line, "held "))
         return parse_holder(line, record);
     if (str_starts(line, "stored "))

@@ -52,6 +52,38 @@ static void update_live(struct protocol *p, const struct info_snapshot *snapshot
         p->server.live = true;
 }
 
+/* Returns true if a full sync has recreated the backlog since the last snapshot, or is loading. */
+static bool was_resynchronized(const struct info_snapshot *previous,
+                               const struct info_snapshot *snapshot)
+{
+    if (snapshot->loading)
+        return true;
+    return snapshot->backlog_start != previous->backlog_start && !snapshot->is_backlog_full;
+}
+
+/*
+ * Returns true if the AOF has all of the server's data. INFO does not distinguish an ordinary
+ * rewrite from the first one after a full sync, so a rewrite is harmless only if the stream has
+ * continued.
+ */
+static bool is_on_disk(const struct protocol *p, const struct info_snapshot *snapshot)
+{
+    const struct info_snapshot *previous = &p->server.snapshot;
+
+    if (!snapshot->syncs_every_write || !snapshot->aof || snapshot->loading)
+        return false;
+    if (snapshot->rewrite != PROTOCOL_REWRITE_ANY)
+        return snapshot->rewrite == PROTOCOL_REWRITE_NONE;
+    if (!p->server.is_on_disk || p->event.new_process)
+        return false;
+    if (snapshot->role == MEMBER_ROLE_PRIMARY)
+        return true;
+    if (p->event.was_reloaded || snapshot->backlog_start > previous->offset)
+        return false;
+    return redis_replid_equal(&snapshot->replid, &previous->replid) ||
+           redis_replid_equal(&snapshot->replid2, &previous->replid);
+}
+
 /* Records an INFO snapshot, and detects whether it comes from a new process. */
 void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapshot)
 {
@@ -63,6 +95,9 @@ void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapsh
         count_failed_sync(p, snapshot);
     }
     p->event.new_data_file = p->event.new_process || snapshot->aof != p->server.snapshot.aof;
+    p->event.was_reloaded =
+        p->event.new_process || was_resynchronized(&p->server.snapshot, snapshot);
+    p->server.is_on_disk = is_on_disk(p, snapshot);
     p->server.answered = true;
     p->server.snapshot = *snapshot;
     /* Commands that were sent over a previous connection will never get a reply. */
@@ -72,7 +107,7 @@ void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapsh
     p->server.refused_ms = 0;
     p->server.silent = false;
     p->server.stalled_ms = 0;
-    if (!snapshot->full)
+    if (!protocol_cannot_serve(p))
         p->server.full_ms = 0;
     else if (!p->server.full_ms)
         p->server.full_ms = p->now_ms;

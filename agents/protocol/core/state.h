@@ -98,6 +98,12 @@ struct protocol_progress {
     uint64_t at_ms; /* When it last advanced, or had everything */
 };
 
+/* A replica's request to the local primary for an offset to recover to (voting.c). */
+struct protocol_recovery {
+    uint32_t request, answer;
+    uint64_t sequence; /* A command that was sent after the request */
+};
+
 /* The state machine. Each part is modified only by protocol_init() and the module named. */
 struct protocol {
     struct protocol_config config;
@@ -108,6 +114,7 @@ struct protocol {
     /* What the event being processed has revealed about the local server (server.c). */
     struct {
         bool new_process;   /* It is a different process than before */
+        bool was_reloaded;  /* It is, or a full sync may have replaced its data */
         bool new_data_file; /* The process or the persistence mode has changed */
         bool in_service;    /* It is the cluster's primary or a connected replica */
     } event;
@@ -159,10 +166,11 @@ struct protocol {
         bool answered; /* `snapshot` is from the running process */
         struct info_snapshot snapshot;
         uint64_t snapshot_ms; /* When the snapshot arrived */
+        bool is_on_disk;      /* See struct redis_vote */
         uint64_t polled_ms;   /* When one was last requested */
         bool live;            /* This process has been a primary or a connected replica */
         uint64_t refused_ms;  /* Since when it has refused our connection */
-        uint64_t full_ms;     /* Since when its disk or memory has been full */
+        uint64_t full_ms;     /* Since when it has been full, or without its gate */
         uint32_t stalled_ms;  /* How long a failed primary had not served commands, or 0 */
         bool silent;          /* It has not responded for half of down_after */
         bool stopping;        /* The agent is about to shut it down */
@@ -198,6 +206,20 @@ struct protocol {
         uint64_t probed_ms;
         enum member_answer sentinel; /* Whether the local server responds to Sentinel */
     } witness;
+    struct {
+        size_t replicas;   /* The local primary's working replicas at its last snapshot */
+        uint64_t offset;   /* What others must have before the local server is killed */
+        uint64_t hung_ms;  /* Since when the local replica has been hung */
+        bool is_last_copy; /* The server is hung, but must not be killed */
+    } hang;
+
+    /* The local part of the promotion quorum (voting.c). */
+    struct {
+        struct quorum_memory memory;
+        uint32_t request; /* It changes whenever the server may have forgotten something */
+        struct protocol_recovery recovery[QUORUM_SERVERS_MAX];
+    } voting;
+    struct protocol_gate gate;
 
     /* Whether the local node can be reached (policy/reachability.c). */
     struct {
@@ -281,16 +303,20 @@ struct protocol {
         bool in_progress;
         uint64_t since_ms;
         struct rank_result rank;
+        bool waives_proof;  /* All servers are sealed, and none can be proven */
         uint64_t forced_ms; /* When force-promote was requested for the local server */
     } election;
 
     /* The promotion in progress (claim.c). */
     struct {
-        uint64_t epoch;       /* The claimed epoch, or 0 */
-        uint64_t since_ms;    /* When the present phase began */
-        uint64_t deadline_ms; /* Deadline of the agent's request */
-        bool request_pending; /* The agent is waiting for a reply */
-        bool fenced;          /* Pacemaker fenced lost nodes before this request */
+        uint64_t epoch;                 /* The claimed epoch, or 0 */
+        uint64_t since_ms;              /* When the present phase began */
+        uint64_t deadline_ms;           /* Deadline of the agent's request */
+        bool request_pending;           /* The agent is waiting for a reply */
+        bool fenced;                    /* Pacemaker fenced lost nodes before this request */
+        struct redis_timeline timeline; /* The new epoch, as far as it is known in advance */
+        uint32_t change;                /* The server to add or remove in the next epoch, or 0 */
+        uint64_t change_after;          /* The epoch that the next one must continue for that */
     } claim;
 
     /* The handover in progress, and the operator's switchover request (handover.c). */
@@ -521,6 +547,24 @@ unsigned protocol_failing_paths(const struct protocol *protocol);
 
 /* Returns whether the local node can be reached as the holder of a virtual IP. */
 enum vip_verdict protocol_vip_verdict(const struct protocol *protocol);
+
+/* Returns true if the primary's gate may count the server of `m`. Nothing else decides that. */
+bool protocol_may_confirm(const struct protocol *protocol, const struct protocol_member *m);
+
+/* Fills in the orders for the local gate, including their padding, so that they can be compared. */
+void protocol_gate_orders(const struct protocol *protocol, struct protocol_gate_orders *orders);
+
+/* Returns true if the local server is hung, and the agent may kill it. */
+static inline bool protocol_may_kill(const struct protocol *protocol)
+{
+    return protocol->server.state == MEMBER_SERVER_HUNG && !protocol->hang.is_last_copy;
+}
+
+/* Returns true if the local server could not accept writes, for lack of space or of its gate. */
+static inline bool protocol_cannot_serve(const struct protocol *protocol)
+{
+    return protocol->server.snapshot.full || protocol->gate.has_failed;
+}
 
 /* Returns true if the protocol allows clients to write to the local server. */
 bool protocol_accepts_writes(const struct protocol *protocol);

@@ -33,10 +33,12 @@ static bool is_persistently_full(const struct protocol *p)
     return p->server.full_ms && has_elapsed(p, p->server.full_ms, PROTOCOL_WAIT_MS);
 }
 
-/* Returns true if `m` is not full and would not soon be, because its memory limit is higher. */
+/* Returns true if `m` can serve, and would not soon have the same problem as the local server. */
 static bool has_more_capacity(const struct protocol *p, const struct protocol_member *m)
 {
-    return !m->last.full && m->last.memory_capacity > p->server.snapshot.memory_capacity;
+    if (m->last.full)
+        return false;
+    return p->gate.has_failed || m->last.memory_capacity > p->server.snapshot.memory_capacity;
 }
 
 /*

@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Policies decide when the local server should be promoted or step down, and what is reported to
- * Pacemaker and to the other nodes. They act on the core through four functions only:
- * protocol_start_claim(), protocol_step_down(), protocol_set_hung() and protocol_kill(). The core
- * also reads their verdict on reachability. Each function below is documented at its definition.
+ * Pacemaker and to the other nodes. They act on the core through five functions only:
+ * protocol_start_claim(), protocol_request_renewal(), protocol_step_down(), protocol_set_hung() and
+ * protocol_kill(). The core also reads their verdict on reachability. Each function below is
+ * documented at its definition.
  */
 #ifndef RHA_PROTOCOL_POLICY_H
 #define RHA_PROTOCOL_POLICY_H
@@ -12,6 +13,7 @@
 
 /* hang.c decides whether an unresponsive server is hung. */
 void protocol_detect_hang(struct protocol *p, uint64_t silent_ms);
+void protocol_track_copies(struct protocol *p);
 void protocol_on_witness(struct protocol *p, uint32_t suspect, enum member_answer answer);
 void protocol_reconcile_witness(struct protocol *p);
 
@@ -34,6 +36,12 @@ void protocol_reconcile_deposed(struct protocol *p);
 
 /* auto_switchover.c selects the successor of a primary that cannot accept writes. */
 uint32_t protocol_auto_switchover_target(const struct protocol *p);
+
+/* reconfiguration.c begins a new epoch when the mode or the servers have changed. */
+void protocol_reconcile_configuration(struct protocol *p);
+
+/* rejected_writes.c keeps a replica with an incomplete dataset out of the election. */
+void protocol_yield_to_better_dataset(const struct protocol *p, struct redis_state_message *state);
 
 /* score.c publishes the promotion score. */
 void protocol_reconcile_score(struct protocol *p);

@@ -18,16 +18,17 @@ static int replica_score(const struct protocol *p, const struct protocol_member 
     /* The link is not checked for this case, because the primary's demotion breaks it. */
     if (primary->last.move_to == p->config.self)
         return RANK_SCORE_CHOSEN;
-    if (!protocol_is_linked(p, primary) || !snapshot->eligible)
+    if (!protocol_is_linked(p, primary) || !p->outgoing.eligible)
         return RANK_SCORE_NEVER;
-    if (p->reachability.state.is_unfit_as_primary)
+    if (p->reachability.state.is_unfit_as_primary || protocol_awaits_aof(p, &p->outgoing.vote))
         return RANK_SCORE_NEVER;
     if (p->move.to == p->config.self)
         return RANK_SCORE_CHOSEN;
     if (!primary->last.move_to)
         return RANK_SCORE_EQUAL;
 
-    bool has_room = !snapshot->full && snapshot->memory_capacity > primary->last.memory_capacity;
+    bool is_larger = snapshot->memory_capacity > primary->last.memory_capacity;
+    bool has_room = !protocol_cannot_serve(p) && (is_larger || primary->last.has_failed_gate);
     return has_room || !primary->last.writable ? RANK_SCORE_WRITABLE : RANK_SCORE_EQUAL;
 }
 

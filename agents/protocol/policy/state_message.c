@@ -44,7 +44,9 @@ static void fill_server(const struct protocol *p, struct redis_state_message *st
     state->eligible = is_eligible(p);
     state->reachability = p->reachability.state;
     state->reachability.is_isolated = p->isolation.is_isolated;
-    state->full = snapshot->full || state->reachability.is_unfit_as_primary;
+    state->is_last_copy = p->hang.is_last_copy;
+    state->has_failed_gate = p->gate.has_failed;
+    state->full = protocol_cannot_serve(p) || state->reachability.is_unfit_as_primary;
     state->unreachable_ms = p->server.stalled_ms ? p->server.stalled_ms : p->reachability.outage_ms;
     state->priority = p->file.failed_ms ? 0 : snapshot->priority;
     state->memory_capacity =
@@ -126,6 +128,8 @@ static void build_message(struct protocol *p)
 
     state->ring = p->ring.number;
     fill_server(p, state);
+    protocol_yield_to_better_dataset(p, state);
+    protocol_describe_vote(p, &state->vote);
     fill_role(p, state);
     fill_record(p, state);
     fill_heartbeat(p, &state->heartbeat);

@@ -311,7 +311,7 @@ enum redis_watch_state decision_log_state(const struct decision_log *log, char *
     const struct decisions *last = &log->last;
 
     reason[0] = '\0';
-    if (p->server.state == MEMBER_SERVER_HUNG)
+    if (protocol_may_kill(p))
         return REDIS_WATCH_HUNG;
     if (p->early.promoted) /* If such a primary is deposed, it steps down without Pacemaker. */
         return REDIS_WATCH_EARLY;

@@ -104,6 +104,16 @@ void explain_election(const struct watch *watch, char *text, size_t size)
                  "%s. No primary: %s has newer data",
                  node, successor, node);
         break;
+    case RANK_REASON_NO_PROOF:
+        snprintf(
+            text, size,
+            "bring Redis on %s back, or run redis-ha force-promote %s. No primary: only %s may "
+            "have some acknowledged writes",
+            node, successor, node);
+        break;
+    case RANK_REASON_AOF_INCOMPLETE:
+        snprintf(text, size, "waiting until %s has written its AOF", node);
+        break;
     case RANK_REASON_LAG:
         snprintf(text, size,
                  "to accept data loss, run redis-ha force-promote %s. No primary: the replication "

@@ -126,6 +126,24 @@ static bool has_stale_offsets(const struct protocol *p)
     return protocol_is_primary(p) && p->now_ms > p->lease.tick_ms + PROTOCOL_WAIT_MS;
 }
 
+static enum report_vote describe_vote(const struct protocol *p, const struct protocol_member *m)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    const struct redis_vote *vote = &m->last.vote;
+
+    if (!newest->servers.count || m->id == newest->primary)
+        return REPORT_VOTE_COUNTS;
+    if (newest->servers.count == QUORUM_SERVERS_MAX && !quorum_includes(&newest->servers, m->id))
+        return REPORT_VOTE_COUNTS; /* It is not needed. */
+    if (!vote->is_valid)
+        return REPORT_VOTE_MISSING;
+    if (vote->has_rejected_writes)
+        return REPORT_VOTE_INCOMPLETE;
+    if (newest->is_durable && !vote->is_on_disk)
+        return vote->lacks_fsync ? REPORT_VOTE_NO_FSYNC : REPORT_VOTE_WRITING_AOF;
+    return protocol_may_confirm(p, m) && vote->is_intact ? REPORT_VOTE_COUNTS : REPORT_VOTE_JOINING;
+}
+
 static void add_node(const struct watch *watch, const struct protocol_member *m,
                      struct report *report, uint32_t awaited)
 {
@@ -148,6 +166,8 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
     node->comparison = current_comparison(watch, m, report);
     if (node->presence == REPORT_PRESENT) {
         node->gate = gate_mode_status(watch->gate_mode, m->id);
+        node->vote = describe_vote(&watch->protocol, m);
+        node->is_last_copy = state->is_last_copy;
         node->path = reachability_describe(watch, m);
     }
     node->awaited = has_data_at_risk(report, m, awaited);
@@ -156,14 +176,19 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
 
 /*
  * Returns the bytes of writes that a promotion lost at least, or -1 if that is unknown. Only a
- * handover proves that nothing was lost: a primary that fails cannot report its last writes.
+ * handover or the promotion quorum proves that nothing was lost: a primary that fails cannot report
+ * its last writes.
  */
 static int64_t lost_bytes(const struct protocol_record *record, size_t index)
 {
     uint64_t lost = history_lost_bytes(record, index);
 
+    if (record->timelines[index].proof == REDIS_PROOF_GIVEN)
+        return 0;
     if (lost)
         return (int64_t)lost;
+    if (record->timelines[index].proof == REDIS_PROOF_MISSING)
+        return -1;
     return report_is_handover(record->timelines[index].cause) ? 0 : -1;
 }
 
@@ -176,6 +201,7 @@ static void add_promotion(const struct watch *watch, size_t index, struct report
     copy_node_name(watch, timeline->from, promotion->from);
     promotion->when_s = timeline->unix_s;
     promotion->cause = timeline->cause;
+    promotion->proof = timeline->proof;
     promotion->downtime_ms = timeline->downtime_ms;
     promotion->lost = lost_bytes(&watch->protocol.record, index);
     promotion->keys = timeline->keys;
@@ -230,6 +256,8 @@ static void build_report(const struct watch *watch, struct report *report)
     report->state = cluster_state(watch, &report->reason, &awaited);
     report->down_since_s = is_writable ? 0 : history_last_writable_s(p);
     report->is_down_since_exact = history->outage_start_ms != 0;
+    report->quorum_servers = protocol_newest_timeline(p)->servers.count;
+    report->is_durable = protocol_newest_timeline(p)->is_durable;
     report->has_totals = p->file.loaded;
     report->totals = p->record.totals;
     copy_node_name(watch, primary ? primary->id : 0, report->primary);

@@ -18,6 +18,7 @@ static void apply_reloadable_params(struct protocol_config *config,
     config->down_after_ms = (uint32_t)params->down_after_ms;
     /* Without early promotion, an interim ring could depose a primary but never replace it. */
     config->node_down_after_ms = params->early_promotion ? (uint32_t)params->node_down_after_ms : 0;
+    config->synchronous = params->synchronous;
     config->max_lag = (uint64_t)params->max_lag_bytes;
 }
 

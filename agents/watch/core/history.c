@@ -35,6 +35,7 @@ static bool is_failover(const struct redis_timeline *timeline)
     case REDIS_CAUSE_STARTED:
     case REDIS_CAUSE_MOVED:
     case REDIS_CAUSE_STAYED:
+    case REDIS_CAUSE_RECONFIGURED:
         return false;
     default:
         /* REDIS_CAUSE_FIRST with a previous primary is a cause that only a newer release knows. */
@@ -267,7 +268,7 @@ static enum protocol_status primary_status(const struct protocol *p)
 {
     const struct info_snapshot *snapshot = &p->server.snapshot;
 
-    if (snapshot->lacks_replicas || snapshot->full)
+    if (snapshot->lacks_replicas || protocol_cannot_serve(p))
         return PROTOCOL_STATUS_PAUSED;
     return protocol_accepts_writes(p) ? PROTOCOL_STATUS_PRIMARY : PROTOCOL_STATUS_PAUSED;
 }
@@ -562,7 +563,8 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
     if (!previous)
         return newest->epoch ? REDIS_CAUSE_LOST : REDIS_CAUSE_FIRST;
     if (protocol_is_primary(p))
-        return REDIS_CAUSE_STAYED;
+        return p->claim.change_after == newest->epoch ? REDIS_CAUSE_RECONFIGURED
+                                                      : REDIS_CAUSE_STAYED;
 
     bool left_during_outage = h->outage_start_ms && previous->left_s > p->record.served_s;
     bool outage_was_unobserved = !h->outage_start_ms && !previous->last.live;
@@ -576,6 +578,8 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
         return REDIS_CAUSE_HUNG;
     if (previous->last.display.killed)
         return REDIS_CAUSE_KILLED;
+    if (previous->last.yields && previous->last.has_failed_gate)
+        return REDIS_CAUSE_GATE;
     if (previous->last.yields && previous->last.full)
         return previous->last.unreachable_ms ? REDIS_CAUSE_UNREACHABLE : REDIS_CAUSE_FULL;
     if (h->primary_handed_over || was_stopped)

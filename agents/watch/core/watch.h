@@ -53,7 +53,6 @@ struct watch {
     struct report diagnostics; /* The report's probe results, tick latency and certificate. */
     bool has_fencing;          /* Pacemaker fences a lost node before it promotes a replica. */
     bool awaits_fencing;       /* The local node is about to be fenced. */
-    bool has_failed_gate;      /* In synchronous mode, the local server could not serve clients. */
     bool must_restart;         /* The loop was stopped because the node list has changed. */
     void (*dispatch)(struct watch *watch, struct protocol_event *event);
 

@@ -47,6 +47,7 @@ struct gate_mode {
     struct worker *worker;
     struct gate_supervisor supervisor;
     struct gate_task task;
+    struct protocol_gate_orders orders; /* Those in the task. */
 };
 
 /* ---- The status of all gates ---- */
@@ -118,11 +119,23 @@ static void send_status_if_due(struct gate_mode *mode)
     mode->sent_ms = clock_ms();
 }
 
+static bool has_changed(const struct protocol_gate *a, const struct protocol_gate *b)
+{
+    return a->ended != b->ended || memcmp(&a->released, &b->released, sizeof(a->released)) != 0;
+}
+
 static void set_local_status(struct gate_mode *mode, const struct gate_status *status)
 {
     struct known_status *local = local_status(mode);
     struct redis_probe_targets *targets = &mode->watch->connectivity.targets;
     bool has_new_route = !local->received_ms || client_port(status) != client_port(&local->status);
+    struct protocol_event event = {
+        .kind = PROTOCOL_EVENT_GATE,
+        .gate = {.is_wanted = client_port(status),
+                 .has_failed = status->state == GATE_FAILED,
+                 .ended = status->ended,
+                 .released = {status->released_epoch, status->released_offset}},
+    };
 
     if (status->state != local->status.state)
         log_notice("synchronous mode: %s%s%s", gate_state_names[status->state],
@@ -130,12 +143,12 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
     if (status->state != local->status.state || status->linked != local->status.linked)
         mode->needs_sending = true;
     *local = (struct known_status){.status = *status, .received_ms = clock_ms()};
-    mode->watch->has_failed_gate = status->state == GATE_FAILED;
     targets->port[PATH_GATE] = client_port(status) ? (uint16_t)status->port : 0;
     targets->has_open_gate = status->state == GATE_OPEN;
     send_status_if_due(mode);
-    if (has_new_route) /* The announcement is repeated after the next event. */
-        watch_signal_event(mode->watch, PROTOCOL_EVENT_WAKE);
+    /* The announcement is repeated after the event. */
+    if (has_new_route || has_changed(&event.gate, &mode->watch->protocol.gate))
+        watch_event(mode->watch, &event);
 }
 
 void gate_mode_on_message(struct gate_mode *mode, uint32_t node, const char *text)
@@ -161,8 +174,15 @@ void gate_mode_on_group_changed(struct gate_mode *mode)
 static int run_check(void *data)
 {
     struct gate_mode *mode = data;
+    struct gate_status *status = &mode->supervisor.status;
+    struct proc_id process;
 
     gate_supervisor_check(&mode->supervisor, &mode->task);
+    /* A gate that is gone releases nothing more, but cannot report what it has released. */
+    if (status->ended < mode->orders.ended && !gate_find(mode->supervisor.context, &process)) {
+        status->ended = mode->orders.ended;
+        status->released_epoch = 0;
+    }
     return 0;
 }
 
@@ -202,6 +222,7 @@ static void on_checked(void *data, int rc)
     }
     status->misses_primary = misses_primary_gate(mode);
     set_local_status(mode, status);
+    gate_mode_update(mode);
 }
 
 static void start_check(struct gate_mode *mode)
@@ -218,7 +239,8 @@ static void start_check(struct gate_mode *mode)
         .nodes = watch->nodes.count,
         .is_in_use = is_in_use(mode),
     };
-    gate_settings_collect(watch, &mode->task.settings);
+    protocol_gate_orders(&watch->protocol, &mode->orders);
+    gate_settings_collect(watch, &mode->orders, &mode->task.settings);
     mode->needs_stop = true;
     (void)worker_start(mode->worker, run_check, on_checked);
 }
@@ -254,6 +276,18 @@ static void on_timer(void *data)
         start_check(mode);
     else if (mode->needs_stop && clock_ms() >= mode->stop_ms)
         (void)worker_start(mode->worker, run_stop, on_stopped);
+}
+
+/* The offsets change all the time, and can wait for the next poll. */
+void gate_mode_update(struct gate_mode *mode)
+{
+    struct protocol_gate_orders orders;
+
+    if (!mode->watch->params.synchronous || worker_busy(mode->worker))
+        return;
+    protocol_gate_orders(&mode->watch->protocol, &orders);
+    if (memcmp(&orders, &mode->orders, offsetof(struct protocol_gate_orders, on_disk)) != 0)
+        start_check(mode);
 }
 
 void gate_mode_reload(struct gate_mode *mode)

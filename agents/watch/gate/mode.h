@@ -12,6 +12,9 @@
 /* `group` is the CPG group of all helper daemons. */
 struct gate_mode *gate_mode_open(struct watch *watch, struct cpg_group *group);
 
+/* Passes new orders of the protocol to the gate at once. This follows every event. */
+void gate_mode_update(struct gate_mode *mode);
+
 /* Applies a change of the parameter. */
 void gate_mode_reload(struct gate_mode *mode);
 

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The gate gets all other servers regardless of their roles, so that it is ready for a promotion.
+ * The protocol decides what the gate may do. This file adds the addresses and the credentials.
  */
 #include "watch/gate/settings.h"
 
 #include "common/redis/gate_control.h"
 #include "gate/core/barrier.h"
 #include "watch/core/node_map.h"
+#include <inttypes.h>
 
 static void add_setting(struct strlist *settings, const char *name, const char *value)
 {
@@ -14,36 +15,29 @@ static void add_setting(struct strlist *settings, const char *name, const char *
         strlist_add(settings, xasprintf("%s=%s", name, value));
 }
 
-/*
- * Returns true if the member's last report of a running server still applies. Otherwise any user of
- * that node could listen on the server's port, obtain the password, and confirm writes.
- */
-static bool has_running_server(const struct protocol_member *m)
-{
-    if (!m->in_ring || !m->has_state || m->left)
-        return false;
-    return m->last.server != MEMBER_SERVER_GONE && m->last.server != MEMBER_SERVER_STOPPED;
-}
+_Static_assert(BARRIER_REPLICAS_MAX >= QUORUM_SERVERS_MAX, "The gate has a slot for each server.");
 
-static void add_replicas(const struct watch *watch, struct strlist *settings)
+static void add_orders(const struct watch *watch, const struct protocol_gate_orders *orders,
+                       struct strlist *settings)
 {
-    const struct protocol *p = &watch->protocol;
-    size_t others = 0;
+    char replid[REDIS_REPLID_DIGITS + 1];
 
-    for_each_member (p, m) {
+    strlist_add(settings, xasprintf(GATE_SETTING_ENDED "=%" PRIu64, orders->ended));
+    strlist_add(settings, xasprintf(GATE_SETTING_EPOCH "=%" PRIu64, orders->epoch));
+    strlist_add(settings, xasprintf(GATE_SETTING_DURABLE "=%d", orders->is_durable));
+    strlist_add(settings, xasprintf(GATE_SETTING_REQUIRED "=%" PRIu32, orders->required));
+    add_setting(settings, GATE_SETTING_REPLID, redis_replid_format(&orders->replid, replid));
+    for (size_t i = 0; i < QUORUM_SERVERS_MAX; i++) {
         char host[REDIS_HOST_SIZE];
         int port;
 
-        if (m->id == p->config.self || !node_map_runs_redis(watch->node_map, m))
+        if (!orders->replica[i] ||
+            node_map_get_address(watch->node_map, orders->replica[i], host, &port))
             continue;
-        if (has_running_server(m) && node_map_get_address(watch->node_map, m->id, host, &port) == 0)
-            strlist_add(settings, xasprintf(GATE_SETTING_REPLICA "%zu=%s %d", others, host, port));
-        others++;
-    }
-    /* Without the epoch file, absent servers would not be counted. */
-    if (p->file.loaded)
+        strlist_add(settings, xasprintf(GATE_SETTING_REPLICA "%zu=%s %d", i, host, port));
         strlist_add(settings,
-                    xasprintf(GATE_SETTING_REQUIRED "=%zu", barrier_confirmations(others + 1)));
+                    xasprintf(GATE_SETTING_ON_DISK "%zu=%" PRIu64, i, orders->on_disk[i]));
+    }
 }
 
 static void add_certificates(const struct watch *watch, struct strlist *settings)
@@ -59,7 +53,8 @@ static void add_certificates(const struct watch *watch, struct strlist *settings
     redis_tls_copies_clear(&copies);
 }
 
-void gate_settings_collect(const struct watch *watch, struct strlist *settings)
+void gate_settings_collect(const struct watch *watch, const struct protocol_gate_orders *orders,
+                           struct strlist *settings)
 {
     const struct redis_endpoint *local = &watch->server.endpoint;
 
@@ -67,7 +62,7 @@ void gate_settings_collect(const struct watch *watch, struct strlist *settings)
     strlist_add(settings, xasprintf(GATE_SETTING_OWNER "=%u", local->user->uid));
     add_setting(settings, GATE_SETTING_USERNAME, local->username);
     add_setting(settings, GATE_SETTING_PASSWORD, local->password);
-    add_replicas(watch, settings);
+    add_orders(watch, orders, settings);
     if (local->tls)
         add_certificates(watch, settings);
 }

@@ -8,6 +8,7 @@
 #include "watch/core/watch.h"
 
 /* Appends the current settings as NAME=VALUE strings. They include secrets. */
-void gate_settings_collect(const struct watch *watch, struct strlist *settings);
+void gate_settings_collect(const struct watch *watch, const struct protocol_gate_orders *orders,
+                           struct strlist *settings);
 
 #endif

@@ -134,8 +134,7 @@ static void track(struct rejected_writes *tracker, const struct redis_info *info
     tracker->was_syncing = info->sync_in_progress;
     record->run = snapshot->run;
     record->errors = info->unexpected_errors;
-    /* A partial resynchronization creates a missing backlog at the next byte. */
-    record->backlog_start = info->has_backlog ? info->backlog_start : (int64_t)snapshot->offset + 1;
+    record->backlog_start = (int64_t)snapshot->backlog_start;
     record->backlog_size = info->backlog_size;
     if (!record->rejecting_run)
         record->complete_offset = snapshot->offset;
@@ -177,52 +176,6 @@ static void resync_after_restart(struct rejected_writes *tracker, const struct r
     (void)commands_send(commands, NULL, NULL, COMMAND("CLIENT", "UNPAUSE"));
 }
 
-/* ---- The election ---- */
-
-/* Returns true if the server of `m` has a write that the local one may have rejected. */
-static bool has_better_dataset(const struct rejected_writes *tracker,
-                               const struct protocol_member *m)
-{
-    const struct watch *watch = tracker->watch;
-
-    if (m->id == watch->protocol.config.self || !m->in_group || !m->fresh)
-        return false;
-    if (m->last.server != MEMBER_SERVER_RESPONDING || m->last.link == MEMBER_LINK_SYNCING)
-        return false;
-    if (m->last.epoch < watch->protocol.own.epoch)
-        return false;
-    /* Data that was loaded from disk may lack far more than the rejected writes. */
-    if (watch->protocol.server.live && !m->last.live)
-        return false;
-    if (comparison_of(watch->comparison, m->id).has_rejected_writes)
-        return false;
-    /* Until its position is final, a server may have more than it has reported. */
-    return !m->last.final || m->last.offset > tracker->record.complete_offset;
-}
-
-/*
- * Makes the server ineligible as long as another one has a better dataset. If none has, it competes
- * as usual, since the alternative is an outage that brings no write back.
- */
-static void yield_to_better_dataset(const struct rejected_writes *tracker,
-                                    struct info_snapshot *snapshot)
-{
-    const struct protocol *p = &tracker->watch->protocol;
-    const struct protocol_member *best = NULL;
-
-    for_each_member (p, m) {
-        if (has_better_dataset(tracker, m) && (!best || m->last.offset > best->last.offset))
-            best = m;
-    }
-    if (!best || p->election.forced_ms)
-        return;
-    snapshot->eligible = false;
-    /* The ranking waits for an ineligible server that is ahead, but this offset proves nothing. */
-    if (p->election.in_progress && p->server.live)
-        snapshot->offset =
-            MIN(snapshot->offset, MAX(best->last.offset, tracker->record.complete_offset));
-}
-
 void rejected_writes_update(struct rejected_writes *tracker, const struct redis_info *info,
                             struct info_snapshot *snapshot)
 {
@@ -232,7 +185,8 @@ void rejected_writes_update(struct rejected_writes *tracker, const struct redis_
     if (!tracker->record.rejecting_run || info->role != REDIS_ROLE_REPLICA)
         return;
     resync_after_restart(tracker, info);
-    yield_to_better_dataset(tracker, snapshot);
+    snapshot->has_rejected_writes = true;
+    snapshot->complete_offset = tracker->record.complete_offset;
 }
 
 struct rejected_writes *rejected_writes_open(struct watch *watch)

@@ -28,7 +28,9 @@ struct snapshots {
     bool is_in_handshake; /* The handshake with the primary lasts until a full sync begins. */
     bool cannot_save;     /* The disk is full or faulty, so a primary would reject writes. */
     bool saves_rdb;       /* The server writes an RDB file when it is stopped. */
-    pid_t loading_pid;    /* The server that was loading or syncing at its last reply, or 0. */
+    bool syncs_every_write;
+    char *temporary_aof; /* The path of that file if it matters, or NULL. */
+    pid_t loading_pid;   /* The server that was loading or syncing at its last reply, or 0. */
 };
 
 /* ---- Conversion ---- */
@@ -79,15 +81,26 @@ static bool is_save_incomplete(const struct redis_info *info)
 }
 
 /*
- * Returns how many bytes the server could store as a primary, which is 0 if it cannot save or its
- * gate has failed.
+ * From Redis 7 on, a temporary file reveals the first rewrite. That is the only trace if
+ * `appendonly` was turned off and on between two polls.
  */
+static enum protocol_rewrite rewrite_state(const struct snapshots *snapshots,
+                                           const struct redis_info *info)
+{
+    if (!info->aof_rewriting && !info->aof_rewrite_scheduled)
+        return PROTOCOL_REWRITE_NONE;
+    if (snapshots->temporary_aof && access(snapshots->temporary_aof, F_OK) == 0)
+        return PROTOCOL_REWRITE_FIRST;
+    return PROTOCOL_REWRITE_ANY;
+}
+
+/* Returns how many bytes the server could store as a primary, which is 0 if it cannot save. */
 static uint64_t memory_capacity(const struct snapshots *snapshots, const struct redis_info *info)
 {
     bool has_disk_error =
         str_eq(info->rdb_save_status, "err") || str_eq(info->aof_write_status, "err");
 
-    if (snapshots->cannot_save || snapshots->watch->has_failed_gate)
+    if (snapshots->cannot_save)
         return 0;
     /* Before Redis 7.0, a replica does not report a disk error in its reply to PING. */
     if (info->role == REDIS_ROLE_REPLICA && has_disk_error)
@@ -120,6 +133,9 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .is_persistent = info->aof_enabled || snapshots->saves_rdb,
         .aof = info->aof_enabled,
         .saving = is_save_incomplete(info),
+        .rewrite = rewrite_state(snapshots, info),
+        .syncs_every_write = snapshots->syncs_every_write,
+        .is_backlog_full = info->has_backlog && info->backlog_length >= info->backlog_size,
         .saved_s = (uint64_t)info->rdb_saved_s,
         .eligible = commands_server_is_eligible(watch->commands) && !watch->awaits_fencing,
         .rejects_commands = commands_role_change_is_blocked(watch->commands),
@@ -145,6 +161,9 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         snapshot.run = 0;
     if (!redis_info_has_no_data(info))
         copy_position(info, &snapshot);
+    /* A partial resynchronization creates a missing backlog at the next byte. */
+    snapshot.backlog_start =
+        info->has_backlog ? (uint64_t)info->backlog_start : snapshot.offset + 1;
     return snapshot;
 }
 
@@ -181,6 +200,26 @@ static void on_save_reply(void *data, const struct redis_reply *reply)
 
     if (value)
         snapshots->saves_rdb = *value != '\0';
+}
+
+static void on_aof_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+    const struct redis_conf *conf = snapshots->watch->server.conf;
+    const char *directory, *name;
+
+    if (reply->rc)
+        return;
+    snapshots->syncs_every_write =
+        str_eq(redis_field(reply->elements, "appendonly"), "yes") &&
+        str_eq(redis_field(reply->elements, "appendfsync"), "always") &&
+        str_eq(redis_field(reply->elements, "no-appendfsync-on-rewrite"), "no");
+    directory = redis_field(reply->elements, "appenddirname");
+    name = redis_field(reply->elements, "appendfilename");
+    free(steal_pointer(&snapshots->temporary_aof));
+    if (snapshots->syncs_every_write && conf && directory && name)
+        snapshots->temporary_aof =
+            xasprintf("%s/%s/temp-%s.incr", redis_conf_data_dir(conf), directory, name);
 }
 
 /*
@@ -251,6 +290,7 @@ bool snapshots_request(struct snapshots *snapshots)
         return false;
     (void)commands_send(commands, on_ping_reply, snapshots, COMMAND("PING"));
     (void)commands_send(commands, on_save_reply, snapshots, COMMAND("CONFIG", "GET", "save"));
+    (void)commands_send(commands, on_aof_reply, snapshots, COMMAND("CONFIG", "GET", "*append*"));
     if (watch->server.min_replicas)
         (void)commands_send(commands, on_min_replicas_reply, &watch->server,
                             COMMAND("CONFIG", "GET", "min-replicas-to-write"));

@@ -1,0 +1,263 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Applies the promotion quorum (quorum.h) to the election and to the local claim. After a
+ * synchronous epoch, a server is promoted if the votes prove its position. Without a proof, all
+ * servers must be sealed and comparable, or the operator must force it.
+ */
+#include "protocol/core/core.h"
+
+static bool needs_proof(const struct protocol *p)
+{
+    return p->config.synchronous && newest_servers(p)->count;
+}
+
+/* ---- The proof ---- */
+
+/* Returns the highest position of which a server is certain to have all acknowledged writes. */
+static struct quorum_position offered_position(const struct redis_vote *vote, uint64_t epoch,
+                                               uint64_t offset)
+{
+    if (vote->has_rejected_writes)
+        return (struct quorum_position){0};
+    if (vote->has_position && epoch > vote->epoch_in_aof)
+        return (struct quorum_position){epoch, offset};
+    return (struct quorum_position){vote->epoch_in_aof, QUORUM_ALL};
+}
+
+/* Returns the timeline of `epoch` if it and all later ones are synchronous, or NULL. */
+static const struct redis_timeline *synchronous_since(const struct protocol *p, uint64_t epoch)
+{
+    for (size_t i = p->record.timeline_count; i > 0 && p->record.timelines[i - 1].servers.count;
+         i--)
+        if (p->record.timelines[i - 1].epoch == epoch)
+            return &p->record.timelines[i - 1];
+    return NULL;
+}
+
+/* Only votes from this ring count, because an absent node may have lost its epoch file since. */
+static bool is_proven(const struct protocol *p, uint64_t epoch, struct quorum_position position)
+{
+    const struct redis_timeline *timeline = synchronous_since(p, position.epoch);
+    struct quorum_vote votes[REDIS_NODES_MAX];
+    size_t count = 0;
+
+    if (!timeline)
+        return false;
+    for_each_member (p, m)
+        if (m->fresh && m->last.vote.is_valid)
+            votes[count++] = (struct quorum_vote){m->id, m->last.vote.ended, m->last.vote.accepted};
+    return quorum_is_proven(
+        &(struct quorum_claim){epoch, position, &timeline->servers, timeline->primary}, votes,
+        count);
+}
+
+/* ---- The election ---- */
+
+static bool is_sealed(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->last.server == MEMBER_SERVER_RESPONDING && m->last.final;
+}
+
+/* Returns true if the server is writing the AOF that it would need as a durable primary. */
+bool protocol_awaits_aof(const struct protocol *p, const struct redis_vote *vote)
+{
+    if (!needs_proof(p))
+        return false;
+    return vote->is_supported && !vote->lacks_fsync && !vote->is_on_disk;
+}
+
+static bool can_be_proven(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!m->fresh || !is_sealed(p, m) || !m->last.eligible || protocol_awaits_aof(p, &m->last.vote))
+        return false;
+    return is_proven(p, 0, offered_position(&m->last.vote, m->last.epoch, m->last.offset));
+}
+
+/*
+ * Returns the ranking's winner, or one with the same data, if it can be proven. Otherwise the last
+ * primary may still be: the ranking does not know that its AOF is complete.
+ */
+static const struct protocol_member *find_provable(const struct protocol *p,
+                                                   const struct rank_result *rank)
+{
+    const struct protocol_member *last = protocol_last_primary(p), *best = NULL;
+
+    for_each_member (p, m) {
+        int score = rank->score[m - p->member];
+
+        if (score > RANK_SCORE_NEVER && (!best || score == RANK_SCORE_CHOSEN) &&
+            can_be_proven(p, m))
+            best = m;
+    }
+    if (best || !last || !can_be_proven(p, last))
+        return best;
+    return last->last.vote.epoch_in_aof == newest_epoch(p) || last->last.live ? last : NULL;
+}
+
+/* The scores of the others are withheld, or Pacemaker would keep trying to promote them. */
+static void elect_provable(const struct protocol *p, struct rank_result *rank,
+                           const struct protocol_member *winner)
+{
+    for_each_member (p, m)
+        if (rank->score[m - p->member] > RANK_SCORE_NEVER && !can_be_proven(p, m))
+            rank->score[m - p->member] = RANK_SCORE_NEVER;
+    rank->verdict = RANK_DECIDED;
+    rank->reason = RANK_REASON_NONE;
+    rank->node = 0;
+    rank->winner = (size_t)(winner - p->member);
+    rank->score[rank->winner] = RANK_SCORE_CHOSEN;
+}
+
+static void withhold(const struct protocol *p, struct rank_result *rank, enum rank_verdict verdict,
+                     enum rank_reason reason, uint32_t node)
+{
+    rank->verdict = verdict;
+    rank->reason = reason;
+    rank->node = node;
+    for (size_t i = 0; i < p->member_count; i++)
+        rank->score[i] = RANK_SCORE_NEVER;
+}
+
+/* Returns true if nothing says whether the data of `m` is newer than another server's. */
+static bool is_incomparable(const struct protocol_member *m)
+{
+    if (!m->fresh || m->last.server != MEMBER_SERVER_RESPONDING || m->last.files_missing)
+        return false;
+    /* A failed full sync empties a server, but leaves its files. */
+    return (!m->last.empty || m->last.live) && !m->last.vote.has_position;
+}
+
+/* Lets the ranking's winner stand without a proof only if no server can have more. */
+static void require_all_servers(const struct protocol *p, struct rank_result *rank,
+                                bool grace_expired)
+{
+    const struct protocol_member *winner = &p->member[rank->winner];
+    const struct protocol_member *unsealed =
+        find_member(p, m,
+                    m->fresh && m->last.server == MEMBER_SERVER_HUNG &&
+                        quorum_includes(newest_servers(p), m->id));
+    /* A hung server is named first, because it may complete the proof as soon as it resumes. */
+    uint32_t straggler = unsealed ? unsealed->id : protocol_find_straggler(p, is_sealed);
+
+    if (!grace_expired) /* A vote may still be on its way. */
+        withhold(p, rank, RANK_WAIT, RANK_REASON_NOT_FINAL, straggler);
+    else if (protocol_awaits_aof(p, &winner->last.vote))
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_AOF_INCOMPLETE, winner->id);
+    else if (straggler)
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_PROOF, straggler);
+    else if (winner->last.role != MEMBER_ROLE_PRIMARY && find_member(p, m, is_incomparable(m)))
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_POSITION, 0);
+}
+
+/*
+ * Corrects the result of the ranking, so that its winner passes protocol_check_claim(). Returns
+ * true if that winner may be promoted without a proof.
+ */
+bool protocol_require_proof(const struct protocol *p, struct rank_result *rank, bool grace_expired)
+{
+    const struct protocol_member *provable;
+
+    if (!needs_proof(p) || rank->verdict == RANK_WAIT)
+        return false;
+    if (rank->verdict == RANK_DECIDED && p->member[rank->winner].last.forced)
+        return false;
+    provable = find_provable(p, rank);
+    if (provable)
+        elect_provable(p, rank, provable);
+    else if (rank->verdict == RANK_DECIDED)
+        require_all_servers(p, rank, grace_expired);
+    return !provable && rank->verdict == RANK_DECIDED;
+}
+
+/* ---- The claim ---- */
+
+static bool has_promised(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->last.vote.ended + 1 >= p->claim.epoch;
+}
+
+/* Returns true if no earlier epoch can acknowledge anything after the local claim. */
+static bool is_promised(const struct protocol *p)
+{
+    const struct quorum_servers *servers = newest_servers(p);
+
+    return protocol_count_servers(p, servers, has_promised) >= quorum_majority(servers) ||
+           !protocol_find_straggler(p, has_promised);
+}
+
+/*
+ * Returns true if the quorum lets the local server begin the claimed epoch with the data that it
+ * has now, and sets *proof. This is the only check that the guarantee of synchronous mode rests on.
+ */
+bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof)
+{
+    struct redis_vote own;
+
+    *proof = needs_proof(p) ? REDIS_PROOF_MISSING : REDIS_PROOF_NOT_NEEDED;
+    /* A primary keeps its replication ID, which its gate must not take for the old epoch. */
+    if (p->config.synchronous && protocol_is_primary(p) && p->gate.ended < newest_epoch(p))
+        return false;
+    if (!needs_proof(p) || local_member(p)->last.forced)
+        return true;
+    protocol_describe_vote(p, &own);
+    if (protocol_awaits_aof(p, &own))
+        return false;
+    /* A restarted daemon must not claim the same epoch again. */
+    if (p->file.on_disk.ended + 1 < p->claim.epoch && !p->file.failed_ms)
+        return false;
+    if (!is_proven(p, p->claim.epoch, offered_position(&own, p->own.epoch, p->own.offset)))
+        return p->election.waives_proof && is_promised(p);
+    *proof = REDIS_PROOF_GIVEN;
+    return true;
+}
+
+/* ---- The new epoch ---- */
+
+/* Returns true if a new epoch of the local server would be synchronous. */
+bool protocol_wants_quorum(const struct protocol *p)
+{
+    struct quorum_servers known;
+
+    if (!p->config.synchronous || needs_proof(p))
+        return needs_proof(p);
+    if (!p->gate.is_wanted || protocol_has_old_server(p))
+        return false;
+    known = protocol_known_servers(p);
+    return protocol_count_servers(p, &known, protocol_can_vote) >= quorum_majority(&known);
+}
+
+static bool lacks_fsync(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->last.vote.lacks_fsync;
+}
+
+/* Returns true if the local server, and enough of `servers`, write everything to disk. */
+bool protocol_can_be_durable(const struct protocol *p, const struct quorum_servers *servers)
+{
+    size_t lacking = protocol_count_servers(p, servers, lacks_fsync);
+
+    return p->server.is_on_disk && lacking + quorum_majority(servers) <= servers->count;
+}
+
+/*
+ * Sets the fields of the claimed epoch that concern the quorum. Majorities of consecutive epochs
+ * must intersect, so a proven one keeps the servers of its parent, except for `p->claim.change`.
+ */
+void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *timeline)
+{
+    struct redis_vote own;
+
+    if (!protocol_wants_quorum(p))
+        return;
+    protocol_describe_vote(p, &own);
+    timeline->parent = p->own.epoch;
+    if (timeline->proof == REDIS_PROOF_GIVEN) {
+        timeline->parent = offered_position(&own, p->own.epoch, p->own.offset).epoch;
+        timeline->servers = synchronous_since(p, timeline->parent)->servers;
+        if (p->claim.change && protocol_is_primary(p) && timeline->parent == p->claim.change_after)
+            quorum_toggle(&timeline->servers, p->claim.change);
+    } else {
+        timeline->servers = protocol_known_servers(p);
+    }
+    timeline->is_durable = protocol_can_be_durable(p, &timeline->servers);
+}
