@@ -33,11 +33,17 @@ class Deployment:
         self.replicas = [self.start_replica() for _ in range(2)]
         self.settings["server"] = f"{HOST} {self.primary.port}"
         self.settings.update({f"replica{i}": f"{HOST} {replica.port}" for i, replica in enumerate(self.replicas)})
+        self.begin_epoch()
         self.port = port()
         # LeakSanitizer cannot attach to a process that has dropped its privileges.
         self.gate = spawn(program, directory / "gate.sock", NOBODY, NOBODY, self.port, HOST, stderr=None,
                           env={"ASAN_OPTIONS": "detect_leaks=0"})
         self.wait_status(state="open", linked=2)
+
+    def begin_epoch(self):
+        """Lets the gate serve the primary's present replication ID, from the next call of status() on."""
+        replid = str(self.primary.client.info()["master_replid"])
+        self.settings.update(epoch=self.settings.get("epoch", 0) + 1, replid=replid)
 
     def _use_tls(self):
         authority = certificates.Authority(self.directory)

@@ -80,19 +80,28 @@ def test_a_reply_is_held_until_enough_replicas_have_the_write(gated, required):
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("command", ["CLIENT KILL TYPE normal", f"REPLICAOF {HOST} 1"])
-def test_a_held_reply_is_discarded_when_the_session_ends(gated, until, command):
-    """The gate finds the replicas' confirmations and the end of the session at the same time."""
-    with gated.connect() as connection, ExitStack() as replicas:
-        replicas.enter_context(without_replicas(gated))
+@pytest.mark.parametrize("command", ["CLIENT KILL TYPE normal", f"REPLICAOF {HOST} 1", pytest.param(None, id="end of epoch")])
+def test_a_held_reply_is_discarded_when_the_session_ends(gated, command):
+    with gated.connect() as connection, without_replicas(gated):
         connection.sendall(b"SET key value\r\n")
         gated.wait_holding()
-        with suspended(gated.gate):
-            replicas.close()
-            until(lambda: all(replica.client.get("key") for replica in gated.replicas), "the write is replicated")
+        if command:
             gated.primary.client.execute_command(*command.split())
+        else:
+            gated.settings["ended"] = gated.settings["epoch"]
+            gated.wait_status(state="standby")
         assert read_until_closed(connection) == b""
+        assert gated.status()["state"] != "stalled"
     assert gated.status()["unanswered"] == 1
+
+
+@pytest.mark.gate
+def test_a_read_waits_for_a_replica_although_nothing_was_written(gated):
+    with gated.connect() as connection:
+        with without_replicas(gated):
+            connection.sendall(b"EXISTS key\r\n")
+            gated.wait_holding()
+        assert connection.recv(100) == b":0\r\n"
 
 
 def test_without_its_own_replicas_the_gate_closes_clients_until_they_return(gated):
@@ -115,6 +124,8 @@ def test_a_client_that_arrives_just_before_the_promotion_is_served(gated):
         connection.sendall(b"PING\r\n")
         gated.wait_status(clients=1)
         gated.primary.client.execute_command("REPLICAOF", "NO", "ONE")
+        gated.begin_epoch()
+        gated.status()
         assert connection.recv(100).startswith(b"-NOAUTH")
 
 
@@ -134,7 +145,9 @@ def test_connections_are_refused_while_the_server_is_down(gated, until):
 
     gated.primary.process.kill()
     until(is_refused, "the gate refuses connections")
-    gated.settings["server"] = f"{HOST} {gated.start_server().port}"
+    gated.primary = gated.start_server()
+    gated.settings["server"] = f"{HOST} {gated.primary.port}"
+    gated.begin_epoch()
     gated.wait_status(state="open")
     assert not is_refused()
 
