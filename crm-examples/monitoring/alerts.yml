@@ -89,6 +89,13 @@ groups:
         annotations:
           summary: '{{ $labels.resource }}: at least {{ $value | humanize1024 }}B of writes were lost within the last hour.'
           description: 'redis-ha history'
+      - alert: RedisHAUnprovenPromotion
+        expr: max by (job, resource) (redis_ha_unproven_promotions and redis_ha:node_state) > 0
+        labels:
+          severity: critical
+        annotations:
+          summary: '{{ $labels.resource }}: writes that synchronous mode had acknowledged may have been lost within the last hour.'
+          description: 'redis-ha history'
       - alert: RedisHACertificateExpiring
         expr: min by (job, resource) (redis_ha_certificate_end_time_seconds) - time() < 14 * 86400
         labels:

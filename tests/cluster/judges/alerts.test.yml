@@ -87,7 +87,18 @@ tests:
         values: _ 1x10
       - series: 'redis_ha_lost_bytes{resource="redis",job="redis",instance="n1"}'
         values: 2048x10
+      - series: 'redis_ha_unproven_promotions{resource="redis",job="redis",instance="n1"}'
+        values: 0 1x9
     alert_rule_test:
+      - eval_time: 0m
+        alertname: RedisHAUnprovenPromotion
+      - eval_time: 1m
+        alertname: RedisHAUnprovenPromotion
+        exp_alerts:
+          - exp_labels: {severity: critical, job: redis, resource: redis}
+            exp_annotations:
+              summary: 'redis: writes that synchronous mode had acknowledged may have been lost within the last hour.'
+              description: redis-ha history
       - eval_time: 1m
         alertname: RedisHADown
         exp_alerts:
