@@ -6,6 +6,8 @@ import subprocess
 from contextlib import contextmanager
 
 from cluster.helpers.clients import PROGRAMS
+from cluster.helpers.faults import is_being_fenced
+from cluster.helpers.harness import CRASH_HISTORY
 
 OPERATION = re.compile(r":time (\d+), :process (\d+), :type :(\w+), :f :(\w+), "
                        r":value \[(\d+) (?:#\{)?([\d ]*|nil)\}?\]")
@@ -26,6 +28,37 @@ def recording(cluster, path, *options):
     finally:
         program.communicate(timeout=300)
     assert program.returncode == 0
+
+
+def wait_for_sets(cluster, primary):
+    sets = int(cluster.redis(primary, "DBSIZE"))
+    cluster.wait(lambda: int(cluster.redis(primary, "DBSIZE")) >= sets + 3, 60, "the clients are writing")
+
+
+def recover(cluster):
+    """Waits until all nodes are back, and clears the failures, whose number would otherwise keep a server stopped."""
+    def has_recovered():
+        cluster.settle()
+        if is_being_fenced(cluster) or cluster.lab.nodes_on() != cluster.lab.nodes or cluster.health_problem():
+            return False
+        for node in cluster.lab.nodes:
+            node.run(["rm", "-f", CRASH_HISTORY])
+        if cluster.failures():
+            cluster.node("n1").run(["crm_resource", "--cleanup"])
+            cluster.settle()
+        return True
+    cluster.wait(has_recovered, 180, "the cluster has recovered", every=0.5)
+
+
+def acknowledged(operations):
+    return {value for action, _, _, kind, value in operations if (action, kind) == ("add", "ok")}
+
+
+def lost(operations):
+    """Returns the acknowledged elements that the final read of a set lacks."""
+    action, _, _, kind, elements = operations[-1]
+    assert (action, kind) == ("read", "ok")
+    return acknowledged(operations) - set(elements.split())
 
 
 def operations_by_set(history):

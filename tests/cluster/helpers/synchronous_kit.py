@@ -3,12 +3,53 @@
 
 import re
 import time
+from contextlib import contextmanager
+
+from cluster.helpers.findings import report
 
 LAG_RULE = "table ip lag {{ chain output {{ type filter hook output priority 0; ip daddr {} tcp dport {} drop; }}; }}"
 
 
 def gates(cluster):
     return {node.name: cluster.processes(node.name, "redis-gate") for node in cluster.lab.nodes}
+
+
+def wait_counted(cluster):
+    """Waits until the mode is on and every running replica confirms writes. Returns the primary."""
+    def is_complete():
+        status = report(cluster, "n1")
+        if any(finding["id"] == "replica-not-counted" for finding in status["findings"]):
+            return False
+        return status.get("synchronous") and status["replicas_confirming"] == len(cluster.lab.nodes_on()) - 1
+    cluster.wait_healthy()
+    cluster.wait(is_complete, 90, "all replicas count", every=0.3)
+    return cluster.wait_healthy()
+
+
+def last_promotion(cluster):
+    return report(cluster, "n1", "history")["promotions"][0]
+
+
+def force_promote(cluster, name):
+    others = [argument for other in cluster.names if other != name for argument in ("--give-up", other)]
+    cluster.node(name).run(["redis-ha", "force-promote", name, *others], timeout=120)
+
+
+def replication_links(cluster, primary):
+    """Returns {address: port} of the replicas' connections."""
+    return dict(re.findall(r" addr=(\S+):(\d+)", cluster.redis(primary, "CLIENT", "LIST", "TYPE", "replica")))
+
+
+@contextmanager
+def lagging(cluster, primary, replica):
+    """Drops the replication stream to one replica."""
+    node, host = cluster.node(primary), cluster.host_of(replica)
+    node.run(["nft", LAG_RULE.format(host, replication_links(cluster, primary)[host])])
+    try:
+        yield
+    finally:
+        if node.is_on:
+            node.run("nft delete table ip lag", check=False)  # The node may have rebooted.
 
 
 def turn_on(cluster):
@@ -34,9 +75,9 @@ def block_replication(cluster, primary):
     Only the replication stream is dropped. The replicas still respond to the gate, and report their links as up.
     """
     names = {node.address: node.name for node in cluster.lab.nodes}
-    links = re.findall(r" addr=(\S+):(\d+)", cluster.redis(primary, "CLIENT", "LIST", "TYPE", "replica"))
+    links = replication_links(cluster, primary)
     assert len(links) == len(names) - 1
-    for host, port in links:
+    for host, port in links.items():
         cluster.node(primary).run(["nft", LAG_RULE.format(host, port)])
         cluster.wait(lambda: cluster.offset(primary) > cluster.offset(names[host]), 30, f"{names[host]} lags")
 

@@ -4,8 +4,6 @@
      client: 50 connections send pipelines, and never WAIT
         |
      virtual IP -> HAProxy -> redis-gate -> primary      (the README's cluster)
-
-A deposed primary may serve stale reads, so a read only counts if a later write on its connection was acknowledged.
 """
 
 import random
@@ -15,9 +13,9 @@ from collections import Counter
 import pytest
 
 from apps.systems import VirtualIp, deployed
-from cluster.helpers.faults import crash, hang, is_being_fenced, partition
-from cluster.helpers.harness import CRASH_HISTORY
-from cluster.helpers.set_history import operations_by_set, recording, solve, switchover, with_lost_element
+from cluster.helpers.faults import crash, hang, partition
+from cluster.helpers.set_history import (acknowledged, lost, operations_by_set, recording, recover, solve, switchover,
+                                         wait_for_sets, with_lost_element)
 from cluster.helpers.synchronous_kit import block_replication, gates, replace_gate, turn_on
 from waits import PATIENCE
 
@@ -57,40 +55,13 @@ def fault_sequence():
     return faults
 
 
-def recover(cluster):
-    """Waits until all nodes are back, and clears the failures, whose number would otherwise keep a server stopped."""
-    def has_recovered():
-        cluster.settle()
-        if is_being_fenced(cluster) or cluster.lab.nodes_on() != cluster.lab.nodes or cluster.health_problem():
-            return False
-        for node in cluster.lab.nodes:
-            node.run(["rm", "-f", CRASH_HISTORY])
-        if cluster.failures():
-            cluster.node("n1").run(["crm_resource", "--cleanup"])
-            cluster.settle()
-        return True
-    cluster.wait(has_recovered, 180, "the cluster has recovered", every=0.5)
-
-
 def inject(cluster, fault):
     """Injects a fault once the clients have filled a few more sets, which shows that they are writing."""
     primary = cluster.wait_healthy()
-    sets = int(cluster.redis(primary, "DBSIZE"))
-    cluster.wait(lambda: int(cluster.redis(primary, "DBSIZE")) >= sets + 3, 60, "the clients are writing")
+    wait_for_sets(cluster, primary)
     print(f"{time.monotonic():.3f} {fault.__name__}, primary {primary}, virtual IP on {cluster.vip_holders()}", flush=True)
     fault(cluster, primary)
     recover(cluster)
-
-
-def acknowledged(operations):
-    return {value for action, _, _, kind, value in operations if (action, kind) == ("add", "ok")}
-
-
-def lost(operations):
-    """Returns the acknowledged elements that the final read of a set lacks."""
-    action, _, _, kind, elements = operations[-1]
-    assert (action, kind) == ("read", "ok")
-    return acknowledged(operations) - set(elements.split())
 
 
 def summary(faults, by_set):

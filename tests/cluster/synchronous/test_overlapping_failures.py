@@ -1,28 +1,137 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""With the profile `durable`, an acknowledged write survives for as long as any server has it on disk."""
+"""With the profile `durable`, an acknowledged write survives for as long as any server has it."""
 
-import re
+import time
 
 import pytest
 
-from cluster.helpers.synchronous_kit import LAG_RULE
+from cluster.helpers.findings import finding_ids, report, wait_finding
+from cluster.helpers.synchronous_kit import force_promote, lagging, last_promotion, wait_counted
 
 pytestmark = [pytest.mark.release, pytest.mark.profiles("durable")]
+AOF_LOST = "grep -rhao 'aof-lost=[0-9]*' /var/lib/redis-ha | sort -u"
+MONITORS_S = 12  # A monitor would have restarted a hung server by then.
 
 
-@pytest.mark.xfail(strict=True, raises=AssertionError,
-                   reason="D2: a lagging replica is promoted, and its full sync overwrites two complete AOFs")
+def assert_proven(cluster):
+    wait_counted(cluster)
+    assert cluster.via_vip("GET", "overlapping") == "acknowledged"
+    assert (last_promotion(cluster)["proven"], last_promotion(cluster)["lost_bytes"]) == (True, 0)
+    assert "no acknowledged write was lost" in cluster.node("n1").output("redis-ha history")
+    cluster.via_vip("DEL", "overlapping")
+
+
+def test_the_election_waits_for_the_paused_replica_that_has_a_write(cluster):
+    """D1, D3 and D6."""
+    primary, (confirming, behind) = wait_counted(cluster), cluster.replicas()
+    paused = cluster.pid(confirming)
+    cluster.lab.set_fencing(delay=30)
+    with lagging(cluster, primary, behind):
+        cluster.via_vip("SET", "overlapping", "acknowledged")
+        cluster.node(confirming).run(["kill", "-STOP", paused])
+        cluster.node(primary).cut()
+        wait_finding(cluster, behind, "promotion-quorum-missing", on=confirming, state="down")
+        wait_finding(cluster, behind, "last-copy-hung", on=confirming)
+        cluster.node(confirming).run(["kill", "-CONT", paused])
+        cluster.wait(lambda: report(cluster, behind)["primary"] == confirming, 60, f"{confirming} is promoted")
+    cluster.lab.set_fencing()
+    cluster.wait(lambda: cluster.was_fenced(primary), 90, f"{primary} is fenced")
+    cluster.lab.heal()
+    cluster.lab.wait_online(cluster.names)
+    assert_proven(cluster)
+    assert "No acknowledged write was lost" in cluster.node(behind).output("redis-ha")
+
+
 def test_a_write_survives_the_crash_of_both_servers_that_have_it(cluster):
-    cluster.wait_attributes("haproxy-synchronous", dict.fromkeys(cluster.names, "redis"), 90)
-    primary, (confirming, lagging) = cluster.promoted(), cluster.replicas()
+    """D2. The primary's AOF still counts after a restart of its daemon."""
+    primary, (confirming, behind) = wait_counted(cluster), cluster.replicas()
+    cluster.signal(primary, "redis-watch")
+    cluster.wait(lambda: report(cluster, primary).get("synchronous"), 60, "another redis-watch runs")
     pids = {name: cluster.pid(name) for name in (confirming, primary)}
-    links = dict(re.findall(r" addr=(\S+):(\d+)", cluster.redis(primary, "CLIENT", "LIST", "TYPE", "replica")))
-    host = cluster.host_of(lagging)
+    with lagging(cluster, primary, behind):
+        cluster.via_vip("SET", "overlapping", "acknowledged")
+        for name, pid in pids.items():
+            cluster.node(name).run(["kill", "-KILL", pid])
+        cluster.wait_healthy()
+    assert_proven(cluster)
 
-    cluster.node(primary).run(["nft", LAG_RULE.format(host, links[host])])
-    cluster.via_vip("SET", "overlapping", "acknowledged")
+
+@pytest.mark.profiles("fast")
+def test_three_hung_servers_are_not_killed(cluster):
+    """D3, in asynchronous mode."""
+    primary = cluster.wait_healthy()
+    pids = {name: cluster.pid(name) for name in (*cluster.replicas(), primary)}
     for name, pid in pids.items():
-        cluster.node(name).run(["kill", "-KILL", pid])
+        cluster.node(name).run(["kill", "-STOP", pid])
+    wait_finding(cluster, primary, "last-copy-hung", on=primary, state="down")
+    time.sleep(MONITORS_S)
+    for name, pid in pids.items():
+        cluster.node(name).run(["kill", "-CONT", pid])
     cluster.wait_healthy()
-    cluster.node(primary).run("nft delete table ip lag")
+    assert cluster.pid(primary) == pids[primary]
+
+
+def assert_not_counted(cluster, primary, uncounted, other):
+    """Asserts that no write is acknowledged while only the first replica receives it."""
+    wait_finding(cluster, primary, "replica-not-counted", on=uncounted)
+    cluster.via_vip_retrying("SET", "counted", "1")
+    with lagging(cluster, primary, other):
+        reply = cluster.lab.client.run(["timeout", "3", "redis-cli", "-h", cluster.address, "SET", "counted", "2"],
+                                       env={"REDISCLI_AUTH": cluster.password}, check=False)
+        assert "OK" not in reply.stdout
+
+
+def test_a_replica_confirms_nothing_while_it_writes_its_first_aof(cluster):
+    """D5. An ordinary rewrite, on the other replica, is no obstacle."""
+    primary, (syncing, other) = wait_counted(cluster), cluster.replicas()
+    for name in (syncing, other):
+        cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
+    cluster.redis(other, "BGREWRITEAOF")
+    cluster.node(syncing).run(["redis-cli"], env={"REDISCLI_AUTH": cluster.password},  # This causes a full sync.
+                              input=f"MULTI\nREPLICAOF NO ONE\nREPLICAOF {cluster.host_of(primary)} 6379\nEXEC\n")
+    cluster.discard_after_test()
+    cluster.wait(lambda: cluster.info(syncing, "persistence")["aof_rewrite_in_progress"] == "1", 60, "it rewrites")
+    assert_not_counted(cluster, primary, syncing, other)
+
+
+def test_a_replica_that_has_rejected_a_write_confirms_nothing(cluster):
+    """D4. The key has another type on that replica."""
+    primary, (incomplete, other) = wait_counted(cluster), cluster.replicas()
+    cluster.discard_after_test()
+    cluster.redis(incomplete, "CONFIG", "SET", "replica-read-only", "no")
+    cluster.redis(incomplete, "SET", "list", "string")
+    cluster.redis(incomplete, "CONFIG", "SET", "replica-read-only", "yes")
+    cluster.redis(primary, "RPUSH", "list", "element")
+    assert_not_counted(cluster, primary, incomplete, other)
+    cluster.via_vip_retrying("SET", "counted", "3")
+    cluster.kill_redis(primary)
+    assert cluster.wait_promoted_elsewhere(primary) == other
+    assert last_promotion(cluster)["proven"]
+
+
+def test_the_status_follows_the_fsync_policy_of_the_running_servers(cluster):
+    wait_counted(cluster)
+    assert report(cluster, "n1")["copies"] == "disk"
+    for policy, copies in (("everysec", "memory"), ("always", "disk")):
+        for name in cluster.names:
+            cluster.redis(name, "CONFIG", "SET", "appendfsync", policy)
+        cluster.wait(lambda: report(cluster, "n1")["copies"] == copies, 30, f"the copies are in {copies}")
+        wait_counted(cluster)
+    assert "promotion-unproven" not in finding_ids(cluster, "n1")
+
+
+def test_an_aof_that_was_turned_off_and_on_proves_nothing(cluster):
+    primary = wait_counted(cluster)
+    cluster.discard_after_test()
+    cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
+    before = cluster.node(primary).output(AOF_LOST)
+    cluster.node(primary).run(["redis-cli"], env={"REDISCLI_AUTH": cluster.password},
+                              input="CONFIG SET appendonly no\nCONFIG SET appendonly yes\n")
+    cluster.wait(lambda: cluster.node(primary).output(AOF_LOST) != before, 30, "the epoch file records that")
+    cluster.via_vip("SET", "overlapping", "acknowledged")
+    for name in (*cluster.replicas(), primary):
+        cluster.signal(name, "redis-server")
+    wait_finding(cluster, primary, "position-unknown")
+    force_promote(cluster, next(name for name in cluster.names if name != primary))
+    cluster.wait_healthy()
     assert cluster.via_vip("GET", "overlapping") == "acknowledged"

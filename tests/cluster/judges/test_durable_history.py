@@ -1,0 +1,97 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""In the profile `durable`, overlapping faults lose no acknowledged write, and reads and writes are linearizable.
+
+A power failure discards unsynced data here. `--events` sets the number of rounds.
+"""
+
+import random
+import time
+from concurrent.futures import ThreadPoolExecutor
+
+import pytest
+
+from cluster.helpers.findings import finding_ids, wait_finding
+from cluster.helpers.labs import new_lab
+from cluster.helpers.set_history import lost, operations_by_set, recording, recover, solve, wait_for_sets
+from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
+from cluster.helpers.synchronous_kit import force_promote, lagging, wait_counted
+
+SEED = 74
+LAG_S = 0.5
+
+
+def send_signal(node, name, program):
+    if node.is_on:
+        node.run(["pkill", f"-{name}", "-x", program], check=False)  # The node may be fenced at any moment.
+
+
+# Each fault has a beginning and an end.
+FAULTS = {
+    "crash": (lambda node: send_signal(node, "KILL", "redis-server"), lambda node: None),
+    "hang": (lambda node: send_signal(node, "STOP", "redis-server"), lambda node: send_signal(node, "CONT", "redis-server")),
+    "daemons killed": (lambda node: send_signal(node, "KILL", "redis-(gate|watch)"), lambda node: None),
+    "power failure": (lambda node: node.power_off(), lambda node: node.power_on()),
+    "pause": (lambda node: node.freeze(), lambda node: node.thaw()),
+    "partition": (lambda node: node.cut(), lambda node: None),
+}
+
+
+@pytest.fixture
+def durable(pytestconfig):
+    with new_lab(pytestconfig, "durable", token=TOKEN, data_disks=True) as lab:
+        cluster = ProfileCluster(lab, "durable")
+        lab.set_fencing(delay=2)
+        wait_counted(cluster)
+        yield cluster
+
+
+def inject(cluster, kinds, seconds):
+    """Gives the faults to the primary, to the replica that confirms, and to the one that lags, in that order."""
+    primary = wait_counted(cluster)
+    nodes = [cluster.node(name) for name in (primary, *cluster.replicas())]
+    wait_for_sets(cluster, primary)
+    print(f"{time.strftime('%T')} {dict(zip(nodes, kinds))} for {seconds:.1f} s", flush=True)
+    with lagging(cluster, primary, nodes[-1].name), ThreadPoolExecutor() as pool:
+        time.sleep(LAG_S)
+        list(pool.map(lambda kind, node: FAULTS[kind][0](node), kinds, nodes))
+        time.sleep(seconds)
+        for kind, node in zip(kinds, nodes):
+            FAULTS[kind][1](node)
+        cluster.lab.heal()
+
+
+def lost_writes(by_set):
+    return [element for operations in by_set.values() for element in lost(operations)]
+
+
+def test_overlapping_faults_lose_nothing(durable, tmp_path, pytestconfig, report_figure):
+    draw, path = random.Random(SEED), tmp_path / "history.edn"
+    for number in range(pytestconfig.getoption("--events")):
+        kinds = draw.choices(list(FAULTS), k=draw.choice([2, 3])) if number % 5 else ["power failure"] * 3
+        durable.via_vip_retrying("FLUSHALL")
+        with recording(durable, path, "--pipelined"):
+            inject(durable, kinds, draw.uniform(1, 8))
+            recover(durable)
+        by_set = operations_by_set(path.read_text())
+        assert lost_writes(by_set) == []
+        assert set(solve(by_set.values())) == {"sat"}
+        assert "promotion-unproven" not in finding_ids(durable, "n1")
+        report_figure(f"{', '.join(kinds)}: {sum(map(len, by_set.values()))} operations are linearizable")
+
+
+def test_everysec_loses_writes_in_a_power_failure_and_says_so(durable, tmp_path, report_figure):
+    """This control shows that the lab discards unsynced data."""
+    path, primary = tmp_path / "history.edn", durable.promoted()
+    for name in durable.names:
+        durable.redis(name, "CONFIG", "SET", "appendfsync", "everysec")
+    durable.wait(lambda: "in memory" in durable.node("n1").output("redis-ha"), 30, "the copies are in memory")
+    with recording(durable, path, "--pipelined"):
+        inject(durable, ["power failure"] * 3, 1)
+        wait_finding(durable, primary, "position-unknown")
+        force_promote(durable, primary)
+        recover(durable)
+    missing = lost_writes(operations_by_set(path.read_text()))
+    report_figure(f"appendfsync everysec has lost {len(missing)} acknowledged writes")
+    assert missing
+    assert "promotion-unproven" in finding_ids(durable, "n1")
+    assert 'redis_ha_unproven_promotions{resource="redis"} 1' in durable.node("n1").output("redis-ha metrics")
