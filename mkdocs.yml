@@ -48,6 +48,7 @@ nav:
       - concepts/failover.md
       - concepts/pacemaker.md
       - concepts/guarantees.md
+      - concepts/limits.md
       - concepts/rpo-rto.md
       - concepts/split-brain.md
       - concepts/replication.md
@@ -121,6 +122,7 @@ nav:
       - dev/reachability.md
       - dev/vrrp.md
       - dev/synchronous.md
+      - dev/quorum.md
       - dev/bench.md
       - dev/applications.md
       - dev/field.md

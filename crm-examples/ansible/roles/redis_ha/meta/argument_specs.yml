@@ -37,7 +37,7 @@ argument_specs:
         type: list
         elements: str
       redis_ha_profile:
-        description: A recommended set of options, standard, fast or durable (incomplete). Other variables override it.
+        description: A recommended set of options, standard, fast or durable. Other variables override it.
         type: str
         choices: ["", standard, fast, durable]
       redis_ha_haproxy:
