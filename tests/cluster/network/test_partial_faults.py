@@ -99,8 +99,10 @@ def test_crash_before_the_verdict_on_the_successor(cluster):
     pid = cluster.pid(old.name)
     with broken(cluster, "no-new"):
         old.run(["kill", "-KILL", pid])
-        cluster.wait(lambda: cluster.promoted() == BROKEN, 30, f"{BROKEN} has won the tie")
-        cluster.wait_promoted_elsewhere(BROKEN)
+        deadline = time.monotonic() + 2 * VERDICT_S
+        cluster.wait(lambda: cluster.promoted() == BROKEN, 2 * VERDICT_S, f"{BROKEN} has won the tie")
+        cluster.wait(lambda: cluster.promoted() not in (None, BROKEN), deadline - time.monotonic(),
+                     f"{BROKEN} is replaced")
         cluster.wait(lambda: cluster.via_vip("SET", "key", "value") == "OK", 30, "clients can write")
 
 
