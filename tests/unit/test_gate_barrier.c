@@ -180,6 +180,16 @@ static void new_session_forgets_confirmations(void **state)
     assert_false(is_released());
 }
 
+static void lost_connection_forgets_confirmations(void **state)
+{
+    assert_true(confirm(0, REPLICA("a", 10)));
+    assert_true(query(NULL));
+    assert_false(query(PRIMARY("a", 10)));
+    assert_int_equal(barrier_linked_replicas(&barrier), 0);
+    hold_at(10);
+    assert_false(is_released());
+}
+
 static void stall_lasts_while_replicas_are_late(void **state)
 {
     now_us = BARRIER_LIMIT_US - 1;
@@ -228,6 +238,7 @@ int main(void)
         cmocka_unit_test_setup(nothing_is_released_without_settings, setup),
         cmocka_unit_test_setup(session_ends_with_connection_role_or_replid, setup),
         cmocka_unit_test_setup(new_session_forgets_confirmations, setup),
+        cmocka_unit_test_setup(lost_connection_forgets_confirmations, setup),
         cmocka_unit_test_setup(stall_lasts_while_replicas_are_late, setup),
         cmocka_unit_test_setup(busy_primary_causes_no_stall, setup),
         cmocka_unit_test_setup(full_ring_releases_nothing_early, setup),
