@@ -185,8 +185,8 @@ static void reconcile(struct protocol *p)
     /* This precedes the claim module so that no claim starts in the event that ends another. */
     protocol_consider_early_promotion(p);
     protocol_reconcile_claim(p);
-    if (protocol_is_claiming(
-            p)) /* The vote then shares a write of the epoch file with the claim. */
+    /* The vote thus shares a write of the epoch file with the claim. */
+    if (protocol_is_claiming(p))
         protocol_reconcile_vote(p);
     protocol_reconcile_early_primary(p);
     protocol_reconcile_deposed(p);
