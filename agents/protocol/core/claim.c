@@ -129,13 +129,13 @@ static bool is_ready_to_claim(const struct protocol *p)
 
 /*
  * Returns true if another primary or the result of the election rules out a requested promotion. A
- * primary that was promoted early is no obstacle, because it hands over.
+ * primary that was promoted early is no obstacle, because it hands over to any node that is fit.
  */
 static bool promotion_is_refused(const struct protocol *p)
 {
     const struct protocol_member *primary = protocol_writable_primary(p);
 
-    if (primary && !primary->last.early)
+    if (primary && (!primary->last.early || p->reachability.state.is_unfit_as_primary))
         return true;
     if (!is_ready_to_claim(p) || rank_allows_promotion(p))
         return false;

@@ -2,8 +2,8 @@
 /*
  * Decides when a primary that reachability.c has found unfit may be replaced without a handover.
  *
- * It is isolated if its server port is blocked and replication has stopped. No replica can then get
- * its last writes, and none has confirmed them. It gives them up, as a partitioned primary would.
+ * It is isolated if its server port is blocked and no possible successor receives its writes any
+ * more. It gives up those that no replica has, as a partitioned primary would.
  * Pacemaker demotes it, and the election passes it over (rule 3). The server keeps its data until
  * it replicates again, so it is still there if no other can be promoted.
  */
@@ -27,9 +27,10 @@ static void track_replication(struct protocol *p)
     if (p->server.snapshot.changes > p->isolation.changes)
         p->isolation.written_ms = p->now_ms;
     p->isolation.changes = p->server.snapshot.changes;
-    if (p->role.state == PROTOCOL_PERSISTING) /* Nothing has been written in this epoch yet. */
-        p->isolation.best =
-            (struct protocol_progress){protocol_newest_timeline(p)->begin, p->now_ms};
+    if (p->role.state == PROTOCOL_PERSISTING) { /* Nothing has been written in this epoch yet. */
+        p->isolation.best.offset = protocol_newest_timeline(p)->begin;
+        p->isolation.best.at_ms = p->isolation.successor_ms = p->now_ms;
+    }
 
     for_each_member (p, m) {
         struct protocol_progress *progress = &p->isolation.replica[m - p->member];
@@ -40,6 +41,9 @@ static void track_replication(struct protocol *p)
             continue;
         if (has_advanced || m->last.offset >= p->own.offset)
             p->isolation.best.at_ms = progress->at_ms = p->now_ms;
+        /* A replica with priority 0 limits the loss, but the role cannot be handed over to it. */
+        if (m->last.priority)
+            p->isolation.successor_ms = MAX(p->isolation.successor_ms, progress->at_ms);
         progress->offset = m->last.offset;
         p->isolation.best.offset = MAX(p->isolation.best.offset, m->last.offset);
     }
@@ -94,7 +98,7 @@ static bool is_isolated(const struct protocol *p)
         return false;
     if (p->reachability.local.no_carrier & PATH_BIT(PATH_SERVER))
         return true;
-    return has_elapsed(p, p->isolation.best.at_ms, patience_ms(p));
+    return has_elapsed(p, p->isolation.successor_ms, patience_ms(p));
 }
 
 /* Updates whether the local server is isolated. This follows protocol_judge_reachability(). */
