@@ -419,6 +419,7 @@ unit_tests = \
 	tests/unit/test_redis_protocol_lost_writes \
 	tests/unit/test_redis_protocol_network \
 	tests/unit/test_redis_protocol_switchover \
+	tests/unit/test_redis_protocol_vote \
 	tests/unit/test_redis_rank \
 	tests/unit/test_redis_tls \
 	tests/unit/test_sentinel_feed \

@@ -101,6 +101,7 @@ static void read_cluster(struct sim *sim, struct fields *fields)
     sim->requires_quorum = take_flag(fields, "requires_quorum");
     sim->demote_without_quorum = take_flag(fields, "demote_without_quorum");
     sim->lossless = take_flag(fields, "lossless");
+    sim->options.checks_only_proofs |= take_flag(fields, "only_proofs");
     sim->syncs_every_write = take_flag(fields, "fsync");
     sim->udpu = take_flag(fields, "udpu");
     sim->vip.layout = (enum sim_layout)take_name(fields, "layout", layout_names, LAYOUTS);

@@ -40,6 +40,8 @@ struct protocol_member {
     uint64_t fresh_ms;  /* When it first sent its state in the present ring */
     uint64_t joined_ms; /* When it joined the group */
     uint64_t left_s;    /* When it left the ring */
+    /* Its latest claim that this daemon saw appear, and which is thus younger than the daemon */
+    uint64_t witnessed_claim;
     struct protocol_peer peer;
     struct redis_state_message last; /* Its most recent state message */
 };

@@ -182,17 +182,16 @@ bool protocol_has_vote(const struct protocol *p, const struct protocol_member *m
 
 /*
  * Returns true if a node without a vote in its epoch file has learned every epoch and promise that
- * it may have had a part in. It cannot distinguish a new cluster from the loss of that file.
+ * it may have had a part in. It cannot distinguish a new cluster from the loss of that file. An
+ * epoch that was claimed after this daemon's start has settled them all, if only as a possible
+ * loss.
  */
 static bool has_heard_enough(const struct protocol *p)
 {
+    const struct protocol_member *primary = protocol_last_primary(p);
     const struct quorum_servers *servers = newest_servers(p);
 
-    if (!servers->count)
-        return protocol_writable_primary(p) || find_member(p, m, m->fresh && m->last.claim);
-    /* It has seen this epoch begin, which has settled all earlier ones, if only as a possible loss.
-     */
-    if (p->claimed == newest_epoch(p))
+    if (primary && primary->witnessed_claim == newest_epoch(p))
         return true;
     return protocol_count_servers(p, servers, protocol_has_vote) >= quorum_majority(servers);
 }
@@ -245,16 +244,16 @@ static void update_accepted(struct protocol *p)
 /* Updates the local vote. This precedes the election, and follows the start of an epoch. */
 void protocol_reconcile_vote(struct protocol *p)
 {
+    if (!newest_servers(p)->count) {
+        quorum_forget(&p->voting.memory);
+        return;
+    }
     if (!p->record.vote.is_valid && has_heard_enough(p)) {
         if (p->role.state != PROTOCOL_PERSISTING) /* Its earlier epochs were on another disk. */
             track_aof(p);
         p->record.vote.is_valid = true;
         p->record.vote.accepted = (struct quorum_position){newest_epoch(p), QUORUM_ALL};
         protocol_mark_record_dirty(p);
-    }
-    if (!newest_servers(p)->count) {
-        quorum_forget(&p->voting.memory);
-        return;
     }
     track_aof(p);
     promise(p);
@@ -325,6 +324,9 @@ bool protocol_may_confirm(const struct protocol *p, const struct protocol_member
 static bool gate_may_serve(const struct protocol *p)
 {
     if (!p->file.loaded || protocol_newest_timeline(p)->primary != p->config.self)
+        return false;
+    /* After a power failure, the old epoch file would still vouch for the AOF. */
+    if (p->file.on_disk.vote.aof_lost < p->record.vote.aof_lost)
         return false;
     return newest_servers(p)->count ? is_open(p) : protocol_has_old_server(p);
 }

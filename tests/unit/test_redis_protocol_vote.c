@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tests when a node without an epoch file gets a vote, and when its gate may rely on the AOF.
+ */
+#include "protocol_machine.h"
+
+static const struct redis_timeline next = {
+    .epoch = 2, .replid = {{7}}, .begin = 100, .primary = 2, .servers = {3, {1, 2, 3}}};
+
+static void begin_next_epoch(uint64_t now)
+{
+    peer[2].newest = next;
+    peer[2].vote.is_valid = true;
+    inject_state(now, 2, &peer[2]);
+}
+
+static void unknown_epoch_needs_a_majority(void **unused)
+{
+    start_as_replica();
+    begin_next_epoch(1010);
+    assert_false(machine.record.vote.is_valid);
+    peer[3].vote.is_valid = true;
+    inject_state(1020, 3, &peer[3]);
+    assert_true(machine.record.vote.is_valid);
+}
+
+static void witnessed_claim_gives_a_vote(void **unused)
+{
+    start_as_replica();
+    peer[2].claim = next.epoch;
+    inject_state(1010, 2, &peer[2]);
+    assert_false(machine.record.vote.is_valid);
+    begin_next_epoch(1020);
+    assert_true(machine.record.vote.is_valid);
+}
+
+static void claim_of_unknown_age_gives_no_vote(void **unused)
+{
+    start_as_replica();
+    start_watch();
+    inject(1010, (struct protocol_event){.kind = PROTOCOL_EVENT_RECORD});
+    inject_ring(1010, 1, 3, true);
+    peer[2].claim = next.epoch;
+    inject_state(1020, 2, &peer[2]);
+    begin_next_epoch(1030);
+    assert_false(machine.record.vote.is_valid);
+}
+
+static uint64_t epoch_of_gate(void)
+{
+    struct protocol_gate_orders orders;
+
+    protocol_gate_orders(&machine, &orders);
+    return orders.epoch;
+}
+
+static void gate_waits_until_a_lost_aof_is_recorded(void **unused)
+{
+    start_as_primary();
+    disk.timelines[0].servers = next.servers;
+    disk.timelines[0].is_durable = disk.vote.is_valid = true;
+    disk.vote.accepted = (struct quorum_position){1, QUORUM_ALL};
+    config.synchronous = snapshot.aof = snapshot.syncs_every_write = true;
+    snapshot.run = PROTOCOL_RUN_UNKNOWN + 1;
+    inject(1010, restart_watch());
+    inject_snapshot(1010);
+    write_file(1010);
+    assert_int_equal(epoch_of_gate(), 1);
+
+    snapshot.syncs_every_write = false;
+    inject_snapshot(1020);
+    assert_int_equal(epoch_of_gate(), 0);
+    write_file(1030);
+    assert_int_equal(epoch_of_gate(), 1);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(unknown_epoch_needs_a_majority),
+        cmocka_unit_test(witnessed_claim_gives_a_vote),
+        cmocka_unit_test(claim_of_unknown_age_gives_no_vote),
+        cmocka_unit_test(gate_waits_until_a_lost_aof_is_recorded),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
