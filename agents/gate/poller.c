@@ -185,7 +185,7 @@ static void send_query(struct server *server)
         barrier_ask_primary(poller->barrier);
     else
         barrier_ask_replica(poller->barrier, (size_t)(server - poller->replica));
-    query_send(&server->query, server != &poller->local && poller->barrier->orders.is_durable);
+    query_send(&server->query, poller->barrier->orders.is_durable);
 }
 
 /* Takes the server's next step if it is due. Returns the time of the next check. */

@@ -11,7 +11,8 @@
 
 #include "gate/core/barrier.h"
 
-#define PRIMARY(id, at) (&(struct barrier_position){.is_primary = true, .replid = id, .offset = at})
+#define PRIMARY(id, at)                                                                            \
+    (&(struct barrier_position){.is_primary = true, .has_aof = true, .replid = id, .offset = at})
 #define REPLICA(id, at) (&(struct barrier_position){.is_linked = true, .replid = id, .offset = at})
 #define SEALED(id, at)  (&(struct barrier_position){.replid = id, .offset = at})
 
@@ -105,6 +106,16 @@ static void released_offset_allows_for_an_earlier_gate(void **state)
     hold_at(30);
     assert_int_equal(barrier.released_epoch, 1);
     assert_int_equal(barrier.released_offset, 10);
+}
+
+static void durable_session_ends_without_an_aof(void **state)
+{
+    struct barrier_position *primary = PRIMARY("a", 10);
+
+    primary->has_aof = false;
+    assert_false(query(primary));
+    barrier.orders.is_durable = true;
+    assert_true(query(primary));
 }
 
 /* D5. */
@@ -232,6 +243,7 @@ int main(void)
         cmocka_unit_test_setup(read_needs_a_later_query_to_a_replica, setup),
         cmocka_unit_test_setup(ended_epoch_is_never_served_again, setup),
         cmocka_unit_test_setup(released_offset_allows_for_an_earlier_gate, setup),
+        cmocka_unit_test_setup(durable_session_ends_without_an_aof, setup),
         cmocka_unit_test_setup(first_aof_after_a_full_sync_confirms_nothing, setup),
         cmocka_unit_test_setup(replica_needs_replid_link_and_offset, setup),
         cmocka_unit_test_setup(each_replica_counts_once, setup),

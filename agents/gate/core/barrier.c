@@ -18,7 +18,7 @@ static bool has_epoch(const struct barrier *barrier)
 
 static bool is_of_epoch(const struct barrier *barrier, const struct barrier_position *position)
 {
-    if (!position || !has_epoch(barrier))
+    if (!position || !has_epoch(barrier) || (barrier->orders.is_durable && !position->has_aof))
         return false;
     return position->offset >= 0 && strcmp(position->replid, barrier->orders.replid) == 0;
 }
@@ -166,8 +166,6 @@ bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *
  */
 static bool is_on_disk(const struct barrier_position *position, int64_t known_offset)
 {
-    if (!position->has_aof)
-        return false;
     return !position->is_rewriting || (known_offset && position->backlog_start <= known_offset);
 }
 

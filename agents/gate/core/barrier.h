@@ -6,7 +6,8 @@
  * A reply is released once queries that were sent after it was read have shown two things. Each
  * query serves all clients at once.
  *
- * 1. The local server is the primary of the epoch, at some offset.
+ * 1. The local server is the primary of the epoch, at some offset. In a durable epoch, it has an
+ * AOF.
  * 2. Enough replicas are linked to it, and have at least that offset. In a durable epoch, they have
  *    it on disk.
  *
@@ -27,7 +28,7 @@
 #define BARRIER_LIMIT_US     4000000 /* Replicas have this long to show an offset. */
 #define BARRIER_NO_OFFSET    (-1)
 
-/* A server's reply to INFO. The last three fields matter only for replicas in a durable epoch. */
+/* A server's reply to INFO. The last three fields matter only in a durable epoch. */
 struct barrier_position {
     bool is_primary;
     bool is_linked; /* The server is a replica, and its link is up. */

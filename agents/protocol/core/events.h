@@ -108,7 +108,7 @@ enum protocol_files {
 enum protocol_rewrite {
     PROTOCOL_REWRITE_NONE,
     PROTOCOL_REWRITE_ANY,
-    PROTOCOL_REWRITE_FIRST, /* There is known to be no usable AOF until it ends */
+    PROTOCOL_REWRITE_FIRST, /* The AOF must be taken as unusable until it ends */
 };
 
 #define PROTOCOL_RUN_UNKNOWN 1 /* The `run` of a server that has never responded */

@@ -82,12 +82,15 @@ static bool is_save_incomplete(const struct redis_info *info)
 
 /*
  * From Redis 7 on, a temporary file reveals the first rewrite. That is the only trace if
- * `appendonly` was turned off and on between two polls.
+ * `appendonly` was turned off and on between two polls. One that is only scheduled has no file yet,
+ * so it has to count as the first. Automatic rewrites are never in that state.
  */
 static enum protocol_rewrite rewrite_state(const struct snapshots *snapshots,
                                            const struct redis_info *info)
 {
-    if (!info->aof_rewriting && !info->aof_rewrite_scheduled)
+    if (info->aof_rewrite_scheduled)
+        return PROTOCOL_REWRITE_FIRST;
+    if (!info->aof_rewriting)
         return PROTOCOL_REWRITE_NONE;
     if (snapshots->temporary_aof && access(snapshots->temporary_aof, F_OK) == 0)
         return PROTOCOL_REWRITE_FIRST;

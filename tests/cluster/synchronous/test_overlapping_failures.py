@@ -120,13 +120,15 @@ def test_the_status_follows_the_fsync_policy_of_the_running_servers(cluster):
     assert "promotion-unproven" not in finding_ids(cluster, "n1")
 
 
-def test_an_aof_that_was_turned_off_and_on_proves_nothing(cluster):
+@pytest.mark.parametrize("first", ["PING", "BGSAVE"])
+def test_an_aof_that_was_turned_off_and_on_proves_nothing(cluster, first):
+    """During BGSAVE, the new AOF is only scheduled."""
     primary = wait_counted(cluster)
     cluster.discard_after_test()
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
     before = cluster.node(primary).output(AOF_LOST)
     cluster.node(primary).run(["redis-cli"], env={"REDISCLI_AUTH": cluster.password},
-                              input="CONFIG SET appendonly no\nCONFIG SET appendonly yes\n")
+                              input=f"{first}\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n")
     cluster.wait(lambda: cluster.node(primary).output(AOF_LOST) != before, 30, "the epoch file records that")
     cluster.via_vip("SET", "overlapping", "acknowledged")
     for name in (*cluster.replicas(), primary):
