@@ -17,7 +17,8 @@ from waits import PATIENCE, until
 HOST = "127.0.0.1"
 PASSWORD = "it's a \"secret\""
 NOBODY = 65534
-STATUS_FIELDS = ("port", "required", "linked", "clients", "oldest_held_us", "holds", "held_us", "unanswered")
+STATUS_FIELDS = ("port", "required", "linked", "clients", "oldest_held_us", "holds", "held_us", "unanswered", "age_ms",
+                 "misses_primary", "ended", "released_epoch", "released_offset")
 
 
 class Deployment:

@@ -96,6 +96,20 @@ def test_a_held_reply_is_discarded_when_the_session_ends(gated, command):
 
 
 @pytest.mark.gate
+def test_the_released_offset_is_final_once_the_epoch_has_ended(gated):
+    with gated.connect() as connection:
+        with without_replicas(gated):
+            connection.sendall(b"SET key value\r\n")
+            gated.wait_holding()
+            gated.settings["ended"] = gated.settings["epoch"]
+            final = gated.status()
+        assert gated.primary.client.pipeline(transaction=False).set("later", 1).wait(2, 0).execute() == [True, 2]
+        assert read_until_closed(connection) == b""
+    assert final["ended"] == final["released_epoch"] == gated.settings["epoch"]
+    assert gated.status()["released_offset"] == final["released_offset"]
+
+
+@pytest.mark.gate
 def test_a_read_waits_for_a_replica_although_nothing_was_written(gated):
     with gated.connect() as connection:
         with without_replicas(gated):

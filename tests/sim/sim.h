@@ -150,6 +150,7 @@ struct sim_write {
     uint32_t position;
     int server, stream;
     int promotion;                  /* Its server's entry in sim.promotion */
+    unsigned members;               /* Mask of the servers of the epoch that acknowledged it */
     bool on_manual_primary;         /* An operator had promoted its server, which had no epoch */
     bool wait;                      /* Its client is blocked in WAIT */
     uint64_t ticket;                /* Its place in the gate's barrier */
@@ -425,6 +426,7 @@ struct sim {
     int faults_begun;          /* Number of faults that have begun */
     uint64_t last_fault_at;    /* When the last one began */
     bool was_healthy;          /* The cluster was healthy at that time */
+    bool lacked_aof;           /* A durable replica could not take over, as it had no AOF yet */
     int faulted_primary;       /* The primary at that time */
     uint64_t served_at;        /* When a server last accepted writes */
     int primaries;             /* Servers in the primary role, including dead ones */
@@ -660,6 +662,7 @@ bool check_is_of_no_epoch(const struct sim *sim, int stream);
 const struct sim_fault *check_only_fault(const struct sim *sim);
 void check_end(struct sim *sim);
 bool check_is_single_failure(const struct sim *sim);
+bool check_lacks_successor(const struct sim *sim);
 bool check_is_forced(const struct sim_node *n);
 bool check_is_healthy(const struct sim *sim);
 

@@ -637,6 +637,12 @@ const struct sim_fault *check_only_fault(const struct sim *sim)
     return fault;
 }
 
+/* Returns true if the only fault has struck the primary of a durable cluster that was DEGRADED. */
+bool check_lacks_successor(const struct sim *sim)
+{
+    return sim->lacked_aof && check_only_fault(sim)->node == sim->faulted_primary;
+}
+
 /* Checks that no single fault makes a primary give up writes that it could have handed over. */
 void check_isolation(struct sim *sim, int node)
 {
@@ -713,7 +719,7 @@ void check_available(struct sim *sim)
     for (int i = 0; i < sim->nodes; i++)
         if (server_accepts(sim, i) && (!sim->node[i].clients_blocked || vip_leads_to(sim, i)))
             sim->served_at = sim->now;
-    if (!check_is_single_failure(sim) || sim->healed)
+    if (!check_is_single_failure(sim) || sim->healed || check_lacks_successor(sim))
         return;
     if (sim_servers(sim) < 2)
         return;

@@ -131,7 +131,8 @@ static void check_silent_primary(struct sim *sim, const struct sim_fault *fault)
     for (int i = 0; i < sim_servers(sim); i++)
         if (!sim->node[i].server.priority)
             return;
-    if (!sim->node_down_after || sim->now > fault->at + sim->ring_change)
+    if (!sim->node_down_after || sim->now > fault->at + sim->ring_change ||
+        check_lacks_successor(sim))
         return;
 
     bool has_not_entered = sim->now > entered_at && !sim->totals.interim_rings;

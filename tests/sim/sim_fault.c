@@ -503,10 +503,9 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     sim->faults_begun++;
     sim->last_fault_at = sim->now;
     sim->was_healthy = check_is_healthy(sim);
-    /* A durable cluster is DEGRADED, and does not rely on a replica, until that has its first AOF.
-     */
+    sim->lacked_aof = false;
     for (int i = 0; i < sim_servers(sim) && sim->syncs_every_write; i++)
-        sim->was_healthy = sim->was_healthy && sim->now >= sim->node[i].server.aof_complete_at;
+        sim->lacked_aof |= sim->now < sim->node[i].server.aof_complete_at;
     sim->vip.holders_at_fault = vip_holders(sim);
     sim->faulted_primary = sim->last_primary;
     sim->planned_moves += justifies_promotion(sim, fault->kind);

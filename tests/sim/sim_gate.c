@@ -79,21 +79,19 @@ static void read_replies(struct sim *sim, struct sim_gate *gate, size_t end)
         sim->write[gate->pending[gate->unread++]].ticket = barrier_hold(&gate->barrier);
 }
 
-/* Returns true if the nodes are a majority of that epoch's servers, as recorded by its primary. */
-static bool is_majority(const struct sim *sim, int primary, uint64_t epoch, unsigned nodes)
+/* Returns the mask of that epoch's servers, as recorded by its primary. */
+static unsigned members_of(const struct sim *sim, int primary, uint64_t epoch)
 {
     const struct protocol_record *record = &sim->node[primary].disk;
+    unsigned members = 0;
 
     for (size_t i = 0; i < record->timeline_count; i++) {
-        const struct quorum_servers *servers = &record->timelines[i].servers;
-        unsigned count = 0;
+        const struct redis_timeline *timeline = &record->timelines[i];
 
-        for (size_t j = 0; j < servers->count; j++)
-            count += nodes >> (servers->node[j] - 1) & 1;
-        if (record->timelines[i].epoch == epoch)
-            return 2 * count > servers->count;
+        for (size_t j = 0; j < timeline->servers.count && timeline->epoch == epoch; j++)
+            members |= 1U << (timeline->servers.node[j] - 1);
     }
-    return false;
+    return members;
 }
 
 /* Reads through the gate. Only a reply that lacks a write of a later primary needs tracking. */
@@ -114,7 +112,7 @@ static void read_data(struct sim *sim, int node)
 /* Records a reply that the gate releases, and checks that a majority has shown its write. */
 static void acknowledge(struct sim *sim, const struct sim_gate *gate, uint32_t number)
 {
-    const struct sim_write *write = &sim->write[number];
+    struct sim_write *write = &sim->write[number];
     unsigned holders = write->copies | 1U << write->server;
     /* force-promote does not wait for an AOF. The status then says that the copies are in memory.
      */
@@ -126,7 +124,8 @@ static void acknowledge(struct sim *sim, const struct sim_gate *gate, uint32_t n
             holders &= ~(1U << i);
     loss_record_acknowledgment(sim, MODE_GATE, number, holders, write->copied_at);
     sim->last_acknowledged = number + 1;
-    if (!is_majority(sim, write->server, gate->barrier.orders.epoch, holders))
+    write->members = members_of(sim, write->server, gate->barrier.orders.epoch);
+    if (2 * __builtin_popcount(holders & write->members) <= __builtin_popcount(write->members))
         sim_violation(sim, "acknowledged write is on a majority",
                       "n%d acknowledged write %u, which %d replicas had shown", write->server + 1,
                       number, __builtin_popcount(write->copies));

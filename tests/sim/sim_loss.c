@@ -208,6 +208,7 @@ static bool have_disks_survived(const struct sim *sim)
 static const char *find_synchronous_violation(const struct sim *sim, const struct loss *loss)
 {
     const struct sim_promotion *promotion = loss->promotion;
+    unsigned members = promotion->members | sim->write[loss->number].members;
 
     if (promotion->is_proven)
         return PROOF_INVARIANT;
@@ -219,9 +220,8 @@ static const char *find_synchronous_violation(const struct sim *sim, const struc
         return loss->in_memory ? "promotion waits for a majority" : "copy on disk survives";
     if (has_only_delays(sim))
         return "last copy is not killed";
-    return promotion->members & promotion->skipped & ~promotion->given_up
-               ? "promotion waits for a majority"
-               : NULL;
+    return members & promotion->skipped & ~promotion->given_up ? "promotion waits for a majority"
+                                                               : NULL;
 }
 
 static void report(struct sim *sim, const char *invariant, const struct loss *loss)

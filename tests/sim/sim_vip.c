@@ -409,7 +409,7 @@ void check_vip(struct sim *sim)
     const struct sim_fault *fault = check_only_fault(sim);
     bool is_takeover_due = sim->vip.layout == LAYOUT_VRRP && sim->now > fault->at + 600 * MS;
 
-    if (fault_is_partial(fault->kind))
+    if (fault_is_partial(fault->kind) && !check_lacks_successor(sim))
         check_partial_fault(sim, fault);
     else if (fault->kind == FAULT_POWER && is_takeover_due && !vip_holders(sim))
         sim_violation(sim, "takeover", "no node holds the virtual IP");
