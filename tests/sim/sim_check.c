@@ -153,12 +153,12 @@ bool check_is_visible(const struct sim *sim, int other, int node)
     return in_same_ring && is_reporting && is_stable && !is_taken_for_dead(sim, other);
 }
 
-/*
- * Returns true if `server` has a write that `than` lacks. A newer but empty epoch does not count.
- */
-static bool has_more(const struct sim *sim, const struct sim_server *server,
+/* Returns true if `server` is ahead with a write that `than` lacks, not just an empty epoch. */
+static bool is_newer(const struct sim *sim, const struct sim_server *server,
                      const struct sim_server *than)
 {
+    if (data_compare(sim, server->stream, server->length, than->stream, than->length) <= 0)
+        return false;
     for (uint32_t i = 0; i < sim->write_count; i++)
         if (data_has(sim, server->stream, server->length, i) &&
             !data_has(sim, than->stream, than->length, i))
@@ -217,8 +217,7 @@ static void check_newest(struct sim *sim, int node)
             counts.stream = stream->parent;
         }
         bool is_excluded = sim->node[node].watch.protocol.interim_ring.lost == (uint32_t)i + 1;
-        if (data_compare(sim, counts.stream, counts.length, server->stream, server->length) > 0 &&
-            has_more(sim, &counts, server))
+        if (is_newer(sim, &counts, server))
             sim_violation(sim, newest_data_invariant(is_excluded),
                           "n%d was promoted at %d:%u though n%d has %d:%u", node + 1,
                           server->stream, server->length, i + 1, other->stream, other->length);
@@ -240,12 +239,12 @@ static void check_reported(struct sim *sim, int node)
             continue;
         if (has_given_up_writes(sim, other, node))
             continue;
-        /* The offset of a server that has loaded an AOF is only a lower limit. */
+        /* The epoch and offset of a server that has loaded an AOF are only a lower limit. */
         bool is_complete_aof = !own->exact && p->claim.timeline.proof == REDIS_PROOF_GIVEN;
         struct sim_server reported = sim->node[other].server;
         reported.length =
             MIN(reported.length, (uint32_t)report->offset + sim->stream[reported.stream].shift);
-        if (is_complete_aof && !has_more(sim, &reported, &sim->node[node].server))
+        if (is_complete_aof && !is_newer(sim, &reported, &sim->node[node].server))
             continue;
         if (!server_runs(sim, other) ||
             sim->node[other].watch.protocol.server.state == MEMBER_SERVER_HUNG)
