@@ -123,13 +123,15 @@ static void write_off(struct sim *sim, int node, int about)
     sim->totals.needed_operator |= sim->healed;
 }
 
-/* Follows the advice of the finding replica-not-counted, for a node that reports having no vote. */
+/* Follows the advice of the finding replica-not-counted, for a node that cannot join. */
 void operator_restore_votes(struct sim *sim)
 {
     for (int i = 0; i < sim_servers(sim); i++) {
         const struct protocol *p = &sim->node[i].watch.protocol;
+        bool has_joined =
+            p->record.vote.is_valid && quorum_includes(newest_servers(p), p->config.self);
 
-        if (!sim->node[i].up || !sim->node[i].watch.running || p->record.vote.is_valid)
+        if (!sim->node[i].up || !sim->node[i].watch.running || has_joined)
             continue;
         for (int lost = 0; lost < sim_servers(sim); lost++)
             if (sim->node[lost].gone && protocol_is_retained(p, (uint32_t)lost + 1))
