@@ -179,7 +179,8 @@ void protocol_reconcile_vote(struct protocol *p);
 
 /* proof.c applies that quorum to the election and to the local claim. */
 bool protocol_awaits_aof(const struct protocol *p, const struct redis_vote *vote);
-bool protocol_require_proof(const struct protocol *p, struct rank_result *rank, bool grace_expired);
+bool protocol_require_proof(const struct protocol *p, const struct rank_input *input,
+                            struct rank_result *rank);
 bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof);
 bool protocol_wants_quorum(const struct protocol *p);
 bool protocol_can_be_durable(const struct protocol *p, const struct quorum_servers *servers);

@@ -128,7 +128,7 @@ static void rank_members(struct protocol *p)
             input.primary_offset = m->last.offset;
     }
     rank_candidates(&input, &p->election.rank);
-    p->election.waives_proof = protocol_require_proof(p, &p->election.rank, input.grace_expired);
+    p->election.waives_proof = protocol_require_proof(p, &input, &p->election.rank);
 }
 
 /* Returns true if a force-promote request for the local server no longer applies. */

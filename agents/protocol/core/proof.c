@@ -74,19 +74,20 @@ static bool can_be_proven(const struct protocol *p, const struct protocol_member
 }
 
 /*
- * Returns the ranking's winner, or one with the same data, if it can be proven. Otherwise the last
+ * Returns the best of the servers with the winner's data that can be proven. Otherwise the last
  * primary may still be: the ranking does not know that its AOF is complete.
  */
 static const struct protocol_member *find_provable(const struct protocol *p,
+                                                   const struct rank_input *input,
                                                    const struct rank_result *rank)
 {
     const struct protocol_member *last = protocol_last_primary(p), *best = NULL;
 
     for_each_member (p, m) {
-        int score = rank->score[m - p->member];
-
-        if (score > RANK_SCORE_NEVER && (!best || score == RANK_SCORE_CHOSEN) &&
-            can_be_proven(p, m))
+        if (rank->score[m - p->member] <= RANK_SCORE_NEVER || !can_be_proven(p, m))
+            continue;
+        if (!best ||
+            rank_is_higher(&input->candidate[m - p->member], &input->candidate[best - p->member]))
             best = m;
     }
     if (best || !last || !can_be_proven(p, last))
@@ -153,7 +154,8 @@ static void require_all_servers(const struct protocol *p, struct rank_result *ra
  * Corrects the result of the ranking, so that its winner passes protocol_check_claim(). Returns
  * true if that winner may be promoted without a proof.
  */
-bool protocol_require_proof(const struct protocol *p, struct rank_result *rank, bool grace_expired)
+bool protocol_require_proof(const struct protocol *p, const struct rank_input *input,
+                            struct rank_result *rank)
 {
     const struct protocol_member *provable;
 
@@ -161,11 +163,11 @@ bool protocol_require_proof(const struct protocol *p, struct rank_result *rank, 
         return false;
     if (rank->verdict == RANK_DECIDED && p->member[rank->winner].last.forced)
         return false;
-    provable = find_provable(p, rank);
+    provable = find_provable(p, input, rank);
     if (provable)
         elect_provable(p, rank, provable);
     else if (rank->verdict == RANK_DECIDED)
-        require_all_servers(p, rank, grace_expired);
+        require_all_servers(p, rank, input->grace_expired);
     return !provable && rank->verdict == RANK_DECIDED;
 }
 

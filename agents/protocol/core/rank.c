@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Ranks sealed servers by epoch, then by offset, then by the criteria in ranks_higher() (rule 3).
+ * Ranks sealed servers by epoch, then by offset, then by the criteria in rank_is_higher() (rule 3).
  * Before that, every position must be final (rule 2) and the newest data must be present. In case
  * of doubt no server wins, and the result names the node that is being waited for.
  */
@@ -66,8 +66,7 @@ static bool is_contender(const struct rank_candidate *c, uint64_t top)
     return is_present(c) && c->last->eligible;
 }
 
-/* Rule 3: compares two servers of the same epoch. The offset always comes first. */
-static bool ranks_higher(const struct rank_candidate *a, const struct rank_candidate *b)
+bool rank_is_higher(const struct rank_candidate *a, const struct rank_candidate *b)
 {
     bool a_is_primary = a->last->role == MEMBER_ROLE_PRIMARY;
     bool b_is_primary = b->last->role == MEMBER_ROLE_PRIMARY;
@@ -158,7 +157,7 @@ static const struct rank_candidate *best_contender(const struct rank_input *inpu
 
         if (!is_contender(c, top) || !comparable)
             continue;
-        if (!best || ranks_higher(c, best))
+        if (!best || rank_is_higher(c, best))
             best = c;
     }
     return best;

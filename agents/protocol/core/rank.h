@@ -73,4 +73,7 @@ struct rank_result {
 /* Ranks the candidates. Exactly one score is positive for RANK_DECIDED, and none otherwise. */
 void rank_candidates(const struct rank_input *input, struct rank_result *result);
 
+/* Rule 3: compares two servers of the same epoch. The offset always comes first. */
+bool rank_is_higher(const struct rank_candidate *a, const struct rank_candidate *b);
+
 #endif
