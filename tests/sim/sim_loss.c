@@ -34,6 +34,14 @@ void loss_record_acknowledgment(struct sim *sim, enum sim_mode mode, uint32_t nu
     sim->totals.mode[mode].acknowledged++;
 }
 
+/* Records that the operator has given up a node, and with it its part in all earlier writes. */
+void loss_record_write_off(struct sim *sim, int node)
+{
+    sim->node[node].written_off = true;
+    for (uint32_t i = 0; i < sim->write_count; i++)
+        sim->write[i].members &= ~(1U << node);
+}
+
 /* Returns true if the election on `node` had the position of `other`, or could have had it. */
 static bool takes_part(const struct sim *sim, int other, int node)
 {

@@ -118,7 +118,7 @@ static void fix_refusals(struct sim *sim)
 static void write_off(struct sim *sim, int node, int about)
 {
     sim_trace(sim, node, "operator: writes off n%d", about + 1);
-    sim->node[about].written_off = true;
+    loss_record_write_off(sim, about);
     ring_send_request(sim, node, REDIS_MESSAGE_GIVE_UP, about);
     sim->totals.needed_operator |= sim->healed;
 }

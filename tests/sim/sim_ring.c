@@ -404,7 +404,8 @@ static void on_quorum(struct sim *sim, const struct sim_event *event)
 /* Removes a node from the running cluster, which may make an existing ring quorate. */
 void ring_remove_node(struct sim *sim, int node)
 {
-    sim->node[node].removed = sim->node[node].written_off = true;
+    sim->node[node].removed = true;
+    loss_record_write_off(sim, node);
     sim_list_nodes(sim, sim->listed - 1);
     for (int i = 0; i < sim->nodes; i++) {
         if (sim->node[i].ring)
