@@ -379,7 +379,8 @@ void protocol_on_state_message(struct protocol *p, uint32_t node,
     m = add_member(p, node);
     if (!m || is_overtaken(m, state))
         return;
-    if (m->has_state && state->claim > m->last.claim)
+    /* Corosync may have queued a message of an earlier ring for any length of time. */
+    if (m->fresh && state->claim > m->last.claim)
         m->witnessed_claim = state->claim;
     m->last = *state;
     m->has_state = true;
