@@ -244,7 +244,7 @@ struct protocol {
         uint64_t written_ms; /* When it last increased */
         struct protocol_progress replica[REDIS_NODES_MAX]; /* In the order of `member` */
         struct protocol_progress best;                     /* The highest of their values */
-        uint64_t successor_ms; /* The latest progress of one that has a priority */
+        uint64_t successor_ms; /* The latest progress of one with a priority, if any has one */
         bool is_isolated;
     } isolation;
 

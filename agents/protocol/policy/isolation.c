@@ -24,6 +24,8 @@
  */
 static void track_replication(struct protocol *p)
 {
+    bool has_successor = find_member(p, m, !is_self(p, m) && m->fresh && m->last.priority);
+
     if (p->server.snapshot.changes > p->isolation.changes)
         p->isolation.written_ms = p->now_ms;
     p->isolation.changes = p->server.snapshot.changes;
@@ -42,7 +44,7 @@ static void track_replication(struct protocol *p)
         if (has_advanced || m->last.offset >= p->own.offset)
             p->isolation.best.at_ms = progress->at_ms = p->now_ms;
         /* A replica with priority 0 limits the loss, but the role cannot be handed over to it. */
-        if (m->last.priority)
+        if (m->last.priority || !has_successor)
             p->isolation.successor_ms = MAX(p->isolation.successor_ms, progress->at_ms);
         progress->offset = m->last.offset;
         p->isolation.best.offset = MAX(p->isolation.best.offset, m->last.offset);
