@@ -8,6 +8,7 @@
 #include "lib/process/child.h"
 #include <ctype.h>
 #include <errno.h>
+#include <fnmatch.h>
 #include <inttypes.h>
 #include <poll.h>
 #include <signal.h>
@@ -283,6 +284,23 @@ size_t proc_children(pid_t pid, pid_t *children, size_t capacity)
         children[count] = child;
     }
     return count;
+}
+
+bool proc_has_open_file(pid_t pid, const char *pattern)
+{
+    cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
+    cleanup_closedir DIR *dir = opendir(directory);
+    const struct dirent *entry;
+
+    while (dir && (entry = readdir(dir))) {
+        char path[PATH_MAX];
+        ssize_t length = readlinkat(dirfd(dir), entry->d_name, path, sizeof(path) - 1);
+
+        path[length > 0 ? length : 0] = '\0';
+        if (fnmatch(pattern, path, 0) == 0)
+            return true;
+    }
+    return false;
 }
 
 int proc_save(const char *path, const struct proc_id *id)

@@ -72,6 +72,9 @@ bool proc_has_cwd(const struct proc_id *id, const char *directory);
  */
 size_t proc_children(pid_t pid, pid_t *children, size_t capacity);
 
+/* Returns true if the process is seen to have a file open whose path matches a glob(7) pattern. */
+bool proc_has_open_file(pid_t pid, const char *pattern);
+
 /*
  * These functions persist a process identity between actions, in the format "PID TICKS EXE" with a
  * newline. They return 0 or a negative errno value. proc_load() returns -ENOENT if the file does

@@ -80,6 +80,19 @@ uint64_t redis_stored_in_aof(const struct redis_server *server, const struct str
     return newest_ms;
 }
 
+bool redis_stored_aof_is_abandoned(const struct redis_server *server,
+                                   const struct strlist *settings)
+{
+    uint64_t appended_ms = redis_stored_in_aof(server, settings);
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *directory = path_of(settings, "appenddirname"), *temporary = NULL;
+
+    if (!appended_ms)
+        return false;
+    temporary = xasprintf("%s/temp-%s.incr", directory, strlist_lookup(settings, "appendfilename"));
+    return file_time(temporary) >= appended_ms;
+}
+
 /* Flushes a regular file to disk and returns its size in bytes, or 0 on any error. */
 static uint64_t synced_size(const char *path)
 {
@@ -163,8 +176,8 @@ uint64_t redis_stored_in_rdb(const struct redis_server *server, const struct str
 
 void redis_stored_save(const struct ocf_context *context, const struct redis_stored *stored)
 {
-    cleanup_free char *text =
-        xasprintf("%" PRIu64 " %d %d\n", stored->until_s, stored->files, stored->from_aof);
+    cleanup_free char *text = xasprintf("%" PRIu64 " %d %d %d\n", stored->until_s, stored->files,
+                                        stored->from_aof, stored->was_aof_abandoned);
 
     (void)state_file_write(context->run_dir, "stored", text);
 }
@@ -173,14 +186,16 @@ struct redis_stored redis_stored_load(const struct ocf_context *context)
 {
     cleanup_free char *text = state_file_read(context->run_dir, "stored");
     struct redis_stored stored = {0};
-    int files, from_aof;
+    int files, from_aof, was_abandoned = 0;
 
-    if (!text || sscanf(text, "%" SCNu64 " %d %d", &stored.until_s, &files, &from_aof) != 3)
+    if (!text || sscanf(text, "%" SCNu64 " %d %d %d", &stored.until_s, &files, &from_aof,
+                        &was_abandoned) < 3)
         return (struct redis_stored){0};
     if (files < 0 || files > PROTOCOL_FILES_TRUNCATED)
         return (struct redis_stored){0};
     stored.is_recorded = true;
     stored.files = (enum protocol_files)files;
     stored.from_aof = from_aof;
+    stored.was_aof_abandoned = was_abandoned;
     return stored;
 }

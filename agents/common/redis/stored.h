@@ -37,7 +37,8 @@ struct redis_stored {
     bool is_recorded; /* True if the state file exists and is valid. */
     uint64_t until_s; /* The files contain every write up to this time; 0 if there are none. */
     enum protocol_files files;
-    bool from_aof; /* True if the server loads the append-only files. */
+    bool from_aof;          /* True if the server loads the append-only files. */
+    bool was_aof_abandoned; /* See redis_stored_aof_is_abandoned(). */
 };
 
 /*
@@ -46,5 +47,12 @@ struct redis_stored {
  */
 void redis_stored_save(const struct ocf_context *context, const struct redis_stored *stored);
 struct redis_stored redis_stored_load(const struct ocf_context *context);
+
+/*
+ * Returns true if the last writes went to the temporary file of a first rewrite, which Redis does
+ * not load. Servers before Redis 7 leave no such trace.
+ */
+bool redis_stored_aof_is_abandoned(const struct redis_server *server,
+                                   const struct strlist *settings);
 
 #endif

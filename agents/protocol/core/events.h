@@ -123,6 +123,7 @@ struct info_snapshot {
     bool aof;           /* AOF is enabled */
     /* The data was loaded from an AOF, so the initial offset and ID are meaningless. */
     bool from_aof;
+    bool was_aof_abandoned; /* The previous server had stopped appending to that AOF */
     bool saving;            /* A new data file is being written and is not yet in use */
     bool syncs_every_write; /* It has an AOF with `appendfsync always`, even during a rewrite */
     uint64_t saved_s;       /* Completion time of the last RDB save */

@@ -115,8 +115,9 @@ static bool has_lost_aof(const struct protocol *p)
         return snapshot->rewrite == PROTOCOL_REWRITE_FIRST;
     if (p->server.live)
         return false;
-    return snapshot->files == PROTOCOL_FILES_TRUNCATED || !snapshot->from_aof ||
-           !snapshot->stored_s;
+    if (snapshot->files == PROTOCOL_FILES_TRUNCATED || snapshot->was_aof_abandoned)
+        return true;
+    return !snapshot->from_aof || !snapshot->stored_s;
 }
 
 static void track_aof(struct protocol *p)

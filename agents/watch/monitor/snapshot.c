@@ -81,20 +81,24 @@ static bool is_save_incomplete(const struct redis_info *info)
 }
 
 /*
- * From Redis 7 on, a temporary file reveals the first rewrite. That is the only trace if
- * `appendonly` was turned off and on between two polls. One that is only scheduled has no file yet,
- * so it has to count as the first. Automatic rewrites are never in that state.
+ * From Redis 7 on, the files reveal a first rewrite: the server appends to a temporary one, or to
+ * none while the rewrite is only scheduled. That is the only trace if `appendonly` was turned off
+ * and on between two polls.
  */
 static enum protocol_rewrite rewrite_state(const struct snapshots *snapshots,
                                            const struct redis_info *info)
 {
-    if (info->aof_rewrite_scheduled)
-        return PROTOCOL_REWRITE_FIRST;
-    if (!info->aof_rewriting)
+    bool is_first;
+
+    if (!info->aof_rewriting && !info->aof_rewrite_scheduled)
         return PROTOCOL_REWRITE_NONE;
-    if (snapshots->temporary_aof && access(snapshots->temporary_aof, F_OK) == 0)
-        return PROTOCOL_REWRITE_FIRST;
-    return PROTOCOL_REWRITE_ANY;
+    if (!snapshots->temporary_aof)
+        return PROTOCOL_REWRITE_ANY;
+    if (info->aof_rewriting)
+        is_first = access(snapshots->temporary_aof, F_OK) == 0;
+    else
+        is_first = !proc_has_open_file(snapshots->watch->local.process.pid, "*.incr.aof");
+    return is_first ? PROTOCOL_REWRITE_FIRST : PROTOCOL_REWRITE_ANY;
 }
 
 /* Returns how many bytes the server could store as a primary, which is 0 if it cannot save. */
@@ -151,6 +155,7 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .replicas_late = count_replicas(info, INT64_MAX) && !count_replicas(info, max_lag_s - 1),
         .stored_s = stored->until_s,
         .files = stored->files,
+        .was_aof_abandoned = stored->was_aof_abandoned,
         .from_aof = stored->is_recorded ? stored->from_aof : info->aof_enabled,
         .changes = info->changes,
         .memory_capacity = memory_capacity(snapshots, info),

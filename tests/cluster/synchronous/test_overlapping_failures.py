@@ -21,6 +21,14 @@ def assert_proven(cluster):
     cluster.via_vip("DEL", "overlapping")
 
 
+def power_cycle(cluster, names):
+    for name in names:
+        cluster.node(name).power_off()
+    for name in names:
+        cluster.node(name).power_on()
+    cluster.lab.wait_online(names)
+
+
 def test_the_election_waits_for_the_paused_replica_that_has_a_write(cluster):
     """D1, D3 and D6."""
     primary, (confirming, behind) = wait_counted(cluster), cluster.replicas()
@@ -137,3 +145,30 @@ def test_an_aof_that_was_turned_off_and_on_proves_nothing(cluster, first):
     force_promote(cluster, next(name for name in cluster.names if name != primary))
     cluster.wait_healthy()
     assert cluster.via_vip("GET", "overlapping") == "acknowledged"
+
+
+def test_an_aof_that_was_turned_off_and_on_unnoticed_proves_nothing(cluster):
+    primary, replicas = wait_counted(cluster), cluster.replicas()
+    cluster.discard_after_test()
+    cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
+    cluster.node(primary).run("pkill -STOP -x redis-watch && "
+                              r"printf 'CONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | redis-cli && "
+                              f"timeout 10 redis-cli -e -h {cluster.address} SET overlapping acknowledged",
+                              env={"REDISCLI_AUTH": cluster.password})
+    power_cycle(cluster, (*replicas, primary))
+    wait_finding(cluster, primary, "position-unknown")
+    force_promote(cluster, replicas[0])
+    cluster.wait_healthy()
+    assert cluster.via_vip("GET", "overlapping") == "acknowledged"
+
+
+def test_an_ordinary_rewrite_that_is_scheduled_keeps_the_proof(cluster):
+    primary, replicas = wait_counted(cluster), cluster.replicas()
+    cluster.discard_after_test()
+    cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
+    cluster.redis(primary, "BGSAVE")
+    assert "scheduled" in cluster.redis(primary, "BGREWRITEAOF")
+    wait_counted(cluster)
+    cluster.via_vip("SET", "overlapping", "acknowledged")
+    power_cycle(cluster, (*replicas, primary))
+    assert_proven(cluster)
