@@ -631,6 +631,11 @@ static void report_reason(const char *name, char *reason)
       add_probe("n1", 6379, ETIMEDOUT, 0); add_probe("n3", 6379, ETIMEDOUT, 0)) \
     X(one_port_closed, DEGRADED, "endpoint-port-closed port=6379", \
       add_probe("n1", 6379, ETIMEDOUT, NOW_S - 70); add_probe("n1", 6380, 0, NOW_S)) \
+    X(only_the_read_port_works, DOWN, "endpoint-unreachable port=6379", \
+      fail_two_probes(); add_probe("n1", 6381, 0, NOW_S)) \
+    X(only_replicas_are_reachable, DOWN, "node-unreachable node=n2", \
+      strcpy(vip->node, "n3"); block_path(n2, PATH_SERVER); \
+      add_probe("n1", 6379, ETIMEDOUT, NOW_S - 70); add_probe("n1", 5001, 0, NOW_S)) \
     X(vip_not_bound, DOWN, "endpoint-not-bound family=4", \
       vip->with_primary = true; add_probe("n2", 6379, ECONNREFUSED, 0)) \
     X(vrrp_no_holder, DOWN, "vrrp-no-holder", vip->vrrp.is_running = true; *vip->node = 0) \

@@ -169,15 +169,19 @@ const char *facts_link(const struct facts *facts, const struct facts_node *node)
     return node->redis.status == PROTOCOL_STATUS_REPLICA ? "up" : "down";
 }
 
+bool facts_probe_reaches(const struct report_endpoint_probe *probe,
+                         const struct facts_endpoint *endpoint)
+{
+    bool is_remote = !str_eq(probe->node, endpoint->node);
+
+    return str_eq(probe->host, endpoint->ip) && is_remote && !probe->error;
+}
+
 bool facts_endpoint_is_reached(const struct facts *facts, const struct facts_endpoint *endpoint)
 {
-    for (size_t i = 0; i < facts->report.endpoint_count; i++) {
-        const struct report_endpoint_probe *probe = &facts->report.endpoints[i];
-        bool is_remote = !str_eq(probe->node, endpoint->node);
-
-        if (str_eq(probe->host, endpoint->ip) && is_remote && !probe->error)
+    for (size_t i = 0; i < facts->report.endpoint_count; i++)
+        if (facts_probe_reaches(&facts->report.endpoints[i], endpoint))
             return true;
-    }
     return false;
 }
 

@@ -231,6 +231,9 @@ const char *facts_role(const struct facts *facts, const struct facts_node *node)
 const char *facts_link(const struct facts *facts, const struct facts_node *node);
 /* Returns true if a node other than the one that holds the address has got a reply from it. */
 bool facts_endpoint_is_reached(const struct facts *facts, const struct facts_endpoint *endpoint);
+/* Returns true if this probe is one that shows it. */
+bool facts_probe_reaches(const struct report_endpoint_probe *probe,
+                         const struct facts_endpoint *endpoint);
 
 /* Returns a value of the node's self-check, or NULL if it did not report that name. */
 const char *facts_selfcheck(const struct facts_node *node, const char *name);

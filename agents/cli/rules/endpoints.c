@@ -9,6 +9,8 @@
 #include <errno.h>
 #include <string.h>
 
+#define READ_PORT 6381 /* In the haproxy.cfg of `setup` */
+
 enum reachability {
     REACHABLE,
     UNCONFIRMED,      /* It is moving, or only one node reports it as unreachable. */
@@ -109,6 +111,24 @@ static void read_probes(const struct facts *facts, struct assessment *result)
     }
 }
 
+/* Returns false if the ports that still respond are known to lead only to replicas. */
+static bool may_serve_writes(const struct facts *facts, const struct assessment *result)
+{
+    const struct facts_endpoint *endpoint = result->endpoint;
+
+    if (!result->failed.count)
+        return facts_endpoint_is_reached(facts, endpoint);
+    if (find_blocked_backend(facts, endpoint))
+        return false;
+    for (size_t i = 0; i < facts->report.endpoint_count; i++) {
+        const struct report_endpoint_probe *probe = &facts->report.endpoints[i];
+
+        if (facts_probe_reaches(probe, endpoint) && probe->port != READ_PORT)
+            return true;
+    }
+    return false;
+}
+
 static struct assessment assess(const struct facts *facts, const struct facts_endpoint *endpoint)
 {
     struct assessment result = {.endpoint = endpoint, .is_placed = is_placed(facts, endpoint)};
@@ -116,7 +136,7 @@ static struct assessment assess(const struct facts *facts, const struct facts_en
     bool may_reach_primary = result.is_placed || !*endpoint->node;
 
     read_probes(facts, &result);
-    if (may_reach_primary && facts_endpoint_is_reached(facts, endpoint))
+    if (may_reach_primary && may_serve_writes(facts, &result))
         result.reachability = result.failed.count ? PARTLY_REACHABLE : REACHABLE;
     else if (result.failed.count > 1 || result.is_unbound || find_blocked_hop(facts, endpoint))
         result.reachability = UNREACHABLE;

@@ -46,6 +46,9 @@ struct finding *report_path(const struct facts_node *node, struct findings *find
 /* Returns the node at which the route from an endpoint to the primary is blocked, or NULL. */
 const struct facts_node *find_blocked_hop(const struct facts *facts,
                                           const struct facts_endpoint *endpoint);
+/* Does the same for the path from the holder to the primary alone. */
+const struct facts_node *find_blocked_backend(const struct facts *facts,
+                                              const struct facts_endpoint *endpoint);
 
 /*
  * Adds and returns the finding if the primary refused us or its monitor. There must be a primary.

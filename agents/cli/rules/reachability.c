@@ -30,15 +30,25 @@ void rule_reachability(const struct facts *facts, struct findings *findings)
     }
 }
 
-const struct facts_node *find_blocked_hop(const struct facts *facts,
-                                          const struct facts_endpoint *endpoint)
+const struct facts_node *find_blocked_backend(const struct facts *facts,
+                                              const struct facts_endpoint *endpoint)
 {
     const struct facts_node *holder = facts_find(facts, endpoint->node);
     const struct facts_node *primary = facts_primary(facts);
 
     if (!holder || !primary)
         return NULL;
-    if (holder->redis.path.blocked & PATHS_HOLDER)
+    if (holder->redis.path.blocked & PATH_BIT(PATH_TO_PRIMARY))
         return holder;
     return holder != primary && (primary->redis.path.blocked & PATHS_BACKEND) ? primary : NULL;
+}
+
+const struct facts_node *find_blocked_hop(const struct facts *facts,
+                                          const struct facts_endpoint *endpoint)
+{
+    const struct facts_node *holder = facts_find(facts, endpoint->node);
+
+    if (holder && (holder->redis.path.blocked & PATHS_CLIENT))
+        return holder;
+    return find_blocked_backend(facts, endpoint);
 }
