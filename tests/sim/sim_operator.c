@@ -123,19 +123,37 @@ static void write_off(struct sim *sim, int node, int about)
     sim->totals.needed_operator |= sim->healed;
 }
 
-/* Follows the advice of the finding replica-not-counted, for a node that cannot join. */
+/* Returns true if the node cannot join, because no majority of the servers with a vote is left. */
+static bool lacks_majority(const struct sim *sim, const struct protocol *p)
+{
+    const struct quorum_servers *servers = newest_servers(p);
+    size_t voters = 0;
+
+    if (p->record.vote.is_valid && quorum_includes(servers, p->config.self))
+        return false;
+    for (size_t i = 0; i < servers->count; i++) {
+        const struct sim_node *n = &sim->node[servers->node[i] - 1];
+
+        voters += !n->gone && n->disk.vote.is_valid;
+    }
+    return voters < quorum_majority(servers);
+}
+
+/* Follows the advice of the finding replica-not-counted, and removes the lost servers. */
 void operator_restore_votes(struct sim *sim)
 {
     for (int i = 0; i < sim_servers(sim); i++) {
-        const struct protocol *p = &sim->node[i].watch.protocol;
-        bool has_joined =
-            p->record.vote.is_valid && quorum_includes(newest_servers(p), p->config.self);
+        const struct sim_node *n = &sim->node[i];
 
-        if (!sim->node[i].up || !sim->node[i].watch.running || has_joined)
+        if (!n->up || !n->watch.running || !lacks_majority(sim, &n->watch.protocol))
             continue;
-        for (int lost = 0; lost < sim_servers(sim); lost++)
-            if (sim->node[lost].gone && protocol_is_retained(p, (uint32_t)lost + 1))
-                write_off(sim, i, lost);
+        for (int lost = 0; lost < sim_servers(sim); lost++) {
+            if (!sim->node[lost].gone || sim->node[lost].removed)
+                continue;
+            sim_trace(sim, i, "operator: removes n%d", lost + 1);
+            ring_remove_node(sim, lost);
+            sim->totals.needed_operator = 1;
+        }
     }
 }
 
