@@ -14,7 +14,9 @@
  *   CRASHES         How often a server may lose its memory.
  *   DISKS           If 1, servers restart from an AOF with `appendfsync always`.
  *   REPLACEMENTS    If 1, a crash may also erase the node's epoch file.
- *   CHANGES         If 1, a primary may add or remove servers.
+ *   CLAIMANTS       The set of nodes that may claim, in one hexadecimal digit per epoch from 2 on.
+ *   CHANGES         The set of servers that an epoch may add or remove, likewise. If it has
+ *                   just one, the epoch must make that change.
  *   SWITCHES        If 1, the mode may be turned off and on.
  *   WITHOUT         A rule to remove. An assertion must then fail.
  */
@@ -153,10 +155,27 @@ inline replace_machine(i) {
 
 /* ---- The acceptor ---- */
 
+/* A promise ends the node's own earlier claims. Forgetting them saves most of the states. */
+inline raise_promise(i, epoch) {
+    promised[i] = MAX(promised[i], epoch);
+    for (k : 2 .. EPOCHS) {
+        if
+        :: IS_CLAIMED(k) && primary[k] == i && k < promised[i] ->
+            primary[k] = NOBODY;
+            claimed[k] = 0;
+            parent[k] = 0;
+            servers[k] = 0;
+            votes[k] = 0
+        :: else
+        fi
+    }
+    skip
+}
+
 /* The gate counts a replica only after it has recorded that it may confirm anything in the epoch. */
 inline follow_and_open(i, e) {
     HAS(begun, e) && primary[e] != i && e >= promised[i] ->
-    promised[i] = e;
+    raise_promise(i, e);
     upstream[i] = primary[e];
     intact[i] = intact[i] || position[i] >= accepted[i];
     if
@@ -170,7 +189,7 @@ inline follow_and_open(i, e) {
 /* Only a server that has forgotten nothing may lower what it has accepted. */
 inline seal_and_close(i) {
     upstream[i] = (RULE(seal) || i < NODES - 1 -> NOBODY : upstream[i]);
-    promised[i] = MAX(promised[i], EPOCH(accepted[i]) + 1);
+    raise_promise(i, EPOCH(accepted[i]) + 1);
     accepted[i] = (intact[i] && position[i] < accepted[i] -> position[i] : accepted[i]);
     intact[i] = false
 }
@@ -180,7 +199,7 @@ inline promise_and_vote(i, e) {
     IS_CLAIMED(e) && promised[primary[e]] == e && !MAJORITY(votes[e], parent[e]) &&
         (accepted[i] <= claimed[e] || !RULE(comparison) ||
          (EPOCH(accepted[i]) == parent[e] && HAS(votes[e], primary[parent[e]]))) ->
-    promised[i] = (RULE(promise) -> MAX(promised[i], e) : promised[i]);
+    raise_promise(i, RULE(promise) * e);
     votes[e] = votes[e] | BIT(i);
     votes[e] = (MAJORITY(votes[e], parent[e]) -> EVERYONE : votes[e]) /* This saves states. */
 }
@@ -228,20 +247,23 @@ inline make_claim(i, e) {
     claimed[e] = OFFER(i);
     parent[e] = EPOCH(claimed[e]);
     servers[e] = servers[parent[e]];
-    promised[i] = e
+    raise_promise(i, e)
 }
 
-#define MAY_CLAIM(i, e) (primary[e] == NOBODY && e >= promised[i] && e > EPOCH(OFFER(i)) && OFFER(i))
+#define DIGIT(sets, e) ((sets) >> 4 * (EPOCHS - (e)) & 15)
+#define MAY_CLAIM(i, e) \
+    (HAS(DIGIT(CLAIMANTS, e), i) && primary[e] == NOBODY && e >= promised[i] && e > EPOCH(OFFER(i)) && OFFER(i))
 
 inline claim(i, e) {
-    MAY_CLAIM(i, e) && IS_SEALED(i) -> make_claim(i, e)
+    MAY_CLAIM(i, e) && IS_SEALED(i) && COUNT(DIGIT(CHANGES, e)) != 1 -> make_claim(i, e)
 }
 
 #define JOINED(i, e) ((EPOCH(position[i]) == (e) && accepted[i] == OPEN(e)) << (i))
 
 /* Only a primary whose epoch a majority has joined changes the servers, once, and by one. */
 inline claim_with_change(i, e, changed) {
-    MAY_CLAIM(i, e) && (IS_PRIMARY(i) && promised[i] == EPOCH(position[i]) || !RULE(one_change)) ->
+    MAY_CLAIM(i, e) && (DIGIT(CHANGES, e) & (changed)) &&
+        (IS_PRIMARY(i) && promised[i] == EPOCH(position[i]) || !RULE(one_change)) ->
     found = 0;
     for (k : 0 .. NODES - 1) {
         found = found | JOINED(k, EPOCH(position[i]))
