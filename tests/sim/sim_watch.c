@@ -54,6 +54,16 @@ static void write_cib(struct sim *sim, int node)
     }
 }
 
+/* Returns true if the event shows `node` that the server of another one is back. */
+static bool reports_data_to(const struct sim *sim, const struct protocol_event *event, int node)
+{
+    if (event->kind != PROTOCOL_EVENT_MESSAGE || event->message.kind != REDIS_MESSAGE_STATE)
+        return false;
+    if (event->node == (uint32_t)node + 1 || !sim->node[event->node - 1].up)
+        return false;
+    return event->message.state.server == MEMBER_SERVER_RESPONDING;
+}
+
 /* Passes an event to a running daemon's state machine and executes the effects. */
 void watch_event(struct sim *sim, int node, struct protocol_event *event)
 {
@@ -72,6 +82,8 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     if (event->kind == PROTOCOL_EVENT_MESSAGE && event->message.kind == REDIS_MESSAGE_FORCE &&
         event->message.node == (uint32_t)node + 1)
         n->forced_run = n->server.run;
+    if (reports_data_to(sim, event, node))
+        sim->node[event->node - 1].written_off = false;
     bool was_in_interim_ring = watch->protocol.interim_ring.lost;
     unsigned was_unfit = watch->protocol.reachability.state.unfit;
     bool was_isolated = watch->protocol.isolation.is_isolated;
@@ -259,10 +271,6 @@ static void deliver_snapshot(struct sim *sim, int node)
             watch_event(sim, node, &(struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_REFUSES});
         return;
     }
-    const struct sim_ring *ring = ring_of(sim, node);
-    bool has_peers = ring && !ring->broken && ring->members != 1U << node;
-    if (!n->server.loading && has_peers)
-        n->written_off = false; /* It reports its own data again. */
     event.kind = PROTOCOL_EVENT_SNAPSHOT;
     server_snapshot(sim, node, &event.snapshot);
     event.snapshot.order = n->watch.last_command;
