@@ -17,7 +17,7 @@
 #define SIM_NODES      7
 #define SIM_STREAMS    96
 #define SIM_RENEWALS   16
-#define SIM_WRITES     2048   /* Maximum writes in a schedule or a stream */
+#define SIM_WRITES     4096   /* Maximum writes in a schedule or a stream */
 #define SIM_PING       0xffff /* Stream entry that advances the offset without a write */
 #define SIM_COMMANDS   64
 #define SIM_OUTBOX     256
