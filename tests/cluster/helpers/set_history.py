@@ -35,10 +35,18 @@ def wait_for_sets(cluster, primary):
     cluster.wait(lambda: int(cluster.redis(primary, "DBSIZE")) >= sets + 3, 60, "the clients are writing")
 
 
+def is_controller_idle(cluster):
+    """Asks the DC from every node, and so through the ring. In a stall, the CIB still shows a healthy cluster."""
+    query = "crmadmin --timeout 2s --status $(crmadmin --timeout 2s --dc_lookup --quiet)"
+    return all("S_IDLE" in node.run(query, check=False).stdout for node in cluster.lab.nodes_on())
+
+
 def recover(cluster):
     """Waits until all nodes are back, and clears the failures, whose number would otherwise keep a server stopped."""
     def has_recovered():
         cluster.settle()
+        if not is_controller_idle(cluster):
+            return False
         if is_being_fenced(cluster) or cluster.lab.nodes_on() != cluster.lab.nodes or cluster.health_problem():
             return False
         for node in cluster.lab.nodes:
