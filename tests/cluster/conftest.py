@@ -38,6 +38,7 @@ from lab import LabError  # noqa: E402
 collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() else ["deployment/test_upgrade.py"]
 
 PREVIOUS_RELEASE = "30158a6c"  # Commit or tag of the previous release, 1.0.0
+RELEASE_1_1 = "ffc00f6d"
 
 FIGURES = pytest.StashKey()
 READ_AGES = pytest.StashKey()  # Age of the stalest read in each observed test, in seconds
@@ -49,6 +50,7 @@ def pytest_addoption(parser):
                      help="DESTDIR of `make install` (default: $RHA_INSTALL_DIR, or build/root)")
     parser.addoption("--package", type=Path, help="prebuilt package to test (default: build one in a fresh clone)")
     parser.addoption("--previous-package", type=Path, help="package of the previous release (default: build it)")
+    parser.addoption("--package-1-1", type=Path, help="package of release 1.1.0 (default: build it)")
     parser.addoption("--next-package", type=Path, help="package of a simulated future release (default: build it)")
     parser.addoption("--events", type=int, default=3, help="number of events in tests with random faults (default: 3)")
     parser.addoption("--moves", type=int, default=3, help="number of consecutive moves by pcs (default: 3)")
@@ -115,6 +117,12 @@ def build_commit(commit, directory):
 def previous_package(pytestconfig, tmp_path):
     """The package of the previous release."""
     return pytestconfig.getoption("--previous-package") or build_commit(PREVIOUS_RELEASE, tmp_path)
+
+
+@pytest.fixture(scope="session")
+def package_1_1(pytestconfig, tmp_path_factory):
+    """The package of release 1.1.0, whose synchronous mode has no promotion quorum."""
+    return pytestconfig.getoption("--package-1-1") or build_commit(RELEASE_1_1, tmp_path_factory.mktemp("release"))
 
 
 @pytest.fixture
@@ -286,7 +294,7 @@ def pytest_runtest_makereport(item, call):
     report = outcome.get_result()
     if report.when == "call" or report.failed:
         item.config.stash[PASSED] = report.passed
-    lab = next((item.funcargs[name].lab for name in ("cluster", "bare_cluster", "machines", "packaged", "backup_cluster")
+    lab = next((item.funcargs[name].lab for name in ("cluster", "bare_cluster", "machines", "packaged", "backup_cluster", "durable")
                 if name in item.funcargs), None)
     if report.failed and lab and call.excinfo and not getattr(call.excinfo.value, "dump", None):
         parent = item.config.getoption("--evidence") or tempfile.gettempdir()

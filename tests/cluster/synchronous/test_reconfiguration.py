@@ -7,10 +7,11 @@ from contextlib import contextmanager
 
 import pytest
 
-from cluster.helpers.findings import finding_ids, report
+from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.labs import new_lab
-from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
-from cluster.helpers.synchronous_kit import turn_off, wait_counted
+from cluster.helpers.package import install
+from cluster.helpers.setup_cluster import GUIDE, TOKEN, ProfileCluster, SetupCluster
+from cluster.helpers.synchronous_kit import last_promotion, turn_off, wait_counted
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 
@@ -38,10 +39,15 @@ def list_nodes(cluster, conf):
 
 def remove(cluster, name):
     """Removes a node and erases its disk. Returns the node list that had it."""
-    node, before = cluster.node(name), cluster.node("n1").read(COROSYNC_CONF)
+    node = cluster.node(name)
     node.cluster_stop()
     node.run("rm -rf /var/lib/redis/* /var/lib/redis-ha/* /var/lib/pacemaker/cib/*")
     node.power_off()
+    return unlist(cluster, name)
+
+
+def unlist(cluster, name):
+    before = cluster.node("n1").read(COROSYNC_CONF)
     list_nodes(cluster, re.sub(rf"    node \{{\n        name: {name}\n.*?\}}\n", "", before, flags=re.S))
     cluster.node("n1").run(["crm_node", "--force", "--remove", name])
     return before
@@ -73,6 +79,24 @@ def test_five_servers_shrink_to_three_and_grow_again(pytestconfig):
             wait_required(cluster, 2)
 
 
+def test_the_upgrade_from_1_1_begins_the_quorum(pytestconfig, package_1_1, package):
+    with new_lab(pytestconfig, "upgrade", token=TOKEN, install_dir=None) as lab:
+        for node in lab.nodes:
+            install(node, package_1_1)
+        cluster = SetupCluster(lab, GUIDE, "Choose a profile", {"--profile fast": "--fast-failover --vrrp --synchronous"})
+        wait_counted(cluster)
+        with writers(cluster) as crash:
+            for node in lab.nodes:
+                node.cluster_stop()
+                install(node, package)
+                node.cluster_start()
+                wait_counted(cluster)
+                crash()
+                wait_counted(cluster)
+                assert ("synchronous-upgrading" in finding_ids(cluster, "n1")) == (node is not lab.nodes[-1])
+        assert last_promotion(cluster)["proven"]
+
+
 @pytest.mark.profiles("durable")
 def test_a_node_is_replaced_by_an_empty_one(cluster):
     wait_counted(cluster)
@@ -85,6 +109,24 @@ def test_a_node_is_replaced_by_an_empty_one(cluster):
         wait_counted(cluster)
         crash()
         wait_counted(cluster)
+
+
+@pytest.mark.profiles("durable")
+def test_removing_a_dead_server_lets_an_empty_one_join(cluster):
+    """This is the advice of replica-not-counted."""
+    if wait_counted(cluster) != "n1":
+        cluster.node("n1").run("redis-ha switchover n1", timeout=90)
+    cluster.discard_after_test()
+    cluster.via_vip_retrying("SET", "before", "acknowledged")
+    cluster.pcs("resource", "ban", "redis-clone", "n2", "--wait")
+    cluster.node("n2").run("rm -rf /var/lib/redis/* /var/lib/redis-ha/redis")
+    cluster.node("n3").cluster_stop()
+    cluster.node("n3").power_off()
+    cluster.pcs("resource", "clear", "redis-clone")
+    wait_finding(cluster, "n1", "replica-not-counted", on="n2", state="down")
+    unlist(cluster, "n3")
+    wait_counted(cluster)
+    assert cluster.via_vip("GET", "before") == "acknowledged"
 
 
 @pytest.mark.profiles("durable")
