@@ -415,11 +415,11 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
     set_newest(&configured, loads_aof);
 
     until_ms = loads_aof ? times.aof_ms : times.rdb_ms;
-    stored = (struct redis_stored){.until_s = until_ms / 1000,
-                                   .files = classify_files(server, &recorded, &configured),
-                                   .was_aof_abandoned =
-                                       redis_stored_aof_is_abandoned(server, &configured),
-                                   .from_aof = loads_aof && until_ms};
+    stored = (struct redis_stored){
+        .until_s = until_ms / 1000,
+        .files = classify_files(server, &recorded, &configured),
+        .was_aof_abandoned = redis_stored_aof_is_abandoned(server, &configured, times.aof_ms),
+        .from_aof = loads_aof && until_ms};
     redis_stored_save(server->context, &stored);
     copy_pair(&recorded, "extent", &configured);
     copy_pair(&recorded, "ended", &configured);

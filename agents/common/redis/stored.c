@@ -81,15 +81,15 @@ uint64_t redis_stored_in_aof(const struct redis_server *server, const struct str
 }
 
 bool redis_stored_aof_is_abandoned(const struct redis_server *server,
-                                   const struct strlist *settings)
+                                   const struct strlist *settings, uint64_t appended_ms)
 {
-    uint64_t appended_ms = redis_stored_in_aof(server, settings);
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *directory = path_of(settings, "appenddirname"), *temporary = NULL;
 
     if (!appended_ms)
         return false;
-    temporary = xasprintf("%s/temp-%s.incr", directory, strlist_lookup(settings, "appendfilename"));
+    temporary =
+        xasprintf("%s/" REDIS_TEMPORARY_AOF, directory, strlist_lookup(settings, "appendfilename"));
     return file_time(temporary) >= appended_ms;
 }
 

@@ -14,6 +14,9 @@
 
 struct redis_server;
 
+/* The file that takes the writes during a first rewrite. The argument is `appendfilename`. */
+#define REDIS_TEMPORARY_AOF "temp-%s.incr"
+
 /*
  * These return the time up to which the append-only files or the RDB file contain every write, in
  * milliseconds since the Unix epoch, or 0 if there is no such file.
@@ -50,9 +53,10 @@ struct redis_stored redis_stored_load(const struct ocf_context *context);
 
 /*
  * Returns true if the last writes went to the temporary file of a first rewrite, which Redis does
- * not load. Servers before Redis 7 leave no such trace.
+ * not load. Servers before Redis 7 leave no such trace. `appended_ms` is the result of
+ * redis_stored_in_aof().
  */
 bool redis_stored_aof_is_abandoned(const struct redis_server *server,
-                                   const struct strlist *settings);
+                                   const struct strlist *settings, uint64_t appended_ms);
 
 #endif

@@ -7,7 +7,7 @@
  * query serves all clients at once.
  *
  * 1. The local server is the primary of the epoch, at some offset. In a durable epoch, it has an
- * AOF.
+ *    AOF.
  * 2. Enough replicas are linked to it, and have at least that offset. In a durable epoch, they have
  *    it on disk.
  *

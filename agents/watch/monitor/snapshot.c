@@ -227,7 +227,7 @@ static void on_aof_reply(void *data, const struct redis_reply *reply)
     free(steal_pointer(&snapshots->temporary_aof));
     if (snapshots->syncs_every_write && conf && directory && name)
         snapshots->temporary_aof =
-            xasprintf("%s/%s/temp-%s.incr", redis_conf_data_dir(conf), directory, name);
+            xasprintf("%s/%s/" REDIS_TEMPORARY_AOF, redis_conf_data_dir(conf), directory, name);
 }
 
 /*
