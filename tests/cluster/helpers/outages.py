@@ -81,9 +81,11 @@ def start_with_different_origins(unfenced):
     wait_reason(unfenced, "n1", "redis-ha force-promote NODE. No primary: the datasets have different origins")
 
 
-def power_cycle_all(cluster):
-    for node in cluster.lab.nodes:
+def power_cycle_all(cluster, order=None):
+    """`order` has the names of all nodes."""
+    nodes = [cluster.node(name) for name in order] if order else cluster.lab.nodes
+    for node in nodes:
         node.power_off()
-    for node in cluster.lab.nodes:
+    for node in nodes:
         node.power_on()
-    cluster.lab.wait_online()
+    cluster.lab.wait_online(order)

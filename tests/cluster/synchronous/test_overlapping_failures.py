@@ -6,6 +6,7 @@ import time
 import pytest
 
 from cluster.helpers.findings import finding_ids, report, wait_finding
+from cluster.helpers.outages import power_cycle_all
 from cluster.helpers.synchronous_kit import force_promote, lagging, last_promotion, wait_counted
 
 pytestmark = [pytest.mark.release, pytest.mark.profiles("durable")]
@@ -21,12 +22,11 @@ def assert_proven(cluster):
     cluster.via_vip("DEL", "overlapping")
 
 
-def power_cycle(cluster, names):
-    for name in names:
-        cluster.node(name).power_off()
-    for name in names:
-        cluster.node(name).power_on()
-    cluster.lab.wait_online(names)
+def assert_only_an_operator_recovers(cluster, primary):
+    wait_finding(cluster, primary, "position-unknown")
+    force_promote(cluster, next(name for name in cluster.names if name != primary))
+    cluster.wait_healthy()
+    assert cluster.via_vip("GET", "overlapping") == "acknowledged"
 
 
 def test_the_election_waits_for_the_paused_replica_that_has_a_write(cluster):
@@ -141,10 +141,7 @@ def test_an_aof_that_was_turned_off_and_on_proves_nothing(cluster, first):
     cluster.via_vip("SET", "overlapping", "acknowledged")
     for name in (*cluster.replicas(), primary):
         cluster.signal(name, "redis-server")
-    wait_finding(cluster, primary, "position-unknown")
-    force_promote(cluster, next(name for name in cluster.names if name != primary))
-    cluster.wait_healthy()
-    assert cluster.via_vip("GET", "overlapping") == "acknowledged"
+    assert_only_an_operator_recovers(cluster, primary)
 
 
 def test_an_aof_that_was_turned_off_and_on_unnoticed_proves_nothing(cluster):
@@ -155,11 +152,8 @@ def test_an_aof_that_was_turned_off_and_on_unnoticed_proves_nothing(cluster):
                               r"printf 'CONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | redis-cli && "
                               f"timeout 10 redis-cli -e -h {cluster.address} SET overlapping acknowledged",
                               env={"REDISCLI_AUTH": cluster.password})
-    power_cycle(cluster, (*replicas, primary))
-    wait_finding(cluster, primary, "position-unknown")
-    force_promote(cluster, replicas[0])
-    cluster.wait_healthy()
-    assert cluster.via_vip("GET", "overlapping") == "acknowledged"
+    power_cycle_all(cluster, (*replicas, primary))
+    assert_only_an_operator_recovers(cluster, primary)
 
 
 def test_an_ordinary_rewrite_that_is_scheduled_keeps_the_proof(cluster):
@@ -170,5 +164,5 @@ def test_an_ordinary_rewrite_that_is_scheduled_keeps_the_proof(cluster):
     assert "scheduled" in cluster.redis(primary, "BGREWRITEAOF")
     wait_counted(cluster)
     cluster.via_vip("SET", "overlapping", "acknowledged")
-    power_cycle(cluster, (*replicas, primary))
+    power_cycle_all(cluster, (*replicas, primary))
     assert_proven(cluster)
