@@ -155,7 +155,7 @@ inline replace_machine(i) {
 
 /* ---- The acceptor ---- */
 
-/* A promise ends the node's own earlier claims. Forgetting them saves most of the states. */
+/* A promise ends the node's own earlier claims. Forgetting them saves states. */
 inline raise_promise(i, epoch) {
     promised[i] = MAX(promised[i], epoch);
     for (k : 2 .. EPOCHS) {

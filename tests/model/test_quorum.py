@@ -24,7 +24,7 @@ LARGE = {
     "EPOCHS=3 CRASHES=1": "",
     "EPOCHS=3 CRASHES=1 DISKS=1": "first_aof",
 }
-# These do not fit into memory, so spin searches a sample of their states. In the last two, epoch 2 adds or removes
+# These take too long in full, so spin searches a sample of their states. In the last two, epoch 2 adds or removes
 # node 3, and epoch 3 removes node 2.
 SAMPLED = {
     "NODES=4 EPOCHS=3 CHANGES=0xff": "",
