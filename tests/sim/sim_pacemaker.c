@@ -167,12 +167,12 @@ static bool is_banned(const struct sim *sim, int node)
     return false;
 }
 
-/* A constraint that appears during a failover would turn a single partial fault into two events. */
+/* A constraint would turn a single partial fault into two events, even if it comes first. */
 static bool may_add_constraint(const struct sim *sim)
 {
     if (sim->resumes_by) /* A constraint may tie the role to a node that cannot serve. */
         return false;
-    return !sim->healed && !(sim->checks_vip && sim->faults_begun == 1);
+    return !sim->healed && !(sim->checks_vip && sim->faults_begun <= 1);
 }
 
 /* Returns the node with the best score as seen by the DC, or -1. */
