@@ -166,6 +166,13 @@ struct sim_data {
     uint32_t length;
 };
 
+/* What a daemon knew when it decided on a promotion. Its server may execute that much later. */
+struct sim_decision {
+    uint64_t epoch;
+    unsigned sealed;   /* Mask of the servers whose final position it had */
+    unsigned isolated; /* Those that had given up their last writes */
+};
+
 /* The state of the servers when one of them became a primary or renewed its epoch. */
 struct sim_promotion {
     uint64_t at;
@@ -308,6 +315,7 @@ struct sim_node {
     bool is_in_cib;
     uint64_t epoch_in_cib, epoch_due_at; /* The <redis>-epoch attribute and its update time */
     bool written_off;
+    struct sim_decision decision;
     uint64_t forced_run; /* Process named by force-promote, or 0 */
     /* corosync */
     uint64_t ring, ring_before, ring_at;

@@ -174,14 +174,11 @@ static const char *newest_data_invariant(bool was_stalled)
 
 /*
  * Returns true if `other` has been out of reach and has given up its last writes, as far as `node`
- * knows. check_isolation() checks the reason, and sim_loss.c that none of them was confirmed.
+ * knew. check_isolation() checks the reason, and sim_loss.c that none of them was confirmed.
  */
 static bool has_given_up_writes(const struct sim *sim, int other, int node)
 {
-    const struct protocol_member *m =
-        protocol_find_member(&sim->node[node].watch.protocol, (uint32_t)other + 1);
-
-    return m && m->last.reachability.is_isolated;
+    return sim->node[node].decision.isolated >> other & 1;
 }
 
 /* Checks that no visible server has newer data than the new primary. */

@@ -69,8 +69,10 @@ void effect_execute(struct sim *sim, int node, const struct protocol_effect *eff
         sim_hash_action(sim, node, effect->kind, effect->node ^ effect->number << 8);
         if (effect->kind == PROTOCOL_EFFECT_PAUSE)
             check_pause(sim, node);
-        if (effect->kind == PROTOCOL_EFFECT_PROMOTE)
+        if (effect->kind == PROTOCOL_EFFECT_PROMOTE) {
+            loss_record_decision(sim, node);
             fault_on_promotion(sim, node);
+        }
         queue_command(sim, node, effect);
         break;
     case PROTOCOL_EFFECT_STOP:

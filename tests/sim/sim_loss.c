@@ -42,16 +42,30 @@ void loss_record_write_off(struct sim *sim, int node)
         sim->write[i].members &= ~(1U << node);
 }
 
+/* Records what the daemon on `node` knows as it promotes its server or renews its epoch. */
+void loss_record_decision(struct sim *sim, int node)
+{
+    const struct protocol *p = &sim->node[node].watch.protocol;
+    struct sim_decision *decision = &sim->node[node].decision;
+
+    *decision = (struct sim_decision){.epoch = p->claim.epoch};
+    for_each_member (p, m) {
+        if (m->fresh && m->last.server == MEMBER_SERVER_RESPONDING && m->last.final)
+            decision->sealed |= 1U << (m->id - 1);
+        if (m->last.reachability.is_isolated)
+            decision->isolated |= 1U << (m->id - 1);
+    }
+}
+
 /* Returns true if the election on `node` had the position of `other`, or could have had it. */
 static bool takes_part(const struct sim *sim, int other, int node)
 {
     const struct protocol *p = &sim->node[node].watch.protocol;
-    const struct protocol_member *m = protocol_find_member(p, (uint32_t)other + 1);
     bool is_excluded = p->interim_ring.lost == (uint32_t)other + 1;
 
     if (other == node || (check_is_visible(sim, other, node) && !is_excluded))
         return true;
-    return m && m->fresh && m->last.server == MEMBER_SERVER_RESPONDING && m->last.final;
+    return sim->node[node].decision.sealed >> other & 1;
 }
 
 /* Records the data of all servers when one has become a primary or has renewed its epoch. */

@@ -307,6 +307,7 @@ void server_promote_manually(struct sim *sim, int node)
     server->files_lost = false; /* The operator has accepted its data. */
     server->found_at = 0;
     sim->stream[server->stream].manual = true;
+    loss_record_decision(sim, node);
     loss_record_promotion(sim, node, true);
 }
 
@@ -339,8 +340,10 @@ void server_promoted(struct sim *sim, int node)
     sim_trace(sim, node, "EPOCH %llu, proof %d, %u servers, durable %d",
               (unsigned long long)timeline->epoch, timeline->proof, timeline->servers.count,
               timeline->is_durable);
-    if (!server->epoch_pending)
+    if (!server->epoch_pending) {
+        loss_record_decision(sim, node);
         loss_record_promotion(sim, node, check_is_forced(&sim->node[node]));
+    }
     if (!server->epoch_pending && check_is_of_no_epoch(sim, server->stream))
         check_adoption(sim, node);
     if (!server->epoch_pending && stream->renewals < SIM_RENEWALS) {
