@@ -151,6 +151,7 @@ struct sim_write {
     int server, stream;
     int promotion;                  /* Its server's entry in sim.promotion */
     unsigned members;               /* Mask of the servers of the epoch that acknowledged it */
+    unsigned given_up;              /* Mask of the nodes that an operator has given up since */
     bool on_manual_primary;         /* An operator had promoted its server, which had no epoch */
     bool wait;                      /* Its client is blocked in WAIT */
     uint64_t ticket;                /* Its place in the gate's barrier */

@@ -39,7 +39,7 @@ void loss_record_write_off(struct sim *sim, int node)
 {
     sim->node[node].written_off = true;
     for (uint32_t i = 0; i < sim->write_count; i++)
-        sim->write[i].members &= ~(1U << node);
+        sim->write[i].given_up |= 1U << node;
 }
 
 /* Records what the daemon on `node` knows as it promotes its server or renews its epoch. */
@@ -230,7 +230,8 @@ static bool have_disks_survived(const struct sim *sim)
 static const char *find_synchronous_violation(const struct sim *sim, const struct loss *loss)
 {
     const struct sim_promotion *promotion = loss->promotion;
-    unsigned members = promotion->members | sim->write[loss->number].members;
+    const struct sim_write *write = &sim->write[loss->number];
+    unsigned members = (promotion->members | write->members) & ~write->given_up;
 
     if (promotion->is_proven)
         return PROOF_INVARIANT;
