@@ -180,10 +180,12 @@ struct sim_promotion {
     int node;
     bool by_operator;
     bool is_proven;
-    unsigned skipped;   /* Mask of servers that took no part in the election */
-    unsigned members;   /* Those that counted in the previous synchronous epoch */
-    unsigned restarted; /* Those that had only what they had loaded from disk */
-    unsigned given_up;  /* Those that an operator had written off, removed or promoted manually */
+    bool has_acknowledged; /* Its gate has released a reply */
+    uint64_t epoch;        /* 0 for a manual promotion */
+    unsigned skipped;      /* Mask of servers that took no part in the election */
+    unsigned members;      /* Those that counted in the previous synchronous epoch */
+    unsigned restarted;    /* Those that had only what they had loaded from disk */
+    unsigned given_up; /* Those that an operator had written off, removed or promoted manually */
     struct sim_data memory[SIM_NODES], disk[SIM_NODES];
 };
 

@@ -23,6 +23,12 @@ struct loss {
     enum sim_loss_class class;
 };
 
+/* The streams that the cluster has built on. Any other promotion had no consequences. */
+struct lineage {
+    bool is_final[SIM_STREAMS]; /* The final primary's data comes from it */
+    bool is_used[SIM_STREAMS];  /* That, or the data of an acknowledged write */
+};
+
 /* ---- Recording ---- */
 
 /* Records that a client was told that the write is safe. `holders` is the mask of its servers. */
@@ -31,6 +37,7 @@ void loss_record_acknowledgment(struct sim *sim, enum sim_mode mode, uint32_t nu
 {
     sim->write[number].acknowledgment[mode] =
         (struct sim_acknowledgment){.at = sim->now, .copied_at = copied_at, .holders = holders};
+    sim->promotion[sim->write[number].promotion].has_acknowledged |= mode == MODE_GATE;
     sim->totals.mode[mode].acknowledged++;
 }
 
@@ -80,6 +87,7 @@ void loss_record_promotion(struct sim *sim, int node, bool by_operator)
 
     sim->node[node].server.promotion = sim->promotion_count++;
     *promotion = (struct sim_promotion){.at = sim->now, .node = node, .by_operator = by_operator};
+    promotion->epoch = sim->node[node].decision.epoch;
     promotion->is_proven =
         !by_operator && sim->node[node].watch.protocol.claim.timeline.proof == REDIS_PROOF_GIVEN;
     for (int i = 0; i < sim_servers(sim); i++) {
@@ -114,29 +122,45 @@ static void mark_with_ancestors(const struct sim *sim, int stream, bool *marks)
         marks[stream] = true;
 }
 
-/* Marks the streams that the cluster has built on. Any other promotion had no consequences. */
-static void find_used_streams(const struct sim *sim, int final_stream, bool *is_used)
+static void find_lineage(const struct sim *sim, int final_stream, struct lineage *lineage)
 {
-    mark_with_ancestors(sim, final_stream, is_used);
+    mark_with_ancestors(sim, final_stream, lineage->is_final);
+    mark_with_ancestors(sim, final_stream, lineage->is_used);
     for (const struct sim_write *w = sim->write; w < sim->write + sim->write_count; w++) {
         bool is_acknowledged = w->acknowledgment[MODE_GATE].at || w->acknowledgment[MODE_WAIT].at;
 
         if (is_acknowledged && !w->on_manual_primary)
-            mark_with_ancestors(sim, w->stream, is_used);
+            mark_with_ancestors(sim, w->stream, lineage->is_used);
     }
+}
+
+/*
+ * Returns true if `promotion` has replaced `original`. That goes by their epochs: a forced one may
+ * reach the other nodes only after their own, and a frozen node may begin one that has long ended.
+ */
+static bool supersedes(const struct sim_promotion *promotion, const struct sim_promotion *original,
+                       const struct lineage *lineage)
+{
+    int stream = promotion->memory[promotion->node].stream;
+
+    if (promotion <= original)
+        return lineage->is_final[stream] && original->epoch && promotion->epoch > original->epoch;
+    if (promotion->is_proven && promotion->epoch < original->epoch && !promotion->has_acknowledged)
+        return false;
+    return lineage->is_used[stream];
 }
 
 /* Returns the promotion from which on no primary had the write, or NULL if an earlier one won. */
 static const struct sim_promotion *find_promotion(const struct sim *sim, uint32_t number,
-                                                  const bool *is_used)
+                                                  const struct lineage *lineage)
 {
     const struct sim_promotion *found = NULL;
 
-    for (int i = sim->promotion_count - 1; i > sim->write[number].promotion; i--) {
+    for (int i = sim->promotion_count - 1; i >= 0; i--) {
         const struct sim_promotion *promotion = &sim->promotion[i];
         struct sim_data data = promotion->memory[promotion->node];
 
-        if (!is_used[data.stream])
+        if (!supersedes(promotion, &sim->promotion[sim->write[number].promotion], lineage))
             continue;
         if (contains(sim, data, number))
             break;
@@ -277,9 +301,9 @@ static void judge(struct sim *sim, const struct loss *loss)
 void loss_check(struct sim *sim, int primary)
 {
     const struct sim_server *server = &sim->node[primary].server;
-    bool is_used[SIM_STREAMS] = {false};
+    struct lineage lineage = {0};
 
-    find_used_streams(sim, server->stream, is_used);
+    find_lineage(sim, server->stream, &lineage);
     for (uint32_t i = 0; i < sim->write_count; i++) {
         if (data_has(sim, server->stream, server->length, i))
             continue;
@@ -289,7 +313,7 @@ void loss_check(struct sim *sim, int primary)
 
             if (!loss.acknowledgment->at)
                 continue;
-            loss.promotion = find_promotion(sim, i, is_used);
+            loss.promotion = find_promotion(sim, i, &lineage);
             if (!loss.promotion)
                 loss.promotion = &sim->promotion[server->promotion];
             find_copies(sim, &loss);
