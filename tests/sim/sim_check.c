@@ -321,6 +321,9 @@ void check_pause(struct sim *sim, int node)
     bool must_keep_lease = !sim->fencing && sim->quorum < sim->nodes && !sim->device;
     if (!one_node_died || !is_undisturbed || !must_keep_lease)
         return;
+    for (int i = 0; i < sim->nodes; i++) /* One kind of refusal kills the daemon too. */
+        if (sim->node[i].up && sim->node[i].disturbed_at && sim->node[i].server.refuses_until)
+            return;
     /*
      * check_heartbeats() covers a transport without link state. A primary that hears no replica
      * during a stall must pause, because it may be the node that is partitioned.
