@@ -180,6 +180,7 @@ struct sim_promotion {
     int node;
     bool by_operator;
     bool is_proven;
+    bool adds_server;      /* The primary has merely begun to count another server */
     bool has_acknowledged; /* Its gate has released a reply */
     uint64_t epoch;        /* 0 for a manual promotion */
     unsigned skipped;      /* Mask of servers that took no part in the election */

@@ -343,6 +343,9 @@ void server_promoted(struct sim *sim, int node)
     if (!server->epoch_pending) {
         loss_record_decision(sim, node);
         loss_record_promotion(sim, node, check_is_forced(&sim->node[node]));
+        sim->promotion[server->promotion].adds_server =
+            timeline->proof == REDIS_PROOF_GIVEN &&
+            timeline->servers.count > timeline[-1].servers.count;
     }
     if (!server->epoch_pending && check_is_of_no_epoch(sim, server->stream))
         check_adoption(sim, node);

@@ -357,13 +357,22 @@ bool vip_is_settled(const struct sim *sim)
            sim->now < sim->vip.served_at + OUTAGE_LIMIT;
 }
 
+static uint64_t role_moved_at(const struct sim *sim)
+{
+    const struct sim_promotion *promotion = &sim->promotion[sim->promotion_count - 1];
+
+    while (promotion->adds_server)
+        promotion--;
+    return promotion->at;
+}
+
 /* Checks the clients of the virtual IP during and after a single partial fault. */
 static void check_partial_fault(struct sim *sim, const struct sim_fault *fault)
 {
     bool had_job =
         fault->node == sim->faulted_primary || (sim->vip.holders_at_fault >> fault->node & 1);
     bool is_everywhere = fault_is_everywhere(fault);
-    uint64_t moved_at = sim->promotion[sim->promotion_count - 1].at;
+    uint64_t moved_at = role_moved_at(sim);
     uint64_t settled_at = fault->at;
 
     /* If no node can connect to another's Redis, only the primary's own HAProxy serves clients. */
