@@ -321,7 +321,7 @@ static void run_action(struct sim *sim, const struct sim_event *event)
 
 /*
  * Returns true if a monitor would find the server dead. An unresponsive one counts as alive until
- * its daemon declares it hung or is silent too.
+ * its daemon declares it hung.
  */
 static bool is_dead(const struct sim *sim, int node)
 {
@@ -329,8 +329,7 @@ static bool is_dead(const struct sim *sim, int node)
 
     if (!n->server.up || server_runs(sim, node))
         return !n->server.up;
-    return n->watch.running && !n->watch.frozen ? protocol_may_kill(&n->watch.protocol)
-                                                : sim->now > n->server.replied_at + 4 * SECOND;
+    return n->watch.running && protocol_may_kill(&n->watch.protocol);
 }
 
 /* Returns true if the monitor fails: the server is dead, deposed or in the wrong role. */
@@ -380,6 +379,12 @@ static void monitor(struct sim *sim, int node)
     bool is_idle = n->started && n->act == ACT_NONE && !n->failed;
 
     if (is_managed && is_idle) {
+        /* The agent replaces a frozen daemon. Here it does so only if it needs its verdict. */
+        if (n->watch.running && n->watch.frozen && n->server.up && !server_runs(sim, node)) {
+            watch_end(sim, node);
+            sim_at(sim, sim->now + 10 * MS, EV_MONITOR, node);
+            return;
+        }
         /* All nodes see the old daemon leave the group before a new one joins. */
         if (!n->watch.running && n->server.up && sim->now > n->watch.ended_at + 5 * MS)
             watch_start(sim, node);
