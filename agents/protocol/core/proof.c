@@ -61,9 +61,8 @@ static bool is_sealed(const struct protocol *p, const struct protocol_member *m)
 /* Returns true if the server is writing the AOF that it would need as a durable primary. */
 bool protocol_awaits_aof(const struct protocol *p, const struct redis_vote *vote)
 {
-    if (!needs_proof(p))
-        return false;
-    return vote->is_supported && !vote->lacks_fsync && !vote->is_on_disk;
+    return vote->is_supported && !vote->lacks_fsync && !vote->is_on_disk &&
+           protocol_wants_quorum(p);
 }
 
 static bool can_be_proven(const struct protocol *p, const struct protocol_member *m)
@@ -150,6 +149,15 @@ static void require_all_servers(const struct protocol *p, struct rank_result *ra
         withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_POSITION, 0);
 }
 
+/* The first synchronous epoch needs no proof, but would not be durable without a complete AOF. */
+static void require_first_aof(const struct protocol *p, struct rank_result *rank)
+{
+    const struct protocol_member *winner = &p->member[rank->winner];
+
+    if (rank->verdict == RANK_DECIDED && protocol_awaits_aof(p, &winner->last.vote))
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_AOF_INCOMPLETE, winner->id);
+}
+
 /*
  * Corrects the result of the ranking, so that its winner passes protocol_check_claim(). Returns
  * true if that winner may be promoted without a proof.
@@ -159,10 +167,14 @@ bool protocol_require_proof(const struct protocol *p, const struct rank_input *i
 {
     const struct protocol_member *provable;
 
-    if (!needs_proof(p) || rank->verdict == RANK_WAIT)
+    if (!p->config.synchronous || rank->verdict == RANK_WAIT)
         return false;
     if (rank->verdict == RANK_DECIDED && p->member[rank->winner].last.forced)
         return false;
+    if (!needs_proof(p)) {
+        require_first_aof(p, rank);
+        return false;
+    }
     provable = find_provable(p, input, rank);
     if (provable)
         elect_provable(p, rank, provable);
@@ -199,11 +211,13 @@ bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof)
     /* A primary keeps its replication ID, which its gate must not take for the old epoch. */
     if (p->config.synchronous && protocol_is_primary(p) && p->gate.ended < newest_epoch(p))
         return false;
-    if (!needs_proof(p) || local_member(p)->last.forced)
+    if (local_member(p)->last.forced)
         return true;
     protocol_describe_vote(p, &own);
     if (protocol_awaits_aof(p, &own))
         return false;
+    if (!needs_proof(p))
+        return true;
     /* A restarted daemon must not claim the same epoch again. */
     if (p->file.on_disk.ended + 1 < p->claim.epoch && !p->file.failed_ms)
         return false;
