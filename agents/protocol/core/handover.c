@@ -82,9 +82,18 @@ static void start_catching_up(struct protocol *p)
     protocol_transition(p, PROTOCOL_CATCHING_UP);
 }
 
+/* Pacemaker demotes after a failed promotion. If that failed too, it would kill the server. */
+static bool is_demoted_last_copy(const struct protocol *p)
+{
+    bool may_be_promoted = p->role.sequence && p->role.kind == PROTOCOL_EFFECT_PROMOTE;
+
+    return p->hang.is_last_copy && p->server.answered && !protocol_is_primary(p) &&
+           !may_be_promoted;
+}
+
 /*
  * Rule 6: handles a demote or stop request. `to` is the preferred successor, or 0 for any. The
- * request fails with -ESRCH if the server is down or hung.
+ * request fails with -ESRCH if the server is down or hung, unless a demotion has nothing to do.
  */
 void protocol_start_handover(struct protocol *p, enum protocol_request request, uint32_t to,
                              uint64_t deadline_ms)
@@ -100,7 +109,8 @@ void protocol_start_handover(struct protocol *p, enum protocol_request request, 
     if (protocol_wants_promotion(p) && !protocol_is_promoting(p))
         protocol_abort_claim(p);
     if (!protocol_server_is_available(p)) {
-        finish_handover(p, -ESRCH);
+        finish_handover(p,
+                        request == PROTOCOL_REQUEST_DEMOTE && is_demoted_last_copy(p) ? 0 : -ESRCH);
         return;
     }
     if (p->role.state == PROTOCOL_CANCELING)

@@ -66,14 +66,17 @@ def test_a_write_survives_the_crash_of_both_servers_that_have_it(cluster):
 
 @pytest.mark.profiles("fast")
 def test_three_hung_servers_are_not_killed(cluster):
-    """D3, in asynchronous mode."""
+    """D3, in asynchronous mode. A demotion, as after a failed promotion, and a frozen daemon change nothing."""
     primary = cluster.wait_healthy()
     pids = {name: cluster.pid(name) for name in (*cluster.replicas(), primary)}
     for name, pid in pids.items():
         cluster.node(name).run(["kill", "-STOP", pid])
     wait_finding(cluster, primary, "last-copy-hung", on=primary, state="down")
-    time.sleep(MONITORS_S)
-    for name, pid in pids.items():
+    demoted, unwatched, _ = pids
+    cluster.node(demoted).run("crm_resource --resource redis --force-demote")
+    cluster.signal(unwatched, "redis-watch", "STOP")
+    time.sleep(2 * MONITORS_S)
+    for name, pid in pids.items():  # This fails if the process was killed.
         cluster.node(name).run(["kill", "-CONT", pid])
     cluster.wait_healthy()
     assert cluster.pid(primary) == pids[primary]
