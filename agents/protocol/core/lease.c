@@ -457,7 +457,9 @@ static bool peers_wait_for_pause(const struct protocol *p)
         return false;
     if (p->own.epoch < newest_epoch(p) || protocol_peer_claims(p))
         return false;
-    return p->server.state == MEMBER_SERVER_RESPONDING && !p->server.refused_ms;
+    /* One that refuses us is stopped so that it counts as hung, which a last copy never does. */
+    return p->server.state == MEMBER_SERVER_RESPONDING &&
+           (!p->server.refused_ms || p->hang.is_last_copy);
 }
 
 /* Rule 5: returns true if the local primary must not write but has not confirmed its pause. */
