@@ -366,6 +366,9 @@ static void step_preparing(struct protocol *p)
     if (!protocol_check_claim(p, &proof) || !protocol_require_recent_snapshot(p))
         return;
 
+    /* The new primary would otherwise stay paused for a node that the election did without. */
+    if (proof != REDIS_PROOF_NOT_NEEDED && protocol_missing_node(p))
+        protocol_mark_current(p);
     p->claim.timeline = p->next;
     p->claim.timeline.proof = proof;
     protocol_configure_epoch(p, &p->claim.timeline);

@@ -524,6 +524,12 @@ void protocol_reconcile_current(struct protocol *p)
         p->ring.knows_history = true;
 }
 
+/* Rule 3: records that a proof or the operator has settled which epochs can exist. */
+void protocol_mark_current(struct protocol *p)
+{
+    p->ring.current = true;
+}
+
 /*
  * Rule 5: marks all reports as outdated, because the other nodes may have formed a ring without
  * this one since. `same_ring` is true if corosync has not announced any such change.

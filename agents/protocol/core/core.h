@@ -101,6 +101,7 @@ void protocol_write_off(struct protocol *p, uint32_t node);
 bool protocol_intersects_quorums(const struct protocol *p, size_t nodes);
 bool protocol_has_valid_report(const struct protocol_member *m);
 bool protocol_all_reported(const struct protocol *p);
+void protocol_mark_current(struct protocol *p);
 void protocol_reconcile_current(struct protocol *p);
 bool protocol_is_linked(const struct protocol *p, const struct protocol_member *primary);
 const struct protocol_member *protocol_last_primary(const struct protocol *p);
