@@ -83,7 +83,9 @@ static bool has_lost_majority(const struct protocol *p)
 /* Returns true if the election would not have to wait for anything. */
 static bool is_calm(const struct protocol *p)
 {
-    if (p->role.state != PROTOCOL_PRIMARY || !protocol_accepts_writes(p) || p->move.to)
+    if (p->role.state != PROTOCOL_PRIMARY || !protocol_accepts_writes(p))
+        return false;
+    if (protocol_switchover_target_ready(p))
         return false;
     if (p->file.failed_ms || !p->server.snapshot.eligible || p->server.refused_ms)
         return false;
