@@ -691,13 +691,15 @@ static void check_no_wait_for_fencing(struct sim *sim, const struct sim_fault *f
 {
     bool is_node_loss = fault->kind == FAULT_POWER || fault->kind == FAULT_GONE;
     uint64_t due = fault->at + sim->ring_change + 4 * SECOND;
+    bool has_successor = false;
 
     if (!is_node_loss || sim->node[fault->node].up || !pacemaker_is_stalled(sim))
         return;
-    /* A constraint, or a server that cannot keep the role, may leave the next step to Pacemaker. */
+    /* A constraint may leave the next step to Pacemaker. */
     for (int i = 0; i < sim_servers(sim); i++)
-        if (!sim->node[i].server.priority)
-            return;
+        has_successor |= i != fault->node && sim->node[i].server.priority;
+    if (!has_successor)
+        return;
     if (sim->planned_moves || sim->now < due || sim->now < sim->served_at + SECOND)
         return;
     dump(sim);

@@ -227,12 +227,15 @@ static bool must_kill_hung_primary(const struct protocol *p)
 
 /*
  * Returns true if the early primary should hand over to `m`, because Pacemaker wants to promote `m`
- * or will never promote the local server.
+ * or will never promote the local server. An interim primary does not wait for that during a
+ * fencing, which would keep the cluster read-only.
  */
 static bool is_successor(const struct protocol *p, const struct protocol_member *m)
 {
     if (!m->fresh || !protocol_can_take_over(p, m))
         return false;
+    if (p->early.interim && p->config.requires_quorum && find_member(p, lost, lost->left))
+        return true;
     return m->last.promote_requested || p->scheduler.barred_ms;
 }
 
