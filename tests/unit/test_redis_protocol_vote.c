@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Tests when a node without an epoch file gets a vote, and when its gate may rely on the AOF.
+ * Tests when a node without an epoch file gets a vote, and when a gate or a proof may rely on the
+ * AOF.
  */
 #include "protocol_machine.h"
 
@@ -74,6 +75,31 @@ static void gate_waits_until_a_lost_aof_is_recorded(void **unused)
     assert_int_equal(epoch_of_gate(), 1);
 }
 
+/* Node 2 was the durable primary and has loaded its AOF. Node 3 is absent. */
+static void proof_waits_for_a_forced_epoch(void **unused)
+{
+    start_as_replica();
+    disk.timelines[0].servers = next.servers;
+    disk.timelines[0].is_durable = disk.vote.is_valid = config.synchronous = true;
+    protocol_holder_slot(&disk, 3, 99)->epoch = 99; /* redis-watch adds this from the CIB. */
+    inject(1010, restart_watch());
+    inject_ring(1010, 1, 2, true);
+    inject_snapshot(1010);
+    lose_primary();
+    peer[2].server = MEMBER_SERVER_RESPONDING;
+    peer[2].role = MEMBER_ROLE_REPLICA;
+    peer[2].final = true;
+    peer[2].ended = 1;
+    peer[2].vote = (struct redis_vote){.is_valid = true, .is_on_disk = true, .epoch_in_aof = 1};
+    inject_state(1030, 2, &peer[2]);
+    assert_int_equal(machine.election.rank.verdict, RANK_BLOCKED);
+    assert_int_equal(machine.election.rank.node, 3);
+
+    inject(1040, (struct protocol_event){.kind = PROTOCOL_EVENT_MESSAGE,
+                                         .message = {.kind = REDIS_MESSAGE_GIVE_UP, .node = 3}});
+    assert_int_equal(machine.election.rank.verdict, RANK_DECIDED);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -81,6 +107,7 @@ int main(void)
         cmocka_unit_test(witnessed_claim_gives_a_vote),
         cmocka_unit_test(claim_of_unknown_age_gives_no_vote),
         cmocka_unit_test(gate_waits_until_a_lost_aof_is_recorded),
+        cmocka_unit_test(proof_waits_for_a_forced_epoch),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -176,6 +176,7 @@ struct redis_vote {
     uint32_t answers[QUORUM_SERVERS_MAX]; /* Requests that preceded the primary's `offset` */
     /* The rest describes the sender's server. */
     bool has_position; /* It really has the data at `epoch` and `offset` */
+    bool had_data;     /* This process has loaded or received some, even if it is empty now */
     bool has_rejected_writes;
     bool lacks_fsync;      /* It is known not to sync every write to disk */
     bool is_on_disk;       /* Its AOF has all of its data, and is synced with every write */

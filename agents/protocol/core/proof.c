@@ -72,6 +72,13 @@ static bool can_be_proven(const struct protocol *p, const struct protocol_member
     return is_proven(p, 0, offered_position(&m->last.vote, m->last.epoch, m->last.offset));
 }
 
+/* A forced epoch needs no promises, so only the CIB may show it. Its return would end ours. */
+static bool has_unknown_epoch(const struct protocol *p, const struct protocol_member *m)
+{
+    return protocol_is_retained(p, m->id) &&
+           protocol_find_holder(p, m->id)->epoch > newest_epoch(p);
+}
+
 /*
  * Returns the best of the servers with the winner's data that can be proven. Otherwise the last
  * primary may still be: the ranking does not know that its AOF is complete.
@@ -91,6 +98,8 @@ static const struct protocol_member *find_provable(const struct protocol *p,
     }
     if (best || !last || !can_be_proven(p, last))
         return best;
+    if (find_member(p, m, has_unknown_epoch(p, m)))
+        return NULL;
     return last->last.vote.epoch_in_aof == newest_epoch(p) || last->last.live ? last : NULL;
 }
 
@@ -124,7 +133,7 @@ static bool is_incomparable(const struct protocol_member *m)
     if (!m->fresh || m->last.server != MEMBER_SERVER_RESPONDING || m->last.files_missing)
         return false;
     /* A failed full sync empties a server, but leaves its files. */
-    return (!m->last.empty || m->last.live) && !m->last.vote.has_position;
+    return (!m->last.empty || m->last.vote.had_data) && !m->last.vote.has_position;
 }
 
 /* Lets the ranking's winner stand without a proof only if no server can have more. */

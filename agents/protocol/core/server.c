@@ -90,7 +90,7 @@ void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapsh
     if (!p->server.answered || p->server.snapshot.run != snapshot->run) {
         p->event.new_process = true;
         p->server.stopping = false;
-        p->server.live = false;
+        p->server.live = p->server.had_data = false;
     } else {
         count_failed_sync(p, snapshot);
     }
@@ -112,8 +112,10 @@ void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapsh
     else if (!p->server.full_ms)
         p->server.full_ms = p->now_ms;
     p->server.state = snapshot->loading ? MEMBER_SERVER_LOADING : MEMBER_SERVER_RESPONDING;
-    if (!snapshot->loading)
-        update_live(p, snapshot);
+    if (snapshot->loading)
+        return;
+    update_live(p, snapshot);
+    p->server.had_data = p->server.had_data || p->server.live || !snapshot->empty;
 }
 
 /*

@@ -171,6 +171,7 @@ struct protocol {
         bool is_on_disk;      /* See struct redis_vote */
         uint64_t polled_ms;   /* When one was last requested */
         bool live;            /* This process has been a primary or a connected replica */
+        bool had_data;        /* See struct redis_vote */
         uint64_t refused_ms;  /* Since when it has refused our connection */
         uint64_t full_ms;     /* Since when it has been full, or without its gate */
         uint32_t stalled_ms;  /* How long a failed primary had not served commands, or 0 */

@@ -289,6 +289,7 @@ void protocol_describe_vote(const struct protocol *p, struct redis_vote *vote)
     vote->has_position = real_position(p).epoch;
     if (!newest_servers(p)->count)
         return;
+    vote->had_data = p->server.had_data;
     vote->is_valid = p->file.on_disk.vote.is_valid;
     vote->ended = p->file.on_disk.ended;
     vote->accepted = p->record.vote.accepted;
