@@ -5,6 +5,7 @@
 #include "sim.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 /* Returns the node that a fault affects, resolving AT_PRIMARY and AT_REPLICA. */
 static int resolve_target(const struct sim *sim, const struct sim_fault *fault)
@@ -743,6 +744,7 @@ void fault_on_promotion(struct sim *sim, int node)
             continue;
         fault->awaits_promotion = false;
         fault->at = sim->now;
+        fault->length = MIN(fault->length, sim->heal_at - sim->now);
         sim_at(sim, sim->now, EV_FAULT, 0)->a = i;
     }
 }
