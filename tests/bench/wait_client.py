@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Sends SET, optionally with WAIT 1, which redis-benchmark cannot do.
+"""Sends SET, optionally with WAIT or WAITAOF, which redis-benchmark cannot do.
 
-Usage: wait_client.py HOST PORT CLIENTS SECONDS set|wait. The password is in REDISCLI_AUTH. It prints the writes per
-second, and the median and 99th percentile of their latency in milliseconds.
+Usage: wait_client.py HOST PORT CLIENTS SECONDS set|wait|waitaof. The password is in REDISCLI_AUTH. It prints the writes
+per second, and the median and 99th percentile of their latency in milliseconds.
 """
 
 import os
@@ -12,7 +12,7 @@ import sys
 import time
 from statistics import quantiles
 
-REQUESTS = {"set": b"SET key xxx\r\n", "wait": b"SET key xxx\r\nWAIT 1 0\r\n"}
+REQUESTS = {"set": b"SET key xxx\r\n", "wait": b"SET key xxx\r\nWAIT 1 0\r\n", "waitaof": b"SET key xxx\r\nWAITAOF 1 1 0\r\n"}
 TIMEOUT_S = 10
 
 

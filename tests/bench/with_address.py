@@ -6,6 +6,7 @@ virtual IP together with the primary.
 """
 
 from cluster.helpers.example import REDIS
+from cluster.helpers.other_servers import PREFIX, copy_server
 from cluster.helpers.setup_cluster import ProfileCluster
 from cluster.helpers.synchronous_kit import turn_on
 
@@ -57,6 +58,19 @@ class ReadmeSynchronous(Readme):
         self.cluster.wait_healthy()
         turn_on(self.cluster)
         super().healthy()
+
+
+def durable_with(server):
+    """Returns a system with the profile `durable` and the server at that path."""
+    class Durable(Readme):
+        name, title = "durable", "redis-ha-agents, durable"
+        profile = f"durable --binary {PREFIX}/bin/{server.name}"
+
+        def deploy(self):
+            for node in self.lab.nodes:
+                copy_server(node, server)
+            super().deploy()
+    return Durable
 
 
 class AddressCluster(HeartbeatCluster):
