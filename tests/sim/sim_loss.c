@@ -23,12 +23,6 @@ struct loss {
     enum sim_loss_class class;
 };
 
-/* The streams that the cluster has built on. Any other promotion had no consequences. */
-struct lineage {
-    bool is_final[SIM_STREAMS]; /* The final primary's data comes from it */
-    bool is_used[SIM_STREAMS];  /* That, or the data of an acknowledged write */
-};
-
 /* ---- Recording ---- */
 
 /* Records that a client was told that the write is safe. `holders` is the mask of its servers. */
@@ -122,45 +116,37 @@ static void mark_with_ancestors(const struct sim *sim, int stream, bool *marks)
         marks[stream] = true;
 }
 
-static void find_lineage(const struct sim *sim, int final_stream, struct lineage *lineage)
+/* Marks the streams that the cluster has built on. Any other promotion had no consequences. */
+static void find_used_streams(const struct sim *sim, int final_stream, bool *is_used)
 {
-    mark_with_ancestors(sim, final_stream, lineage->is_final);
-    mark_with_ancestors(sim, final_stream, lineage->is_used);
+    mark_with_ancestors(sim, final_stream, is_used);
     for (const struct sim_write *w = sim->write; w < sim->write + sim->write_count; w++) {
         bool is_acknowledged = w->acknowledgment[MODE_GATE].at || w->acknowledgment[MODE_WAIT].at;
 
         if (is_acknowledged && !w->on_manual_primary)
-            mark_with_ancestors(sim, w->stream, lineage->is_used);
+            mark_with_ancestors(sim, w->stream, is_used);
     }
 }
 
-/*
- * Returns true if `promotion` has replaced `original`. That goes by their epochs: a forced one may
- * reach the other nodes only after their own, and a frozen node may begin one that has long ended.
- */
-static bool supersedes(const struct sim_promotion *promotion, const struct sim_promotion *original,
-                       const struct lineage *lineage)
+/* A frozen node may begin an epoch that has long ended. Its proof covers only earlier ones. */
+static bool is_stale(const struct sim_promotion *promotion, const struct sim_promotion *original)
 {
-    int stream = promotion->memory[promotion->node].stream;
-
-    if (promotion <= original)
-        return lineage->is_final[stream] && original->epoch && promotion->epoch > original->epoch;
-    if (promotion->is_proven && promotion->epoch < original->epoch && !promotion->has_acknowledged)
-        return false;
-    return lineage->is_used[stream];
+    return promotion->is_proven && promotion->epoch < original->epoch &&
+           !promotion->has_acknowledged;
 }
 
 /* Returns the promotion from which on no primary had the write, or NULL if an earlier one won. */
 static const struct sim_promotion *find_promotion(const struct sim *sim, uint32_t number,
-                                                  const struct lineage *lineage)
+                                                  const bool *is_used)
 {
     const struct sim_promotion *found = NULL;
 
-    for (int i = sim->promotion_count - 1; i >= 0; i--) {
+    for (int i = sim->promotion_count - 1; i > sim->write[number].promotion; i--) {
         const struct sim_promotion *promotion = &sim->promotion[i];
         struct sim_data data = promotion->memory[promotion->node];
 
-        if (!supersedes(promotion, &sim->promotion[sim->write[number].promotion], lineage))
+        if (!is_used[data.stream] ||
+            is_stale(promotion, &sim->promotion[sim->write[number].promotion]))
             continue;
         if (contains(sim, data, number))
             break;
@@ -301,9 +287,9 @@ static void judge(struct sim *sim, const struct loss *loss)
 void loss_check(struct sim *sim, int primary)
 {
     const struct sim_server *server = &sim->node[primary].server;
-    struct lineage lineage = {0};
+    bool is_used[SIM_STREAMS] = {false};
 
-    find_lineage(sim, server->stream, &lineage);
+    find_used_streams(sim, server->stream, is_used);
     for (uint32_t i = 0; i < sim->write_count; i++) {
         if (data_has(sim, server->stream, server->length, i))
             continue;
@@ -313,7 +299,7 @@ void loss_check(struct sim *sim, int primary)
 
             if (!loss.acknowledgment->at)
                 continue;
-            loss.promotion = find_promotion(sim, i, &lineage);
+            loss.promotion = find_promotion(sim, i, is_used);
             if (!loss.promotion)
                 loss.promotion = &sim->promotion[server->promotion];
             find_copies(sim, &loss);
