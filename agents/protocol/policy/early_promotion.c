@@ -227,8 +227,8 @@ static bool must_kill_hung_primary(const struct protocol *p)
 
 /*
  * Returns true if the early primary should hand over to `m`, because Pacemaker wants to promote `m`
- * or will never promote the local server. An interim primary does not wait for that during a
- * fencing, which would keep the cluster read-only.
+ * or will never promote the local server. An interim primary does not wait for that after
+ * the loss of a node, whose fencing would keep the cluster read-only.
  */
 static bool is_successor(const struct protocol *p, const struct protocol_member *m)
 {
