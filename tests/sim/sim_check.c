@@ -709,11 +709,11 @@ static void check_no_wait_for_fencing(struct sim *sim, const struct sim_fault *f
 
     if (!is_node_loss || sim->node[fault->node].up || !pacemaker_is_stalled(sim))
         return;
-    /* A constraint may leave the next step to Pacemaker. */
     for (int i = 0; i < sim_servers(sim); i++)
         has_successor |= i != fault->node && sim->node[i].server.priority;
     if (!has_successor)
         return;
+    /* A constraint may leave the next step to Pacemaker. */
     if (sim->planned_moves || sim->now < due || sim->now < sim->served_at + SECOND)
         return;
     dump(sim);

@@ -159,6 +159,8 @@ void protocol_reconcile_interim_ring(struct protocol *p);
 void protocol_transition(struct protocol *p, enum protocol_role to);
 void protocol_become_idle(struct protocol *p);
 void protocol_send_role_command(struct protocol *p, enum protocol_effect_kind kind, uint32_t node);
+bool protocol_last_command_was(const struct protocol *p, enum protocol_effect_kind kind,
+                               uint32_t node);
 bool protocol_role_command_done(const struct protocol *p);
 void protocol_reset_role_command(struct protocol *p);
 bool protocol_detach(struct protocol *p);

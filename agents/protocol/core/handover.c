@@ -85,7 +85,7 @@ static void start_catching_up(struct protocol *p)
 /* Pacemaker demotes after a failed promotion. If that failed too, it would kill the server. */
 static bool is_demoted_last_copy(const struct protocol *p)
 {
-    bool may_be_promoted = p->role.sequence && p->role.kind == PROTOCOL_EFFECT_PROMOTE;
+    bool may_be_promoted = protocol_last_command_was(p, PROTOCOL_EFFECT_PROMOTE, 0);
 
     return p->hang.is_last_copy && p->server.answered && !protocol_is_primary(p) &&
            !may_be_promoted;

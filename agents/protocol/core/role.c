@@ -89,8 +89,8 @@ void protocol_reset_role_command(struct protocol *p)
 }
 
 /* Returns true if the last role command had this kind and this target node. */
-static bool last_command_was(const struct protocol *p, enum protocol_effect_kind kind,
-                             uint32_t node)
+bool protocol_last_command_was(const struct protocol *p, enum protocol_effect_kind kind,
+                               uint32_t node)
 {
     if (!p->role.sequence)
         return false;
@@ -106,7 +106,7 @@ bool protocol_role_command_done(const struct protocol *p)
 /* Rule 2: returns true if an INFO taken after our seal command shows a detached replica. */
 static bool is_detached(const struct protocol *p)
 {
-    if (!last_command_was(p, PROTOCOL_EFFECT_SEAL, 0))
+    if (!protocol_last_command_was(p, PROTOCOL_EFFECT_SEAL, 0))
         return false;
     if (!p->server.answered || !protocol_role_command_done(p))
         return false;
@@ -132,7 +132,7 @@ bool protocol_detach(struct protocol *p)
 {
     if (is_detached(p))
         return true;
-    if (!last_command_was(p, PROTOCOL_EFFECT_SEAL, 0) || retry_is_due(p))
+    if (!protocol_last_command_was(p, PROTOCOL_EFFECT_SEAL, 0) || retry_is_due(p))
         protocol_send_role_command(p, PROTOCOL_EFFECT_SEAL, 0);
     return false;
 }
@@ -142,7 +142,7 @@ static void replicate_from(struct protocol *p, uint32_t node)
 {
     bool configured = p->server.snapshot.upstream == node;
 
-    if (last_command_was(p, PROTOCOL_EFFECT_REPLICATE, node)) {
+    if (protocol_last_command_was(p, PROTOCOL_EFFECT_REPLICATE, node)) {
         bool succeeded = configured && protocol_role_command_done(p);
 
         if (succeeded || !retry_is_due(p))
