@@ -74,8 +74,10 @@ def test_three_hung_servers_are_not_killed(cluster):
     wait_finding(cluster, primary, "last-copy-hung", on=primary, state="down")
     demoted, unwatched, _ = pids
     cluster.node(demoted).run("crm_resource --resource redis --force-demote")
+    frozen = set(cluster.processes(unwatched, "redis-watch"))
     cluster.signal(unwatched, "redis-watch", "STOP")
     time.sleep(2 * MONITORS_S)
+    assert set(cluster.processes(unwatched, "redis-watch")) - frozen, "no monitor has replaced the daemon"
     for name, pid in pids.items():  # This fails if the process was killed.
         cluster.node(name).run(["kill", "-CONT", pid])
     cluster.wait_healthy()
