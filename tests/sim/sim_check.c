@@ -310,21 +310,6 @@ static bool heartbeats_are_disturbed(const struct sim *sim)
     return false;
 }
 
-/* Returns true if a refusal has killed a daemon that was not back before the ring stalled. */
-static bool has_lost_a_daemon(struct sim *sim, int node)
-{
-    const struct sim_ring *ring = ring_of(sim, node);
-
-    for (const struct sim_node *n = sim->node; n < sim->node + sim->nodes && ring; n++) {
-        bool was_killed = n->up && n->disturbed_at && n->server.refuses_until;
-
-        if (was_killed && ring->broken &&
-            (!n->watch.running || n->watch.joined_at > ring->broken_at))
-            return true;
-    }
-    return false;
-}
-
 /* Checks that the failure of another node does not pause the primary. */
 void check_pause(struct sim *sim, int node)
 {
@@ -335,8 +320,6 @@ void check_pause(struct sim *sim, int node)
     bool is_undisturbed = !n->disturbed_at && !n->disturbances;
     bool must_keep_lease = !sim->fencing && sim->quorum < sim->nodes && !sim->device;
     if (!one_node_died || !is_undisturbed || !must_keep_lease)
-        return;
-    if (has_lost_a_daemon(sim, node))
         return;
     /*
      * check_heartbeats() covers a transport without link state. A primary that hears no replica
