@@ -27,22 +27,12 @@ void watch_members(const struct sim *sim, int node, unsigned mask, struct protoc
             out->id[out->count++] = (uint32_t)i + 1;
 }
 
-/* Returns true if the server responds and no election, role change or full sync is in progress. */
-static bool is_steady(const struct protocol *p)
-{
-    if (!p->file.loaded || !p->server.answered || p->server.state != MEMBER_SERVER_RESPONDING)
-        return false;
-    if (p->election.in_progress || protocol_role_is_moving(p) || p->early.promoted)
-        return false;
-    return protocol_is_idle(p) && p->server.snapshot.link != MEMBER_LINK_SYNCING;
-}
-
 /* Updates the epoch attribute as redis-watch does. Quorate rings share a node and thus the CIB. */
 static void write_cib(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
     const struct protocol *p = &n->watch.protocol;
-    bool due = p->outgoing.epoch != n->epoch_in_cib && n->quorate && is_steady(p);
+    bool due = p->outgoing.epoch != n->epoch_in_cib && protocol_may_publish_epoch(p);
 
     if (!due) {
         n->epoch_due_at = 0;

@@ -552,6 +552,9 @@ unsigned protocol_failing_paths(const struct protocol *protocol);
 /* Returns whether the local node can be reached as the holder of a virtual IP. */
 enum vip_verdict protocol_vip_verdict(const struct protocol *protocol);
 
+/* Returns true if the epoch of the local data is not about to change, and may go into the CIB. */
+bool protocol_may_publish_epoch(const struct protocol *protocol);
+
 /* Returns true if the primary's gate may count the server of `m`. Nothing else decides that. */
 bool protocol_may_confirm(const struct protocol *protocol, const struct protocol_member *m);
 

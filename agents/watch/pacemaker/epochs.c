@@ -183,21 +183,11 @@ static void start_reading_attributes(void *data)
 
 /* ---- The attribute ---- */
 
-/* Returns true if nothing is in progress that would change the epoch of the local data. */
-static bool is_epoch_stable(const struct protocol *p)
-{
-    if (!p->server.answered || p->server.state != MEMBER_SERVER_RESPONDING)
-        return false;
-    if (p->election.in_progress || protocol_role_is_moving(p) || p->early.promoted)
-        return false;
-    return protocol_is_idle(p) && p->server.snapshot.link != MEMBER_LINK_SYNCING;
-}
-
 static bool needs_attribute_write(const struct epoch_store *store)
 {
     const struct protocol *p = &store->watch->protocol;
 
-    if (!store->has_read_cib || !is_epoch_stable(p) || stall_is_in_progress(p))
+    if (!store->has_read_cib || !protocol_may_publish_epoch(p) || stall_is_in_progress(p))
         return false;
     return (int64_t)p->outgoing.epoch != store->published_epoch;
 }
