@@ -316,6 +316,7 @@ struct sim_node {
     struct sim_gate gate;
     struct protocol_record disk;
     uint64_t file_fails_until;
+    uint64_t wall_clock_ahead;
     bool is_in_cib;
     uint64_t epoch_in_cib, epoch_due_at; /* The <redis>-epoch attribute and its update time */
     bool written_off;
@@ -404,6 +405,7 @@ struct sim {
     uint64_t ring_change, token;
     uint64_t node_down_after; /* 0 if it is off */
     bool sentinel;            /* Sentinel is a witness */
+    bool stale_cib;           /* An older CIB replaces every epoch attribute before it is read */
     bool impatient_operator;  /* The operator intervenes before the faults have ended */
     bool udpu;                /* Corosync's transport has no link state */
     bool has_client_network;  /* The virtual IP is in another network than Redis and corosync */

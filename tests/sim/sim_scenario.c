@@ -100,6 +100,7 @@ static void read_cluster(struct sim *sim, struct fields *fields)
     sim->device = take_flag(fields, "quorum_device");
     sim->requires_quorum = take_flag(fields, "requires_quorum");
     sim->demote_without_quorum = take_flag(fields, "demote_without_quorum");
+    sim->stale_cib = take_flag(fields, "stale_cib");
     sim->lossless = take_flag(fields, "lossless");
     sim->options.checks_only_proofs |= take_flag(fields, "only_proofs");
     sim->syncs_every_write = take_flag(fields, "fsync");
@@ -122,6 +123,7 @@ static void read_server(struct sim *sim, struct fields *fields)
 
     server->priority = (uint32_t)take_int(fields, "priority", SIM_PRIORITY, 0, 1000);
     server->maxmemory = (uint64_t)take_int(fields, "maxmemory", SIM_MAXMEMORY, 1, 1000);
+    sim->node[node].wall_clock_ahead = take_time(fields, "clock_ahead", 0);
     if (take_flag(fields, "old_release"))
         sim->old_release |= 1U << node;
     if (take_flag(fields, "external_replica")) {
@@ -236,6 +238,7 @@ static void print_cluster(const struct sim *sim)
     print_field("fsync", sim->syncs_every_write, 0);
     print_field("udpu", sim->udpu, 0);
     print_field("sentinel", sim->sentinel, 0);
+    print_field("stale_cib", sim->stale_cib, 0);
     print_field("impatient_operator", sim->impatient_operator, 0);
     putchar('\n');
 }
@@ -247,6 +250,7 @@ void scenario_print(const struct sim *sim)
     for (int i = 0; i < sim_servers(sim); i++) {
         printf("server: node=%d priority=%u", i + 1, sim->node[i].server.priority);
         print_field("maxmemory", (double)sim->node[i].server.maxmemory, SIM_MAXMEMORY);
+        print_field("clock_ahead", (int)(sim->node[i].wall_clock_ahead / SECOND), 0);
         print_field("old_release", sim->old_release >> i & 1, 0);
         print_field("external_replica", sim->external_replica && sim->external_replica_of == i, 0);
         putchar('\n');

@@ -64,7 +64,7 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     if (!watch_runs(watch) || !node_runs(n))
         return;
     event->now_ms = watch_clock(sim, node);
-    event->unix_s = 86400 + sim->now / SECOND;
+    event->unix_s = 86400 + (sim->now + n->wall_clock_ahead) / SECOND;
     uint64_t claimed =
         protocol_newest_timeline(&watch->protocol)->epoch < watch->protocol.claim.epoch
             ? watch->protocol.claim.epoch
@@ -421,7 +421,7 @@ static void load_record(struct sim *sim, int node)
     struct protocol_event event = {.kind = PROTOCOL_EVENT_RECORD, .record = sim->node[node].disk};
     struct protocol_record *record = &event.record;
 
-    for (int i = 0; i < sim->nodes; i++) {
+    for (int i = 0; i < sim->nodes && !sim->stale_cib; i++) {
         uint32_t id = (uint32_t)i + 1;
         size_t at = 0;
         while (at < record->holder_count && record->holders[at].node != id)

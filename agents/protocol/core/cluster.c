@@ -258,6 +258,10 @@ void protocol_claim_above_absent(struct protocol *p)
     uint64_t from_clock = p->unix_s << PROTOCOL_PROMOTIONS_BITS;
 
     p->claimed = MAX(p->claimed, from_clock);
+    /* An earlier override may have used a clock that is ahead, and be known only from the CIB. */
+    for (size_t i = 0; i < p->record.holder_count; i++)
+        if (p->record.holders[i].epoch >> PROTOCOL_PROMOTIONS_BITS <= p->unix_s + UINT32_MAX)
+            p->claimed = MAX(p->claimed, p->record.holders[i].epoch);
 }
 
 /*

@@ -6,6 +6,8 @@
  */
 #include "protocol/core/core.h"
 
+#include <sys/param.h>
+
 static bool needs_proof(const struct protocol *p)
 {
     return p->config.synchronous && newest_servers(p)->count;
@@ -158,6 +160,43 @@ static void require_all_servers(const struct protocol *p, struct rank_result *ra
         withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_POSITION, 0);
 }
 
+/* Returns the latest epoch in which a retained server other than `winner` has taken part. */
+static uint64_t latest_epoch_of_others(const struct protocol *p,
+                                       const struct protocol_member *winner)
+{
+    uint64_t latest = 0;
+
+    for_each_member (p, m) {
+        if (m == winner || !protocol_is_retained(p, m->id))
+            continue;
+        latest = MAX(latest, protocol_find_holder(p, m->id)->epoch);
+        /* An AOF has no epoch, but its node's vote does. The newest is opened without any data. */
+        if (m->fresh && m->last.vote.accepted.epoch < newest_epoch(p))
+            latest = MAX(latest, m->last.vote.accepted.epoch);
+    }
+    return latest;
+}
+
+/*
+ * Returns true if no server has followed an unproven promotion of `winner`, and some have an epoch
+ * that it has skipped. A forced promotion needs no promises, so they may have begun that epoch
+ * afterwards, and the operator has never given up its writes.
+ */
+static bool has_diverged(const struct protocol *p, const struct protocol_member *winner)
+{
+    uint64_t others = latest_epoch_of_others(p, winner);
+
+    for (size_t i = 0; i < p->record.timeline_count; i++) {
+        const struct redis_timeline *timeline = &p->record.timelines[i];
+        bool is_unproven =
+            timeline->primary == winner->id && timeline->proof == REDIS_PROOF_MISSING;
+
+        if (is_unproven && timeline->parent < others && others < timeline->epoch)
+            return winner->last.role != MEMBER_ROLE_PRIMARY;
+    }
+    return false;
+}
+
 /* The first synchronous epoch needs no proof, but would not be durable without a complete AOF. */
 static void require_first_aof(const struct protocol *p, struct rank_result *rank)
 {
@@ -189,6 +228,8 @@ bool protocol_require_proof(const struct protocol *p, const struct rank_input *i
         elect_provable(p, rank, provable);
     else if (rank->verdict == RANK_DECIDED)
         require_all_servers(p, rank, input->grace_expired);
+    if (rank->verdict == RANK_DECIDED && has_diverged(p, &p->member[rank->winner]))
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_UNRELATED_DATA, 0);
     return !provable && rank->verdict == RANK_DECIDED;
 }
 

@@ -8,6 +8,7 @@ import pytest
 from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.outages import power_cycle_all
 from cluster.helpers.synchronous_kit import force_promote, lagging, last_promotion, wait_counted
+from lab.errors import LabError
 
 pytestmark = [pytest.mark.release, pytest.mark.profiles("durable")]
 AOF_LOST = "grep -rhao 'aof-lost=[0-9]*' /var/lib/redis-ha | sort -u"
@@ -62,6 +63,29 @@ def test_a_write_survives_the_crash_of_both_servers_that_have_it(cluster):
             cluster.node(name).run(["kill", "-KILL", pid])
         cluster.wait_healthy()
     assert_proven(cluster)
+
+
+def test_the_return_of_a_forced_server_discards_no_later_write(cluster):
+    """The others continue without it, because the CIB has lost its epoch, as it does when an older copy wins."""
+    cluster.discard_after_test()
+    primary, (forced, other) = wait_counted(cluster), cluster.replicas()
+    cluster.pcs("node", "standby", forced, "--wait")
+    cluster.via_vip_retrying("SET", "given-up", "1")
+    for name in (other, primary):
+        cluster.pcs("node", "standby", name, "--wait")
+    cluster.pcs("node", "unstandby", forced, "--wait")
+    wait_finding(cluster, forced, "newest-data-unavailable")
+    with pytest.raises(LabError, match="synchronous mode lacks replicas"):
+        force_promote(cluster, forced)
+    cluster.pcs("node", "standby", forced, "--wait")
+    cluster.node(forced).run(f"crm_attribute --node {forced} --name redis-epoch --delete")
+    cluster.pcs("node", "unstandby", primary, other, "--wait")
+    cluster.via_vip_retrying("SET", "overlapping", "acknowledged")
+    cluster.pcs("node", "unstandby", forced)
+    wait_finding(cluster, primary, "datasets-unrelated", state="down", deadline=40)
+    force_promote(cluster, primary)
+    wait_counted(cluster)
+    assert cluster.via_vip("GET", "overlapping") == "acknowledged"
 
 
 @pytest.mark.profiles("fast")
