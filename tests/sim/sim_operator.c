@@ -52,6 +52,8 @@ static bool needs_operator(const struct sim *sim, const struct protocol *p)
     case RANK_REASON_AHEAD:
     case RANK_REASON_NO_PROOF:
         return absent;
+    case RANK_REASON_DIVERGED:
+        return sim->loss_accepted;
     case RANK_REASON_UNRELATED_DATA:
     case RANK_REASON_NO_POSITION:
     case RANK_REASON_FILES_MISSING:

@@ -523,6 +523,8 @@ static void report_reason(const char *name, char *reason)
       set_proof(REDIS_PROOF_MISSING)) \
     X(no_proof, DOWN, "promotion-quorum-missing", \
       block_election(RANK_REASON_NO_PROOF); n2->redis.awaited = true) \
+    X(diverged, DOWN, "forced-promotion-missed", \
+      block_election(RANK_REASON_DIVERGED); n2->redis.awaited = true) \
     X(aof_incomplete, DOWN, "successor-writing-aof", \
       block_election(RANK_REASON_AOF_INCOMPLETE); n2->redis.awaited = true) \
     X(hung_last_copy, DOWN, "last-copy-hung node=n2", \

@@ -50,6 +50,8 @@ static enum finding_id blocked_id(enum rank_reason reason)
         return FINDING_PROMOTION_QUORUM_MISSING;
     case RANK_REASON_AOF_INCOMPLETE:
         return FINDING_SUCCESSOR_WRITING_AOF;
+    case RANK_REASON_DIVERGED:
+        return FINDING_FORCED_PROMOTION_MISSED;
     case RANK_REASON_LAG:
         return FINDING_MAX_LAG_EXCEEDED;
     case RANK_REASON_UNRELATED_DATA:

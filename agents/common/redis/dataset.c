@@ -58,6 +58,8 @@ const struct report_node *report_find_most_data(const struct report *report)
             return NULL;
         if (!report_has_dataset(node) || node->dataset.rejects_commands)
             continue;
+        if (report->reason == RANK_REASON_DIVERGED && node->awaited)
+            continue;
         if (!best || report_has_more_data(node, best))
             best = node;
     }
@@ -87,6 +89,9 @@ bool report_may_lose_data(const struct report_node *node, const struct report_no
     if (node->keys == 0)
         return false;
     if (target->comparison.has_rejected_writes)
+        return true;
+    /* The higher epoch of a server that blocks the election need not continue the lower one. */
+    if (target->awaited && node->dataset.epoch != target->dataset.epoch)
         return true;
     /* A lower offset does not rule out a loss if the target has fewer keys. */
     return node->keys > target->keys || !has_exact_position(node) || !has_exact_position(target);

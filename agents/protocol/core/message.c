@@ -135,7 +135,8 @@ static const struct field quorum_fields[] = {{NUMBER(state.newest.parent)},
                                              {FLAG(vote.is_on_disk)},
                                              {NUMBER(state.vote.epoch_in_aof)},
                                              {FLAG(has_failed_gate)},
-                                             {FLAG(is_last_copy)}};
+                                             {FLAG(is_last_copy)},
+                                             {NUMBER(state.newest.given_up)}};
 
 static const struct field tick_fields[] = {{NUMBER(tick_ms)}};
 static const struct field node_fields[] = {{NUMBER(node)}};

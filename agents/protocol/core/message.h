@@ -117,8 +117,9 @@ struct redis_timeline {
     uint64_t begin;   /* Offset at which the epoch began */
     uint32_t primary; /* Node ID of its primary */
     struct quorum_servers servers;
-    uint64_t parent; /* The epoch whose data a synchronous one has continued, or 0 */
-    bool is_durable; /* Its writes are acknowledged only when they are on disk */
+    uint64_t parent;   /* The epoch whose data a synchronous one has continued, or 0 */
+    uint64_t given_up; /* Without a proof, the latest epoch that other servers were known to have */
+    bool is_durable;   /* Its writes are acknowledged only when they are on disk */
     enum redis_proof proof;
     uint32_t from; /* Node ID of the previous primary, or 0 */
     enum redis_cause cause;

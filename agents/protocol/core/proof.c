@@ -160,39 +160,42 @@ static void require_all_servers(const struct protocol *p, struct rank_result *ra
         withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_POSITION, 0);
 }
 
-/* Returns the latest epoch in which a retained server other than `winner` has taken part. */
+/* Returns the latest epoch in which a server other than `except` is known to have taken part. */
 static uint64_t latest_epoch_of_others(const struct protocol *p,
-                                       const struct protocol_member *winner)
+                                       const struct protocol_member *except)
 {
     uint64_t latest = 0;
 
     for_each_member (p, m) {
-        if (m == winner || !protocol_is_retained(p, m->id))
+        if (m == except)
             continue;
         latest = MAX(latest, protocol_find_holder(p, m->id)->epoch);
         /* An AOF has no epoch, but its node's vote does. The newest is opened without any data. */
         if (m->fresh && m->last.vote.accepted.epoch < newest_epoch(p))
             latest = MAX(latest, m->last.vote.accepted.epoch);
     }
+    for (size_t i = 0; i < p->record.timeline_count; i++)
+        if (p->record.timelines[i].primary != except->id)
+            latest = MAX(latest, p->record.timelines[i].epoch);
     return latest;
 }
 
 /*
- * Returns true if no server has followed an unproven promotion of `winner`, and some have an epoch
- * that it has skipped. A forced promotion needs no promises, so they may have begun that epoch
- * afterwards, and the operator has never given up its writes.
+ * Returns true if no server has followed the last unproven promotion of `winner`, and the others
+ * have an epoch that was unknown then. A forced promotion needs no promises, so they may have begun
+ * that epoch afterwards, and the operator has never given up its writes.
  */
 static bool has_diverged(const struct protocol *p, const struct protocol_member *winner)
 {
     uint64_t others = latest_epoch_of_others(p, winner);
 
-    for (size_t i = 0; i < p->record.timeline_count; i++) {
+    if (winner->last.role == MEMBER_ROLE_PRIMARY)
+        return false;
+    for (size_t i = p->record.timeline_count; i-- > 0;) {
         const struct redis_timeline *timeline = &p->record.timelines[i];
-        bool is_unproven =
-            timeline->primary == winner->id && timeline->proof == REDIS_PROOF_MISSING;
 
-        if (is_unproven && timeline->parent < others && others < timeline->epoch)
-            return winner->last.role != MEMBER_ROLE_PRIMARY;
+        if (timeline->proof == REDIS_PROOF_MISSING && timeline->servers.count)
+            return MAX(timeline->parent, timeline->given_up) < others && others < timeline->epoch;
     }
     return false;
 }
@@ -229,7 +232,7 @@ bool protocol_require_proof(const struct protocol *p, const struct rank_input *i
     else if (rank->verdict == RANK_DECIDED)
         require_all_servers(p, rank, input->grace_expired);
     if (rank->verdict == RANK_DECIDED && has_diverged(p, &p->member[rank->winner]))
-        withhold(p, rank, RANK_BLOCKED, RANK_REASON_UNRELATED_DATA, 0);
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_DIVERGED, p->member[rank->winner].id);
     return !provable && rank->verdict == RANK_DECIDED;
 }
 
@@ -324,6 +327,7 @@ void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *t
             quorum_toggle(&timeline->servers, p->claim.change);
     } else {
         timeline->servers = protocol_known_servers(p);
+        timeline->given_up = latest_epoch_of_others(p, local_member(p));
     }
     timeline->is_durable = protocol_can_be_durable(p, &timeline->servers);
 }

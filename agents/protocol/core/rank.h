@@ -60,6 +60,7 @@ enum rank_reason {
     RANK_REASON_FILES_MISSING,  /* The node's files had more data than any server has now */
     RANK_REASON_NO_PROOF,       /* The node may have acknowledged writes that the others lack */
     RANK_REASON_AOF_INCOMPLETE, /* The node has won, but its data is not on disk yet */
+    RANK_REASON_DIVERGED,       /* The others have continued, unaware that the node was forced */
 };
 
 struct rank_result {

@@ -57,6 +57,8 @@ static void print_timeline(FILE *out, const struct redis_timeline *timeline)
             timeline->is_durable, timeline->proof);
     for (size_t i = 0; i < timeline->servers.count; i++)
         fprintf(out, " server=%" PRIu32, timeline->servers.node[i]);
+    if (timeline->given_up)
+        fprintf(out, " given-up=%" PRIu64, timeline->given_up);
     fputc('\n', out);
 }
 
@@ -146,6 +148,7 @@ static bool parse_quorum(const char *line, struct redis_timeline *timeline)
             return false;
         servers->node[servers->count++] = node;
     }
+    (void)sscanf(line, " given-up=%" SCNu64, &timeline->given_up);
     return servers->count;
 }
 

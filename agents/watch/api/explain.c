@@ -120,6 +120,11 @@ void explain_election(const struct watch *watch, char *text, size_t size)
                  "lag of every replica exceeds max_lag",
                  successor);
         break;
+    case RANK_REASON_DIVERGED:
+        snprintf(text, size,
+                 "choose the data to keep with redis-ha force-promote NODE. No primary: servers "
+                 "have missed a forced promotion");
+        break;
     case RANK_REASON_UNRELATED_DATA:
         snprintf(text, size,
                  "choose the data to keep with redis-ha force-promote NODE. No primary: the "

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from cluster.helpers.findings import finding_ids, report, wait_finding
+from cluster.helpers.findings import finding_ids, remedy_commands, report, wait_finding
 from cluster.helpers.outages import power_cycle_all
 from cluster.helpers.synchronous_kit import force_promote, lagging, last_promotion, wait_counted
 from lab.errors import LabError
@@ -82,8 +82,11 @@ def test_the_return_of_a_forced_server_discards_no_later_write(cluster):
     cluster.pcs("node", "unstandby", primary, other, "--wait")
     cluster.via_vip_retrying("SET", "overlapping", "acknowledged")
     cluster.pcs("node", "unstandby", forced)
-    wait_finding(cluster, primary, "datasets-unrelated", state="down", deadline=40)
-    force_promote(cluster, primary)
+    finding = wait_finding(cluster, primary, "forced-promotion-missed", state="down", deadline=40)
+    refusal = cluster.node(primary).run(["redis-ha", "force-promote", forced], check=False)
+    assert refusal.returncode == 1 and f"--give-up {primary}" in refusal.stdout + refusal.stderr
+    [advice] = remedy_commands(finding)
+    force_promote(cluster, advice.split()[-1])
     wait_counted(cluster)
     assert cluster.via_vip("GET", "overlapping") == "acknowledged"
 
