@@ -110,6 +110,17 @@ def encrypted(pytestconfig):
         yield convert_to_tls(plain)
 
 
+def test_probes_of_the_gate_cause_no_tls_errors(encrypted):
+    """D6."""
+    def errors():
+        return encrypted.log_lines_by_node("/var/log/redis/redis-server.log", "Error accepting")
+
+    encrypted.wait_healthy()
+    before = errors()
+    time.sleep(10)  # Every node probes the gate several times meanwhile.
+    assert errors() == before
+
+
 def test_tls_clients_lose_no_write_in_a_renewal_a_switchover_and_a_failover(encrypted):
     cluster = encrypted
     with cluster.observer() as observer:

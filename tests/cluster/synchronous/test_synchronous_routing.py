@@ -11,7 +11,7 @@ from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.routing_kit import reload_and_restart_haproxy, rogue_server, standby, writing
 from cluster.helpers.setup_cluster import cluster_from_setup
-from cluster.helpers.synchronous_kit import gates, replace_gate, turn_off, turn_on
+from cluster.helpers.synchronous_kit import gates, last_promotion, replace_gate, turn_off, turn_on
 
 GATE = REDIS + 10000
 GATE_PROGRAM = "/usr/libexec/redis-ha/redis-gate"
@@ -196,6 +196,7 @@ def test_the_role_moves_if_the_gate_cannot_be_restarted(synchronous):
         synchronous.signal(primary, "redis-gate")
         synchronous.wait_promoted_elsewhere(primary, 60)
         assert synchronous.via_vip_retrying("SET", "key", "value") == "OK"
+        assert last_promotion(synchronous)["why"] == "gate"  # D6
     finally:
         synchronous.node(primary).run(f"umount --lazy {GATE_PROGRAM}")
     synchronous.wait(lambda: all(gates(synchronous).values()), 60, "the gate runs again")
