@@ -81,6 +81,8 @@ void explain_absent_node(const struct watch *watch, uint32_t node, char *text, s
              is_online ? "Redis on " : "", name, successor_or_placeholder(watch), name);
 }
 
+#define CHOOSE_DATA "choose the data to keep with redis-ha force-promote NODE. No primary: "
+
 void explain_election(const struct watch *watch, char *text, size_t size)
 {
     const struct rank_result *rank = &watch->protocol.election.rank;
@@ -121,19 +123,13 @@ void explain_election(const struct watch *watch, char *text, size_t size)
                  successor);
         break;
     case RANK_REASON_DIVERGED:
-        snprintf(text, size,
-                 "choose the data to keep with redis-ha force-promote NODE. No primary: servers "
-                 "have missed a forced promotion");
+        snprintf(text, size, CHOOSE_DATA "servers have missed a forced promotion");
         break;
     case RANK_REASON_UNRELATED_DATA:
-        snprintf(text, size,
-                 "choose the data to keep with redis-ha force-promote NODE. No primary: the "
-                 "datasets have different origins");
+        snprintf(text, size, CHOOSE_DATA "the datasets have different origins");
         break;
     case RANK_REASON_NO_POSITION:
-        snprintf(text, size,
-                 "choose the data to keep with redis-ha force-promote NODE. No primary: the AOF "
-                 "files do not show which is newest");
+        snprintf(text, size, CHOOSE_DATA "the AOF files do not show which is newest");
         break;
     case RANK_REASON_FILES_MISSING:
         reason = finding_reason(FINDING_DATA_FILES_MISSING, "dir",
