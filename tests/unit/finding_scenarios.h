@@ -523,8 +523,13 @@ static void report_reason(const char *name, char *reason)
       set_proof(REDIS_PROOF_MISSING)) \
     X(no_proof, DOWN, "promotion-quorum-missing", \
       block_election(RANK_REASON_NO_PROOF); n2->redis.awaited = true) \
-    X(diverged, DOWN, "forced-promotion-missed", \
-      block_election(RANK_REASON_DIVERGED); n2->redis.awaited = true) \
+    X(diverged, DOWN, "forced-promotion-missed candidate=n3", \
+      block_election(RANK_REASON_DIVERGED); \
+      n1->redis.presence = REPORT_PRESENT; n1->redis.status = n3->redis.status; \
+      n1->redis.keys = 0; n2->redis.keys = 9; n3->redis.keys = 1) \
+    X(diverged_and_absent, DOWN, "forced-promotion-missed absent=n1", \
+      block_election(RANK_REASON_DIVERGED); \
+      n1->redis.status = PROTOCOL_STATUS_LOADING) \
     X(aof_incomplete, DOWN, "successor-writing-aof", \
       block_election(RANK_REASON_AOF_INCOMPLETE); n2->redis.awaited = true) \
     X(hung_last_copy, DOWN, "last-copy-hung node=n2", \

@@ -96,6 +96,26 @@ static void suggest_candidate(struct finding *finding, const struct report *repo
         finding_set(finding, "keys", format_keys(best->keys));
 }
 
+static bool lacks_dataset(const struct facts *facts, const struct facts_node *node)
+{
+    return node->has_redis && !report_has_dataset(&node->redis);
+}
+
+/* The forced server is suggested only if the others are all present, and have nothing. */
+static void describe_divergence(struct finding *finding, const struct facts *facts,
+                                const char *forced)
+{
+    const struct report_node *best = report_find_most_data(&facts->report);
+    const char *absent = list_nodes(facts, lacks_dataset);
+
+    if (*absent)
+        finding_set(finding, "absent", absent);
+    else if (best && best->keys)
+        suggest_candidate(finding, &facts->report);
+    else
+        finding_set(finding, "candidate", forced);
+}
+
 /* The server of such a node is ineligible only until the fencing has ended. `node` may be NULL. */
 static bool has_returned_before_fencing(const struct facts *facts, const struct facts_node *node)
 {
@@ -124,6 +144,10 @@ void rule_blocked_election(const struct facts *facts, struct findings *findings)
         return;
     }
     finding = findings_add(findings, id, NULL, "awaited", awaited);
+    if (id == FINDING_FORCED_PROMOTION_MISSED) {
+        describe_divergence(finding, facts, awaited);
+        return;
+    }
     if (!node && is_about_one_node(id))
         finding_set(finding, "is_offline", finding_flag(true));
     else if (is_about_one_node(id))
