@@ -188,8 +188,11 @@ static uint64_t latest_epoch_of_others(const struct protocol *p,
 static bool has_diverged(const struct protocol *p, const struct protocol_member *winner)
 {
     uint64_t others = latest_epoch_of_others(p, winner);
+    const struct redis_timeline *theirs = synchronous_since(p, others);
 
     if (winner->last.role == MEMBER_ROLE_PRIMARY)
+        return false;
+    if (theirs && theirs->primary == winner->id)
         return false;
     for (size_t i = p->record.timeline_count; i-- > 0;) {
         const struct redis_timeline *timeline = &p->record.timelines[i];
