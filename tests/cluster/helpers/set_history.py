@@ -41,9 +41,10 @@ def is_controller_idle(cluster):
     return all("S_IDLE" in node.run(query, check=False).stdout for node in cluster.lab.nodes_on())
 
 
-def recover(cluster):
+def recover(cluster, meanwhile=lambda: None):
     """Waits until all nodes are back, and clears the failures, whose number would otherwise keep a server stopped."""
     def has_recovered():
+        meanwhile()
         cluster.settle()
         if not is_controller_idle(cluster):
             return False

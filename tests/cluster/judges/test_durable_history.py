@@ -10,6 +10,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from cluster.helpers.faults import is_being_fenced
 from cluster.helpers.findings import finding_ids, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.set_history import lost, operations_by_set, recording, recover, solve, wait_for_sets
@@ -41,6 +42,7 @@ def durable(pytestconfig):
     with new_lab(pytestconfig, "durable", token=TOKEN, data_disks=True) as lab:
         cluster = ProfileCluster(lab, "durable")
         lab.set_fencing(delay=2)
+        cluster.pcs("property", "set", "stonith-action=off")
         wait_counted(cluster)
         yield cluster
 
@@ -60,6 +62,14 @@ def inject(cluster, kinds, seconds):
         cluster.lab.heal()
 
 
+def boot_fenced_nodes(cluster):
+    """A lab node reboots in under a second. Pacemaker stays down on it if the result of its fencing arrives later."""
+    fenced = [node for node in cluster.lab.nodes if not node.is_on]
+    if fenced and not is_being_fenced(cluster):
+        for node in fenced:
+            node.power_on()
+
+
 def lost_writes(by_set):
     return [element for operations in by_set.values() for element in lost(operations)]
 
@@ -71,7 +81,7 @@ def test_overlapping_faults_lose_nothing(durable, tmp_path, pytestconfig, report
         durable.via_vip_retrying("FLUSHALL")
         with recording(durable, path, "--pipelined"):
             inject(durable, kinds, draw.uniform(1, 8))
-            recover(durable)
+            recover(durable, lambda: boot_fenced_nodes(durable))
         by_set = operations_by_set(path.read_text())
         assert lost_writes(by_set) == []
         assert set(solve(by_set.values())) == {"sat"}
@@ -89,7 +99,7 @@ def test_everysec_loses_writes_in_a_power_failure_and_says_so(durable, tmp_path,
         inject(durable, ["power failure"] * 3, 1)
         wait_finding(durable, primary, "position-unknown")
         force_promote(durable, primary)
-        recover(durable)
+        recover(durable, lambda: boot_fenced_nodes(durable))
     missing = lost_writes(operations_by_set(path.read_text()))
     report_figure(f"appendfsync everysec has lost {len(missing)} acknowledged writes")
     assert missing
