@@ -44,7 +44,7 @@ static const struct {
     {"auth_file", "if the auth_file has the wrong owner or mode", NULL},
     {"backup", "if a backup may contain the lost writes", NULL},
     {"blocks_failover", "if there is a primary, unless Redis has requires=quorum", NULL},
-    {"absent", "if a server is not running", "if all servers are running"},
+    {"absent", "if a dataset is not available", NULL},
     {"can_colocate", "if a colocation would resolve the conflict", NULL},
     {"candidate", "if a server can be promoted", "if no server can be promoted yet"},
     {"device", "if the fence device is disabled", "if no fence device is disabled"},

@@ -101,9 +101,8 @@ static bool lacks_dataset(const struct facts *facts, const struct facts_node *no
     return node->has_redis && !report_has_dataset(&node->redis);
 }
 
-/* The forced server is suggested only if the others are all present, and have nothing. */
-static void describe_divergence(struct finding *finding, const struct facts *facts,
-                                const char *forced)
+/* A server is suggested only if all can be compared, and never the forced one or an empty one. */
+static void describe_divergence(struct finding *finding, const struct facts *facts)
 {
     const struct report_node *best = report_find_most_data(&facts->report);
     const char *absent = list_nodes(facts, lacks_dataset);
@@ -112,8 +111,6 @@ static void describe_divergence(struct finding *finding, const struct facts *fac
         finding_set(finding, "absent", absent);
     else if (best && best->keys)
         suggest_candidate(finding, &facts->report);
-    else
-        finding_set(finding, "candidate", forced);
 }
 
 /* The server of such a node is ineligible only until the fencing has ended. `node` may be NULL. */
@@ -145,7 +142,7 @@ void rule_blocked_election(const struct facts *facts, struct findings *findings)
     }
     finding = findings_add(findings, id, NULL, "awaited", awaited);
     if (id == FINDING_FORCED_PROMOTION_MISSED) {
-        describe_divergence(finding, facts, awaited);
+        describe_divergence(finding, facts);
         return;
     }
     if (!node && is_about_one_node(id))
