@@ -12,7 +12,10 @@ import sys
 import time
 from statistics import quantiles
 
-REQUESTS = {"set": b"SET key xxx\r\n", "wait": b"SET key xxx\r\nWAIT 1 0\r\n", "waitaof": b"SET key xxx\r\nWAITAOF 1 1 0\r\n"}
+SET = b"SET key xxx\r\n"
+# A request is a list of round trips, each with the number of lines in its reply. With `appendfsync always`, Redis 8.8
+# did not answer a WAITAOF that arrived together with the write.
+REQUESTS = {"set": [(SET, 1)], "wait": [(SET + b"WAIT 1 0\r\n", 2)], "waitaof": [(SET, 1), (b"WAITAOF 1 1 0\r\n", 3)]}
 TIMEOUT_S = 10
 
 
@@ -21,14 +24,18 @@ class Client:
 
     def __init__(self, address, request):
         self.socket, self.request = socket.create_connection(address, TIMEOUT_S), request
-        self.sent_at, self.pending = None, 1
+        self.sent_at, self.pending, self.remaining = None, 1, []
         self.socket.sendall(f"AUTH {os.environ['REDISCLI_AUTH']}\r\n".encode())
         self.receive()
         self.socket.setblocking(False)
 
     def send(self):
-        self.sent_at, self.pending = time.monotonic(), self.request.count(b"\n")
-        self.socket.sendall(self.request)
+        self.sent_at, self.remaining = time.monotonic(), list(self.request)
+        self._send_next()
+
+    def _send_next(self):
+        text, self.pending = self.remaining.pop(0)
+        self.socket.sendall(text)
 
     def receive(self):
         """Returns true once all replies to the request have arrived."""
@@ -36,6 +43,8 @@ class Client:
         if not data or b"-" in data:
             sys.exit(f"unexpected reply: {data!r}")
         self.pending -= data.count(b"\n")
+        if not self.pending and self.remaining:
+            self._send_next()
         return self.pending == 0
 
 
