@@ -232,6 +232,14 @@ static bool have_disks_survived(const struct sim *sim)
     return true;
 }
 
+/* Returns true if the cluster is durable, has all its files, and was never overridden. */
+bool loss_must_recover_alone(const struct sim *sim)
+{
+    bool is_durable = sim->vip.uses_gate && sim->syncs_every_write;
+
+    return is_durable && !sim->loss_accepted && have_disks_survived(sim);
+}
+
 /*
  * Returns the invariant of synchronous mode that the loss violates, or NULL if it could do no
  * better: an operator decided, or faults had destroyed all copies and the election heard every

@@ -59,6 +59,7 @@ struct sim_totals {
 
 void loss_record_acknowledgment(struct sim *sim, enum sim_mode mode, uint32_t number,
                                 unsigned holders, uint64_t copied_at);
+bool loss_must_recover_alone(const struct sim *sim);
 void loss_record_write_off(struct sim *sim, int node);
 void loss_record_decision(struct sim *sim, int node);
 void loss_record_promotion(struct sim *sim, int node, bool by_operator);
