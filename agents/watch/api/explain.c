@@ -123,7 +123,7 @@ void explain_election(const struct watch *watch, char *text, size_t size)
                  successor);
         break;
     case RANK_REASON_DIVERGED:
-        snprintf(text, size, CHOOSE_DATA "servers have missed a forced promotion");
+        snprintf(text, size, CHOOSE_DATA "servers have missed an unproven promotion");
         break;
     case RANK_REASON_UNRELATED_DATA:
         snprintf(text, size, CHOOSE_DATA "the datasets have different origins");
