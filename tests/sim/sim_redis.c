@@ -440,8 +440,8 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->loading = server->loading;
     snapshot->empty = server->loading || server->length == 0;
     snapshot->is_persistent = sim->persistence != SIM_NOTHING;
-    snapshot->from_aof = sim->persistence == SIM_AOF;
-    snapshot->aof = snapshot->from_aof && !server->emptied;
+    snapshot->from_aof = sim->persistence == SIM_AOF && server->had_files;
+    snapshot->aof = sim->persistence == SIM_AOF && !server->emptied;
     snapshot->syncs_every_write = sim->syncs_every_write;
     snapshot->saving = sim->now < MAX(server->aof_complete_at, server->rewrites_until);
     snapshot->rewrite = snapshot->saving ? PROTOCOL_REWRITE_ANY : PROTOCOL_REWRITE_NONE;
