@@ -75,6 +75,41 @@ static void gate_waits_until_a_lost_aof_is_recorded(void **unused)
     assert_int_equal(epoch_of_gate(), 1);
 }
 
+/*
+ * Returns the epoch up to which the AOF counts as lost, after a daemon has found the durable
+ * primary to be a replica. That process had loaded an RDB file, and `run` identifies the present
+ * one.
+ */
+static uint64_t aof_lost_after_unseen_demotion(uint64_t run)
+{
+    start_as_primary();
+    disk.timelines[0].servers = next.servers;
+    disk.timelines[0].is_durable = disk.vote.is_valid = true;
+    config.synchronous = snapshot.aof = snapshot.syncs_every_write = true;
+    snapshot.stored_s = 1;
+    snapshot.run = 10;
+    inject(1010, restart_watch());
+    inject_snapshot(1010);
+    write_file(1010);
+
+    snapshot.role = MEMBER_ROLE_REPLICA;
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.run = run;
+    inject(1020, restart_watch());
+    inject_snapshot(1020);
+    return machine.record.vote.aof_lost;
+}
+
+static void demoted_primary_keeps_its_aof(void **unused)
+{
+    assert_int_equal(aof_lost_after_unseen_demotion(10), 0);
+}
+
+static void restart_from_an_rdb_file_loses_the_aof(void **unused)
+{
+    assert_int_equal(aof_lost_after_unseen_demotion(11), 1);
+}
+
 /* Node 2 was the durable primary and has loaded its AOF. Node 3 is absent. */
 static void proof_waits_for_a_forced_epoch(void **unused)
 {
@@ -107,6 +142,8 @@ int main(void)
         cmocka_unit_test(witnessed_claim_gives_a_vote),
         cmocka_unit_test(claim_of_unknown_age_gives_no_vote),
         cmocka_unit_test(gate_waits_until_a_lost_aof_is_recorded),
+        cmocka_unit_test(demoted_primary_keeps_its_aof),
+        cmocka_unit_test(restart_from_an_rdb_file_loses_the_aof),
         cmocka_unit_test(proof_waits_for_a_forced_epoch),
     };
 

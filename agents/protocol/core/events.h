@@ -82,6 +82,8 @@ struct protocol_record {
         bool is_valid;
         struct quorum_position accepted; /* Together with `ended`, this is a struct quorum_vote */
         uint64_t aof_lost; /* The local AOF may lack writes of the epochs up to this one */
+        /* The `run` of the process that was last the primary of a durable epoch here, or 0 */
+        uint64_t primary_run;
     } vote;
 };
 

@@ -86,8 +86,11 @@ char *redis_record_format(const struct protocol_record *record)
     fprintf(out, "totals %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", record->totals.epoch,
             record->totals.failovers, record->totals.switchovers, record->totals.downtime_ms);
     if (record->vote.is_valid)
-        fprintf(out, "vote epoch=%" PRIu64 " offset=%" PRIu64 " aof-lost=%" PRIu64 "\n",
-                record->vote.accepted.epoch, record->vote.accepted.offset, record->vote.aof_lost);
+        fprintf(out,
+                "vote epoch=%" PRIu64 " offset=%" PRIu64 " aof-lost=%" PRIu64
+                " primary-run=%" PRIx64 "\n",
+                record->vote.accepted.epoch, record->vote.accepted.offset, record->vote.aof_lost,
+                record->vote.primary_run);
     fputs("end\n", out);
     if (fclose(out))
         abort();
@@ -155,9 +158,11 @@ static bool parse_quorum(const char *line, struct redis_timeline *timeline)
 static bool parse_vote(const char *line, struct protocol_record *record)
 {
     record->vote.is_valid = true;
-    return sscanf(line, "vote epoch=%" SCNu64 " offset=%" SCNu64 " aof-lost=%" SCNu64,
+    return sscanf(line,
+                  "vote epoch=%" SCNu64 " offset=%" SCNu64 " aof-lost=%" SCNu64
+                  " primary-run=%" SCNx64,
                   &record->vote.accepted.epoch, &record->vote.accepted.offset,
-                  &record->vote.aof_lost) == 3;
+                  &record->vote.aof_lost, &record->vote.primary_run) >= 3;
 }
 
 /* Parses a "held" line. Entries beyond REDIS_MEMBERS_MAX are ignored. */

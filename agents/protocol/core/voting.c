@@ -102,6 +102,11 @@ static uint64_t epoch_in_aof(const struct protocol *p)
     return 0;
 }
 
+static bool is_primary_of_an_epoch(const struct protocol *p)
+{
+    return protocol_is_primary(p) && protocol_server_epoch(p);
+}
+
 /* Returns true if the AOF was not loaded in full, or is not kept up to date any more. */
 static bool has_lost_aof(const struct protocol *p)
 {
@@ -111,17 +116,32 @@ static bool has_lost_aof(const struct protocol *p)
         return false;
     if (!snapshot->syncs_every_write)
         return true;
-    if (protocol_is_primary(p) && protocol_server_epoch(p))
+    if (is_primary_of_an_epoch(p))
         return snapshot->rewrite == PROTOCOL_REWRITE_FIRST;
-    if (p->server.live)
+    /* What the primary's process had loaded no longer matters, since it has written the AOF. */
+    if (snapshot->run && snapshot->run == p->record.vote.primary_run)
         return false;
     if (snapshot->files == PROTOCOL_FILES_TRUNCATED || snapshot->was_aof_abandoned)
         return true;
     return !snapshot->from_aof || !snapshot->stored_s;
 }
 
+/* The epoch file names the primary's process, because this daemon may miss its demotion. */
+static void track_primary_run(struct protocol *p)
+{
+    uint64_t run = p->server.snapshot.run;
+
+    if (!epoch_in_aof(p) || !is_primary_of_an_epoch(p))
+        return;
+    if (run == PROTOCOL_RUN_UNKNOWN || run == p->record.vote.primary_run)
+        return;
+    p->record.vote.primary_run = run;
+    protocol_mark_record_dirty(p);
+}
+
 static void track_aof(struct protocol *p)
 {
+    track_primary_run(p);
     if (!epoch_in_aof(p) || (p->record.vote.is_valid && !has_lost_aof(p)))
         return;
     p->record.vote.aof_lost = epoch_in_aof(p);
@@ -146,7 +166,7 @@ static void track_memory(struct protocol *p)
         quorum_forget(memory);
         p->voting.request += (uint32_t)(p->config.session + p->now_ms) | 1;
     }
-    if (protocol_is_primary(p) && protocol_server_epoch(p))
+    if (is_primary_of_an_epoch(p))
         quorum_recover(memory, accepted, position);
     else if (primary && index >= 0 && primary->last.vote.answers[index] == p->voting.request)
         quorum_recover(memory, accepted,
