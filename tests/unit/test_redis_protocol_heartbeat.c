@@ -80,6 +80,22 @@ static void daemon_that_exits_after_the_limit_releases_nothing(void **unused)
     assert_false(protocol_accepts_writes(&machine));
 }
 
+/* Node 3 rejoins the group and arms, but corosync delivers that only in the next ring. */
+static void acknowledged_arming_ends_the_release(void **unused)
+{
+    start_bound(SELF);
+    inject_members(machine.now_ms, PROTOCOL_EVENT_GROUP, 1, 2);
+    inject_members(machine.now_ms, PROTOCOL_EVENT_GROUP, 1, 3);
+    inject_ring(machine.now_ms, 2, 3, true);
+    peer[3].heartbeat.sequence = 5;
+    inject_state(machine.now_ms, 3, &peer[3]);
+    pass(200, ALL);
+    assert_int_equal(heartbeat_for(3).acknowledged, 5);
+    assert_true(protocol_accepts_writes(&machine));
+    pass(1500, LINKS);
+    assert_false(protocol_accepts_writes(&machine));
+}
+
 static void clients_are_dropped_when_a_successor_may_exist(void **unused)
 {
     start_bound(SELF);
@@ -311,6 +327,7 @@ int main(void)
         cmocka_unit_test(grants_do_not_count_if_the_rest_is_a_quorum),
         cmocka_unit_test(daemons_that_exit_release_the_primary),
         cmocka_unit_test(daemon_that_exits_after_the_limit_releases_nothing),
+        cmocka_unit_test(acknowledged_arming_ends_the_release),
         cmocka_unit_test(clients_are_dropped_when_a_successor_may_exist),
         cmocka_unit_test(returning_primary_steps_down_without_corosync),
         cmocka_unit_test(returning_primary_does_not_end_its_successors_epoch),
