@@ -118,9 +118,13 @@ static bool has_lost_aof(const struct protocol *p)
         return true;
     if (is_primary_of_an_epoch(p))
         return snapshot->rewrite == PROTOCOL_REWRITE_FIRST;
-    /* What the primary's process had loaded no longer matters, since it has written the AOF. */
+    /*
+     * What the primary's process had loaded no longer matters, since it has written the AOF. A
+     * first rewrite is harmless only if a full sync from a successor has caused it.
+     */
     if (snapshot->run && snapshot->run == p->record.vote.primary_run)
-        return false;
+        return snapshot->rewrite == PROTOCOL_REWRITE_FIRST &&
+               protocol_server_epoch(p) == epoch_in_aof(p);
     if (snapshot->files == PROTOCOL_FILES_TRUNCATED || snapshot->was_aof_abandoned)
         return true;
     return !snapshot->from_aof || !snapshot->stored_s;
