@@ -389,6 +389,9 @@ void protocol_on_state_message(struct protocol *p, uint32_t node,
     m->last = *state;
     m->has_state = true;
     m->left = false;
+    /* Our heartbeats acknowledge this message, so its sender may rely on being armed (rule 5). */
+    if (m->in_group)
+        m->peer.is_released = false;
 
     /* A message that was queued during a ring change describes the time before that change. */
     bool is_member = m->in_ring && m->in_group;

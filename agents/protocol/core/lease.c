@@ -141,17 +141,14 @@ void protocol_on_links(struct protocol *p, const struct protocol_members *member
 
 /*
  * Stops depending on daemons that have exited without disarming. This is safe only before the
- * limit, since they may otherwise have helped to promote another server first. Until the next
- * daemon has reported, it cannot be armed, and the last state is still its predecessor's.
+ * limit, since they may otherwise have helped to promote another server first. It lasts until the
+ * next state message of that node, without which no daemon there can be armed.
  */
 static void release_exited_daemons(struct protocol *p)
 {
-    for_each_member (p, m) {
-        if (m->in_group && m->has_reported)
-            m->peer.is_released = false;
-        else if (!m->in_group && m->in_ring && p->now_ms < p->lease.limit_ms)
+    for_each_member (p, m)
+        if (!m->in_group && m->in_ring && p->now_ms < p->lease.limit_ms)
             m->peer.is_released = true;
-    }
 }
 
 /*
