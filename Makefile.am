@@ -175,6 +175,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/common/process.c agents/common/process.h \
 	agents/common/relay.c agents/common/relay.h \
 	agents/common/risk.c agents/common/risk.h \
+	agents/common/vip_clients.c agents/common/vip_clients.h \
 	agents/common/vip_verdict.c agents/common/vip_verdict.h \
 	agents/common/vrrp.h \
 	agents/common/redis/watch_client.c agents/common/redis/watch_client.h \
@@ -194,6 +195,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/monitor_result.c \
 	agents/redis/past_failure.c \
 	agents/common/redis/state_files.c agents/common/redis/state_files.h \
+	agents/common/redis/own_clients.c agents/common/redis/own_clients.h \
 	agents/common/redis/params.c agents/common/redis/params.h \
 	agents/common/redis/port.c agents/common/redis/port.h \
 	agents/redis/redis.h \
@@ -216,6 +218,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/watch/clients/endpoint_probes.c agents/watch/clients/endpoint_probes.h \
 	agents/watch/clients/endpoints.c agents/watch/clients/endpoints.h \
 	agents/watch/clients/local_vips.c agents/watch/clients/local_vips.h \
+	agents/watch/clients/lost_nodes.c agents/watch/clients/lost_nodes.h \
 	agents/watch/clients/minority.c agents/watch/clients/minority.h \
 	agents/watch/clients/path_prober.c agents/watch/clients/path_prober.h \
 	agents/watch/clients/reachability.c agents/watch/clients/reachability.h \

@@ -8,6 +8,7 @@
 
 #include "cli/text/format.h"
 #include "common/redis/gate_control.h"
+#include "common/redis/own_clients.h"
 #include "lib/base/util.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>
@@ -78,20 +79,11 @@ static bool is_server_address(const struct report *report, const char *host)
 /* Returns true if the connection may be that of a helper daemon, Sentinel or health check. */
 static bool may_be_ours(const char *line, bool is_from_node)
 {
-    static const char *const commands[] = {
-        "NULL",  "acl",  "auth",  "client", "config",   "hello",     "info", "module",
-        "multi", "ping", "psync", "quit",   "replconf", "replicaof", "role", "setrange"};
-    const char *command = client_field(line, "cmd");
-
-    if (str_starts(client_field(line, "name"), "sentinel-"))
+    if (client_is_sentinel(line))
         return true;
     if (!is_from_node && atoi(client_field(line, "age")) > BRIEF_S)
         return false;
-    for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
-        if (str_eq(command, commands[i]))
-            return true;
-    }
-    return false;
+    return client_has_cluster_command(line);
 }
 
 /* Returns the address of the client in this line if it bypasses the gate, and otherwise NULL. */

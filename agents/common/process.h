@@ -114,4 +114,7 @@ char *server_log_since(const char *path, off_t from);
 /* Truncates a log that is larger than 8 MiB. This is safe because the server appends to it. */
 void server_log_trim(const char *path);
 
+/* The highest number of HAProxy workers that are considered, including those before a reload. */
+#define HAPROXY_WORKERS_MAX 256
+
 #endif

@@ -7,6 +7,12 @@
 
 #define VRRP_RUN_DIRS RHA_RUN_DIR "/vrrp/"
 
+/* This file exists in the run directory while the resource is started. */
+#define VRRP_ROUTER_FILE "router"
+
+/* keepalived takes a holder for lost after this time without an advertisement. */
+#define VRRP_HOLDER_DOWN_MS 400
+
 /* These are the values of the node attribute <vrrp>-status. */
 #define VRRP_HOLDER     "holder"
 #define VRRP_DUPLICATE  "duplicate"

@@ -10,6 +10,7 @@
 #include "haproxy/haproxy.h"
 
 #include "common/blocked.h"
+#include "common/vip_clients.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
@@ -202,6 +203,7 @@ static int watch_open(void *data)
     watch->status_name = xasprintf("%s-status", watch->context.instance);
     watch->manager = helper_attributes_open(watch->loop, watch->status_name);
     haproxy_updater_open(watch->loop, &watch->context, &watch->params, watch->manager);
+    vip_clients_monitor(watch->loop);
     watch->worker = worker_new(watch->loop, watch);
     schedule_poll(watch, 0);
     return 0;

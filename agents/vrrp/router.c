@@ -5,14 +5,13 @@
 #include "vrrp/router.h"
 
 #include "common/state_file.h"
+#include "common/vrrp.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>
 #include <linux/rtnetlink.h>
 #include <string.h>
 #include <sys/ioctl.h>
-
-#define ROUTER_FILE "router"
 
 /* ---- Parameters ---- */
 
@@ -160,12 +159,12 @@ int router_save(const struct ocf_context *context, const struct router *router)
     if (router)
         text = xasprintf("%s %d %s %s %d %d\n", router->ip, router->prefix_length, router->nic,
                          router->source, router->id, router->priority);
-    return state_file_write(context->run_dir, ROUTER_FILE, text);
+    return state_file_write(context->run_dir, VRRP_ROUTER_FILE, text);
 }
 
 int router_load(const struct ocf_context *context, struct router *router)
 {
-    cleanup_free char *text = state_file_read(context->run_dir, ROUTER_FILE);
+    cleanup_free char *text = state_file_read(context->run_dir, VRRP_ROUTER_FILE);
 
     *router = (struct router){0};
     if (!text)

@@ -6,8 +6,10 @@
  */
 #include "common/helper.h"
 #include "common/process.h"
+#include "common/vip_clients.h"
 #include "lib/corosync/nodes.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/process/sockets.h"
 #include "vrrp/keepalived.h"
 #include <errno.h>
 #include <string.h>
@@ -165,11 +167,28 @@ static enum ocf_exit vrrp_start(const struct ocf_context *context, const void *p
     return ensure_helper(context, params);
 }
 
+/*
+ * Releases the address in a lull, and drains its clients at the same moment. The signal that stops
+ * keepalived would take longer, because it passes through the parent process.
+ */
+static void hand_over(const struct ocf_context *context)
+{
+    struct router router;
+
+    if (router_load(context, &router) || !address_is_local(router.ip))
+        return;
+    vip_clients_await_lull(router.ip, context->deadline);
+    (void)keepalived_set_eligible(context, false);
+    vip_clients_drain(router.ip);
+}
+
 static enum ocf_exit vrrp_stop(const struct ocf_context *context, const void *params)
 {
     cleanup_free char *attribute = xasprintf("%s-status", context->instance);
-    int rc = clean_up(context);
+    int rc;
 
+    hand_over(context);
+    rc = clean_up(context);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "Could not stop keepalived and remove its address: %s",
                         proc_terminate_error(rc));

@@ -19,8 +19,6 @@
 
 /* After a planned move, the previous holder still delivers pending replies for this long. */
 #define LAST_REPLIES_MS 1000
-/* keepalived takes a holder for lost after this time without an advertisement. */
-#define HOLDER_DOWN_MS 400
 
 /* The status of the old and the new holder then reaches the scheduler as one change. */
 #define DAMPENING_MS 200
@@ -114,7 +112,7 @@ static const char *observed_holder(const struct vrrp_view *view)
         if (!latest || peer->advert_ms > latest->advert_ms)
             latest = peer;
     }
-    return latest && latest->advert_ms > clock_ms() - HOLDER_DOWN_MS ? latest->name : NULL;
+    return latest && latest->advert_ms > clock_ms() - VRRP_HOLDER_DOWN_MS ? latest->name : NULL;
 }
 
 static void on_request(void *data, struct request *request, const char *line)

@@ -11,6 +11,7 @@
 #include "watch/api/decision_log.h"
 #include "watch/api/report_socket.h"
 #include "watch/clients/addresses.h"
+#include "watch/clients/lost_nodes.h"
 #include "watch/clients/minority.h"
 #include "watch/clients/path_prober.h"
 #include "watch/clients/reachability.h"
@@ -126,6 +127,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     early_promotion_update(watch->early_promotion);
     fencing_monitor_update(watch->fencing_monitor);
     verdict_publisher_update(watch->verdict_publisher);
+    lost_nodes_update(watch->lost_nodes);
 }
 
 static void on_wake_timer(void *watch)
@@ -170,6 +172,7 @@ static int open_modules(void *data)
     watch->announcer = announcer_open(watch);
     watch->path_prober = path_prober_open(watch);
     watch->verdict_publisher = verdict_publisher_open(watch);
+    watch->lost_nodes = lost_nodes_open(watch);
     watch->report_socket = report_socket_open(watch);
     return epoch_store_open(watch, &watch->epoch_store);
 }

@@ -20,6 +20,7 @@
 #include <net/if.h>
 #include <netdb.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define TCP_TIME_WAIT  0x06
 #define TCP_LISTEN     0x0a
@@ -553,42 +554,53 @@ int connection_local_host(int fd, char host[INET6_ADDRSTRLEN])
     return get_address(fd, getsockname, host, &port);
 }
 
-/*
- * Returns true if `fd` is a TCP connection with this local address. A listener has no peer, so it
- * does not match.
- */
-static bool is_connected_from(int fd, const char *address)
+/* Removes the prefix that an IPv4 address has on a socket that accepts both families. */
+static void unmap(char host[INET6_ADDRSTRLEN])
 {
-    char host[INET6_ADDRSTRLEN];
-    int port = 0;
+    size_t length = strlen("::ffff:");
 
-    if (get_address(fd, getpeername, host, &port) || get_address(fd, getsockname, host, &port) ||
-        !port)
-        return false;
-    return str_eq(str_starts(host, "::ffff:") ? host + strlen("::ffff:") : host, address);
+    if (str_starts(host, "::ffff:"))
+        memmove(host, host + length, strlen(host + length) + 1);
 }
 
-size_t connections_duplicate(pid_t pid, const char *address, int *fds, size_t capacity)
+/* Returns false unless the descriptor is a TCP connection. A listener has no peer. */
+static bool describe_connection(struct tcp_connection *connection)
+{
+    int peer_port = 0;
+
+    if (get_address(connection->fd, getpeername, connection->peer_host, &peer_port) || !peer_port)
+        return false;
+    if (get_address(connection->fd, getsockname, connection->local_host, &connection->local_port))
+        return false;
+    unmap(connection->peer_host);
+    unmap(connection->local_host);
+    return true;
+}
+
+void connections_visit(pid_t pid, tcp_connection_fn *visit, void *data)
 {
     cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
     cleanup_close int process = pidfd_of(pid);
     cleanup_closedir DIR *dir = process < 0 ? NULL : opendir(directory);
     const struct dirent *entry;
-    size_t count = 0;
 
     while (dir && (entry = readdir(dir))) {
-        int fd = pidfd_copy_fd(process, (int)strtol(entry->d_name, NULL, 10));
+        struct tcp_connection connection = {
+            .fd = pidfd_copy_fd(process, (int)strtol(entry->d_name, NULL, 10))};
 
-        if (fd < 0)
-            continue;
-        if (!is_connected_from(fd, address))
-            close(fd);
-        else if (count < capacity)
-            fds[count++] = fd;
-        else
-            connection_abort(fd);
+        if (connection.fd >= 0 && describe_connection(&connection))
+            visit(data, &connection);
+        cleanup_closep(&connection.fd);
     }
-    return count;
+}
+
+int64_t connection_idle_ms(int fd)
+{
+    struct tcp_info info;
+
+    if (getsockopt(fd, IPPROTO_TCP, TCP_INFO, &info, &(socklen_t){sizeof(info)}))
+        return -errno;
+    return MIN(info.tcpi_last_data_recv, info.tcpi_last_data_sent);
 }
 
 void connection_abort(int fd)
@@ -603,7 +615,6 @@ void connection_abort(int fd)
     (void)setsockopt(fd, SOL_IP, IP_TRANSPARENT, &enabled, sizeof(enabled));
     (void)disconnect(fd);
     (void)setsockopt(fd, SOL_IP, IP_TRANSPARENT, &disabled, sizeof(disabled));
-    close(fd);
 }
 
 /*
@@ -708,6 +719,42 @@ int address_events_open(void)
     if (fd < 0)
         return -errno;
     return bind(fd, (const struct sockaddr *)&groups, sizeof(groups)) ? close_with_errno(fd) : fd;
+}
+
+/*
+ * Extracts the address from a netlink message. On a point-to-point interface, IFA_ADDRESS is the
+ * peer's address and IFA_LOCAL the local one.
+ */
+static void parse_address(const struct nlmsghdr *message, char address[INET6_ADDRSTRLEN])
+{
+    const struct ifaddrmsg *header = NLMSG_DATA(message);
+    int left = (int)IFA_PAYLOAD(message);
+
+    *address = '\0';
+    for (const struct rtattr *attr = IFA_RTA(header); RTA_OK(attr, left);
+         attr = RTA_NEXT(attr, left)) {
+        bool is_fallback = attr->rta_type == IFA_ADDRESS && !*address;
+
+        if (attr->rta_type == IFA_LOCAL || is_fallback)
+            inet_ntop(header->ifa_family, RTA_DATA(attr), address, INET6_ADDRSTRLEN);
+    }
+}
+
+void address_events_read(int fd, address_event_fn *visit, void *data)
+{
+    _Alignas(struct nlmsghdr) char bytes[16384];
+    ssize_t length = recv(fd, bytes, sizeof(bytes), 0);
+    ssize_t left = length < 0 ? 0 : length; /* An error means that messages were dropped. */
+
+    for (const struct nlmsghdr *message = (const struct nlmsghdr *)bytes; NLMSG_OK(message, left);
+         message = NLMSG_NEXT(message, left)) {
+        char address[INET6_ADDRSTRLEN];
+
+        if (message->nlmsg_type != RTM_DELADDR && message->nlmsg_type != RTM_NEWADDR)
+            continue;
+        parse_address(message, address);
+        visit(data, address, message->nlmsg_type == RTM_DELADDR);
+    }
 }
 
 bool port_is_open(const char *address, int port)

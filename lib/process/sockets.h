@@ -65,6 +65,11 @@ bool address_find_in_subnet(const char *address, const char *const *excluded,
  */
 int address_events_open(void);
 
+typedef void address_event_fn(void *data, const char *address, bool is_removed);
+
+/* Reads from that socket once, and calls `visit` for each address that was added or removed. */
+void address_events_read(int fd, address_event_fn *visit, void *data);
+
 /*
  * Returns how many packets the listeners on a TCP port of a local address have dropped so far, or
  * -ENOENT if nothing listens there. That covers a full accept queue and a handshake that was reset,
@@ -152,15 +157,25 @@ int connections_reset(pid_t pid, const char *peer);
 /* Writes the numeric local address of a TCP connection. Returns 0 or a negative errno value. */
 int connection_local_host(int fd, char host[INET6_ADDRSTRLEN]);
 
+/* A TCP connection of another process. An IPv4 address is never in the form ::ffff:a.b.c.d. */
+struct tcp_connection {
+    int fd; /* A duplicate, which keeps the connection open even if the process exits. */
+    char local_host[INET6_ADDRSTRLEN], peer_host[INET6_ADDRSTRLEN];
+    int local_port;
+};
+
+/* The descriptor is closed afterwards, unless the function takes it and sets `fd` to -1. */
+typedef void tcp_connection_fn(void *data, struct tcp_connection *connection);
+
+/* Calls `visit` for each TCP connection of a process. It does nothing if they are inaccessible. */
+void connections_visit(pid_t pid, tcp_connection_fn *visit, void *data);
+
+/* Returns for how long a connection has carried no data, or a negative errno value. */
+int64_t connection_idle_ms(int fd);
+
 /*
- * Duplicates the descriptors of a process's TCP connections that use this local address. Up to
- * `capacity` are stored in `fds`, and the remaining connections are reset. A duplicate keeps its
- * connection open even if the process exits. Returns the number stored, which is also 0 on failure.
- */
-size_t connections_duplicate(pid_t pid, const char *address, int *fds, size_t capacity);
-/*
- * Resets a connection from connections_duplicate() and closes `fd`. The peer is notified even if
- * the local address has been removed from this machine.
+ * Resets a connection. The peer is notified even if the local address has been removed from this
+ * machine. The caller still has to close `fd`.
  */
 void connection_abort(int fd);
 

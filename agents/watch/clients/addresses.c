@@ -1,22 +1,20 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Resets client connections when their virtual IP moves to another node.
+ * Resets the server's own client connections when their virtual IP moves to another node.
  *
  * An idle or subscribed client would not notice the move, because it sends nothing that the new
  * node could reject. The reset is delayed until another node responds at the address: a client that
  * reconnects while the address is unassigned retries only after a second. Meanwhile, duplicates of
- * the server's sockets keep the connections open even if the server exits. HAProxy's clients are
- * reset a second later, since HAProxy can still deliver replies that are in flight.
+ * the server's sockets keep the connections open even if the server exits. common/vip_clients.c
+ * deals with the clients of HAProxy.
  */
 #include "watch/clients/addresses.h"
 
-#include "common/process.h"
 #include "lib/base/log.h"
 #include "lib/base/util.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>
 #include <errno.h>
-#include <linux/rtnetlink.h>
 #include <string.h>
 
 #define RETAINED_MAX        512 /* Any further connections are reset immediately. */
@@ -34,7 +32,7 @@ struct address_monitor {
     size_t retained_count;
     int takeover_fd; /* A connection attempt that completes when another node has the address. */
     struct loop_watch *takeover_watch;
-    struct loop_timer *takeover_timer, *haproxy_timer;
+    struct loop_timer *takeover_timer;
 };
 
 /* Resets the retained connections, or leaves them intact if their address has returned. */
@@ -50,10 +48,9 @@ static void release_connections(struct address_monitor *monitor, bool has_return
     while (monitor->retained_count > 0) {
         int fd = monitor->retained[--monitor->retained_count];
 
-        if (has_returned)
-            close(fd);
-        else
+        if (!has_returned)
             connection_abort(fd);
+        close(fd);
     }
 }
 
@@ -62,23 +59,18 @@ static void reset_redis_clients(void *monitor)
     release_connections(monitor, false);
 }
 
-/*
- * Resets HAProxy's connections on the removed address. The connections belong to HAProxy's workers,
- * including those from before a reload.
- */
-static void reset_haproxy_clients(void *data)
+static void retain_if_affected(void *data, struct tcp_connection *connection)
 {
-    const struct address_monitor *monitor = data;
-    const struct ocf_context haproxy = {.run_dir = monitor->watch->haproxy_run_dir};
-    pid_t workers[HAPROXY_WORKERS_MAX];
-    struct proc_id master;
+    struct address_monitor *monitor = data;
 
-    if (!haproxy.run_dir || server_recorded(&haproxy, &master) != PROC_ALIVE)
+    if (!str_eq(connection->local_host, monitor->removed))
         return;
-    if (address_is_local(monitor->removed))
+    if (monitor->retained_count == RETAINED_MAX) {
+        connection_abort(connection->fd);
         return;
-    for (size_t i = proc_children(master.pid, workers, ARRAY_SIZE(workers)); i-- > 0;)
-        (void)connections_duplicate(workers[i], monitor->removed, NULL, 0);
+    }
+    monitor->retained[monitor->retained_count++] = connection->fd;
+    connection->fd = -1;
 }
 
 /* Starts connecting to the local address of a socket. Errors show up when the result is polled. */
@@ -100,14 +92,9 @@ static void on_address_removed(struct address_monitor *monitor, const char *addr
 
     /* Only one address is tracked at a time, so finish with the previous one. */
     reset_redis_clients(monitor);
-    if (loop_timer_is_running(monitor->haproxy_timer))
-        reset_haproxy_clients(monitor);
-
-    loop_timer_start(monitor->haproxy_timer, TAKEOVER_TIMEOUT_MS);
     snprintf(monitor->removed, sizeof(monitor->removed), "%s", address);
     if (server)
-        monitor->retained_count =
-            connections_duplicate(server, address, monitor->retained, RETAINED_MAX);
+        connections_visit(server, retain_if_affected, monitor);
     if (monitor->retained_count == 0)
         return;
     monitor->takeover_fd = connect_to_address_of(monitor->retained[0]);
@@ -116,44 +103,21 @@ static void on_address_removed(struct address_monitor *monitor, const char *addr
     loop_timer_start(monitor->takeover_timer, TAKEOVER_TIMEOUT_MS);
 }
 
-/*
- * Extracts the address from a netlink message. On a point-to-point interface, IFA_ADDRESS is the
- * peer's address and IFA_LOCAL the local one.
- */
-static void parse_address(const struct nlmsghdr *message, char address[INET6_ADDRSTRLEN])
+static void on_address_event(void *data, const char *address, bool is_removed)
 {
-    const struct ifaddrmsg *header = NLMSG_DATA(message);
-    int left = (int)IFA_PAYLOAD(message);
+    struct address_monitor *monitor = data;
 
-    *address = '\0';
-    for (const struct rtattr *attr = IFA_RTA(header); RTA_OK(attr, left);
-         attr = RTA_NEXT(attr, left)) {
-        bool is_fallback = attr->rta_type == IFA_ADDRESS && !*address;
-
-        if (attr->rta_type == IFA_LOCAL || is_fallback)
-            inet_ntop(header->ifa_family, RTA_DATA(attr), address, INET6_ADDRSTRLEN);
-    }
+    if (is_removed)
+        on_address_removed(monitor, address);
+    else if (str_eq(address, monitor->removed))
+        release_connections(monitor, true);
 }
 
 static void on_netlink_readable(void *data)
 {
     struct address_monitor *monitor = data;
-    _Alignas(struct nlmsghdr) char bytes[16384];
-    ssize_t length = recv(monitor->netlink_fd, bytes, sizeof(bytes), 0);
-    ssize_t left = length < 0 ? 0 : length; /* An error means that messages were dropped. */
 
-    for (const struct nlmsghdr *message = (const struct nlmsghdr *)bytes; NLMSG_OK(message, left);
-         message = NLMSG_NEXT(message, left)) {
-        char address[INET6_ADDRSTRLEN];
-
-        if (message->nlmsg_type != RTM_DELADDR && message->nlmsg_type != RTM_NEWADDR)
-            continue;
-        parse_address(message, address);
-        if (message->nlmsg_type == RTM_DELADDR)
-            on_address_removed(monitor, address);
-        else if (str_eq(address, monitor->removed))
-            release_connections(monitor, true);
-    }
+    address_events_read(monitor->netlink_fd, on_address_event, monitor);
     monitor->on_change(monitor->data);
 }
 
@@ -166,7 +130,6 @@ int address_monitor_open(struct watch *watch, loop_fn on_change, void *data,
     monitor->watch = watch;
     monitor->on_change = on_change;
     monitor->data = data;
-    monitor->haproxy_timer = loop_timer_new(watch->loop, reset_haproxy_clients, monitor);
     monitor->takeover_timer = loop_timer_new(watch->loop, reset_redis_clients, monitor);
     monitor->netlink_fd = address_events_open();
     if (monitor->netlink_fd < 0)
@@ -181,7 +144,6 @@ void address_monitor_close(struct address_monitor *monitor)
         return;
     reset_redis_clients(monitor);
     loop_timer_free(monitor->takeover_timer);
-    loop_timer_free(monitor->haproxy_timer);
     loop_watch_free(monitor->netlink_watch);
     if (monitor->netlink_fd >= 0)
         close(monitor->netlink_fd);

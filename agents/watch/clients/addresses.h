@@ -1,15 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Monitors this node's IP addresses and links through rtnetlink(7). When an address is removed, it
- * resets the client connections to Redis and HAProxy that used that address.
+ * resets the client connections to Redis that used that address.
  */
 #ifndef RHA_WATCH_CLIENTS_ADDRESSES_H
 #define RHA_WATCH_CLIENTS_ADDRESSES_H
 
 #include "watch/core/watch.h"
-
-/* The highest number of HAProxy workers that are considered, including those before a reload. */
-#define HAPROXY_WORKERS_MAX 256
 
 /*
  * Calls `on_change(data)` whenever an address has been added or removed, or a link has changed.

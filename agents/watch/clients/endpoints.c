@@ -10,7 +10,6 @@
 #include "config.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
-#include "watch/clients/addresses.h"
 #include <errno.h>
 #include <glob.h>
 #include <string.h>

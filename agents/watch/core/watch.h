@@ -73,6 +73,7 @@ struct watch {
     struct endpoint_probes *endpoint_probes;
     struct path_prober *path_prober;
     struct verdict_publisher *verdict_publisher;
+    struct lost_nodes *lost_nodes;
     struct snapshots *snapshots;
     struct comparison *comparison;
     struct poller *poller;

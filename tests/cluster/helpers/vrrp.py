@@ -28,8 +28,8 @@ def address_stays(cluster):
 
 
 @contextmanager
-def idle_subscriber(cluster):
-    """Asserts that a subscriber is reset. It sends nothing, not even TCP keepalives."""
+def idle_subscriber(cluster, is_drained=False):
+    """Asserts that a subscriber is reset, or closed in order if it is drained. It sends nothing, not even TCP keepalives."""
     script = ("import socket\n"
               f"s = socket.create_connection(('{cluster.example.vip}', 6379), 120)\n"
               f"s.sendall(b'AUTH {cluster.example.password}\\r\\nSUBSCRIBE idle\\r\\n')\n"
@@ -41,4 +41,5 @@ def idle_subscriber(cluster):
         yield lambda: cluster.wait(lambda: client.poll() is not None, 10, "the subscriber is disconnected", every=0.01)
     finally:
         client.kill()
-    assert "ConnectionResetError" in client.communicate()[1]
+    errors = client.communicate()[1]
+    assert client.returncode == 0 if is_drained else "ConnectionResetError" in errors

@@ -3,31 +3,11 @@
 
 import pytest
 
-from cluster.helpers.faults import is_unclean, node_lost
 from cluster.helpers.role_change_clients import Clients, idle
-from cluster.helpers.vrrp import wait_moved
 
 pytestmark = pytest.mark.release
 
-QUEUE, WORKERS, JOBS = "transparency:jobs", 4, 20
 TWELVE_SECONDS = "local last = redis.call('TIME')[1] + 12 repeat until redis.call('TIME')[1] + 0 > last"
-
-
-@pytest.mark.xfail(strict=True, raises=AssertionError,
-                   reason="R2: the connections of a lost HAProxy stay blocked on the primary, and consume later jobs")
-def test_no_job_goes_to_the_workers_of_a_lost_haproxy(cluster):
-    holder = cluster.vip_node()
-    if cluster.promoted() == holder:
-        cluster.node(holder).run("redis-ha switchover", timeout=90)
-    primary = cluster.wait_healthy()
-    with Clients(cluster) as clients:
-        for _ in range(WORKERS):
-            clients.blocked(clients.vip, primary, "BLPOP", QUEUE, 0)
-        with node_lost(cluster, holder, fails=True):
-            wait_moved(cluster, holder)
-            cluster.wait(lambda: is_unclean(cluster, holder), 60, f"Pacemaker has noticed the loss of {holder}")
-            cluster.via_vip("RPUSH", QUEUE, *range(JOBS))
-            assert int(cluster.via_vip("LLEN", QUEUE)) == JOBS
 
 
 @pytest.mark.xfail(strict=True, raises=AssertionError,

@@ -149,9 +149,9 @@ def test_documented_move(vrrp):
     vrrp.move_vip_to("n1")
     proxies = vrrp.processes("n1", "haproxy")
     ban, clear = commands(GUIDE, "Move a VRRP address")
-    with idle_subscriber(vrrp) as wait_reset:
+    with idle_subscriber(vrrp, is_drained=True) as wait_closed:
         vrrp.node("n2").run(ban, timeout=90)
-        wait_reset()
+        wait_closed()
     wait_finding(vrrp, "n2", "vrrp-not-ready")
     with address_stays(vrrp) as holder:
         vrrp.node("n2").run(clear)

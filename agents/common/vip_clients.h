@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Drains the clients that are connected to this node's HAProxy through a virtual IP that moves.
+ * Addresses are numeric. docs/dev/vrrp.md gives the reasons for the design.
+ */
+#ifndef RHA_COMMON_VIP_CLIENTS_H
+#define RHA_COMMON_VIP_CLIENTS_H
+
+#include "lib/base/clock.h"
+#include "lib/loop/loop.h"
+
+/* Blocks until all clients of the address are idle, but for half a second at most. */
+void vip_clients_await_lull(const char *address, struct deadline deadline);
+
+/*
+ * Ends the requests of all clients of the address. Each gets the replies that are pending, and is
+ * then closed. A blocked command is canceled. This does not block, and may be repeated.
+ */
+void vip_clients_drain(const char *address);
+
+/* Drains the clients of every address that is removed from this node, until the process exits. */
+void vip_clients_monitor(struct loop *loop);
+
+#endif

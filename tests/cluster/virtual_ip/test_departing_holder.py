@@ -1,0 +1,172 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""No job goes to a worker whose connection has ended with the move or the loss of the virtual IP.
+
+The holder is never the primary here, because a change of the primary closes all clients by itself.
+"""
+
+import re
+import subprocess
+import time
+from contextlib import contextmanager
+
+import pytest
+
+from cluster.helpers.faults import is_unclean, node_lost
+from cluster.helpers.role_change_clients import Clients, idle, late_reader
+from cluster.helpers.vrrp import wait_moved
+
+pytestmark = pytest.mark.release
+all_profiles = pytest.mark.profiles("fast", "standard", "durable")
+
+QUEUE, WORKERS, JOBS = "departure:jobs", 4, 20
+
+# This submits the jobs as soon as another node has the address. It runs on the holder, so that it
+# sees the address leave.
+PRODUCER = """
+echo ready
+while ip -oneline address show to {vip} | grep -q .; do sleep 0.02; done
+until timeout 0.2 redis-cli -e -h {vip} -p {port} PING >/dev/null 2>&1; do sleep 0.02; done
+redis-cli -e -h {vip} -p {port} RPUSH {queue} $(seq {jobs})
+"""
+
+
+@pytest.fixture
+def roles(cluster):
+    """The holder and the primary, which are different nodes."""
+    holder = cluster.vip_node()
+    if cluster.promoted() == holder:
+        cluster.node(holder).run("redis-ha switchover", timeout=90)
+    primary = cluster.wait_healthy()
+    cluster.settle()
+    cluster.redis(primary, "DEL", QUEUE)
+    return holder, primary
+
+
+@pytest.fixture
+def clients(cluster):
+    with Clients(cluster) as result:
+        yield result
+
+
+def start_workers(clients, primary):
+    return [clients.blocked(clients.vip, primary, "BLPOP", QUEUE, 0) for _ in range(WORKERS)]
+
+
+def connections(cluster, name, text):
+    return [line for line in cluster.redis(name, "CLIENT", "LIST").splitlines() if text in line]
+
+
+@all_profiles
+@pytest.mark.parametrize("way", ["standby", "ban"])
+def test_a_planned_move_closes_the_workers_before_the_next_job(cluster, roles, clients, way):
+    holder, primary = roles
+    resource = "floating-ip-clone" if cluster.uses_vrrp() else "floating-ip"
+    leave, undo = {"standby": (("node", "standby", holder), ("node", "unstandby", holder)),
+                   "ban": (("resource", "ban", resource, holder), ("resource", "clear", resource))}[way]
+    workers = start_workers(clients, primary)
+    script = PRODUCER.format(vip=cluster.example.vip, port=cluster.writes_port, queue=QUEUE, jobs=JOBS)
+    producer = cluster.node(holder).popen(["timeout", "120", "bash", "-c", script], text=True, stdout=subprocess.PIPE,
+                                          env={"REDISCLI_AUTH": cluster.password})
+    assert producer.stdout.readline() == "ready\n"
+    cluster.pcs(*leave)
+    assert producer.communicate()[0] == f"{JOBS}\n"
+    assert int(cluster.redis(primary, "LLEN", QUEUE)) == JOBS
+    assert [worker.outcome() for worker in workers] == ["closed"] * WORKERS
+    cluster.settle()
+    cluster.pcs(*undo)
+
+
+@contextmanager
+def powered_off(cluster, name):
+    with node_lost(cluster, name, fails=cluster.profile != "standard"):  # That profile waits for fencing.
+        yield
+
+
+@contextmanager
+def unreachable(cluster, name, begin):
+    """Begins a fault that leaves the node running. It ends with a reboot by the fence device."""
+    node, old_pid = cluster.node(name), cluster.node(name).pid
+    cluster.lab.set_fencing(delay=5)
+    begin(node)
+    yield
+    cluster.wait(lambda: node.pid not in (None, old_pid), 90, f"{name} was fenced and is booting")
+    cluster.lab.set_fencing()
+    cluster.lab.heal()
+    cluster.lab.wait_online()
+
+
+def frozen(cluster, name):
+    return unreachable(cluster, name, lambda node: node.freeze())
+
+
+def partitioned(cluster, name):
+    return unreachable(cluster, name, lambda node: node.cut())
+
+
+@all_profiles
+@pytest.mark.parametrize("fault", [powered_off, frozen, partitioned])
+def test_no_job_goes_to_the_workers_of_a_lost_haproxy(cluster, roles, clients, fault):
+    """The jobs are submitted when another node has the address. Subscribers on a replica are closed too."""
+    holder, primary = roles
+    (replica,) = set(cluster.replicas()) - {holder}
+    start_workers(clients, primary)
+    for _ in range(2):  # The read port balances them between the replicas.
+        clients.start(late_reader, (cluster.example.vip, cluster.reads_port), "SUBSCRIBE", "departure")
+    cluster.wait(lambda: connections(cluster, replica, " cmd=subscribe "), 30, f"a subscriber is on {replica}")
+    with fault(cluster, holder):
+        survivors = [cluster.node(name) for name in (primary, replica)]
+        cluster.wait(lambda: any(node.output(["ip", "-oneline", "address", "show", "to", cluster.example.vip])
+                                 for node in survivors), 60, "another node has the virtual IP", every=0.01)
+        cluster.via_vip_retrying("PING")
+        cluster.via_vip("RPUSH", QUEUE, *range(JOBS))
+        assert int(cluster.via_vip("LLEN", QUEUE)) == JOBS
+        assert cluster.redis(replica, "PUBSUB", "NUMSUB", "departure").split() == ["departure", "0"]
+
+
+def test_no_job_goes_to_the_workers_of_a_holder_that_cannot_reach_the_primary(cluster, roles, clients):
+    """The node stays in the cluster."""
+    holder, primary = roles
+    start_workers(clients, primary)
+    cluster.node(holder).drop(cluster.redis_port)
+    wait_moved(cluster, holder)
+    cluster.via_vip_retrying("PING")
+    cluster.via_vip("RPUSH", QUEUE, *range(JOBS))
+    assert int(cluster.via_vip("LLEN", QUEUE)) == JOBS
+    cluster.lab.clear()
+
+
+def test_replication_and_sentinel_of_a_lost_node_are_spared(cluster, roles, clients):
+    holder, primary = roles
+    address = f" addr={cluster.node(holder).address}:"
+
+    def spared():
+        return {line.split()[0] for line in connections(cluster, primary, address) if re.search(" flags=S| name=sentinel-", line)}
+    start_workers(clients, primary)
+    before = spared()
+    assert len(before) > 1
+    with powered_off(cluster, holder):
+        cluster.wait(lambda: not connections(cluster, primary, " cmd=blpop "), 30, "the workers are closed", every=0.01)
+        assert spared() == before
+        cluster.wait(lambda: is_unclean(cluster, holder), 60, f"Pacemaker has noticed the loss of {holder}")
+
+
+@pytest.mark.profiles("standard")
+def test_a_pause_that_moves_nothing_closes_no_connection(cluster, roles, clients):
+    holder, primary = roles
+    client = clients.start(idle, clients.vip, "PING")
+    node = cluster.node(holder)
+    node.freeze()
+    time.sleep(1)  # This is the fault. It is longer than VRRP would wait, and shorter than the token.
+    node.thaw()
+    assert (cluster.wait_healthy(), cluster.vip_node(), client.outcome()) == (primary, holder, "PONG")
+
+
+def test_haproxy_probes_an_idle_client_as_soon_as_redis_would(cluster, clients):
+    """`ss` shows the time until the next probe, such as 59sec or 119min."""
+    client = clients.start(idle, clients.vip, "PING")
+    holder = cluster.node(cluster.vip_node())
+    command = ["ss", "--no-header", "--tcp", "--options", "dst", cluster.lab.client.address]
+    timer = cluster.wait(lambda: re.search(r"timer:\(keepalive,([^,]*)", holder.output(command)), 30, "a probe is scheduled")
+    assert cluster.redis(cluster.promoted(), "CONFIG", "GET", "tcp-keepalive").split()[1] == "60"
+    assert timer[1] == "1min" or "min" not in timer[1]
+    assert client.outcome() == "PONG"
