@@ -8,7 +8,7 @@ import subprocess
 import threading
 import time
 from contextlib import suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from urllib.parse import quote
 
@@ -19,7 +19,7 @@ PYTHON = "/usr/bin/python3"
 RESTART_DELAY = 0.1  # Seconds, as systemd's default
 VIRTUAL_IP, SENTINEL = "Connect through the virtual IP", "Connect through Sentinel"
 SUFFIXES = {"python": "py", "ruby": "rb", "js": "js", "php": "php"}
-TIMEOUTS = re.compile(r"^(?:#|//) Timeouts.*?\n\n", re.M | re.S)  # A paragraph of a snippet
+ADDED_SETTINGS = re.compile(r"^(?:#|//) (?:Timeouts|Retries).*?\n\n", re.M | re.S)  # A paragraph of a snippet
 LOGGED_EXCEPTION = re.compile(r"^(?:redis|kombu)\.exceptions\.(\w+: .*)|(Could not connect to Redis instance: .*)")
 
 
@@ -51,6 +51,14 @@ APPLICATIONS = (
 )
 
 
+def applications_with(python):
+    """Returns all applications. With another interpreter, those in Python also run with its libraries."""
+    others = [replace(each, name=f"{each.name} current",
+                      commands={role: [python, *argv[1:]] for role, argv in each.commands.items()})
+              for each in APPLICATIONS if python and each.commands["worker"][0] == PYTHON]
+    return (*APPLICATIONS, *others)
+
+
 @dataclass(frozen=True)
 class Endpoint:
     """How the applications reach Redis."""
@@ -59,14 +67,14 @@ class Endpoint:
     vip: str
     nodes: tuple  # The addresses of the three nodes
     password: str
-    has_timeouts: bool = False  # Whether to keep the timeouts that the documentation adds
+    is_documented: bool = False  # Whether to keep the timeouts and retries that the documentation adds
 
     def write_settings(self, page, directory):
         """Writes the snippet of a page to settings.EXT, with the addresses and password of the lab."""
         text = (TOP / f"docs/frameworks/{page}.md").read_text()
         language, snippet = re.search(rf"^## {self.heading}\n.*?^```(\w+)\n(.*?)^```$", text, re.M | re.S).groups()
-        if not self.has_timeouts:
-            snippet = TIMEOUTS.sub("", snippet + "\n")
+        if not self.is_documented:
+            snippet = ADDED_SETTINGS.sub("", snippet + "\n")
         for number, address in enumerate((self.vip, *self.nodes)):
             snippet = snippet.replace(f"192.0.2.1{number}", address)
         snippet = re.sub(r"(?<=[:=])PASSWORD", quote(self.password, safe=""), snippet)  # In a URL

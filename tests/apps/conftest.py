@@ -20,6 +20,10 @@ __all__ = ["pytest_terminal_summary", "report_figure"]
 INSTALL_DIR = os.environ.get("RHA_INSTALL_DIR", TOP / "build/root")
 
 
+def pytest_addoption(parser):
+    parser.addoption("--python", help="an interpreter that has the current redis-py, RQ and Celery")
+
+
 def pytest_collection_modifyitems(items):
     """Runs the tests with their own lab first, so that one lab runs at a time."""
     items.sort(key=lambda item: "_deployed" in item.fixturenames)

@@ -4,12 +4,14 @@
 Each event method returns once the system has a primary again. recover() then makes it healthy.
 """
 
+import time
 from contextlib import contextmanager
 
 from bench.infrastructure import Infrastructure
 from bench.standalone import Standalone
 from bench.with_address import Readme
 from cluster.helpers.harness import CRASH_HISTORY
+from cluster.helpers.vrrp import wait_moved
 
 from .applications import SENTINEL, VIRTUAL_IP, Endpoint
 
@@ -31,12 +33,39 @@ class VirtualIp(Readme):
         self.lab.node("n1").run(["redis-ha", "restart"], timeout=300)
 
     def lose_node(self):
-        """Powers off the primary's node. It stays off, because a rebooted node resets connections."""
-        old = self.lab.node(self.primary())
-        old.run(["crm_attribute", "--name", "stonith-action", "--update", "off"])
+        old = self.primary()
+        self._power_off(old)
+        self.cluster.wait_promoted_elsewhere(old, 90)
+
+    def is_primary_on_holder(self):
+        return self.primary() == self.cluster.vip_node()
+
+    def move_address(self):
+        """Puts the holder into standby, as before a reboot."""
+        old = self.cluster.vip_node()
+        self.cluster.node(old).run(["crm_standby", "--node", old, "--update", "on"])
+        wait_moved(self.cluster, old)
         self.cluster.settle()
-        old.power_off()
-        self.cluster.wait_promoted_elsewhere(old.name, 90)
+        self.cluster.node(old).run(["crm_standby", "--node", old, "--delete"])
+
+    def lose_holder(self):
+        """Returns the time at which the holder was off."""
+        old = self.cluster.vip_node()
+        self._power_off(old)
+        lost_at = time.time()
+        wait_moved(self.cluster, old)
+        self.lab.wait(lambda: self._is_fenced(old), 90, f"{old} has been fenced")
+        return lost_at
+
+    def _is_fenced(self, name):
+        state = self.cluster.crm_mon().find(f"nodes/node[@name='{name}']")
+        return state.get("online") == state.get("unclean") == "false"
+
+    def _power_off(self, name):
+        """The node stays off, because a rebooted node resets connections."""
+        self.lab.node(name).run(["crm_attribute", "--name", "stonith-action", "--update", "off"])
+        self.cluster.settle()
+        self.lab.node(name).power_off()
 
     def recover(self):
         """Prepares for the next event. Without a cleanup, crashes would reach `migration-threshold`."""
@@ -54,6 +83,11 @@ class VirtualIp(Readme):
 class Durable(VirtualIp):
     name, title = "synchronous", "Virtual IP in synchronous mode"
     profile = "durable"
+
+
+class Standard(VirtualIp):
+    name, title = "ipaddr2", "Virtual IP with IPaddr2"
+    profile = "standard"
 
 
 class OurSentinel(VirtualIp):
@@ -112,7 +146,7 @@ class PlainSentinel(Standalone):
         self._wait_healthy()
 
 
-SYSTEMS = {kind.name: kind for kind in (VirtualIp, Durable, OurSentinel, PlainSentinel)}
+SYSTEMS = {kind.name: kind for kind in (VirtualIp, Durable, Standard, OurSentinel, PlainSentinel)}
 
 
 @contextmanager
@@ -124,6 +158,6 @@ def deployed(kind, install_dir, evidence, infrastructure=Infrastructure()):
         yield system
 
 
-def endpoint_of(system, has_timeouts=False, heading=None):
+def endpoint_of(system, is_documented=False, heading=None):
     return Endpoint(heading or system.heading, system.example.vip, tuple(node.address for node in system.lab.nodes),
-                    system.example.password, has_timeouts)
+                    system.example.password, is_documented)

@@ -5,8 +5,8 @@ import re
 
 import pytest
 
-from apps.applications import APPLICATIONS, SENTINEL, VIRTUAL_IP
-from apps.campaign import PLANNED, Campaign, table, total
+from apps.applications import APPLICATIONS, SENTINEL, VIRTUAL_IP, applications_with
+from apps.campaign import PLANNED, Campaign, missed_address_targets, table, total
 from apps.systems import endpoint_of
 
 # These give up when a connection is closed, also under plain Sentinel (see docs/dev/applications.md).
@@ -18,8 +18,8 @@ DROPPED_TASK = re.compile(r'kombu/transport/redis.py", line \d+, in append')
 DROPPED_JOB = re.compile(r'rq/worker.py", line \d+, in prepare_job_execution')
 
 
-def run(system, endpoint, directory, events):
-    with Campaign(system, endpoint, directory) as campaign:
+def run(system, endpoint, directory, events, applications=APPLICATIONS):
+    with Campaign(system, endpoint, directory, applications) as campaign:
         for event in events:
             campaign.run(event)
         rows = campaign.results()
@@ -73,6 +73,13 @@ def test_default_settings_survive_through_the_virtual_ip(readme_system, tmp_path
 
 
 @pytest.mark.release
+def test_documented_settings_survive_moves_and_the_loss_of_the_holder(readme_system, pytestconfig, tmp_path):
+    rows = run(readme_system, endpoint_of(readme_system, is_documented=True), tmp_path, ["move", "move", "holder-loss"],
+               applications_with(pytestconfig.getoption("--python")))
+    assert list(missed_address_targets(rows)) == []
+
+
+@pytest.mark.release
 def test_default_settings_survive_through_sentinel(system, tmp_path):
     """Work resumes after a switchover and a crash, and no client receives UNBLOCKED."""
     rows = run(system, endpoint_of(system, heading=SENTINEL), tmp_path, ["switchover", "crash"])
@@ -85,7 +92,7 @@ def test_documented_timeouts_cure_the_hang_of_sentinel_clients_after_a_lost_node
     timeouts of docs/frameworks resume.
     """
     defaults = endpoint_of(system, heading=SENTINEL)
-    documented = endpoint_of(system, heading=SENTINEL, has_timeouts=True)
+    documented = endpoint_of(system, heading=SENTINEL, is_documented=True)
     hangs = {}
     for name, endpoint in (("defaults", defaults), ("documented", documented)):
         system.cluster.via_vip_retrying("FLUSHALL")

@@ -3,10 +3,11 @@
 
 from celery import Celery
 
-from records import produce, record
+from records import NAME, produce, record
 
 app = Celery("celery_app")
 app.config_from_object("settings")
+app.conf.update(task_default_queue=NAME, control_exchange=NAME)
 
 
 @app.task(name="work")

@@ -3,13 +3,13 @@
 
 import sys
 
-from records import produce, record
+from records import NAME, produce, record
 from settings import connection
 
 if sys.argv[1] == "worker":
     subscription = connection.pubsub(ignore_subscribe_messages=True)
-    subscription.subscribe("redis-py")
+    subscription.subscribe(NAME)
     for message in subscription.listen():
         record("done", message["data"].decode())
 else:
-    produce(lambda job: connection.publish("redis-py", job))
+    produce(lambda job: connection.publish(NAME, job))

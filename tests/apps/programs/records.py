@@ -6,6 +6,7 @@ import os
 import time
 
 INTERVAL = 0.2  # Seconds between jobs
+NAME = os.path.basename(os.getcwd())  # This keeps the queues of two versions of an application apart.
 
 
 def record(kind, value):

@@ -5,10 +5,10 @@ import sys
 
 from rq import Queue, Worker
 
-from records import produce
+from records import NAME, produce
 from settings import connection
 
-queue = Queue(connection=connection)
+queue = Queue(NAME, connection=connection)
 if sys.argv[1] == "worker":
     Worker([queue], connection=connection).work()
 else:

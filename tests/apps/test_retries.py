@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The documented settings of redis-py and RQ repeat a command whose connection is closed."""
+
+import pytest
+
+from apps.applications import PROGRAMS, PYTHON, VIRTUAL_IP
+from apps.systems import endpoint_of
+
+
+def survivors(system, directory, python, page, is_documented):
+    endpoint_of(system, is_documented, VIRTUAL_IP).write_settings(page, directory)
+    primary = system.lab.node(system.primary()).address
+    return system.lab.client.output([python, "-B", PROGRAMS / "retries.py", primary],
+                                    env={"PYTHONPATH": str(directory), "REDISCLI_AUTH": system.example.password}).split()
+
+
+@pytest.mark.release
+@pytest.mark.parametrize("page", ["redis-py", "rq"])
+def test_documented_settings_retry(system, pytestconfig, tmp_path, page):
+    """Debian 12's redis-py never repeats a pipeline."""
+    current = pytestconfig.getoption("--python")
+    assert survivors(system, tmp_path, current or PYTHON, page, is_documented=False) == []
+    assert "command" in survivors(system, tmp_path, PYTHON, page, is_documented=True)
+    if current:
+        assert survivors(system, tmp_path, current, page, is_documented=True) == ["command", "pipeline"]
