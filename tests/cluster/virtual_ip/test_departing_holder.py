@@ -78,8 +78,11 @@ def test_a_planned_move_closes_the_workers_before_the_next_job(cluster, roles, c
 
 @contextmanager
 def powered_off(cluster, name):
-    with node_lost(cluster, name, fails=cluster.profile != "standard"):  # That profile waits for fencing.
+    """Fencing fails until Pacemaker has noticed the loss, unless the profile has to wait for it."""
+    needs_fencing = cluster.profile == "standard"
+    with node_lost(cluster, name, fails=not needs_fencing):
         yield
+        cluster.wait(lambda: needs_fencing or is_unclean(cluster, name), 60, f"Pacemaker has noticed the loss of {name}")
 
 
 @contextmanager
@@ -147,7 +150,6 @@ def test_replication_and_sentinel_of_a_lost_node_are_spared(cluster, roles, clie
     with powered_off(cluster, holder):
         cluster.wait(lambda: not connections(cluster, primary, " cmd=blpop "), 30, "the workers are closed", every=0.01)
         assert spared() == before
-        cluster.wait(lambda: is_unclean(cluster, holder), 60, f"Pacemaker has noticed the loss of {holder}")
 
 
 @pytest.mark.profiles("standard")
