@@ -191,9 +191,9 @@ static bool is_losing_vip(const struct protocol *p, const struct protocol_member
 
 static bool has_withdrawn(const struct peer *peer, const struct protocol_member *m)
 {
-    bool is_cut_off = m->last.reachability.unfit & PATH_BIT(PATH_TO_PRIMARY);
+    bool misses_primary = m->last.reachability.unfit & PATH_BIT(PATH_TO_PRIMARY);
 
-    return peer->was_holder && !is_holder(m) && is_cut_off;
+    return peer->was_holder && !is_holder(m) && misses_primary;
 }
 
 /* ---- All nodes ---- */
