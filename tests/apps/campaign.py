@@ -83,7 +83,8 @@ class Campaign:
         end = self.events[-1].end
 
         def is_settled(each):
-            is_overdue = time.time() > end + each.application.redelivery_s
+            # A job that is still queued behind a slow worker is not lost.
+            is_overdue = time.time() > end + each.application.redelivery_s and each.has_worked_since(end)
             return is_overdue or set(each.values("accepted", until=end)) <= set(each.values("done"))
         _remaining(self.running, is_settled, START_WITHIN)
         return [tally(each, event) for event in self.events for each in self.running]
