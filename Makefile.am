@@ -278,20 +278,20 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/sentinel/server.c \
 	agents/sentinel/settings.c \
 	agents/sentinel/view.c \
-	agents/haproxy/certificates.c \
-	agents/haproxy/configuration.c \
+	agents/haproxy/agent/certificates.c \
+	agents/haproxy/server/configuration.c \
 	agents/haproxy/updater.c \
 	agents/haproxy/haproxy.h \
-	agents/haproxy/params.c \
-	agents/haproxy/ports.c \
+	agents/haproxy/server/params.c \
+	agents/haproxy/server/ports.c \
 	agents/haproxy/primaries.c \
 	agents/haproxy/redirects.c \
 	agents/haproxy/route.c \
-	agents/haproxy/sections.c \
-	agents/haproxy/server.c \
+	agents/haproxy/server/sections.c \
+	agents/haproxy/server/server.c \
 	agents/haproxy/startup.c \
-	agents/haproxy/stats.c \
-	agents/haproxy/status.c
+	agents/haproxy/server/stats.c \
+	agents/haproxy/server/status.c
 
 ocf_PROGRAMS = agents/haproxy/haproxy agents/redis/redis agents/sentinel/sentinel agents/vrrp/vrrp
 sbin_PROGRAMS = agents/cli/redis-ha
@@ -338,12 +338,13 @@ agents_cli_redis_selfcheck_SOURCES = agents/cli/redis-selfcheck.c \
 	agents/cli/support/dump.c agents/cli/support/progress.c agents/cli/support/scratch.c \
 	agents/cli/support/startable.c agents/cli/support/watch.c
 agents_gate_redis_gate_SOURCES = agents/gate/main.c
-agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch.c
+agents_haproxy_haproxy_SOURCES = agents/haproxy/agent/main.c
+agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch/main.c
 agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
 agents_vrrp_vrrp_watch_SOURCES = agents/vrrp/watch.c
 agents_watch_redis_watch_SOURCES = agents/watch/main.c
 
-dist_pkgdata_DATA = lib/ocf/resource-agent.dtd agents/cli/sos/redis_ha.py agents/haproxy/hold.lua
+dist_pkgdata_DATA = lib/ocf/resource-agent.dtd agents/cli/sos/redis_ha.py agents/haproxy/server/hold.lua
 # The templates of `redis-ha setup`.
 templatedir = $(pkgdatadir)/templates
 dist_template_DATA = agents/cli/templates/auth.tmpl \
