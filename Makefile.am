@@ -106,6 +106,7 @@ protocol_sources = \
 	agents/protocol/policy/reconfiguration.c \
 	agents/protocol/policy/rejected_writes.c \
 	agents/protocol/policy/auto_switchover.c \
+	agents/protocol/policy/route.c \
 	agents/protocol/policy/score.c \
 	agents/protocol/policy/state_message.c
 
@@ -166,11 +167,9 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/findings/table.c \
 	agents/findings/template.c \
 	agents/common/address.c agents/common/address.h \
-	agents/common/blocked.c agents/common/blocked.h \
-	agents/common/drain_messages.h \
 	agents/common/helper.c agents/common/helper.h \
 	agents/common/helper_main.c \
-	agents/common/announcement.c agents/common/announcement.h \
+	agents/common/route.c agents/common/route.h \
 	agents/common/state_file.c agents/common/state_file.h \
 	agents/common/process.c agents/common/process.h \
 	agents/common/relay.c agents/common/relay.h \
@@ -252,9 +251,8 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/watch/pacemaker/failure.c agents/watch/pacemaker/failure.h \
 	agents/watch/pacemaker/fencing.c agents/watch/pacemaker/fencing.h \
 	agents/watch/pacemaker/markers.c agents/watch/pacemaker/markers.h \
-	agents/watch/routing/announcements.c agents/watch/routing/announcements.h \
+	agents/watch/routing/publisher.c agents/watch/routing/publisher.h \
 	agents/watch/routing/drain.c agents/watch/routing/drain.h \
-	agents/watch/routing/haproxy_fallback.c agents/watch/routing/haproxy_fallback.h \
 	agents/watch/server/commands.c agents/watch/server/commands.h \
 	agents/watch/server/process.c agents/watch/server/process.h \
 	agents/watch/server/witness.c agents/watch/server/witness.h \
@@ -278,20 +276,23 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/sentinel/server.c \
 	agents/sentinel/settings.c \
 	agents/sentinel/view.c \
-	agents/haproxy/agent/certificates.c \
-	agents/haproxy/server/configuration.c \
-	agents/haproxy/updater.c \
-	agents/haproxy/haproxy.h \
-	agents/haproxy/server/params.c \
-	agents/haproxy/server/ports.c \
-	agents/haproxy/primaries.c \
-	agents/haproxy/redirects.c \
-	agents/haproxy/route.c \
-	agents/haproxy/server/sections.c \
-	agents/haproxy/server/server.c \
-	agents/haproxy/startup.c \
-	agents/haproxy/server/stats.c \
-	agents/haproxy/server/status.c
+	agents/haproxy/server/backends.c agents/haproxy/server/backends.h \
+	agents/haproxy/server/bypass.c agents/haproxy/server/bypass.h \
+	agents/haproxy/server/certificates.c agents/haproxy/server/certificates.h \
+	agents/haproxy/server/configuration.c agents/haproxy/server/configuration.h \
+	agents/haproxy/server/lifecycle.c agents/haproxy/server/lifecycle.h \
+	agents/haproxy/server/params.c agents/haproxy/server/params.h \
+	agents/haproxy/server/ports.c agents/haproxy/server/ports.h \
+	agents/haproxy/server/sections.c agents/haproxy/server/sections.h \
+	agents/haproxy/server/server.c agents/haproxy/server/server.h \
+	agents/haproxy/server/stats.c agents/haproxy/server/stats.h \
+	agents/haproxy/server/status.c agents/haproxy/server/status.h \
+	agents/haproxy/watch/diagnostics.c agents/haproxy/watch/diagnostics.h \
+	agents/haproxy/watch/own_backends.c agents/haproxy/watch/own_backends.h \
+	agents/haproxy/watch/plan.c agents/haproxy/watch/plan.h \
+	agents/haproxy/watch/receiver.c agents/haproxy/watch/receiver.h \
+	agents/haproxy/watch/sessions.c agents/haproxy/watch/sessions.h \
+	agents/haproxy/watch/writer.c agents/haproxy/watch/writer.h
 
 ocf_PROGRAMS = agents/haproxy/haproxy agents/redis/redis agents/sentinel/sentinel agents/vrrp/vrrp
 sbin_PROGRAMS = agents/cli/redis-ha
@@ -390,16 +391,17 @@ unit_tests = \
 	tests/unit/test_quorum \
 	tests/unit/test_compatibility \
 	tests/unit/test_haproxy_config \
-	tests/unit/test_haproxy_updater \
-	tests/unit/test_haproxy_primaries \
-	tests/unit/test_haproxy_redirects \
-	tests/unit/test_haproxy_route \
-	tests/unit/test_haproxy_sections \
+	tests/unit/test_haproxy_backends \
+	tests/unit/test_haproxy_own_backends \
+	tests/unit/test_haproxy_plan \
+	tests/unit/test_haproxy_receiver \
+	tests/unit/test_haproxy_sessions \
+	tests/unit/test_haproxy_writer \
 	tests/unit/test_haproxy_stats \
 	tests/unit/test_credentials \
 	tests/unit/test_dataset \
 	tests/unit/test_differences \
-	tests/unit/test_announcement \
+	tests/unit/test_route \
 	tests/unit/test_log \
 	tests/unit/test_loop \
 	tests/unit/test_meta \
@@ -422,6 +424,7 @@ unit_tests = \
 	tests/unit/test_redis_protocol_lease \
 	tests/unit/test_redis_protocol_lost_writes \
 	tests/unit/test_redis_protocol_network \
+	tests/unit/test_redis_protocol_route \
 	tests/unit/test_redis_protocol_switchover \
 	tests/unit/test_redis_protocol_vote \
 	tests/unit/test_redis_rank \
@@ -440,11 +443,11 @@ unit_tests = \
 	tests/unit/test_watch_commands \
 	tests/unit/test_strlist
 
-unit_headers = tests/unit/agent_call.h tests/unit/finding_scenarios.h tests/unit/heartbeat_machine.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/scratch.h tests/unit/server_run.h
+unit_headers = tests/unit/agent_call.h tests/unit/finding_scenarios.h tests/unit/haproxy_samples.h tests/unit/heartbeat_machine.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/scratch.h tests/unit/server_run.h
 
 # Each fuzz target has its own main(). `make check` runs them briefly. See docs/dev/building.md.
 fuzz_targets = tests/fuzz/fuzz_gate_relay tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_reply tests/fuzz/fuzz_haproxy_conf \
-	tests/fuzz/fuzz_log_parser tests/fuzz/fuzz_announcement tests/fuzz/fuzz_message tests/fuzz/fuzz_redis_reply \
+	tests/fuzz/fuzz_log_parser tests/fuzz/fuzz_route tests/fuzz/fuzz_message tests/fuzz/fuzz_redis_reply \
 	tests/fuzz/fuzz_redis_conf tests/fuzz/fuzz_redis_info tests/fuzz/fuzz_selfcheck tests/fuzz/fuzz_sentinel_conf \
 	tests/fuzz/fuzz_sentinel_feed tests/fuzz/fuzz_heartbeat tests/fuzz/fuzz_gate_barrier
 tests_fuzz_fuzz_data_files_SOURCES = tests/fuzz/fuzz_data_files.c tests/fuzz/replay.h
@@ -452,7 +455,7 @@ tests_fuzz_fuzz_gate_barrier_SOURCES = tests/fuzz/fuzz_gate_barrier.c tests/fuzz
 tests_fuzz_fuzz_haproxy_reply_SOURCES = tests/fuzz/fuzz_haproxy_reply.c tests/fuzz/replay.h
 tests_fuzz_fuzz_haproxy_conf_SOURCES = tests/fuzz/fuzz_haproxy_conf.c tests/fuzz/replay.h
 tests_fuzz_fuzz_log_parser_SOURCES = tests/fuzz/fuzz_log_parser.c tests/fuzz/replay.h
-tests_fuzz_fuzz_announcement_SOURCES = tests/fuzz/fuzz_announcement.c tests/fuzz/replay.h
+tests_fuzz_fuzz_route_SOURCES = tests/fuzz/fuzz_route.c tests/fuzz/replay.h
 tests_fuzz_fuzz_heartbeat_SOURCES = tests/fuzz/fuzz_heartbeat.c tests/fuzz/replay.h
 tests_fuzz_fuzz_gate_relay_SOURCES = tests/fuzz/fuzz_gate_relay.c tests/fuzz/replay.h
 tests_fuzz_fuzz_message_SOURCES = tests/fuzz/fuzz_message.c tests/fuzz/replay.h
@@ -530,7 +533,8 @@ AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 source_dirs = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/redis \
 	agents/watch agents/watch/api agents/watch/clients agents/watch/cluster agents/watch/core agents/watch/monitor \
 	agents/watch/pacemaker agents/watch/routing agents/watch/server agents/watch/gate agents/gate agents/gate/core \
-	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/sentinel agents/haproxy agents/vrrp \
+	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/sentinel agents/vrrp \
+	agents/haproxy agents/haproxy/agent agents/haproxy/server agents/haproxy/watch \
 	agents/findings agents/cli agents/cli/facts agents/cli/render agents/cli/rules agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
 EXTRA_DIST = $(unit_headers) $(source_dirs:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	.github mkdocs.yml tests/docs_site \

@@ -4,7 +4,7 @@
  */
 #include "common/relay.h"
 
-#include "common/announcement.h"
+#include "common/route.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/base/util.h"
@@ -39,7 +39,7 @@ static int open_socket(const char *path, struct sockaddr_un *address)
 static void on_readable(void *data)
 {
     const struct relay_receiver *receiver = data;
-    char bytes[ANNOUNCEMENT_MAX];
+    char bytes[ROUTE_MESSAGE_MAX];
     ssize_t length = recv(receiver->fd, bytes, sizeof(bytes), MSG_TRUNC);
 
     if (length > 0 && (size_t)length <= sizeof(bytes))
@@ -80,8 +80,8 @@ void relay_listen(struct loop *loop, const char *run_dir, relay_fn fn, void *dat
     int rc = relay_listen_at(loop, path, fn, data);
 
     if (rc)
-        log_warning("cannot listen at %s: %s; a new primary is announced only through Corosync",
-                    path, strerror(-rc));
+        log_warning("cannot listen at %s: %s; routes arrive only through Corosync", path,
+                    strerror(-rc));
 }
 
 void relay_send_to(const char *pattern, const void *bytes, size_t length)

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Carries announcements (announcement.h) from redis-watch to the other helper daemons of its own
- * node while Corosync delivers nothing. Each receiver has a Unix datagram socket in its run
+ * Carries routes (route.h) from redis-watch to the other helper daemons of its own node, even
+ * while Corosync delivers nothing. Each receiver has a Unix datagram socket in its run
  * directory, which only root can access. Release 1.0.0 has no such socket.
  */
 #ifndef RHA_COMMON_RELAY_H
@@ -22,8 +22,8 @@ void relay_listen(struct loop *loop, const char *run_dir, relay_fn fn, void *dat
 void relay_send(const void *bytes, size_t length);
 
 /*
- * These carry other messages of 1 to ANNOUNCEMENT_MAX bytes in the same way. `pattern` is a glob(3)
- * pattern for the receivers' paths. Listening returns 0 or -errno, and logs nothing.
+ * These carry other messages of 1 to ROUTE_MESSAGE_MAX bytes in the same way. `pattern` is a
+ * glob(3) pattern for the receivers' paths. Listening returns 0 or -errno, and logs nothing.
  */
 int relay_listen_at(struct loop *loop, const char *path, relay_fn fn, void *data);
 void relay_send_to(const char *pattern, const void *bytes, size_t length);

@@ -13,7 +13,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define STATE_FILE_MAX 65536
+#define STATE_FILE_MAX (4 * 1024 * 1024) /* The largest is the one with the generated backends. */
 
 char *state_file_read(const char *directory, const char *name)
 {

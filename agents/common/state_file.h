@@ -70,7 +70,7 @@ char *certificate_refusals(const char *redis_run_dir);
 /* haproxy-watch lists here the Redis resources that HAProxy routes to. */
 #define SERVED_RESOURCES_FILE "serves"
 
-/* The agent lists here the write backends that do not hold new connections, separated by commas. */
+/* haproxy-watch names here a write backend of the user's that does not hold new connections. */
 #define NOT_HOLDING_FILE "not-holding"
 
 /*

@@ -36,6 +36,7 @@ static void dispatch_message(struct protocol *p, const struct protocol_event *ev
     case REDIS_MESSAGE_STATE:
         protocol_on_session(p, event->node, message->state.heartbeat.session);
         protocol_on_state_message(p, event->node, &message->state);
+        protocol_on_route(p, event->node, &message->state);
         break;
     case REDIS_MESSAGE_GIVE_UP:
         protocol_write_off(p, message->node);
@@ -85,8 +86,10 @@ static void dispatch_request(struct protocol *p, const struct protocol_event *ev
 /* A heartbeat from inside an interim ring also carries a state message. */
 static void dispatch_heartbeat(struct protocol *p, const struct redis_heartbeat *heartbeat)
 {
-    if (p->file.loaded && protocol_on_heartbeat(p, heartbeat) && heartbeat->has_entered)
-        protocol_on_interim_state(p, heartbeat);
+    if (!p->file.loaded || !protocol_on_heartbeat(p, heartbeat) || !heartbeat->has_entered)
+        return;
+    protocol_on_interim_state(p, heartbeat);
+    protocol_on_route(p, heartbeat->from, &heartbeat->state);
 }
 
 /* Passes on what corosync has delivered. Any such event ends an interim ring. */
@@ -199,6 +202,7 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_file(p);
     protocol_reconcile_score(p);
     protocol_reconcile_grant(p);
+    protocol_reconcile_route(p);
     protocol_reconcile_state_message(p);
     protocol_reconcile_heartbeat(p);
 }

@@ -5,7 +5,7 @@
  * has the previous primary's clients disconnected, and notifies redis-watch when Sentinel considers
  * the primary down.
  *
- * Promotions are announced in the CPG group (common/announcement.h). They are passed on in a hello
+ * Promotions arrive as routes (common/route.h). They are passed on in a hello
  * message, the way Sentinels inform each other. Sentinel adopts the address in a hello if its epoch
  * is higher than its own. Every node uses the epoch of the promotion, so an older message can never
  * undo a newer one.
@@ -13,9 +13,9 @@
  * Sentinel is polled once a second. The replies provide the node attributes, and show whether a
  * promotion still has to be passed on.
  */
-#include "common/announcement.h"
 #include "common/helper.h"
 #include "common/relay.h"
+#include "common/route.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
@@ -70,8 +70,8 @@ struct feed {
     struct redis_async *sentinel; /* NULL between connection attempts. */
     bool is_connected, is_unreachable;
     struct sentinel_view view;
-    struct announcement_cache known;
-    struct task tasks[ANNOUNCEMENT_RESOURCES_MAX]; /* Indexed like `known`. */
+    struct route_table known;
+    struct task tasks[ROUTE_RESOURCES_MAX]; /* Indexed like `known`. */
 
     size_t peer_count;
     struct peer peers[NODES_MAX]; /* One for each other node in the CPG group. */
@@ -90,11 +90,9 @@ static void poll_sentinel(void *data);
 /* ---- addresses ---- */
 
 /* Finds a server by its address or its node's name, since Sentinel may use either. */
-static const struct announced_server *find_server(const struct announcement *announcement,
-                                                  const char *host, int port)
+static const struct route_server *find_server(const struct route *route, const char *host, int port)
 {
-    for (const struct announced_server *s = announcement->server;
-         s < announcement->server + announcement->count; s++)
+    for (const struct route_server *s = route->server; s < route->server + route->count; s++)
         if (s->port == port && (str_eq(s->host, host) || address_is_name_of(host, s->node)))
             return s;
     return NULL;
@@ -103,8 +101,8 @@ static const struct announced_server *find_server(const struct announcement *ann
 static const char *address_of(const struct feed *feed, const struct sentinel_entry *primary)
 {
     for (size_t i = 0; i < feed->known.count; i++) {
-        const struct announced_server *server =
-            find_server(&feed->known.latest[i], primary->host, primary->port);
+        const struct route_server *server =
+            find_server(&feed->known.route[i], primary->host, primary->port);
 
         if (server)
             return server->host;
@@ -201,17 +199,17 @@ static void reset_sentinel(struct feed *feed, const struct sentinel_entry *prima
  * hello.
  */
 static void announce_primary(struct feed *feed, const struct sentinel_entry *before,
-                             const struct announcement *announcement)
+                             const struct route *route)
 {
     static const struct peer placeholder = {
         .host = "127.0.0.1", .port = 1, .id = "ffffffffffffffffffffffffffffffffffffffff"};
     const struct peer *sender = find_sender(feed);
-    const struct announced_server *promoted = &announcement->server[0];
+    const struct route_server *promoted = route_primary(route);
     struct sentinel_entry primary = *before;
 
     if (!sender)
         sender = &placeholder;
-    primary.epoch = announcement->epoch;
+    primary.epoch = route->epoch;
     primary.port = promoted->port;
     snprintf(primary.host, sizeof(primary.host), "%s",
              address_is_numeric(before->host) ? promoted->host : promoted->node);
@@ -229,10 +227,10 @@ static void announce_primary(struct feed *feed, const struct sentinel_entry *bef
  * redis-watch is asked to disconnect them once Sentinel reports the new primary. Sentinel does the
  * same after a failover of its own.
  */
-static void disconnect_clients(const struct announcement *announcement)
+static void disconnect_clients(const struct route *route)
 {
     static const char request[] = "drop\n";
-    cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/watch.sock", announcement->resource);
+    cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/watch.sock", route->resource);
     cleanup_close int fd = fd_unix_connect(path);
 
     if (fd < 0 || send(fd, request, strlen(request), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
@@ -240,18 +238,17 @@ static void disconnect_clients(const struct announcement *announcement)
 }
 
 /* Returns the latest promotion that applies to a monitored primary, or NULL if none is known. */
-static const struct announcement *find_announcement(const struct feed *feed,
-                                                    const struct sentinel_entry *primary)
+static const struct route *find_route(const struct feed *feed, const struct sentinel_entry *primary)
 {
     bool is_ours = str_eq(primary->name, feed->params.master_name);
 
     for (size_t i = 0; i < feed->known.count; i++) {
-        const struct announcement *announcement = &feed->known.latest[i];
+        const struct route *route = &feed->known.route[i];
 
-        if (is_ours && str_eq(announcement->resource, feed->server.redis))
-            return announcement;
-        if (!is_ours && find_server(announcement, primary->host, primary->port))
-            return announcement;
+        if (is_ours && str_eq(route->resource, feed->server.redis))
+            return route;
+        if (!is_ours && find_server(route, primary->host, primary->port))
+            return route;
     }
     return NULL;
 }
@@ -263,18 +260,18 @@ static const struct announcement *find_announcement(const struct feed *feed,
  */
 static bool apply_promotion(struct feed *feed, const struct sentinel_entry *primary, int64_t now_ms)
 {
-    const struct announcement *announcement = find_announcement(feed, primary);
+    const struct route *route = find_route(feed, primary);
     struct task *task;
     bool was_just_notified, is_first_round;
 
-    if (!announcement)
+    if (!route)
         return false;
-    task = &feed->tasks[announcement - feed->known.latest];
+    task = &feed->tasks[route - feed->known.route];
     was_just_notified = task->notified_ms < now_ms && now_ms < task->notified_ms + POLL_MS;
-    if (primary->epoch < announcement->epoch) {
+    if (primary->epoch < route->epoch) {
         if (was_just_notified)
             return false;
-        announce_primary(feed, primary, announcement);
+        announce_primary(feed, primary, route);
         task->notified_ms = now_ms;
         return true;
     }
@@ -282,7 +279,7 @@ static bool apply_promotion(struct feed *feed, const struct sentinel_entry *prim
         return false;
     is_first_round = task->disconnects_left == DISCONNECT_ROUNDS;
     if (is_first_round || !was_just_notified) {
-        disconnect_clients(announcement);
+        disconnect_clients(route);
         task->disconnects_left--;
     }
     return false;
@@ -490,14 +487,14 @@ static void on_probe_reply(void *data, const struct redis_reply *reply)
 static void probe_sentinel(struct feed *feed)
 {
     const struct sentinel_entry *primary = &feed->view.primary;
-    const struct announcement *announcement = find_announcement(feed, primary);
+    const struct route *route = find_route(feed, primary);
     const struct peer *sender = find_sender(feed);
 
-    if (!announcement || clock_ms() < feed->probe_ms + PROBE_MS)
+    if (!route || clock_ms() < feed->probe_ms + PROBE_MS)
         return;
     feed->probe_ms = clock_ms();
-    if (primary->epoch != announcement->epoch) {
-        finish_probe(feed, primary->epoch < announcement->epoch
+    if (primary->epoch != route->epoch) {
+        finish_probe(feed, primary->epoch < route->epoch
                                ? "it has not accepted the last promotion"
                                : "its epoch is higher than that of the last promotion");
         return;
@@ -634,19 +631,31 @@ static void poll_sentinel(void *data)
 
 /* ---- messages from the CPG group and the local redis-watch ---- */
 
-static void handle_announcement(void *data, const void *bytes, size_t length)
+static bool is_local_primary(const struct feed *feed, const struct route *route)
+{
+    return str_eq(route_primary(route)->node, feed->context.node);
+}
+
+/* Sentinel keeps naming the last primary while there is none, so only a promotion is of interest.
+ */
+static void handle_route(void *data, const void *bytes, size_t length)
 {
     struct feed *feed = data;
-    const struct announcement *announcement = announcement_receive(&feed->known, bytes, length);
-    bool was_primary;
+    const struct route *known;
+    struct route route;
+    bool is_promotion, was_primary;
 
-    if (!announcement)
+    if (route_read(bytes, length, &route) || !route_primary(&route))
         return;
-    was_primary = announcement->previous < announcement->count &&
-                  str_eq(announcement->server[announcement->previous].node, feed->context.node);
-    log_info("%s is the primary of %s since epoch %" PRIu64, announcement->server[0].node,
-             announcement->resource, announcement->epoch);
-    feed->tasks[announcement - feed->known.latest] =
+    known = route_table_find(&feed->known, route.resource);
+    is_promotion = !known || known->epoch != route.epoch;
+    was_primary = known && is_local_primary(feed, known) && !is_local_primary(feed, &route);
+    known = route_table_update(&feed->known, &route, clock_ms());
+    if (!known || !is_promotion)
+        return;
+    log_info("%s is the primary of %s since epoch %" PRIu64, route_primary(known)->node,
+             known->resource, known->epoch);
+    feed->tasks[known - feed->known.route] =
         (struct task){.disconnects_left = was_primary ? DISCONNECT_ROUNDS : 0};
     poll_sentinel(feed);
 }
@@ -656,7 +665,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
     struct feed *feed = data;
 
     if (!receive_peer(feed, from.node, bytes, length))
-        handle_announcement(feed, bytes, length);
+        handle_route(feed, bytes, length);
 }
 
 /* ---- startup and exit ---- */
@@ -673,7 +682,7 @@ static int feed_open(void *data)
     feed->manager = helper_attributes_open(feed->loop, "Sentinel's state");
     feed->worker = worker_new(feed->loop, feed);
     feed->group = cpg_group_open(feed->loop, HELPER_CPG_GROUP, &events, feed);
-    relay_listen(feed->loop, feed->context.run_dir, handle_announcement, feed);
+    relay_listen(feed->loop, feed->context.run_dir, handle_route, feed);
     loop_timer_start(feed->poll_timer, 0);
     return 0;
 }

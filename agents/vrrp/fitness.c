@@ -8,8 +8,9 @@
 #include "common/relay.h"
 #include "common/vrrp.h"
 #include "config.h"
-#include "haproxy/haproxy.h"
+#include "haproxy/server/server.h"
 #include "lib/corosync/quorum.h"
+#include "lib/process/sockets.h"
 #include <errno.h>
 #include <glob.h>
 #include <string.h>

@@ -29,8 +29,8 @@
 #include "watch/pacemaker/epochs.h"
 #include "watch/pacemaker/failure.h"
 #include "watch/pacemaker/fencing.h"
-#include "watch/routing/announcements.h"
 #include "watch/routing/drain.h"
+#include "watch/routing/publisher.h"
 #include "watch/server/commands.h"
 #include "watch/server/process.h"
 #include "watch/server/witness.h"
@@ -121,7 +121,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
 
     gate_mode_update(watch->gate_mode);
     drain_update(watch->drain);
-    announcer_update(watch->announcer);
+    route_publisher_update(watch->route_publisher);
     epoch_store_update(watch->epoch_store);
     membership_update(watch->membership);
     early_promotion_update(watch->early_promotion);
@@ -169,7 +169,7 @@ static int open_modules(void *data)
     watch->heartbeats = heartbeats_open(watch);
     watch->membership = membership_open(watch);
     watch->ticks = ticks_open(watch);
-    watch->announcer = announcer_open(watch);
+    watch->route_publisher = route_publisher_open(watch);
     watch->path_prober = path_prober_open(watch);
     watch->verdict_publisher = verdict_publisher_open(watch);
     watch->lost_nodes = lost_nodes_open(watch);

@@ -3,6 +3,3 @@
 # The password is set separately, in the file `auth`.
 s/192\.0\.2\.10/192.0.2.10/g
 s/cidr_netmask=24/cidr_netmask=24/g
-s/192\.0\.2\.11/192.0.2.11/g
-s/192\.0\.2\.12/192.0.2.12/g
-s/192\.0\.2\.13/192.0.2.13/g

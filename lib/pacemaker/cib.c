@@ -293,27 +293,6 @@ int cib_resources_of(const char *agent, struct deadline deadline, struct strlist
                       deadline_min(deadline, deadline_in(RESOURCE_QUERY_MS)), ids);
 }
 
-int cib_primary_of(const char *resource, struct deadline deadline, char **node)
-{
-    /* Newer versions of Pacemaker write a time stamp for "online", and 0 for "offline". */
-    cleanup_free char *path =
-        xasprintf("//node_state[not(@crmd='offline' or @crmd='0')][transient_attributes//nvpair"
-                  "[@name='%s-status'][@value='primary' or @value='paused']]",
-                  resource);
-    cleanup_strlist struct strlist resources = {0}, nodes = {0};
-    int rc = cib_resources_of("redis", deadline, &resources);
-
-    *node = NULL;
-    if (rc)
-        return rc;
-    if (!strlist_contains(&resources, resource))
-        return -ENOENT;
-    rc = cib_values(path, "node_state", "uname", deadline, &nodes);
-    if (nodes.count == 1)
-        *node = xstrdup(nodes.item[0]);
-    return rc;
-}
-
 /*
  * Pacemaker rewrites this file on every configuration change, but stops doing so after a write has
  * failed. The stamp therefore also changes periodically.

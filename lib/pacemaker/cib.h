@@ -88,13 +88,6 @@ int cib_declared_addresses_of(const char *resource, struct deadline deadline,
 int cib_resources_of(const char *agent, struct deadline deadline, struct strlist *ids);
 
 /*
- * Finds the online node whose attribute <resource>-status says that it has the primary. The
- * attribute can lag a few seconds behind a failover. *node is NULL unless there is exactly one such
- * node; the caller frees it. Returns -ENOENT if there is no such ocf:redis-ha:redis resource.
- */
-int cib_primary_of(const char *resource, struct deadline deadline, char **node);
-
-/*
  * Finds the failure that the history of a resource on a node has on record. *cause is its exit
  * reason, or else its key, such as redis_monitor_3000. It is NULL if there is no failure; the
  * caller frees it. A degraded result does not count, nor does a probe that has found the resource

@@ -8,6 +8,7 @@ from contextlib import suppress
 
 import pytest
 
+import ocf
 from redis_kit import attribute_values, fake_cluster_environment
 from waits import until
 
@@ -28,6 +29,19 @@ listen {name}
 """
 # `inter` is also the timeout of a check, so the short intervals apply only while a server is not known to be up.
 CHECKED = "check inter 5s fastinter 100ms downinter 100ms"
+# In a cluster, the monitor is degraded without haproxy-watch. This one only answers pings, so that every update of
+# an attribute comes from the agent.
+IDLE_HELPER = """#!/usr/bin/python3
+import contextlib, pathlib, socket
+pathlib.Path("{socket}").unlink(missing_ok=True)
+server = socket.socket(socket.AF_UNIX)
+server.bind("{socket}")
+server.listen()
+while True:
+    with contextlib.suppress(OSError), server.accept()[0] as client:
+        client.recv(4096)
+        client.sendall(b"done\\n")
+"""
 
 
 class Proxy:
@@ -43,6 +57,23 @@ class Proxy:
         """Writes the configuration. `listens` are sections in addition to the listener on self.port."""
         self.file.write_text(GLOBAL.format(socket=self.socket, extra=extra) + "\n".join(
             (LISTEN.format(name="main", port=self.port, server=server, check=check), *listens)))
+
+    def write_example(self):
+        """Writes the example's configuration, with this test's paths and ports."""
+        example = ocf.TOP / "crm-examples/three-nodes"
+        text = (example / "haproxy.cfg").read_text()
+        for old, new in (("/run/haproxy/admin.sock", self.socket), ("/etc/redis-ha/auth", example / "auth"),
+                         (":::6380 v4v6 transparent", f"127.0.0.1:{self.port}"),
+                         (":::6381 v4v6 transparent", f"127.0.0.1:{self.pick_port()}")):
+            assert old in text
+            text = text.replace(old, str(new))
+        self.file.write_text(text)
+        self.overlay("/usr/share", ocf.INSTALLED / "usr/share")  # HAProxy loads hold.lua from there.
+
+    def overlay(self, path, directory):
+        """Lays a directory over one of the system's, for the agent and its children."""
+        mount = f'mount -t overlay -o "lowerdir=$0:{path}" overlay {path} && exec "$@"'
+        self.agent.inside = ["unshare", "--mount", "sh", "-c", mount, directory]
 
     def connect(self, port=None):
         return socket.create_connection(("127.0.0.1", port or self.port), timeout=30)
@@ -77,6 +108,11 @@ class Proxy:
         """Simulates a cluster. Returns a function that lists the values published for the status attribute."""
         record = self.file.parent / "attributes"
         self.agent.extra = fake_cluster_environment(self.file.parent, record)
+        helper = self.file.parent / "libexec/redis-ha/haproxy-watch"
+        helper.parent.mkdir(parents=True)
+        helper.write_text(IDLE_HELPER.format(socket=self.agent.run_dir / "watch.sock"))
+        helper.chmod(0o755)
+        self.overlay("/usr/libexec", helper.parents[1])
         if hangs:
             (self.file.parent / "tools/attrd_updater").write_text("#!/bin/sh\nexec sleep 600\n")
         return lambda: attribute_values(record, f"{self.agent.instance}-status")

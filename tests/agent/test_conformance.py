@@ -80,15 +80,27 @@ def test_actions(name, text, agent):
         assert one(action).code != ocf.ERR_UNIMPLEMENTED, action
 
 
-@pytest.mark.gate
-def test_ocf_tester_passes(name, directory, request):
-    resource = request.getfixturevalue("proxy" if name == "haproxy" else name)
-    resource = resource() if name == "redis" else resource
+def run_ocf_tester(resource, directory):
     options = [word for key, value in resource.agent.params.items() for word in ("-o", f"{key}={value}")]
     # The DTD is not installed at the path that the meta-data refers to.
     catalog = directory / "catalog.xml"
     catalog.write_text(f"""<catalog xmlns="urn:oasis:names:tc:entity:xmlns:xml:catalog"><rewriteSystem
         systemIdStartString="/usr/share/redis-ha-agents/" rewritePrefix="{(ocf.INSTALLED / DATA).resolve().as_uri()}/"/></catalog>""")
     report = output(*resource.agent.inside, "ocf-tester", "-n", resource.agent.instance, *options,
-                    ocf.open_copy(name, directory), env={**os.environ, "XML_CATALOG_FILES": str(catalog)})
+                    ocf.open_copy(resource.agent.name, directory), env={**os.environ, "XML_CATALOG_FILES": str(catalog)})
     assert "passed all tests" in report, report
+
+
+@pytest.mark.gate
+def test_ocf_tester_passes(name, directory, request):
+    resource = request.getfixturevalue("proxy" if name == "haproxy" else name)
+    run_ocf_tester(resource() if name == "redis" else resource, directory)
+
+
+@pytest.mark.gate
+def test_the_example_haproxy_cfg_passes_without_a_cluster(proxy, directory):
+    """The file names backends that only the agent can supply, and there is no route for them."""
+    proxy.write_example()
+    proxy.agent.must("validate-all")
+    assert not (proxy.agent.run_dir / "backends.cfg").exists()
+    run_ocf_tester(proxy, directory)

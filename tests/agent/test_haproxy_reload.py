@@ -100,6 +100,18 @@ def test_reload_with_a_port_in_use_keeps_the_running_worker(proxy):
     assert proxy.worker == worker and not proxy.refuses()
 
 
+def test_a_slow_reload_succeeds_without_a_log_server(proxy, directory):
+    """The master prints an alert about the missing socket, long before the new worker responds."""
+    (directory / "slow.lua").write_text('core.register_init(function() core.Warning("slow") os.execute("sleep 2") end)\n')
+    proxy.write(extra=f"log {directory}/missing local0\n    lua-load {directory}/slow.lua")
+    proxy.agent.must("start", reload_token="1")
+    worker = proxy.worker
+    assert proxy.agent.must("reload-agent", reload_token="2").reason is None
+    assert "failed in logger" in (proxy.agent.run_dir / "haproxy.log").read_text()
+    assert proxy.worker != worker
+    proxy.agent.must("monitor", reload_token="2")
+
+
 def test_deep_monitor_reports_a_changed_configuration(proxy):
     proxy.agent.must("start", reload_token="1")
     proxy.agent.must("monitor", level=10, reload_token="1")

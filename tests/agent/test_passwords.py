@@ -48,10 +48,12 @@ def test_redis_and_haproxy_accept_any_password(example, port, spawn, until):
             send_command(number, "PING", password=piece)
 
     config = directory / "haproxy.cfg"
-    text = config.read_text().replace("/etc/redis-ha/auth", str(directory / "auth")).replace("192.0.2.11:6379", f"127.0.0.1:{number}")
+    text = config.read_text().replace("/etc/redis-ha/auth", str(directory / "auth"))
     for old, new in (("/run/haproxy/admin.sock", stats), (":6380 transparent", f"127.0.0.1:{port()}"),
                      (":6381 transparent", f"127.0.0.1:{port()}")):
         text = text.replace(old, str(new))
+    # The agent would generate this backend.
+    text += f"backend writes from writes:primary-of:redis\n    server n1 127.0.0.1:{number} check\nbackend reads\n"
     config.write_text(text)
     spawn("haproxy", "-db", "-f", config)
     until(stats.exists, "HAProxy runs")

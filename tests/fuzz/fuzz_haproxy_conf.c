@@ -1,12 +1,47 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Fuzzes the input both as a haproxy.cfg and as HAProxy's error output. An extracted alert must be
- * a single line without quoted values.
+ * Fuzzes the input as a haproxy.cfg, as the generated backends and as HAProxy's error output. An
+ * extracted alert must be a single line without quoted values.
  */
 #include "replay.h"
 
-#include "haproxy/configuration.c"
+#include "haproxy/server/bypass.h"
+#include "haproxy/server/configuration.c"
 #include <sys/mman.h>
+
+static const struct route sample = {.resource = "redis",
+                                    .epoch = 7,
+                                    .state = ROUTE_OPEN,
+                                    .count = 1,
+                                    .server = {{.node = "n2", .host = "192.0.2.12", .port = 6379}}};
+
+/* Reads the declarations and the servers. Host names are not resolved, as that would query DNS. */
+static void check_sections(const struct haproxy_params *params)
+{
+    static struct backends backends;
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+
+    haproxy_config_sections(params, &sections);
+    backends_declare(&backends, &sections);
+    free(backends_format(&backends));
+    for (const struct haproxy_section *section = sections.first; section; section = section->next) {
+        (void)haproxy_section_holds_connections(section);
+        for_each_line (line, section)
+            if (line->count > 2)
+                (void)bypass_is_possible(&sample, line->count % 2, line->item[1], line->item[2]);
+    }
+}
+
+/* Nothing in a route may put a quote, a variable or a comment into a server line. */
+static void check_generated(const char *text)
+{
+    cleanup_free struct backends *backends = backends_parse(text);
+    cleanup_free char *written = backends_format(backends);
+
+    for (const char *at = written; (at = strstr(at, "\n    server ")); at++)
+        if (at[1 + strcspn(at + 1, "\n\"'$#\\;")] != '\n')
+            abort();
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
@@ -22,7 +57,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         abort();
     if (write(fd, data, size) != (ssize_t)size)
         return 0;
-    free(haproxy_write_backends_text(&params));
+    check_sections(&params);
+    check_generated(text);
     checksum = haproxy_config_checksum(&params);
     unset = search_lines(&params, find_unset_variable, &set);
     if (!checksum || (unset && !str_starts(unset, path)))

@@ -5,15 +5,17 @@
  */
 #include "replay.h"
 
-#include "haproxy/haproxy.h"
+#include "haproxy/watch/own_backends.h"
+#include "haproxy/watch/sessions.h"
 #include "lib/base/util.h"
 
-static const struct announcement announcement = {
-    .resource = "redis",
-    .epoch = 7,
-    .count = 3,
-    .previous = 1,
-    .server = {{"n2", "192.0.2.12", 6379}, {"n1", "192.0.2.11", 6379}, {"n3", "192.0.2.13", 6379}}};
+static const struct route sample = {.resource = "redis",
+                                    .epoch = 7,
+                                    .state = ROUTE_OPEN,
+                                    .count = 3,
+                                    .server = {{.node = "n2", .host = "192.0.2.12", .port = 6379},
+                                               {.node = "n1", .host = "192.0.2.11", .port = 6379},
+                                               {.node = "n3", .host = "192.0.2.13", .port = 6379}}};
 
 static void require(bool condition)
 {
@@ -25,9 +27,9 @@ static void check_clients(const char *reply, const struct strlist *to_disconnect
 {
     cleanup_free char *copy = xstrdup(reply);
     char *rest = copy;
-    struct haproxy_client client;
+    struct session_client client;
 
-    while (haproxy_route_next_client(&rest, to_disconnect, &client))
+    while (sessions_next_client(&rest, to_disconnect, &client))
         require(client.fd >= 0 && memchr(client.address, '\0', sizeof(client.address)));
     require(!rest);
 }
@@ -38,23 +40,31 @@ static void check_single_lines(const struct strlist *list)
         require(!strpbrk(list->item[i], "\r\n"));
 }
 
+/* `variant` selects the route, and the kind of the generated backend. */
+static void make_plan(struct plan *plan, const struct haproxy_stat *stat, size_t variant)
+{
+    static struct backends generated = {.backend = {{.name = "writes", .resource = "redis"}}};
+    struct route route = sample;
+
+    route.state = variant % 3;
+    route.gate_port = variant / 3 % 2 ? 16379 : 0;
+    generated.backend[0].kind = variant / 6 % 3;
+    generated.count = variant / 18 % 2;
+    for_each_backend (backend, &generated)
+        plan_generated(plan, stat, backend, &route, "n3");
+    if (route_primary(&route))
+        own_backends_plan(plan, stat, &generated, &route, "n1");
+    (void)own_backends_survey(stat, &generated, &route);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     cleanup_free char *text = strndup((const char *)data, size), *service_problem = NULL,
                       *other = NULL;
     cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_haproxy_route struct haproxy_route route = {0};
+    cleanup_plan struct plan plan = {0};
     char *names[] = {"writes/n1", NULL};
     const struct strlist to_disconnect = {.count = 1, .item = names};
-    char *backends[] = {"writes", NULL};
-    const struct haproxy_primary primary = {.announcement = announcement, .state = size / 6 % 4};
-    const struct haproxy_route_request request = {
-        .primary = &primary,
-        .all = &primary,
-        .count = 1,
-        .write_backends = &(struct strlist){.count = size % 2, .item = backends},
-        .backend = "writes",
-        .trigger = size % 3};
     bool is_pending;
 
     (void)haproxy_worker_pid(text);
@@ -63,10 +73,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     service_problem = haproxy_service_problem(&stat, NULL, &is_pending);
     other = haproxy_service_problem(&stat, "writes", &is_pending);
-    haproxy_route_plan(&stat, &request, &route);
-    check_single_lines(&route.up);
-    check_single_lines(&route.down);
-    check_single_lines(&route.to_disconnect);
-    check_clients(text, &route.to_disconnect);
+    make_plan(&plan, &stat, size);
+    check_single_lines(&plan.enable);
+    check_single_lines(&plan.readdress);
+    check_single_lines(&plan.disable);
+    check_single_lines(&plan.to_disconnect);
+    check_clients(text, &plan.to_disconnect);
     return 0;
 }

@@ -431,6 +431,8 @@ static void report_reason(const char *name, char *reason)
       strcpy(n1->disabled_device, "pdu"); strcpy(n3->disabled_device, "pdu")) \
     /* The primary does not accept writes. */ \
     X(primary_hangs, DOWN, "primary-unresponsive", n2->redis.is_hung = true) \
+    X(primary_is_busy, DOWN, "primary-busy", n2->redis.is_busy = true; \
+      facts.reaches_primary = false; fail_two_probes()) \
     X(local_primary_begins_to_hang, UNKNOWN, "primary-unresponsive", \
       strcpy(facts.here, "n2"); facts.reaches_primary = false) \
     X(primary_just_lost, UNKNOWN, "primary-unreachable", facts.reaches_primary = false) \

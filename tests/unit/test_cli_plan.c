@@ -211,16 +211,17 @@ static void test_partial_profile_is_refused(void **state)
 
 /* ---- Other plans ---- */
 
-static void test_haproxy_omits_voters(void **state)
+static void test_haproxy_declares_backends_and_lists_no_nodes(void **state)
 {
     const char *text;
 
     plan.is_voter[2] = true;
     text = render("haproxy.cfg");
-    assert_contains(text, "    server n1 192.0.2.11:6379 check\n"
-                          "    server n2 192.0.2.12:6379 check\n");
+    assert_contains(text, "\ndefaults writes:primary-of:redis from common\n");
+    assert_contains(text, "\ndefaults reads:replicas-of:redis from common\n");
+    assert_lacks(text, "\n    server ");
+    assert_lacks(text, "192.0.2.11");
     assert_lacks(text, "192.0.2.13");
-    assert_contains(text, "nbsrv(reads) lt 2");
 }
 
 static void test_haproxy_takes_port_6379_of_the_vip_in_a_new_cluster(void **state)
@@ -505,7 +506,7 @@ int main(void)
         TEST(test_durable_profile_syncs_every_write),
         TEST(test_profile_keeps_other_options),
         TEST(test_partial_profile_is_refused),
-        TEST(test_haproxy_omits_voters),
+        TEST(test_haproxy_declares_backends_and_lists_no_nodes),
         TEST(test_haproxy_takes_port_6379_of_the_vip_in_a_new_cluster),
         TEST(test_password_may_contain_any_characters),
         TEST(test_valkey_has_its_own_paths),

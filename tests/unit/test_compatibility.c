@@ -13,9 +13,9 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-#include "common/announcement.h"
 #include "common/redis/report.h"
 #include "common/redis/state_files.h"
+#include "common/route.h"
 #include "lib/base/dual_file.h"
 #include "lib/process/proc.h"
 
@@ -49,15 +49,14 @@ static void roundtrip_message(struct bytes *bytes)
     bytes->length = (size_t)length;
 }
 
-static void roundtrip_announcement(struct bytes *bytes)
+static void roundtrip_route(struct bytes *bytes)
 {
-    struct announcement extension;
-    int length;
+    cleanup_free char *text = NULL;
+    struct route route;
 
-    assert_int_equal(announcement_read(bytes->at, bytes->length, &extension), 0);
-    length = announcement_write(&extension, bytes->at, BYTES_MAX);
-    assert_true(length > 0);
-    bytes->length = (size_t)length;
+    assert_int_equal(route_read(bytes->at, bytes->length, &route), 0);
+    text = route_write(&route);
+    set(bytes, text);
 }
 
 static void roundtrip_report(struct bytes *bytes)
@@ -122,7 +121,7 @@ static const struct subject {
 } subjects[] = {
     {"told", roundtrip_message, BYTES},    {"tick", roundtrip_message, BYTES},
     {"give-up", roundtrip_message, BYTES}, {"force", roundtrip_message, BYTES},
-    {"move", roundtrip_message, BYTES},    {"leader", roundtrip_announcement, WORDS},
+    {"move", roundtrip_message, BYTES},    {"leader", roundtrip_route, WORDS},
     {"report", roundtrip_report, WORDS},   {"epochs", roundtrip_record, WORDS},
     {"process", roundtrip_process, LINES}, {"stored", roundtrip_stored, WORDS},
 };

@@ -3,7 +3,7 @@
  * Tests that an exit reason keeps the location and cause of an HAProxy alert, but no configuration
  * values. The samples come from HAProxy 2.6.
  */
-#include "haproxy/haproxy.h"
+#include "haproxy/server/configuration.h"
 
 #include "lib/base/util.h"
 #include <setjmp.h>
@@ -30,6 +30,9 @@ static void alerts_omit_configuration_values(void **state)
         {"parsing [/e/h.cfg:5] : 'bind :1' in section 'listen' : inconsistencies between private "
          "key and certificate loaded '/e/a.pem'.",
          "inconsistencies between private key and certificate loaded '/e/a.pem'."},
+        {"sendmsg()/writev() failed in logger #1: No such file or directory (errno=2)\n"
+         "[ALERT]    (7) : config : parsing [/e/h.cfg:11] : no port",
+         "parsing [/e/h.cfg:11] : no port"},
         {"parsing [/e/h.cfg:3] : user/uid already specified. Continuing.\n"
          "[ALERT]    (7) : config : parsing [/e/h.cfg:11] : no port",
          "parsing [/e/h.cfg:11] : no port"},

@@ -38,6 +38,24 @@ static void state_message_round_trip(void **unused)
     assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), -EPROTONOSUPPORT);
 }
 
+static void the_longest_message_fits_and_has_the_route(void **unused)
+{
+    struct redis_message message = {.kind = REDIS_MESSAGE_STATE}, read;
+    uint8_t bytes[REDIS_MESSAGE_SIZE];
+
+    message.state.holder_count = REDIS_MEMBERS_MAX;
+    message.state.newest.servers.count = QUORUM_SERVERS_MAX;
+    message.state.reachability.result_count = PATH_PEERS_MAX;
+    message.state.route =
+        (struct redis_route){.serial = 1ULL << 40, .state = ROUTE_OPEN, .gate_port = 65535};
+    int length = redis_message_encode(&message, bytes, sizeof(bytes));
+    assert_true(length > 0);
+    assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
+    assert_int_equal(read.state.route.serial, message.state.route.serial);
+    assert_int_equal(read.state.route.state, ROUTE_OPEN);
+    assert_int_equal(read.state.route.gate_port, 65535);
+}
+
 /* This build understands older and newer ones, and older builds understand this one. */
 static void older_and_newer_builds_interoperate(void **unused)
 {
@@ -130,6 +148,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(state_message_round_trip),
+        cmocka_unit_test(the_longest_message_fits_and_has_the_route),
         cmocka_unit_test(older_and_newer_builds_interoperate),
         cmocka_unit_test(non_numeric_address_is_cleared),
         cmocka_unit_test(short_message_round_trip),

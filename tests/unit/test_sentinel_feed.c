@@ -3,7 +3,7 @@
  * Tests the commands that sentinel-feed sends after a promotion, and when it has the previous
  * primary's clients disconnected. Sentinel, the CPG group and redis-watch are simulated.
  */
-#include "common/announcement.h"
+#include "common/route.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/redis/async.h"
 
@@ -110,6 +110,7 @@ static void a_placeholder_is_used_without_peers(void **state)
 
 static void clients_are_disconnected_twice(void **state)
 {
+    deliver("redis-ha-leader 1 redis 0 3\nleads n1 192.0.2.11 6379\n");
     deliver(PROMOTION);
     sentinel_reports("192.0.2.11", "3");
     feed.tasks[0].notified_ms--;
@@ -120,9 +121,18 @@ static void clients_are_disconnected_twice(void **state)
     for (int i = 0; i < 3; i++)
         sentinel_reports("192.0.2.12", "7");
     assert_int_equal(disconnects, 2);
-    deliver(PROMOTION); /* A repeated announcement has no effect. */
+    deliver(PROMOTION); /* A repeated route has no effect. */
     sentinel_reports("192.0.2.12", "7");
     assert_int_equal(disconnects, 2);
+}
+
+static void sentinel_keeps_its_primary_while_the_route_is_closed(void **state)
+{
+    deliver(PROMOTION);
+    deliver("redis-ha-leader 1 redis 0 8\nroute serial=0 state=none\nother n1 192.0.2.11 6379\n");
+    sentinel_reports("192.0.2.12", "7");
+    assert_string_equal(sent, "");
+    assert_int_equal(disconnects, 0);
 }
 
 static void a_peer_that_leaves_the_group_is_removed(void **state)
@@ -172,6 +182,7 @@ int main(void)
         cmocka_unit_test_setup(a_promotion_is_sent_in_the_name_of_a_peer, setup),
         cmocka_unit_test_setup(a_placeholder_is_used_without_peers, setup),
         cmocka_unit_test_setup(clients_are_disconnected_twice, setup),
+        cmocka_unit_test_setup(sentinel_keeps_its_primary_while_the_route_is_closed, setup),
         cmocka_unit_test_setup(a_peer_that_leaves_the_group_is_removed, setup),
         cmocka_unit_test_setup(another_epoch_or_a_discarded_hello_means_out_of_sync, setup),
     };

@@ -6,7 +6,7 @@
  */
 #include "cli/facts/facts.h"
 
-#include "common/announcement.h"
+#include "common/route.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/loop/loop.h"
 #include <inttypes.h>

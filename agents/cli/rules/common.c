@@ -69,7 +69,9 @@ bool primary_is_writable(const struct facts *facts)
 {
     const struct facts_node *primary = facts_active_primary(facts);
 
-    return primary && primary->redis.status == PROTOCOL_STATUS_PRIMARY && !primary->redis.is_hung;
+    if (!primary || primary->redis.is_hung || primary->redis.is_busy)
+        return false;
+    return primary->redis.status == PROTOCOL_STATUS_PRIMARY;
 }
 
 bool is_managed(const struct facts *facts)

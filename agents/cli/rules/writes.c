@@ -146,6 +146,10 @@ void rule_writes(const struct facts *facts, struct findings *findings)
                          SERVICE_DOWN);
         return;
     }
+    if (primary->redis.is_busy) {
+        findings_add(findings, FINDING_PRIMARY_BUSY, primary->name);
+        return;
+    }
     if (facts->write == WRITE_MAXCLIENTS)
         finding_set(report_primary_at_maxclients(facts, findings), "is_refused",
                     finding_flag(true));

@@ -234,8 +234,6 @@ static void add_sections(const struct plan *plan, struct strlist *variables)
 
 static void add_nodes(const struct plan *plan, struct strlist *variables)
 {
-    size_t server_count = 0;
-
     for (size_t i = 0; i < plan->nodes.count; i++) {
         const struct node *node = &plan->nodes.node[i];
 
@@ -247,10 +245,7 @@ static void add_nodes(const struct plan *plan, struct strlist *variables)
             continue;
         }
         template_add(variables, "server_address", node->address);
-        template_add(variables, "backend_server", text_format("%s %s", node->name, node->address));
-        server_count++;
     }
-    template_add(variables, "server_count", text_format("%zu", server_count));
 }
 
 static void add_ids(struct strlist *variables, const char *name, const struct plan_ids *ids)

@@ -45,7 +45,7 @@
 /* This keyword introduces an endpoint probe. It is part of the wire format of release 1.0.0. */
 #define KEYWORD_ENDPOINT "way"
 
-#define VOTE_FORMAT   "vote state=%d last-copy=%d"
+#define VOTE_FORMAT   "vote state=%d last-copy=%d busy=%d"
 #define QUORUM_FORMAT "quorum servers=%" PRIu32 " durable=%d"
 #define PATH_FORMAT   "path blocked=%u unfit=%u as_primary=%d inbound=%d outbound=%d port=%d host="
 
@@ -94,8 +94,8 @@ static void write_node(FILE *out, const struct report_node *node)
         fprintf(out, PATH_FORMAT "%s\n", node->path.blocked, node->path.unfit,
                 node->path.is_unfit_as_primary, node->path.is_inbound, node->path.is_outbound,
                 node->path.port, name_or_dash(node->path.host));
-    if (node->vote || node->is_last_copy)
-        fprintf(out, VOTE_FORMAT "\n", node->vote, node->is_last_copy);
+    if (node->vote || node->is_last_copy || node->is_busy)
+        fprintf(out, VOTE_FORMAT "\n", node->vote, node->is_last_copy, node->is_busy);
     if (node->gate.state != GATE_OFF) {
         cleanup_free char *gate = gate_status_write(&node->gate);
 
@@ -278,12 +278,13 @@ static bool read_path(const char *line, struct report *report)
 
 static bool read_vote(const char *line, struct report *report)
 {
-    int vote, is_last_copy;
+    int vote, is_last_copy, is_busy = 0;
 
-    if (!report->node_count || sscanf(line, VOTE_FORMAT, &vote, &is_last_copy) != 2)
+    if (!report->node_count || sscanf(line, VOTE_FORMAT, &vote, &is_last_copy, &is_busy) < 2)
         return false;
     report->nodes[report->node_count - 1].vote = (enum report_vote)enum_or_zero(vote, REPORT_VOTES);
     report->nodes[report->node_count - 1].is_last_copy = is_last_copy;
+    report->nodes[report->node_count - 1].is_busy = is_busy;
     return true;
 }
 

@@ -142,6 +142,7 @@ struct report_node {
     struct report_path path;
     struct gate_status gate;
     enum report_vote vote;
+    bool is_busy;      /* The server has not answered for a second. */
     bool is_last_copy; /* The server is hung, but is not killed. */
 };
 

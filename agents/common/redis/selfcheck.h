@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * `redis-ha check` runs on one node, but needs facts that each node can only determine for itself.
- * It sends a request to the CPG group of the helper daemons (common/announcement.h). Every
+ * It sends a request to the CPG group of the helper daemons (common/route.h). Every
  * redis-watch of the resource runs redis-selfcheck and replies to the group with its output:
  *
  *     redis-ha-checked 1 RESOURCE NODE

@@ -4,10 +4,16 @@
  * reload, monitors HAProxy through its stats socket, and drains sessions before a stop. The monitor
  * also reloads HAProxy when reload_token or a certificate has changed.
  */
-#include "haproxy/haproxy.h"
-
+#include "common/helper.h"
 #include "findings/findings.h"
+#include "haproxy/server/backends.h"
+#include "haproxy/server/certificates.h"
+#include "haproxy/server/configuration.h"
+#include "haproxy/server/lifecycle.h"
+#include "haproxy/server/ports.h"
+#include "haproxy/server/status.h"
 #include "lib/base/log.h"
+#include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <string.h>
 
@@ -15,6 +21,7 @@
 #define RESTART_MS  5000 /* The time for haproxy-watch to restart an HAProxy that has exited. */
 #define RESPONSE_MS 8000 /* The same for an HAProxy that hangs. */
 #define CLUSTER_MS  2000
+#define ROUTES_MS   500  /* A running redis-watch sends its route within milliseconds. */
 #define FAILOVER_MS 5000 /* An outage shorter than this is not reported to Pacemaker. */
 
 /* ---- validate-all ---- */
@@ -68,9 +75,19 @@ static void ensure_helper(const struct haproxy_server *server)
     if (helper_ping(server->context, line))
         return;
     helper_launch(server->context, haproxy_param_table, server->params,
-                  "only the monitor operation will detect an HAProxy failure");
-    if (!helper_is_running(server->context))
-        haproxy_release_servers(server->context);
+                  "HAProxy is not told of a new primary");
+}
+
+/* Deletes the attributes of haproxy-watch, which describe a running HAProxy. */
+static void delete_routing_attributes(const struct ocf_context *context)
+{
+    static const char *const suffixes[] = {GATED_ATTRIBUTE, OWN_BACKENDS_ATTRIBUTE};
+
+    for (size_t i = 0; context->in_cluster && i < ARRAY_SIZE(suffixes); i++) {
+        cleanup_free char *name = xasprintf("%s%s", context->instance, suffixes[i]);
+
+        (void)attr_set(name, NULL, deadline_in(deadline_left_ms(context->deadline) / 8));
+    }
 }
 
 /* ---- reload ---- */
@@ -86,15 +103,6 @@ static enum proc_state find_master(struct haproxy_server *server)
     while (state == PROC_GONE && helper_is_running(server->context) &&
            deadline_sleep(deadline, POLL_MS));
     return state;
-}
-
-/* Returns true if the configuration on disk differs from the one that HAProxy has loaded. */
-static bool has_config_changed(const struct haproxy_server *server)
-{
-    cleanup_free char *loaded = state_file_read(server->context->run_dir, CHECKSUM_FILE);
-    cleanup_free char *on_disk = haproxy_config_checksum(server->params);
-
-    return loaded && on_disk && !str_eq(loaded, on_disk);
 }
 
 static const char *current_token(const struct haproxy_server *server)
@@ -159,7 +167,7 @@ static void reload_for_certificates(struct haproxy_server *server)
         return;
     (void)state_file_write(run_dir, CERTIFICATE_REFUSAL_FILE, problem);
     /* A reload would also apply configuration changes that the operator has not requested. */
-    if (state == TLS_READY && !has_config_changed(server))
+    if (state == TLS_READY && !haproxy_config_has_changed(server))
         (void)reload(server);
 }
 
@@ -230,6 +238,9 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
     cleanup_free char *certificate = state_file_read(context->run_dir, CERTIFICATE_REFUSAL_FILE);
     cleanup_free char *problem = NULL, *stale_bind = NULL;
 
+    if (context->in_cluster && !context->is_probe && !helper_is_running(context))
+        return ocf_fail(OCF_DEGRADED, "haproxy-watch does not start; see %s/watch.log",
+                        context->run_dir);
     /* The status stays "up", because moving the virtual IP would disconnect all clients. */
     if (server->limit) {
         cleanup_free char *limit = xasprintf("%d", server->limit);
@@ -254,7 +265,7 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
         return ocf_fail(OCF_DEGRADED, "%s", server->service_problem);
     if (stale_bind)
         return ocf_fail(OCF_DEGRADED, "%s", stale_bind);
-    if (!context->params_valid || !has_config_changed(server))
+    if (!context->params_valid || !haproxy_config_has_changed(server))
         return OCF_SUCCESS;
     return ocf_fail(OCF_DEGRADED,
                     "config: \"%s\" has changed on disk; change reload_token to load it",
@@ -298,6 +309,40 @@ static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const vo
 
 /* ---- start ---- */
 
+static bool has_routes(const struct ocf_context *context, const struct haproxy_sections *sections)
+{
+    cleanup_free struct backends *backends = backends_load(context->run_dir);
+
+    backends_declare(backends, sections);
+    for_each_backend (backend, backends)
+        if (!route_table_find(&backends->routes, backend->resource))
+            return false;
+    return backends->routes.count;
+}
+
+/*
+ * Starts haproxy-watch before HAProxy, which then loads the current routes. Nothing that an earlier
+ * run has left is trusted. If no route arrives, the generated backends have no server until one
+ * does.
+ */
+static void fetch_routes(const struct haproxy_server *server)
+{
+    const struct ocf_context *context = server->context;
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    struct deadline deadline;
+
+    (void)helper_terminate(context);
+    server_remove_record(context);
+    (void)state_file_write(context->run_dir, BACKENDS_FILE, NULL);
+    if (!context->in_cluster)
+        return;
+    ensure_helper(server);
+    haproxy_config_sections(server->params, &sections);
+    deadline = deadline_min(context->deadline, deadline_in(ROUTES_MS));
+    while (!has_routes(context, &sections) && deadline_sleep(deadline, POLL_MS))
+        continue;
+}
+
 /*
  * Resources that are ordered after this one may depend on <haproxy>-status, so the attribute is
  * published before the action returns. It reaches the CIB later if other nodes disagree with it.
@@ -312,10 +357,12 @@ static enum ocf_exit haproxy_start(const struct ocf_context *context, const void
         outcome = validate_all(&server);
         if (outcome)
             return outcome;
-        haproxy_startup_restore(context);
+        fetch_routes(&server);
         outcome = haproxy_launch(&server);
-        if (outcome)
+        if (outcome) {
+            (void)helper_terminate(context);
             return outcome;
+        }
         (void)state_file_write(context->run_dir, TOKEN_FILE, current_token(&server));
         free(check_vips(&server));
     }
@@ -341,9 +388,11 @@ static enum ocf_exit haproxy_stop(const struct ocf_context *context, const void 
      */
     publish_status(&server, server.process.pid ? "draining" : "down");
     outcome = haproxy_terminate(&server);
-    if (!outcome)
-        publish_status(&server, "down");
-    return outcome;
+    if (outcome)
+        return outcome;
+    publish_status(&server, "down");
+    delete_routing_attributes(context);
+    return OCF_SUCCESS;
 }
 
 /* ---- meta-data ---- */
@@ -367,7 +416,7 @@ static const struct ocf_agent haproxy_agent = {
         "one does not affect the running instance. The agent monitors HAProxy through a private "
         "stats socket and publishes the result in the node attribute <resource>-status (up, "
         "degraded, draining or down). The helper daemon haproxy-watch restarts a failed HAProxy "
-        "and routes write backends to the elected Redis primary. A stop drains established "
+        "and applies the cluster's route to the generated backends. A stop drains established "
         "sessions first. The agent never stops an HAProxy that it did not start: the start fails, "
         "and the exit reason shows how to stop the other instance.",
     .params = haproxy_param_table,

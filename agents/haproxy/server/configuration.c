@@ -3,7 +3,9 @@
  * Reads the parts of HAProxy's configuration that the agent needs before HAProxy runs, builds the
  * command line, and validates the configuration.
  */
-#include "haproxy/haproxy.h"
+#include "haproxy/server/configuration.h"
+
+#include "haproxy/server/backends.h"
 #include "lib/process/run.h"
 #include <ctype.h>
 #include <dirent.h>
@@ -11,6 +13,7 @@
 #include <fnmatch.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/stat.h>
 
 #define FILE_LIMIT (16 * 1024 * 1024)
@@ -18,8 +21,10 @@
 void haproxy_command_line(const struct haproxy_server *server, const char *mode,
                           struct strlist *argv)
 {
-    const char *const files[] = {str_eq(mode, "-c") ? NULL : server->global_config,
-                                 server->params->config, server->params->extra_config};
+    bool is_check = str_eq(mode, "-c");
+    const char *const files[] = {is_check ? NULL : server->global_config, server->params->config,
+                                 server->params->extra_config,
+                                 is_check ? "/proc/self/fd/0" : server->backends_config};
 
     /* Some sections, such as `program`, are only valid with -W. */
     strlist_append(argv, server->binary, "-W", mode, NULL);
@@ -111,6 +116,14 @@ char *haproxy_config_checksum(const struct haproxy_params *params)
             hash = hash_string(hash_string(hash, files.item[i]), text);
     }
     return rc ? NULL : xasprintf("%016" PRIx64, hash);
+}
+
+bool haproxy_config_has_changed(const struct haproxy_server *server)
+{
+    cleanup_free char *loaded = state_file_read(server->context->run_dir, CHECKSUM_FILE);
+    cleanup_free char *on_disk = haproxy_config_checksum(server->params);
+
+    return loaded && on_disk && !str_eq(loaded, on_disk);
 }
 
 /* ---- lines ---- */
@@ -268,7 +281,7 @@ char *haproxy_alert(const char *output, pid_t pid)
         if (pid && strtol(parenthesis + 1, NULL, 10) != pid)
             continue;
         text = alert_text(line);
-        if (!strstr(text, "Continuing.")) /* Such an alert is not fatal. */
+        if (!strstr(text, "Continuing.") && !strstr(text, " in logger #")) /* These are harmless. */
             return steal_pointer(&text);
     }
     return NULL;
@@ -283,16 +296,23 @@ static bool is_resolver_failure(const char *output)
     return strstr(output, "could not resolve address") || strstr(output, "invalid address: '");
 }
 
-static int run_check(const struct haproxy_server *server, char **problem)
+/* The generated backends are passed in memory, because a validation must change nothing. */
+static int run_check(const struct haproxy_server *server, const struct backends *backends,
+                     char **problem)
 {
-    const struct run_options options = {.environment = &server->environment,
-                                        .deadline = server->context->deadline};
+    cleanup_free char *generated = backends_format(backends);
+    cleanup_close int input = memfd_create(BACKENDS_FILE, MFD_CLOEXEC);
+    const struct run_options options = {
+        .environment = &server->environment, .deadline = server->context->deadline, .input = input};
     cleanup_strlist struct strlist argv = {0};
     cleanup_run struct run_result result = {0};
     int rc;
 
     haproxy_command_line(server, "-c", &argv);
-    rc = run_program_as(&options, (const char *const *)argv.item, &result);
+    if (input < 0 || dprintf(input, "%s", generated) < 0)
+        rc = -errno;
+    else
+        rc = run_program_as(&options, (const char *const *)argv.item, &result);
     if (rc) {
         *problem = xasprintf("Could not run `%s -c`: %s", server->binary, strerror(-rc));
         return rc;
@@ -306,6 +326,16 @@ static int run_check(const struct haproxy_server *server, char **problem)
     *problem = xasprintf("`%s -c -f %s` exited with status %d", server->binary,
                          server->params->config, result.exit_code);
     return -EIO;
+}
+
+static int check_with_backends(const struct haproxy_server *server, char **problem)
+{
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_free struct backends *backends = backends_load(server->context->run_dir);
+
+    haproxy_config_sections(server->params, &sections);
+    backends_declare(backends, &sections);
+    return run_check(server, backends, problem);
 }
 
 int haproxy_config_check(const struct haproxy_server *server, char **problem)
@@ -326,7 +356,7 @@ int haproxy_config_check(const struct haproxy_server *server, char **problem)
         }
         strlist_add(&variables, xstrdup(assignment));
     }
-    rc = run_check(server, problem);
+    rc = check_with_backends(server, problem);
     if (rc)
         return rc;
     *problem = search_lines(server->params, find_unset_variable, &variables);

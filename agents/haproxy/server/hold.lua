@@ -1,7 +1,7 @@
 -- SPDX-License-Identifier: GPL-2.0-or-later
 --
 -- The HAProxy action lua.redis-ha-hold, which holds a new connection while its backend has no
--- primary. startup.c lists those backends in the variable REDIS_HA_HOLD.
+-- primary. lifecycle.c lists those backends in the variable REDIS_HA_HOLD.
 -- Each of HAProxy's threads runs its own copy.
 -- docs/dev/holding.md explains why HAProxy's own rules and retries cannot do this.
 

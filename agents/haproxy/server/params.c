@@ -3,7 +3,9 @@
  * The parameters of ocf:redis-ha:haproxy. Parsing, validation, the meta-data and the man page are
  * all derived from this table.
  */
-#include "haproxy/haproxy.h"
+#include "haproxy/server/params.h"
+
+#include <stddef.h>
 
 #define FIELD(name) offsetof(struct haproxy_params, name)
 
@@ -28,7 +30,10 @@ const struct param haproxy_param_table[] = {
             "Path of the HAProxy configuration file, or of a directory whose *.cfg files are "
             "loaded in lexical order. The agent validates the configuration before every start and "
             "reload, and never modifies it. Settings in /etc/default/haproxy and haproxy.service "
-            "are not used; see extra_config and environment.",
+            "are not used; see extra_config and environment. For each defaults section with a name "
+            "such as writes:primary-of:redis, the agent generates a backend with the servers of "
+            "that "
+            "Redis resource.",
     },
     {
         .name = "extra_config",
@@ -67,9 +72,7 @@ const struct param haproxy_param_table[] = {
         .shortdesc = "Backend that determines the status",
         .longdesc = "Name of the backend or listen section that must have a usable server for the "
                     "node attribute <resource>-status to be up. If not set, a usable server in any "
-                    "backend is sufficient. Backends whose health checks require the primary role "
-                    "are always routed to the elected primary only. The same applies to this "
-                    "backend if its health checks accept any role.",
+                    "backend is sufficient.",
     },
     {
         .name = "drain_timeout",

@@ -1,24 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Starts, polls, reloads and stops HAProxy. It runs in master-worker mode, in the foreground of its
- * own session (-W -db). That way the master's PID is known from the start, SIGUSR2 triggers a
- * reload, and the errors of a failed start or reload end up in our log file.
+ * Describes the local HAProxy, and polls it.
  */
-#include "haproxy/haproxy.h"
+#include "haproxy/server/server.h"
 
-#include "lib/base/log.h"
+#include "haproxy/server/backends.h"
+#include "haproxy/server/stats.h"
 #include <errno.h>
-#include <inttypes.h>
-#include <pwd.h>
-#include <signal.h>
-#include <string.h>
-
-#define POLL_MS        20
-#define TERM_MS        1000 /* SIGTERM closes all sessions, so a healthy HAProxy exits sooner. */
-#define STOP_MARGIN_MS 2000 /* The part of a stop that is reserved for SIGTERM and SIGKILL. */
-#define RESIGNAL_MS    500
-
-/* ---- state ---- */
 
 char *haproxy_socket(const struct ocf_context *context)
 {
@@ -43,6 +31,7 @@ void haproxy_server_open(struct haproxy_server *server, const struct ocf_context
     if (params->environment)
         strlist_split(params->environment, &server->environment);
     server->global_config = xasprintf("%s/haproxy.cfg", context->run_dir);
+    server->backends_config = xasprintf("%s/" BACKENDS_FILE, context->run_dir);
     server->log_path = haproxy_log_path(context);
     server->socket = haproxy_socket(context);
 }
@@ -51,6 +40,7 @@ void haproxy_server_close(struct haproxy_server *server)
 {
     strlist_clear(&server->environment);
     free(server->global_config);
+    free(server->backends_config);
     free(server->log_path);
     free(server->socket);
     free(server->service_problem);
@@ -96,280 +86,4 @@ int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const 
     stays_degraded = is_pending && str_eq(last, "degraded");
     server->status = server->service_problem || stays_degraded ? "degraded" : "up";
     return 0;
-}
-
-/* ---- stop ---- */
-
-/* Kills the processes that still exist, and waits until they are gone. Returns 0 or -errno. */
-static int kill_processes(const struct haproxy_processes *processes, struct deadline deadline)
-{
-    int rc = 0;
-
-    for (size_t i = 0; !rc && i < processes->count; i++)
-        rc = proc_terminate(&processes->id[i], 0, 0, deadline);
-    return rc;
-}
-
-/*
- * Workers take a while to exit after their master is killed, and a hung worker never does. The
- * search is repeated, because a master may fork a worker before it is killed.
- */
-static int kill_leftovers(const struct haproxy_server *server)
-{
-    struct haproxy_processes leftovers;
-    int rc;
-
-    do {
-        leftovers = haproxy_list_processes(server);
-        rc = kill_processes(&leftovers, server->context->deadline);
-        free(leftovers.id);
-    } while (!rc && leftovers.count);
-    return rc;
-}
-
-/*
- * Requests a soft stop and waits until HAProxy has exited. HAProxy 2.6 can lose the signal (4 times
- * out of 10 right after its stats socket first responds), so it is repeated, which is harmless.
- */
-static int drain_sessions(const struct haproxy_server *server, struct deadline deadline)
-{
-    int rc;
-
-    do {
-        rc = proc_signal(&server->process, SIGUSR1);
-        if (!rc)
-            rc = proc_wait_gone(&server->process, deadline_min(deadline, deadline_in(RESIGNAL_MS)));
-    } while (rc == -ETIMEDOUT && !deadline_passed(deadline));
-    return rc;
-}
-
-static int stop_master(const struct haproxy_server *server)
-{
-    struct deadline deadline = server->context->deadline;
-    int64_t remaining_ms = deadline_left_ms(deadline);
-    int64_t margin_ms = remaining_ms / 3 < STOP_MARGIN_MS ? remaining_ms / 3 : STOP_MARGIN_MS;
-    struct deadline drained = deadline_in(remaining_ms - margin_ms);
-    cleanup_free char *reply = NULL;
-    int rc;
-
-    drained = deadline_min(drained, deadline_in(server->params->drain_timeout_s * 1000));
-    /* A hung HAProxy cannot drain its sessions. */
-    rc = haproxy_request(server->socket, "show info",
-                         deadline_min(drained, deadline_in(SERVER_RESPONSE_MS)), &reply);
-    if (rc != -ETIMEDOUT)
-        rc = drain_sessions(server, drained);
-    if (!rc || rc == -ESRCH)
-        return 0;
-    log_notice("HAProxy is unresponsive or did not drain in time; terminating it");
-    return proc_terminate(&server->process, SIGTERM, TERM_MS, deadline);
-}
-
-enum ocf_exit haproxy_terminate(struct haproxy_server *server)
-{
-    /*
-     * The workers are listed first. When their master dies they begin to exit, and can then no
-     * longer be recognized, although their remaining threads keep the listeners open.
-     */
-    struct haproxy_processes processes = haproxy_list_processes(server);
-    int rc = server->process.pid ? stop_master(server) : 0;
-
-    if (!rc)
-        rc = kill_processes(&processes, server->context->deadline);
-    free(processes.id);
-    if (!rc)
-        rc = kill_leftovers(server);
-    if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "Could not stop HAProxy (PID %d): %s",
-                        (int)server->process.pid, proc_terminate_error(rc));
-    (void)state_file_write(server->context->run_dir, UNBOUND_VIP_FILE, NULL);
-    (void)state_file_write(server->context->run_dir, MIXED_BACKEND_FILE, NULL);
-    (void)state_file_write(server->context->run_dir, CERTIFICATE_REFUSAL_FILE, NULL);
-    (void)state_file_write(server->context->run_dir, NOT_HOLDING_FILE, NULL);
-    server_remove_record(server->context);
-    return OCF_SUCCESS;
-}
-
-/* ---- start ---- */
-
-/*
- * Writes the `global` section that precedes the user's configuration. It raises the connection
- * limit of the stats sockets, because an exporter can exhaust the default of 10.
- */
-static int write_global_config(const struct haproxy_server *server)
-{
-    const char *user = server->params->user;
-    const struct passwd *pw = user ? getpwnam(user) : NULL;
-    cleanup_free char *ids =
-        pw ? xasprintf("    uid %u\n    gid %u\n", pw->pw_uid, pw->pw_gid) : xstrdup("");
-    cleanup_free char *startup = NULL, *text = NULL;
-    int rc = haproxy_startup_prepare(server, &startup);
-
-    if (rc)
-        return rc;
-    text = xasprintf("global\n"
-                     "    stats socket %s/stats.sock mode 600 level admin\n"
-                     "    stats maxconn 100\n"
-                     "    mworker-max-reloads %" PRId64 "\n%s%s",
-                     server->context->run_dir, server->params->max_old_workers, ids, startup);
-    return file_write_atomic(server->global_config, text, 0600);
-}
-
-/*
- * Waits until a worker other than `old_worker` responds. Returns 0, -ESRCH if HAProxy has exited,
- * or -ETIMEDOUT.
- */
-static int await_worker(struct haproxy_server *server, pid_t old_worker, struct deadline deadline)
-{
-    do {
-        cleanup_free char *reply = NULL;
-        int rc = haproxy_request(server->socket, "show info", deadline, &reply);
-
-        server->worker = rc ? 0 : haproxy_worker_pid(reply);
-        if (server->worker && server->worker != old_worker)
-            return 0;
-        if (proc_check(&server->process) == PROC_GONE)
-            return -ESRCH;
-    } while (deadline_sleep(deadline, POLL_MS));
-    return -ETIMEDOUT;
-}
-
-static enum ocf_exit report_failed_start(const struct haproxy_server *server, off_t log_offset,
-                                         int rc)
-{
-    cleanup_free char *output = server_log_since(server->log_path, log_offset);
-    cleanup_free char *alert = haproxy_alert(output, 0);
-    const char *place = alert ? strchr(alert, '[') : NULL;
-
-    /*
-     * A virtual IP starts after HAProxy, or on another node. HAProxy's alert has the form "Binding
-     * [FILE:LINE] for ...".
-     */
-    if (place && strstr(alert, strerror(EADDRNOTAVAIL)))
-        return ocf_fail(
-            OCF_ERR_GENERIC,
-            "config: %.*s: add `transparent`: the bind address is not assigned to this node",
-            (int)strcspn(place + 1, "]"), place + 1);
-    return ocf_fail(OCF_ERR_GENERIC, "HAProxy %s: %s",
-                    rc == -ESRCH ? "exited during startup" : "does not respond after startup",
-                    alert ? alert : server->log_path);
-}
-
-static enum ocf_exit start_master(struct haproxy_server *server, const struct listeners *others)
-{
-    cleanup_strlist struct strlist argv = {0};
-    cleanup_free char *checksum = haproxy_config_checksum(server->params), *shared = NULL;
-    off_t log_offset = server_log_end(server->log_path);
-    struct proc_spec spec = {.log_path = server->log_path, .environment = &server->environment};
-    int rc = write_global_config(server);
-
-    haproxy_command_line(server, "-db", &argv);
-    spec.argv = (const char *const *)argv.item;
-    if (!rc)
-        rc = proc_start(&spec, &server->process);
-    if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "Could not start %s: %s", server->binary, strerror(-rc));
-    rc = await_worker(server, 0, deadline_in(deadline_left_ms(server->context->deadline) * 2 / 3));
-    if (rc)
-        return report_failed_start(server, log_offset, rc);
-    shared = haproxy_shared_port(server, others);
-    if (shared)
-        return ocf_fail(OCF_ERR_GENERIC, "%s", shared);
-    (void)state_file_write(server->context->run_dir, CHECKSUM_FILE, checksum);
-    (void)state_file_write(server->context->run_dir, RELOAD_ERROR_FILE, NULL);
-    haproxy_record_holding(server);
-    rc = server_record(server->context, &server->process);
-    if (rc)
-        return ocf_fail(OCF_ERR_GENERIC, "Could not record HAProxy's PID: %s", strerror(-rc));
-    return OCF_SUCCESS;
-}
-
-enum ocf_exit haproxy_launch(struct haproxy_server *server)
-{
-    cleanup_free char *foreign = NULL;
-    cleanup_listeners struct listeners others = {0};
-    enum ocf_exit outcome;
-
-    if (kill_leftovers(server))
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "Could not terminate the processes of a previous HAProxy instance");
-    foreign = haproxy_foreign_instance(server);
-    if (foreign)
-        return ocf_fail(OCF_ERR_GENERIC, "%s", foreign);
-    haproxy_create_run_directories(server->params);
-    (void)listeners_read(&others);
-    outcome = start_master(server, &others);
-    if (outcome)
-        (void)kill_leftovers(server);
-    return outcome;
-}
-
-/* ---- reload ---- */
-
-/*
- * Sends the reload signal and waits for the new worker. HAProxy 2.6 loses a signal that arrives
- * right after a reload (6 times out of 12 when the new worker first responds, and once out of 12
- * after 20 ms). It logs a received signal at once, so the signal is repeated until the log shows
- * it.
- *
- * Returns 0, -EINVAL with *alert set if the master rejected the configuration, -ESRCH if it has
- * exited, or -ETIMEDOUT.
- */
-static int reload_and_wait(struct haproxy_server *server, pid_t old_worker, char **alert)
-{
-    off_t log_offset = server_log_end(server->log_path);
-    int rc = proc_signal(&server->process, SIGUSR2);
-
-    while (!rc) {
-        struct deadline next_signal =
-            deadline_min(server->context->deadline, deadline_in(RESIGNAL_MS));
-        cleanup_free char *output = NULL;
-
-        rc = await_worker(server, old_worker, next_signal);
-        if (rc != -ETIMEDOUT)
-            return rc;
-        output = server_log_since(server->log_path, log_offset);
-        /* Only the master's alerts are relevant. Workers also log alerts when servers go down. */
-        *alert = haproxy_alert(output, server->process.pid);
-        if (*alert)
-            return -EINVAL;
-        if (deadline_passed(server->context->deadline))
-            return -ETIMEDOUT;
-
-        bool is_signal_lost = log_offset && !strstr(output, "Reloading HAProxy");
-
-        rc = is_signal_lost ? proc_signal(&server->process, SIGUSR2) : 0;
-    }
-    return rc;
-}
-
-int haproxy_reload(struct haproxy_server *server, char **problem)
-{
-    cleanup_free char *checksum = haproxy_config_checksum(server->params), *reply = NULL;
-    cleanup_free char *write_backends =
-        state_file_read(server->context->run_dir, WRITE_BACKENDS_FILE);
-    int rc = haproxy_request(server->socket, "show info", server->context->deadline, &reply);
-    pid_t old_worker = rc ? 0 : haproxy_worker_pid(reply);
-
-    if (!rc && old_worker == server->process.pid) {
-        *problem =
-            xstrdup("Cannot reload HAProxy because it runs without -W; restart the resource");
-        return -ENOTSUP;
-    }
-    if (!rc)
-        rc = write_global_config(server);
-    if (!rc)
-        rc = reload_and_wait(server, old_worker, problem);
-    if (!rc) {
-        (void)state_file_write(server->context->run_dir, CHECKSUM_FILE, checksum);
-        haproxy_record_holding(server);
-        /* That finding applied to the previous worker. */
-        (void)state_file_write(server->context->run_dir, MIXED_BACKEND_FILE, NULL);
-        return 0;
-    }
-    /* The previous configuration keeps running. */
-    (void)state_file_write(server->context->run_dir, WRITE_BACKENDS_FILE, write_backends);
-    if (!*problem)
-        *problem = xasprintf("Could not reload HAProxy (PID %d): %s (log: %s)",
-                             (int)server->process.pid, strerror(-rc), server->log_path);
-    return rc;
 }

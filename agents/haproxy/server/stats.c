@@ -4,9 +4,11 @@
  * stat` returns CSV with a header line (HAProxy Management Guide, sections 9.1 and 9.3). Columns
  * are looked up by name, because every release adds some.
  */
-#include "haproxy/haproxy.h"
+#include "haproxy/server/stats.h"
 
 #include "findings/findings.h"
+#include "lib/process/sockets.h"
+#include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>
 
@@ -62,8 +64,7 @@ pid_t haproxy_worker_pid(const char *reply)
 /* ---- show stat ---- */
 
 static const char *const column_names[HAPROXY_COLUMNS] = {
-    "pxname",   "svname", "status", "type", "check_status",
-    "last_chk", "addr",   "scur",   "slim", "tracked"};
+    "pxname", "svname", "status", "type", "check_status", "last_chk", "addr", "scur", "slim"};
 
 /*
  * Unquotes the next CSV field in place and returns it, or NULL at the end of the line. A quoted
@@ -160,16 +161,50 @@ bool haproxy_row_is_server(const struct haproxy_row *row)
     return str_eq(row->field[HAPROXY_TYPE], "2");
 }
 
+bool haproxy_row_has_status(const struct haproxy_row *row, const char *prefix)
+{
+    return str_starts(row->field[HAPROXY_STATUS], prefix);
+}
+
 bool haproxy_row_is_up(const struct haproxy_row *row)
 {
-    const char *status = row->field[HAPROXY_STATUS];
-
-    return !str_starts(status, "DOWN") && !str_starts(status, "MAINT");
+    return !haproxy_row_has_status(row, "DOWN") && !haproxy_row_has_status(row, "MAINT");
 }
 
 bool haproxy_row_is_frontend(const struct haproxy_row *row)
 {
     return str_eq(row->field[HAPROXY_TYPE], "0");
+}
+
+/* ---- addresses ---- */
+
+bool haproxy_same_host(const char *a, const char *b)
+{
+    struct in6_addr first, second;
+
+    if (inet_pton(AF_INET6, a, &first) == 1 && inet_pton(AF_INET6, b, &second) == 1)
+        return memcmp(&first, &second, sizeof(first)) == 0;
+    return str_eq(a, b);
+}
+
+char *haproxy_split_address(const char *address, int *port)
+{
+    const char *colon = strrchr(address, ':');
+
+    if (!colon)
+        return NULL;
+    *port = (int)strtol(colon + 1, NULL, 10);
+    if (*address == '[')
+        return strndup(address + 1, strcspn(address + 1, "]"));
+    return strndup(address, (size_t)(colon - address));
+}
+
+bool haproxy_row_has_address(const struct haproxy_row *row, const char *host, int port)
+{
+    int row_port;
+    cleanup_free char *row_host = haproxy_split_address(row->field[HAPROXY_ADDRESS], &row_port);
+
+    return row_host && row_port == port && haproxy_same_host(row_host, host);
 }
 
 /* ---- health ---- */
@@ -195,7 +230,7 @@ static bool is_check_pending(const struct haproxy_row *row)
     if (str_starts(status, "UP ")) /* "UP 1/3" means that the server is going down. */
         return true;
     /*
-     * NOLB means that the server is handing over its role, or is busy with a script. Each HAProxy
+     * NOLB means that the server is busy with a script. Each HAProxy
      * notices that at a different time. The virtual IP would move to the last one, away from the
      * clients that wait for their replies.
      */
@@ -208,7 +243,7 @@ int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat)
 {
     int limit = info_number(info, "\nMaxconn: ");
 
-    for (const struct haproxy_row *row = stat->row; row < stat->row + stat->count; row++)
+    for_each_row (row, stat)
         if (haproxy_row_is_frontend(row) &&
             atoi(row->field[HAPROXY_SESSIONS]) >= atoi(row->field[HAPROXY_LIMIT]))
             return atoi(row->field[HAPROXY_LIMIT]);
@@ -221,7 +256,7 @@ char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backe
     size_t listeners = 0, closed = 0, servers = 0, usable = 0, pending = 0;
     bool found = !backend;
 
-    for (const struct haproxy_row *row = stat->row; row < stat->row + stat->count; row++) {
+    for_each_row (row, stat) {
         if (haproxy_row_is_frontend(row)) {
             listeners++;
             closed += !str_eq(row->field[HAPROXY_STATUS], "OPEN");

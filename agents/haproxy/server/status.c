@@ -6,8 +6,9 @@
  * writes all values in one update of the CIB. A node that remains alone with its value is reported
  * when the dampening expires.
  */
-#include "haproxy/haproxy.h"
+#include "haproxy/server/status.h"
 
+#include "lib/base/util.h"
 #include "lib/pacemaker/cib.h"
 
 /*

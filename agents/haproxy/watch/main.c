@@ -2,15 +2,18 @@
 /*
  * haproxy-watch is the helper daemon that runs next to each HAProxy in a cluster. It restarts a
  * failed HAProxy in about 100 ms. Pacemaker would need a second or more, because it also moves the
- * virtual IP. The daemon also maintains <haproxy>-status and runs updater.c.
+ * virtual IP. The daemon also maintains <haproxy>-status and applies the route (receiver.h).
  *
- * The agent terminates the daemon before it stops HAProxy. The daemon exits by itself when it hands
- * the recovery over to Pacemaker.
+ * The agent starts the daemon before HAProxy, and terminates it before it stops HAProxy. The daemon
+ * exits by itself when it hands the recovery over to Pacemaker.
  */
-#include "haproxy/haproxy.h"
-
-#include "common/blocked.h"
+#include "common/helper.h"
 #include "common/vip_clients.h"
+#include "haproxy/server/certificates.h"
+#include "haproxy/server/configuration.h"
+#include "haproxy/server/lifecycle.h"
+#include "haproxy/server/status.h"
+#include "haproxy/watch/receiver.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
@@ -22,7 +25,7 @@
 #define RETRY_MS          100   /* The interval after a failed poll. */
 #define HUNG_POLLS        3     /* The number of consecutive failed polls that indicates a hang. */
 #define START_MS          10000 /* The timeout of a restart. */
-#define EXIT_MS           1000  /* The CIB may take this long when the program exits. */
+#define RELOAD_RETRY_MS   10000
 #define ATTRD_MS          1000  /* The timeout for proposing a new status. */
 #define RELEASE_MS        10000 /* A new status is held back for at most this long. */
 #define RESTARTS_MAX      3     /* The number of restarts allowed within RESTART_WINDOW_MS. */
@@ -33,6 +36,7 @@ struct haproxy_watch {
     struct loop *loop;
     struct attr_manager *manager;
     struct worker *worker;
+    struct receiver *receiver;
     char *status_name;
 
     /* The worker thread owns the following fields. */
@@ -44,6 +48,8 @@ struct haproxy_watch {
     uint64_t cpu_time_ns;       /* Its CPU time at the last failed poll. */
     int failed_polls;           /* Consecutive failures. */
     struct rate_limit restarts;
+    bool needs_reload;
+    int64_t next_reload_ms;
 };
 
 /* ---- worker thread ---- */
@@ -140,10 +146,38 @@ static void release_overdue_status(struct haproxy_watch *watch)
     watch->release_ms = rc ? clock_ms() + RELEASE_MS : 0;
 }
 
+/*
+ * Reloads HAProxy so that its backends have all servers. That would also load a changed
+ * configuration or untested certificates, so it waits until the agent has loaded those.
+ */
+static void add_servers(struct haproxy_watch *watch, struct haproxy_server *server)
+{
+    cleanup_free char *problem = NULL;
+
+    if (!watch->needs_reload || clock_ms() < watch->next_reload_ms)
+        return;
+    if (haproxy_config_has_changed(server) ||
+        haproxy_certificates_check(server, false, &problem) != TLS_UNCHANGED) {
+        watch->next_reload_ms = clock_ms() + RELOAD_RETRY_MS;
+        return;
+    }
+    if (haproxy_config_check(server, &problem) == 0 && haproxy_reload(server, &problem) == 0) {
+        log_notice("Reloaded HAProxy to add a server");
+        watch->next_reload_ms = clock_ms() + RECEIVER_INTERVAL_MS + POLL_MS;
+        return;
+    }
+    log_warning("Could not reload HAProxy to add a server: %s", problem);
+    watch->next_reload_ms = clock_ms() + RELOAD_RETRY_MS;
+}
+
 static int watch_once(struct haproxy_watch *watch, struct haproxy_server *server)
 {
     int rc;
 
+    if (!server_has_record(server->context)) { /* The agent is still starting HAProxy. */
+        (void)deadline_sleep(watch->context.deadline, RETRY_MS);
+        return 0;
+    }
     if (has_exited(watch, server)) {
         log_error("HAProxy (PID %d) exited unexpectedly", (int)server->process.pid);
         return restart_haproxy(watch, server);
@@ -159,6 +193,7 @@ static int watch_once(struct haproxy_watch *watch, struct haproxy_server *server
     update_status(watch, server);
     release_overdue_status(watch);
     watch->last_worker = (struct proc_id){.pid = server->worker};
+    add_servers(watch, server);
     return 0;
 }
 
@@ -185,6 +220,7 @@ static void schedule_poll(void *data, int rc)
 
     if (watch->status && !rc)
         attr_manager_set(watch->manager, watch->status_name, watch->status, watch->dampening_ms);
+    watch->needs_reload = receiver_needs_reload(watch->receiver);
     if (rc)
         loop_stop(watch->loop);
     else
@@ -202,29 +238,11 @@ static int watch_open(void *data)
         return rc;
     watch->status_name = xasprintf("%s-status", watch->context.instance);
     watch->manager = helper_attributes_open(watch->loop, watch->status_name);
-    haproxy_updater_open(watch->loop, &watch->context, &watch->params, watch->manager);
+    watch->receiver = receiver_open(watch->loop, &watch->context, &watch->params, watch->manager);
     vip_clients_monitor(watch->loop);
     watch->worker = worker_new(watch->loop, watch);
     schedule_poll(watch, 0);
     return 0;
-}
-
-/*
- * Unblocks the servers if the resource is unmanaged. An operator who stops this program in
- * maintenance mode is taking HAProxy out of the cluster, for example to return to Sentinel. In all
- * other cases the agent stops HAProxy or restarts us.
- */
-static void release_servers_if_unmanaged(const struct ocf_context *context)
-{
-    cleanup_free char *blocked = state_file_read(context->run_dir, BLOCKED_FILE);
-    bool is_managed;
-
-    if (!blocked)
-        return;
-    if (cib_is_managed(context->node, context->instance, deadline_in(EXIT_MS), &is_managed))
-        return;
-    if (!is_managed)
-        haproxy_release_servers(context);
 }
 
 int main(int argc, char **argv)
@@ -235,8 +253,5 @@ int main(int argc, char **argv)
         return 2;
     if (helper_params_read(&watch.context, haproxy_param_table, &watch.params) < 0)
         return 1;
-    if (helper_run(&watch.loop, watch_open, &watch))
-        return 1;
-    release_servers_if_unmanaged(&watch.context);
-    return 0;
+    return helper_run(&watch.loop, watch_open, &watch) ? 1 : 0;
 }

@@ -166,7 +166,8 @@ struct info_snapshot {
 
 /* The state of the local redis-gate. All of this is zero while synchronous mode is off. */
 struct protocol_gate {
-    bool is_wanted; /* The layout allows the mode */
+    bool is_known; /* Its supervisor has reported since this daemon started */
+    uint16_t port; /* Its port for clients, or 0 if the layout does not allow the mode */
     bool has_failed;
     uint64_t ended; /* It releases nothing more in the epochs up to this one */
     /* It and its predecessors have released nothing beyond this in that epoch; zero if unknown. */

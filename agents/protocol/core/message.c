@@ -136,7 +136,11 @@ static const struct field quorum_fields[] = {{NUMBER(state.newest.parent)},
                                              {NUMBER(state.vote.epoch_in_aof)},
                                              {FLAG(has_failed_gate)},
                                              {FLAG(is_last_copy)},
-                                             {NUMBER(state.newest.given_up)}};
+                                             {NUMBER(state.newest.given_up)},
+                                             {FLAG(is_busy)},
+                                             {NUMBER(state.route.serial)},
+                                             {ENUM(route.state, ROUTE_OPEN)},
+                                             {NUMBER(state.route.gate_port)}};
 
 static const struct field tick_fields[] = {{NUMBER(tick_ms)}};
 static const struct field node_fields[] = {{NUMBER(node)}};

@@ -22,7 +22,7 @@
 #define REDIS_MESSAGE_VERSION 10
 #define REDIS_MEMBERS_MAX     16   /* Servers of one resource */
 #define REDIS_NODES_MAX       128  /* Cluster nodes, including those without a server */
-#define REDIS_MESSAGE_SIZE    1100 /* Size in bytes of the longest message of this build */
+#define REDIS_MESSAGE_SIZE    1116 /* Size in bytes of the longest message of this build */
 #define REDIS_HEARTBEAT_SIZE  (REDIS_MESSAGE_SIZE + 80) /* Likewise, of the longest heartbeat */
 
 /* A replication ID in binary form. All zero means none. */
@@ -184,6 +184,21 @@ struct redis_vote {
     uint64_t epoch_in_aof; /* It has all acknowledged writes up to this epoch, or 0 */
 };
 
+enum route_state {
+    ROUTE_NONE,     /* No server may get writing clients */
+    ROUTE_DRAINING, /* The primary keeps its clients, but gets no new ones */
+    ROUTE_OPEN,
+};
+
+#define ROUTE_SERIAL_FINAL UINT64_MAX /* The epoch has ended */
+
+/* How clients reach the primary of an epoch (policy/route.c). Release 1.1.0 sends none of it. */
+struct redis_route {
+    uint64_t serial; /* Orders the routes of one epoch; 0 if its primary has not sent any */
+    enum route_state state;
+    uint16_t gate_port; /* In synchronous mode, the only port for clients; otherwise 0 */
+};
+
 /*
  * The complete state of one node. `keys` must directly follow `offset`, and `holders` must be last,
  * because policy/state_message.c compares messages bytewise.
@@ -240,6 +255,8 @@ struct redis_state_message {
     struct redis_vote vote;
     bool has_failed_gate;
     bool is_last_copy; /* The server is hung, but is spared; informational */
+    bool is_busy;      /* The server is not considered hung, but has not answered INFO in time */
+    struct redis_route route; /* Set only by the primary of `newest` */
     uint8_t holder_count;
     struct redis_holder holders[REDIS_MEMBERS_MAX];
 };

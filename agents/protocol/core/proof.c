@@ -292,7 +292,7 @@ bool protocol_wants_quorum(const struct protocol *p)
 
     if (!p->config.synchronous || needs_proof(p))
         return needs_proof(p);
-    if (!p->gate.is_wanted || protocol_has_old_server(p))
+    if (!p->gate.port || protocol_has_old_server(p))
         return false;
     known = protocol_known_servers(p);
     return protocol_count_servers(p, &known, protocol_can_vote) >= quorum_majority(&known);

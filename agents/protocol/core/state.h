@@ -369,6 +369,15 @@ struct protocol {
         uint64_t barred_ms;  /* Since when a constraint has banned the early primary */
     } scheduler;
 
+    /* Where clients are sent (policy/route.c). */
+    struct {
+        uint64_t epoch, epoch_since_ms; /* The newest epoch, and when it became known */
+        uint64_t reported_epoch;
+        struct redis_route reported; /* What the primary of that epoch has last said */
+        /* When each server was last known to be fit for reads, in the order of `member` */
+        uint64_t up_to_date_ms[REDIS_NODES_MAX];
+    } route;
+
     /* The state message as it is now, and as it was last sent (policy/state_message.c). */
     struct redis_state_message outgoing;
     struct {
@@ -560,6 +569,15 @@ bool protocol_may_confirm(const struct protocol *protocol, const struct protocol
 
 /* Fills in the orders for the local gate, including their padding, so that they can be compared. */
 void protocol_gate_orders(const struct protocol *protocol, struct protocol_gate_orders *orders);
+
+/*
+ * Fills in how this node's clients reach the primary of the newest epoch. Returns false if that is
+ * not known yet, as just after the start of this daemon. They then keep the route that they have.
+ */
+bool protocol_route(const struct protocol *protocol, struct redis_route *route);
+
+/* Returns true if the server of `m` is gone or too far behind, so that its readers must leave. */
+bool protocol_is_stale(const struct protocol *protocol, const struct protocol_member *m);
 
 /* Returns true if the local server is hung, and the agent may kill it. */
 static inline bool protocol_may_kill(const struct protocol *protocol)

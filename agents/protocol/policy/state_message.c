@@ -8,6 +8,7 @@
 
 #define RESEND_MS 5000  /* Interval at which an unchanged state is sent again */
 #define FORCED_MS 60000 /* Lifetime of a force-promote request */
+#define BUSY_MS   1200  /* Age of the last INFO at which a server counts as busy */
 #define BATCH_MS  200   /* Longest delay of a change that is not urgent */
 
 /*
@@ -34,6 +35,14 @@ static bool is_eligible(const struct protocol *p)
     return p->server.answered && p->server.snapshot.eligible;
 }
 
+/* A slow command or script does not count as a hang, but delays every client. */
+static bool is_busy(const struct protocol *p)
+{
+    if (p->server.state != MEMBER_SERVER_RESPONDING || !p->server.answered || p->server.refused_ms)
+        return false;
+    return has_elapsed(p, p->server.snapshot_ms, BUSY_MS);
+}
+
 /* Fills in the fields that describe the server and its data. */
 static void fill_server(const struct protocol *p, struct redis_state_message *state)
 {
@@ -45,6 +54,7 @@ static void fill_server(const struct protocol *p, struct redis_state_message *st
     state->reachability = p->reachability.state;
     state->reachability.is_isolated = p->isolation.is_isolated;
     state->is_last_copy = p->hang.is_last_copy;
+    state->is_busy = is_busy(p);
     state->has_failed_gate = p->gate.has_failed;
     state->full = protocol_cannot_serve(p) || state->reachability.is_unfit_as_primary;
     state->unreachable_ms = p->server.stalled_ms ? p->server.stalled_ms : p->reachability.outage_ms;
@@ -132,6 +142,7 @@ static void build_message(struct protocol *p)
     protocol_describe_vote(p, &state->vote);
     fill_role(p, state);
     fill_record(p, state);
+    protocol_describe_route(p, state);
     fill_heartbeat(p, &state->heartbeat);
     state->claim = protocol_is_claiming(p) ? p->claim.epoch : 0;
     state->early = p->early.promoted && protocol_is_primary(p);
@@ -176,14 +187,14 @@ static bool offset_is_due(const struct protocol *p)
 }
 
 /*
- * Returns true if `state` differs from `sent` in a field that other nodes are waiting for. Display
+ * Returns true if the state has changed in a field that other nodes are waiting for. Display
  * fields, fields that matter only after an outage, and flags that were cleared can be batched.
  * Every message makes the corosync token rotate at full speed on all nodes, and most messages are
  * sent during a failover.
  */
-static bool has_urgent_change(const struct redis_state_message *state,
-                              const struct redis_state_message *sent)
+static bool has_urgent_change(const struct protocol *p)
 {
+    const struct redis_state_message *state = &p->outgoing, *sent = &p->sent.outgoing;
     struct redis_state_message urgent = *state;
 
     urgent.display = sent->display;
@@ -203,6 +214,9 @@ static bool has_urgent_change(const struct redis_state_message *state,
     urgent.writable = sent->writable;
     urgent.switchover_target = state->switchover_target || sent->switchover_target;
     urgent.moving = state->moving || sent->moving;
+    /* While CPG works, the helper daemons of all nodes get the route directly. */
+    if (!p->interim_ring.lost)
+        urgent.route = sent->route;
     /* The ended epoch is urgent only because it validates a seal. */
     if (!state->final)
         urgent.ended = sent->ended;
@@ -223,7 +237,7 @@ static bool message_is_due(struct protocol *p)
         return true;
     if (!differs_except_offset(&p->outgoing, &p->sent.outgoing))
         return false;
-    if (p->now_ms >= batch_end_ms || has_urgent_change(&p->outgoing, &p->sent.outgoing))
+    if (p->now_ms >= batch_end_ms || has_urgent_change(p))
         return true;
     protocol_wake_at(p, batch_end_ms);
     return false;

@@ -167,6 +167,7 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
     if (node->presence == REPORT_PRESENT) {
         node->gate = gate_mode_status(watch->gate_mode, m->id);
         node->vote = describe_vote(&watch->protocol, m);
+        node->is_busy = state->is_busy;
         node->is_last_copy = state->is_last_copy;
         node->path = reachability_describe(watch, m);
     }

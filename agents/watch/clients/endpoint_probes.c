@@ -9,7 +9,6 @@
  */
 #include "watch/clients/endpoint_probes.h"
 
-#include "common/announcement.h"
 #include "common/state_file.h"
 #include "config.h"
 #include "lib/base/clock.h"
@@ -326,11 +325,7 @@ static void on_results(struct endpoint_probes *probes, const struct report *resu
         finish_round(probes);
 }
 
-/*
- * Schedules a probe. The primary has moved or was restarted, so the endpoints are probed once they
- * have settled.
- */
-static void on_announcement(struct endpoint_probes *probes)
+void endpoint_probes_on_new_primary(struct endpoint_probes *probes)
 {
     local_vips_check_arrival(&probes->local_vips);
     probes->is_probe_due = true;
@@ -341,17 +336,12 @@ static void on_announcement(struct endpoint_probes *probes)
 void endpoint_probes_on_message(struct endpoint_probes *probes, const char *text)
 {
     const char *resource = probes->watch->context.instance;
-    struct announcement announcement;
     struct report results;
 
-    if (request_matches(text, ROUND_REQUEST_KEYWORD, resource)) {
+    if (request_matches(text, ROUND_REQUEST_KEYWORD, resource))
         start_round(probes, false);
-    } else if (report_read(text, &results) == 0 && str_eq(results.resource, resource)) {
+    else if (report_read(text, &results) == 0 && str_eq(results.resource, resource))
         on_results(probes, &results);
-    } else if (announcement_read(text, strlen(text), &announcement) == 0) {
-        if (str_eq(announcement.resource, resource))
-            on_announcement(probes);
-    }
 }
 
 void endpoint_probes_request(struct endpoint_probes *probes, probe_round_fn *on_done)

@@ -27,4 +27,7 @@ void endpoint_probes_on_message(struct endpoint_probes *probes, const char *text
  */
 void endpoint_probes_request(struct endpoint_probes *probes, probe_round_fn *on_done);
 
+/* Schedules a probe for the time when the endpoints have settled after a promotion. */
+void endpoint_probes_on_new_primary(struct endpoint_probes *probes);
+
 #endif

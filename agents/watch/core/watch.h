@@ -79,7 +79,7 @@ struct watch {
     struct poller *poller;
     struct certificate_monitor *certificate_monitor;
     struct gate_mode *gate_mode;
-    struct announcer *announcer;
+    struct route_publisher *route_publisher;
     struct drain *drain;
     struct decision_log *decision_log;
     struct agent_socket *agent_socket;

@@ -6,7 +6,6 @@
  */
 #include "watch/gate/mode.h"
 
-#include "common/announcement.h"
 #include "lib/base/log.h"
 #include "watch/core/node_map.h"
 #include "watch/gate/settings.h"
@@ -77,20 +76,12 @@ struct gate_status gate_mode_status(const struct gate_mode *mode, uint32_t node)
     return status;
 }
 
-static int client_port(const struct gate_status *status)
+/* Returns the port that clients must use, even if the gate has failed, or 0 if the mode is off. */
+static uint16_t client_port(const struct gate_status *status)
 {
     if (status->state == GATE_OFF || status->state == GATE_REFUSED)
         return 0;
-    return status->state == GATE_FAILED ? ANNOUNCEMENT_CLOSED_PORT : status->port;
-}
-
-int gate_mode_client_port(const struct gate_mode *mode, uint32_t node)
-{
-    ptrdiff_t index = index_of(mode, node);
-
-    if (index >= 0 && mode->known[index].received_ms)
-        return client_port(&mode->known[index].status);
-    return mode->watch->params.synchronous ? -EAGAIN : 0;
+    return (uint16_t)status->port;
 }
 
 static bool is_in_use(const struct gate_mode *mode)
@@ -121,6 +112,8 @@ static void send_status_if_due(struct gate_mode *mode)
 
 static bool has_changed(const struct protocol_gate *a, const struct protocol_gate *b)
 {
+    if (a->is_known != b->is_known || a->port != b->port || a->has_failed != b->has_failed)
+        return true;
     return a->ended != b->ended || memcmp(&a->released, &b->released, sizeof(a->released)) != 0;
 }
 
@@ -128,10 +121,10 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
 {
     struct known_status *local = local_status(mode);
     struct redis_probe_targets *targets = &mode->watch->connectivity.targets;
-    bool has_new_route = !local->received_ms || client_port(status) != client_port(&local->status);
     struct protocol_event event = {
         .kind = PROTOCOL_EVENT_GATE,
-        .gate = {.is_wanted = client_port(status),
+        .gate = {.is_known = true,
+                 .port = client_port(status),
                  .has_failed = status->state == GATE_FAILED,
                  .ended = status->ended,
                  .released = {status->released_epoch, status->released_offset}},
@@ -143,11 +136,10 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
     if (status->state != local->status.state || status->linked != local->status.linked)
         mode->needs_sending = true;
     *local = (struct known_status){.status = *status, .received_ms = clock_ms()};
-    targets->port[PATH_GATE] = client_port(status) ? (uint16_t)status->port : 0;
+    targets->port[PATH_GATE] = client_port(status);
     targets->has_open_gate = status->state == GATE_OPEN;
     send_status_if_due(mode);
-    /* The announcement is repeated after the event. */
-    if (has_new_route || has_changed(&event.gate, &mode->watch->protocol.gate))
+    if (has_changed(&event.gate, &mode->watch->protocol.gate))
         watch_event(mode->watch, &event);
 }
 

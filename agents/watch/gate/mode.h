@@ -26,12 +26,6 @@ void gate_mode_on_group_changed(struct gate_mode *mode);
 struct gate_status gate_mode_status(const struct gate_mode *mode, uint32_t node);
 
 /*
- * Returns `gate_port` of struct announcement for a primary on this node. Returns -EAGAIN if the
- * mode is on, but the status of that node's gate is not known yet.
- */
-int gate_mode_client_port(const struct gate_mode *mode, uint32_t node);
-
-/*
  * Calls `done` once the gate has released the replies that it holds now, but after 0.1 s at the
  * latest. Without a gate, it is called before this returns. A new call cancels the previous one.
  */

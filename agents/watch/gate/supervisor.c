@@ -6,8 +6,10 @@
 #include "watch/gate/supervisor.h"
 
 #include "common/process.h"
+#include "common/route.h"
 #include "common/state_file.h"
 #include "lib/base/log.h"
+#include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
 #include <errno.h>
 #include <string.h>
@@ -58,8 +60,21 @@ static void give_up(struct gate_supervisor *supervisor, enum gate_state state, c
     supervisor->retry_ms = clock_ms() + RETRY_MS;
 }
 
-/* Returns false if the mode must not begin. Once it has, a shrinking cluster does not end it. */
-static bool accept_layout(const struct gate_supervisor *supervisor, const struct gate_task *task)
+/* If the CIB does not respond, the mode begins, and such an HAProxy keeps it from being on. */
+static bool has_bypassing_haproxy(const char *resource)
+{
+    cleanup_free char *path =
+        xasprintf("//transient_attributes//nvpair[contains(@name, '" OWN_BACKENDS_ATTRIBUTE "')]"
+                  "[contains(concat(' ', @value), ' %s:')]",
+                  resource);
+    cleanup_strlist struct strlist found = {0};
+
+    (void)cib_values(path, "nvpair", "name", deadline_in(CIB_MS), &found);
+    return found.count;
+}
+
+/* Returns false if the mode must not begin. Once it has, a change of the layout does not end it. */
+static bool accept_layout(struct gate_supervisor *supervisor, const struct gate_task *task)
 {
     const struct ocf_context *context = supervisor->context;
     cleanup_free char *accepted = state_file_read(context->state_dir, ACCEPTED_FILE);
@@ -68,8 +83,16 @@ static bool accept_layout(const struct gate_supervisor *supervisor, const struct
         return true;
     if (!task->is_in_use &&
         gate_count_possible_servers(context->instance, task->nodes, deadline_in(CIB_MS)) <
-            SYNCHRONOUS_SERVERS_MIN)
+            SYNCHRONOUS_SERVERS_MIN) {
+        give_up(supervisor, GATE_REFUSED,
+                "with fewer than %d servers, any one failure would stop all writes",
+                SYNCHRONOUS_SERVERS_MIN);
         return false;
+    }
+    if (!task->is_in_use && has_bypassing_haproxy(context->instance)) {
+        give_up(supervisor, GATE_REFUSED, "an HAProxy has backends that would bypass it");
+        return false;
+    }
     (void)state_file_write(context->state_dir, ACCEPTED_FILE, "");
     return true;
 }
@@ -148,12 +171,8 @@ static void start(struct gate_supervisor *supervisor, const struct gate_task *ta
     int rc;
 
     supervisor->status.port = task->port;
-    if (!accept_layout(supervisor, task)) {
-        give_up(supervisor, GATE_REFUSED,
-                "with fewer than %d servers, any one failure would stop all writes",
-                SYNCHRONOUS_SERVERS_MIN);
+    if (!accept_layout(supervisor, task))
         return;
-    }
     rc = claim_port(supervisor, task->port);
     if (rc) {
         give_up(supervisor, GATE_FAILED, "cannot use gate_port %d: %s", task->port, strerror(-rc));

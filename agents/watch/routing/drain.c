@@ -4,8 +4,9 @@
  * with READONLY. Many libraries treat both as fatal, but reconnect after a closed connection. So
  * clients are closed together with the REPLICAOF, after these preparations:
  *
- * - A primary that hands over has every HAProxy stop sending it new connections, or its clients
- *   would come straight back. It then waits for pending replies, which CLIENT KILL would discard.
+ * - A primary that hands over waits until every HAProxy has applied its draining route, or its
+ *   clients would come straight back. It then waits for pending replies, which CLIENT KILL would
+ * discard.
  * - A replica checks whether any client is blocked. If none is, its readers stay connected.
  *
  * A write that waits in the pause before the seal would be closed without a reply, which libraries
@@ -18,8 +19,7 @@
  */
 #include "watch/routing/drain.h"
 
-#include "common/announcement.h"
-#include "common/drain_messages.h"
+#include "common/route.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
@@ -28,6 +28,7 @@
 #include "watch/monitor/snapshot.h"
 #include "watch/server/commands.h"
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 
 #define HAPROXY_WAIT_MS 200 /* A healthy haproxy-watch replies within a few milliseconds. */
@@ -37,12 +38,10 @@
 #define LULL_MS         4   /* This long without a write, clients are taken to be idle. */
 #define LULL_WAIT_MS    60  /* The time limit for finding a lull. It delays only new connections. */
 #define PAUSE_DELAY_MS  150 /* The pause is sent by this time, before the protocol repeats it. */
-#define RENEW_MS        200 /* One renewal of the drain at this time covers the longest pause. */
-#define DRAINED_MS      250 /* A confirmation is good for this long, half of HAProxy's own limit. */
 
 enum step {
     STEP_IDLE,
-    STEP_ROUTING,  /* Waiting for the replies of haproxy-watch. */
+    STEP_ROUTING,  /* Waiting for the receipts of haproxy-watch. */
     STEP_QUERYING, /* Waiting for the server to describe its clients. */
     STEP_FLUSHING, /* Waiting for redis-gate to release its replies. */
     STEP_RESTING,  /* Waiting for the next round. */
@@ -51,12 +50,12 @@ enum step {
 
 struct drain {
     struct watch *watch;
-    struct cpg_group *group;
     struct loop_timer *limit_timer, *step_timer;
-    struct strlist routers; /* Each haproxy-watch that replies to requests, as NODE/PID. */
-    int64_t paused_ms;      /* When the latest pause was sent. */
-    bool is_pause_ordered;  /* The latest order about the pause was not to end it. */
-    int64_t drained_ms;     /* When every haproxy-watch last confirmed a request. */
+    /* NODE/PID=SERIAL from the last receipt of each haproxy-watch; empty if it cannot drain. */
+    struct strlist receipts;
+    int64_t paused_ms;     /* When the latest pause was sent. */
+    bool is_pause_ordered; /* The latest order about the pause was not to end it. */
+    int64_t drained_ms;    /* When the search for a lull began. */
     /* The latest role change was a seal that closed clients. They may be coming back. */
     bool was_closed_at_seal;
 
@@ -67,9 +66,7 @@ struct drain {
     bool is_primary;
     bool has_blocked_clients;
     int64_t sampled_offset;      /* The offset at the previous sample, or -1. */
-    uint64_t request;            /* Identifies the latest request to HAProxy or query. */
-    struct strlist replied;      /* Each haproxy-watch that has replied to that request. */
-    bool is_behind_haproxy;      /* One of them has a backend with the local server. */
+    uint64_t request;            /* Identifies the latest query. */
     struct strlist slow_readers; /* The IDs of the clients with pending replies. */
 };
 
@@ -296,7 +293,6 @@ static void on_paused_client_list(void *data, const struct redis_reply *reply)
 
     if (!awaits_seal(drain))
         return;
-    loop_timer_start(drain->step_timer, RENEW_MS);
     if (reply->rc || !reply->text || has_client_awaiting_reply(reply->text))
         return;
     gate_mode_flush(drain->watch->gate_mode, on_flushed_after_pause, drain);
@@ -346,97 +342,69 @@ static void sample_offset(struct drain *drain)
     send_query(drain, on_offset_sample, COMMAND("INFO", "replication"));
 }
 
-/* ---- Asking HAProxy ---- */
+/* ---- Waiting for HAProxy ---- */
 
-/* Asks every haproxy-watch to drain the local server. Returns true if replies are expected. */
-static bool send_request(struct drain *drain)
+/* Counts the HAProxy instances that can drain, but have not applied a route with that serial. */
+static size_t count_proxies_before(const struct drain *drain, uint64_t serial)
 {
-    const struct watch *watch = drain->watch;
-    cleanup_free char *text = xasprintf(DRAIN_REQUEST, watch->context.instance,
-                                        watch->protocol.own.epoch, ++drain->request);
+    size_t count = 0;
 
-    strlist_clear(&drain->replied);
-    drain->is_behind_haproxy = false;
-    return cpg_group_send(drain->group, text, strlen(text)) == 0 && drain->routers.count;
+    for (size_t i = 0; i < drain->receipts.count; i++) {
+        const char *applied = strchr(drain->receipts.item[i], '=') + 1;
+
+        count += *applied && strtoull(applied, NULL, 10) < serial;
+    }
+    return count;
 }
 
-/* Begins a round. The request is repeated in each, because it expires and a reload undoes it. */
-static void start_round(struct drain *drain)
+static size_t count_undrained(const struct drain *drain)
 {
-    bool is_drained = clock_ms() < drain->drained_ms + DRAINED_MS;
+    return count_proxies_before(drain, drain->watch->protocol.route.reported.serial);
+}
 
-    if (!send_request(drain) || is_drained) {
-        list_clients(drain);
+/* Takes the next step if every HAProxy has been drained. */
+static void continue_if_drained(struct drain *drain)
+{
+    if (drain->step != STEP_ROUTING || count_undrained(drain))
         return;
-    }
-    drain->step = STEP_ROUTING;
-    loop_timer_start(drain->step_timer, HAPROXY_WAIT_MS);
+    drain->drained_ms = clock_ms();
+    if (drain->order.kind == PROTOCOL_EFFECT_PAUSE)
+        sample_offset(drain);
+    else
+        list_clients(drain);
 }
 
 static void on_step_timer(void *data)
 {
     struct drain *drain = data;
 
-    if (drain->step == STEP_IDLE) {
-        if (is_planned_handover(&drain->watch->protocol))
-            (void)send_request(drain);
-        return;
-    }
-    if (drain->step == STEP_RESTING) {
-        start_round(drain);
-        return;
-    }
     if (drain->step == STEP_SAMPLING) {
         sample_offset(drain);
         return;
     }
-    log_warning("only %zu of %zu haproxy-watch daemons confirmed the handover in time",
-                drain->replied.count, drain->routers.count);
+    if (drain->step == STEP_ROUTING)
+        log_warning("%zu haproxy-watch daemons did not confirm the handover in time",
+                    count_undrained(drain));
     list_clients(drain);
-}
-
-static bool is_awaited_reply(const struct drain *drain, const char *text)
-{
-    char resource[ANNOUNCEMENT_NAME_SIZE];
-    uint64_t request;
-
-    if (drain->step != STEP_ROUTING || sscanf(text, DRAIN_REPLY_SCAN, resource, &request) != 2)
-        return false;
-    return request == drain->request && str_eq(resource, drain->watch->context.instance);
-}
-
-static void on_all_replied(struct drain *drain)
-{
-    drain->drained_ms = clock_ms();
-    if (drain->order.kind != PROTOCOL_EFFECT_PAUSE)
-        list_clients(drain);
-    else if (drain->is_behind_haproxy)
-        sample_offset(drain);
-    else
-        release_order(drain); /* Clients that were closed now would come straight back. */
 }
 
 void drain_on_message(struct drain *drain, struct cpg_group_member from, const char *text)
 {
-    cleanup_free char *sender = xasprintf("%" PRIu32 "/%" PRIu32, from.node, from.pid);
-    bool is_known = strlist_contains(&drain->routers, sender);
+    struct route_receipt receipt;
+    cleanup_free char *serial = NULL;
 
-    if (!is_known && str_starts(text, DRAIN_HELLO)) {
-        strlist_add(&drain->routers, steal_pointer(&sender));
-    } else if (is_known && is_awaited_reply(drain, text)) {
-        strlist_add(&drain->replied, steal_pointer(&sender));
-        if (strstr(text, DRAIN_REPLY_DRAINED))
-            drain->is_behind_haproxy = true;
-        if (drain->replied.count >= drain->routers.count)
-            on_all_replied(drain);
-    }
+    if (!route_receipt_read(text, &receipt) ||
+        !str_eq(receipt.resource, drain->watch->context.instance))
+        return;
+    serial = receipt.can_drain ? xasprintf("%" PRIu64, receipt.serial) : xstrdup("");
+    strlist_assign(&drain->receipts,
+                   xasprintf("%" PRIu32 "/%" PRIu32 "=%s", from.node, from.pid, serial));
+    continue_if_drained(drain);
 }
 
 void drain_on_group_changed(struct drain *drain)
 {
-    drain->drained_ms = 0;
-    strlist_clear(&drain->routers);
-    strlist_clear(&drain->replied);
+    strlist_clear(&drain->receipts);
 }
 
 /* ---- Orders ---- */
@@ -444,7 +412,7 @@ void drain_on_group_changed(struct drain *drain)
 /* Holds back the pause of a handover, unless there is no HAProxy that could hold the clients. */
 static void hold_pause(struct drain *drain, const struct protocol_effect *order)
 {
-    if (!drain->routers.count || !send_request(drain)) {
+    if (!count_proxies_before(drain, ROUTE_SERIAL_FINAL)) {
         send_order(drain, order);
         return;
     }
@@ -452,6 +420,7 @@ static void hold_pause(struct drain *drain, const struct protocol_effect *order)
     drain->sampled_offset = -1;
     drain->step = STEP_ROUTING;
     loop_timer_start(drain->limit_timer, PAUSE_DELAY_MS);
+    continue_if_drained(drain);
 }
 
 static void hold_role_change(struct drain *drain, const struct protocol_effect *order)
@@ -469,9 +438,10 @@ static void hold_role_change(struct drain *drain, const struct protocol_effect *
     } else if (is_planned_handover(p)) {
         loop_timer_start(drain->limit_timer,
                          pause_left_ms > HAPROXY_WAIT_MS ? pause_left_ms : HAPROXY_WAIT_MS);
-        start_round(drain);
+        drain->step = STEP_ROUTING;
+        loop_timer_start(drain->step_timer, HAPROXY_WAIT_MS);
+        continue_if_drained(drain);
     } else {
-        (void)send_request(drain);
         release_order(drain);
     }
 }
@@ -502,12 +472,11 @@ void drain_update(struct drain *drain)
         release_order(drain);
 }
 
-struct drain *drain_open(struct watch *watch, struct cpg_group *group)
+struct drain *drain_open(struct watch *watch)
 {
     struct drain *drain = xcalloc(1, sizeof(*drain));
 
     drain->watch = watch;
-    drain->group = group;
     drain->limit_timer = loop_timer_new(watch->loop, on_limit_timer, drain);
     drain->step_timer = loop_timer_new(watch->loop, on_step_timer, drain);
     return drain;

@@ -10,13 +10,13 @@
 #include "lib/corosync/cpg_group.h"
 #include "watch/core/watch.h"
 
-/* `group` is the helper daemons' CPG group, whose events the caller passes on. */
-struct drain *drain_open(struct watch *watch, struct cpg_group *group);
+/* The caller passes on the events of the helper daemons' CPG group. */
+struct drain *drain_open(struct watch *watch);
 
 /* Executes an order (server/commands.h), and requests a snapshot that shows its result. */
 void drain_execute(struct drain *drain, const struct protocol_effect *order);
 
-/* Handles a message of the group. Those that are not in common/drain_messages.h are ignored. */
+/* Handles a message of the group. Any but a receipt (common/route.h) is ignored. */
 void drain_on_message(struct drain *drain, struct cpg_group_member from, const char *text);
 
 /* Forgets the known haproxy-watch daemons, which introduce themselves again. */

@@ -1,0 +1,218 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A server that must get no clients is `disabled`. No health check can undo that state.
+ */
+#include "haproxy/server/backends.h"
+
+#include "common/state_file.h"
+#include "lib/base/util.h"
+#include "lib/corosync/nodes.h"
+#include <ctype.h>
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/file.h>
+
+#define LOCK_POLL_MS 2
+
+/* A route's message follows on the same line, with tabs in place of its newlines. */
+#define ROUTE_COMMENT "# route: "
+
+#define HOLD_RULES                                                                                 \
+    ".if defined(REDIS_HA_HOLD)\n"                                                                 \
+    "    tcp-request inspect-delay 20s\n"                                                          \
+    "    tcp-request content lua.redis-ha-hold\n"                                                  \
+    ".endif\n"
+
+static const struct {
+    const char *keyword, *rules;
+} kinds[] = {
+    [BACKEND_PRIMARY] = {"primary-of", HOLD_RULES},
+    [BACKEND_REPLICAS] = {"replicas-of", ""},
+    [BACKEND_HEALTH] = {"health-of", "    tcp-request content reject\n"},
+};
+
+/* ---- Servers ---- */
+
+struct backend_target backend_target(const struct backend *backend, const struct route *route,
+                                     const struct route_server *server)
+{
+    bool is_primary = server == route_primary(route);
+    struct backend_target target = {.port = server->port, .is_enabled = true};
+
+    if (backend->kind == BACKEND_REPLICAS)
+        target.is_enabled = !is_primary && !server->is_stale;
+    if (backend->kind == BACKEND_PRIMARY)
+        target.is_enabled = is_primary && route->state == ROUTE_OPEN;
+    if (backend->kind == BACKEND_PRIMARY && route->gate_port)
+        target.port = route->gate_port;
+    return target;
+}
+
+/* Returns true for the characters that HAProxy allows in a name. */
+static bool is_name_character(char c)
+{
+    return isalnum((unsigned char)c) || strchr("-_.:", c);
+}
+
+char *backend_server_name(const struct route_server *server)
+{
+    char *name = address_is_numeric(server->host) ? xstrdup(server->node) : NULL;
+
+    for (char *c = name; c && *c; c++)
+        if (!is_name_character(*c))
+            *c = '_';
+    return name;
+}
+
+/* ---- Declarations ---- */
+
+const struct backend *backends_find(const struct backends *backends, const char *name)
+{
+    for_each_backend (backend, backends)
+        if (str_eq(backend->name, name))
+            return backend;
+    return NULL;
+}
+
+bool backends_route_writes(const struct backends *backends, const char *resource)
+{
+    for_each_backend (backend, backends)
+        if (backend->kind == BACKEND_PRIMARY && str_eq(backend->resource, resource))
+            return true;
+    return false;
+}
+
+/* Adds the backend that a `defaults` section of this name declares, if any. */
+static void declare(struct backends *backends, const char *defaults)
+{
+    struct backend backend;
+    char keyword[16];
+
+    if (sscanf(defaults, "%255[^:]:%15[^:]:%255s", backend.name, keyword, backend.resource) != 3)
+        return;
+    /* Both branches of a conditional block may declare the same backend. */
+    if (backends->count == BACKENDS_MAX || backends_find(backends, backend.name))
+        return;
+    for (size_t i = 0; i < ARRAY_SIZE(kinds); i++) {
+        backend.kind = (enum backend_kind)i;
+        if (str_eq(keyword, kinds[i].keyword))
+            backends->backend[backends->count++] = backend;
+    }
+}
+
+void backends_declare(struct backends *backends, const struct haproxy_sections *sections)
+{
+    backends->count = 0;
+    for (const struct haproxy_section *section = sections->first; section; section = section->next)
+        if (str_eq(section->kind, "defaults") && section->name)
+            declare(backends, section->name);
+}
+
+/* ---- The file ---- */
+
+static void replace_all(char *text, char from, char to)
+{
+    while ((text = strchr(text, from)))
+        *text = to;
+}
+
+static void format_route(const struct route *route, struct strlist *lines)
+{
+    cleanup_free char *message = route_write(route);
+
+    if (!message)
+        return;
+    replace_all(message, '\n', '\t');
+    strlist_add(lines, xasprintf(ROUTE_COMMENT "%s\n", message));
+}
+
+static void format_backend(const struct backend *backend, const struct route *route,
+                           struct strlist *lines)
+{
+    size_t before;
+
+    strlist_add(lines, xasprintf("\nbackend %s from %s:%s:%s\n%s", backend->name, backend->name,
+                                 kinds[backend->kind].keyword, backend->resource,
+                                 kinds[backend->kind].rules));
+    before = lines->count;
+    for (size_t i = 0; route && i < route->count; i++) {
+        const struct route_server *server = &route->server[i];
+        struct backend_target target = backend_target(backend, route, server);
+        cleanup_free char *name = backend_server_name(server);
+
+        if (name)
+            strlist_add(lines,
+                        xasprintf("    server %s %s:%d check port %d%s\n", name, server->host,
+                                  target.port, server->port, target.is_enabled ? "" : " disabled"));
+    }
+    /* A primary can use this server until a reload has given it one of its own. */
+    if (lines->count == before)
+        strlist_add(lines, xstrdup("    server unassigned 127.0.0.1:1 check port 1 disabled\n"));
+}
+
+char *backends_format(const struct backends *backends)
+{
+    cleanup_strlist struct strlist lines = {0};
+
+    strlist_add(&lines, xstrdup("# Generated by ocf:redis-ha:haproxy. Changes are overwritten.\n"));
+    for (size_t i = 0; i < backends->routes.count; i++)
+        format_route(&backends->routes.route[i], &lines);
+    for_each_backend (backend, backends)
+        format_backend(backend, route_table_find(&backends->routes, backend->resource), &lines);
+    return strlist_join((const char *const *)lines.item, "", "");
+}
+
+static void parse_route(char *message, struct route_table *routes)
+{
+    struct route route;
+
+    replace_all(message, '\t', '\n');
+    if (route_read(message, strlen(message), &route) == 0)
+        (void)route_table_update(routes, &route, clock_ms());
+}
+
+struct backends *backends_parse(const char *text)
+{
+    struct backends *backends = xcalloc(1, sizeof(*backends));
+    cleanup_free char *copy = xstrdup(text);
+    char *rest = copy, *line;
+
+    while ((line = strsep(&rest, "\n"))) {
+        if (str_starts(line, ROUTE_COMMENT))
+            parse_route(line + strlen(ROUTE_COMMENT), &backends->routes);
+        else if (str_starts(line, "backend "))
+            declare(backends, strrchr(line, ' ') + 1);
+    }
+    return backends;
+}
+
+struct backends *backends_load(const char *run_dir)
+{
+    cleanup_free char *text = state_file_read(run_dir, BACKENDS_FILE);
+
+    return backends_parse(text);
+}
+
+int backends_save(const char *run_dir, const struct backends *backends)
+{
+    cleanup_free char *text = backends_format(backends);
+
+    return state_file_write(run_dir, BACKENDS_FILE, text);
+}
+
+/* The directory is locked, because the file is replaced with each change. */
+int backends_lock(const char *run_dir, struct deadline deadline)
+{
+    int fd = open(run_dir, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd < 0)
+        return -errno;
+    while (flock(fd, LOCK_EX | LOCK_NB) < 0) {
+        if (!deadline_sleep(deadline, LOCK_POLL_MS)) {
+            close(fd);
+            return -ETIMEDOUT;
+        }
+    }
+    return fd;
+}

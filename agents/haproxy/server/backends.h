@@ -1,0 +1,83 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The generated backends (docs/dev/routing.md). The user declares one with a `defaults` section
+ * named BACKEND:KIND:RESOURCE, which has its health checks. Its servers and their states follow
+ * from the route of that Redis resource.
+ *
+ * They are written to a file that HAProxy loads after the user's. The routes are in its comments,
+ * so it is all the routing state that a node has, and a reload cannot undo a change.
+ */
+#ifndef RHA_HAPROXY_SERVER_BACKENDS_H
+#define RHA_HAPROXY_SERVER_BACKENDS_H
+
+#include "common/route.h"
+#include "haproxy/server/sections.h"
+#include "lib/base/clock.h"
+
+#define BACKENDS_FILE "backends.cfg" /* In the run directory. */
+#define BACKENDS_MAX  128
+
+enum backend_kind {
+    BACKEND_PRIMARY,  /* `primary-of`: only the primary, through its gate in synchronous mode. */
+    BACKEND_REPLICAS, /* `replicas-of`: the replicas that are not stale. */
+    BACKEND_HEALTH,   /* `health-of`: checks all servers, and rejects clients. */
+};
+
+struct backend {
+    char name[ROUTE_NAME_SIZE];
+    char resource[ROUTE_NAME_SIZE];
+    enum backend_kind kind;
+};
+
+/* The contents of the file. This is too large for the stack. */
+struct backends {
+    size_t count;
+    struct backend backend[BACKENDS_MAX];
+    struct route_table routes; /* This includes resources without a generated backend. */
+};
+#define for_each_backend(cursor, backends)                                                         \
+    for (const struct backend *cursor = (backends)->backend;                                       \
+         cursor < (backends)->backend + (backends)->count; cursor++)
+
+/* What a server of a generated backend must look like in HAProxy. */
+struct backend_target {
+    int port; /* The port for clients. Health checks always use that of Redis. */
+    bool is_enabled;
+};
+
+/* Returns the target for `server`, which must point into the route. */
+struct backend_target backend_target(const struct backend *backend, const struct route *route,
+                                     const struct route_server *server);
+
+/*
+ * Returns the name of a node's server in HAProxy, which the caller frees. Returns NULL if the
+ * server has no numeric address yet, and is therefore left out.
+ */
+char *backend_server_name(const struct route_server *server);
+
+/* Returns the generated backend of that name, which points into `backends`, or NULL. */
+const struct backend *backends_find(const struct backends *backends, const char *name);
+
+/* Returns true if a backend of the kind BACKEND_PRIMARY is generated for the resource. */
+bool backends_route_writes(const struct backends *backends, const char *resource);
+
+/* Replaces the list of backends by those that a configuration declares. The routes remain. */
+void backends_declare(struct backends *backends, const struct haproxy_sections *sections);
+
+/* These convert between the text of the file and a struct. The caller frees the result. */
+char *backends_format(const struct backends *backends);
+struct backends *backends_parse(const char *text);
+
+/* Reads the file. The result is empty if there is none, and the caller frees it. */
+struct backends *backends_load(const char *run_dir);
+
+/* Replaces the file atomically. The caller must hold the lock. Returns 0 or -errno. */
+int backends_save(const char *run_dir, const struct backends *backends);
+
+/*
+ * Takes the lock that keeps a change of the route and a start or reload of HAProxy apart. Returns a
+ * descriptor that the caller closes to release it, -ETIMEDOUT, or another -errno.
+ */
+int backends_lock(const char *run_dir, struct deadline deadline);
+
+#endif

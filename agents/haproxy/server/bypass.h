@@ -1,0 +1,32 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds the user's own servers that lead to a Redis resource. The route does not control them, so
+ * in synchronous mode their clients would bypass redis-gate.
+ */
+#ifndef RHA_HAPROXY_SERVER_BYPASS_H
+#define RHA_HAPROXY_SERVER_BYPASS_H
+
+#include "haproxy/server/backends.h"
+
+/*
+ * Returns the server of the route that a server of HAProxy leads to, or NULL. They match by their
+ * port, and by their address or else by the name of the node. `address` is HOST:PORT.
+ */
+const struct route_server *bypass_identify(const struct route *route, const char *name,
+                                           const char *address);
+
+/*
+ * Returns true if a server of the user's may lead to the resource. An HAProxy that `serves` the
+ * resource with a generated backend is judged by the port alone, since a node has several
+ * addresses. Any other may belong to another service, and gets the benefit of the doubt.
+ */
+bool bypass_is_possible(const struct route *route, bool serves, const char *name,
+                        const char *address);
+
+/*
+ * Returns the exit reason, which the caller frees, if a configuration could bypass a gate that is
+ * in use, or else NULL. `loaded` describes the running HAProxy. This may query DNS.
+ */
+char *bypass_check_config(const struct backends *loaded, const struct haproxy_sections *sections);
+
+#endif

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reads and validates the user's configuration files.
+ */
+#ifndef RHA_HAPROXY_SERVER_CONFIGURATION_H
+#define RHA_HAPROXY_SERVER_CONFIGURATION_H
+
+#include "haproxy/server/sections.h"
+#include "haproxy/server/server.h"
+
+/*
+ * Appends HAProxy's command line to *argv. `mode` is "-db" to run it, or "-c" to validate it with
+ * the generated backends on standard input.
+ */
+void haproxy_command_line(const struct haproxy_server *server, const char *mode,
+                          struct strlist *argv);
+/*
+ * Validates the configuration with `haproxy -c`, and checks that every variable in a `bind` line is
+ * set. Returns 0, -EAGAIN if a host name cannot be resolved at the moment, or another -errno. On
+ * failure it sets *problem, which the caller frees.
+ */
+int haproxy_config_check(const struct haproxy_server *server, char **problem);
+/*
+ * Returns a checksum of the files' names and contents, which the caller frees, or NULL if they
+ * cannot be read.
+ */
+char *haproxy_config_checksum(const struct haproxy_params *params);
+/* Returns true if the configuration on disk differs from the one that HAProxy has loaded. */
+bool haproxy_config_has_changed(const struct haproxy_server *server);
+/* Reads all files of the configuration into *sections. Files that cannot be read are skipped. */
+void haproxy_config_sections(const struct haproxy_params *params,
+                             struct haproxy_sections *sections);
+/* Creates the directories under /run that the configuration uses, since a reboot removes them. */
+void haproxy_create_run_directories(const struct haproxy_params *params);
+/*
+ * Returns the first fatal [ALERT] message that process `pid` (0 for any) has written to `output`,
+ * or NULL. Quoted configuration values are removed. The caller frees the result.
+ */
+char *haproxy_alert(const char *output, pid_t pid);
+
+#endif

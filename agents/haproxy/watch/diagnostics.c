@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * If HAProxy serves several resources, each file describes the first that has the problem.
+ */
+#include "haproxy/watch/diagnostics.h"
+
+#include "haproxy/server/bypass.h"
+#include "haproxy/watch/own_backends.h"
+#include <string.h>
+
+#define REQUEST_MS 1000
+
+/*
+ * Describes a check that has marked the primary DOWN, as in "L7RSP for writes/n2 at
+ * 192.0.2.12:6379: TCPCHK did not match content ...", or returns NULL. `backend` limits the search
+ * unless it is NULL. The caller frees the result.
+ */
+static char *find_failed_check(const struct haproxy_stat *stat, const struct route *route,
+                               const char *backend)
+{
+    for_each_row (row, stat) {
+        const char *const *field = row->field;
+        const char *result = strchr(field[HAPROXY_CHECK], 'L'), *text = field[HAPROXY_CHECK_TEXT];
+
+        if (!haproxy_row_has_status(row, "DOWN") || !result || strstr(result, "OK"))
+            continue;
+        if (backend && !str_eq(field[HAPROXY_PROXY], backend))
+            continue;
+        if (bypass_identify(route, field[HAPROXY_NAME], field[HAPROXY_ADDRESS]) == route->server)
+            return xasprintf("%s for %s/%s at %s: %s", result, field[HAPROXY_PROXY],
+                             field[HAPROXY_NAME], field[HAPROXY_ADDRESS], text + strspn(text, " "));
+    }
+    return NULL;
+}
+
+/* Returns false only if HAProxy says that no backend uses the action of hold.lua. */
+static bool holds_connections(const struct haproxy_server *server)
+{
+    cleanup_free char *reply = NULL;
+
+    return haproxy_request(server->socket, "show env REDIS_HA_HOLD", deadline_in(REQUEST_MS),
+                           &reply) ||
+           str_starts(reply, "REDIS_HA_HOLD=");
+}
+
+void diagnostics_write(const struct haproxy_server *server, const struct haproxy_stat *stat,
+                       const struct backends *backends, bool *was_mixed)
+{
+    const char *run_dir = server->context->run_dir, *mixed = NULL, *writes = NULL;
+    cleanup_free char *failed_check = NULL, *list = NULL;
+    cleanup_strlist struct strlist served = {0};
+
+    for (size_t i = 0; i < backends->routes.count; i++) {
+        const struct route *route = &backends->routes.route[i];
+        struct own_backends own = own_backends_survey(stat, backends, route);
+
+        if (own.any || backends_route_writes(backends, route->resource))
+            strlist_add(&served, xstrdup(route->resource));
+        if (!failed_check && route_primary(route))
+            failed_check = find_failed_check(stat, route, server->params->backend);
+        mixed = mixed ? mixed : own.mixed;
+        writes = writes ? writes : own.writes;
+    }
+    list = strlist_join((const char *const *)served.item, " ", " ");
+    if (*list)
+        (void)state_file_write(run_dir, SERVED_RESOURCES_FILE, list);
+    (void)state_file_write(run_dir, FAILED_CHECK_FILE, failed_check);
+    (void)state_file_write(run_dir, MIXED_BACKEND_FILE, *was_mixed ? mixed : NULL);
+    (void)state_file_write(run_dir, NOT_HOLDING_FILE,
+                           writes && !holds_connections(server) ? writes : NULL);
+    *was_mixed = mixed;
+}

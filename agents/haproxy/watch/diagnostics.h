@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Saves what `redis-ha`, redis-watch and the agent's monitor need to know about the running
+ * HAProxy. No routing decision depends on these files.
+ */
+#ifndef RHA_HAPROXY_WATCH_DIAGNOSTICS_H
+#define RHA_HAPROXY_WATCH_DIAGNOSTICS_H
+
+#include "haproxy/server/backends.h"
+#include "haproxy/server/server.h"
+#include "haproxy/server/stats.h"
+
+/*
+ * Writes SERVED_RESOURCES_FILE, FAILED_CHECK_FILE, MIXED_BACKEND_FILE and NOT_HOLDING_FILE. After a
+ * reload every server is up for a moment, so a backend is mixed only if two calls find it so.
+ * *was_mixed carries that from one call to the next.
+ */
+void diagnostics_write(const struct haproxy_server *server, const struct haproxy_stat *stat,
+                       const struct backends *backends, bool *was_mixed);
+
+#endif

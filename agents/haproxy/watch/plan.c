@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A plan depends only on the route and on what HAProxy shows, so it can be repeated at any time.
+ */
+#include "haproxy/watch/plan.h"
+
+#include "lib/corosync/nodes.h"
+
+void plan_clear(struct plan *plan)
+{
+    strlist_clear(&plan->disable);
+    strlist_clear(&plan->enable);
+    strlist_clear(&plan->to_disconnect);
+    strlist_clear(&plan->readdress);
+}
+
+bool plan_is_empty(const struct plan *plan)
+{
+    return !plan->disable.count && !plan->enable.count && !plan->readdress.count;
+}
+
+static bool is_in_backend(const struct haproxy_row *row, const struct backend *backend)
+{
+    return haproxy_row_is_server(row) && str_eq(row->field[HAPROXY_PROXY], backend->name);
+}
+
+/*
+ * Sets `rows[i]` to HAProxy's server for the route's server `i`, or to NULL. Returns false if one
+ * is missing. A primary that has none borrows the first, so that writes never wait for a reload.
+ */
+static bool assign_rows(const struct haproxy_stat *stat, const struct backend *backend,
+                        const struct route *route, const struct haproxy_row **rows)
+{
+    const struct haproxy_row *first = NULL;
+    bool may_borrow = route_primary(route) && address_is_numeric(route->server->host) &&
+                      backend->kind != BACKEND_REPLICAS;
+    bool is_complete = true;
+
+    for (size_t i = 0; i < route->count; i++) {
+        cleanup_free char *name = backend_server_name(&route->server[i]);
+
+        for_each_row (row, stat) {
+            if (!first && is_in_backend(row, backend))
+                first = row;
+            if (is_in_backend(row, backend) && str_eq(row->field[HAPROXY_NAME], name))
+                rows[i] = row;
+        }
+        is_complete = is_complete && (rows[i] || !name);
+    }
+    if (!rows[0] && may_borrow)
+        rows[0] = first;
+    return is_complete;
+}
+
+static void disable(struct plan *plan, const struct haproxy_row *row, bool must_disconnect)
+{
+    cleanup_free char *name = haproxy_row_name(row);
+    bool is_enabled = !haproxy_row_has_status(row, "MAINT");
+
+    if (is_enabled)
+        strlist_add(&plan->disable, xasprintf("set server %s state maint;", name));
+    if (must_disconnect && (is_enabled || atoi(row->field[HAPROXY_SESSIONS]) > 0))
+        strlist_add(&plan->to_disconnect, steal_pointer(&name));
+}
+
+/* The primary gets clients at once. Any other server has to pass its health check first. */
+static void enable(struct plan *plan, const struct haproxy_row *row, bool is_primary)
+{
+    cleanup_free char *name = haproxy_row_name(row);
+
+    if (haproxy_row_has_status(row, "MAINT"))
+        strlist_add(&plan->enable, xasprintf("set server %s state ready;set server %s health %s;",
+                                             name, name, is_primary ? "up" : "down"));
+}
+
+static void readdress(struct plan *plan, const struct haproxy_row *row,
+                      const struct route_server *server, int port)
+{
+    cleanup_free char *name = haproxy_row_name(row);
+
+    disable(plan, row, true);
+    strlist_add(&plan->readdress,
+                xasprintf("set server %s check-port %d;set server %s addr %s port %d;", name,
+                          server->port, name, server->host, port));
+}
+
+/*
+ * Returns true if the clients of a disabled server must leave. Those of a primary stay until there
+ * is another, because it may yet resume.
+ */
+static bool must_disconnect(const struct backend *backend, const struct route *route,
+                            const struct route_server *server, const char *finishing)
+{
+    if (backend->kind != BACKEND_PRIMARY)
+        return true;
+    if (!route_primary(route) || server == route_primary(route))
+        return false;
+    return !server || !str_eq(server->node, finishing);
+}
+
+static void plan_server(struct plan *plan, const struct haproxy_row *row,
+                        const struct backend *backend, const struct route *route,
+                        const struct route_server *server, const char *finishing)
+{
+    struct backend_target target = {0};
+
+    if (server)
+        target = backend_target(backend, route, server);
+    if (server && !haproxy_row_has_address(row, server->host, target.port))
+        readdress(plan, row, server, target.port);
+    else if (target.is_enabled)
+        enable(plan, row, server == route_primary(route));
+    else
+        disable(plan, row, must_disconnect(backend, route, server, finishing));
+}
+
+void plan_generated(struct plan *plan, const struct haproxy_stat *stat,
+                    const struct backend *backend, const struct route *route, const char *finishing)
+{
+    const struct haproxy_row *rows[ROUTE_SERVERS_MAX] = {0};
+
+    if (!assign_rows(stat, backend, route, rows))
+        plan->lacks_server = true;
+    for_each_row (row, stat) {
+        size_t i = 0;
+
+        while (i < route->count && rows[i] != row)
+            i++;
+        if (is_in_backend(row, backend))
+            plan_server(plan, row, backend, route, i < route->count ? &route->server[i] : NULL,
+                        finishing);
+    }
+}

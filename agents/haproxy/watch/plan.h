@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Compares HAProxy's servers with a route, and lists what has to change. This does no I/O.
+ */
+#ifndef RHA_HAPROXY_WATCH_PLAN_H
+#define RHA_HAPROXY_WATCH_PLAN_H
+
+#include "haproxy/server/backends.h"
+#include "haproxy/server/stats.h"
+
+/* The commands are for the runtime API, and each ends with a semicolon. */
+struct plan {
+    /* These are sent first and in this order, so that no backend ever has two primaries. */
+    struct strlist disable, enable;
+    struct strlist to_disconnect; /* The clients of each BACKEND/SERVER are then disconnected. */
+    /* These come last. The server is enabled by a later plan, since 2.9 applies them lazily. */
+    struct strlist readdress;
+    bool lacks_server; /* Only a reload can add it. */
+};
+void plan_clear(struct plan *plan);
+#define cleanup_plan __attribute__((cleanup(plan_clear)))
+
+/* Returns true if the plan has no command, so that HAProxy matches the route. */
+bool plan_is_empty(const struct plan *plan);
+
+/*
+ * Adds the changes to one generated backend. `finishing` is NULL, or the node of a previous primary
+ * that has closed its clients itself. Its last replies may still be on their way to them.
+ */
+void plan_generated(struct plan *plan, const struct haproxy_stat *stat,
+                    const struct backend *backend, const struct route *route,
+                    const char *finishing);
+
+#endif

@@ -1,0 +1,214 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A change starts a pass at once. Further passes follow at growing intervals, which covers a failed
+ * pass, and anything that has changed HAProxy without the agent.
+ */
+#include "haproxy/watch/receiver.h"
+
+#include "common/relay.h"
+#include "haproxy/server/backends.h"
+#include "haproxy/watch/writer.h"
+#include "lib/base/log.h"
+#include "lib/corosync/cpg_group.h"
+#include <string.h>
+
+#define FIRST_INTERVAL_MS 125
+/* After a handover, slow clients have this long to read what the previous primary sent them. */
+#define FINISH_MS 10000
+
+struct receiver {
+    struct attr_manager *attributes;
+    struct cpg_group *group;
+    struct loop_timer *timer;
+    struct worker *worker;
+    int64_t interval_ms;
+    bool has_news; /* Something has changed since the last pass began. */
+    bool needs_reload;
+    struct route_table routes;
+    struct resource_state { /* These are indexed like `routes`. */
+        char finishing[ROUTE_NAME_SIZE];
+        int64_t finish_by_ms;
+        struct route_receipt receipt;
+        bool is_receipt_sent;
+    } resource[ROUTE_RESOURCES_MAX];
+
+    struct writer writer; /* The worker's thread owns this during a pass. */
+};
+
+/* ---- Reporting ---- */
+
+static void send_receipt(struct receiver *receiver, size_t index)
+{
+    const struct writer_resource *result = &receiver->writer.resource[index];
+    struct resource_state *state = &receiver->resource[index];
+    struct route_receipt *receipt = &state->receipt;
+    uint64_t serial =
+        result->applied.state == ROUTE_DRAINING ? result->applied.serial : receipt->serial;
+    cleanup_free char *text = NULL;
+
+    if (state->is_receipt_sent && serial == receipt->serial &&
+        result->routes_writes == receipt->can_drain)
+        return;
+    memcpy(receipt->resource, result->applied.resource, sizeof(receipt->resource));
+    receipt->serial = serial;
+    receipt->can_drain = result->routes_writes;
+    text = route_receipt_write(receipt);
+    state->is_receipt_sent = cpg_group_send(receiver->group, text, strlen(text)) == 0;
+}
+
+static void publish_list(const struct receiver *receiver, const char *suffix,
+                         const struct strlist *list)
+{
+    cleanup_free char *name = xasprintf("%s%s", receiver->writer.context->instance, suffix);
+    cleanup_free char *value = strlist_join((const char *const *)list->item, " ", " ");
+
+    attr_manager_set(receiver->attributes, name, *value ? value : NULL, 0);
+}
+
+static void report_pass(struct receiver *receiver)
+{
+    const struct writer *writer = &receiver->writer;
+    cleanup_strlist struct strlist gated = {0}, own = {0};
+
+    for (size_t i = 0; i < writer->routes.count; i++) {
+        const struct writer_resource *result = &writer->resource[i];
+
+        send_receipt(receiver, i);
+        if (result->is_gated && !route_table_is_abandoned(&receiver->routes, i, clock_ms()))
+            strlist_add(&gated, xstrdup(result->applied.resource));
+        if (*result->own_backend)
+            strlist_add(&own, xasprintf("%s:%s", result->applied.resource, result->own_backend));
+    }
+    publish_list(receiver, GATED_ATTRIBUTE, &gated);
+    publish_list(receiver, OWN_BACKENDS_ATTRIBUTE, &own);
+}
+
+/* ---- Passes ---- */
+
+static int run_pass(void *data)
+{
+    struct receiver *receiver = data;
+
+    return writer_apply(&receiver->writer);
+}
+
+static void on_pass_done(void *data, int rc)
+{
+    struct receiver *receiver = data;
+
+    receiver->needs_reload = !rc && receiver->writer.needs_reload;
+    if (!rc)
+        report_pass(receiver);
+    else if (receiver->interval_ms == RECEIVER_INTERVAL_MS / 2)
+        log_warning("cannot apply the route to HAProxy: %s", strerror(-rc));
+    loop_timer_start(receiver->timer, receiver->has_news ? 0 : receiver->interval_ms);
+}
+
+static void start_pass(void *data)
+{
+    struct receiver *receiver = data;
+    struct writer *writer = &receiver->writer;
+
+    if (worker_busy(receiver->worker))
+        return;
+    if (receiver->has_news)
+        receiver->interval_ms = FIRST_INTERVAL_MS;
+    else if (receiver->interval_ms < RECEIVER_INTERVAL_MS)
+        receiver->interval_ms *= 2;
+    receiver->has_news = false;
+    writer->is_settled = receiver->interval_ms >= RECEIVER_INTERVAL_MS;
+    route_table_copy(&writer->routes, &receiver->routes);
+    for (size_t i = 0; i < receiver->routes.count; i++) {
+        struct resource_state *state = &receiver->resource[i];
+
+        if (clock_ms() >= state->finish_by_ms)
+            *state->finishing = '\0';
+        memcpy(writer->resource[i].finishing, state->finishing, sizeof(state->finishing));
+    }
+    (void)worker_start(receiver->worker, run_pass, on_pass_done);
+}
+
+static void on_news(struct receiver *receiver)
+{
+    receiver->has_news = true;
+    start_pass(receiver);
+}
+
+/* ---- Messages ---- */
+
+/*
+ * Returns true if `next` shows that a draining primary has completed its handover, and so has
+ * closed its clients. If its node had been lost instead, the serial would not have changed.
+ */
+static bool has_handed_over(const struct route *known, const struct route *next)
+{
+    if (!known || known->state != ROUTE_DRAINING || next->epoch < known->epoch)
+        return false;
+    return next->epoch > known->epoch ||
+           (next->state == ROUTE_NONE && next->serial > known->serial);
+}
+
+static void handle_route(void *data, const void *bytes, size_t length)
+{
+    struct receiver *receiver = data;
+    const struct route *known;
+    struct route route;
+
+    if (route_read(bytes, length, &route))
+        return;
+    known = route_table_find(&receiver->routes, route.resource);
+    if (has_handed_over(known, &route)) {
+        struct resource_state *state = &receiver->resource[known - receiver->routes.route];
+
+        memcpy(state->finishing, route_primary(known)->node, sizeof(state->finishing));
+        state->finish_by_ms = clock_ms() + FINISH_MS;
+    } else if (known && known->state == ROUTE_OPEN) {
+        struct resource_state *state = &receiver->resource[known - receiver->routes.route];
+
+        /* The role has returned to that node, which has new clients. */
+        if (str_eq(state->finishing, route_primary(known)->node))
+            state->finish_by_ms = 0;
+    }
+    if (route_table_update(&receiver->routes, &route, clock_ms()))
+        on_news(receiver);
+}
+
+static void on_message(void *receiver, struct cpg_group_member from, const void *bytes,
+                       size_t length)
+{
+    handle_route(receiver, bytes, length);
+}
+
+/* Each redis-watch has forgotten the receipts. */
+static void on_membership(void *data, const uint32_t *nodes, size_t count)
+{
+    struct receiver *receiver = data;
+
+    for (size_t i = 0; i < receiver->routes.count; i++)
+        receiver->resource[i].is_receipt_sent = false;
+    on_news(receiver);
+}
+
+bool receiver_needs_reload(const struct receiver *receiver)
+{
+    return receiver->needs_reload;
+}
+
+struct receiver *receiver_open(struct loop *loop, const struct ocf_context *context,
+                               const struct haproxy_params *params, struct attr_manager *attributes)
+{
+    static const struct cpg_group_events events = {.message = on_message, .members = on_membership};
+    struct receiver *receiver = xcalloc(1, sizeof(*receiver));
+    cleanup_free struct backends *saved = backends_load(context->run_dir);
+
+    route_table_copy(&receiver->routes, &saved->routes);
+    receiver->attributes = attributes;
+    receiver->writer.context = context;
+    receiver->writer.params = params;
+    receiver->worker = worker_new(loop, receiver);
+    receiver->timer = loop_timer_new(loop, start_pass, receiver);
+    receiver->group = cpg_group_open(loop, HELPER_CPG_GROUP, &events, receiver);
+    relay_listen(loop, context->run_dir, handle_route, receiver);
+    on_news(receiver);
+    return receiver;
+}

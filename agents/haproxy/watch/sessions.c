@@ -1,0 +1,165 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Connections are reset through a duplicate of HAProxy's own descriptor (lib/process/sockets.h).
+ */
+#include "haproxy/watch/sessions.h"
+
+#include "haproxy/server/ports.h"
+#include "haproxy/server/stats.h"
+#include <errno.h>
+#include <string.h>
+
+#define REQUEST_MS   1000
+#define WORKERS_MAX  64 /* This exceeds the highest max_old_workers. */
+#define STATE_CLOSED 10 /* SC_ST_CLO in HAProxy's include/haproxy/stconn-t.h. */
+
+/* ---- The newest worker ---- */
+
+static bool is_assigned_to(const char *session, const struct strlist *servers)
+{
+    for (size_t i = 0; i < servers->count; i++) {
+        int backend = (int)strcspn(servers->item[i], "/");
+        cleanup_free char *assigned = xasprintf(" be=%.*s srv=%s ", backend, servers->item[i],
+                                                servers->item[i] + backend + 1);
+
+        if (strstr(session, assigned))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Returns true if the server side of a session is closed and the client is still reading.
+ *
+ * HAProxy 2.8 to 3.1 also leave sessions stuck in that state with nothing to write, if they were
+ * waiting for a connection when `on-marked-down shutdown-sessions` fired. Those have no write
+ * timeout ("wex=]") and must be disconnected.
+ */
+static bool is_finishing(const char *client_side, const char *server_side)
+{
+    const char *write_timeout = strstr(client_side, "wex=");
+    int state;
+
+    if (sscanf(server_side, "[%d,", &state) != 1 || state != STATE_CLOSED)
+        return false;
+    if (!write_timeout || write_timeout >= server_side)
+        return true;
+    return !str_starts(write_timeout, "wex=]");
+}
+
+/*
+ * Parses a line of `show sess` and returns true if its client must be disconnected. The line looks
+ * like "0x55d0: proto=tcpv4 src=192.0.2.9:4711 fe=writes be=writes srv=n1 ... scf=[8,200h,fd=11]
+ * scb=[3,1h,fd=-1] ...". scf is the client side and scb the server side; before HAProxy 2.6 they
+ * were called s0 and s1.
+ */
+static bool read_client(const char *session, const struct strlist *servers,
+                        struct session_client *client)
+{
+    const char *source = strstr(session, " src="), *client_side = strstr(session, "h,fd=");
+    const char *server_side = strrchr(session, '[');
+
+    if (!source || !client_side || !server_side)
+        return false;
+    if (sscanf(source, " src=%63s", client->address) != 1)
+        return false;
+    if (sscanf(client_side, "h,fd=%d", &client->fd) != 1 || client->fd < 0)
+        return false;
+    return is_assigned_to(session, servers) && !is_finishing(client_side, server_side);
+}
+
+bool sessions_next_client(char **sessions, const struct strlist *servers,
+                          struct session_client *client)
+{
+    const char *session;
+
+    while ((session = strsep(sessions, "\n")))
+        if (read_client(session, servers, client))
+            return true;
+    return false;
+}
+
+/* Asks HAProxy to close all sessions of the servers. Returns 0 or -errno. */
+static int shutdown_sessions(const char *socket, const struct strlist *servers)
+{
+    for (size_t i = 0; i < servers->count; i++) {
+        cleanup_free char *command = xasprintf("shutdown sessions server %s", servers->item[i]);
+        cleanup_free char *reply = NULL;
+        int rc = haproxy_request(socket, command, deadline_in(REQUEST_MS), &reply);
+
+        if (rc)
+            return rc;
+    }
+    return 0;
+}
+
+/*
+ * `shutdown sessions` misses clients whose connection the server has refused: HAProxy retries those
+ * a second later, up to three times, and HAProxy 2.8 to 3.1 then never close the session. So the
+ * client connections are reset directly, and `shutdown sessions` is only the fallback.
+ */
+int sessions_disconnect(const struct haproxy_server *server, const struct strlist *servers,
+                        char *reply)
+{
+    pid_t worker = haproxy_worker_pid(reply);
+    struct session_client client;
+    bool needs_fallback = false;
+    int count = 0, rc;
+
+    if (!worker)
+        return 0;
+    /* The PID comes from the unprivileged worker, so it is verified before each reset. */
+    while (haproxy_is_ours(server, worker) && sessions_next_client(&reply, servers, &client)) {
+        rc = connection_reset(worker, client.fd, client.address);
+        if (rc == 0)
+            count++;
+        else if (rc == -ENOSYS || rc == -EPERM)
+            needs_fallback = true;
+    }
+    rc = needs_fallback ? shutdown_sessions(server->socket, servers) : 0;
+    return rc ? rc : count;
+}
+
+/* ---- Old workers ---- */
+
+static int reset_peer(pid_t worker, const char *host, int port)
+{
+    cleanup_free char *peer = xasprintf("%s:%d", host, port);
+
+    return connections_reset(worker, peer);
+}
+
+/*
+ * The address does not show whether a client writes or reads. A previous primary that is a healthy
+ * replica now is therefore left alone, and has closed its writers itself.
+ */
+static int reset_worker(pid_t worker, const struct route *route, const char *finishing)
+{
+    int rc = route->gate_port ? reset_peer(worker, route->server->host, route->server->port) : 0;
+
+    for (const struct route_server *s = route->server + 1; s < route->server + route->count; s++) {
+        if (!s->is_stale || str_eq(s->node, finishing))
+            continue;
+        if (!rc)
+            rc = reset_peer(worker, s->host, s->port);
+        if (!rc && route->gate_port)
+            rc = reset_peer(worker, s->host, route->gate_port);
+    }
+    return rc;
+}
+
+int sessions_reset_old_workers(const struct haproxy_server *server, const struct route *route,
+                               const char *finishing)
+{
+    pid_t workers[WORKERS_MAX];
+    struct proc_id master;
+    size_t count = 0;
+    int rc = 0;
+
+    if (server_recorded(server->context, &master) == PROC_ALIVE)
+        count = proc_children(master.pid, workers, ARRAY_SIZE(workers));
+    /* The children are in the order of their age, and a newer one may have appeared meanwhile. */
+    for (size_t i = 0; !rc && i < count && workers[i] != server->worker; i++)
+        rc = reset_worker(workers[i], route, finishing);
+    return rc;
+}

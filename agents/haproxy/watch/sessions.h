@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Closes established connections. Only the cluster does that; a failed health check does not.
+ */
+#ifndef RHA_HAPROXY_WATCH_SESSIONS_H
+#define RHA_HAPROXY_WATCH_SESSIONS_H
+
+#include "common/route.h"
+#include "haproxy/server/server.h"
+
+/* A client's connection to HAProxy. */
+struct session_client {
+    int fd;           /* The file descriptor in HAProxy's worker. */
+    char address[64]; /* The client's ADDRESS:PORT. */
+};
+
+/*
+ * Finds the next client in the output of `show sess` that is assigned to a BACKEND/SERVER in
+ * `servers`, whether or not it is connected yet. Skips clients that only have the rest of a reply
+ * to read. Modifies the text and advances *sessions. Returns false at the end. This does no I/O.
+ */
+bool sessions_next_client(char **sessions, const struct strlist *servers,
+                          struct session_client *client);
+
+/*
+ * Disconnects those clients. `reply` is the output of `show info;show sess`, and is modified.
+ * Returns their number, or -errno.
+ */
+int sessions_disconnect(const struct haproxy_server *server, const struct strlist *servers,
+                        char *reply);
+
+/*
+ * Resets the connections that contradict a route in all workers except `server->worker`. Those from
+ * before a reload take no commands. The route must have a primary, and `finishing` is as in plan.h.
+ * Returns 0 or -errno.
+ */
+int sessions_reset_old_workers(const struct haproxy_server *server, const struct route *route,
+                               const char *finishing);
+
+#endif

@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A pass holds the lock of backends.h. A reload thus either loads the new route from the file, or
+ * has finished before the first command is sent.
+ */
+#include "haproxy/watch/writer.h"
+
+#include "haproxy/watch/diagnostics.h"
+#include "haproxy/watch/own_backends.h"
+#include "haproxy/watch/sessions.h"
+#include "lib/base/log.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <string.h>
+
+#define REQUEST_MS 1000 /* The timeout of each request to HAProxy. */
+#define LOCK_MS    1000 /* A reload that takes longer does not hold up a failover. */
+#define ROUNDS     3    /* These change an address, enable that server, and read it back. */
+
+struct pass {
+    struct writer *writer;
+    struct haproxy_server server;
+    struct backends *backends;
+    struct haproxy_stat stat;
+    int disconnected;
+};
+
+static void pass_close(struct pass *pass)
+{
+    haproxy_server_close(&pass->server);
+    free(pass->backends);
+    haproxy_stat_clear(&pass->stat);
+}
+
+/* ---- Changing HAProxy ---- */
+
+static int read_state(struct pass *pass)
+{
+    cleanup_free char *reply = NULL;
+    int rc = haproxy_request(pass->server.socket, "show info;show stat", deadline_in(REQUEST_MS),
+                             &reply);
+
+    if (rc)
+        return rc;
+    pass->server.worker = haproxy_worker_pid(reply);
+    if (!pass->server.worker)
+        return -EAGAIN;
+    haproxy_stat_clear(&pass->stat);
+    return haproxy_stat_read(reply, &pass->stat);
+}
+
+/* Sends two lists of commands, and disconnects the clients of some servers. Returns 0 or -errno. */
+static int send_commands(struct pass *pass, const struct strlist *first,
+                         const struct strlist *second, const struct strlist *to_disconnect)
+{
+    cleanup_free char *head = strlist_join((const char *const *)first->item, "", "");
+    cleanup_free char *tail = strlist_join((const char *const *)second->item, "", "");
+    /* Clients are waiting, so the same request also lists their sessions. */
+    cleanup_free char *commands =
+        xasprintf("%s%sshow info%s", head, tail, to_disconnect->count ? ";show sess" : "");
+    cleanup_free char *reply = NULL;
+    int rc;
+
+    if (!*head && !*tail && !to_disconnect->count)
+        return 0;
+    rc = haproxy_request(pass->server.socket, commands, deadline_in(REQUEST_MS), &reply);
+    if (!rc)
+        rc = sessions_disconnect(&pass->server, to_disconnect, reply);
+    if (rc < 0)
+        return rc;
+    pass->disconnected += rc;
+    return 0;
+}
+
+static int execute(struct pass *pass, const struct plan *plan)
+{
+    static const struct strlist none;
+    int rc = send_commands(pass, &plan->disable, &plan->enable, &plan->to_disconnect);
+
+    return rc ? rc : send_commands(pass, &plan->readdress, &none, &none);
+}
+
+static void plan_resource(const struct pass *pass, size_t index, struct plan *plan)
+{
+    const struct route *route = &pass->writer->routes.route[index];
+    struct writer_resource *resource = &pass->writer->resource[index];
+    const struct route_server *primary = route_primary(route);
+
+    for_each_backend (backend, pass->backends)
+        if (str_eq(backend->resource, route->resource))
+            plan_generated(plan, &pass->stat, backend, route, resource->finishing);
+    if (!primary || str_eq(primary->node, resource->primary))
+        return;
+    own_backends_plan(plan, &pass->stat, pass->backends, route, resource->primary);
+    memcpy(resource->primary, primary->node, sizeof(resource->primary));
+}
+
+/* Returns 0 once HAProxy matches the routes, -EAGAIN if it has not followed yet, or -errno. */
+static int converge(struct pass *pass)
+{
+    for (int round = 0; round < ROUNDS; round++) {
+        cleanup_plan struct plan plan = {0};
+        int rc = read_state(pass);
+
+        for (size_t i = 0; !rc && i < pass->writer->routes.count; i++)
+            plan_resource(pass, i, &plan);
+        if (!rc)
+            rc = execute(pass, &plan);
+        if (rc)
+            return rc;
+        pass->writer->needs_reload = plan.lacks_server;
+        if (plan_is_empty(&plan))
+            return 0;
+    }
+    return -EAGAIN;
+}
+
+/* ---- The result ---- */
+
+/*
+ * HAProxy may have started before any route was known, or have been reloaded without the agent.
+ * Its restart then loads the files on disk, or fails with the reason.
+ */
+static void end_bypass(struct pass *pass, const struct route *route, const char *backend)
+{
+    log_error("the backend %s bypasses the gate of %s; terminating HAProxy", backend,
+              route->resource);
+    if (server_recorded(pass->server.context, &pass->server.process) == PROC_ALIVE)
+        (void)proc_signal(&pass->server.process, SIGTERM);
+}
+
+static void log_route(const struct route *route, int disconnected)
+{
+    if (route_primary(route))
+        log_info("%s is the primary of %s; route applied: %s, epoch %" PRIu64
+                 "; clients disconnected: %d",
+                 route_primary(route)->node, route->resource, route_state_names[route->state],
+                 route->epoch, disconnected);
+    else
+        log_info("%s has no server for writes; route applied: none", route->resource);
+}
+
+/* Completes the route of one resource, once the newest worker matches it. Returns 0 or -errno. */
+static int complete(struct pass *pass, size_t index)
+{
+    const struct route *route = &pass->writer->routes.route[index];
+    struct writer_resource *resource = &pass->writer->resource[index];
+    const char *own = own_backends_survey(&pass->stat, pass->backends, route).any;
+    bool routes_writes = backends_route_writes(pass->backends, route->resource);
+    bool has_changed =
+        memcmp((const void *)route, (const void *)&resource->applied, sizeof(*route));
+    bool has_finished = resource->has_spared_clients && !*resource->finishing;
+    bool may_have_old_clients =
+        has_changed || has_finished || resource->swept_worker != pass->server.worker;
+    int rc = 0;
+
+    resource->predates_gate = own && (resource->predates_gate || !route->gate_port);
+    if (own && !resource->predates_gate) {
+        end_bypass(pass, route, own);
+        return -EPERM;
+    }
+    if (routes_writes && route_primary(route) && may_have_old_clients)
+        rc = sessions_reset_old_workers(&pass->server, route, resource->finishing);
+    if (rc)
+        return rc;
+    if (route->state != resource->applied.state ||
+        (route_primary(route) && route->epoch != resource->applied.epoch))
+        log_route(route, pass->disconnected);
+    memcpy(&resource->applied, route, sizeof(*route));
+    resource->swept_worker = pass->server.worker;
+    resource->has_spared_clients = *resource->finishing;
+    resource->routes_writes = routes_writes;
+    resource->is_gated = route->gate_port && routes_writes && !own;
+    snprintf(resource->own_backend, sizeof(resource->own_backend), "%s", own ? own : "");
+    return 0;
+}
+
+int writer_apply(struct writer *writer)
+{
+    __attribute__((cleanup(pass_close))) struct pass pass = {.writer = writer};
+    const char *run_dir = writer->context->run_dir;
+    cleanup_close int lock = backends_lock(run_dir, deadline_in(LOCK_MS));
+    int saved, rc;
+
+    haproxy_server_open(&pass.server, writer->context, writer->params);
+    pass.backends = backends_load(run_dir);
+    route_table_copy(&pass.backends->routes, &writer->routes);
+    saved = lock < 0 ? lock : backends_save(run_dir, pass.backends);
+    rc = converge(&pass);
+    if (rc || saved)
+        return rc ? rc : saved;
+    for (size_t i = 0; !rc && i < writer->routes.count; i++)
+        rc = complete(&pass, i);
+    if (!rc && writer->is_settled)
+        diagnostics_write(&pass.server, &pass.stat, pass.backends, &writer->was_mixed);
+    return rc;
+}

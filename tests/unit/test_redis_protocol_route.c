@@ -1,0 +1,248 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tests the route that one node computes: its state, its serial, and which replicas are stale.
+ */
+#include "heartbeat_machine.h"
+
+static struct redis_route current_route(void)
+{
+    struct redis_route route;
+
+    assert_true(protocol_route(&machine, &route));
+    return route;
+}
+
+static bool is_stale(uint32_t node)
+{
+    return protocol_is_stale(&machine, protocol_find_member(&machine, node));
+}
+
+static void report_route(uint32_t node, uint64_t serial, enum route_state state)
+{
+    peer[node].route = (struct redis_route){.serial = serial, .state = state};
+    inject_state(machine.now_ms, node, &peer[node]);
+}
+
+static void report_gate(struct protocol_gate gate)
+{
+    inject(machine.now_ms, (struct protocol_event){.kind = PROTOCOL_EVENT_GATE, .gate = gate});
+}
+
+/* ---- The local primary ---- */
+
+static void the_primary_opens_its_route_and_tells_the_others(void **state)
+{
+    start_as_primary();
+    assert_int_equal(current_route().state, ROUTE_OPEN);
+    assert_int_equal(current_route().gate_port, 0);
+    assert_int_equal(machine.outgoing.route.state, ROUTE_OPEN);
+    assert_int_equal(machine.outgoing.route.serial, current_route().serial);
+}
+
+static void the_serial_grows_only_with_a_change(void **state)
+{
+    uint64_t serial;
+
+    start_bound(SELF);
+    serial = current_route().serial;
+    pass(500, ALL);
+    assert_int_equal(current_route().serial, serial);
+    snapshot.run++; /* The server has restarted, as a replica. */
+    snapshot.role = MEMBER_ROLE_REPLICA;
+    pass(STEP_MS, ALL);
+    assert_int_equal(current_route().state, ROUTE_NONE);
+    assert_true(current_route().serial > serial);
+}
+
+static void the_route_follows_the_gate(void **state)
+{
+    struct redis_route route;
+
+    start_as_primary();
+    machine.config.synchronous = true;
+    report_gate((struct protocol_gate){.is_known = true, .port = 16379});
+    route = current_route();
+    assert_int_equal(route.state, ROUTE_OPEN);
+    assert_int_equal(route.gate_port, 16379);
+    report_gate((struct protocol_gate){.is_known = true, .port = 16379, .has_failed = true});
+    assert_int_equal(current_route().state, ROUTE_DRAINING);
+    assert_true(current_route().serial > route.serial);
+}
+
+/* Restarts the daemon at 2000 ms. It has seen the ring, but has not joined its group. */
+static void restart_until_ring(bool is_synchronous)
+{
+    struct protocol_event record = {.kind = PROTOCOL_EVENT_RECORD, .record = machine.record};
+
+    config.synchronous = is_synchronous;
+    start_watch();
+    inject(2000, record);
+    inject_snapshot(2000);
+    inject_members(2000, PROTOCOL_EVENT_RING, 1, 3);
+}
+
+static void rejoin(void)
+{
+    inject_ring(2010, 1, 3, true);
+    inject_state(2010, 2, &peer[2]);
+    inject_state(2010, 3, &peer[3]);
+    deliver_own_state(2010);
+    pass(100, RING | DISK);
+}
+
+static void a_restarted_primary_continues_with_a_higher_serial(void **state)
+{
+    uint64_t serial;
+
+    start_as_primary();
+    serial = current_route().serial;
+    restart_until_ring(false);
+    rejoin();
+    assert_int_equal(current_route().state, ROUTE_OPEN);
+    assert_true(current_route().serial > serial);
+}
+
+static void a_restarted_daemon_has_no_route_until_it_knows_its_gate(void **state)
+{
+    struct redis_route route;
+
+    start_as_primary();
+    restart_until_ring(true);
+    rejoin();
+    assert_false(protocol_route(&machine, &route));
+    assert_int_equal(machine.outgoing.route.serial, 0);
+}
+
+static void a_restarted_daemon_does_not_drive_readers_away(void **state)
+{
+    struct redis_route route;
+
+    start_as_primary();
+    restart_until_ring(false);
+    assert_false(protocol_route(&machine, &route) && is_stale(2));
+    /* The addresses of the other servers arrive with their state messages. */
+    inject_ring(2005, 1, 3, true);
+    assert_false(protocol_route(&machine, &route));
+    rejoin();
+    assert_true(protocol_route(&machine, &route));
+    assert_false(is_stale(2));
+}
+
+static void a_restarted_daemon_does_not_wait_forever_for_a_silent_one(void **state)
+{
+    struct redis_route route;
+
+    start_as_primary();
+    restart_until_ring(false);
+    inject_ring(2005, 1, 3, true);
+    pass(1000, RING | DISK);
+    assert_true(protocol_route(&machine, &route));
+}
+
+/* ---- Another primary ---- */
+
+static void a_replica_repeats_the_latest_route_of_its_primary(void **state)
+{
+    start_as_replica();
+    assert_int_equal(current_route().state, ROUTE_NONE);
+    assert_int_equal(current_route().serial, 0);
+    report_route(2, 50, ROUTE_OPEN);
+    assert_int_equal(current_route().state, ROUTE_OPEN);
+    report_route(2, 51, ROUTE_DRAINING);
+    report_route(2, 50, ROUTE_OPEN);
+    assert_int_equal(current_route().state, ROUTE_DRAINING);
+    assert_int_equal(current_route().serial, 51);
+    assert_int_equal(machine.outgoing.route.serial, 0);
+}
+
+static void an_ended_epoch_cannot_be_reopened(void **state)
+{
+    start_as_replica();
+    report_route(2, 50, ROUTE_OPEN);
+    lose_primary();
+    report_route(2, 60, ROUTE_OPEN);
+    assert_int_equal(current_route().state, ROUTE_NONE);
+    assert_true(current_route().serial == ROUTE_SERIAL_FINAL);
+}
+
+static void a_silent_primary_gets_no_clients_until_it_is_heard_again(void **state)
+{
+    start_bound(2);
+    report_route(2, 50, ROUTE_OPEN);
+    while (!protocol_is_silent(&machine, protocol_find_member(&machine, 2)) &&
+           machine.now_ms < 9000)
+        pass(STEP_MS, N3);
+    assert_int_equal(current_route().state, ROUTE_NONE);
+    assert_int_equal(current_route().serial, 50);
+    pass(STEP_MS, ALL);
+    assert_int_equal(current_route().state, ROUTE_OPEN);
+}
+
+static void blocked_heartbeats_alone_do_not_close_the_route(void **state)
+{
+    start_bound(2);
+    report_route(2, 50, ROUTE_OPEN);
+    pass(3000, RING | DISK);
+    assert_int_equal(current_route().state, ROUTE_OPEN);
+}
+
+/* ---- Replicas ---- */
+
+static void report_replica(bool is_current, bool is_busy)
+{
+    peer[3].current = is_current;
+    peer[3].is_busy = is_busy;
+    inject_state(machine.now_ms, 3, &peer[3]);
+}
+
+static void a_replica_is_stale_after_three_seconds_behind(void **state)
+{
+    start_bound(SELF);
+    report_replica(true, false);
+    report_replica(false, false);
+    pass(2900, ALL);
+    assert_false(is_stale(3));
+    pass(200, ALL);
+    assert_true(is_stale(3));
+    report_replica(true, false);
+    assert_false(is_stale(3));
+}
+
+static void a_busy_replica_keeps_its_readers(void **state)
+{
+    start_bound(SELF);
+    report_replica(true, false);
+    report_replica(false, true);
+    pass(5000, ALL);
+    assert_false(is_stale(3));
+}
+
+static void a_replica_outside_the_ring_is_stale_at_once(void **state)
+{
+    start_as_primary();
+    report_replica(true, false);
+    inject_ring(1010, 2, 2, true);
+    assert_true(is_stale(3));
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_primary_opens_its_route_and_tells_the_others),
+        cmocka_unit_test(the_serial_grows_only_with_a_change),
+        cmocka_unit_test(the_route_follows_the_gate),
+        cmocka_unit_test(a_restarted_primary_continues_with_a_higher_serial),
+        cmocka_unit_test(a_restarted_daemon_has_no_route_until_it_knows_its_gate),
+        cmocka_unit_test(a_restarted_daemon_does_not_drive_readers_away),
+        cmocka_unit_test(a_restarted_daemon_does_not_wait_forever_for_a_silent_one),
+        cmocka_unit_test(a_replica_repeats_the_latest_route_of_its_primary),
+        cmocka_unit_test(an_ended_epoch_cannot_be_reopened),
+        cmocka_unit_test(a_silent_primary_gets_no_clients_until_it_is_heard_again),
+        cmocka_unit_test(blocked_heartbeats_alone_do_not_close_the_route),
+        cmocka_unit_test(a_replica_is_stale_after_three_seconds_behind),
+        cmocka_unit_test(a_busy_replica_keeps_its_readers),
+        cmocka_unit_test(a_replica_outside_the_ring_is_stale_at_once),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
