@@ -29,8 +29,9 @@
 #define SIM_EVENTS     8192   /* Maximum pending events */
 #define SIM_BUCKETS    131072 /* 2 ms each, which covers nearly any schedule */
 #define SIM_LINE       256    /* Maximum length of a line in a scenario */
-#define SIM_PRIORITY   100    /* Default replica-priority */
-#define SIM_MAXMEMORY  100    /* Default maxmemory */
+#define SIM_GATE_PORT  16379
+#define SIM_PRIORITY   100 /* Default replica-priority */
+#define SIM_MAXMEMORY  100 /* Default maxmemory */
 
 #define MS     1000ULL /* Simulated time is in microseconds */
 #define SECOND (1000 * MS)
@@ -669,6 +670,9 @@ void check_isolation(struct sim *sim, int node);
 void check_promotion(struct sim *sim, int node);
 void check_adoption(struct sim *sim, int node);
 void check_available(struct sim *sim);
+void check_route(struct sim *sim, int node);
+bool check_is_routed_to(const struct sim *sim, int node, int server);
+bool check_routes_are_complete(const struct sim *sim);
 void check_deposed(struct sim *sim);
 bool check_is_visible(const struct sim *sim, int other, int node);
 bool check_is_manual_primary(const struct sim *sim, int node);

@@ -805,6 +805,74 @@ bool check_is_healthy(const struct sim *sim)
     return true;
 }
 
+/* Returns the newest epoch that a daemon has heard of, from its own record or from any report. */
+static const struct redis_timeline *newest_known(const struct protocol *p)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+
+    for_each_member (p, m)
+        if (m->has_state && m->last.newest.epoch > newest->epoch)
+            newest = &m->last.newest;
+    return newest;
+}
+
+/* Checks that a node sends writes only to the newest epoch that it knows, and through the gate. */
+void check_route(struct sim *sim, int node)
+{
+    const struct protocol *p = &sim->node[node].watch.protocol;
+    const struct redis_timeline *newest;
+    struct redis_route route;
+
+    if (!protocol_route(p, &route) || route.state != ROUTE_OPEN)
+        return;
+    newest = newest_known(p);
+    if (p->route.reported_epoch != newest->epoch || newest->epoch <= p->record.ended)
+        sim_violation(sim, "route leads to the newest epoch",
+                      "n%d has the open route of epoch %llu", node + 1,
+                      (unsigned long long)p->route.reported_epoch);
+    if (sim->vip.uses_gate && route.gate_port != SIM_GATE_PORT)
+        sim_violation(sim, "route leads through the gate", "n%d sends clients to the server's port",
+                      node + 1);
+}
+
+/* Returns false if the node's daemon withholds the route to `server`. Others replace a dead one. */
+bool check_is_routed_to(const struct sim *sim, int node, int server)
+{
+    const struct sim_watch *watch = &sim->node[node].watch;
+    struct redis_route route;
+
+    if (!watch_runs(watch) || !protocol_route(&watch->protocol, &route) || !route.serial)
+        return true;
+    return route.state == ROUTE_OPEN &&
+           protocol_newest_timeline(&watch->protocol)->primary == (uint32_t)server + 1;
+}
+
+/* A server may still refuse connections when all other faults have ended. */
+static bool is_reachable_replica(const struct sim *sim, const struct protocol_member *m)
+{
+    return m->in_group && sim->now >= sim->node[m->id - 1].server.refuses_until;
+}
+
+/* Returns true if every daemon sends writes to the primary, and reads to all replicas. */
+bool check_routes_are_complete(const struct sim *sim)
+{
+    for (int i = 0; i < sim_servers(sim); i++) {
+        const struct protocol *p = &sim->node[i].watch.protocol;
+        uint32_t primary = protocol_newest_timeline(p)->primary;
+        struct redis_route route;
+
+        if (sim->node[i].gone || !watch_runs(&sim->node[i].watch))
+            continue;
+        if (!protocol_route(p, &route) || route.state != ROUTE_OPEN)
+            return false;
+        if (!server_accepts(sim, (int)primary - 1))
+            return false;
+        if (find_member(p, m, is_reachable_replica(sim, m) && protocol_is_stale(p, m)))
+            return false;
+    }
+    return true;
+}
+
 /* Checks that the cluster has recovered at the end of the schedule, and what it has lost. */
 void check_end(struct sim *sim)
 {
@@ -823,6 +891,8 @@ void check_end(struct sim *sim)
         sim_violation(sim, "liveness", "the virtual IP is on the nodes %#x", vip_holders(sim));
     else if (!gate_counts_all_servers(sim))
         sim_violation(sim, "liveness", "the servers of the epoch are not those of the cluster");
+    else if (!check_routes_are_complete(sim))
+        sim_violation(sim, "liveness", "some node lacks the route to the primary or a replica");
     if (primary >= 0)
         loss_check(sim, primary);
 }

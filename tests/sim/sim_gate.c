@@ -369,10 +369,11 @@ static void configure(struct sim *sim, int node)
     apply_orders(sim, node);
     event.kind = PROTOCOL_EVENT_GATE;
     event.gate = (struct protocol_gate){
-        .is_wanted = true,
+        .is_known = true,
+        .port = SIM_GATE_PORT,
         .ended = gate->barrier.orders.ended,
         .released = {gate->barrier.released_epoch, (uint64_t)gate->barrier.released_offset}};
-    if (!p->gate.is_wanted || p->gate.ended != event.gate.ended ||
+    if (!p->gate.is_known || p->gate.ended != event.gate.ended ||
         p->gate.released.offset != event.gate.released.offset)
         watch_event(sim, node, &event);
 }

@@ -187,7 +187,7 @@ static void client(struct sim *sim)
         sim->settled_at = sim->now;
     }
     if (sim->healed && sim->now > sim->heal_at + 5 * SECOND && check_is_healthy(sim) &&
-        vip_is_settled(sim) && gate_counts_all_servers(sim))
+        vip_is_settled(sim) && gate_counts_all_servers(sim) && check_routes_are_complete(sim))
         sim->ended = true;
 }
 

@@ -341,7 +341,9 @@ bool vip_leads_to(const struct sim *sim, int server)
             continue;
         if ((filter->in | filter->out | filter->new_in) & SERVICE_CLIENTS)
             return false;
-        if (!has_route(sim, i, server) || (sim->vip.layout == LAYOUT_DIRECT && i != server))
+        if (!has_route(sim, i, server))
+            return false;
+        if (sim->vip.layout == LAYOUT_DIRECT ? i != server : !check_is_routed_to(sim, i, server))
             return false;
         is_served = true;
     }

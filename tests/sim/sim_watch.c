@@ -88,6 +88,7 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
         sim_trace(sim, node, "leaves the interim ring");
     if (claimed && protocol_newest_timeline(&watch->protocol)->epoch == claimed)
         server_promoted(sim, node);
+    check_route(sim, node);
     if (watch->protocol.role.invalid_transition)
         sim_violation(sim, "role transitions", "n%d made an invalid transition to %d", node + 1,
                       watch->protocol.role.state);
