@@ -25,8 +25,8 @@ class Empty:
     def __init__(self, gigabytes):
         self.gigabytes = gigabytes
 
-    def haproxy_cfg(self, text):
-        """Returns the haproxy.cfg to deploy, given that of the example."""
+    def haproxy_cfg(self, text, own_backends):
+        """Returns the haproxy.cfg to deploy, given that of the system, and one that lists the servers."""
         return text
 
     @contextmanager
@@ -83,8 +83,8 @@ class PlainChecks(Empty):
 
     title = "plain checks"
 
-    def haproxy_cfg(self, text):
-        lines = [line for line in text.splitlines(keepends=True) if NEEDED.match(line)]
+    def haproxy_cfg(self, text, own_backends):
+        lines = [line for line in own_backends.splitlines(keepends=True) if NEEDED.match(line)]
         return "".join(lines).replace(" check\n", " check inter 1s\n")
 
 

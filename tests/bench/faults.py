@@ -12,7 +12,7 @@ import re
 import time
 from contextlib import contextmanager
 
-from cluster.helpers.example import WRITES
+from cluster.helpers.example import WRITES, own_backends_config
 
 from .picture import AFTER
 from .recording import recorded
@@ -230,8 +230,8 @@ FAULTS = {fault.__name__.replace("_", "-"): fault
 
 @contextmanager
 def haproxy_at_the_client(system):
-    """Runs the example's haproxy.cfg on the client host, where a partition does not affect it."""
-    text = re.sub(r"^ +(stats socket|log /dev/log) .*\n", "", system.example.text("haproxy.cfg"), flags=re.M)
+    """Runs an HAProxy with its own backends on the client host, where a partition does not affect it."""
+    text = re.sub(r"^ +(stats socket|log /dev/log) .*\n", "", own_backends_config(system.lab), flags=re.M)
     text = text.replace("/etc/redis-ha/auth", str(system.example.directory / "auth"))
     config = system.directory / "client.cfg"
     config.touch(mode=0o600)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Provides a healthy system for each run. The lab is reused unless it fails to recover."""
 
+from cluster.helpers.example import own_backends_config
 from lab import LabError
 
 from .infrastructure import Infrastructure
@@ -42,7 +43,7 @@ class Stage:
         self.lab.up()
         system = self.kind(self.lab, self.lab.state_dir.path / "bench")
         config = system.directory / "haproxy.cfg"
-        config.write_text(self.condition.haproxy_cfg(config.read_text()))
+        config.write_text(self.condition.haproxy_cfg(config.read_text(), own_backends_config(self.lab)))
         system.deploy()
         self.system = system
 

@@ -2,12 +2,12 @@
 """The interface that the faults use for each system under comparison.
 
 All systems use the same redis.conf and haproxy.cfg, from crm-examples/three-nodes. They differ only
-in what performs the failover.
+in what performs the failover. Those that cannot generate backends get the example of release 1.1.0.
 """
 
 import os
 
-from cluster.helpers.example import Example
+from cluster.helpers.example import Example, own_backends_config
 from cluster.helpers.harness import Cluster
 from lab import Lab
 from lab.corosync import seconds_to_notice_loss
@@ -25,12 +25,15 @@ class System:
 
     name = title = None
     bare = False             # Whether to run without corosync and Pacemaker
+    generates_backends = False
     cluster_class = Cluster
 
     def __init__(self, lab, directory):
         directory.mkdir()
         self.lab, self.directory = lab, directory
         self.example = Example(lab, directory)
+        if not self.generates_backends:
+            (directory / "haproxy.cfg").write_text(own_backends_config(lab))
         self.cluster = self.cluster_class(lab, self.example)
         self.ring_change_s = seconds_to_notice_loss(lab.state_dir.config())
         self._hung = []

@@ -105,6 +105,7 @@ def replace(script, old, new):
 
 class Suite(Clustered):
     name, title = "suite", "this suite"
+    generates_backends = True
     agent = "redis-ha:redis"
     parameters = {**Clustered.parameters, "down_after": str(DOWN_AFTER)}
 
@@ -215,6 +216,7 @@ class SystemdHaproxy(Suite):
     """HAProxy as a systemd resource, with the same monitor interval as our agent."""
 
     name, title = "systemd-haproxy", "systemd:haproxy (stand-in)"
+    generates_backends = False
 
     def edit(self, script):
         return replace(super().edit(script), OUR_HAPROXY, "ocf:bench:haproxy-unit")

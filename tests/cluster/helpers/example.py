@@ -18,6 +18,7 @@ import documents  # noqa: E402 - the path must be known first
 from valkey import SERVER  # noqa: E402
 
 EXAMPLE_DIR = documents.TOP / "crm-examples" / "three-nodes"
+OLD_HAPROXY_CFG = documents.TOP / "tests/compat/haproxy.cfg"  # The example of release 1.1.0, which lists the servers
 GUIDE = "crm-examples/three-nodes/README.md"
 NODE_COPY = "/tmp/three-nodes"  # Copy of the example on the node that configures the cluster
 PRIORITIES = {"n1": 100, "n2": 150, "n3": 200}
@@ -43,6 +44,12 @@ def with_fencing(text, name):
     if count != 1:
         raise ValueError(f"{name}: expected DEVICE in one block of consecutive lines")
     return text
+
+
+def own_backends_config(lab, vip=None):
+    """Returns the haproxy.cfg of release 1.1.0 for a lab. With `vip`, it also serves the port of Redis at that address."""
+    text = re.sub(r"192\.0\.2\.1([123])", lambda found: lab.node(f"n{found[1]}").address, OLD_HAPROXY_CFG.read_text())
+    return text.replace("#bind 192.0.2.10:", f"bind {vip}:") if vip else text
 
 
 class ConfigFiles:
@@ -85,7 +92,7 @@ class Example(ConfigFiles):
     def _edit(self):
         """Copies the example, and adapts it as the README describes."""
         shutil.copytree(EXAMPLE_DIR, self.directory, dirs_exist_ok=True)
-        values = {"192.0.2.10": self.vip, **{f"192.0.2.1{i}": self.lab.node(f"n{i}").address for i in (1, 2, 3)}}
+        values = {"192.0.2.10": self.vip}
         if ":" in self.vip:
             values["cidr_netmask=24"] = "cidr_netmask=64"
         table = self.directory / "site.sed"

@@ -430,12 +430,16 @@ class Cluster:
         self.reload_haproxy("")  # The deployed configuration has no token.
         self.cleanup()
 
+    def haproxy_command(self, name, command):
+        """Returns the reply of the HAProxy on a node to a command of its runtime API."""
+        script = f"import socket; s = socket.socket(socket.AF_UNIX); s.connect('{STATS_SOCKET}'); " \
+                   f"s.sendall(b'{command}\\n'); print(s.makefile().read())"
+        return self.node(name).output(["python3", "-c", script])
+
     def usable_servers(self, name, backend):
         """Returns the servers of a backend to which HAProxy on a node sends new connections."""
-        script = f"import socket; s = socket.socket(socket.AF_UNIX); s.connect('{STATS_SOCKET}'); " \
-                   f"s.sendall(b'show servers state {backend}\\n'); print(s.makefile().read())"
-        rows = (line.split() for line in self.node(name).output(["python3", "-c", script]).splitlines()[2:])
-        return {row[3] for row in rows if row and row[5] not in ("0", "3")}  # Stopped or stopping
+        rows = (line.split() for line in self.haproxy_command(name, f"show servers state {backend}").splitlines()[2:])
+        return {row[3] for row in rows if row and row[5] not in ("0", "3")}  # Stopped, which includes disabled, or stopping
 
     def visits(self, writes=None, reads=None, **numbers):
         """Returns a group of HAProxy clients that is not started yet. They use the virtual IP by

@@ -20,7 +20,7 @@ FUTURE_EDITS = {
                                            r'        (void)cpg_group_send(group, "RH\\012\\143later", 9);')],
     "agents/protocol/core/record.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
     "agents/common/redis/report.c": [(r'(PRIu64)( "\\n)', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
-    "agents/common/announcement.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r"(%s %s %s %d)(\\n)", r"\1 later\2")],
+    "agents/common/route.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r"(leads %s %s %d|stale=%d|state=%s)(\\n)", r"\1 later\2")],
     "agents/sentinel/feed.c": [(r"(redis-ha-sentinel 1 %s %s %d %s %s)", r"\1 later")],
 }
 

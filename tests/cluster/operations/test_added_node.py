@@ -9,6 +9,7 @@ import re
 
 import pytest
 
+from cluster.helpers.example import WRITES
 from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.setup_steps import run_setup, run_with_fake_ssh
 from cluster.helpers.tutorial import (COMMAND_TIMEOUT, PROMPT_INPUT, apply_debian_defaults, install_cluster_stack,
@@ -28,28 +29,25 @@ class ExtendedCluster:
         for command in commands("docs/tutorial.md", "3. Create the cluster"):
             run_documented(self.n1, command)
         lab.wait_online(["n1", "n2", "n3"])
-        self.password = run_setup(lab, commands("docs/tutorial.md", "4. Configure Redis")[0]).password
+        setup = run_setup(lab, commands("docs/tutorial.md", "4. Configure Redis")[0])
+        self.password, self.vip = setup.password, setup.address
         self.wait_replicas(2)
         self._add_node(lab.node("n4"))
         self.wait_replicas(3)
 
     def _add_node(self, node):
-        *copy_files, bind, add_server, reload, auth, add = (
+        *copy_files, bind, auth, add = (
             command.replace("192.0.2.14", node.address) for command in commands("docs/how-to/nodes.md", "Add a node"))
         # run_setup() installed these on every machine of the lab, but a new node would not have them.
         node.run(f"rm -r /etc/redis-ha {CONF} /etc/haproxy/haproxy.cfg")
         for command in copy_files:
             run_with_fake_ssh(self.lab, "n1", command)
         node.run(bind)
-        for each in self.lab.nodes:
-            each.run(add_server)
-        self.n1.run(reload)
         self.n1.run(auth, input=PROMPT_INPUT["passwd hacluster"], timeout=COMMAND_TIMEOUT)
         run_documented(self.n1, add)
         self.n1.run(["pcs", "stonith", "update", "fence-lab", "pcmk_host_list=n1 n2 n3 n4"])
 
     def wait_replicas(self, count):
-        """Ignores the overall state, because haproxy.cfg is not updated when the port of a server changes."""
         def connected():
             return json.loads(self.n1.run("redis-ha --json", check=False).stdout)["replicas_linked"]
         self.lab.wait(lambda: connected() == count, 90, f"{count} replicas are connected")
@@ -64,6 +62,12 @@ class ExtendedCluster:
         assert "Done." in result.stdout, result
         assert int(re.search(r"connected_slaves:(\d)", self.redis(host, "INFO", "replication", port=port))[1]) >= 1
         self.wait_replicas(3)
+        # No haproxy.cfg has been edited for a new node, port or address.
+        assert self.redis(self.vip, "CONFIG", "GET", "port", port=WRITES).split() == ["port", str(port)]
+        assert self.run_id(self.vip, WRITES) == self.run_id(host, port)
+
+    def run_id(self, host, port):
+        return re.search(r"run_id:(\w+)", self.redis(host, "INFO", "server", port=port))[1]
 
     def edit_config(self, name, sed_script):
         """Edits redis.conf on a node while its server is stopped."""

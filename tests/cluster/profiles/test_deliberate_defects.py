@@ -20,7 +20,9 @@ DEFECTS = {
         "agents/watch/cluster/config.c", "(uint32_t)params->node_down_after_ms", "0",
         "resume_after_a_lost_node", "the event did not occur"),
     "HAProxy not notified": (
-        "agents/haproxy/updater.c", "if (announcement_read(bytes, length, &announcement))", "if (true)",
+        "agents/haproxy/watch/receiver.c", "if (route_read(bytes, length, &route))",
+        "if (route_read(bytes, length, &route) || (receiver->routes.count && receiver->routes.route->state == ROUTE_NONE &&"
+        " receiver->routes.route->epoch && *receiver->writer.resource->primary))",
         "resume_after_a_crash", "no write was acknowledged"),
     "redis-gate releases without a replica": (
         "agents/gate/core/barrier.c", "int64_t highest = BARRIER_NO_OFFSET;", "int64_t highest = INT64_MAX;",

@@ -27,7 +27,7 @@ def ring_id(cluster, name):
 
 def announcements(cluster, name):
     """Returns how often the haproxy-watch of a node has switched to each primary."""
-    return {primary: len(cluster.log_lines(name, HAPROXY_LOG, f"{primary} is the primary of redis; backends switched"))
+    return {primary: len(cluster.log_lines(name, HAPROXY_LOG, f"{primary} is the primary of redis; route applied: open"))
             for primary in cluster.names}
 
 
@@ -47,7 +47,6 @@ def test_writes_resume_after_a_crash_before_pacemaker_or_a_health_check(cluster,
         cluster.kill_redis(old)
         new = wait_early_promotion(cluster, old)
         observed.wait_writes_after(time.monotonic(), 30)
-        # redis-watch would also unblock the primary in HAProxy, but only after a timeout.
         cluster.wait(lambda: announcements(cluster, holder)[new] > before[new], 30, "haproxy-watch was notified")
         assert cluster.promoted() == old
     assert cluster.wait_promoted_elsewhere(old) == new

@@ -157,24 +157,14 @@ def test_the_documented_change_of_the_data_directory(cluster, conf):
 
 
 def test_the_documented_change_of_the_port(cluster, conf):
-    haproxy_cfg, n1 = "/etc/haproxy/haproxy.cfg", cluster.node("n1")
-    before = {node.name: node.read(haproxy_cfg) for node in cluster.lab.nodes}
-    primary, replicas = cluster.promoted(), cluster.replicas()
+    primary, replicas, n1 = cluster.promoted(), cluster.replicas(), cluster.node("n1")
     conf("port 6400")
-    try:
-        for name in [*replicas, primary]:
-            if name == primary:
-                n1.run("redis-ha switchover", timeout=120)
-            for node in cluster.lab.nodes:
-                node.run(["sed", "-i", f"/server {name} /s/:6379/:6400/", haproxy_cfg])
-            n1.run(f"pcs resource update haproxy reload_token={name} && crm_resource --wait", timeout=120)
-            n1.run(["redis-ha", "restart", name], timeout=120)
-        assert is_served(cluster, port=6400)
-        assert cluster.via_vip_retrying("SET", "written", "later") == "OK"
-    finally:
-        for node in cluster.lab.nodes:
-            node.write(haproxy_cfg, before[node.name])
-        n1.run("pcs resource update haproxy reload_token= && crm_resource --wait", timeout=120)
+    for name in [*replicas, primary]:
+        if name == primary:
+            n1.run("redis-ha switchover", timeout=120)
+        n1.run(["redis-ha", "restart", name], timeout=120)
+    assert is_served(cluster, port=6400)
+    assert cluster.via_vip_retrying("SET", "written", "later") == "OK"
 
 
 def test_an_empty_database_is_reported_with_its_cause(cluster, conf):

@@ -2,13 +2,14 @@
 """HAProxy holds new connections while there is no primary, and lets clients wait for a long script."""
 
 import ast
+import re
 import subprocess
 import sys
 from contextlib import contextmanager
 
 import pytest
 
-from cluster.helpers.example import WRITES
+from cluster.helpers.example import WRITES, own_backends_config
 from cluster.helpers.setup_cluster import cluster_from_setup
 
 # For each line of input, the script sends that command on a new connection and prints "sent", and then the reply.
@@ -63,28 +64,8 @@ with socket.create_connection((sys.argv[1], {WRITES}), timeout=60) as connection
 """
 NOREPLICAS = "-NOREPLICAS Not enough good replicas to write."
 
-# A single failed check disconnects all clients, and no rule delays new connections.
-EAGER_CONFIG = """global
-    stats socket /run/haproxy/admin.sock mode 600 level admin
-    user haproxy
-defaults
-    mode tcp
-    timeout connect 5s
-    timeout check 20s
-    timeout client 1h
-    timeout server 1h
-listen writes
-    bind :6380
-    option tcp-check
-    tcp-check send AUTH\\ {password}\\r\\n
-    tcp-check send INFO\\ replication\\r\\n
-    tcp-check send QUIT\\r\\n
-    tcp-check expect string role:master
-    default-server inter 100ms rise 1 fall 1 on-marked-down shutdown-sessions
-{servers}
-backend primary-in-sight
-    server anything {vip}:6379
-"""
+# A single failed check would disconnect all clients.
+EAGER_CHECKS = "inter 100ms rise 1 fall 1 on-marked-down shutdown-sessions"
 
 
 @pytest.fixture(scope="module")
@@ -177,12 +158,12 @@ def test_writes_that_wait_for_a_script_of_three_seconds_succeed(holding):
     assert NOREPLICAS not in replies
 
 
-def test_reloads_close_no_connection_with_a_users_own_configuration(holding, report_figure):
+@pytest.mark.parametrize("backends", ["generated", "of release 1.1.0"])
+def test_reloads_close_no_connection(holding, report_figure, backends):
     """A new worker must not send clients to a replica, whose first check would disconnect them."""
-    servers = "\n".join(f"    server {node.name} {node.address}:6379 check" for node in holding.lab.nodes)
-    config = EAGER_CONFIG.format(vip=holding.example.vip, password=holding.example.password, servers=servers)
-    with holding.haproxy_config(config, "own"):
-        assert "lua.redis-ha-hold" in holding.node("n1").run(["redis-ha", "check"], check=False, timeout=120).stdout
-        with every_visitor_is_served(holding, report_figure):
-            for token in range(10):
-                holding.reload_haproxy(str(token))
+    text = holding.example.text("haproxy.cfg") if backends == "generated" else own_backends_config(holding.lab, holding.address)
+    config, count = re.subn("inter 1s fastinter 200ms.*", EAGER_CHECKS, text)
+    assert count == 1
+    with holding.haproxy_config(config, "eager"), every_visitor_is_served(holding, report_figure):
+        for token in range(10):
+            holding.reload_haproxy(str(token))

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""haproxy-watch routes writes to the primary even if the health checks in haproxy.cfg are inadequate.
+"""A haproxy.cfg with its own backends is notified of each promotion, and otherwise depends on its health checks.
 
-It learns of each promotion through the CPG group. In one configuration the checks would find a new
-primary only after an hour. In the other, they accept any Redis server as the primary.
+In one configuration the checks would find a new primary only after an hour. In the other, they accept any Redis
+server as the primary.
 """
 
 import time
@@ -11,6 +11,7 @@ import pytest
 
 from cluster.helpers.endpoint_probes import wait_status_contains
 from cluster.helpers.example import READS, REDIS, WRITES
+from cluster.helpers.findings import finding_ids
 
 pytestmark = pytest.mark.profiles("standard")
 
@@ -105,23 +106,14 @@ backend primary-in-sight
 
 @pytest.mark.release
 def test_health_check_that_accepts_replicas_is_reported(cluster):
-    """`status` and `check` print the command that lets the cluster route the backend to the primary."""
     servers = "\n".join(f"    server {name} {cluster.node(name).address}:{REDIS} check" for name in NODES)
-    remedy = "pcs resource update haproxy backend=writes"
-    old, node = cluster.wait_healthy(), cluster.node("n1")
+    primary = cluster.wait_healthy()
 
-    def new_target():
-        usable = cluster.usable_servers("n1", "writes")
-        return usable if len(usable) == 1 and old not in usable else None
+    def count_findings():
+        return finding_ids(cluster, "n1", "check").count("haproxy-routes-to-replicas")
     with cluster.haproxy_config(TCP_CHECKS.format(vip=cluster.address, writes=WRITES, servers=servers), "tcp-checks"):
-        cluster.wait(lambda: node.run("redis-ha check", check=False).stdout.count(remedy) == 3, 60,
-                     "the check of each node prints the remedy")
-        wait_status_contains(cluster, "n1", f"DEGRADED {old} accepts writes, but HAProxy may send them to a replica.",
-                             "Finding haproxy-routes-to-replicas", remedy)
-        node.run(remedy)
-        wait_usable(cluster, "writes", {old})
-        node.run("redis-ha switchover")
-        wait_usable(cluster, "writes", cluster.wait(new_target, 60, "HAProxy uses another server"))
-        assert cluster.via_vip("SET", "written", "here") == "OK"
-        assert remedy not in node.run("redis-ha check", check=False).stdout
-        node.run("pcs resource update haproxy backend=primary-in-sight")
+        cluster.wait(lambda: count_findings() == 3, 60, "the check reports it for each node")
+        wait_status_contains(cluster, "n1", f"DEGRADED {primary} accepts writes, but HAProxy may send them to a replica.",
+                             "Finding haproxy-routes-to-replicas")
+    wait_usable(cluster, "writes", {primary})
+    assert count_findings() == 0

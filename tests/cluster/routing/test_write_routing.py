@@ -5,40 +5,37 @@ In each test the user `nobody` starts a Redis of its own on the port of a cluste
 client writes through every HAProxy with a new connection for each write.
 """
 
-import csv
+import re
 
 import pytest
 
-from cluster.helpers.example import REDIS
-from cluster.helpers.harness import HAPROXY_CFG, STATS_SOCKET
+from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.heartbeats import set_token
 from cluster.helpers.routing_kit import reload_and_restart_haproxy, rogue_server, standby, writing
 
 pytestmark = pytest.mark.profiles("standard")
 
-# This configuration has a separate frontend, other names, slow checks, and no rule that delays new connections.
+# This configuration has other names, slow checks, and a chroot.
 OWN_CONFIG = """global
     stats socket /run/haproxy/admin.sock mode 600 level admin
     user haproxy
     chroot /var/lib/haproxy
-defaults
+defaults base
     mode tcp
     timeout connect 1s
     timeout client 1h
     timeout server 1h
-frontend clients
-    bind :6380
-    bind {vip}:6379 transparent
-    default_backend bk_redis
-backend bk_redis
+defaults bk_redis:primary-of:redis from base
     option tcp-check
     tcp-check send AUTH\\ {password}\\r\\n
     tcp-check send INFO\\ replication\\r\\n
     tcp-check send QUIT\\r\\n
     tcp-check expect string role:master
-{servers}
-backend primary-in-sight
-    server anything {vip}:6379
+defaults primary-in-sight:health-of:redis from base
+frontend clients from base
+    bind :6380
+    bind {vip}:6379 transparent
+    default_backend bk_redis
 """
 
 
@@ -50,12 +47,9 @@ def routed(cluster):
     cluster.settle()
 
 
-def is_checked(cluster, name, server):
-    """Returns whether the HAProxy of a node runs its health check for a server of `writes`."""
-    script = (f"import socket; s = socket.socket(socket.AF_UNIX); s.connect('{STATS_SOCKET}');"
-              "s.sendall(b'show stat\\n'); print(s.makefile().read())")
-    rows = csv.DictReader(cluster.node(name).output(["python3", "-c", script]).splitlines())
-    return any(row["check_status"] for row in rows if (row["# pxname"], row["svname"]) == ("writes", server))
+def is_disabled(cluster, name, server):
+    """Returns whether the HAProxy of a node has a server of `writes` in maintenance mode, which no health check ends."""
+    return bool(re.search(rf"^writes,{server},.*,MAINT,", cluster.haproxy_command(name, "show stat"), re.M))
 
 
 def test_a_rogue_server_on_a_standby_node_gets_no_writes(routed):
@@ -82,11 +76,9 @@ def test_a_rogue_server_in_place_of_the_last_primary_gets_no_writes(routed):
     routed.wait_healthy()
 
 
-def test_a_users_own_configuration_is_protected_from_its_first_connection(routed):
+def test_a_users_own_frontend_is_protected_from_its_first_connection(routed):
     name, original = routed.replicas()[-1], routed.node("n1").read(HAPROXY_CFG)
-    servers = "\n".join(f"    server redis_{node.name} {node.address}:{REDIS} check inter 1s"
-                        for node in routed.lab.nodes)
-    own = OWN_CONFIG.format(vip=routed.example.vip, password=routed.example.password, servers=servers)
+    own = OWN_CONFIG.format(vip=routed.example.vip, password=routed.example.password)
     try:
         with standby(routed, name) as active, rogue_server(routed, name) as rogue_keys, writing(routed) as writer:
             for node in routed.lab.nodes:
@@ -99,31 +91,26 @@ def test_a_users_own_configuration_is_protected_from_its_first_connection(routed
     routed.reload_haproxy("original")
 
 
-def test_a_failover_succeeds_without_haproxy_watch(routed):
-    """In maintenance mode no monitor of HAProxy restarts the helper daemon."""
+def test_a_failover_is_applied_once_the_monitor_has_replaced_a_killed_haproxy_watch(routed):
     old = routed.promoted()
-    routed.pcs("resource", "meta", "haproxy-clone", "maintenance=true", "--wait")
-    try:
-        for node in routed.lab.nodes:
-            routed.signal(node.name, "haproxy-watch")
-        routed.kill_redis(old)
-        new = routed.wait_promoted_elsewhere(old)
-        routed.wait(lambda: all(routed.usable_servers(node.name, "writes") == {new} for node in routed.lab.nodes), 30,
-                    "every HAProxy uses the new primary")
-        assert routed.via_vip_retrying("SET", "written", "without the helper") == "OK"
-        assert not any(routed.processes(node.name, "haproxy-watch") for node in routed.lab.nodes)
-    finally:
-        routed.pcs("resource", "meta", "haproxy-clone", "maintenance=")
+    for name in routed.names:
+        routed.signal(name, "haproxy-watch")
+    routed.kill_redis(old)
+    new = routed.wait_promoted_elsewhere(old)
+    routed.wait(lambda: all(routed.usable_servers(name, "writes") == {new} for name in routed.names), 30,
+                "every HAProxy uses the new primary")
+    assert routed.via_vip("SET", "written", "after the replacement") == "OK"
 
 
-def test_stopping_haproxy_watch_in_maintenance_mode_unblocks_all_servers(routed):
-    """The rollback to Sentinel in docs/how-to/migrate-from-sentinel.md relies on this."""
-    name, replica = routed.promoted(), routed.replicas()[0]
-    with routed.maintenance():
-        routed.signal(name, "haproxy-watch", "TERM")
-        routed.wait(lambda: not routed.processes(name, "haproxy-watch"), 30, "haproxy-watch has exited")
-        routed.wait(lambda: is_checked(routed, name, replica), 30, "HAProxy checks the replica again")
-    routed.wait(lambda: not is_checked(routed, name, replica), 60, "the replica is blocked again")
+def test_an_haproxy_on_a_node_without_redis_follows_the_primary(routed):
+    """Its routes come only through Corosync."""
+    name = routed.replicas()[-1]
+    routed.pcs("resource", "ban", "redis-clone", name, "--wait")
+    old = routed.promoted()
+    routed.node(old).run("redis-ha switchover", timeout=120)
+    new = routed.wait_promoted_elsewhere(old)
+    routed.wait(lambda: routed.usable_servers(name, "writes") == {new}, 30, f"HAProxy on {name} uses {new}")
+    routed.pcs("resource", "clear", "redis-clone")
 
 
 def test_the_server_of_a_fenced_primary_is_blocked_and_stays_so_when_its_node_returns(routed):
@@ -135,7 +122,7 @@ def test_the_server_of_a_fenced_primary_is_blocked_and_stays_so_when_its_node_re
         routed.node(name).power_off()
         routed.node(others[0]).run(["pcs", "node", "standby", name])
         routed.wait(lambda: routed.was_fenced(name), 120, "the node was fenced")
-        routed.wait(lambda: not any(is_checked(routed, other, name) for other in others), 30, "its server is blocked")
+        routed.wait(lambda: all(is_disabled(routed, other, name) for other in others), 30, "its server is blocked")
         routed.node(name).power_on()
         routed.lab.wait_online()
         with rogue_server(routed, name) as rogue_keys, writing(routed) as writer:
@@ -149,8 +136,6 @@ def test_the_server_of_a_fenced_primary_is_blocked_and_stays_so_when_its_node_re
 
 
 @pytest.mark.release
-@pytest.mark.xfail(strict=True, raises=AssertionError,
-                   reason="X5: HAProxy accepts any server at the address of a lost primary until the CIB shows the loss")
 def test_a_rogue_server_gets_no_writes_as_soon_as_the_primarys_node_is_lost(cluster):
     """The node reboots without the cluster services. A long token ensures that it is back before it is missed."""
     cluster.discard_after_test()

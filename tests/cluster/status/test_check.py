@@ -10,6 +10,7 @@ from dataclasses import dataclass, field
 
 import pytest
 
+from cluster.helpers.example import own_backends_config
 from cluster.helpers.findings import report
 from cluster.helpers.labs import new_lab
 from documents import commands
@@ -230,7 +231,7 @@ def test_haproxy_without_health_checks_is_found(cluster):
     def count_findings():
         return cluster.node("n1").run(Checker.command, check=False).stdout.count("[haproxy-routes-to-replicas]")
 
-    config = cluster.example.text("haproxy.cfg").replace(f":{cluster.redis_port} check", f":{cluster.redis_port}")
+    config = own_backends_config(cluster.lab, cluster.address).replace(f":{cluster.redis_port} check", f":{cluster.redis_port}")
     with cluster.haproxy_config(config, "unchecked"):
         cluster.wait(lambda: count_findings() == 3, 60, "the check reports it for every node")
     cluster.wait(lambda: count_findings() == 0, 60, "the findings are gone")

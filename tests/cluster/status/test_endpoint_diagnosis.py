@@ -10,7 +10,7 @@ from contextlib import contextmanager
 import pytest
 
 from cluster.helpers.endpoint_probes import wait_all_probes_succeeded
-from cluster.helpers.example import REDIS, WRITES
+from cluster.helpers.example import REDIS, WRITES, own_backends_config
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.operator_session import wait_for_status
 from cluster.helpers.setup_cluster import output_of
@@ -64,7 +64,8 @@ def test_health_check_sends_the_wrong_password(cluster):
 
 
 def test_haproxy_has_the_wrong_redis_port(cluster):
-    with cluster.haproxy_config(edited_haproxy_config(cluster, ":6379 check", ":6399 check"), "wrong-port"):
+    config = own_backends_config(cluster.lab, cluster.address).replace(":6379 check", ":6399 check")
+    with cluster.haproxy_config(config, "wrong-port"):
         wait_for_status(cluster, "n1", OUTAGE, "Finding haproxy-no-server", f"{HAPROXY_CFG} lists the primary")
 
 

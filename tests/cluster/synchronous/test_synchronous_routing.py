@@ -14,6 +14,7 @@ from cluster.helpers.setup_cluster import cluster_from_setup
 from cluster.helpers.synchronous_kit import gates, last_promotion, replace_gate, turn_off, turn_on
 
 GATE = REDIS + 10000
+HAPROXY_WATCH = "/usr/libexec/redis-ha/haproxy-watch"
 GATE_PROGRAM = "/usr/libexec/redis-ha/redis-gate"
 
 # The script keeps one connection, and prints the reply to each command on its standard input.
@@ -43,12 +44,6 @@ while not select.select([sys.stdin], [], [], 0.001)[0]:
         sys.exit("obtained the port")
 """
 
-TRACKING_CONFIG = """
-listen tracking
-    bind :6390
-{servers}
-"""
-
 
 @contextmanager
 def session(cluster, port=WRITES):
@@ -61,12 +56,6 @@ def session(cluster, port=WRITES):
 
         assert send(f"AUTH {cluster.example.password}") == "+OK"
         yield send
-
-
-def load_config(cluster, text, token):
-    for node in cluster.lab.nodes:
-        node.write(HAPROXY_CFG, text, 0o644)
-    cluster.reload_haproxy(token)
 
 
 @contextmanager
@@ -143,17 +132,32 @@ def test_an_haproxy_that_was_stopped_when_the_mode_began_sends_no_write_around_t
         assert bypasses() == 0
 
 
-def test_a_backend_that_tracks_the_write_backend_uses_the_gate(synchronous):
-    servers = "\n".join(f"    server {node.name} {node.address}:{REDIS} track writes/{node.name}"
-                        for node in synchronous.lab.nodes)
-    original = synchronous.node("n1").read(HAPROXY_CFG)
-    primary, proxy = synchronous.host_of(synchronous.promoted()), synchronous.host_of(synchronous.replicas()[0])
-    load_config(synchronous, original + TRACKING_CONFIG.format(servers=servers), "tracking")
+def test_the_first_start_of_haproxy_on_a_node_sends_no_write_around_the_gate(synchronous):
+    """R6: the node has no state from an earlier run, and its haproxy-watch is late."""
+    name = synchronous.replicas()[0]
+    node = synchronous.node(name)
+    synchronous.pcs("resource", "ban", "haproxy-clone", name, "--wait")
+    node.run(f"rm -rf /var/lib/redis-ha/haproxy /run/redis-ha/haproxy && mount --bind /bin/false {HAPROXY_WATCH}")
+    with counting_bypasses(synchronous) as bypasses, writing(synchronous) as writer:
+        try:
+            synchronous.pcs("resource", "clear", "haproxy-clone")
+            synchronous.wait(lambda: synchronous.processes(name, "haproxy"), 60, "HAProxy runs")
+            writer.wait_for_attempts()
+        finally:
+            node.run(f"umount {HAPROXY_WATCH}")
+        synchronous.wait_attributes("haproxy-synchronous", dict.fromkeys(synchronous.names, "redis"))
+        writer.wait_for_writes()
+        assert bypasses() == 0
+
+
+def test_a_stopped_haproxy_no_longer_claims_to_use_the_gate(synchronous):
+    """R6: the attribute would outlast the mode if that ended meanwhile."""
+    name = synchronous.replicas()[0]
+    synchronous.pcs("resource", "ban", "haproxy-clone", name, "--wait")
     try:
-        assert f" addr={primary}:" in synchronous.lab.client.output(
-            f"redis-cli -h {proxy} -p 6390 CLIENT INFO", env={"REDISCLI_AUTH": synchronous.example.password})
+        assert name not in synchronous.attributes("haproxy-synchronous")
     finally:
-        load_config(synchronous, original, "original")
+        synchronous.pcs("resource", "clear", "haproxy-clone", "--wait")
 
 
 def test_connections_survive_a_reload_and_the_restart_of_the_helper_daemons(synchronous):
