@@ -118,6 +118,7 @@ nav:
   - Internals:
       - dev/architecture.md
       - dev/protocol.md
+      - Routing: dev/routing.md
       - dev/holding.md
       - dev/reachability.md
       - dev/vrrp.md
