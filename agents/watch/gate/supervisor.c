@@ -22,9 +22,12 @@
 #define CIB_MS           1000
 #define RETRY_MS         10000
 #define STARTS_WINDOW_MS 30000
+#define POSTPONE_MS      30000 /* An HAProxy restarts and reports its backends within this time. */
 
 /* This file in the state directory exists from the start of the mode until it is turned off. */
 #define ACCEPTED_FILE "synchronous"
+/* This one exists while the mode has not begun because of an HAProxy's own backends. */
+#define POSTPONED_FILE "synchronous-postponed"
 
 void gate_supervisor_open(struct gate_supervisor *supervisor, const struct ocf_context *context)
 {
@@ -36,6 +39,7 @@ int gate_supervisor_stop(struct gate_supervisor *supervisor)
     int rc = gate_terminate(supervisor->context, deadline_in(STOP_MS));
 
     (void)state_file_write(supervisor->context->state_dir, ACCEPTED_FILE, NULL);
+    (void)state_file_write(supervisor->context->state_dir, POSTPONED_FILE, NULL);
     cleanup_closep(&supervisor->reservation);
     gate_supervisor_open(supervisor, supervisor->context);
     return rc;
@@ -73,6 +77,20 @@ static bool has_bypassing_haproxy(const char *resource)
     return found.count;
 }
 
+/*
+ * Returns true if an HAProxy that has had its own backends may only be restarting, alone or with
+ * the whole cluster. It has no attribute meanwhile, and could not start again once the mode has
+ * begun.
+ */
+static bool awaits_haproxy(struct gate_supervisor *supervisor)
+{
+    cleanup_free char *postponed = state_file_read(supervisor->context->state_dir, POSTPONED_FILE);
+
+    if (postponed && !supervisor->begin_ms)
+        supervisor->begin_ms = clock_ms() + POSTPONE_MS;
+    return clock_ms() < supervisor->begin_ms;
+}
+
 /* Returns false if the mode must not begin. Once it has, a change of the layout does not end it. */
 static bool accept_layout(struct gate_supervisor *supervisor, const struct gate_task *task)
 {
@@ -91,8 +109,16 @@ static bool accept_layout(struct gate_supervisor *supervisor, const struct gate_
     }
     if (!task->is_in_use && has_bypassing_haproxy(context->instance)) {
         give_up(supervisor, GATE_REFUSED, "an HAProxy has backends that would bypass it");
+        (void)state_file_write(context->state_dir, POSTPONED_FILE, "");
+        supervisor->begin_ms = clock_ms() + POSTPONE_MS;
         return false;
     }
+    if (!task->is_in_use && awaits_haproxy(supervisor)) {
+        supervisor->status = (struct gate_status){.state = GATE_OFF};
+        supervisor->retry_ms = clock_ms() + RETRY_MS;
+        return false;
+    }
+    (void)state_file_write(context->state_dir, POSTPONED_FILE, NULL);
     (void)state_file_write(context->state_dir, ACCEPTED_FILE, "");
     return true;
 }

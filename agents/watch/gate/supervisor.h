@@ -25,6 +25,7 @@ struct gate_supervisor {
     struct gate_status status; /* The result of the last call. */
     int reservation;           /* The socket that keeps other users off the port, or -1. */
     int64_t retry_ms;          /* No gate is started before this time. */
+    int64_t begin_ms;          /* The mode does not begin before this time. */
     int failed_polls;          /* Consecutive failures. */
     uint64_t cpu_time_ns;      /* The gate's CPU time at the last of them. */
     struct rate_limit starts;
