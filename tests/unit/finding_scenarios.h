@@ -244,6 +244,19 @@ static void add_check_facts(void)
         "same.maxmemory=0\nway.n1=open 192.0.2.11 6379\nway.n2=open 192.0.2.12 6379\nend=\n");
 }
 
+static void list_own_servers(struct facts_node *node)
+{
+    strcpy(node->own_backend, "writes");
+    strcpy(node->own_backend_haproxy, "lb");
+}
+
+static void refuse_start(struct facts_node *node)
+{
+    degrade(&node->haproxy.failure, finding_reason(FINDING_HAPROXY_BYPASSES_GATE, "backend", "w"));
+    node->haproxy.failure.is_degraded = false;
+    strcpy(node->haproxy.status, "down");
+}
+
 static void enable_heartbeats(uint32_t node_down_after_ms)
 {
     facts.requires_quorum = node_down_after_ms > 0;
@@ -507,6 +520,20 @@ static void report_reason(const char *name, char *reason)
       enable_gates(); remove_haproxy(); n2->redis.gate.linked = 0) \
     X(haproxy_bypasses_gate, DEGRADED, "synchronous-turning-on nodes=n3", \
       enable_gates(); n3->bypasses_gate = true) \
+    X(own_backends_keep_gates_from_starting, DEGRADED, \
+      "synchronous-own-backends node=n3 backend=writes haproxy=lb", \
+      enable_gates(); n2->redis.gate.state = GATE_REFUSED; list_own_servers(n3)) \
+    X(own_backends_predate_the_gates, DEGRADED, "synchronous-own-backends node=n3", \
+      enable_gates(); n3->bypasses_gate = true; list_own_servers(n3)) \
+    X(own_backends_leave_the_status_ok, OK, "", list_own_servers(n3)) \
+    X(bypassing_reload_is_refused, DEGRADED, "haproxy-bypasses-gate node=n3 backend=w interval=15", \
+      enable_gates(); degrade(&n3->haproxy.failure, \
+          finding_reason(FINDING_HAPROXY_BYPASSES_GATE, "backend", "w"))) \
+    X(bypassing_start_is_refused, DEGRADED, "haproxy-bypasses-gate node=n3 backend=w failed=haproxy", \
+      enable_gates(); refuse_start(n3)) \
+    X(bypassing_start_is_refused_everywhere, DOWN, \
+      "haproxy-bypasses-gate node=n1 | haproxy-bypasses-gate | haproxy-bypasses-gate", \
+      enable_gates(); refuse_start(n1); refuse_start(n2); refuse_start(n3)) \
     X(replica_without_gate, DEGRADED, "synchronous-turning-on nodes=n1", \
       enable_gates(); n1->redis.gate.state = GATE_OFF) \
     X(gates_still_running, DEGRADED, "synchronous-turning-off", \
@@ -795,6 +822,8 @@ static void report_reason(const char *name, char *reason)
       facts.config.has_haproxy = facts.config.haproxy_has_own_file = true) \
     X(haproxy_does_not_hold, OK, "haproxy-not-holding backend=writes", \
       report(n3, "not-holding=lb writes")) \
+    X(haproxy_has_own_backends, OK, "haproxy-own-backends node=n3 backend=writes haproxy=lb", \
+      list_own_servers(n3)) \
     X(clock_is_off, OK, "clock-skew seconds=90", report(n3, "clock-off=90")) \
     X(old_certificate, OK, "certificate-expiring date=1970-01-01", \
       report(n3, "certificate-end=1000 /r.crt")) \

@@ -60,6 +60,8 @@ struct facts_node {
     struct facts_service sentinel, haproxy;
     bool uses_gate;     /* An HAProxy on this node sends all writes through redis-gate. */
     bool bypasses_gate; /* An HAProxy of this Redis runs here, and does not report that. */
+    /* A backend of an HAProxy on this node that lists the servers itself, and that HAProxy's ID. */
+    char own_backend[REPORT_NAME_SIZE], own_backend_haproxy[REPORT_NAME_SIZE];
 
     struct strlist selfcheck; /* The NAME=VALUE lines of redis-selfcheck; empty without a reply. */
 };

@@ -5,6 +5,7 @@
  */
 #include "cli/facts/private.h"
 
+#include "common/route.h"
 #include "common/vrrp.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>
@@ -304,6 +305,24 @@ static void read_gate_routing(const struct reader *reader, const char *haproxy)
     }
 }
 
+/* The attribute is a list of RESOURCE:BACKEND. */
+static void read_own_backends(const struct reader *reader, const char *haproxy)
+{
+    const char *prefix = text_format(" %s:", reader->facts->resource);
+
+    for_each_node (node, reader->facts) {
+        const char *list =
+            xpath_text(reader->cluster, ATTRIBUTE, node->name, haproxy, OWN_BACKENDS_ATTRIBUTE);
+        const char *entry = list ? strstr(text_format(" %s", list), prefix) : NULL;
+
+        if (!entry || !node->online)
+            continue;
+        entry += strlen(prefix);
+        COPY_TEXT(node->own_backend, text_format("%.*s", (int)strcspn(entry, " "), entry));
+        COPY_TEXT(node->own_backend_haproxy, haproxy);
+    }
+}
+
 static void read_synchronous(const struct reader *reader)
 {
     struct facts *facts = reader->facts;
@@ -311,8 +330,10 @@ static void read_synchronous(const struct reader *reader)
         cluster_status_all(reader->cluster, OUR_PRIMITIVES "/@id", "haproxy");
 
     facts->wants_synchronous = pacemaker_is_synchronous(reader->cluster, facts->resource);
-    for (size_t i = 0; i < ids.count; i++)
+    for (size_t i = 0; i < ids.count; i++) {
         read_gate_routing(reader, ids.item[i]);
+        read_own_backends(reader, ids.item[i]);
+    }
 }
 
 /* ---- Client endpoints ---- */

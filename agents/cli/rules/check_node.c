@@ -272,7 +272,17 @@ static void check_holding(const struct facts *facts, const struct facts_node *no
         strlist_split(reported, &words);
     if (words.count >= 2)
         findings_add(findings, FINDING_HAPROXY_NOT_HOLDING, node->name, "haproxy", words.item[0],
-                     "backend", words.item[1], "token", format_integer((int64_t)facts->now_s));
+                     "backend", words.item[1]);
+}
+
+static void check_own_backends(const struct facts *facts, const struct facts_node *node,
+                               struct findings *findings)
+{
+    bool is_reported = findings_find(findings, FINDING_SYNCHRONOUS_OWN_BACKENDS, node->name);
+
+    if (*node->own_backend && !is_reported)
+        findings_add(findings, FINDING_HAPROXY_OWN_BACKENDS, node->name, "haproxy",
+                     node->own_backend_haproxy, "backend", node->own_backend);
 }
 
 static void check_clock(const struct facts *facts, const struct facts_node *node,
@@ -327,6 +337,7 @@ const struct node_check node_checks[] = {
     {"HAProxy can reuse its ports", check_port_reuse, "ports.reuse"},
     {"there is enough disk space", check_disk, "disk"},
     {"systemd leaves the servers to Pacemaker", check_units, "same.redis-ha"},
+    {"HAProxy has reported no servers of its own", check_own_backends, NULL},
     {"HAProxy holds new connections during a failover", check_holding, "not-holding"},
     {"the clock is synchronized", check_clock, "clock-off"},
     {"no new certificate was rejected", check_renewed_certificates, "certificate-unfit"},

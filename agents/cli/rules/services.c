@@ -35,7 +35,15 @@ static bool is_down(const struct facts *facts, const struct facts_node *node,
 static struct finding *add_haproxy_failure(const struct facts *facts, const struct facts_node *node,
                                            enum finding_id id, struct findings *findings)
 {
-    return add_from_failure(findings, id, node->name, facts->haproxy.id, &node->haproxy.failure);
+    const struct facts_failure *failure = &node->haproxy.failure;
+    struct finding *finding;
+
+    /* A refused configuration explains both a failed start and a degraded monitor. */
+    if (finding_reason_is(failure->reason, FINDING_HAPROXY_BYPASSES_GATE))
+        id = FINDING_HAPROXY_BYPASSES_GATE;
+    finding = add_from_failure(findings, id, node->name, facts->haproxy.id, failure);
+    finding_set(finding, "token", format_integer((int64_t)facts->now_s));
+    return finding;
 }
 
 static struct finding *report_haproxy_down(const struct facts *facts, const struct facts_node *node,

@@ -118,6 +118,19 @@ static void report_blocked_ports(const struct facts *facts, struct findings *fin
     }
 }
 
+/* Reports each HAProxy that keeps the mode from taking effect. Returns false if there is none. */
+static bool report_own_backends(const struct facts *facts, struct findings *findings)
+{
+    size_t before = findings->count;
+
+    for_each_node (node, facts) {
+        if (*node->own_backend)
+            findings_add(findings, FINDING_SYNCHRONOUS_OWN_BACKENDS, node->name, "haproxy",
+                         node->own_backend_haproxy, "backend", node->own_backend);
+    }
+    return findings->count > before;
+}
+
 void rule_synchronous(const struct facts *facts, struct findings *findings)
 {
     if (!facts_active_primary(facts))
@@ -130,15 +143,18 @@ void rule_synchronous(const struct facts *facts, struct findings *findings)
         report_unqueried_replica(facts, findings);
         break;
     case SYNCHRONOUS_TURNING_ON:
-        findings_add(findings, FINDING_SYNCHRONOUS_TURNING_ON, NULL, "nodes",
-                     list_nodes(facts, facts_node_is_asynchronous));
+        if (!report_own_backends(facts, findings))
+            findings_add(findings, FINDING_SYNCHRONOUS_TURNING_ON, NULL, "nodes",
+                         list_nodes(facts, facts_node_is_asynchronous));
         break;
     case SYNCHRONOUS_TURNING_OFF:
         findings_add(findings, FINDING_SYNCHRONOUS_TURNING_OFF, NULL, "nodes",
                      list_nodes(facts, facts_node_is_synchronous));
         break;
     case SYNCHRONOUS_REFUSED:
-        findings_add(findings, FINDING_SYNCHRONOUS_REFUSED, NULL);
+        if (!report_own_backends(facts, findings) ||
+            facts_count_replicas(facts) + 1 < SYNCHRONOUS_SERVERS_MIN)
+            findings_add(findings, FINDING_SYNCHRONOUS_REFUSED, NULL);
         break;
     case SYNCHRONOUS_NO_HAPROXY:
         findings_add(findings, FINDING_SYNCHRONOUS_WITHOUT_HAPROXY, NULL);
