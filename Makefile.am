@@ -119,6 +119,7 @@ eligibility_sources = agents/vrrp/eligibility.c agents/vrrp/eligibility.h
 # Everything except the main programs.
 agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sources) \
 	agents/protocol/core/record.c \
+	agents/cli/verbs/haproxy_file.c agents/cli/verbs/haproxy_file.h \
 	agents/cli/verbs/plan.c agents/cli/verbs/plan.h \
 	agents/cli/verbs/template.c agents/cli/verbs/template.h \
 	agents/cli/facts/config.c \

@@ -302,8 +302,8 @@ const struct verb verb_table[] = {
                  .help = "Omit HAProxy. The virtual IP then runs on the primary."},
                 {.name = "haproxy",
                  .help = "Add HAProxy to a cluster that already runs Redis, with port 6380 for "
-                         "writes and "
-                         "port 6381 for reads."},
+                         "writes and port 6381 for reads. If the cluster has HAProxy, and this "
+                         "node's haproxy.cfg lists its own servers, generate a replacement."},
                 {.name = "sentinel",
                  .help = "Run a Sentinel on every node, for clients that discover the primary that "
                          "way."},

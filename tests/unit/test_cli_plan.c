@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "cli/text/format.h"
+#include "cli/verbs/haproxy_file.h"
 #include "cli/verbs/template.h"
 #include <string.h>
 
@@ -150,6 +151,81 @@ static void test_node_files_match_the_examples(void **state)
     assert_matches_example("auth", "three-nodes/auth");
     assert_matches_example("redis.conf", "three-nodes/redis.conf");
     assert_matches_example("haproxy.cfg", "three-nodes/haproxy.cfg");
+}
+
+/* ---- Replacing an existing haproxy.cfg ---- */
+
+static const char *replace_all(const char *text, const char *from, const char *to)
+{
+    const char *at = strstr(text, from);
+
+    if (!at)
+        return text;
+    return text_format("%.*s%s%s", (int)(at - text), text, to,
+                       replace_all(at + strlen(from), from, to));
+}
+
+/* Makes the same edit in the file of 1.1.0 and in ours. The merged file must then equal ours. */
+static void assert_edit_is_kept(const char *from, const char *to)
+{
+    const char *unedited = read_source("tests/compat/haproxy.cfg");
+    const char *previous = replace_all(unedited, from, to);
+    const char *generated = render_with_comments("haproxy.cfg", NULL);
+    const char *merged = haproxy_file_merge(generated, previous);
+
+    assert_contains(unedited, from);
+    assert_string_equal(without_comments(merged),
+                        without_comments(replace_all(generated, from, to)));
+    assert_string_equal(haproxy_file_lost_lines(merged, previous), "");
+    assert_true(haproxy_file_has_generated_backends(merged));
+    assert_false(haproxy_file_has_generated_backends(previous));
+}
+
+static void test_documented_edits_of_haproxy_cfg_are_kept(void **state)
+{
+    assert_edit_is_kept("#bind 192.0.2.10:", "bind 192.0.2.99:");
+    assert_edit_is_kept("bind :::6381 v4v6", "bind :7001");
+    assert_edit_is_kept("admin.sock", "redis.sock");
+    assert_edit_is_kept("tcp-check connect\n", "tcp-check connect default\n");
+    assert_edit_is_kept("default-server ", "default-server check-ssl verify required ca-file /ca ");
+    assert_edit_is_kept("/etc/redis-ha/auth", "/etc/redis-ha/haproxy");
+    assert_edit_is_kept("*2\\r\\n\\$4\\r\\nAUTH", "*3\\r\\n\\$4\\r\\nAUTH\\r\\n\\$2\\r\\nlb");
+    assert_edit_is_kept("tcp-check send-lf", "#tcp-check send-lf");
+}
+
+static void test_other_lines_of_haproxy_cfg_are_reported(void **state)
+{
+    static const char previous[] = "# A comment\n"
+                                   "listen writes\n"
+                                   "    bind :6379\n"
+                                   "    tcp-check send AUTH\\ secret\\r\\n\n"
+                                   "    server n1 192.0.2.11:6379 check\n"
+                                   "    server n2 192.0.2.12:6379 check check-ssl\n"
+                                   "listen statistics\n"
+                                   "    bind :8404\n";
+    const char *merged = haproxy_file_merge(render("haproxy.cfg"), previous);
+
+    assert_string_equal(haproxy_file_lost_lines(merged, previous), "4, 6-8");
+    assert_contains(merged, "frontend write-port\n    bind :6379\n    default_backend");
+    assert_contains(merged, "bind :::6381");
+    assert_contains(merged, "AUTH");
+}
+
+static void test_haproxy_cfg_is_replaced_only_on_request(void **state)
+{
+    plan.has.redis = plan.has.haproxy = plan.has.vip = plan.has.other_services = true;
+    plan.redis.primitive = "cache";
+    plan.haproxy.primitive = "lb";
+    plan.outdated_config = "listen writes\n";
+    plan.wants_haproxy = plan.wants_synchronous = true;
+    assert_false(plan_replaces_haproxy_config(&plan));
+    assert_contains(plan_synchronous_obstacle(&plan), "generated backends");
+    plan.requests_haproxy = true;
+    assert_null(plan_synchronous_obstacle(&plan));
+    assert_contains(render("install.sh"), "file=/etc/haproxy/haproxy.cfg\n");
+    plan.haproxy_config = "/etc/lb.cfg";
+    assert_contains(render("install.sh"), "file=/etc/lb.cfg\n");
+    assert_contains(render("haproxy.cfg"), "writes:primary-of:cache ");
 }
 
 /* ---- Profiles ---- */
@@ -513,6 +589,9 @@ int main(void)
         TEST(test_haproxy_is_added_first_and_the_vip_moved_later),
         TEST(test_synchronous_mode_needs_three_servers_behind_haproxy),
         TEST(test_synchronous_mode_is_set_on_a_new_or_existing_resource),
+        TEST(test_documented_edits_of_haproxy_cfg_are_kept),
+        TEST(test_other_lines_of_haproxy_cfg_are_reported),
+        TEST(test_haproxy_cfg_is_replaced_only_on_request),
         TEST(test_redis_is_banned_from_voters),
         TEST(test_fast_failover_is_set_on_every_primitive_and_on_no_clone),
         TEST(test_fast_failover_is_added_to_existing_resources),

@@ -35,7 +35,7 @@ bool plan_apply_profile(struct plan *plan, const char *name)
         if (!str_eq(profiles[i].name, name))
             continue;
         plan->profile = profiles[i];
-        plan->wants_haproxy = true;
+        plan->wants_haproxy = plan->requests_haproxy = true;
         plan->wants_sentinel |= profiles[i].sentinel;
         plan->wants_fast_failover |= profiles[i].fast_failover;
         plan->wants_vrrp |= profiles[i].vrrp;
@@ -78,6 +78,20 @@ const char *plan_profile_obstacle(const struct plan *plan)
 bool plan_adds_haproxy(const struct plan *plan)
 {
     return plan->wants_haproxy && !plan->has.haproxy;
+}
+
+bool plan_replaces_haproxy_config(const struct plan *plan)
+{
+    return plan->requests_haproxy && plan->outdated_config;
+}
+
+const char *plan_haproxy_config(const struct plan *plan)
+{
+    if (plan->haproxy_config)
+        return plan->haproxy_config;
+    if (!plan->has.haproxy && plan->has.other_services)
+        return "/etc/haproxy/redis.cfg";
+    return "/etc/haproxy/haproxy.cfg";
 }
 
 bool plan_adds_readers(const struct plan *plan)
@@ -190,6 +204,9 @@ const char *plan_synchronous_obstacle(const struct plan *plan)
     if (has_vip_on_primary(plan))
         return "needs the virtual IP behind HAProxy, because clients of a virtual IP on the "
                "primary bypass redis-gate. Move it first, with --haproxy and --address";
+    if (plan_sets_synchronous(plan) && plan->outdated_config && !plan->requests_haproxy)
+        return "needs an haproxy.cfg with generated backends, because its own servers would "
+               "bypass redis-gate. Replace it first, with --haproxy";
     return NULL;
 }
 
@@ -218,6 +235,8 @@ static void add_sections(const struct plan *plan, struct strlist *variables)
     template_add_flag(variables, "adds_redis", !plan->has.redis);
     template_add_flag(variables, "adds_sentinel", adds_sentinel(plan));
     template_add_flag(variables, "adds_haproxy", plan_adds_haproxy(plan));
+    template_add_flag(variables, "replaces_haproxy_config",
+                      plan_replaces_haproxy_config(plan) && !plan->has_config_directory);
     template_add_flag(variables, "adds_readers", plan_adds_readers(plan));
     template_add_flag(variables, "adds_vip", adds_vip(plan) && !moves_vip && !plan->wants_vrrp);
     template_add_flag(variables, "adds_vrrp", adds_vip(plan) && plan->wants_vrrp);
@@ -342,7 +361,7 @@ static void add_coexistence(const struct plan *plan, struct strlist *variables)
     static const char overrides[] = " is-managed=true maintenance=false target-role=Started";
     bool is_shared = plan->has.other_services;
 
-    template_add(variables, "haproxy_config_name", is_shared ? "redis" : "haproxy");
+    template_add(variables, "haproxy_config", shell_quoted(plan_haproxy_config(plan)));
     template_add(variables, "haproxy_socket_name", is_shared ? "redis" : "admin");
     template_add(variables, "haproxy_parameters",
                  is_shared ? " config=/etc/haproxy/redis.cfg" : "");

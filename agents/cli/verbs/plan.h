@@ -44,6 +44,7 @@ struct plan {
     struct plan_address vip;     /* The virtual IP for clients. */
     struct plan_address readers; /* The read-only virtual IP. */
     bool wants_haproxy, wants_sentinel;
+    bool requests_haproxy;    /* The operator has given --haproxy or a profile. */
     bool declines_haproxy;    /* The operator has given --no-haproxy. */
     bool wants_fast_failover; /* Our resources get requires=quorum. */
     bool wants_vrrp;          /* The virtual IP is a clone of ocf:redis-ha:vrrp. */
@@ -63,6 +64,11 @@ struct plan {
     int64_t memory, maxmemory;    /* In bytes; 0 if unknown or not set. */
     const char *maxmemory_policy; /* NULL if it is not set. */
     bool fsyncs_always;           /* That file has `appendonly yes` and `appendfsync always`. */
+
+    /* The existing HAProxy. Its parameters are NULL if they are not set. */
+    const char *haproxy_config, *haproxy_backend;
+    const char *outdated_config; /* This node's configuration, if it has no generated backends. */
+    bool has_config_directory;   /* That text is from the files of a directory. */
 
     struct plan_ids redis, sentinel, haproxy;
     const char *vip_id, *readers_id;
@@ -99,6 +105,10 @@ const char *plan_profile_obstacle(const struct plan *plan);
 const char *plan_server_name(const struct plan *plan);
 /* Returns true if HAProxy was requested and does not exist yet. */
 bool plan_adds_haproxy(const struct plan *plan);
+/* Returns true if HAProxy was requested, and exists with a file that lacks generated backends. */
+bool plan_replaces_haproxy_config(const struct plan *plan);
+/* Returns the path of the configuration that HAProxy has, or will have. */
+const char *plan_haproxy_config(const struct plan *plan);
 /* Returns true if a read-only virtual IP was requested and does not exist yet. */
 bool plan_adds_readers(const struct plan *plan);
 /* Returns true if the output contains fence devices that the operator must fill in. */
@@ -117,7 +127,7 @@ bool plan_sets_node_down_after(const struct plan *plan);
 const char *plan_synchronous_obstacle(const struct plan *plan);
 /* Returns true if the new or existing Redis resource is to get synchronous=true. */
 bool plan_sets_synchronous(const struct plan *plan);
-/* Returns true if the cluster lacks anything that was requested. */
+/* Returns true if Pacemaker's configuration lacks anything that was requested. */
 bool plan_is_needed(const struct plan *plan);
 
 /*

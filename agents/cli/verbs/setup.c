@@ -7,6 +7,7 @@
  */
 #include "cli/support/cli.h"
 
+#include "cli/verbs/haproxy_file.h"
 #include "cli/verbs/plan.h"
 #include "cli/verbs/setup_programs.h"
 #include "cli/verbs/setup_survey.h"
@@ -25,6 +26,7 @@
 
 #define OUTPUT_DIR      "files"
 #define TEMPLATE_DIR    RHA_DATA_DIR "/templates"
+#define OWN_TEMPLATES   "/../share/" PACKAGE_TARNAME "/templates" /* Seen from our directory. */
 #define INSTALLED_AUTH  "/etc/redis-ha/auth"
 #define TEMPLATE_MAX    65536
 #define PACEMAKER_MS    10000
@@ -268,6 +270,7 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     plan->wants_sentinel = strlist_lookup(&args->options, "sentinel");
     plan->wants_vrrp = strlist_lookup(&args->options, "vrrp");
     plan->wants_haproxy = wants_haproxy(plan, args);
+    plan->requests_haproxy = strlist_lookup(&args->options, "haproxy");
     plan->declines_haproxy = strlist_lookup(&args->options, "no-haproxy");
     plan->wants_fast_failover = strlist_lookup(&args->options, "fast-failover");
     plan->wants_synchronous = strlist_lookup(&args->options, "synchronous");
@@ -285,10 +288,26 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
 
 /* ---- The generated files ---- */
 
+/*
+ * Before an upgrade, this program runs from an unpacked package. Returns that package's directory
+ * of templates, or NULL if the program is installed.
+ */
+static const char *unpacked_templates(void)
+{
+    char program[PATH_MAX] = "";
+    const char *path;
+
+    if (readlink("/proc/self/exe", program, sizeof(program) - 1) < 0)
+        return NULL;
+    path = text_format("%s" OWN_TEMPLATES, dirname(program));
+    return access(path, F_OK) == 0 && !file_is_same(path, TEMPLATE_DIR) ? path : NULL;
+}
+
 /* Fills in the template `name`. Returns an exit code. The caller frees *text in any case. */
 static int render(const struct plan *plan, const char *name, const char *password, char **text)
 {
-    const char *path = text_format(TEMPLATE_DIR "/%s.tmpl", name), *problem;
+    const char *unpacked = unpacked_templates(), *problem;
+    const char *path = text_format("%s/%s.tmpl", unpacked ? unpacked : TEMPLATE_DIR, name);
     cleanup_free char *template = NULL;
     int rc = file_read(path, TEMPLATE_MAX, &template);
     size_t size;
@@ -405,9 +424,26 @@ static bool needs_files(const struct plan *plan)
     return !plan->has.redis || plan_adds_haproxy(plan);
 }
 
-static int write_files(const struct plan *plan)
+/* Writes the successor of this node's haproxy.cfg, and sets *lost_lines. Returns an exit code. */
+static int write_haproxy_replacement(const struct plan *plan, const char **lost_lines)
+{
+    cleanup_free char *generated = NULL;
+    const char *merged;
+    int rc;
+
+    if (render(plan, "haproxy.cfg", NULL, &generated))
+        return CLI_NOT_DONE;
+    merged = haproxy_file_merge(generated, plan->outdated_config);
+    *lost_lines = haproxy_file_lost_lines(merged, plan->outdated_config);
+    rc = file_write_atomic(OUTPUT_DIR "/haproxy.cfg", merged, 0600);
+    return rc ? cli_refuse(OUTPUT_DIR "/haproxy.cfg: %s", strerror(-rc)) : CLI_DONE;
+}
+
+static int write_files(const struct plan *plan, const char **lost_lines)
 {
     if (make_output_directory())
+        return CLI_NOT_DONE;
+    if (plan_replaces_haproxy_config(plan) && write_haproxy_replacement(plan, lost_lines))
         return CLI_NOT_DONE;
     if (!plan->has.redis && write_redis_files(plan))
         return CLI_NOT_DONE;
@@ -488,6 +524,48 @@ static void print_load_steps(const struct plan *plan, const char *file, int *ste
     if (updates_mode)
         print_step(step, text_format("On one node, run: crm_resource -r %s -p synchronous -v true",
                                      shell_quoted(redis)));
+}
+
+#define CHECKS_NOTE                                                                                \
+    "   Its health checks fail unless they have the credentials and TLS options that Redis needs."
+
+static void print_review_steps(const struct plan *plan, const char *lost_lines, int *step)
+{
+    const char *path = plan_haproxy_config(plan), *backend = plan->haproxy_backend;
+    bool has_backend = !backend || str_eq(backend, "primary-in-sight") ||
+                       str_eq(backend, "writes") || str_eq(backend, "reads");
+
+    if (plan->has_config_directory)
+        print_step(step, text_format("Put the sections of " OUTPUT_DIR "/haproxy.cfg into the "
+                                     "directory %s, in place of those for Redis.\n" CHECKS_NOTE,
+                                     path));
+    else if (*lost_lines)
+        print_step(step,
+                   text_format("Edit " OUTPUT_DIR "/haproxy.cfg, which lacks these lines of %s: "
+                               "%s.\n   Copy those that you still need, including your ports and "
+                               "other services, but no servers of Redis.\n" CHECKS_NOTE,
+                               path, lost_lines));
+    if (!has_backend)
+        print_step(step, text_format("In that file, rename primary-in-sight to %s, which the "
+                                     "parameter backend of %s names.",
+                                     backend, plan->haproxy.primitive));
+}
+
+/* The file is made from that of this node, and another node may still run release 1.1.0. */
+static void print_replacement_steps(const struct plan *plan, const char *lost_lines, int *step)
+{
+    print_review_steps(plan, lost_lines, step);
+    if (unpacked_templates()) {
+        print_step(step, "The installed release cannot load " OUTPUT_DIR "/haproxy.cfg. Continue "
+                         "with \"Upgrade from 1.1.0\" in the documentation.");
+        return;
+    }
+    if (!plan->has_config_directory)
+        print_step(step, "On this node, run: sh " OUTPUT_DIR "/install.sh");
+    print_step(step, text_format("Restart HAProxy on this node, which disconnects its clients: "
+                                 "crm_resource --restart -r %s -N \"$(crm_node -n)\"",
+                                 shell_quoted(plan->haproxy.clone)));
+    print_step(step, "Repeat `redis-ha setup --haproxy` and these steps on each other node.");
 }
 
 static void print_node_down_after_note(const struct plan *plan)
@@ -577,7 +655,7 @@ static void print_profile_note(const struct plan *plan)
         fputs("It also sets `appendonly yes` and `appendfsync always`.\n", stderr);
 }
 
-static void print_instructions(const struct plan *plan)
+static void print_instructions(const struct plan *plan, const char *lost_lines)
 {
     const char *file = output_file_name(plan);
     int step = 0;
@@ -588,6 +666,10 @@ static void print_instructions(const struct plan *plan)
                 plan->nodes.node[i].address);
     fputc('\n', stderr);
 
+    if (plan_replaces_haproxy_config(plan))
+        print_replacement_steps(plan, lost_lines, &step);
+    if (!plan_is_needed(plan))
+        return;
     if (needs_files(plan))
         print_step(&step, "Copy the directory ./" OUTPUT_DIR " to /root on every node, and run "
                           "there: sh " OUTPUT_DIR "/install.sh");
@@ -624,18 +706,22 @@ int cli_setup(const struct cli_args *args)
 {
     struct plan plan = {0};
     cleanup_free char *configuration = NULL;
+    const char *lost_lines = "";
+    bool has_files;
 
     if (make_plan(&plan, args))
         return CLI_NOT_DONE;
-    if (!plan_is_needed(&plan))
+    has_files = needs_files(&plan) || plan_replaces_haproxy_config(&plan);
+    if (!plan_is_needed(&plan) && !has_files)
         return cli_refuse("nothing to add; the cluster already has everything that was requested.");
-    if (render(&plan, plan.uses_crmsh ? "cluster.crm" : "cluster.pcs", NULL, &configuration))
+    if (plan_is_needed(&plan) &&
+        render(&plan, plan.uses_crmsh ? "cluster.crm" : "cluster.pcs", NULL, &configuration))
         return CLI_NOT_DONE;
-    if (needs_files(&plan) && write_files(&plan))
+    if (has_files && write_files(&plan, &lost_lines))
         return CLI_NOT_DONE;
-    fputs(configuration, stdout);
+    fputs(configuration ? configuration : "", stdout);
     if (fflush(stdout) || ferror(stdout))
         return cli_refuse("cannot write to standard output: %s", strerror(errno));
-    print_instructions(&plan);
+    print_instructions(&plan, lost_lines);
     return CLI_DONE;
 }

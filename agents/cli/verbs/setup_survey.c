@@ -6,12 +6,16 @@
 
 #include "cli/facts/facts.h"
 #include "cli/support/cli.h"
+#include "cli/verbs/haproxy_file.h"
 #include "common/redis/server.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/redis/conf.h"
+#include <errno.h>
+#include <glob.h>
 #include <string.h>
 
 #define PACEMAKER_MS 10000
+#define CONFIG_MAX   (1024 * 1024)
 
 #define CONFIGURATION "/all/configuration"
 #define PROPERTY      CONFIGURATION "/crm_config//nvpair"
@@ -230,6 +234,46 @@ static void survey_program(struct plan *plan, const struct cluster_status *cib)
     plan->existing_user = pacemaker_param(cib, redis.primitive, "user");
 }
 
+/* Appends a file, or the *.cfg files of a directory, to *text. Returns 0 or -errno. */
+static int read_haproxy_files(const char *path, const char **text, bool *is_directory)
+{
+    glob_t files = {0};
+    int rc = 0;
+
+    *is_directory = glob(text_format("%s/*.cfg", path), 0, NULL, &files) == 0;
+    for (size_t i = 0; !rc && i < (*is_directory ? files.gl_pathc : 1); i++) {
+        cleanup_free char *part = NULL;
+
+        rc = file_read(*is_directory ? files.gl_pathv[i] : path, CONFIG_MAX, &part);
+        if (!rc)
+            *text = text_format("%s%s\n", *text, part);
+    }
+    globfree(&files);
+    return rc;
+}
+
+/* Reads this node's configuration of the existing HAProxy. Returns an exit code. */
+static int survey_haproxy(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *id = plan->haproxy.primitive, *text = "", *extra_text = "";
+    const char *extra = pacemaker_param(cib, id, "extra_config");
+    bool is_directory;
+    int rc;
+
+    plan->haproxy_config = pacemaker_param(cib, id, "config");
+    plan->haproxy_backend = pacemaker_param(cib, id, "backend");
+    rc = read_haproxy_files(plan_haproxy_config(plan), &text, &plan->has_config_directory);
+    if (rc == -ENOENT) /* HAProxy does not run on this node. */
+        return CLI_DONE;
+    if (rc)
+        return cli_refuse("%s: %s", plan_haproxy_config(plan), strerror(-rc));
+    if (extra)
+        (void)read_haproxy_files(extra, &extra_text, &is_directory);
+    if (!haproxy_file_has_generated_backends(text_format("%s%s", text, extra_text)))
+        plan->outdated_config = text;
+    return CLI_DONE;
+}
+
 int setup_survey_cluster(struct plan *plan)
 {
     cleanup_cluster_status struct cluster_status *cib = NULL;
@@ -255,6 +299,8 @@ int setup_survey_cluster(struct plan *plan)
     survey_requires(plan, cib);
     survey_node_down_after(plan, cib);
     survey_synchronous(plan, cib);
+    if (plan->has.haproxy && plan->has.redis && !plan->second && survey_haproxy(plan, cib))
+        return CLI_NOT_DONE;
     return plan->readers.ip ? survey_readers(plan, cib) : CLI_DONE;
 }
 
