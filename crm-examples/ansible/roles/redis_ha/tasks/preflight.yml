@@ -97,3 +97,33 @@
           redis_ha_password differs from /etc/redis-ha/auth. To change the password without
           downtime, follow docs/how-to/passwords.md first.
       when: redis_ha_password_match.rc != 0
+
+# The package would refuse by itself, but only after the role has upgraded other nodes.
+- name: Ask the package whether this node is ready for an upgrade
+  when: redis_ha_resource != '' and redis_ha_package_file != ''
+  check_mode: false
+  block:
+    - name: Copy the package to a temporary file
+      ansible.builtin.copy:
+        src: "{{ redis_ha_package_file }}"
+        dest: "{{ redis_ha_package_probe }}"
+        mode: "0600"
+      changed_when: false
+
+    - name: Run its check, which changes nothing, and delete the file
+      ansible.builtin.shell: |
+        set -e
+        file={{ redis_ha_package_probe }}
+        trap 'rm "$file"' EXIT
+        installed=$(dpkg-query -W -f '${Version}' redis-ha-agents) || exit 0
+        [ "$(dpkg-deb --field "$file" Version)" != "$installed" ] || exit 0
+        check=$(dpkg-deb --info "$file" preinst) || exit 0
+        sh -c "$check" preinst upgrade
+      register: redis_ha_upgrade_check
+      changed_when: false
+      failed_when: false
+
+    - name: Refuse an upgrade after which HAProxy would not start
+      ansible.builtin.fail:
+        msg: "{{ redis_ha_upgrade_check.stderr }}"
+      when: redis_ha_upgrade_check.rc != 0

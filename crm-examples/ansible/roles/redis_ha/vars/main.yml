@@ -2,6 +2,7 @@
 redis_ha_work_dir: /run/redis-ha-ansible
 redis_ha_settings_file: /etc/redis-ha/ansible.conf
 redis_ha_checksum_file: /var/lib/redis-ha-ansible.sha256
+redis_ha_package_probe: /run/redis-ha-ansible.deb
 redis_ha_package_copy: /var/cache/redis-ha-agents.deb
 
 # redis_ha_node is the result of files/survey.sh, with the node's host, name and address.
