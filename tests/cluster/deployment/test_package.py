@@ -19,6 +19,7 @@ from cluster.helpers.example import EPOCHS
 from cluster.helpers.heartbeats import count_in_logs, keep_writing, others, powered_off
 from cluster.helpers.labs import new_lab, undeployed_cluster
 from cluster.helpers.package import install, with_higher_version
+from cluster.helpers.upgrade_kit import use_haproxy_cfg_of
 from documents import commands
 
 HELPER_DAEMONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
@@ -167,6 +168,7 @@ def test_rolling_upgrade_and_downgrade(pytestconfig, previous_package, next_pack
     with undeployed_cluster(pytestconfig, "previous", install_dir=None) as cluster:
         for node in cluster.lab.nodes:
             install(node, previous_package)
+        use_haproxy_cfg_of(cluster, previous_package)
         cluster.example.deploy("pcs")
         cluster.wait_healthy()
         cluster.via_vip_retrying("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
@@ -188,6 +190,7 @@ def test_power_failures_during_an_upgrade(pytestconfig, previous_package, packag
     with undeployed_cluster(pytestconfig, "halfway", install_dir=None, token=3) as cluster:
         for node in cluster.lab.nodes:
             install(node, previous_package)
+        use_haproxy_cfg_of(cluster, previous_package)
         cluster.example.deploy("pcs")
         cluster.wait_healthy()
         cluster.pcs("resource", "meta", "redis", "requires=quorum")

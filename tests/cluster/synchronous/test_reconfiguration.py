@@ -9,9 +9,9 @@ import pytest
 
 from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.labs import new_lab
-from cluster.helpers.package import install
-from cluster.helpers.setup_cluster import GUIDE, TOKEN, ProfileCluster, SetupCluster
+from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
 from cluster.helpers.synchronous_kit import last_promotion, turn_off, wait_counted
+from cluster.helpers.upgrade_kit import cluster_of_1_1, generate_file, upgrade
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 
@@ -80,16 +80,13 @@ def test_five_servers_shrink_to_three_and_grow_again(pytestconfig):
 
 
 def test_the_upgrade_from_1_1_begins_the_quorum(pytestconfig, package_1_1, package):
-    with new_lab(pytestconfig, "upgrade", token=TOKEN, install_dir=None) as lab:
-        for node in lab.nodes:
-            install(node, package_1_1)
-        cluster = SetupCluster(lab, GUIDE, "Choose a profile", {"--profile fast": "--fast-failover --vrrp --synchronous"})
+    with cluster_of_1_1(pytestconfig, package_1_1, "--fast-failover --vrrp --synchronous") as cluster:
+        lab = cluster.lab
         wait_counted(cluster)
         with writers(cluster) as crash:
             for node in lab.nodes:
-                node.cluster_stop()
-                install(node, package)
-                node.cluster_start()
+                generate_file(node, package)
+                upgrade(node, package)
                 wait_counted(cluster)
                 crash()
                 wait_counted(cluster)
