@@ -16,6 +16,7 @@ from pathlib import Path
 import pytest
 
 from cluster.helpers.labs import undeployed_cluster
+from cluster.helpers.upgrade_kit import DIRECTORY, cluster_of_1_1, generate_file
 from documents import TOP, commands
 
 GUIDE = "docs/how-to/ansible.md"
@@ -105,8 +106,12 @@ class Machines:
         self.config, self.package, self.directories, self.stack = config, package, directories, stack
         self.playbook = self.baseline = None
 
-    def bare(self):
+    def close(self):
         self.stack.close()
+        self.playbook = self.baseline = None
+
+    def bare(self):
+        self.close()
         machines = self.stack.enter_context(undeployed_cluster(self.config, "ansible", bare=True, install_dir=None))
         self.playbook, self.baseline = Playbook(machines.lab, self.directories.mktemp("ansible"), self.package), None
         return self.playbook
@@ -136,6 +141,21 @@ def hosts(pytestconfig, package, tmp_path_factory):
 def playbook(hosts):
     """The playbook, after it has created the cluster of the example inventory."""
     return hosts.deployed()
+
+
+def test_a_synchronous_cluster_of_1_1_is_not_upgraded_until_every_node_has_the_new_file(
+        hosts, pytestconfig, package_1_1, package, tmp_path):
+    hosts.close()
+    with cluster_of_1_1(pytestconfig, package_1_1, "--synchronous") as cluster:
+        playbook = Playbook(cluster.lab, tmp_path, package)
+        playbook.variables.update(redis_ha_password="", redis_ha_profile="", redis_ha_synchronous=True)
+        for node in cluster.lab.nodes[:2]:
+            generate_file(node, package)
+            node.run(f"sh {DIRECTORY}/files/install.sh")
+        before = playbook.snapshot(), cluster.server_processes()
+        assert playbook.run(failure="first stage the new haproxy.cfg") == 0
+        assert set(re.findall(r"^fatal: \[(\w+)\]", playbook.output, re.M)) == {"n3"}
+        assert (playbook.snapshot(), cluster.server_processes()) == before
 
 
 def test_a_stopped_cluster_is_left_alone(hosts):
