@@ -11,6 +11,7 @@
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
 #include <string.h>
+#include <sys/param.h>
 
 #define FIRST_INTERVAL_MS 125
 /* After a handover, slow clients have this long to read what the previous primary sent them. */
@@ -21,8 +22,9 @@ struct receiver {
     struct cpg_group *group;
     struct loop_timer *timer;
     struct worker *worker;
-    int64_t interval_ms;
-    bool has_news; /* Something has changed since the last pass began. */
+    int64_t changed_ms; /* When a route last changed. */
+    bool has_news;      /* That was after the last pass began. */
+    bool has_warned;    /* The passes are failing, and the log says so. */
     bool needs_reload;
     struct route_table routes;
     struct resource_state { /* These are indexed like `routes`. */
@@ -95,13 +97,17 @@ static int run_pass(void *data)
 static void on_pass_done(void *data, int rc)
 {
     struct receiver *receiver = data;
+    int64_t quiet_ms = clock_ms() - receiver->changed_ms;
+    int64_t interval_ms = MIN(MAX(quiet_ms, FIRST_INTERVAL_MS), RECEIVER_INTERVAL_MS);
+    bool keeps_failing = rc && receiver->writer.is_settled;
 
     receiver->needs_reload = !rc && receiver->writer.needs_reload;
     if (!rc)
         report_pass(receiver);
-    else if (receiver->interval_ms == RECEIVER_INTERVAL_MS / 2)
+    if (keeps_failing && !receiver->has_warned)
         log_warning("cannot apply the route to HAProxy: %s", strerror(-rc));
-    loop_timer_start(receiver->timer, receiver->has_news ? 0 : receiver->interval_ms);
+    receiver->has_warned = keeps_failing;
+    loop_timer_start(receiver->timer, receiver->has_news ? 0 : interval_ms);
 }
 
 static void start_pass(void *data)
@@ -111,12 +117,8 @@ static void start_pass(void *data)
 
     if (worker_busy(receiver->worker))
         return;
-    if (receiver->has_news)
-        receiver->interval_ms = FIRST_INTERVAL_MS;
-    else if (receiver->interval_ms < RECEIVER_INTERVAL_MS)
-        receiver->interval_ms *= 2;
     receiver->has_news = false;
-    writer->is_settled = receiver->interval_ms >= RECEIVER_INTERVAL_MS;
+    writer->is_settled = clock_ms() >= receiver->changed_ms + RECEIVER_INTERVAL_MS;
     route_table_copy(&writer->routes, &receiver->routes);
     for (size_t i = 0; i < receiver->routes.count; i++) {
         struct resource_state *state = &receiver->resource[i];
@@ -130,6 +132,7 @@ static void start_pass(void *data)
 
 static void on_news(struct receiver *receiver)
 {
+    receiver->changed_ms = clock_ms();
     receiver->has_news = true;
     start_pass(receiver);
 }
@@ -179,14 +182,14 @@ static void on_message(void *receiver, struct cpg_group_member from, const void 
     handle_route(receiver, bytes, length);
 }
 
-/* Each redis-watch has forgotten the receipts. */
+/* Each redis-watch has forgotten the receipts. This also happens at every run of `redis-ha`. */
 static void on_membership(void *data, const uint32_t *nodes, size_t count)
 {
     struct receiver *receiver = data;
 
     for (size_t i = 0; i < receiver->routes.count; i++)
         receiver->resource[i].is_receipt_sent = false;
-    on_news(receiver);
+    start_pass(receiver);
 }
 
 bool receiver_needs_reload(const struct receiver *receiver)

@@ -144,7 +144,7 @@ def test_stale_bind_address_in_haproxy_cfg_is_reported(cluster):
     primary = cluster.wait_healthy()
     stale = cluster.example.vip.removesuffix("100") + "99"
     config = cluster.node(primary).read(HAPROXY_CFG)
-    load(config.replace("listen writes\n", f"listen writes\n    bind {stale}:6390 transparent\n"))
+    load(config.replace("frontend write-port\n", f"frontend write-port\n    bind {stale}:6390 transparent\n"))
     try:
         wait_status_contains(cluster, primary, "DEGRADED Clients can write", "Finding haproxy-degraded",
                              f"port 6390 are refused: {HAPROXY_CFG} still binds {stale};")
