@@ -26,6 +26,7 @@
 #include <string.h>
 
 #define PROBE_MS   100
+#define KILLS_MAX  32     /* No more are sent ahead, so that the protocol's commands find room. */
 #define PROBING_MS 120000 /* A node that still answers may be fenced within this time. */
 
 struct peer {
@@ -34,6 +35,9 @@ struct peer {
     bool was_in_ring, was_holder;
     bool is_closed;       /* Its connections were closed, and it has not returned since. */
     struct strlist hosts; /* The addresses whose connections were closed last. */
+    struct strlist ids;   /* The clients that the server had from those. */
+    size_t next_id;       /* The first of them that has not been killed. */
+    int pending_kills;
     struct deadline probing;
     struct loop_timer *probe_timer;
     int probe_fd; /* A negative errno value if the probe could not be started. */
@@ -69,29 +73,58 @@ static bool is_from_peer(const struct peer *peer, const char *client)
     return false;
 }
 
+static void on_killed(void *data, const struct redis_reply *reply);
+
+static void kill_next_clients(struct peer *peer)
+{
+    while (peer->pending_kills < KILLS_MAX && peer->next_id < peer->ids.count) {
+        int rc = commands_send(peer->watch->commands, on_killed, peer,
+                               COMMAND("CLIENT", "KILL", "ID", peer->ids.item[peer->next_id]));
+
+        if (rc) {
+            log_warning("cannot close all connections of %s: %s", peer->node->name, strerror(-rc));
+            strlist_clear(&peer->ids);
+            return;
+        }
+        peer->next_id++;
+        peer->pending_kills++;
+    }
+}
+
+/* After a lost connection, the IDs may be those of another server process. */
+static void on_killed(void *data, const struct redis_reply *reply)
+{
+    struct peer *peer = data;
+
+    peer->pending_kills--;
+    if (reply->rc)
+        strlist_clear(&peer->ids);
+    kill_next_clients(peer);
+}
+
 static void on_client_list(void *data, const struct redis_reply *reply)
 {
-    const struct peer *peer = data;
+    struct peer *peer = data;
     cleanup_free char *text = NULL;
     char *rest, *client, id[24];
-    size_t count = 0;
 
     if (reply->rc || !reply->text) {
         log_warning("cannot close the connections of %s, because CLIENT LIST failed: %s",
                     peer->node->name, reply->text ? reply->text : strerror(-reply->rc));
         return;
     }
+    strlist_clear(&peer->ids);
+    peer->next_id = 0;
     rest = text = xstrdup(reply->text);
     while ((client = strsep(&rest, "\n"))) {
         if (!is_from_peer(peer, client) || !is_application(client))
             continue;
-        if (sscanf(client, "id=%23[0-9]", id) != 1)
-            continue;
-        (void)commands_send(peer->watch->commands, NULL, NULL, COMMAND("CLIENT", "KILL", "ID", id));
-        count++;
+        if (sscanf(client, "id=%23[0-9]", id) == 1)
+            strlist_add(&peer->ids, xstrdup(id));
     }
     log_notice("closing the connections that %s has left on the server: %zu", peer->node->name,
-               count);
+               peer->ids.count);
+    kill_next_clients(peer);
 }
 
 static void abort_if_from_peer(void *data, struct tcp_connection *connection)
