@@ -145,6 +145,20 @@ static void close_gate_clients(struct peer *peer)
         connections_visit(gate.pid, abort_if_from_peer, peer);
 }
 
+/*
+ * Linux prefers its newest IPv6 address as the source of a connection, so those of a holder may
+ * come from the virtual IP. They are the next holder's once there is one.
+ */
+static bool is_last_holder(const struct protocol *p, const struct protocol_member *lost)
+{
+    const char *vip = lost->last.reachability.targets.vip;
+
+    for_each_member (p, m)
+        if (m != lost && m->in_ring && str_eq(m->last.reachability.targets.vip, vip))
+            return false;
+    return *vip;
+}
+
 static void close_connections(struct peer *peer)
 {
     struct watch *watch = peer->watch;
@@ -159,6 +173,8 @@ static void close_connections(struct peer *peer)
         strlist_add(&peer->hosts, xstrdup(host));
     if (m && *m->last.reachability.targets.frontend)
         strlist_add(&peer->hosts, xstrdup(m->last.reachability.targets.frontend));
+    if (m && is_last_holder(&watch->protocol, m))
+        strlist_add(&peer->hosts, xstrdup(m->last.reachability.targets.vip));
     close_gate_clients(peer);
     (void)commands_send(watch->commands, on_client_list, peer, COMMAND("CLIENT", "LIST"));
 }
