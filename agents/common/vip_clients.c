@@ -82,8 +82,11 @@ static bool is_transparent(int fd)
 }
 
 /* HAProxy's own connections to the servers survive if the node's address returns, so they stay. */
-static bool is_accepted(const struct search *search, const struct tcp_connection *connection)
+static bool is_accepted(struct search *search, const struct tcp_connection *connection)
 {
+    /* This takes 10 ms or more, in which commands are lost, so the usual case does without it. */
+    if (!search->listeners.count)
+        (void)listeners_read(&search->listeners);
     for (size_t i = 0; i < search->listeners.count; i++) {
         if (search->listeners.listener[i].port == connection->local_port)
             return true;
@@ -110,7 +113,6 @@ void vip_clients_drain(const char *address)
 {
     struct search search = {.address = address};
 
-    (void)listeners_read(&search.listeners);
     visit_haproxy(drain_if_client, &search);
     listeners_clear(&search.listeners);
     if (search.drained)
