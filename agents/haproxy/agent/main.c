@@ -128,11 +128,38 @@ static enum ocf_exit report_rejected_reload(const char *problem)
                     problem);
 }
 
+/*
+ * Returns the exit reason, which the caller frees, if the configuration on disk declares a backend
+ * for a Redis resource that does not exist, or else NULL. That backend would never get a server.
+ */
+static char *find_unknown_resource(const struct haproxy_server *server)
+{
+    cleanup_free struct backends *backends = backends_load(server->context->run_dir);
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+
+    haproxy_config_sections(server->params, &sections);
+    backends_declare(backends, &sections);
+    for_each_backend (backend, backends) {
+        cleanup_strlist struct strlist ids = {0};
+
+        if (!server->context->in_cluster || route_table_find(&backends->routes, backend->resource))
+            continue;
+        if (cib_resources_of("redis", server->context->deadline, &ids) < 0)
+            return NULL;
+        if (!strlist_contains(&ids, backend->resource))
+            return xasprintf("config: the backend %s names %s, which is not a Redis resource",
+                             backend->name, backend->resource);
+    }
+    return NULL;
+}
+
 static enum ocf_exit reload(struct haproxy_server *server)
 {
     cleanup_free char *problem = NULL;
     int rc = haproxy_config_check(server, &problem);
 
+    if (!rc && (problem = find_unknown_resource(server)))
+        rc = -ENOENT;
     if (!rc)
         rc = haproxy_reload(server, &problem);
     record_reload(server, problem);
@@ -258,6 +285,9 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
     }
     if (context->check_level < OCF_CHECK_LEVEL_DEEP)
         return OCF_SUCCESS;
+    problem = context->params_valid ? find_unknown_resource(server) : NULL;
+    if (problem)
+        return ocf_fail(OCF_DEGRADED, "%s", problem);
     stale_bind = check_vips(server);
     if (!server->service_problem)
         (void)state_file_write(context->run_dir, OUTAGE_FILE, NULL);

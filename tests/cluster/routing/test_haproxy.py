@@ -9,6 +9,7 @@ import pytest
 
 from cluster.helpers.endpoint_probes import wait_all_probes_succeeded
 from cluster.helpers.example import HAPROXY_LOG, WRITES
+from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.passive_clients import PassiveClients
 
 pytestmark = pytest.mark.profiles("standard")
@@ -83,3 +84,19 @@ def test_reads_go_to_replicas(cluster):
     # Each query opens a new connection, so that HAProxy selects every usable server in turn.
     cluster.wait(lambda: {cluster.run_id_behind(cluster.reads_port) for _ in range(12)} == replicas, 60,
                  "HAProxy sends reads to both replicas and to no other server")
+
+
+def test_a_reload_with_a_misspelled_resource_is_rejected(cluster):
+    primary = cluster.wait_healthy()
+    for node in cluster.lab.nodes:
+        node.write(HAPROXY_CFG, cluster.example.text("haproxy.cfg").replace("-of:redis ", "-of:redis-clone "), 0o644)
+    try:
+        cluster.pcs("resource", "update", "haproxy", "reload_token=misspelled")
+        cluster.wait(lambda: {name for name, *_, reason in cluster.failures() if "names redis-clone" in (reason or "")} == {*NODES},
+                     60, "every HAProxy names the resource")
+        assert [cluster.usable_servers(name, "writes") for name in NODES] == [{primary}] * 3
+    finally:
+        for node in cluster.lab.nodes:
+            cluster.example.install(node)
+        cluster.reload_haproxy("")
+        cluster.cleanup()
