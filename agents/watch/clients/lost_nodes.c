@@ -75,6 +75,13 @@ static bool is_from_peer(const struct peer *peer, const char *client)
 
 static void on_killed(void *data, const struct redis_reply *reply);
 
+static void give_up(struct peer *peer, int rc)
+{
+    if (peer->next_id < peer->ids.count)
+        log_warning("cannot close all connections of %s: %s", peer->node->name, strerror(-rc));
+    strlist_clear(&peer->ids);
+}
+
 static void kill_next_clients(struct peer *peer)
 {
     while (peer->pending_kills < KILLS_MAX && peer->next_id < peer->ids.count) {
@@ -82,8 +89,7 @@ static void kill_next_clients(struct peer *peer)
                                COMMAND("CLIENT", "KILL", "ID", peer->ids.item[peer->next_id]));
 
         if (rc) {
-            log_warning("cannot close all connections of %s: %s", peer->node->name, strerror(-rc));
-            strlist_clear(&peer->ids);
+            give_up(peer, rc);
             return;
         }
         peer->next_id++;
@@ -98,7 +104,7 @@ static void on_killed(void *data, const struct redis_reply *reply)
 
     peer->pending_kills--;
     if (reply->rc)
-        strlist_clear(&peer->ids);
+        give_up(peer, reply->rc);
     kill_next_clients(peer);
 }
 
