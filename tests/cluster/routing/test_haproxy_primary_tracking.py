@@ -11,7 +11,7 @@ import pytest
 
 from cluster.helpers.endpoint_probes import wait_status_contains
 from cluster.helpers.example import READS, REDIS, WRITES
-from cluster.helpers.findings import finding_ids
+from cluster.helpers.findings import finding_ids, wait_finding
 
 pytestmark = pytest.mark.profiles("standard")
 
@@ -75,6 +75,7 @@ def test_writes_move_to_the_new_primary_before_the_next_health_check(cluster, sl
     """A failover and a switchover each promote a server that HAProxy last saw as a replica. Reads do not move."""
     old = cluster.wait_healthy()
     readers = {*NODES} - {old}
+    wait_finding(cluster, old, "haproxy-not-holding", "check")
     cluster.kill_redis(old)
     new = cluster.wait_promoted_elsewhere(old)
     wait_usable(cluster, "writes", {new})
