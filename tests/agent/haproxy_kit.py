@@ -30,14 +30,15 @@ listen {name}
 # `inter` is also the timeout of a check, so the short intervals apply only while a server is not known to be up.
 CHECKED = "check inter 5s fastinter 100ms downinter 100ms"
 # In a cluster, the monitor is degraded without haproxy-watch. This one only answers pings, so that every update of
-# an attribute comes from the agent.
+# an attribute comes from the agent. It exits when the test has removed the run directory.
 IDLE_HELPER = """#!/usr/bin/python3
 import contextlib, pathlib, socket
 pathlib.Path("{socket}").unlink(missing_ok=True)
 server = socket.socket(socket.AF_UNIX)
 server.bind("{socket}")
 server.listen()
-while True:
+server.settimeout(0.1)
+while pathlib.Path("{socket}").exists():
     with contextlib.suppress(OSError), server.accept()[0] as client:
         client.recv(4096)
         client.sendall(b"done\\n")
