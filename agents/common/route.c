@@ -37,14 +37,6 @@ const struct route_server *route_primary(const struct route *route)
     return route->state == ROUTE_NONE ? NULL : route->server;
 }
 
-const struct route_server *route_find_server(const struct route *route, const char *node)
-{
-    for (size_t i = 0; i < route->count; i++)
-        if (str_eq(route->server[i].node, node))
-            return &route->server[i];
-    return NULL;
-}
-
 /* ---- Encoding ---- */
 
 static bool is_printable(char c)

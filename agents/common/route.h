@@ -67,9 +67,6 @@ extern const char *const route_state_names[];
 /* Returns the primary, which points into the route, or NULL if there is none. */
 const struct route_server *route_primary(const struct route *route);
 
-/* Returns the server of a node, which points into the route, or NULL. */
-const struct route_server *route_find_server(const struct route *route, const char *node);
-
 /*
  * Encodes a route. Returns the text, which the caller frees, or NULL if it would be too long, or if
  * a name is empty or contains a space or an unprintable character.

@@ -63,6 +63,14 @@ static void invalid_names_and_long_routes_are_not_written(void **state)
 
 #define HEADER "redis-ha-leader 1 redis 0 7\n"
 
+static const struct route_server *find_server(const struct route *route, const char *node)
+{
+    for (size_t i = 0; i < route->count; i++)
+        if (str_eq(route->server[i].node, node))
+            return &route->server[i];
+    return NULL;
+}
+
 static void an_announcement_of_release_1_1_is_an_open_route(void **state)
 {
     struct route read;
@@ -72,7 +80,7 @@ static void an_announcement_of_release_1_1_is_an_open_route(void **state)
         0);
     assert_int_equal(read.state, ROUTE_OPEN);
     assert_string_equal(route_primary(&read)->node, "n2");
-    assert_int_equal(route_find_server(&read, "n1")->port, 6380);
+    assert_int_equal(find_server(&read, "n1")->port, 6380);
     assert_int_equal(read.gate_port, 16379);
 }
 
