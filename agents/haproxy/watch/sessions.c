@@ -10,7 +10,6 @@
 #include <string.h>
 
 #define REQUEST_MS   1000
-#define WORKERS_MAX  64 /* This exceeds the highest max_old_workers. */
 #define STATE_CLOSED 10 /* SC_ST_CLO in HAProxy's include/haproxy/stconn-t.h. */
 
 /* ---- The newest worker ---- */
@@ -151,7 +150,7 @@ static int reset_worker(pid_t worker, const struct route *route, const char *fin
 int sessions_reset_old_workers(const struct haproxy_server *server, const struct route *route,
                                const char *finishing)
 {
-    pid_t workers[WORKERS_MAX];
+    pid_t workers[HAPROXY_WORKERS_MAX];
     struct proc_id master;
     size_t count = 0;
     int rc = 0;
