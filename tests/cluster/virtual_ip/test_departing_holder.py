@@ -72,12 +72,12 @@ def connections(cluster, name, text):
 
 
 @all_profiles
-@pytest.mark.parametrize("way", ["standby", "ban"])
-def test_a_planned_move_closes_the_workers_before_the_next_job(cluster, roles, clients, way):
+@pytest.mark.parametrize("method", ["standby", "ban"])
+def test_a_planned_move_closes_the_workers_before_the_next_job(cluster, roles, clients, method):
     holder, primary = roles
     resource = "floating-ip-clone" if cluster.uses_vrrp() else "floating-ip"
     leave, undo = {"standby": (("node", "standby", holder), ("node", "unstandby", holder)),
-                   "ban": (("resource", "ban", resource, holder), ("resource", "clear", resource))}[way]
+                   "ban": (("resource", "ban", resource, holder), ("resource", "clear", resource))}[method]
     workers = start_workers(clients, primary)
     script = PRODUCER.format(vip=cluster.example.vip, port=cluster.writes_port, queue=QUEUE, jobs=JOBS)
     producer = cluster.node(holder).popen(["timeout", "120", "bash", "-c", script], text=True, stdout=subprocess.PIPE,
