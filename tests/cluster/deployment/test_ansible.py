@@ -1,102 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs the example playbook against three nodes.
-
-The nodes have no sshd, so Ansible's `ssh` is a script that enters their namespaces. They share
-Debian's packages with the host, so only the package of the agents is installed.
-"""
+"""Runs the example playbook against three nodes."""
 
 import json
-import os
 import re
-import shlex
-import subprocess
 from contextlib import ExitStack
-from pathlib import Path
 
 import pytest
 
 from cluster.helpers.labs import undeployed_cluster
+from cluster.helpers.playbook import RUN_TIMEOUT, SECRET, Playbook
 from cluster.helpers.upgrade_kit import DIRECTORY, cluster_of_1_1, generate_file
-from documents import TOP, commands
-
-GUIDE = "docs/how-to/ansible.md"
-COROSYNC_CONF = "/etc/corosync/corosync.conf"
-SECRET = "not-for-any-log"
-PASSWORD = f'{SECRET} "$HOME\\'
-RUN_TIMEOUT = 900
-FILES = "/etc/redis /etc/redis-ha /etc/haproxy /etc/corosync /var/lib/dpkg/status /var/lib/redis-ha-ansible.sha256"
-
-
-class Playbook:
-    """A copy of the example. `variables` override those of its inventory."""
-
-    def __init__(self, lab, home, package):
-        self.lab, self.first = lab, lab.node("n1")
-        self.vip = re.sub(r"\d+$", "100", self.first.address)
-        self.env = {**os.environ, "HOME": str(home), "LC_ALL": "C.UTF-8", "ANSIBLE_SSH_EXECUTABLE": str(home / "ssh"),
-                    "ANSIBLE_SSH_TRANSFER_METHOD": "piped", "ANSIBLE_REMOTE_TMP": "/tmp/ansible"}
-        self.variables = {
-            "ansible_python_interpreter": "/usr/bin/python3", "redis_ha_vip": f"{self.vip}/24",
-            "redis_ha_password": PASSWORD, "redis_ha_fence_packages": [],
-            "redis_ha_fence_devices": {"fence-lab": "fence_lab pcmk_host_list='n1 n2 n3'"}}
-        (home / "crm-examples").symlink_to(TOP / "crm-examples")
-        (home / "build").mkdir()
-        (home / "build" / package.name).symlink_to(package)
-        subprocess.run(" && ".join(commands(GUIDE, "Copy the example")), shell=True, cwd=home, env=self.env,
-                       check=True, timeout=60)
-        self.directory = home / "redis-ansible"
-        inventory = self.directory / "inventory.yml"
-        inventory.write_text(re.sub(r"192\.0\.2\.1([123])", lambda match: lab.node(f"n{match[1]}").address,
-                                    inventory.read_text()))
-        cases = "".join(f'{node.address}) exec env HOME=/tmp {shlex.join(node.command(["sh", "-c"]))} "$2" ;;\n'
-                        for node in lab.nodes)
-        (home / "ssh").write_text(f"#!/bin/sh\nshift $(($# - 2))\ncase $1 in\n{cases}esac\nexit 255\n")
-        (home / "ssh").chmod(0o755)
-
-    def use_debian_defaults(self):
-        """Removes the lab's cluster configuration. Only n1 then runs the empty cluster of Debian's packages."""
-        self.on_all(f"rm -f {COROSYNC_CONF} /var/lib/pacemaker/cib/*")
-        self.first.write(COROSYNC_CONF, Path(COROSYNC_CONF).read_text())
-        self.first.run("systemctl start corosync pacemaker")
-
-    def has_profile(self, name):
-        """Returns true if the cluster has everything that `setup` includes in the profile."""
-        return "nothing to add" in self.first.run(f"cd /tmp && redis-ha setup --profile {name} 2>&1", check=False).stdout
-
-    def run(self, heading="Run the playbook", options="", failure=None, **variables):
-        """Runs a command of the guide, and returns the number of changes.
-
-        With -vvv, the output includes every command line and whatever a module sends to syslog.
-        """
-        (self.directory / "test.json").write_text(json.dumps({**self.variables, **variables}))
-        (command,) = commands(GUIDE, heading)
-        result = subprocess.run(f"exec {command} -vvv --diff -e @test.json {options} >log 2>&1", shell=True,
-                                cwd=self.directory, env=self.env, stdin=subprocess.DEVNULL, timeout=RUN_TIMEOUT)
-        self.output = (self.directory / "log").read_text()
-        _, _, errors = self.output.partition("\nfatal: ")
-        assert (result.returncode != 0) == bool(failure), errors[:3000] or self.output[-3000:]
-        assert not failure or failure in errors
-        assert self.output.count(SECRET) == 0
-        return sum(map(int, re.findall(r" changed=(\d+) ", self.output)))
-
-    def preview(self):
-        """Runs in check mode, which must change nothing. Returns the number of predicted changes."""
-        before = self.snapshot()
-        changes = self.run("Preview changes")
-        assert self.snapshot() == before
-        return changes
-
-    def on_all(self, command):
-        return [node.run(command, check=False, env={"REDISCLI_AUTH": PASSWORD}).stdout for node in self.lab.nodes]
-
-    def snapshot(self):
-        return self.servers(), self.on_all(f"find {FILES} -type f -exec md5sum {{}} +; cibadmin -Q -o resources")
-
-    def servers(self):
-        return self.on_all("redis-cli INFO server | grep run_id")
-
-    def redis(self, command):
-        return self.first.run(f"redis-cli -h {self.vip} {command}", env={"REDISCLI_AUTH": PASSWORD}).stdout.strip()
 
 
 class Machines:
