@@ -34,7 +34,7 @@ class Lab:
     """A lab with the nodes n1 to nN. It is started by up(), or by entering it as a context manager."""
 
     def __init__(self, nodes=3, name="lab", install_dir=None, bare=False, ipv6=False, named=True, dump_dir=None,
-                 progress=None, patience=0.0, token=1, transport="knet", data_disks=False):
+                 progress=None, patience=0.0, token=1, transport="knet", data_disks=False, systemd=False):
         """Describes a lab without starting it.
 
         install_dir: DESTDIR of `make install`, overlaid on each node's file system.
@@ -46,6 +46,7 @@ class Lab:
         token: corosync's token timeout in seconds.
         transport: corosync's transport, knet or udpu.
         data_disks: a power failure discards unsynced data of Redis and the agents. This needs loop devices.
+        systemd: boot the nodes with the host's systemd. This needs cgroup2.
         """
         if not 1 <= nodes <= 16:
             raise LabError(f"nodes {nodes}: expected 1 to 16")
@@ -58,7 +59,7 @@ class Lab:
         self.name = name
         self.settings = {
             "count": nodes, "bare": bare, "ipv6": ipv6, "named": named, "install_dir": _install_dir(install_dir), "hidden": HIDDEN,
-            "token_ms": round(token * 1000), "transport": transport, "data_disks": data_disks}
+            "token_ms": round(token * 1000), "transport": transport, "data_disks": data_disks, "systemd": systemd}
         self.dump_dir = dump_dir
         self.patience = patience
         self.progress = progress or (lambda text: None)
@@ -90,6 +91,8 @@ class Lab:
             self._process = launch.start(self.state_dir, self.settings, self.progress)
             atexit.register(self.down)
             self._load_members()
+            for node in self.nodes if self.settings["systemd"] else []:
+                node.wait_booted()
             if not self.settings["bare"]:
                 self.wait_online()
         except BaseException:

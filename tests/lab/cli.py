@@ -21,7 +21,8 @@ def up(options):
         print(f"{time.monotonic() - began:5.1f} s  {text}", flush=True)
 
     lab = Lab(nodes=options.nodes, name=options.name, install_dir=options.install_dir, ipv6=options.ipv6,
-              named=not options.unnamed, progress=progress, token=options.token, transport=options.transport)
+              named=not options.unnamed, progress=progress, token=options.token, transport=options.transport,
+              systemd=options.systemd)
     lab.up()
     lab.detach()
     progress("all nodes online in one quorate partition")
@@ -150,6 +151,7 @@ def parser():
          argument("--token", type=float, default=1, metavar="SECONDS", help="corosync's token timeout (default: 1)"),
          argument("--transport", choices=TRANSPORTS, default="knet", help="corosync's transport (default: knet)"),
          argument("--ipv6", action="store_true", help="use IPv6 only"),
+         argument("--systemd", action="store_true", help="boot the nodes with the host's systemd"),
          argument("--unnamed", action="store_true", help="omit the node names from corosync.conf"),
          argument("--install-dir", metavar="DIR",
                   help="overlay the output of `make install DESTDIR=DIR` on the nodes' /usr, /etc and /var"))

@@ -145,7 +145,14 @@ class Daemon:
         with machine.lock:
             if machine.is_on:
                 raise LabError(f"{node} is on: switch it off first")
-            disk.upgrade(self.state_dir.path / "disks", node, systems)
+            disk.upgrade(self.state_dir.path / "disks", self.config, node, systems)
+
+    def do_erase(self, node, sender=None):
+        machine = self._machine(node)
+        with machine.lock:
+            if machine.is_on or machine.data_disks:
+                raise LabError(f"{node} must be off, and must not have data disks")
+            disk.erase(self.state_dir.path / "disks", self.config, node)
 
     def _switch_off(self, machine):
         """Powers a node off, and returns its power change count for _power_on_after_leave()."""
@@ -166,7 +173,7 @@ class Daemon:
         timeout = LEAVE_TIMEOUT + corosync.seconds_to_notice_loss(self.config)
         end = time.monotonic() + timeout
         others = [m for m in self.machines.values() if m is not machine]
-        while any(m.counts_as_member(machine.number) for m in others):
+        while any(m.counts_as_member(self.config["nodes"][machine.name]) for m in others):
             if time.monotonic() > end:
                 self._log(f"{machine.name} is still a member after {timeout:g} s: booting it anyway")
                 break

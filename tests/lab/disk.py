@@ -12,7 +12,7 @@ import shutil
 import tempfile
 from pathlib import Path
 
-from . import corosync, kernel, units
+from . import corosync, kernel, systemd, units
 
 PARTS = ("usr", "etc", "var")
 NOT_INHERITED = ("var/lib/corosync", "var/lib/pacemaker", "var/lib/pcsd", "var/lib/redis",
@@ -103,18 +103,30 @@ def _personalise(root, config, name):
         shutil.chown(cib, "hacluster", "haclient")
         for name in ("corosync", "pacemaker"):
             units.enable(name, root)
-    _add_programs(root)
+    if config["systemd"]:
+        systemd.prepare_disk(root)
+    _add_programs(root, config)
 
 
-def _add_programs(root):
+def _add_programs(root, config):
     for name, directory in PROGRAMS.items():
+        if name == "systemctl" and config["systemd"]:
+            continue
         program = root / directory / name
         program.unlink(missing_ok=True)
         shutil.copyfile(Path(__file__).with_name(name), program)
         program.chmod(0o755)
 
 
-def upgrade(disks, name, systems):
+def erase(disks, config, name):
+    """Replaces the disk of a node with a new one. The node must be off."""
+    for part in PARTS:
+        kernel.unmount(disks / name / "root" / part)
+    shutil.rmtree(disks / name)
+    create(disks, config, name)
+
+
+def upgrade(disks, config, name, systems):
     """Simulates a distribution upgrade by replacing /usr with that of `systems`, the first on top.
 
     /etc and /var are kept. The node must be off.
@@ -123,7 +135,7 @@ def upgrade(disks, name, systems):
     kernel.unmount(merged)
     shutil.rmtree(disks / name / "usr")
     _overlay(disks / name / "usr", ":".join(_escaped(Path(s, "usr")) for s in systems), merged)
-    _add_programs(merged.parent)
+    _add_programs(merged.parent, config)
 
 
 def create_logs(logs):

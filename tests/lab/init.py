@@ -3,7 +3,8 @@
 
 It mounts the node's file systems, starts and supervises the enabled services (see services.py),
 reaps children, and writes syslog messages to /var/log/syslog. Until the node has booted, it
-communicates with the lab daemon through standard input and output.
+communicates with the lab daemon through standard input and output. With the option `systemd`, it
+only mounts the file systems, and then executes systemd.
 """
 
 import contextlib
@@ -17,7 +18,7 @@ import sys
 import time
 from pathlib import Path
 
-from . import kernel, switch
+from . import kernel, switch, systemd
 from .services import Services, datagrams
 from .state import CLIENT, StateDir
 
@@ -34,8 +35,13 @@ def main(lab, name):
     try:
         if name == CLIENT:
             _build_client(state_dir)
+        elif config["systemd"]:
+            systemd.enter_cgroup(lab, name)
+            _build_root(state_dir, name, _copy_device)
+            systemd.confine()
         else:
-            _build_root(state_dir, name)
+            _build_root(state_dir, name, _bind_device)
+            _make_run_directories()
         socket.sethostname(name)
         if sys.stdin.readline() != "connected\n":
             return 1
@@ -47,6 +53,10 @@ def main(lab, name):
         _report(booted=True)
         while True:
             signal.pause()
+    if config["systemd"]:
+        _report(booted=True)
+        _close_pipes()
+        systemd.execute()
     return Init().run()
 
 
@@ -54,11 +64,17 @@ def _report(**message):
     print(json.dumps(message), flush=True)
 
 
+def _close_pipes():
+    null = os.open("/dev/null", os.O_RDWR)
+    os.dup2(null, 0)
+    os.dup2(2, 1)
+
+
 def _build_client(state_dir):
     kernel.bind(state_dir.path / "hosts", "/etc/hosts")
 
 
-def _build_root(state_dir, name):
+def _build_root(state_dir, name, add_device):
     home = state_dir.node(name)
     for part in ("usr", "etc", "var"):
         kernel.bind(state_dir.path / "disks" / name / "root" / part, f"/{part}")
@@ -66,7 +82,7 @@ def _build_root(state_dir, name):
     for part in ("dev", "run"):
         (home / part).mkdir(exist_ok=True)
         kernel.mount("tmpfs", home / part, "tmpfs", kernel.MS_NOSUID, "mode=755")
-    _fill_dev(home / "dev")
+    _fill_dev(home / "dev", add_device)
     (home / "run" / "lab").mkdir()
     kernel.bind(home / "port", home / "run" / "lab")
     (home / "run" / "lock").mkdir()
@@ -77,7 +93,6 @@ def _build_root(state_dir, name):
     restricted = kernel.MS_NOSUID | kernel.MS_NODEV | kernel.MS_NOEXEC
     kernel.mount("proc", "/proc", "proc", restricted)
     kernel.mount("sysfs", "/sys", "sysfs", restricted | kernel.MS_RDONLY)
-    _make_run_directories()
 
 
 def _make_run_directories():
@@ -93,11 +108,22 @@ def _make_run_directories():
             os.chmod(path, 0o755 if mode == "-" else int(mode, 8))
 
 
-def _fill_dev(dev):
+def _bind_device(source, target):
+    target.touch()
+    kernel.bind(source, target)
+
+
+def _copy_device(source, target):
+    """systemd may change the owner or mode of a device node, which must not affect the host."""
+    status = source.stat()
+    os.mknod(target, status.st_mode, status.st_rdev)
+    target.chmod(0o666)
+
+
+def _fill_dev(dev, add_device):
     """Populates /dev with harmless devices only. The host's disks and watchdog are not exposed."""
     for name in DEVICES:
-        (dev / name).touch()
-        kernel.bind(Path("/dev", name), dev / name)
+        add_device(Path("/dev", name), dev / name)
     (dev / "pts").mkdir()
     kernel.bind("/dev/pts", dev / "pts")
     (dev / "shm").mkdir()
@@ -118,7 +144,7 @@ class Init:
     def run(self):
         wake = self._catch_children()
         _report(booted=True)
-        self._close_pipes()
+        _close_pipes()
         self.services.boot()
         poller = select.poll()
         for channel in (wake, self.syslog, self.services.notify, self.services.control):
@@ -140,12 +166,6 @@ class Init:
         signal.set_wakeup_fd(write_end, warn_on_full_buffer=False)
         signal.signal(signal.SIGCHLD, lambda *_: None)
         return wake
-
-    @staticmethod
-    def _close_pipes():
-        null = os.open("/dev/null", os.O_RDWR)
-        os.dup2(null, 0)
-        os.dup2(2, 1)
 
     def _read_syslog(self):
         with contextlib.suppress(BlockingIOError):

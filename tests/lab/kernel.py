@@ -13,8 +13,8 @@ import signal
 from pathlib import Path
 
 MS_RDONLY, MS_NOSUID, MS_NODEV, MS_NOEXEC = 1, 2, 4, 8
-MS_BIND, MS_MOVE, MS_REC = 4096, 8192, 16384
-MS_SLAVE, CLONE_NEWNS = 1 << 19, 1 << 17
+MS_REMOUNT, MS_BIND, MS_MOVE, MS_REC = 32, 4096, 8192, 16384
+MS_SLAVE, CLONE_NEWNS, CLONE_NEWCGROUP = 1 << 19, 1 << 17, 1 << 25
 
 _libc = ctypes.CDLL(None, use_errno=True)
 
@@ -33,11 +33,15 @@ def bind(source, target):
     mount(source, target, flags=MS_BIND | MS_REC)
 
 
-def hide(directory):
-    """Makes a directory appear empty to this process and its future children, and to no others."""
-    if _libc.unshare(CLONE_NEWNS) != 0:
+def unshare(flags):
+    if _libc.unshare(flags) != 0:
         code = ctypes.get_errno()
         raise OSError(code, f"unshare: {os.strerror(code)}")
+
+
+def hide(directory):
+    """Makes a directory appear empty to this process and its future children, and to no others."""
+    unshare(CLONE_NEWNS)
     mount(None, "/", flags=MS_SLAVE | MS_REC)
     mount("none", directory, "tmpfs", MS_RDONLY)
 

@@ -10,7 +10,7 @@ import subprocess
 import time
 import uuid
 
-from . import kernel, state
+from . import kernel, state, systemd
 from .errors import LabError
 from .init import ENVIRONMENT
 from .machine import python
@@ -38,6 +38,8 @@ def start(state_dir, settings, progress):
     Leftovers of an earlier lab with this name are removed first. It is an error if that lab is
     running.
     """
+    if settings["systemd"]:
+        systemd.cgroup(state_dir.name)  # Fails before anything has been created.
     with state.lock():
         if state_dir.state():
             raise LabError(f"lab '{state_dir.name}' is already running; stop it with: lab down --name {state_dir.name}")
@@ -130,6 +132,8 @@ def down(state_dir):
     found = state_dir.read("state.json")
     if found and not kernel.kill_and_wait(found["pid"], found["started"]):
         raise LabError(f"lab '{state_dir.name}': its daemon (pid {found['pid']}) could not be killed")
+    if (state_dir.config() or {}).get("systemd"):
+        systemd.remove_cgroup(systemd.cgroup(state_dir.name))
     state.remove(state_dir)
 
 

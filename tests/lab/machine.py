@@ -8,6 +8,7 @@ other processes and the mounts.
 
 import json
 import os
+import re
 import select
 import signal
 import subprocess
@@ -109,15 +110,16 @@ class Machine:
         """Sends a signal to all processes of the node except its PID 1."""
         switch.call(["nsenter", "-t", str(self.pid), "-p", "--", "sh", "-c", f"kill -s {name} -- -1 || true"])
 
-    def counts_as_member(self, number):
-        """Returns true if corosync on this node lists node `number` as a member, and false if unknown."""
+    def counts_as_member(self, address):
+        """Returns true if corosync on this node has a member with this address, and false if unknown."""
         if not self.is_on:
             return False
         try:
             result = subprocess.run(
                 ["nsenter", "-t", str(self.pid), "-m", "-i", "-n", "-p", "--",
-                 "corosync-cmapctl", "-g", f"runtime.members.{number}.status"],
+                 "corosync-cmapctl", "runtime.members."],
                 capture_output=True, text=True, timeout=2)
         except (subprocess.TimeoutExpired, OSError):
             return False
-        return "joined" in result.stdout
+        ids = re.findall(rf"members\.(\d+)\.ip .* ip\({re.escape(address)}\)", result.stdout)
+        return any(f"members.{number}.status (str) = joined" in result.stdout for number in ids)

@@ -145,6 +145,15 @@ class Node(Member):
         """
         self.lab.state_dir.call(do="upgrade", node=self.name, systems=[str(system) for system in systems])
 
+    def erase(self):
+        """Gives a node that is off a new disk, like that of its first boot. Its logs are kept."""
+        self.lab.state_dir.call(do="erase", node=self.name)
+
+    def wait_booted(self):
+        """Waits until systemd has started the enabled units. It requires the lab's option `systemd`."""
+        self.lab.wait(lambda: self.run(["systemctl", "is-active", "multi-user.target"]), RUN_TIMEOUT,
+                      f"{self.name} has booted")
+
     def cluster_stop(self, deadline=60.0):
         """Stops Pacemaker and then corosync cleanly, and returns when both have exited."""
         self.run(["systemctl", "stop", "corosync"], timeout=deadline)

@@ -16,7 +16,7 @@ import pytest
 from documents import commands
 from waits import PATIENCE, until
 
-from . import kernel, state
+from . import kernel, state, systemd
 from .api import Lab
 from .errors import LabError
 
@@ -245,6 +245,36 @@ def test_slow_and_failing_fence_device(bare):
     bare.set_fencing(delay=0.1)
     n1.run("fence_lab -o off -n n2")
     assert not n2.is_on
+
+
+def host_settings():
+    return [Path("/proc/sys", name).read_text() for name in ("fs/file-max", "fs/nr_open", "kernel/core_pattern")]
+
+
+def test_nodes_with_systemd_are_fenced_and_erased_and_leave_the_host_alone():
+    name, before = f"{RUN}-systemd", host_settings()
+    with Lab(nodes=3, name=name, patience=PATIENCE, systemd=True) as lab:
+        n1, n2, _ = lab.nodes
+        networks = {network(node.pid) for node in lab.nodes}
+        assert n1.output("cat /proc/1/comm; systemctl is-system-running") == "systemd\nrunning"
+        assert n1.run("test -w /root || test -w /proc/sys/fs/nr_open", check=False).returncode == 1
+        n1.run("systemd-run --on-active=1ms --timer-property=AccuracySec=1ms echo the timer has fired")
+        lab.wait(lambda: "the timer has fired" in n1.output("journalctl -t echo"), 30, "the journal has the output")
+
+        n1.run("pcs stonith create fence fence_lab pcmk_host_list='n1 n2 n3'")
+        n2.write("/etc/kept", "")
+        n2.power_off()
+        lab.wait(lambda: n2.is_on, 60, "fencing reboots n2")
+        lab.wait_online()
+        n2.run("ls /etc/kept && systemctl stop pacemaker corosync")
+        n2.power_off()
+        n2.erase()
+        n2.power_on()
+        n2.wait_booted()
+        n2.run("test ! -e /etc/kept")
+    assert_nothing_left(name, networks)
+    assert not systemd.cgroup(name).exists()
+    assert host_settings() == before
 
 
 def test_token_transport_and_dc():
