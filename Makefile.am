@@ -329,6 +329,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/verbs/setup.c \
 	agents/cli/verbs/setup_programs.c agents/cli/verbs/setup_programs.h \
 	agents/cli/verbs/setup_survey.c agents/cli/verbs/setup_survey.h \
+	agents/cli/verbs/setup_tls.c agents/cli/verbs/setup_tls.h \
 	agents/cli/verbs/sync.c \
 	agents/cli/verbs/target_check.c agents/cli/verbs/target_check.h \
 	agents/cli/verbs/switchover.c \
@@ -572,7 +573,7 @@ update-reference: $(ocf_PROGRAMS) $(sbin_PROGRAMS)
 
 dist_doc_DATA = README.md NEWS.md SECURITY.md CONTRIBUTING.md COPYING
 install-data-local:
-	(cd '$(srcdir)' && find docs crm-examples -type f ! -name '*.py' ! -path '*/__pycache__/*') | while read -r file; do \
+	(cd '$(srcdir)' && find docs crm-examples -type f ! -path 'docs/*.py' ! -path '*/__pycache__/*') | while read -r file; do \
 	  directory='$(DESTDIR)$(docdir)'/$${file%/*}; install='$(INSTALL_DATA)'; \
 	  if test -x '$(srcdir)'/"$$file"; then install='$(INSTALL_SCRIPT)'; fi; \
 	  $(MKDIR_P) "$$directory" && $$install '$(srcdir)'/"$$file" "$$directory" || exit 1; \

@@ -336,6 +336,12 @@ const struct verb verb_table[] = {
                  .help = "Hold each reply until a majority of the servers have the write, so that "
                          "one failure loses no acknowledged write: set `synchronous=true`. This "
                          "needs three or more servers and HAProxy. Clients of Sentinel bypass it."},
+                {.name = "tls",
+                 .value = "DIR",
+                 .help = "Accept only TLS, with the CA, certificate and key in DIR: `ca.crt`, "
+                         "`redis.crt` and `redis.key`, or other usual names. The files are tested "
+                         "first. This does not convert a cluster that runs without TLS, and later "
+                         "runs of `setup` keep using TLS."},
                 {.name = "binary",
                  .value = "PATH",
                  .help = "Run this `redis-server` or `valkey-server` instead of the "

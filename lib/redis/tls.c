@@ -25,6 +25,7 @@
     USE(EVP_sha1)                                                                                  \
     USE(OPENSSL_sk_num)                                                                            \
     USE(OPENSSL_sk_value)                                                                          \
+    USE(SSL_CTX_check_private_key)                                                                 \
     USE(SSL_CTX_free)                                                                              \
     USE(SSL_CTX_get_cert_store)                                                                    \
     USE(SSL_CTX_load_verify_locations)                                                             \
@@ -193,6 +194,12 @@ static int load_certificate(struct redis_tls *tls, const struct redis_tls_files 
     ssl.SSL_CTX_set_default_passwd_cb_userdata(tls->context, files->key_password);
     if (ssl.SSL_CTX_use_PrivateKey_file(tls->context, key, SSL_FILETYPE_PEM) != 1)
         return tls_fail(tls, -ENOKEY, "key", files->key_file);
+    /* OpenSSL loads a key of another algorithm without comparing it with the certificate. */
+    if (ssl.SSL_CTX_check_private_key(tls->context) != 1) {
+        tls->problem =
+            xasprintf("TLS: key %s: its type does not match the certificate", files->key_file);
+        return -ENOKEY;
+    }
     return 0;
 }
 

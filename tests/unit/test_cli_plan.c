@@ -153,6 +153,35 @@ static void test_node_files_match_the_examples(void **state)
     assert_matches_example("haproxy.cfg", "three-nodes/haproxy.cfg");
 }
 
+/* ---- TLS ---- */
+
+static void test_tls_leaves_no_plain_port_or_check(void **state)
+{
+    plan.wants_haproxy = plan.wants_tls = true;
+    assert_contains(render("redis.conf"), "\nport 0\ntls-port 6379\ntls-replication yes\n");
+    assert_lacks(render("redis.conf"), "\nport 6379");
+    assert_lacks(render("haproxy.cfg"), "tcp-check connect\n");
+    assert_lacks(render("haproxy.cfg"), "default-server inter");
+    assert_contains(render("install.sh"), "-m 640 redis.crt.key " PLAN_TLS_DIR);
+}
+
+static void test_additions_follow_the_existing_tls(void **state)
+{
+    plan.has.redis = plan.wants_haproxy = true;
+    plan.existing_tls = PLAN_TLS_ON;
+    assert_null(plan_tls_obstacle(&plan));
+    assert_contains(render("haproxy.cfg"), "check-ssl verify required");
+    assert_lacks(render("install.sh"), PLAN_TLS_DIR);
+    plan.existing_tls = PLAN_TLS_OTHER_FILES;
+    assert_non_null(plan_tls_obstacle(&plan));
+    plan.wants_tls = true;
+    assert_null(plan_tls_obstacle(&plan));
+    plan.existing_tls = PLAN_TLS_OFF;
+    assert_non_null(plan_tls_obstacle(&plan));
+    plan.existing_tls = PLAN_TLS_UNKNOWN;
+    assert_non_null(plan_tls_obstacle(&plan));
+}
+
 /* ---- Replacing an existing haproxy.cfg ---- */
 
 static const char *replace_all(const char *text, const char *from, const char *to)
@@ -577,6 +606,8 @@ int main(void)
         TEST(test_full_example_for_crmsh),
         TEST(test_read_only_vip_is_added),
         TEST(test_node_files_match_the_examples),
+        TEST(test_tls_leaves_no_plain_port_or_check),
+        TEST(test_additions_follow_the_existing_tls),
         TEST(test_standard_profile_is_the_full_example),
         TEST(test_fast_profile_equals_its_options),
         TEST(test_durable_profile_syncs_every_write),

@@ -215,6 +215,40 @@ bool plan_sets_synchronous(const struct plan *plan)
     return plan->wants_synchronous && !plan->has.synchronous;
 }
 
+/* Only these two have TLS settings of their own. The other programs follow redis.conf. */
+static bool adds_redis_or_haproxy(const struct plan *plan)
+{
+    return !plan->has.redis || plan_adds_haproxy(plan);
+}
+
+const char *plan_tls_obstacle(const struct plan *plan)
+{
+    bool is_for_existing_redis = plan->wants_tls && plan->has.redis;
+
+    if (is_for_existing_redis && plan->existing_tls == PLAN_TLS_OFF)
+        return "--tls: the existing Redis runs without TLS, and setup does not convert it, because "
+               "all servers and clients must change together. See \"Convert a running cluster\" in "
+               "the documentation of TLS";
+    if (is_for_existing_redis && plan->existing_tls == PLAN_TLS_UNKNOWN)
+        return "--tls: redis.conf cannot be read on this node, so it is unknown whether Redis uses "
+               "TLS. Run this command on a node that runs Redis";
+    if (plan->existing_tls == PLAN_TLS_OTHER_FILES && !plan->wants_tls &&
+        adds_redis_or_haproxy(plan))
+        return "the existing Redis uses TLS, but not with the files in " PLAN_TLS_DIR
+               ". Pass its CA, certificate and key with --tls";
+    return NULL;
+}
+
+bool plan_uses_tls(const struct plan *plan)
+{
+    return adds_redis_or_haproxy(plan) && (plan->wants_tls || plan->existing_tls == PLAN_TLS_ON);
+}
+
+bool plan_installs_certificates(const struct plan *plan)
+{
+    return plan->wants_tls && adds_redis_or_haproxy(plan);
+}
+
 bool plan_is_needed(const struct plan *plan)
 {
     bool adds_service = !plan->has.redis || adds_sentinel(plan) || plan_adds_haproxy(plan);
@@ -392,6 +426,19 @@ static void add_synchronous(const struct plan *plan, struct strlist *variables)
     template_add(variables, "synchronous", is_set ? " synchronous=true" : "");
 }
 
+static void add_tls(const struct plan *plan, struct strlist *variables)
+{
+    static const char check_options[] =
+        " check-ssl verify required ca-file " PLAN_TLS_DIR "/ca.crt crt " PLAN_TLS_DIR "/redis.crt";
+    bool uses_tls = plan_uses_tls(plan);
+
+    template_add_flag(variables, "uses_tls", uses_tls);
+    template_add_flag(variables, "installs_certificates", plan_installs_certificates(plan));
+    template_add(variables, "check_options", uses_tls ? check_options : "");
+    /* Without this keyword, a check ignores the TLS options of its server. */
+    template_add(variables, "connect_options", uses_tls ? " default" : "");
+}
+
 const char *plan_render(const struct plan *plan, const char *template, const char *password,
                         FILE *out)
 {
@@ -410,6 +457,7 @@ const char *plan_render(const struct plan *plan, const char *template, const cha
     add_coexistence(plan, &variables);
     add_fast_failover(plan, &variables);
     add_synchronous(plan, &variables);
+    add_tls(plan, &variables);
     if (password) {
         cleanup_secret char *quoted = redis_conf_quote(password);
 

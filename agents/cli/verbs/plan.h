@@ -17,6 +17,8 @@
 #define PLAN_PRIMITIVES_MAX 16
 /* The value of node_down_after that --fast-failover sets, in milliseconds. */
 #define PLAN_NODE_DOWN_AFTER "1000"
+/* The certificates are installed here. The templates name this directory too. */
+#define PLAN_TLS_DIR "/etc/redis-tls"
 
 struct plan_address {
     const char *ip;            /* NULL if this virtual IP was not requested. */
@@ -35,6 +37,13 @@ struct plan_profile {
     bool fsync_always; /* redis.conf has `appendonly yes` and `appendfsync always`. */
 };
 
+enum plan_tls {
+    PLAN_TLS_UNKNOWN, /* There is no such Redis, or its redis.conf cannot be read on this node. */
+    PLAN_TLS_OFF,
+    PLAN_TLS_ON,          /* It uses the files in PLAN_TLS_DIR. */
+    PLAN_TLS_OTHER_FILES, /* The user of Redis may control these, so HAProxy must not load them. */
+};
+
 /* The plan does not own its strings. */
 struct plan {
     struct nodes nodes;       /* Their addresses are numeric. */
@@ -49,6 +58,7 @@ struct plan {
     bool wants_fast_failover; /* Our resources get requires=quorum. */
     bool wants_vrrp;          /* The virtual IP is a clone of ocf:redis-ha:vrrp. */
     bool wants_synchronous;   /* Redis gets synchronous=true. */
+    bool wants_tls;           /* The operator has given --tls. */
     bool uses_crmsh;          /* The output is for crmsh instead of pcs. */
     bool uses_valkey;         /* The user and directories are named after Valkey. */
     const char *second; /* The name of an additional Redis resource, or NULL for the first one. */
@@ -59,6 +69,7 @@ struct plan {
     const char *binary, *sentinel_binary;
     /* The parameters of this Redis if it exists, or else of the first one. NULL if not set. */
     const char *existing_binary, *existing_user;
+    enum plan_tls existing_tls;
 
     /* The memory of this node, and the settings in its current redis.conf. */
     int64_t memory, maxmemory;    /* In bytes; 0 if unknown or not set. */
@@ -127,6 +138,12 @@ bool plan_sets_node_down_after(const struct plan *plan);
 const char *plan_synchronous_obstacle(const struct plan *plan);
 /* Returns true if the new or existing Redis resource is to get synchronous=true. */
 bool plan_sets_synchronous(const struct plan *plan);
+/* Returns why the result would use TLS only in part, or NULL. */
+const char *plan_tls_obstacle(const struct plan *plan);
+/* Returns true if the new Redis or HAProxy is to use TLS. */
+bool plan_uses_tls(const struct plan *plan);
+/* Returns true if the operator's certificates are among the files for the nodes. */
+bool plan_installs_certificates(const struct plan *plan);
 /* Returns true if Pacemaker's configuration lacks anything that was requested. */
 bool plan_is_needed(const struct plan *plan);
 

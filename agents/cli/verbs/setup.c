@@ -11,6 +11,7 @@
 #include "cli/verbs/plan.h"
 #include "cli/verbs/setup_programs.h"
 #include "cli/verbs/setup_survey.h"
+#include "cli/verbs/setup_tls.h"
 #include "common/process.h"
 #include "common/redis/gate_control.h"
 #include "config.h"
@@ -439,9 +440,24 @@ static int write_haproxy_replacement(const struct plan *plan, const char **lost_
     return rc ? cli_refuse(OUTPUT_DIR "/haproxy.cfg: %s", strerror(-rc)) : CLI_DONE;
 }
 
-static int write_files(const struct plan *plan, const char **lost_lines)
+static int write_certificates(const struct setup_tls *tls)
+{
+    for (int file = 0; file < SETUP_TLS_FILES; file++) {
+        const char *path = text_format(OUTPUT_DIR "/%s", setup_tls_name(file));
+        int rc = file_write_atomic(path, tls->pem[file], 0600);
+
+        if (rc)
+            return cli_refuse("%s: %s", path, strerror(-rc));
+    }
+    return CLI_DONE;
+}
+
+static int write_files(const struct plan *plan, const struct setup_tls *tls,
+                       const char **lost_lines)
 {
     if (make_output_directory())
+        return CLI_NOT_DONE;
+    if (plan_installs_certificates(plan) && write_certificates(tls))
         return CLI_NOT_DONE;
     if (plan_replaces_haproxy_config(plan) && write_haproxy_replacement(plan, lost_lines))
         return CLI_NOT_DONE;
@@ -686,8 +702,14 @@ static void print_instructions(const struct plan *plan, const char *lost_lines)
         print_step(&step, "Switch your clients to ports 6380 and 6381 of the virtual IP. Port 6379 "
                           "keeps working until you run\n   this setup command again, which lets "
                           "the virtual IP run on other nodes than the primary.");
-    if (!plan->has.redis)
+    if (plan_installs_certificates(plan))
+        print_step(&step, "On every node, delete the copies of the secrets: rm -r " OUTPUT_DIR);
+    else if (!plan->has.redis)
         print_step(&step, "On every node, delete the copies of the password: rm -r " OUTPUT_DIR);
+    if (plan_uses_tls(plan))
+        fputs("Clients must use TLS, and present a certificate from the CA in " PLAN_TLS_DIR
+              "/ca.crt.\n",
+              stderr);
     if (plan->profile.name)
         print_profile_note(plan);
     if (plan->wants_fast_failover)
@@ -705,11 +727,15 @@ static void print_instructions(const struct plan *plan, const char *lost_lines)
 int cli_setup(const struct cli_args *args)
 {
     struct plan plan = {0};
+    cleanup_setup_tls struct setup_tls tls = {0};
     cleanup_free char *configuration = NULL;
     const char *lost_lines = "";
     bool has_files;
 
     if (make_plan(&plan, args))
+        return CLI_NOT_DONE;
+    if (setup_tls_choose(&plan, strlist_lookup(&args->options, "tls"), &tls) ||
+        setup_require_tls_support(&plan))
         return CLI_NOT_DONE;
     has_files = needs_files(&plan) || plan_replaces_haproxy_config(&plan);
     if (!plan_is_needed(&plan) && !has_files)
@@ -717,7 +743,7 @@ int cli_setup(const struct cli_args *args)
     if (plan_is_needed(&plan) &&
         render(&plan, plan.uses_crmsh ? "cluster.crm" : "cluster.pcs", NULL, &configuration))
         return CLI_NOT_DONE;
-    if (has_files && write_files(&plan, &lost_lines))
+    if (has_files && write_files(&plan, &tls, &lost_lines))
         return CLI_NOT_DONE;
     fputs(configuration ? configuration : "", stdout);
     if (fflush(stdout) || ferror(stdout))

@@ -81,3 +81,37 @@ int setup_choose_programs(struct plan *plan, const char *requested)
             plan->sentinel_binary, plan->binary, plan->sentinel_binary);
     return CLI_DONE;
 }
+
+/* Refuses a program unless its output contains `proof`. One that is not installed passes. */
+static int require_tls(const char *const *argv, const char *user, const char *proof)
+{
+    const struct privileges privileges = privileges_of_user(user);
+    const struct run_options options = {.deadline = deadline_in(VERSION_MS), .user = &privileges};
+    cleanup_run struct run_result result = {0};
+    int rc;
+
+    if (!argv[0])
+        return CLI_DONE;
+    rc = run_program_as(&options, argv, &result);
+    if (rc)
+        return cli_refuse("--tls: the user %s cannot run %s: %s", user, argv[0], strerror(-rc));
+    if (!strstr(result.output, proof))
+        return cli_refuse("--tls: %s was built without TLS; expected a build that supports it.",
+                          argv[0]);
+    return CLI_DONE;
+}
+
+int setup_require_tls_support(const struct plan *plan)
+{
+    const char *installed = text_own(xstrdup(server_find_program("redis-server", "valkey-server")));
+    /* A server with TLS misses its certificate, and exits before it opens a port or any data. */
+    const char *const server[] = {
+        plan->binary ? plan->binary : installed, "--port", "0", "--tls-replication", "yes", NULL};
+    const char *const haproxy[] = {server_find_program("haproxy", NULL), "-vv", NULL};
+
+    if (!plan_uses_tls(plan))
+        return CLI_DONE;
+    if (!plan->has.redis && require_tls(server, plan_server_name(plan), "tls-cert-file"))
+        return CLI_NOT_DONE;
+    return plan_adds_haproxy(plan) ? require_tls(haproxy, "nobody", "+OPENSSL") : CLI_DONE;
+}

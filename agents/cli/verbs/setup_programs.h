@@ -14,4 +14,10 @@
  */
 int setup_choose_programs(struct plan *plan, const char *requested);
 
+/*
+ * Refuses a server or an HAProxy on this node that the plan needs with TLS, but that was built
+ * without it. Returns an exit code and prints the reason if it is not CLI_DONE.
+ */
+int setup_require_tls_support(const struct plan *plan);
+
 #endif

@@ -7,6 +7,8 @@
 #include "cli/facts/facts.h"
 #include "cli/support/cli.h"
 #include "cli/verbs/haproxy_file.h"
+#include "cli/verbs/setup_tls.h"
+#include "common/process.h"
 #include "common/redis/server.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/redis/conf.h"
@@ -224,6 +226,44 @@ static void survey_synchronous(struct plan *plan, const struct cluster_status *c
     plan->gate_port = port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET);
 }
 
+static bool names_installed_file(const struct redis_conf *conf, const char *key,
+                                 enum setup_tls_file file)
+{
+    return str_eq(redis_conf_value(conf, key),
+                  text_format(PLAN_TLS_DIR "/%s", setup_tls_name(file)));
+}
+
+/* Finds out whether an existing Redis uses TLS, by the rules of common/redis/port.c. */
+static enum plan_tls survey_tls(const struct plan *plan, const struct cluster_status *cib,
+                                const char *redis)
+{
+    const char *path = pacemaker_param(cib, redis, "config");
+    struct privileges user =
+        privileges_of_user(server_user(plan->existing_user, plan->existing_binary));
+    cleanup_redis_conf struct redis_conf *conf = NULL;
+    cleanup_free char *problem = NULL;
+    int plain_port, tls_port;
+    bool is_forced, uses_tls_port;
+
+    path = path ? path : redis_config_default();
+    if (!path || redis_conf_read(path, &user, &conf, &problem) < 0)
+        return PLAN_TLS_UNKNOWN;
+    plain_port = redis_conf_number(conf, "port", 0, UINT16_MAX, PLAN_REDIS_PORT);
+    tls_port = redis_conf_number(conf, "tls-port", 0, UINT16_MAX, 0);
+    uses_tls_port = tls_port && (!plain_port || port_param(cib, redis, "port", 0) == tls_port);
+    is_forced = cluster_status_has(
+        cib,
+        CONFIGURATION "//primitive[@id='%s']/instance_attributes/nvpair[@name='tls']" CIB_IS_TRUE,
+        redis);
+    if (!uses_tls_port && !is_forced)
+        return PLAN_TLS_OFF;
+    if (names_installed_file(conf, "tls-ca-cert-file", SETUP_TLS_CA) &&
+        names_installed_file(conf, "tls-cert-file", SETUP_TLS_CERTIFICATE) &&
+        names_installed_file(conf, "tls-key-file", SETUP_TLS_KEY))
+        return PLAN_TLS_ON;
+    return PLAN_TLS_OTHER_FILES;
+}
+
 static void survey_program(struct plan *plan, const struct cluster_status *cib)
 {
     struct plan_ids redis = plan->redis;
@@ -232,6 +272,7 @@ static void survey_program(struct plan *plan, const struct cluster_status *cib)
         return;
     plan->existing_binary = pacemaker_param(cib, redis.primitive, "binary");
     plan->existing_user = pacemaker_param(cib, redis.primitive, "user");
+    plan->existing_tls = survey_tls(plan, cib, redis.primitive);
 }
 
 /* Appends a file, or the *.cfg files of a directory, to *text. Returns 0 or -errno. */

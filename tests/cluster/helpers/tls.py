@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Converts a cluster to TLS as docs/how-to/tls.md describes."""
+"""Clusters with TLS, set up or converted as docs/how-to/tls.md describes."""
 
 from cluster.helpers.example import REDIS, SENTINEL
 from cluster.helpers.harness import Cluster
@@ -9,8 +9,9 @@ from documents import commands
 GUIDE = "docs/how-to/tls.md"
 TLS_DIR = "/etc/redis-tls"
 FILES = ("ca.crt", "redis.crt", "redis.crt.key")
-# These commands of step 1 create all certificates, or renew the server's. The last one copies the files.
-MAKE, RENEW = slice(7), slice(3, 7)
+CREATE, CONVERT = "Create the certificates", "Convert a running cluster"
+RENEW = slice(3, None)  # These commands of CREATE renew the server's certificate.
+COPY, STOP, EDIT, START = slice(1), slice(1, 2), slice(2, 5), slice(5, None)  # The steps of CONVERT
 NODES = ("n1", "n2", "n3")
 
 
@@ -30,7 +31,11 @@ class TlsCluster(Cluster):
 
     def share_certificates(self):
         """Copies the certificates from n1 to the other nodes and to the client."""
-        run_with_fake_ssh(self.lab, "n1", commands(GUIDE, "1. Create the certificates")[-1])
+        run_with_fake_ssh(self.lab, "n1", *commands(GUIDE, CONVERT)[COPY])
+        self.fetch_certificates()
+
+    def fetch_certificates(self):
+        """Copies the certificates from n1 to the client."""
         for name in FILES:
             (self.certificates / name).write_text(self.node("n1").read(f"{TLS_DIR}/{name}"))
 
@@ -58,10 +63,10 @@ class TlsCluster(Cluster):
 def convert_to_tls(plain):
     cluster = TlsCluster(plain.lab, plain.example)
     cluster.writes_port, cluster.clones = plain.writes_port, plain.clones
-    cluster.run_section(["n1"], "1. Create the certificates", which=MAKE)
+    cluster.run_section(["n1"], CREATE)
     cluster.share_certificates()
     cluster.pcs("resource", "disable", "redis-clone", "--wait")
-    cluster.run_section(NODES, "3. Update the configuration files")
+    cluster.run_section(NODES, CONVERT, which=EDIT)
     cluster.pcs("resource", "enable", "redis-clone")
     cluster.reload_haproxy("tls")
     cluster.wait_healthy()

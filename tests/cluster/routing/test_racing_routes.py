@@ -11,7 +11,7 @@ from cluster.helpers import route_race
 from cluster.helpers.example import EXAMPLE_DIR
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.labs import new_lab
-from cluster.helpers.tls import GUIDE, TLS_DIR
+from cluster.helpers.tls import CONVERT, EDIT, GUIDE, TLS_DIR
 from documents import commands
 
 CHANGES = 200
@@ -21,7 +21,7 @@ def enable_tls(node, directory):
     authority = Authority(directory)
     for name, path in zip(("ca.crt", "redis.crt", "redis.crt.key"), (authority.file, *authority.sign("redis"))):
         node.write(f"{TLS_DIR}/{name}", path.read_text())
-    node.run(commands(GUIDE, "3. Update the configuration files")[-1])
+    node.run(commands(GUIDE, CONVERT)[EDIT][-1])
 
 
 @pytest.mark.release

@@ -13,7 +13,7 @@ from cluster.helpers.backup_kit import assert_round_trip
 from cluster.helpers.endpoint_probes import DROP_ADDRESS, wait_all_probes_succeeded, wait_status_contains
 from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.setup_cluster import output_of
-from cluster.helpers.tls import MAKE, NODES, RENEW, TLS_DIR, TlsCluster
+from cluster.helpers.tls import CONVERT, CREATE, EDIT, NODES, RENEW, START, STOP, TLS_DIR, TlsCluster
 
 
 @pytest.fixture(scope="module")
@@ -23,11 +23,11 @@ def encrypted(pytestconfig):
         plain.wait_healthy()
         plain.via_vip_retrying("SET", "kept", "from before")
         cluster = TlsCluster(plain.lab, plain.example)
-        cluster.run_section(["n1"], "1. Create the certificates", which=MAKE)
+        cluster.run_section(["n1"], CREATE)
         cluster.share_certificates()
-        cluster.run_section(["n1"], "2. Stop Redis and Sentinel")
-        cluster.run_section(NODES, "3. Update the configuration files")
-        cluster.run_section(["n1"], "4. Start the servers")
+        cluster.run_section(["n1"], CONVERT, which=STOP)
+        cluster.run_section(NODES, CONVERT, which=EDIT)
+        cluster.run_section(["n1"], CONVERT, which=START)
         cluster.wait_healthy()
         yield cluster
 
@@ -78,7 +78,7 @@ def test_failover_switchover_and_certificate_renewal(encrypted):
 
         before = encrypted.server_processes()
         old_serials = encrypted.served_serials("n2")
-        encrypted.run_section(["n1"], "1. Create the certificates", which=RENEW)
+        encrypted.run_section(["n1"], CREATE, which=RENEW)
         encrypted.node("n2").write(f"{TLS_DIR}/redis.crt", encrypted.node("n1").read(f"{TLS_DIR}/redis.crt"))
         encrypted.wait(lambda: "redis.crt.key: key values mismatch" in output_of(encrypted, "n3", "redis-ha check"), 60,
                        "the certificate without its key is reported")

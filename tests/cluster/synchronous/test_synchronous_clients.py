@@ -11,7 +11,7 @@ import pytest
 from cluster.helpers.passwords import NEW_PASSWORD, add_new_password, run_guide_step
 from cluster.helpers.setup_cluster import cluster_from_setup
 from cluster.helpers.synchronous_kit import crash_with_lagging_replicas, gates, turn_on
-from cluster.helpers.tls import RENEW, TLS_DIR, convert_to_tls, workers
+from cluster.helpers.tls import CREATE, RENEW, TLS_DIR, convert_to_tls, workers
 
 pytestmark = pytest.mark.profiles("durable")
 
@@ -94,7 +94,7 @@ def test_the_gates_use_a_changed_password(synchronous):
 
 def renew_certificates(cluster):
     before, client = workers(cluster), cluster.lab.client
-    cluster.run_section(["n1"], "1. Create the certificates", which=RENEW)
+    cluster.run_section(["n1"], CREATE, which=RENEW)
     cluster.share_certificates()
     serial = cluster.node("n1").output(f"openssl x509 -noout -serial -in {TLS_DIR}/redis.crt")
     query = f"openssl s_client -connect {cluster.example.vip}:{cluster.writes_port} 2>&1 | openssl x509 -noout -serial"

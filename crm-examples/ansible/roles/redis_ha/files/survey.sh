@@ -126,6 +126,10 @@ later_directives() {
         sed -n 's/^[[:space:]]*\([[:alnum:]._-]\+\).*/\L\1/p' | sort -u | paste -sd ' '
 }
 
+uses_tls() {
+    timeout 30 runuser -u "$user" -- grep -qs '^tls-cert-file "\?/etc/redis-tls/redis.crt"\?$' "$config" 2>/dev/null
+}
+
 resource=$(cib_values "$redis" id)
 binary=$BINARY
 [ -z "$resource" ] || binary=$(redis_parameter binary)
@@ -153,6 +157,7 @@ cat <<END
   "group": "$(id -gn "$user" 2>/dev/null || echo "$user")",
   "config": "$config",
   "has_secret_settings": $(grep -qsiE "$SECRET_PATTERN" "$SETTINGS_FILE" && echo true || echo false),
+  "uses_tls": $(uses_tls && echo true || echo false),
   "later_directives": "$(later_directives)",
   "conflict": "$([ -n "$resource" ] || conflict)",
   "has_own_haproxy": $(has_own_haproxy && echo true || echo false),

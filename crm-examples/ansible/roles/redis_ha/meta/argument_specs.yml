@@ -32,6 +32,9 @@ argument_specs:
         description: The Redis password. If empty, one is generated.
         type: str
         no_log: true
+      redis_ha_tls_dir:
+        description: A directory on the control node with ca.crt, redis.crt and redis.key. If set, a new cluster uses TLS.
+        type: str
       redis_ha_settings:
         description: Lines that override the generated redis.conf.
         type: list

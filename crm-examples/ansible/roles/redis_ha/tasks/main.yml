@@ -10,7 +10,18 @@
   block:
     - ansible.builtin.import_tasks: survey.yml
     - ansible.builtin.import_tasks: preflight.yml
+
+    - name: Test the files for TLS
+      ansible.builtin.include_tasks: tls.yml
+      vars: {redis_ha_tls_is_test: true}
+      when: redis_ha_tls_dir != ''
+
     - ansible.builtin.import_tasks: packages.yml
+
+    - name: Install the files for TLS
+      ansible.builtin.include_tasks: tls.yml
+      vars: {redis_ha_tls_is_test: false}
+      when: redis_ha_tls_dir != ''
 
     - name: Create the cluster
       ansible.builtin.include_tasks: cluster.yml

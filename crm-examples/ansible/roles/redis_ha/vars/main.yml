@@ -30,7 +30,19 @@ redis_ha_setup_options: >-
   {{ '--vrrp' if redis_ha_vrrp | bool else '' }}
   {{ '--synchronous' if redis_ha_synchronous | bool else '' }}
   {{ '--binary ' ~ redis_ha_binary | quote if redis_ha_binary and not redis_ha_resource else '' }}
+  {{ '--tls /etc/redis-tls' if redis_ha_tls_dir and not redis_ha_resource and not ansible_check_mode else '' }}
   {% for name in redis_ha_voters %} --voter {{ name | quote }}{% endfor %}
+
+# The first of these names that exists in redis_ha_tls_dir is used. Each result is a list of one path, or empty.
+redis_ha_tls_names:
+  ca: [ca.crt, ca.pem]
+  certificate: [redis.crt, tls.crt, server.crt, redis.pem, server.pem, fullchain.pem, cert.pem]
+  key: [redis.key, redis.crt.key, tls.key, server.key, redis-key.pem, server-key.pem, privkey.pem, key.pem]
+redis_ha_tls_paths: "{{ [redis_ha_tls_dir | expanduser ~ '/'] }}"
+redis_ha_tls_files:
+  ca: "{{ query('first_found', redis_ha_tls_paths | product(redis_ha_tls_names.ca) | map('join') | list, skip=true) }}"
+  certificate: "{{ query('first_found', redis_ha_tls_paths | product(redis_ha_tls_names.certificate) | map('join') | list, skip=true) }}"
+  key: "{{ query('first_found', redis_ha_tls_paths | product(redis_ha_tls_names.key) | map('join') | list, skip=true) }}"
 
 # The profile's persistence goes with the settings, so that it also reaches a running cluster.
 redis_ha_all_settings: >-
