@@ -483,6 +483,8 @@ static void sync_with_watch(const struct redis_server *server, const struct redi
     }
     (void)state_file_write(server->context->run_dir, ATTRIBUTES_FILE, NULL);
     redis_watch_reload(server);
+    if (redis_state_is_ready(view->state))
+        redis_watch_update_password(server);
 }
 
 /*

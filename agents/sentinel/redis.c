@@ -13,7 +13,6 @@
 #include "lib/redis/tls.h"
 #include <errno.h>
 #include <string.h>
-#include <sys/stat.h>
 
 #define REDIS_PORT    6379
 #define DOWN_AFTER_MS 1000
@@ -33,13 +32,9 @@ static char *read_redis_state(const struct sentinel_server *server, const char *
  */
 static void add_file_stamp(struct sentinel_redis *redis, const char *path)
 {
-    cleanup_free char *before = redis->file_stamps;
-    struct stat st = {0};
+    cleanup_free char *before = redis->file_stamps, *stamp = file_stamp(path);
 
-    (void)stat(path, &st);
-    redis->file_stamps =
-        xasprintf("%s%s %ju %jd.%09ld %jd\n", before ? before : "", path, (uintmax_t)st.st_ino,
-                  (intmax_t)st.st_mtim.tv_sec, st.st_mtim.tv_nsec, (intmax_t)st.st_size);
+    redis->file_stamps = xasprintf("%s%s", before ? before : "", stamp);
 }
 
 /* Returns the Redis user's privileges, which its agent saves in the state file `rights`. */

@@ -294,6 +294,15 @@ int64_t file_age_ms(const char *path)
     return (now.tv_sec - st.st_ctim.tv_sec) * 1000 + (now.tv_nsec - st.st_ctim.tv_nsec) / 1000000;
 }
 
+char *file_stamp(const char *path)
+{
+    struct stat st = {0};
+
+    (void)stat(path, &st);
+    return xasprintf("%s %ju %jd.%09ld %jd\n", path, (uintmax_t)st.st_ino,
+                     (intmax_t)st.st_mtim.tv_sec, st.st_mtim.tv_nsec, (intmax_t)st.st_size);
+}
+
 bool file_is_same(const char *a, const char *b)
 {
     struct stat st_a, st_b;

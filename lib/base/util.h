@@ -125,6 +125,11 @@ int dir_make(const char *path, mode_t mode);
  */
 int64_t file_age_ms(const char *path);
 /*
+ * Returns the line "PATH INODE MTIME SIZE", which changes whenever the file does. The numbers are 0
+ * if the file does not exist. The caller frees the line.
+ */
+char *file_stamp(const char *path);
+/*
  * Returns true if both paths refer to the same file or directory, for example through a link or
  * mount.
  */

@@ -6,6 +6,7 @@
  *   endpoint        "HOST PORT LOCAL" of this node's server, where LOCAL is the address for local
  *                   connections; also read by the Sentinel agent and sentinel-feed
  *   auth            the paths of auth_file and redis.conf, for the Sentinel agent
+ *   credentials     the versions of these files that redis-watch was last asked to read
  *   crashes         the times of recent crashes
  *   crash-reported  the pid of the last primary whose failure a monitor has reported
  *   crash-pending   the pid of a primary whose crash is not in Pacemaker's fail count yet

@@ -159,6 +159,21 @@ void redis_watch_reload(const struct redis_server *server)
     (void)state_file_write(run_dir, REDIS_WATCH_PARAMS, altered);
 }
 
+void redis_watch_update_password(const struct redis_server *server)
+{
+    const char *run_dir = server->context->run_dir, *auth_file = server->params->auth_file;
+    cleanup_free char *config = server->config ? file_stamp(server->config) : xstrdup("");
+    cleanup_free char *auth = auth_file ? file_stamp(auth_file) : xstrdup("");
+    cleanup_free char *stamps = xasprintf("%s%s", config, auth), *reason = NULL;
+    cleanup_free char *previous = state_file_read(run_dir, "credentials");
+
+    if (!server->context->params_valid || str_eq(previous, stamps))
+        return;
+    /* The daemon of an older release refuses. It rereads the files once its password fails. */
+    if (send_request(server, "password", server->context->deadline, &reason) != REDIS_WATCH_ABSENT)
+        (void)state_file_write(run_dir, "credentials", stamps);
+}
+
 /*
  * Returns the time for the handover before a stop. Pacemaker stops a primary without a demotion if
  * it has not promoted it yet, and a lagging replica then needs a share of the stop timeout.

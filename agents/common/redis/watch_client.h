@@ -6,6 +6,7 @@
  *   Request                           Reply
  *   ping                              done STATE [REASON]
  *   reload                            done | refused REASON
+ *   password                          done
  *   promote MS, demote MS, stop MS    done | refused REASON    (MS is the time limit)
  *   failure INTERVAL_MS               done ADVICE
  *   ring RECENT_MS                    done changing | done stable
@@ -100,6 +101,13 @@ enum redis_watch_reply redis_watch_request(const struct redis_server *server, co
 
 /* Makes a running redis-watch reload if the parameters or the server's endpoint have changed. */
 void redis_watch_reload(const struct redis_server *server);
+
+/*
+ * Makes a running redis-watch reread the password if its files have changed, so that it and
+ * redis-gate have the new one before the old one is removed. Call this only after the server has
+ * accepted the password in these files.
+ */
+void redis_watch_update_password(const struct redis_server *server);
 
 /* Lets redis-watch hand over the primary role and persist the last offset before a shutdown. */
 void redis_watch_announce_stop(const struct redis_server *server, enum redis_watch_state state);

@@ -10,6 +10,7 @@
 #include "watch/api/agent_socket.h"
 
 #include "lib/base/clock.h"
+#include "lib/base/log.h"
 #include "watch/api/decision_log.h"
 #include "watch/cluster/config.h"
 #include "watch/cluster/membership.h"
@@ -70,6 +71,19 @@ static void handle_ping(struct watch *watch, struct request *request)
     }
     reply = xasprintf("done %s %s", redis_watch_state_names[state], reason);
     request_reply(request, reply);
+}
+
+/* Other edits of redis.conf are meant for the next start, so they alone cause no reload. */
+static void handle_password(struct watch *watch, struct request *request)
+{
+    struct redis_server files;
+
+    redis_server_open(&files, &watch->context, &watch->params);
+    if (!str_eq(files.credentials.password, watch->server.credentials.password) &&
+        redis_server_reload(&watch->server))
+        log_notice("the server's password has changed; reloaded it");
+    redis_server_close(&files);
+    request_reply(request, "done");
 }
 
 static void handle_reload(struct watch *watch, struct request *request)
@@ -225,6 +239,8 @@ static void on_request(void *data, struct request *request, const char *line)
         handle_ping(watch, request);
     else if (str_eq(line, "reload"))
         handle_reload(watch, request);
+    else if (str_eq(line, "password"))
+        handle_password(watch, request);
     else if (str_eq(line, "drop"))
         handle_drop(watch, request);
     else if (!handle_operator_command(watch, request, line) &&
