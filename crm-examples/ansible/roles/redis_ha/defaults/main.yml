@@ -7,6 +7,7 @@ redis_ha_package_file: ""
 redis_ha_server: redis
 redis_ha_binary: ""
 redis_ha_password: ""
+redis_ha_old_password: ""
 redis_ha_tls_dir: ""
 redis_ha_settings: []
 redis_ha_profile: ""

@@ -32,6 +32,10 @@ argument_specs:
         description: The Redis password. If empty, one is generated.
         type: str
         no_log: true
+      redis_ha_old_password:
+        description: The previous password, which stays valid until you remove this variable.
+        type: str
+        no_log: true
       redis_ha_tls_dir:
         description: A directory on the control node with ca.crt, redis.crt and redis.key. If set, a new cluster uses TLS.
         type: str

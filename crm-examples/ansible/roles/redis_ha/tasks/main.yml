@@ -37,6 +37,14 @@
       ansible.builtin.include_tasks: redis.yml
       when: redis_ha_is_installed and redis_ha_has_cluster
 
+    - name: Change the password
+      ansible.builtin.include_tasks: password.yml
+      when:
+        - redis_ha_resource != '' or not ansible_check_mode
+        - >-
+          redis_ha_old_password != ''
+          or ansible_play_hosts | map('extract', hostvars, 'redis_ha_password_plan') | selectattr('is_pending') | list != []
+
     - name: Verify the cluster
       ansible.builtin.include_tasks: verify.yml
       when: not ansible_check_mode

@@ -78,25 +78,14 @@
       {{ redis_ha_directives | intersect(redis_ha_node.later_directives.split()) | difference(repeatable) }}
   when: overridden != []
 
-- name: Compare the password with the installed one
-  when: redis_ha_resource != '' and redis_ha_password != ''
-  block:
-    - name: Look for the password in /etc/redis-ha/auth
-      ansible.builtin.command:
-        cmd: grep -qxFf - /etc/redis-ha/auth
-        stdin: password {{ redis_ha_password }}
-      register: redis_ha_password_match
-      no_log: true
-      check_mode: false
-      changed_when: false
-      failed_when: false
-
-    - name: Refuse to change the password
-      ansible.builtin.fail:
-        msg: >-
-          redis_ha_password differs from /etc/redis-ha/auth. To change the password without
-          downtime, follow docs/how-to/passwords.md first.
-      when: redis_ha_password_match.rc != 0
+- name: Compare the passwords with the installed ones
+  redis_ha_password:
+    step: plan
+    password: "{{ redis_ha_password }}"
+    old_password: "{{ redis_ha_old_password }}"
+    config: "{{ redis_ha_node.config if redis_ha_resource else '' }}"
+    user: "{{ redis_ha_node.user }}"
+  register: redis_ha_password_plan
 
 # The package would refuse by itself, but only after the role has upgraded other nodes.
 - name: Ask the package whether this node is ready for an upgrade

@@ -1,0 +1,151 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Changes the password with the example playbook."""
+
+import json
+from contextlib import contextmanager
+
+import pytest
+
+from cluster.helpers.labs import undeployed_cluster
+from cluster.helpers.playbook import PASSWORD, SECRET, Playbook
+from observer.handle import Visits
+
+# Contains the characters that are special to the shell, redis.conf and HAProxy.
+NEW = SECRET + r"""-2 &$HOME 'it' \x41 %[x];#,)+ "é"""
+USE = "Use the new password for replication, Sentinel, HAProxy and the helper daemons"
+RETIRE = "Remove the passwords that the inventory no longer has"
+VERIFY = "Verify which passwords the servers, the Sentinels and the virtual IP accept"
+
+
+class Rotation:
+    """A cluster that the playbook has created, and that is to change from the password `old` to NEW."""
+
+    def __init__(self, playbook):
+        self.playbook, self.lab = playbook, playbook.lab
+        playbook.use_debian_defaults()
+        playbook.run()
+        self.old = playbook.first.run("sed -n 's/^password //p' /etc/redis-ha/auth").stdout.rstrip("\n")
+
+    def name_both(self):
+        self.playbook.variables.update(redis_ha_password=NEW, redis_ha_old_password=self.old)
+
+    def remove_old(self):
+        del self.playbook.variables["redis_ha_old_password"]
+
+    def cli(self, password, host, *command):
+        return self.lab.client.run(["redis-cli", "-h", host, *command], env={"REDISCLI_AUTH": password}, check=False).stdout
+
+    def answers(self, password):
+        """Returns the set of answers to the question whether a server, or the virtual IP, accepts the password."""
+        hosts = [self.playbook.vip, *(node.address for node in self.lab.nodes)]
+        return {"PONG" in self.cli(password, host, "PING") for host in hosts}
+
+    def status(self):
+        return json.loads(self.playbook.first.run("redis-ha --json", check=False).stdout)
+
+    def run_id(self, name):
+        return self.info(name, "run_id")
+
+    def info(self, name, field):
+        replies = (self.cli(password, self.lab.node(name).address, "INFO", "server") for password in (self.old, NEW))
+        return next((line.partition(":")[2] for reply in replies for line in reply.split() if line.startswith(f"{field}:")), None)
+
+    def wait_ok(self):
+        self.lab.wait(lambda: self.status()["state"] == "ok", 120, "the state is OK")
+
+    def replica(self):
+        return next(name for name in ("n2", "n3") if name != self.status()["primary"])
+
+    def crash(self, name):
+        before = self.run_id(name)
+        self.lab.node(name).run(["kill", "-KILL", self.info(name, "process_id")])
+        self.lab.wait(lambda: self.run_id(name) not in (None, before), 120, f"Redis on {name} has restarted")
+        self.wait_ok()
+
+    @contextmanager
+    def undisturbed_clients(self, password):
+        """Fails if a client with this password sees any error, or a server restarts."""
+        file = self.playbook.directory / "client-password"
+        file.write_text(f"{password}\n")
+        servers = [self.run_id(node.name) for node in self.lab.nodes]
+        with Visits(self.lab.client, (self.playbook.vip, 6380), (self.playbook.vip, 6381), file, visitors=1, guests=1) as visits:
+            visits.wait_served()
+            yield
+            visits.wait_served()
+            report = visits.finish()
+        assert [list(report[kind]) for kind in ("visitors", "guests", "reader")] == [["served"], ["answered"], ["read"]], report
+        assert [self.run_id(node.name) for node in self.lab.nodes] == servers
+
+    def assert_old_is_gone(self):
+        assert (self.answers(self.old), self.answers(NEW)) == ({False}, {True})
+        places = "/etc/redis /etc/redis-ha /var/lib/redis-ha /var/log /var/lib/pacemaker /tmp"
+        for node in self.lab.nodes:
+            assert node.run(f"grep -rlsFf - {places}", input=self.old, check=False).stdout == ""
+        assert set(self.playbook.on_all(f"grep -rls {SECRET} /var/log /var/lib/pacemaker /tmp")) == {""}
+
+
+@pytest.fixture
+def deploy(pytestconfig, package, tmp_path):
+    with undeployed_cluster(pytestconfig, "rotation", bare=True, install_dir=None) as cluster:
+        def create(**variables):
+            playbook = Playbook(cluster.lab, tmp_path, package)
+            playbook.variables.update(variables)
+            return Rotation(playbook)
+        yield create
+
+
+def test_an_interrupted_change_is_completed_although_servers_restart(deploy):
+    rotation = deploy(redis_ha_profile="fast")
+    playbook = rotation.playbook
+    assert playbook.run(failure="redis_ha_old_password", redis_ha_password=NEW, redis_ha_old_password=PASSWORD + "x") == 0
+    rotation.name_both()
+    assert playbook.preview() > 0
+    assert rotation.answers(NEW) == {False}
+
+    playbook.interrupt(USE)
+    rotation.crash(rotation.status()["primary"])
+    assert rotation.answers(rotation.old) == rotation.answers(NEW) == {True}
+    assert playbook.run(failure="redis_ha_old_password", redis_ha_old_password="") == 0
+
+    playbook.interrupt(RETIRE)
+    node = rotation.lab.node(rotation.replica())
+    node.power_off()
+    rotation.lab.wait(lambda: node.is_on, 120, "fencing has rebooted the node")
+    node.wait_booted()
+    rotation.lab.wait(lambda: rotation.run_id(node.name), 120, "Redis has started")
+    rotation.wait_ok()
+    playbook.run()
+    assert rotation.answers(rotation.old) == rotation.answers(NEW) == {True}
+    assert playbook.run() == 0
+
+    rotation.remove_old()
+    playbook.interrupt(VERIFY)
+    rotation.crash(rotation.replica())
+    assert playbook.run() > 0
+    rotation.assert_old_is_gone()
+    rotation.crash(rotation.status()["primary"])
+    assert playbook.run() == 0
+
+
+@pytest.mark.parametrize("profile", ["standard", "durable"])
+def test_a_generated_password_is_changed_without_disturbing_clients(deploy, profile):
+    rotation = deploy(redis_ha_profile=profile, redis_ha_password="")
+    playbook = rotation.playbook
+    rotation.name_both()
+    with rotation.undisturbed_clients(rotation.old):
+        assert playbook.run() > 0
+    assert rotation.old not in playbook.output
+    assert playbook.on_all("grep -c 'password has changed' /run/redis-ha/redis/redis/watch.log") == ["1\n"] * 3
+
+    rotation.remove_old()
+    with rotation.undisturbed_clients(NEW):
+        assert playbook.run() > 0
+    assert rotation.old not in playbook.output
+    rotation.assert_old_is_gone()
+
+    # Every component must authenticate again.
+    for node in rotation.lab.nodes:
+        for kind in ("normal", "pubsub", "replica"):
+            rotation.cli(NEW, node.address, "CLIENT", "KILL", "TYPE", kind)
+    rotation.crash(rotation.status()["primary"])
+    assert rotation.cli(NEW, playbook.vip, "SET", "after", "1") == "OK\n"
