@@ -66,11 +66,12 @@ static void missing_cluster_is_reported(void **state)
     assert_attribute(-ENOTCONN, NULL);
 }
 
-static void missing_tools_mean_no_cluster(void **state)
+static void missing_tools_say_nothing_about_the_cluster(void **state)
 {
-    assert_int_equal(attr_set("x", "1", test_deadline()), -ENOTCONN);
-    assert_int_equal(attr_set("x", NULL, test_deadline()), -ENOTCONN);
-    assert_attribute(-ENOTCONN, NULL);
+    assert_int_equal(attr_set("x", "1", test_deadline()), -ENOEXEC);
+    assert_int_equal(attr_set("x", NULL, test_deadline()), -ENOEXEC);
+    assert_attribute(-ENOEXEC, NULL);
+    assert_string_equal(tool_failure(), "cibadmin cannot be run: No such file or directory");
 }
 
 static void value_is_passed_as_one_argument(void **state)
@@ -174,7 +175,7 @@ int main(void)
     cmocka_unit_test_setup_teardown(test, use_fake_tools, use_system_tools)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(missing_cluster_is_reported, use_system_tools),
-        WITH_FAKE_TOOLS(missing_tools_mean_no_cluster),
+        WITH_FAKE_TOOLS(missing_tools_say_nothing_about_the_cluster),
         WITH_FAKE_TOOLS(value_is_passed_as_one_argument),
         WITH_FAKE_TOOLS(dampening_is_set_with_the_value),
         WITH_FAKE_TOOLS(value_is_found_on_any_node),
