@@ -8,6 +8,7 @@
 
 #include "config.h"
 #include "lib/base/privileges.h"
+#include "lib/ocf/ocf.h"
 #include <getopt.h>
 #include <signal.h>
 #include <string.h>
@@ -162,6 +163,7 @@ int main(int argc, char **argv)
     const struct verb *verb = verb_find(first);
 
     disable_core_dumps();
+    ocf_complete_path();
     signal(SIGPIPE, SIG_IGN); /* A redis-watch may exit in the middle of a request. */
 
     if (verb)

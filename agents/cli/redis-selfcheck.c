@@ -77,6 +77,14 @@ static void report_unit(const char *block)
         printf("unit.%.*s=%s\n", (int)strcspn(id, "."), id, state);
 }
 
+/* Returns true if systemctl is missing or has refused because this machine has another init. */
+static bool lacks_systemd(int rc, const struct run_result *result)
+{
+    if (access("/run/systemd/system", F_OK) == 0) /* This is the test of sd_booted(3). */
+        return false;
+    return rc == -ENOENT || (!rc && strstr(result->output, "booted with systemd"));
+}
+
 /* These are the units of services that Pacemaker may manage. check_units() has the same list. */
 static void report_units(void)
 {
@@ -92,11 +100,20 @@ static void report_units(void)
                                        "haproxy.service",
                                        NULL};
     cleanup_run struct run_result result = {0};
+    int rc = run_program(argv, deadline_in(TOOL_MS), &result);
     char *block;
 
-    if (run_program(argv, deadline_in(TOOL_MS), &result) == 0 && !result.exit_code)
+    if (!rc && !result.exit_code && strstr(result.output, "ActiveState=")) {
         for (const char *rest = result.output; (block = str_paragraph(&rest)); free(block))
             report_unit(block);
+        return;
+    }
+    if (lacks_systemd(rc, &result))
+        return;
+    if (rc || result.exit_code)
+        print_owned("units-failed", run_describe_failure(argv[0], rc, &result));
+    else
+        print_fact("units-failed", "%s printed output that cannot be parsed", argv[0]);
 }
 
 /* ---- The running server ---- */
@@ -531,10 +548,12 @@ static void report_corosync(void)
 {
     bool is_connected[NODES_MAX];
     struct nodes nodes;
-    int rc;
+    int rc = nodes_read(&nodes);
 
-    if (nodes_read(&nodes))
+    if (rc) {
+        print_fact("corosync-failed", "the query of Corosync failed: %s", strerror(-rc));
         return;
+    }
     print_fact("ring-change", "%" PRIu32 " %" PRIu32, nodes.ring_change_ms, nodes.token_ms);
     rc = nodes_connected(&nodes, is_connected);
     if (rc == 0 || rc == -ENOTSUP)
@@ -573,6 +592,7 @@ int main(int argc, char **argv)
         return 2;
     }
     signal(SIGPIPE, SIG_IGN);
+    ocf_complete_path();
     (void)setvbuf(stdout, NULL, _IOLBF, 0);
     dump.context = helper_context("redis", argv[1], argv[2]);
     dump.context.deadline = deadline_in(SELFCHECK_MS);

@@ -51,7 +51,7 @@ static int attribute_address(const struct ocf_context *context, char **value, ch
     if (!rc)
         return 0;
     *problem = xasprintf("cannot query node attribute %s of %s: %s; check Pacemaker on that node",
-                         name, context->node, strerror(-rc));
+                         name, context->node, tool_failure());
     return -EIO;
 }
 

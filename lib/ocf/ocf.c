@@ -320,12 +320,30 @@ static enum ocf_exit dispatch_action(const struct ocf_agent *agent, const struct
     return run_action(agent, action, &context);
 }
 
+void ocf_complete_path(void)
+{
+    static const char *const directories[] = {"/usr/local/sbin", "/usr/local/bin", "/usr/sbin",
+                                              "/usr/bin",        "/sbin",          "/bin"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(directories); i++) {
+        const char *path = getenv("PATH");
+        cleanup_free char *entry = xasprintf(":%s:", directories[i]);
+        cleanup_free char *entries = xasprintf(":%s:", path ? path : "");
+        cleanup_free char *longer =
+            str_is_empty(path) ? xstrdup(directories[i]) : xasprintf("%s:%s", path, directories[i]);
+
+        if (!strstr(entries, entry))
+            (void)setenv("PATH", longer, 1);
+    }
+}
+
 int ocf_main(const struct ocf_agent *agent, int argc, char **argv)
 {
     const char *name = argc > 1 && argv ? argv[1] : NULL;
     const struct ocf_action *action = name ? ocf_action_find(agent, name) : NULL;
 
     log_open(agent->name, false);
+    ocf_complete_path();
     signal(SIGPIPE, SIG_IGN);
     disable_core_dumps();
     /* If SIGCHLD were inherited as ignored, the exit codes of child processes would be lost. */

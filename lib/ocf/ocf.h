@@ -139,4 +139,11 @@ void ocf_print_markdown(const struct ocf_agent *agent, FILE *out);
 /* Returns the first action with this name, or NULL if there is none. */
 const struct ocf_action *ocf_action_find(const struct ocf_agent *agent, const char *name);
 
+/*
+ * Appends the system's directories to PATH if it lacks them, as ocf-shellfuncs does. That of cron
+ * has no sbin, where Pacemaker's tools are. ocf_main() calls this. Other programs must do so before
+ * they start a thread.
+ */
+void ocf_complete_path(void);
+
 #endif

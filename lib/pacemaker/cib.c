@@ -43,15 +43,41 @@ static int exit_error(int code)
     }
 }
 
-static int run_tool_as(const struct run_options *options, const char *const *argv, char **output)
+/* Each thread has its own text, because helper daemons also run tools on worker threads. */
+static _Thread_local char failure[TOOL_FAILURE_SIZE];
+
+const char *tool_failure(void)
+{
+    return failure;
+}
+
+int tool_reject_output(const char *tool)
+{
+    snprintf(failure, sizeof(failure), "%s printed output that cannot be parsed", tool);
+    return -EBADMSG;
+}
+
+int run_tool_program(const struct run_options *options, const char *const *argv,
+                     struct run_result *result)
+{
+    int rc = run_program_as(options, argv, result);
+    cleanup_free char *text =
+        rc || result->exit_code ? run_describe_failure(argv[0], rc, result) : NULL;
+
+    snprintf(failure, sizeof(failure), "%s", text ? text : "");
+    /* The errors of exec, such as ENOENT and EACCES, must not be taken for Pacemaker's replies. */
+    return rc && rc != -ETIMEDOUT ? -ENOEXEC : rc;
+}
+
+int run_tool_as(const struct run_options *options, const char *const *argv, char **output)
 {
     cleanup_run struct run_result result = {0};
-    int rc = run_program_as(options, argv, &result);
+    int rc = run_tool_program(options, argv, &result);
 
     if (!rc)
         rc = exit_error(result.exit_code);
     *output = rc ? NULL : steal_pointer(&result.output);
-    return rc == -ENOENT ? -ENOTCONN : rc;
+    return rc;
 }
 
 int run_tool(const char *const *argv, struct deadline deadline, char **output)
@@ -69,8 +95,13 @@ static int query(const char *xpath, struct deadline deadline, char **xml)
     const char *const argv[] = {"cibadmin", "--query", "--xpath", xpath, NULL};
     int rc = run_tool(argv, deadline, xml);
 
+    if (!rc && **xml && !strchr(*xml, '<')) {
+        free(steal_pointer(xml));
+        return tool_reject_output(argv[0]);
+    }
     if (rc != -ENODATA)
         return rc;
+    *failure = '\0';
     *xml = xstrdup("");
     return 0;
 }

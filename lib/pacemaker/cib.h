@@ -4,7 +4,8 @@
  * about 20 ms, so a monitor that runs every second should not use them.
  *
  * Unless noted otherwise, functions return 0 on success, -ENOTCONN if no cluster is running here,
- * -EREMOTEIO if the tool refused the request, -ETIMEDOUT, or another negative errno value.
+ * -EREMOTEIO if the tool failed or refused the request, -ENOEXEC if it cannot be run, -ETIMEDOUT,
+ * or another negative errno value.
  */
 #ifndef RHA_LIB_PACEMAKER_CIB_H
 #define RHA_LIB_PACEMAKER_CIB_H
@@ -12,6 +13,21 @@
 #include "lib/base/clock.h"
 #include "lib/base/strlist.h"
 #include "lib/corosync/nodes.h"
+#include "lib/process/run.h"
+
+#define TOOL_FAILURE_SIZE 160
+
+/*
+ * Returns why the last of Pacemaker's tools that this thread ran has failed, beginning with its
+ * name, or "" if it succeeded. The next tool overwrites the text.
+ */
+const char *tool_failure(void);
+/*
+ * Works like run_program_as(), and updates tool_failure(). Returns 0 if the tool exited, regardless
+ * of its exit code, -ETIMEDOUT or -ENOEXEC.
+ */
+int run_tool_program(const struct run_options *options, const char *const *argv,
+                     struct run_result *result);
 
 /*
  * XPath predicates that match an nvpair by its boolean value, in any spelling that Pacemaker

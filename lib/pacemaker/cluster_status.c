@@ -11,6 +11,13 @@
 #include <libxml/xpath.h>
 #include <string.h>
 
+static bool is_valid_status(const char *xml)
+{
+    cleanup_cluster_status struct cluster_status *cluster = NULL;
+
+    return cluster_status_parse(xml, "<configuration/>", &cluster) == 0;
+}
+
 int cluster_status_query(struct deadline deadline, struct cluster_status **cluster)
 {
     static const char sections[] =
@@ -26,11 +33,11 @@ int cluster_status_query(struct deadline deadline, struct cluster_status **clust
 
     if (!rc)
         rc = run_tool(configuration, deadline, &configuration_xml);
-    if (rc == -EREMOTEIO || rc == -ENODATA)
-        return -ENOTCONN;
     if (rc)
         return rc;
-    return cluster_status_parse(status_xml, configuration_xml, cluster);
+    if (cluster_status_parse(status_xml, configuration_xml, cluster) == 0)
+        return 0;
+    return tool_reject_output(is_valid_status(status_xml) ? configuration[0] : status[0]);
 }
 
 /* Skips the XML declaration, which is allowed only at the start of a document. */
@@ -50,7 +57,7 @@ int cluster_status_parse(const char *status, const char *configuration,
     xmlDoc *document = xmlReadMemory(text, (int)strlen(text), NULL, NULL,
                                      XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
 
-    if (!document || xmlChildElementCount(xmlDocGetRootElement(document)) != 2) {
+    if (!document || !xml_find(document, "/all[pacemaker-result and configuration]", NULL, NULL)) {
         xmlFreeDoc(document);
         return -EBADMSG;
     }

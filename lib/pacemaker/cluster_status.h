@@ -16,7 +16,8 @@ struct cluster_status;
 
 /*
  * Queries Pacemaker. Returns 0, -ENOTCONN if it is not running here or denies access to this user,
- * -ETIMEDOUT, or another negative errno value. The caller frees *cluster.
+ * -ETIMEDOUT, or another negative errno value if a tool has failed (see tool_failure()). The caller
+ * frees *cluster.
  */
 int cluster_status_query(struct deadline deadline, struct cluster_status **cluster);
 /*

@@ -6,16 +6,19 @@
 #ifndef RHA_LIB_PACEMAKER_PRIVATE_H
 #define RHA_LIB_PACEMAKER_PRIVATE_H
 
+#include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/cluster_status.h"
 #include <libxml/tree.h>
 
 /*
  * Runs a Pacemaker tool. *output, which the caller frees, is NULL on failure. Returns 0, -ENODATA
- * if the node, attribute or element does not exist, -ENOTCONN if the cluster is not running or the
- * tool is not installed, -EREMOTEIO if the tool refused, -ETIMEDOUT, or another negative errno
- * value.
+ * if the node, attribute or element does not exist, -ENOTCONN if the cluster is not running,
+ * -EREMOTEIO if the tool failed or refused, -ENOEXEC if it cannot be run, or -ETIMEDOUT.
  */
 int run_tool(const char *const *argv, struct deadline deadline, char **output);
+int run_tool_as(const struct run_options *options, const char *const *argv, char **output);
+/* Sets tool_failure() for a tool whose output cannot be parsed. Returns -EBADMSG. */
+int tool_reject_output(const char *tool);
 
 /*
  * Calls `visit`, which may be NULL, with each node that an XPath expression finds, and returns how

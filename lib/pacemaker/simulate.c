@@ -47,16 +47,19 @@ int simulate(const char *directory, const char *cib, struct deadline deadline,
     cleanup_free char *output = xasprintf("%s/plan.xml", directory);
     cleanup_free char *graph_file = xasprintf("%s/graph.xml", directory);
     cleanup_free char *output_option = xasprintf("--output-to=%s", output);
-    cleanup_free char *shadow_variable = xasprintf("CIB_shadow_dir=%s", directory);
-    const char *const argv[] = {
-        "env", shadow_variable,   "crm_simulate", "--simulate",   "--xml-file",
-        input, "--output-as=xml", output_option,  "--save-graph", graph_file,
-        NULL};
+    const char *const argv[] = {"crm_simulate", "--simulate",      "--xml-file",
+                                input,          "--output-as=xml", output_option,
+                                "--save-graph", graph_file,        NULL};
+    cleanup_strlist struct strlist environment = {0};
+    const struct run_options options = {.environment = &environment, .deadline = deadline};
     cleanup_free char *printed = NULL;
     int rc = file_write_atomic(input, cib, 0600);
 
+    for (char **variable = environ; variable && *variable; variable++)
+        strlist_add(&environment, xstrdup(*variable));
+    strlist_assign(&environment, xasprintf("CIB_shadow_dir=%s", directory));
     if (!rc)
-        rc = run_tool(argv, deadline, &printed);
+        rc = run_tool_as(&options, argv, &printed);
     *plan = rc ? NULL : (struct cluster_status *)read_result(output);
     if (graph)
         *graph = *plan ? read_result(graph_file) : NULL;
@@ -66,7 +69,7 @@ int simulate(const char *directory, const char *cib, struct deadline deadline,
     remove_shadow_files(directory);
     if (rc)
         return rc;
-    return *plan && (!graph || *graph) ? 0 : -EBADMSG;
+    return *plan && (!graph || *graph) ? 0 : tool_reject_output(argv[0]);
 }
 
 char *simulate_text(xmlDoc *cib)
@@ -236,7 +239,7 @@ int simulate_find_constraints(const struct simulate_goal *goal, struct deadline 
     search.cib = xmlReadMemory(text, (int)strlen(text), NULL, NULL,
                                XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOBLANKS);
     if (!search.cib)
-        return -EBADMSG;
+        return tool_reject_output(query[0]);
     search.directory = mkdtemp(directory);
     if (!search.directory)
         search.rc = -errno;

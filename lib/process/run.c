@@ -150,6 +150,23 @@ const char *run_last_line(struct run_result *result)
     return last ? last : "";
 }
 
+char *run_describe_failure(const char *program, int rc, struct run_result *result)
+{
+    const char *line;
+
+    if (rc == -ETIMEDOUT)
+        return xasprintf("%s did not finish in time", program);
+    if (rc)
+        return xasprintf("%s cannot be run: %s", program, strerror(-rc));
+    if (result->exit_code > 128 && result->exit_code < 128 + NSIG)
+        return xasprintf("%s was killed by signal %d", program, result->exit_code - 128);
+    line = run_last_line(result);
+    /* A tool that was asked for XML reports errors as XML, whose last line explains nothing. */
+    if (!*line || *line == '<')
+        return xasprintf("%s failed with exit code %d", program, result->exit_code);
+    return xasprintf("%s failed with exit code %d: %s", program, result->exit_code, line);
+}
+
 void run_clear(struct run_result *result)
 {
     free(result->output);

@@ -45,6 +45,11 @@ int run_program_as(const struct run_options *options, const char *const *argv,
  * result->output and returns a pointer into it.
  */
 const char *run_last_line(struct run_result *result);
+/*
+ * Describes why `program` has failed, from the return value and the result of run_program(), as in
+ * "crm_mon was killed by signal 9". This modifies result->output. The caller frees the text.
+ */
+char *run_describe_failure(const char *program, int rc, struct run_result *result);
 void run_clear(struct run_result *result);
 #define cleanup_run __attribute__((cleanup(run_clear)))
 

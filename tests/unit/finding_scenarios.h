@@ -343,6 +343,12 @@ static void report_reason(const char *name, char *reason)
     X(no_resource, UNKNOWN, "resource-not-found", lose_watch(); facts.resource[0] = '\0') \
     X(seen_from_voter, OK, "watch-unavailable other=n1", lose_watch()) \
     X(pacemaker_hangs, DEGRADED, "pacemaker-unresponsive", facts.pacemaker = FACTS_TIMED_OUT) \
+    X(status_tool_is_missing, UNKNOWN, "tool-failed tool=crm_mon", \
+      facts.pacemaker = FACTS_FAILED; strcpy(facts.tool_failure, "crm_mon cannot be run")) \
+    X(tool_fails_on_voter, UNKNOWN, "tool-failed tool=cibadmin", lose_watch(); \
+      facts.pacemaker = FACTS_FAILED; strcpy(facts.tool_failure, "cibadmin was killed")) \
+    X(scheduler_fails, DEGRADED, "tool-failed tool=crm_simulate", \
+      strcpy(facts.tool_failure, "crm_simulate was killed")) \
     /* Corosync waits for a silent node. */ \
     X(silent_replica, DEGRADED, "node-silent node=n3 linked=1", \
       fall_silent(n3); n1->redis.lag_s = 60) \
@@ -824,6 +830,7 @@ static void report_reason(const char *name, char *reason)
       report(n3, "not-holding=lb writes")) \
     X(haproxy_has_own_backends, OK, "haproxy-own-backends node=n3 backend=writes haproxy=lb", \
       list_own_servers(n3)) \
+    X(systemctl_fails, OK, "node-check-failed node=n3", report(n3, "units-failed=killed")) \
     X(clock_is_off, OK, "clock-skew seconds=90", report(n3, "clock-off=90")) \
     X(old_certificate, OK, "certificate-expiring date=1970-01-01", \
       report(n3, "certificate-end=1000 /r.crt")) \

@@ -4,6 +4,9 @@
  */
 #include "cli/facts/facts.h"
 
+#include "lib/pacemaker/cib.h"
+#include <errno.h>
+
 struct facts_node *facts_find(const struct facts *facts, const char *name)
 {
     for_each_node (node, facts) {
@@ -198,6 +201,19 @@ int64_t facts_selfcheck_number(const struct facts_node *node, const char *name)
     if (!text || parse_int64(text, 0, INT64_MAX, &number) < 0)
         return -1;
     return number;
+}
+
+void facts_record_tool_failure(struct facts *facts, int rc)
+{
+    if (rc && rc != -ENOTCONN && !*facts->tool_failure)
+        snprintf(facts->tool_failure, sizeof(facts->tool_failure), "%s", tool_failure());
+}
+
+const char *facts_pacemaker_problem(const struct facts *facts)
+{
+    if (*facts->tool_failure)
+        return text_format("Pacemaker cannot be queried, because %s", facts->tool_failure);
+    return "Pacemaker does not respond on this node";
 }
 
 void facts_clear(struct facts *facts)

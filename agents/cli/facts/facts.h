@@ -22,6 +22,7 @@ enum facts_source {
     FACTS_ABSENT,    /* It is not running on this node. */
     FACTS_TIMED_OUT, /* It did not respond in time. */
     FACTS_REFUSED,   /* This user may not query it. */
+    FACTS_FAILED,    /* The tool that queries it has failed, so nothing is known about it. */
 };
 
 /* The current failure or degraded result of a resource on one node. */
@@ -148,6 +149,7 @@ struct facts {
     char here[REPORT_NAME_SIZE];
     bool has_corosync_conf, corosync_runs;
     enum facts_source watch, pacemaker;
+    char tool_failure[FACTS_TEXT_SIZE];      /* Which of Pacemaker's tools has failed, and how. */
     bool lacks_persistence;                  /* The local redis.conf disables persistence. */
     char haproxy_check[2 * FACTS_TEXT_SIZE]; /* The local HAProxy's FAILED_CHECK_FILE. */
 
@@ -241,6 +243,11 @@ bool facts_probe_reaches(const struct report_endpoint_probe *probe,
 const char *facts_selfcheck(const struct facts_node *node, const char *name);
 /* Returns the same as a number, or -1 if it is missing, negative or not a number. */
 int64_t facts_selfcheck_number(const struct facts_node *node, const char *name);
+
+/* Sets `tool_failure` if `rc`, the result of a function of lib/pacemaker, is a tool's failure. */
+void facts_record_tool_failure(struct facts *facts, int rc);
+/* Returns why there are no facts from Pacemaker, as a clause for an error message. */
+const char *facts_pacemaker_problem(const struct facts *facts);
 
 /* Frees the lists in the facts, but not the struct itself. */
 void facts_clear(struct facts *facts);

@@ -47,6 +47,11 @@ static enum facts_source source_status(int rc)
     }
 }
 
+static enum facts_source pacemaker_status(int rc)
+{
+    return !rc || rc == -ENOTCONN || rc == -ETIMEDOUT ? source_status(rc) : FACTS_FAILED;
+}
+
 /* ---- redis-watch ---- */
 
 static void add_nodes_from_report(struct facts *facts)
@@ -281,7 +286,7 @@ static bool has_other_resource(const struct strlist *local, const char *resource
 static void run_query(const struct query *query, struct gathered *gathered)
 {
     cleanup_strlist struct strlist local = cli_local_resources();
-    enum facts_source pacemaker;
+    int rc;
 
     *gathered = (struct gathered){0};
     if (query->resource)
@@ -290,8 +295,7 @@ static void run_query(const struct query *query, struct gathered *gathered)
         add_resources(gathered, &local);
     query_servers(query, gathered);
 
-    pacemaker =
-        source_status(cluster_status_query(deadline_in(query->pacemaker_ms), &gathered->cluster));
+    rc = cluster_status_query(deadline_in(query->pacemaker_ms), &gathered->cluster);
     if (gathered->cluster && !query->resource) {
         cleanup_strlist struct strlist configured = pacemaker_resources(gathered->cluster);
 
@@ -303,7 +307,8 @@ static void run_query(const struct query *query, struct gathered *gathered)
     for (size_t i = 0; i < gathered->count; i++) {
         struct facts *facts = gathered->facts[i];
 
-        facts->pacemaker = pacemaker;
+        facts->pacemaker = pacemaker_status(rc);
+        facts_record_tool_failure(facts, rc);
         facts->is_one_of_several = has_other_resource(&local, facts->resource);
         if (gathered->cluster)
             pacemaker_add_facts(gathered->cluster, facts);

@@ -572,8 +572,8 @@ static void read_maintenance_lock(const struct cluster_status *cluster, struct f
 }
 
 /*
- * Reads the time of the most recent backup. Each node that has made a backup has an attribute with
- * the time of its last one.
+ * Reads the time of the most recent backup. A node that was added later has no attribute, and
+ * earlier releases set it only on the node that took the backup.
  */
 static void read_last_backup(const struct cluster_status *cluster, struct facts *facts)
 {

@@ -59,14 +59,15 @@ static void read_constraint(const struct cluster_status *cluster, const struct f
     read_ping_resource(cluster, result);
 }
 
-static struct facts_simulation simulate(const struct cluster_status *cluster,
-                                        const struct facts *facts, const struct simulate_goal *goal,
-                                        struct deadline deadline)
+static struct facts_simulation simulate(const struct cluster_status *cluster, struct facts *facts,
+                                        const struct simulate_goal *goal, struct deadline deadline)
 {
     struct facts_simulation result = {0};
     cleanup_strlist struct strlist ids = {0};
+    int rc = simulate_find_constraints(goal, deadline, &result.is_scheduled, &ids);
 
-    result.is_known = simulate_find_constraints(goal, deadline, &result.is_scheduled, &ids) == 0;
+    facts_record_tool_failure(facts, rc);
+    result.is_known = rc == 0;
     if (!str_eq(goal->resource, facts->resource))
         COPY_TEXT(result.endpoint, goal->resource);
     COPY_TEXT(result.node, goal->node);

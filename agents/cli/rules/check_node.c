@@ -31,6 +31,16 @@ static struct finding *add_reported(struct findings *findings, enum finding_id i
     return findings_add(findings, id, node->name, "report", shell_quoted(reason_text(report)));
 }
 
+/* Reports that a part of the self-check has failed, if it has. */
+static void add_if_failed(struct findings *findings, const struct facts_node *node,
+                          const char *name, const char *subject)
+{
+    struct finding *finding = add_reported(findings, FINDING_NODE_CHECK_FAILED, node, name);
+
+    if (finding)
+        finding_set(finding, "subject", subject);
+}
+
 /* ---- Participation ---- */
 
 static void check_reply(const struct facts *facts, const struct facts_node *node,
@@ -44,6 +54,7 @@ static void check_reply(const struct facts *facts, const struct facts_node *node
         findings_add(findings, FINDING_NODE_NOT_CHECKED, node->name);
     else if (!facts_selfcheck(node, "end"))
         findings_add(findings, FINDING_NODE_CHECK_INCOMPLETE, node->name);
+    add_if_failed(findings, node, "corosync-failed", "Corosync's settings");
 }
 
 static void check_past_failure(const struct facts *facts, const struct facts_node *node,
@@ -256,6 +267,7 @@ static void check_units(const struct facts *facts, const struct facts_node *node
         {"haproxy", config->has_haproxy && !config->haproxy_has_own_file},
     };
 
+    add_if_failed(findings, node, "units-failed", "its systemd units");
     for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
         if (units[i].is_managed && facts_selfcheck(node, text_format("unit.%s", units[i].name)))
             findings_add(findings, FINDING_SYSTEMD_UNIT_ENABLED, node->name, "unit", units[i].name);

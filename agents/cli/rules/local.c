@@ -41,10 +41,25 @@ static void report_no_quorum(const struct facts *facts, struct findings *finding
     finding_set(finding, facts->has_dc ? "is_partitioned" : "is_starting", finding_flag(true));
 }
 
+static struct finding *report_failed_tool(const struct facts *facts, struct findings *findings)
+{
+    const char *failure = facts->tool_failure;
+    struct finding *finding =
+        findings_add(findings, FINDING_TOOL_FAILED, facts->here, "failure", failure, "tool",
+                     text_format("%.*s", (int)strcspn(failure, " "), failure));
+
+    if (facts->pacemaker == FACTS_FAILED)
+        finding_escalate(finding, SERVICE_UNKNOWN);
+    return finding;
+}
+
 static struct finding *report_no_pacemaker(const struct facts *facts, struct findings *findings)
 {
+    if (facts->pacemaker == FACTS_FAILED)
+        return report_failed_tool(facts, findings);
     if (facts->pacemaker == FACTS_TIMED_OUT)
-        return findings_add(findings, FINDING_PACEMAKER_UNRESPONSIVE, facts->here);
+        return findings_add(findings, FINDING_PACEMAKER_UNRESPONSIVE, facts->here, "failure",
+                            facts->tool_failure);
     return findings_add(findings, FINDING_CLUSTER_STOPPED, facts->here, "service",
                         facts->corosync_runs ? "Pacemaker" : "Corosync");
 }
@@ -94,4 +109,6 @@ void rule_local_view(const struct facts *facts, struct findings *findings)
     } else if (!has_pacemaker) {
         report_no_pacemaker(facts, findings);
     }
+    if (has_pacemaker && *facts->tool_failure)
+        report_failed_tool(facts, findings);
 }

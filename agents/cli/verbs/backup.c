@@ -85,23 +85,35 @@ static const char *copy_dataset(struct backup *backup)
     return copy_from(backup, primary, &is_final);
 }
 
-/*
- * Prints the result and records its time in a node attribute. The node attribute is the source of
- * the backup's age in `status --all` and in the metrics.
- */
-static void report_backup(const struct backup *backup)
+static void print_backup(const struct backup *backup)
 {
     const struct rdb_summary *summary = &backup->summary;
-    const struct facts *facts = backup->facts;
 
     printf("Verified backup of %s (%s) as of %s:\n%s/%s\n", format_keys((uint64_t)summary->keys),
            format_bytes(summary->size), format_utc((uint64_t)summary->saved_s), backup->path,
            backup->dir.name);
     fflush(stdout);
-    if (facts_ring_is_stalled(facts) ||
-        attr_set_permanent(facts->here, text_format("%s-backup", facts->resource),
-                           text_format("%" PRId64, summary->saved_s), deadline_in(PACEMAKER_MS)))
-        fputs("Warning: the time of this backup could not be recorded in the CIB.\n", stderr);
+}
+
+/*
+ * Records the time of the backup for `status --all` and the metrics. Every node gets the attribute,
+ * because the removal of a node deletes its attributes. Returns NULL or the problem.
+ */
+static const char *record_backup(const struct backup *backup)
+{
+    const struct facts *facts = backup->facts;
+    const char *name = text_format("%s-backup", facts->resource);
+    const char *value = text_format("%" PRId64, backup->summary.saved_s);
+
+    if (facts_ring_is_stalled(facts))
+        return "Corosync is stalled";
+    for_each_node (node, facts) {
+        bool is_member = facts->pacemaker == FACTS_RESPONDED ? node->in_cib : node->in_report;
+
+        if (is_member && attr_set_permanent(node->name, name, value, deadline_in(PACEMAKER_MS)))
+            return tool_failure();
+    }
+    return NULL;
 }
 
 static void delete_old_backups(const struct backup *backup)
@@ -134,7 +146,11 @@ static int write_backup(struct backup *backup)
     if (rc)
         return cli_refuse("%s/%s: %s. No backup was deleted.", backup->path, backup->dir.name,
                           strerror(-rc));
-    report_backup(backup);
+    print_backup(backup);
+    problem = record_backup(backup);
+    if (problem)
+        fprintf(stderr, "Warning: the time of this backup could not be recorded in the CIB: %s.\n",
+                problem);
     if (backup->keep)
         delete_old_backups(backup);
     return CLI_DONE;

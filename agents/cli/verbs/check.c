@@ -25,7 +25,8 @@ static void add_check_facts(const struct cluster_status *cluster, struct facts *
     pacemaker_add_config(cluster, facts);
     if (!facts->failover.is_known)
         pacemaker_simulate_failover(cluster, deadline_in(PACEMAKER_MS), facts);
-    (void)cluster_risk(facts->resource, deadline_in(PACEMAKER_MS), &risk);
+    facts_record_tool_failure(facts,
+                              cluster_risk(facts->resource, deadline_in(PACEMAKER_MS), &risk));
     facts->config.risk = text_own(risk.reason);
     gather_selfchecks(facts);
 }
@@ -50,8 +51,8 @@ int cli_check(const struct cli_args *args)
             "this command requires root, because it reads passwords and configuration files.");
     gather_for_rules(args->resource, PACEMAKER_MS, &gathered);
     if (!gathered.cluster)
-        return cli_refuse(
-            "Pacemaker does not respond on this node. Run `redis-ha status`, or use another node.");
+        return cli_refuse("%s. Run `redis-ha status`, or use another node.",
+                          facts_pacemaker_problem(gathered.facts[0]));
     if (gathered.count > 1)
         return cli_refuse("there are several resources. Select one with --resource ID; `redis-ha "
                           "status` lists them.");
@@ -110,7 +111,8 @@ static int query_save_fits(const void *data)
 
     gather(query->resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
     if (!gathered.cluster) {
-        fputs("Pacemaker does not respond, so the stop timeout is not known.\n", stderr);
+        fprintf(stderr, "The stop timeout is not known: %s.\n",
+                facts_pacemaker_problem(gathered.facts[0]));
         return EXIT_FAILURE;
     }
     facts = gathered.facts[0];

@@ -23,7 +23,8 @@ static int open_from_cib(struct dump *dump, const char *resource, const struct g
     cleanup_free char *problem = NULL;
 
     if (!gathered->cluster)
-        return cli_refuse("neither redis-watch nor Pacemaker responds on this node.");
+        return cli_refuse("redis-watch does not respond on this node, and %s.",
+                          facts_pacemaker_problem(gathered->facts[0]));
     dump->context = helper_context("redis", resource, "");
     dump->context.deadline = deadline_in(OPEN_MS);
     if (params_parse(redis_param_table, &dump->params, param_from_cib, (void *)gathered,
@@ -42,6 +43,8 @@ int dump_open_gathered(struct dump *dump, const struct gathered *gathered)
 
     if (gathered->count > 1)
         return cli_refuse("there are several Redis resources. Add --resource ID.");
+    if (!*facts->resource && !gathered->cluster)
+        return cli_refuse("%s.", facts_pacemaker_problem(facts));
     if (!*facts->resource)
         return cli_refuse("no such Redis resource was found. See redis-ha status.");
     if (facts->watch == FACTS_RESPONDED)

@@ -9,6 +9,7 @@
 #include "cli/support/cli.h"
 
 #include "config.h"
+#include "lib/pacemaker/cib.h"
 #include <string.h>
 
 #define WATCH_START_MS 3000  /* A new redis-watch needs this long to discover its peers. */
@@ -42,8 +43,8 @@ static int require_no_unclean_node(void)
     const char *node;
 
     if (cluster_status_query(deadline_in(PACEMAKER_MS), &monitor))
-        return cli_refuse(
-            "Pacemaker does not respond on this node. Use a node where it is running.");
+        return cli_refuse("Pacemaker cannot be queried, because %s. Use another node.",
+                          tool_failure());
     node = text_own(
         cluster_status_text(monitor, "/all/pacemaker-result/nodes/node[@unclean='true']/@name"));
     if (!node)
@@ -91,6 +92,8 @@ static int gather_settled(const char *resource, struct gathered *gathered)
             return cli_refuse("this node has no quorum. Start more nodes, or use another node.");
         if (gathered->cluster && facts->report.state != REPORT_ELECTING)
             return CLI_DONE;
+        if (!gathered->cluster && deadline_passed(deadline))
+            return cli_refuse("%s.", facts_pacemaker_problem(facts));
         if (!deadline_sleep(deadline, POLL_MS))
             return cli_refuse("the cluster is not waiting for a decision about data. See redis-ha "
                               "status for why there is no primary.");

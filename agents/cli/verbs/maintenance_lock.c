@@ -9,6 +9,7 @@
 #include "cli/facts/facts.h"
 #include "cli/render/render.h"
 #include "config.h"
+#include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -41,9 +42,15 @@ static void on_interrupt(int signal)
 int run_pacemaker_tool(const char *const *argv)
 {
     cleanup_run struct run_result result = {0};
-    int rc = run_program(argv, deadline_in(PACEMAKER_MS), &result);
+    int rc = run_tool_program(&(struct run_options){.deadline = deadline_in(PACEMAKER_MS)}, argv,
+                              &result);
 
     return rc ? rc : result.exit_code;
+}
+
+const char *unless_tool_failed(const char *conclusion)
+{
+    return *tool_failure() ? text_format("%s", tool_failure()) : conclusion;
 }
 
 /* Runs `cibadmin ACTION OPTION VALUE`, with `xml` as input unless that is NULL. */
@@ -239,10 +246,11 @@ int lock_acquire(struct maintenance_lock *lock, const struct facts *facts)
     memcpy(lock->report.node, facts->here, sizeof(lock->report.node));
     memcpy(lock->clone, facts->clone, sizeof(lock->clone));
     rc = create_constraint(lock);
+    if (rc == CIBADMIN_EXISTS)
+        return cli_refuse(ALREADY_LOCKED);
     if (rc)
-        return cli_refuse("%s", rc == CIBADMIN_EXISTS
-                                    ? ALREADY_LOCKED
-                                    : "the maintenance lock could not be created in the CIB.");
+        return cli_refuse("the maintenance lock could not be created in the CIB: %s.",
+                          *tool_failure() ? tool_failure() : strerror(-rc));
     return CLI_DONE;
 }
 
@@ -266,6 +274,8 @@ int lock_begin(struct maintenance_lock *lock, const char *resource)
                           "Redis failed to start here, fix the cause and run:\n"
                           "%s resource cleanup %s",
                           for_default_tool("pcs", "crm"), shell_quoted(gathered.facts[0]->clone));
+    if (!gathered.cluster)
+        return cli_refuse("%s.", facts_pacemaker_problem(gathered.facts[0]));
     if (!gathered.facts[0]->managed)
         return cli_refuse("Redis is currently not managed by Pacemaker. See redis-ha status.");
     rc = lock_acquire(lock, gathered.facts[0]);
@@ -276,7 +286,8 @@ int lock_begin(struct maintenance_lock *lock, const char *resource)
 
 void lock_release(struct maintenance_lock *lock)
 {
-    if (lock->renewed_ms)
-        (void)run_cibadmin("--delete", "--xpath", constraint_xpath(lock, ""), NULL);
+    if (lock->renewed_ms && run_cibadmin("--delete", "--xpath", constraint_xpath(lock, ""), NULL))
+        fprintf(stderr, "Warning: the maintenance lock stays until it expires in a minute: %s.\n",
+                tool_failure());
     lock->renewed_ms = 0;
 }

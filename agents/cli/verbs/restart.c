@@ -11,6 +11,7 @@
 
 #include "cli/render/render.h"
 #include "config.h"
+#include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
 #include <string.h>
 
@@ -306,7 +307,10 @@ static bool verify_stopped(struct restart *run, const char *name)
 
     gather(run->lock.report.resource, GATHER_WATCH_MS, PACEMAKER_MS, &gathered);
     node = facts_find(gathered.facts[0], name);
-    is_known = gathered.cluster && node && node->online;
+    if (!gathered.cluster)
+        return fail(run, text_format("it is not known whether Redis on %s has stopped: %s.", name,
+                                     facts_pacemaker_problem(gathered.facts[0])));
+    is_known = node && node->online;
     if (!is_known || node->runs)
         return fail(run,
                     text_format("Pacemaker does not confirm that Redis on %s has stopped.", name));
@@ -353,7 +357,8 @@ static bool stop_server(struct restart *run, const char *name)
     run->changed = true;
     run->unfinished = name;
     if (!lock_stop_servers(&run->lock, LOCK_BAN_NODE, name))
-        return fail(run, text_format("Pacemaker did not stop Redis on %s.", name));
+        return fail(run, text_format("%s.", unless_tool_failed(text_format(
+                                                "Pacemaker did not stop Redis on %s", name))));
     if (!verify_stopped(run, name))
         return false;
     print_step(name, "stopped", begun_ms);
@@ -379,10 +384,9 @@ static bool start_server(struct restart *run, const char *name)
     int64_t begun_ms = clock_ms();
 
     if (!lock_ban(&run->lock, LOCK_BAN_NODE, NULL))
-        return fail(run,
-                    text_format("Pacemaker did not accept the change that lets Redis on %s start. "
-                                "The constraint expires within a minute.",
-                                name));
+        return fail(run, text_format("the change that lets Redis on %s start was not made: %s. "
+                                     "The constraint expires within a minute.",
+                                     name, tool_failure()));
     if (!lock_wait_replicating(&run->lock, name))
         return fail_not_replicating(run, name, "is not replicating after its restart");
     if (str_eq(run->lock.report.primary, name))

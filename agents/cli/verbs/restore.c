@@ -16,6 +16,7 @@
 #include "cli/support/startable.h"
 #include "cli/verbs/dump_cluster.h"
 #include "cli/verbs/write_pause.h"
+#include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -96,7 +97,9 @@ static const char *find_local_obstacle(const struct restore *run)
         return "it is in standby";
     if (ban)
         return text_format("constraint %s forbids it", ban);
-    (void)simulate_find_constraints(&goal, deadline_in(SCHEDULER_MS), &will_start, &constraints);
+    if (simulate_find_constraints(&goal, deadline_in(SCHEDULER_MS), &will_start, &constraints))
+        fprintf(stderr, "Warning: it is not known whether constraints let %s be promoted. %s\n",
+                facts->here, tool_failure());
     for (size_t i = 0; i < constraints.count; i++) {
         /* lock_acquire() deals with the constraint of another restore or restart. */
         if (!str_eq(constraints.item[i], text_format("%s-restart", facts->resource)))
@@ -150,7 +153,7 @@ static int check_cluster(struct restore *run)
     const char *obstacle;
 
     if (!run->gathered.cluster)
-        return refuse_unchanged("Pacemaker does not respond on this node");
+        return refuse_unchanged("%s", facts_pacemaker_problem(facts));
     if (!facts->quorate)
         return refuse_unchanged("this node has no quorum");
     if (!facts->managed)
@@ -191,7 +194,7 @@ static const char *enable_resource(const struct restore *run)
 
     if (run_pacemaker_tool(
             (const char *const[]){"cibadmin", "--delete-all", "--force", "--xpath", path, NULL}))
-        return text_format("%s cannot be enabled", run->facts->clone);
+        return text_format("%s cannot be enabled: %s", run->facts->clone, tool_failure());
     return NULL;
 }
 
@@ -200,7 +203,8 @@ static void disable_resource(const struct restore *run)
     if (run_pacemaker_tool((const char *const[]){"crm_resource", "--resource", run->facts->clone,
                                                  "--meta", "--set-parameter", "target-role",
                                                  "--parameter-value", "Stopped", NULL}))
-        fprintf(stderr, "Warning: %s could not be disabled again.\n", run->facts->clone);
+        fprintf(stderr, "Warning: %s could not be disabled again: %s.\n", run->facts->clone,
+                tool_failure());
 }
 
 /* ---- Step 1: the file and the confirmation ---- */

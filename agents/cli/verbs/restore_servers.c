@@ -80,7 +80,8 @@ const char *restore_stop_servers(struct restore *run)
     run->lock.bans_promotion_only = false;
     if (lock_stop_servers(&run->lock, LOCK_BAN_ALL_EXCEPT, NULL))
         return NULL;
-    return lock_keep_alive(&run->lock) ? "Pacemaker did not stop all servers" : DUMP_INTERRUPTED;
+    return lock_keep_alive(&run->lock) ? unless_tool_failed("Pacemaker did not stop all servers")
+                                       : DUMP_INTERRUPTED;
 }
 
 /* ---- The local server ---- */
@@ -141,7 +142,7 @@ static const char *load_local(struct start *start, const struct dataset *dataset
     (void)run_pacemaker_tool(
         (const char *const[]){"crm_resource", "--cleanup", "--resource", lock->clone, NULL});
     if (!lock_ban(lock, LOCK_BAN_ALL_EXCEPT, start->here))
-        return "the constraint cannot be updated in the CIB";
+        return text_format("the constraint cannot be updated in the CIB: %s", tool_failure());
     for (;;) {
         const char *problem = poll_local(start);
 
@@ -230,7 +231,7 @@ static const char *start_replicas(struct start *start)
     run->lock.bans_promotion_only = true;
     return lock_ban(&run->lock, LOCK_BAN_ALL_EXCEPT, start->here)
                ? NULL
-               : "the constraint cannot be updated in the CIB";
+               : text_format("the constraint cannot be updated in the CIB: %s", tool_failure());
 }
 
 /* Returns the directory to which the node has moved its files for this restore, or NULL. */

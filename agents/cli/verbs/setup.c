@@ -40,8 +40,8 @@ static int read_nodes(struct nodes *nodes)
 {
     int rc = nodes_read(nodes);
 
-    if (!rc)
-        rc = cib_name_nodes(nodes, deadline_in(PACEMAKER_MS));
+    if (!rc && cib_name_nodes(nodes, deadline_in(PACEMAKER_MS)))
+        return cli_refuse("the names of the nodes cannot be determined: %s", tool_failure());
     if (rc)
         return cli_refuse("the nodes of the cluster cannot be determined: %s",
                           rc == -ENOTCONN ? "Corosync is not running on this node" : strerror(-rc));

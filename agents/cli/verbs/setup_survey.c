@@ -321,7 +321,7 @@ int setup_survey_cluster(struct plan *plan)
     int rc = cluster_status_query(deadline_in(PACEMAKER_MS), &cib);
 
     if (rc)
-        return cli_refuse("Pacemaker's configuration cannot be read: %s", strerror(-rc));
+        return cli_refuse("Pacemaker's configuration cannot be read: %s", tool_failure());
     plan->has.redis = find_resource(cib, "redis", "", &plan->redis);
     plan->has.haproxy = find_resource(cib, "haproxy", "", &plan->haproxy);
     if (!plan->has.redis && cluster_status_has(cib, PACEMAKER_HEARTBEAT))
