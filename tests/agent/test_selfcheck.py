@@ -50,7 +50,7 @@ def test_replication_password_that_redis_conf_rejects(node, obstacle):
 
 
 def test_planned_password_change_is_no_obstacle(node, directory, obstacle):
-    """This follows steps 2 and 3 of docs/how-to/passwords.md."""
+    """The running server has both passwords, and its files have the old one and then the new one."""
     one = node(*PASSWORD, auth_file=write_auth_file(directory, "old-secret"))
     one.must("start")
     one.call("ACL", "SETUSER", "default", ">new-secret", password="old-secret")

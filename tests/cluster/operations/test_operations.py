@@ -14,7 +14,7 @@ import time
 import pytest
 
 from cluster.helpers.example import WATCH_LOG
-from cluster.helpers.passwords import NEW_PASSWORD, NODES, add_new_password, run_guide_step
+from cluster.helpers.passwords import NEW_PASSWORD, NODES, add_new_password, remove_old_password
 
 
 def test_down_after_is_reloaded_without_a_restart(cluster):
@@ -92,7 +92,7 @@ def test_password_rotation_loses_no_write_and_survives_restarts(cluster, observe
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
 
     cluster.example.change_password(NEW_PASSWORD)
-    assert run_guide_step(cluster, ["n1"], "6. Remove the old password").split() == ["OK"] * 3
+    remove_old_password(cluster)
     assert cluster.wait_healthy() == primary
     servers = {(node, program): pids for (node, program), pids in before.items() if program != "haproxy"}
     assert servers.items() <= cluster.server_processes().items(), "a server was restarted"

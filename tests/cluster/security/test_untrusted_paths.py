@@ -6,9 +6,11 @@ import re
 
 import pytest
 
+from cluster.helpers.passwords import run_guide_step
 from cluster.helpers.setup_cluster import CONF, tutorial_cluster
 from cluster.helpers.setup_steps import SETUP_DIR
 from documents import commands
+from lab import LabError
 
 ROOT_ONLY_DIR = "/etc/only-for-root"
 SECRET = f"{ROOT_ONLY_DIR}/secret"
@@ -17,7 +19,6 @@ STATE = f"find {ROOT_ONLY_DIR} -type f -printf '%p %u %g %m %s %A@ %C@\\n'"
 
 DOCUMENTED = [
     ("docs/how-to/nodes.md", "Add a node"),
-    ("docs/how-to/passwords.md", "3. Update the files"),
     ("docs/how-to/tls.md", "3. Update the configuration files"),
     ("docs/how-to/migrate-from-heartbeat.md", "Prepare servers that were restarted"),
 ]
@@ -86,6 +87,14 @@ def test_documented_edits_of_redis_conf_follow_no_link(tutorial, document, headi
     for command in edits:
         link_as_redis(tutorial, CONF, SECRET)
         tutorial.shell("n1", f"config={CONF}; {command}", check=False)
+    assert_untouched(tutorial)
+
+
+def test_the_password_guide_follows_no_link(tutorial):
+    """All steps of that guide edit redis.conf with the same function."""
+    link_as_redis(tutorial, CONF, SECRET)
+    with pytest.raises(LabError, match="Permission denied"):
+        run_guide_step(tutorial, ["n1"], "6. Remove the old password", which=slice(1))
     assert_untouched(tutorial)
 
 

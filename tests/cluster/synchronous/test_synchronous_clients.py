@@ -8,7 +8,7 @@ import time
 
 import pytest
 
-from cluster.helpers.passwords import NEW_PASSWORD, add_new_password, run_guide_step
+from cluster.helpers.passwords import NEW_PASSWORD, add_new_password, remove_old_password
 from cluster.helpers.setup_cluster import cluster_from_setup
 from cluster.helpers.synchronous_kit import crash_with_lagging_replicas, gates, turn_on
 from cluster.helpers.tls import CREATE, RENEW, TLS_DIR, convert_to_tls, workers
@@ -84,7 +84,7 @@ def test_the_gates_use_a_changed_password(synchronous):
     add_new_password(synchronous)
     synchronous.example.password = NEW_PASSWORD
     synchronous.example.password_file.write_text(f"{NEW_PASSWORD}\n")
-    assert run_guide_step(synchronous, ["n1"], "6. Remove the old password").split() == ["OK"] * 3
+    remove_old_password(synchronous)
     for name in synchronous.names:  # The gates must authenticate again.
         synchronous.redis(name, "CLIENT", "KILL", "TYPE", "normal")
     synchronous.wait_healthy()
