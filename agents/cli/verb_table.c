@@ -133,18 +133,25 @@ const struct verb verb_table[] = {
         .name = "sync",
         .run = cli_sync,
         .needs_local_watch = true,
-        .summary = "Copy the primary's run-time users and settings to the replicas",
+        .summary = "Copy run-time users and settings from one server to the others",
         .description =
             "Redis does not replicate `ACL SETUSER` or `CONFIG SET`. This command gives every "
-            "replica the users and settings that the primary has now, and deletes users that the "
-            "primary does not have. It lists each change, without passwords, and reads the result "
-            "back. Settings that belong to one node, such as addresses and paths, are skipped. "
-            "Requires root.\n"
+            "server the users and settings that the primary has now. It lists each change, without "
+            "passwords, and reads the result back. Settings that belong to one node, such as "
+            "addresses and paths, are skipped. Requires root.\n"
+            "It asks before it deletes a user, changes the passwords of one, takes a permission "
+            "away, or overwrites a setting that may be needed. Without a terminal it then changes "
+            "nothing, unless `--yes` is given.\n"
             "It changes neither redis.conf nor the ACL file, so a server that restarts returns to "
             "what its files say. Modules, versions and settings that need a restart are only "
             "reported.",
-        .options = {{.name = "dry-run", .help = "Only list the differences."}, RESOURCE_OPTION},
-        .exit_codes = {"The replicas match the primary, or this was a dry run.",
+        .options = {{.name = "from",
+                     .value = "NODE",
+                     .help = "Copy from NODE to all other servers, including the primary."},
+                    {.name = "yes", .help = "Delete and overwrite without asking."},
+                    {.name = "dry-run", .help = "Only list the differences."},
+                    RESOURCE_OPTION},
+        .exit_codes = {"All servers match, or this was a dry run.",
                        "Nothing was changed, and differences may remain.",
                        "Some differences were removed, but others remain."},
         .example = "redis-ha sync --dry-run",

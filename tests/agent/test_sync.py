@@ -2,6 +2,8 @@
 """Tests `redis-ha sync` against two real servers. A stub provides the report of redis-watch."""
 
 import hashlib
+import os
+import pty
 import subprocess
 
 import pytest
@@ -20,12 +22,17 @@ SECRET = "c0rrect-h0rse"
 
 @pytest.fixture
 def sync():
-    """sync(PRIMARY, REPLICA) returns the exit code and the output of the command."""
-    def run(primary, replica):
+    """sync(PRIMARY, REPLICA, OPTION...) returns the exit code and the output. With `typed`, there is a terminal."""
+    def run(primary, replica, *options, typed=None):
         instance = primary.agent.instance
+        keyboard, terminal = pty.openpty()
+        os.write(keyboard, f"{typed}\n".encode())
         with stub_watch(primary, lambda: REPORT.format(instance, primary.port, replica.port)):
-            result = subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", "sync", "--resource", instance], text=True,
+            result = subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", "sync", "--resource", instance, *options],
+                                    stdin=subprocess.DEVNULL if typed is None else terminal, text=True,
                                     stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, check=False)
+        os.close(keyboard)
+        os.close(terminal)
         print(result.stdout)
         assert SECRET not in result.stdout and hashlib.sha256(SECRET.encode()).hexdigest() not in result.stdout
         return result.returncode, result.stdout
@@ -45,11 +52,65 @@ def test_users_and_settings_are_copied(redis, sync):
     primary.call("CONFIG", "SET", "save", "900 1", "notify-keyspace-events", "Ex", "client-output-buffer-limit",
                  "pubsub 1mb 1mb 9")
     replica.call("ACL", "SETUSER", "app", "on", ">old", "~*", "+@all", "(~y +get)")
-    code, output = sync(primary, replica)
+    code, output = sync(primary, replica, "--yes")
     assert code == 0 and "maxmemory is 52428800 instead of 0: copied" in output
     assert replica.call("ACL", "DRYRUN", "app", "SET", "z", "1") == "OK"
     assert "no differences found" in sync(primary, replica)[1]
     assert replica.call("ACL", "LIST") == primary.call("ACL", "LIST")
+
+
+APP = f"ACL SETUSER app on >{SECRET} ~* +get"
+
+
+@pytest.mark.parametrize("on_primary, on_replica", [
+    ("PING", APP),
+    ("PING", "ACL SETUSER disabled off >x"),
+    (APP, f"{APP} >second"),
+    (f"{APP} >retired", APP),
+    (APP, f"{APP} +set"),
+    (APP, f"{APP} off"),
+    ("CONFIG SET maxmemory 1gb", "CONFIG SET maxmemory 2gb"),
+    ("PING", "CONFIG SET notify-keyspace-events Ex"),
+], ids=["user", "disabled user", "password", "retired password", "permission", "revoked user", "limit", "setting"])
+def test_nothing_is_changed_without_confirmation(redis, sync, on_primary, on_replica):
+    primary, replica = promoted(redis, "hz 20"), promoted(redis)
+    primary.call(*on_primary.split())
+    replica.call(*on_replica.split())
+    before = replica.call("ACL", "LIST"), replica.call("CONFIG", "GET", "*")
+    code, output = sync(primary, replica)
+    assert code == 1 and "would be" in output and "--yes" in output
+    assert sync(primary, replica, typed="y")[0] == 1
+    assert (replica.call("ACL", "LIST"), replica.call("CONFIG", "GET", "*")) == before
+    assert sync(primary, replica, typed="sync")[0] == 0
+    assert "no differences found" in sync(primary, replica)[1]
+
+
+def test_what_only_adds_needs_no_confirmation(redis, sync):
+    primary, replica = promoted(redis), promoted(redis, "maxmemory 50mb")
+    primary.call(*APP.split(), "+set")
+    primary.call("ACL", "SETUSER", "new", "on", ">x")
+    replica.call(*APP.split())
+    assert sync(primary, replica)[0] == 0
+
+
+def test_a_replica_is_the_source(redis, sync):
+    primary, replica = promoted(redis), promoted(redis, "hz 20")
+    replica.call(*APP.split())
+    assert sync(primary, replica, "--from", "n9")[0] == 1
+    code, output = sync(primary, replica, "--from", "n2")
+    assert code == 0 and "n1: user app is missing: copied" in output
+    assert primary.call("ACL", "DRYRUN", "app", "GET", "a") == "OK"
+
+    primary.call("ACL", "SETUSER", "other", "on", ">x")
+    code, output = sync(primary, replica, "--from", "n2")
+    assert code == 1 and "n1: user other is not on n2: would be deleted" in output
+
+
+def test_the_primary_gets_no_limit_below_its_dataset(redis, sync):
+    primary, replica = promoted(redis), promoted(redis, "maxmemory 4mb", "maxmemory-policy allkeys-lru")
+    primary.call("SETRANGE", "large", "8000000", "x")
+    code, output = sync(primary, replica, "--from", "n2", "--yes")
+    assert code == 1 and "would evict" in output and primary.call("EXISTS", "large") == 1
 
 
 def test_what_needs_a_restart_is_reported(redis, sync):

@@ -90,7 +90,6 @@ static void settings_are_harmful_if_the_replica_offers_less(void **state)
     } cases[] = {
         {"maxmemory=5", "maxmemory=9", "maxmemory is 5 instead of 9", ""},
         {"maxmemory=5", "maxmemory=0", "maxmemory is 5 instead of 0", ""},
-        {"maxmemory=0", "maxmemory=5", "", "maxmemory is 0 instead of 5"},
         {"databases=4", "databases=16", "databases is 4 instead of 16", ""},
         {"appendonly=no", "appendonly=yes", "appendonly is no instead of yes", ""},
         {"maxmemory=5 maxmemory-policy=allkeys-lru", "maxmemory-policy=noeviction",
@@ -110,6 +109,37 @@ static void settings_are_harmful_if_the_replica_offers_less(void **state)
         assert_string_equal(result.groups[REPORT_GROUP_SETTINGS].text, cases[i].harmful);
         assert_string_equal(result.groups[REPORT_GROUP_HARMLESS].text, cases[i].harmless);
         assert_int_equal(result.unknown, REPORT_UNKNOWN_USERS);
+    }
+}
+
+static void what_the_primary_lacks_is_a_surplus(void **state)
+{
+    static const struct {
+        const char *replica, *primary;
+        enum report_group group;
+    } cases[] = {
+        {"app on #a +get", NULL, REPORT_GROUP_SURPLUS},
+        {"app on #a #b +get", "app on #a +get", REPORT_GROUP_SURPLUS},
+        {"app on #a +get +set", "app on #a +get", REPORT_GROUP_SURPLUS},
+        {"app on #a +get", "app off #a +get", REPORT_GROUP_SURPLUS},
+        {"app off #a +get", NULL, REPORT_GROUP_HARMLESS},
+        {"app on #a +get", "app on #b +get", REPORT_GROUP_USERS},
+    };
+    struct report_comparison result = compare_settings("maxmemory=0", "maxmemory=5");
+
+    assert_string_equal(result.groups[REPORT_GROUP_SURPLUS].text, "maxmemory is 0 instead of 5");
+    assert_int_equal(result.groups[REPORT_GROUP_SETTINGS].count, 0);
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_running_config struct running_config replica = {0}, primary = {0};
+        cleanup_differences struct differences list = {0};
+
+        strlist_add(&replica.users, xstrdup(cases[i].replica));
+        if (cases[i].primary)
+            strlist_add(&primary.users, xstrdup(cases[i].primary));
+        differences_find(&replica, &primary, NULL, &list);
+        differences_summarize(&list, &result);
+        for (enum report_group group = 0; group < REPORT_GROUPS; group++)
+            assert_int_equal(result.groups[group].count, group == cases[i].group);
     }
 }
 
@@ -144,6 +174,7 @@ int main(void)
         cmocka_unit_test(users_are_compared_by_what_they_allow),
         cmocka_unit_test(command_rules_that_a_version_rewrites_are_not_harmful),
         cmocka_unit_test(settings_are_harmful_if_the_replica_offers_less),
+        cmocka_unit_test(what_the_primary_lacks_is_a_surplus),
         cmocka_unit_test(thousands_of_users_fit_in_the_report),
     };
 

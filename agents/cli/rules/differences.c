@@ -23,6 +23,7 @@ void rule_differences(const struct facts *facts, const struct facts_node *node,
     report_group(node, REPORT_GROUP_MODULES, FINDING_REPLICA_MODULE_MISSING, findings);
     report_group(node, REPORT_GROUP_USERS, FINDING_REPLICA_USERS_DIFFER, findings);
     report_group(node, REPORT_GROUP_SETTINGS, FINDING_REPLICA_SETTINGS_DIFFER, findings);
+    report_group(node, REPORT_GROUP_SURPLUS, FINDING_PRIMARY_LACKS_CONFIG, findings);
 }
 
 /* Returns the parts that were not compared. A replica that has just connected gets some time. */

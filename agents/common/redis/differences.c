@@ -158,6 +158,13 @@ static char *name_of(const char *item, const char *separator)
     return xasprintf("%.*s", (int)strcspn(item, separator), item);
 }
 
+static char *describe_extra(const char *kind, const char *name,
+                            const struct running_config *primary)
+{
+    return xasprintf("%s %s is not on %s", kind, name,
+                     primary->label ? primary->label : "the primary");
+}
+
 static void compare_modules(const struct running_config *replica,
                             const struct running_config *primary, struct differences *list)
 {
@@ -176,8 +183,7 @@ static void compare_modules(const struct running_config *replica,
         cleanup_free char *name = name_of(replica->modules.item[i], "=");
 
         if (!strlist_lookup(&primary->modules, name))
-            add(list, DIFFERENCE_MODULE, false, name,
-                xasprintf("module %s is not on the primary", name));
+            add(list, DIFFERENCE_MODULE, false, name, describe_extra("module", name, primary));
     }
 }
 
@@ -208,15 +214,19 @@ static void compare_users(const struct running_config *replica,
 
         if (actual && wanted)
             phrase = user_rules_compare(actual, wanted, prints_same_rules, &is_harmful);
-        if (phrase)
-            add(list, DIFFERENCE_USER, is_harmful, name, xasprintf("user %s %s", name, phrase));
+        if (!phrase)
+            continue;
+        add(list, DIFFERENCE_USER, is_harmful, name, xasprintf("user %s %s", name, phrase));
+        if (actual && wanted)
+            (void)user_rules_compare(wanted, actual, prints_same_rules, &list->last->is_surplus);
     }
     for (size_t i = 0; i < replica->users.count; i++) {
         cleanup_free char *name = name_of(replica->users.item[i], " ");
 
-        if (!running_config_user(primary, name))
-            add(list, DIFFERENCE_USER, false, name,
-                xasprintf("user %s is not on the primary", name));
+        if (running_config_user(primary, name))
+            continue;
+        add(list, DIFFERENCE_USER, false, name, describe_extra("user", name, primary));
+        list->last->is_surplus = !str_starts(replica->users.item[i] + strlen(name), " off");
     }
 }
 
@@ -246,6 +256,7 @@ static void compare_settings(const struct running_config *replica,
             continue;
         add(list, DIFFERENCE_SETTING, setting_is_harmful(name, replica, primary), name,
             describe_setting(name, actual, wanted));
+        list->last->is_surplus = setting_is_harmful(name, primary, replica);
     }
 }
 
@@ -287,7 +298,7 @@ void differences_clear(struct differences *list)
 static enum report_group group_of(const struct difference *difference)
 {
     if (!difference->is_harmful)
-        return REPORT_GROUP_HARMLESS;
+        return difference->is_surplus ? REPORT_GROUP_SURPLUS : REPORT_GROUP_HARMLESS;
     if (difference->subject == DIFFERENCE_MODULE)
         return REPORT_GROUP_MODULES;
     return difference->subject == DIFFERENCE_USER ? REPORT_GROUP_USERS : REPORT_GROUP_SETTINGS;

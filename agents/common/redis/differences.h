@@ -11,7 +11,8 @@
 #include "lib/redis/client.h"
 
 struct running_config {
-    unsigned unknown; /* The bits of enum report_unknown for the parts that could not be read. */
+    unsigned unknown;  /* The bits of enum report_unknown for the parts that could not be read. */
+    const char *label; /* What texts call this server when it is the reference, or NULL. */
     bool has_refused_login;
     char version[64];
     int64_t memory_used;     /* The bytes that count towards maxmemory. */
@@ -43,6 +44,7 @@ enum difference_subject {
 struct difference {
     enum difference_subject subject;
     bool is_harmful; /* Promoting the replica would lose data or lock clients out. */
+    bool is_surplus; /* The primary lacks a user, password, permission or limit of the replica. */
     char *name;      /* The module, user or setting. */
     char *text;      /* A printable clause about the replica, such as "user app is missing". */
     struct difference *next;
@@ -82,6 +84,8 @@ bool running_config_prints_same_rules(const struct running_config *a,
  */
 const char *user_rules_compare(const char *replica, const char *primary, bool prints_same_rules,
                                bool *is_harmful);
+/* Returns true if both definitions have the same passwords, and are both enabled or disabled. */
+bool user_rules_have_same_login(const char *a, const char *b);
 
 /* ---- setting_rules.c ---- */
 

@@ -55,12 +55,16 @@ enum report_unknown {
     REPORT_UNKNOWN_ALL = 7,
 };
 
-/* The differences in all groups but the last would lose data or lock clients out. */
+/*
+ * With a difference in a group before REPORT_GROUP_HARMLESS, promoting the replica would lose data
+ * or lock clients out. The numbers are part of the report's format.
+ */
 enum report_group {
     REPORT_GROUP_MODULES,
     REPORT_GROUP_USERS,
     REPORT_GROUP_SETTINGS,
     REPORT_GROUP_HARMLESS,
+    REPORT_GROUP_SURPLUS, /* It is the primary that lacks something, as after such a promotion. */
     REPORT_GROUPS
 };
 

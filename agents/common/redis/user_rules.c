@@ -239,3 +239,13 @@ const char *user_rules_compare(const char *replica, const char *primary, bool pr
         return "has additional permissions";
     return is_comparable ? NULL : "has command rules that cannot be compared across versions";
 }
+
+bool user_rules_have_same_login(const char *a, const char *b)
+{
+    cleanup_user struct user first = {0}, second = {0};
+
+    user_parse(a, &first);
+    user_parse(b, &second);
+    return first.is_enabled == second.is_enabled && includes(&first.passwords, &second.passwords) &&
+           includes(&second.passwords, &first.passwords);
+}

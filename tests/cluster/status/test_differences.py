@@ -7,6 +7,7 @@ import pytest
 
 from cluster.helpers.findings import finding_ids, remedy_commands, wait_degraded, wait_finding
 from cluster.helpers.setup_cluster import tutorial_cluster
+from cluster.helpers.terminal import Terminal
 from documents import commands
 
 SECRET = "c0rrect-h0rse"
@@ -27,7 +28,13 @@ def tutorial(_tutorial):
 
 
 def run_documented(cluster, heading):
-    return "".join(cluster.shell("n2", command).stdout for command in commands("docs/how-to/sync.md", heading))
+    """Runs the command on a terminal, and confirms if it asks."""
+    (command,) = commands("docs/how-to/sync.md", heading)
+    with Terminal(cluster.node("n2"), command) as terminal:
+        if terminal.expect('Type "sync" to continue: '):
+            terminal.type("sync")
+        assert terminal.wait() == 0, terminal.text
+    return terminal.text
 
 
 def test_a_user_that_only_the_primary_has_is_reported_and_copied(tutorial):
@@ -55,6 +62,24 @@ def test_a_user_that_only_the_primary_has_is_reported_and_copied(tutorial):
         tutorial.redis(name, "ACL", "DELUSER", "vault")
 
 
+def test_a_user_that_a_failover_has_left_behind_is_reported_and_kept(tutorial):
+    tutorial.make_primary("n3")
+    tutorial.redis("n3", "ACL", "SETUSER", "app", "on", f">{SECRET}", "~*", "+@all")
+    wait_degraded(tutorial, "replica-users-differ", "n1")
+    tutorial.shell("n1", "crm_resource --ban --promoted --resource redis-clone --node n3")
+    tutorial.wait(lambda: tutorial.wait_healthy() != "n3", 60, "another server is the primary")
+    tutorial.shell("n1", "crm_resource --clear --resource redis-clone")
+
+    finding = wait_degraded(tutorial, "primary-lacks-config", "n3")
+    assert "user app" in finding["text"] and remedy_commands(finding) == ["redis-ha sync --from n3"]
+    assert tutorial.shell("n1", "redis-ha sync", check=False).returncode == 1
+    assert "Type" not in run_documented(tutorial, "Copy from a replica")
+    assert tutorial.status()["state"] == "ok"
+    assert tutorial.redis(None, "--no-auth-warning", "--user", "app", "--pass", SECRET, "PING") == "PONG"
+    for name in tutorial.names:
+        tutorial.redis(name, "ACL", "DELUSER", "app")
+
+
 def test_a_lower_maxmemory_bars_a_switchover(tutorial):
     """A replica with a lower maxmemory is avoided, and is a target only with --force."""
     tutorial.redis("n2", "CONFIG", "SET", "maxmemory", "500mb")
@@ -62,9 +87,11 @@ def test_a_lower_maxmemory_bars_a_switchover(tutorial):
     assert tutorial.shell("n1", "redis-ha switchover n2", check=False).returncode == 1
     assert "target: n3" in tutorial.shell("n1", "redis-ha switchover --dry-run").stdout
     assert "Warning: n2" in tutorial.shell("n1", "redis-ha switchover n2 --force").stdout
-    wait_finding(tutorial, "n1", "running-config-differs", "check", on="n3", deadline=30)
+    wait_degraded(tutorial, "primary-lacks-config", "n3")
+    assert tutorial.shell("n1", "redis-ha sync", check=False).returncode == 1
+    assert tutorial.info("n3")["maxmemory"] == "0"
+    tutorial.shell("n1", "redis-ha sync --yes")
     assert tutorial.status()["state"] == "ok"
-    tutorial.shell("n1", "redis-ha sync")
     assert tutorial.info("n3")["maxmemory"] == "524288000"
     assert "running-config-differs" not in finding_ids(tutorial, "n1", "check")
     tutorial.set_everywhere("maxmemory", "0")
