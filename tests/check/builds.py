@@ -89,18 +89,17 @@ def distcheck():
 
 
 def rpm():
-    """Builds both Fedora packages, including the SELinux module.
+    """Builds the Fedora package.
 
     The libraries are Debian's, so the dependencies, which have Fedora's names, are not checked.
     """
-    for program, package in (("rpmbuild", "rpm"), ("checkmodule", "checkpolicy"), ("semodule_package", "semodule-utils")):
-        tools.need(program, package)
+    tools.need("rpmbuild", "rpm")
     with copy() as top:
         packages = documents.inline_command(GUIDE, "rpmbuild -tb redis-ha-agents-*.tar.xz")
         found = shell(top, "gcc", "./autogen.sh", "./configure", documents.inline_command(GUIDE, "make dist"),
                       f"{packages} --nodeps --nocheck --define '_topdir {top}/rpmbuild'")
         built = {path.name.rsplit("-", 2)[0] for path in top.glob("rpmbuild/RPMS/*/*.rpm")}
-        return found or [f"rpmbuild: no package {name}" for name in {"redis-ha-agents", "redis-ha-agents-selinux"} - built]
+        return found or ([] if "redis-ha-agents" in built else ["rpmbuild: no package redis-ha-agents"])
 
 
 CHECKS = {
