@@ -37,6 +37,20 @@ def test_rules_and_dashboard_use_only_existing_metrics():
     assert len(json.loads(dashboard)["panels"]) == 11
 
 
+def test_dashboard_keeps_two_clusters_with_the_same_resource_name_apart(tmp_path):
+    """Each cluster has its own job. No query may return anything about the other cluster."""
+    dashboard = json.loads((MONITORING / "grafana.json").read_text())
+    queries = [target["expr"].replace("$job", "ours").replace("$resource", "redis").replace("$__range", "5m")
+               for panel in dashboard["panels"] for target in panel["targets"]]
+    others = [{"series": f'{name}{{job="theirs",resource="redis",node="n1"}}', "values": "1+0x5"}
+              for name in set(re.findall(r"\bredis_ha[_:]\w+", " ".join(queries)))]
+    expectations = [{"expr": query, "eval_time": "5m", "exp_samples": []} for query in queries]
+    (tmp_path / "test.yml").write_text(json.dumps({"tests": [{"interval": "1m", "input_series": others,
+                                                              "promql_expr_test": expectations}]}))
+    subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], check=True)
+    assert "job" in [variable["name"] for variable in dashboard["templating"]["list"]]
+
+
 @contextmanager
 def running(*argv):
     process = subprocess.Popen(argv, stderr=subprocess.DEVNULL)
