@@ -174,7 +174,7 @@ static void write_users(const struct sentinel_identity *self, FILE *out)
 {
     fprintf(out,
             "user default off\nuser " SENTINEL_USER " on >%s ~* &* +@all\nuser " SENTINEL_PEERS
-            " on &__sentinel__:hello +ping +publish +client|setname "
+            " on resetchannels &__sentinel__:hello +ping +publish +client|setname "
             "+sentinel|is-master-down-by-addr%s\n",
             self->secret, self->peer_keys);
     fprintf(out, "sentinel sentinel-user " SENTINEL_PEERS "\nsentinel sentinel-pass %s\n",

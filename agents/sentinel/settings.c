@@ -26,11 +26,20 @@
  * Clients may query and subscribe, but not change anything. That excludes is-master-down-by-addr,
  * which can request a vote.
  */
+#define CLIENT_ACL                                                                                 \
+    "ACL SETUSER default reset on &* +@connection +@pubsub -@dangerous -publish +info +role "
 #define DEFAULT_USER_ACL                                                                           \
-    "ACL SETUSER default reset on &* +@connection +@pubsub -@dangerous -publish +info +role "      \
+    CLIENT_ACL                                                                                     \
     "+sentinel -sentinel|config -sentinel|debug -sentinel|failover -sentinel|flushconfig "         \
     "-sentinel|is-master-down-by-addr -sentinel|monitor -sentinel|remove -sentinel|reset "         \
     "-sentinel|set -sentinel|simulate-failure"
+/* Redis 6.2 cannot deny a subcommand. Later versions have more queries than these. */
+#define DEFAULT_USER_ACL_6_2                                                                       \
+    CLIENT_ACL                                                                                     \
+    "+client|id +client|getname +client|setname +sentinel|ckquorum "                               \
+    "+sentinel|get-master-addr-by-name +sentinel|help +sentinel|info-cache +sentinel|master "      \
+    "+sentinel|masters +sentinel|myid +sentinel|pending-scripts +sentinel|replicas "               \
+    "+sentinel|sentinels +sentinel|slaves"
 
 /* Returns 0, or -errno with *problem set. */
 static int send_command(struct redis_client *client, const struct strlist *command, char **problem)
@@ -44,6 +53,16 @@ static int send_command(struct redis_client *client, const struct strlist *comma
     return rc;
 }
 
+static int set_user(struct redis_client *client, const char *acl, const char *password,
+                    char **problem)
+{
+    cleanup_secrets struct strlist command = {0};
+
+    strlist_split(acl, &command);
+    strlist_add(&command, password ? xasprintf(">%s", password) : xstrdup("nopass"));
+    return send_command(client, &command, problem);
+}
+
 /* Sets up the ACL user for clients. A user that sentinel_username names has all permissions. */
 static int configure_clients(const struct credentials *credentials, struct redis_client *client,
                              char **problem)
@@ -52,11 +71,12 @@ static int configure_clients(const struct credentials *credentials, struct redis
     const char *name = password ? credentials->sentinel_username : NULL;
     cleanup_free char *named_user_acl =
         name ? xasprintf("ACL SETUSER %s reset on +@all &*", name) : NULL;
-    cleanup_strlist struct strlist command = {0};
+    int rc = set_user(client, name ? named_user_acl : DEFAULT_USER_ACL, password, problem);
 
-    strlist_split(name ? named_user_acl : DEFAULT_USER_ACL, &command);
-    strlist_add(&command, password ? xasprintf(">%s", password) : xstrdup("nopass"));
-    return send_command(client, &command, problem);
+    if (rc != -EREMOTEIO || !strstr(redis_client_error_text(client), "'-sentinel|"))
+        return rc;
+    free(steal_pointer(problem));
+    return set_user(client, DEFAULT_USER_ACL_6_2, password, problem);
 }
 
 int sentinel_configure(const struct sentinel_server *server, const struct sentinel_redis *redis,
