@@ -39,6 +39,7 @@ lib_librha_a_SOURCES = \
 	lib/process/run.c lib/process/run.h \
 	lib/process/sockets.c lib/process/sockets.h \
 	lib/process/start.c \
+	lib/process/unprivileged.c lib/process/unprivileged.h \
 	lib/ocf/man.c \
 	lib/ocf/markdown.c \
 	lib/ocf/meta.c \
@@ -188,6 +189,8 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/common/redis/user_rules.c \
 	agents/common/redis/gate_control.c agents/common/redis/gate_control.h \
 	agents/common/redis/gate_status.c agents/common/redis/gate_status.h \
+	agents/common/redis/inspect.c agents/common/redis/inspect.h \
+	agents/common/redis/login.c agents/common/redis/login.h \
 	agents/common/redis/last_save.c agents/common/redis/last_save.h \
 	agents/common/redis/log_parser.c agents/common/redis/log_parser.h \
 	agents/common/redis/probe.c agents/common/redis/probe.h \
@@ -298,7 +301,8 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 ocf_PROGRAMS = agents/haproxy/haproxy agents/redis/redis agents/sentinel/sentinel agents/vrrp/vrrp
 sbin_PROGRAMS = agents/cli/redis-ha
 resident_PROGRAMS = agents/haproxy/haproxy-watch agents/watch/redis-watch agents/sentinel/sentinel-feed \
-	agents/vrrp/vrrp-watch agents/cli/redis-selfcheck agents/gate/redis-gate
+	agents/vrrp/vrrp-watch agents/cli/redis-selfcheck agents/gate/redis-gate \
+	agents/inspect/redis-inspect
 agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/help.c agents/cli/help.h \
 	agents/cli/verb_table.c agents/cli/verb_table.h \
@@ -341,6 +345,7 @@ agents_cli_redis_selfcheck_SOURCES = agents/cli/redis-selfcheck.c \
 	agents/cli/support/dump.c agents/cli/support/progress.c agents/cli/support/scratch.c \
 	agents/cli/support/startable.c agents/cli/support/watch.c
 agents_gate_redis_gate_SOURCES = agents/gate/main.c
+agents_inspect_redis_inspect_SOURCES = agents/inspect/main.c
 agents_haproxy_haproxy_SOURCES = agents/haproxy/agent/main.c
 agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch/main.c
 agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
@@ -437,6 +442,7 @@ unit_tests = \
 	tests/unit/test_run \
 	tests/unit/test_sockets \
 	tests/unit/test_transition \
+	tests/unit/test_unprivileged \
 	tests/unit/test_util \
 	tests/unit/test_watch_datagram \
 	tests/unit/test_vrrp \
@@ -451,8 +457,10 @@ unit_headers = tests/unit/agent_call.h tests/unit/finding_scenarios.h tests/unit
 fuzz_targets = tests/fuzz/fuzz_gate_relay tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_reply tests/fuzz/fuzz_haproxy_conf \
 	tests/fuzz/fuzz_log_parser tests/fuzz/fuzz_route tests/fuzz/fuzz_message tests/fuzz/fuzz_redis_reply \
 	tests/fuzz/fuzz_redis_conf tests/fuzz/fuzz_redis_info tests/fuzz/fuzz_selfcheck tests/fuzz/fuzz_sentinel_conf \
-	tests/fuzz/fuzz_sentinel_feed tests/fuzz/fuzz_heartbeat tests/fuzz/fuzz_gate_barrier
+	tests/fuzz/fuzz_sentinel_feed tests/fuzz/fuzz_heartbeat tests/fuzz/fuzz_gate_barrier \
+	tests/fuzz/fuzz_differences
 tests_fuzz_fuzz_data_files_SOURCES = tests/fuzz/fuzz_data_files.c tests/fuzz/replay.h
+tests_fuzz_fuzz_differences_SOURCES = tests/fuzz/fuzz_differences.c tests/fuzz/replay.h
 tests_fuzz_fuzz_gate_barrier_SOURCES = tests/fuzz/fuzz_gate_barrier.c tests/fuzz/replay.h
 tests_fuzz_fuzz_haproxy_reply_SOURCES = tests/fuzz/fuzz_haproxy_reply.c tests/fuzz/replay.h
 tests_fuzz_fuzz_haproxy_conf_SOURCES = tests/fuzz/fuzz_haproxy_conf.c tests/fuzz/replay.h

@@ -15,7 +15,6 @@
 #include <netinet/tcp.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/prctl.h>
 #include <sys/resource.h>
 
 #define FIRST_ADDRESS     5  /* The index in argv. */
@@ -168,9 +167,6 @@ static int drop_privileges(const struct privileges *user)
 {
     int rc = child_become_user(user);
 
-    /* Other processes of that user must not read the credentials from our memory. */
-    if (!rc && prctl(PR_SET_DUMPABLE, 0))
-        rc = -errno;
     if (rc)
         log_error("cannot switch to user %u: %s", user->uid, strerror(-rc));
     return rc;

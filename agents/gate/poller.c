@@ -8,12 +8,12 @@
 #include "gate/poller.h"
 
 #include "common/redis/gate_control.h"
+#include "common/redis/login.h"
 #include "gate/query.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <netinet/in.h>
 #include <string.h>
-#include <sys/mman.h>
 #include <sys/param.h>
 
 #define IDLE_US            200000
@@ -111,44 +111,18 @@ static const char *setting(const struct gate_poller *poller, const char *name)
     return strlist_lookup(&poller->settings, name);
 }
 
-/* Puts text into an in-memory file, and sets *path. Returns a descriptor, or -1 without text. */
-static int open_as_file(const char *text, char **path)
-{
-    int fd;
-
-    if (str_is_empty(text))
-        return -1;
-    fd = memfd_create("certificates", MFD_CLOEXEC);
-    (void)dprintf(fd, "%s", text); /* Any failure shows when the file is loaded. */
-    *path = xasprintf("/proc/self/fd/%d", fd);
-    return fd;
-}
-
 static void connect_to(struct server *server)
 {
     const struct gate_poller *poller = server->poller;
-    const char *identity = setting(poller, GATE_SETTING_IDENTITY);
-    cleanup_free char *ca_path = NULL, *identity_path = NULL;
-    int ca_fd = open_as_file(setting(poller, GATE_SETTING_AUTHORITIES), &ca_path);
-    int identity_fd = open_as_file(identity, &identity_path);
-    const struct redis_tls_files tls = {
-        .ca_file = ca_path,
-        .cert_file = identity_path,
-        .key_file = identity_path,
-        .key_password = (char *)setting(poller, GATE_SETTING_KEY_PASSWORD),
-    };
-    const struct redis_endpoint endpoint = {
-        .host = server->host,
-        .port = server->port,
-        .username = setting(poller, GATE_SETTING_USERNAME),
-        .password = setting(poller, GATE_SETTING_PASSWORD),
-        .tls = identity ? &tls : NULL,
-        .user = server == &poller->local ? &poller->owner : NULL,
-    };
+    cleanup_login struct login login = {0};
+    struct redis_endpoint endpoint;
 
+    login_open(&login, &poller->settings);
+    endpoint = login_endpoint(&login, server->host, server->port, false);
+    /* The connection keeps this pointer, so it cannot refer to the login. */
+    if (server == &poller->local)
+        endpoint.user = &poller->owner;
     query_connect(&server->query, &endpoint);
-    cleanup_closep(&ca_fd);
-    cleanup_closep(&identity_fd);
 }
 
 static void disconnect_from(struct server *server)
@@ -303,7 +277,7 @@ void gate_poller_configure(struct gate_poller *poller, struct strlist *settings)
     *settings = (struct strlist){0};
 
     apply_orders(poller);
-    poller->owner.uid = (uid_t)number_setting(poller, GATE_SETTING_OWNER);
+    poller->owner.uid = (uid_t)number_setting(poller, LOGIN_OWNER);
     set_address(&poller->local, setting(poller, GATE_SETTING_SERVER));
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
         cleanup_free char *name = xasprintf(GATE_SETTING_REPLICA "%zu", i);

@@ -42,6 +42,13 @@ void strlist_clear(struct strlist *list)
     *list = (struct strlist){0};
 }
 
+void strlist_wipe(struct strlist *list)
+{
+    for (size_t i = 0; i < list->count; i++)
+        secret_free(steal_pointer(&list->item[i]));
+    strlist_clear(list);
+}
+
 bool strlist_contains(const struct strlist *list, const char *string)
 {
     for (size_t i = 0; i < list->count; i++)

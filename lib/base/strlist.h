@@ -22,6 +22,9 @@ void strlist_append(struct strlist *list, const char *string, ...) __attribute__
 void strlist_add_pair(struct strlist *list, const char *first, const char *second);
 void strlist_clear(struct strlist *list);
 #define cleanup_strlist __attribute__((cleanup(strlist_clear)))
+/* Works like strlist_clear(), for strings that may contain a password. */
+void strlist_wipe(struct strlist *list);
+#define cleanup_secrets __attribute__((cleanup(strlist_wipe)))
 bool strlist_contains(const struct strlist *list, const char *string);
 
 /*

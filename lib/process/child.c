@@ -12,22 +12,48 @@
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-int child_pipe(int fds[2])
+void child_minimal_environment(struct strlist *environment)
+{
+    /* These decide the time stamps in a server's log, and the order of Redis's SORT. */
+    static const char *const kept[] = {"TZ=", "LANG=", "LC_ALL=", "LC_COLLATE="};
+
+    strlist_add(environment,
+                xstrdup("PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"));
+    for (char **variable = environ; variable && *variable; variable++) {
+        for (size_t i = 0; i < ARRAY_SIZE(kept); i++)
+            if (str_starts(*variable, kept[i]))
+                strlist_add(environment, xstrdup(*variable));
+    }
+}
+
+/*
+ * Opens the standard descriptors that are closed. Otherwise a new descriptor could get one of their
+ * numbers, and child_prepare() would overwrite it.
+ */
+static void fill_standard_descriptors(void)
 {
     int fd;
 
-    /*
-     * If standard descriptors are closed, fill them first. Otherwise the pipe could get one of
-     * their numbers, and child_prepare() would overwrite it.
-     */
     do
         fd = open("/dev/null", O_RDWR);
     while (fd >= 0 && fd <= STDERR_FILENO);
     cleanup_closep(&fd);
+}
+
+int child_pipe(int fds[2])
+{
+    fill_standard_descriptors();
     return pipe2(fds, O_CLOEXEC) ? -errno : 0;
+}
+
+int child_socket_pair(int fds[2])
+{
+    fill_standard_descriptors();
+    return socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, fds) ? -errno : 0;
 }
 
 void child_send_status(int fd, struct child_status status)
@@ -72,12 +98,14 @@ static int redirect_descriptors(int output)
     return close_range(STDERR_FILENO + 1, ~0U, CLOSE_RANGE_CLOEXEC) ? -errno : 0;
 }
 
-void child_prepare(int output, int status_fd)
+void child_prepare(int input, int output, int status_fd)
 {
     int rc = redirect_descriptors(output);
 
     if (rc)
         child_fail(status_fd, -rc);
+    if (input && dup2(input, STDIN_FILENO) < 0)
+        child_fail(status_fd, errno);
     reset_signals();
 }
 
@@ -104,7 +132,7 @@ int child_become_user(const struct privileges *user)
         return -errno;
     if (setresuid(user->uid, user->uid, user->uid))
         return -errno;
-    return 0;
+    return prctl(PR_SET_DUMPABLE, 0) ? -errno : 0;
 }
 
 int child_read_status(int fd, struct deadline deadline, struct child_status *status)

@@ -8,6 +8,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/privileges.h"
+#include "lib/base/strlist.h"
 #include <sys/types.h>
 
 /*
@@ -18,20 +19,30 @@ struct child_status {
     int error; /* The errno value of a failure before exec, or 0. */
 };
 
-/* Creates the status pipe, with close-on-exec set. Returns 0 or a negative errno value. */
+/*
+ * Fills an empty list with the environment for a child of another user, who can read it: a fixed
+ * PATH, and our time zone and locale.
+ */
+void child_minimal_environment(struct strlist *environment);
+
+/* These create descriptors with close-on-exec set. They return 0 or a negative errno value. */
 int child_pipe(int fds[2]);
+int child_socket_pair(int fds[2]);
 /* These functions send a status to the parent. child_fail() then exits. */
 void child_send_status(int fd, struct child_status status);
 _Noreturn void child_fail(int fd, int error);
 /*
- * Prepares the child for exec. It resets all signals, connects standard input to /dev/null and
- * standard output and error to `output`, and marks all other descriptors close-on-exec. On failure
- * it calls child_fail().
+ * Prepares the child for exec. It resets all signals, connects standard input to `input` (or to
+ * /dev/null if that is 0) and standard output and error to `output`, and marks all other
+ * descriptors close-on-exec. On failure it calls child_fail().
  */
-void child_prepare(int output, int status_fd);
+void child_prepare(int input, int output, int status_fd);
 /* Permanently drops all of the child's capabilities except those whose bit is set in `mask`. */
 void child_keep_capabilities(uint64_t mask);
-/* Permanently switches the child to `user`, with umask 077. Returns 0 or a negative errno value. */
+/*
+ * Permanently switches the child to `user`, with umask 077. Until the next exec, that user cannot
+ * read its memory, environment or descriptors. Returns 0 or a negative errno value.
+ */
 int child_become_user(const struct privileges *user);
 /*
  * Collects the child's messages until the pipe closes. Returns 0, -ETIMEDOUT, or another negative

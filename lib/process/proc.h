@@ -90,21 +90,22 @@ struct proc_spec {
      * umask 077, and can never gain privileges.
      */
     const char *user;
+    bool changes_user; /* The program starts as root, and switches to another user by itself. */
+    int input;         /* Descriptor for standard input, which is not closed, or 0 for /dev/null. */
     uint64_t capabilities; /* Bit mask of root's capabilities to keep, or 0 to keep all. */
     const char *dir;       /* Working directory, or NULL for "/". */
     const char *log_path;  /* File to append standard output and error to, or NULL for /dev/null. */
     uint64_t nofile;       /* RLIMIT_NOFILE, as far as permitted, or 0 to inherit it. */
     /*
-     * The complete environment. If NULL, ours is used without the variables of the cluster (OCF_*,
-     * HA_*, PCMK_*) and of systemd's service supervision.
+     * The complete environment. If NULL, a program of another user gets a minimal one. Any other
+     * gets ours, without the variables of the cluster (OCF_*, HA_*, PCMK_*) and of systemd.
      */
     const struct strlist *environment;
 };
 
 /*
  * Starts a daemon and returns once its exec has succeeded. The daemon has its own session and is
- * not a child of the caller. It inherits no descriptors, reads standard input from /dev/null, and
- * has default signal handling.
+ * not a child of the caller. It inherits no descriptors, and has default signal handling.
  *
  * Returns 0 on success, -EPERM if a caller other than root asks for another user, -ENOENT if the
  * program or user does not exist, -ESRCH if the program exited immediately (see its log), or

@@ -43,9 +43,7 @@ static _Noreturn void run_child(const struct run_options *options, const char *c
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* A change of user would reset this. */
     if (getppid() != parent)          /* The parent died before prctl(). */
         _exit(127);
-    child_prepare(output, status_fd);
-    if (options->input && dup2(options->input, STDIN_FILENO) < 0)
-        child_fail(status_fd, errno);
+    child_prepare(options->input, output, status_fd);
     execvpe(argv[0], (char *const *)argv,
             options->environment ? options->environment->item : environ);
     child_fail(status_fd, errno);
@@ -102,8 +100,8 @@ static int limit_output(int fd)
     return fcntl(fd, F_ADD_SEALS, F_SEAL_GROW) < 0 ? -errno : 0;
 }
 
-int run_program_as(const struct run_options *options, const char *const *argv,
-                   struct run_result *result)
+static int run(const struct run_options *options, const char *const *argv,
+               struct run_result *result)
 {
     cleanup_close int output = memfd_create("output", MFD_CLOEXEC | MFD_ALLOW_SEALING);
     pid_t parent = getpid(), pid;
@@ -131,6 +129,19 @@ int run_program_as(const struct run_options *options, const char *const *argv,
     }
     close(status_pipe[0]);
     return rc;
+}
+
+int run_program_as(const struct run_options *options, const char *const *argv,
+                   struct run_result *result)
+{
+    cleanup_strlist struct strlist minimal = {0};
+    struct run_options effective = *options;
+
+    if (options->user && !options->environment) {
+        child_minimal_environment(&minimal);
+        effective.environment = &minimal;
+    }
+    return run(&effective, argv, result);
 }
 
 int run_program(const char *const *argv, struct deadline deadline, struct run_result *result)

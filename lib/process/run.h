@@ -12,7 +12,8 @@
 #define RUN_OUTPUT_MAX (1024 * 1024)
 
 struct run_options {
-    const struct strlist *environment; /* NULL to inherit ours. */
+    /* If this is NULL, the program inherits ours, or gets a minimal one if `user` is set. */
+    const struct strlist *environment;
     struct deadline deadline;
     /* If set, this is called ten times a second. Returning false kills the program. */
     bool (*should_continue)(void *data);

@@ -26,7 +26,7 @@ struct launch {
 };
 
 /*
- * Returns true for variables that a server must not inherit: the agent's parameters (OCF_*), which
+ * Returns true for variables that a daemon must not inherit: the agent's parameters (OCF_*), which
  * may refer to secrets, the settings of the cluster daemons, and those of systemd's service
  * supervision. With the latter, a server with `supervised auto` would notify systemd on behalf of
  * Pacemaker.
@@ -41,6 +41,13 @@ static bool is_private_variable(const char *variable)
         if (str_starts(variable, prefixes[i]))
             return true;
     return false;
+}
+
+static void inherit_environment(struct strlist *environment)
+{
+    for (char **variable = environ; variable && *variable; variable++)
+        if (!is_private_variable(*variable))
+            strlist_add(environment, xstrdup(*variable));
 }
 
 /*
@@ -101,7 +108,7 @@ static _Noreturn void exec_daemon(const struct launch *launch, int status_fd)
         rc = -errno;
     if (rc)
         child_fail(status_fd, -rc);
-    child_prepare(launch->output, status_fd);
+    child_prepare(launch->spec->input, launch->output, status_fd);
     execve(argv[0], (char *const *)argv,
            launch->spec->environment ? launch->spec->environment->item : launch->environment.item);
     child_fail(status_fd, errno);
@@ -172,9 +179,10 @@ int proc_start(const struct proc_spec *spec, struct proc_id *id)
                          O_WRONLY | O_CLOEXEC | O_NOCTTY | O_APPEND | O_CREAT | O_NOFOLLOW, 0600);
     if (launch.output < 0)
         return -errno;
-    for (char **variable = environ; variable && *variable; variable++)
-        if (!is_private_variable(*variable))
-            strlist_add(&launch.environment, xstrdup(*variable));
+    if (spec->user || spec->changes_user)
+        child_minimal_environment(&launch.environment);
+    else
+        inherit_environment(&launch.environment);
     rc = spawn(&launch, id);
     strlist_clear(&launch.environment);
     close(launch.output);

@@ -100,5 +100,9 @@ void redis_tls_files_clear(struct redis_tls_files *files);
  */
 int redis_tls_copy(const struct privileges *user, const char *file, const char *directory,
                    char **copy, char **problem);
+/* Returns the text of such a copy, or NULL on failure. The caller frees it. */
+char *redis_tls_read(const struct privileges *user, const char *file, const char *directory);
+/* Does the same for the certificate chain followed by its key. The text is a secret. */
+char *redis_tls_read_identity(const struct redis_tls_files *files);
 
 #endif

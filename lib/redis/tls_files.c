@@ -107,3 +107,20 @@ int redis_tls_copy(const struct privileges *user, const char *file, const char *
     *copy = xasprintf("/proc/%d/fd/%d", (int)getpid(), fd);
     return fd;
 }
+
+char *redis_tls_read(const struct privileges *user, const char *file, const char *directory)
+{
+    cleanup_free char *path = NULL, *problem = NULL;
+    cleanup_close int fd = redis_tls_copy(user, file, directory, &path, &problem);
+    char *text = NULL;
+
+    return fd >= 0 && file_read(path, 2 * COPY_MAX, &text) == 0 ? text : NULL;
+}
+
+char *redis_tls_read_identity(const struct redis_tls_files *files)
+{
+    cleanup_secret char *chain = redis_tls_read(files->cert_user, files->cert_file, NULL);
+    cleanup_secret char *key = redis_tls_read(files->cert_user, files->key_file, NULL);
+
+    return chain && key ? xasprintf("%s%s", chain, key) : NULL;
+}

@@ -481,3 +481,16 @@ def test_redis_cannot_gain_privileges_or_dump_core(redis):
     assert int(soft["Max core file size"]) <= 1 and int(soft["Max open files"]) >= 1024
     assert one.call("SAVE") == "OK"
     assert (Path(one.call("CONFIG", "GET", "dir")[1]) / "dump.rdb").stat().st_mode & 0o777 == 0o600
+
+
+# ---- The environment ----
+
+
+def test_servers_get_only_a_minimal_environment(redis, agent, port, directory):
+    """A server overwrites its environment with its title, unless that is turned off."""
+    config = directory / "sentinel.conf"
+    config.write_text("set-proc-title no\n")
+    for one in redis("set-proc-title no").agent, agent("sentinel", port=port(), config=config):
+        one.must("start", extra={"TOKEN": "of-root", "TZ": "UTC"})
+        variables = Path(f"/proc/{one.recorded_pid()}/environ").read_text().rstrip("\0").split("\0")
+        assert sorted(variable.split("=")[0] for variable in variables) == ["LC_ALL", "PATH", "TZ"]

@@ -6,7 +6,8 @@
 
 #include "cli/support/cli.h"
 #include "cli/support/dump.h"
-#include "common/redis/differences.h"
+#include "common/redis/inspect.h"
+#include <string.h>
 
 #define READ_MS 3000
 
@@ -15,24 +16,17 @@ static void compare_now(const struct dump *dump, const struct report_node *repli
                         const struct report_node *primary_node, struct report_comparison *result,
                         bool *is_too_small)
 {
-    struct redis_endpoint replica_endpoint = dump_endpoint(dump, replica_node);
-    struct redis_endpoint primary_endpoint = dump_endpoint(dump, primary_node);
-    cleanup_running_config struct running_config replica = {0}, primary = {0};
-    cleanup_differences struct differences list = {0};
-    struct deadline deadline = deadline_in(READ_MS);
+    struct redis_endpoint replica = dump_endpoint(dump, replica_node);
+    cleanup_unprivileged struct unprivileged inspector = {.program = INSPECT_PROGRAM};
+    cleanup_secrets struct strlist request = {0};
+    struct inspect_comparison found;
 
-    if (running_config_read(&primary_endpoint, deadline, &primary) < 0 ||
-        running_config_read(&replica_endpoint, deadline, &replica) < 0)
+    inspect_request_comparison(&replica, primary_node->host, primary_node->port, READ_MS, &request);
+    if (inspect_compare(&inspector, &request, &found) < 0 || found.error)
         return;
-    differences_find(&replica, &primary, primary_endpoint.username, &list);
-    differences_summarize(&list, result);
-    for_each_difference(difference, &list)
-    {
-        const char *limit = strlist_lookup(&replica.settings, "maxmemory");
-
-        if (difference->is_harmful && str_eq(difference->name, "maxmemory") && limit)
-            *is_too_small = atoll(limit) < primary.memory_used;
-    }
+    result->unknown = found.summary.unknown;
+    memcpy(result->groups, found.summary.groups, sizeof(result->groups));
+    *is_too_small = found.is_too_small;
 }
 
 struct target_check target_check(const struct report *report, const struct report_node *replica)

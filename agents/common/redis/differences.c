@@ -18,19 +18,24 @@ static int compare_strings(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-static void sort(struct strlist *list)
+/* Sorts items that consist of a name, a separator and a value, and keeps one for each name. */
+static void sort(struct strlist *list, const char *separator)
 {
-    if (list->count)
-        qsort(list->item, list->count, sizeof(*list->item), compare_strings);
-}
+    size_t kept = 1;
 
-static void clear_secrets(struct strlist *list)
-{
-    for (size_t i = 0; i < list->count; i++)
-        secret_free(steal_pointer(&list->item[i]));
-    strlist_clear(list);
+    if (!list->count)
+        return;
+    qsort(list->item, list->count, sizeof(*list->item), compare_strings);
+    for (size_t i = 1; i < list->count; i++) {
+        char *item = steal_pointer(&list->item[i]);
+
+        if (strncmp(item, list->item[kept - 1], strcspn(item, separator) + 1) == 0)
+            secret_free(item);
+        else
+            list->item[kept++] = item;
+    }
+    list->count = kept;
 }
-#define cleanup_secrets __attribute__((cleanup(clear_secrets)))
 
 static void parse_info(struct strlist *reply, struct running_config *config)
 {
@@ -39,7 +44,8 @@ static void parse_info(struct strlist *reply, struct running_config *config)
 
     if (redis_info_parse(reply->item[0], &info) < 0)
         return;
-    config->memory_used = info.memory_used - info.memory_not_counted;
+    if (info.memory_not_counted >= 0 && info.memory_used >= info.memory_not_counted)
+        config->memory_used = info.memory_used - info.memory_not_counted;
     for (char *line = strtok_r(reply->item[0], "\r\n", &state); line;
          line = strtok_r(NULL, "\r\n", &state)) {
         /* Valkey reports its own version after the Redis version that it is compatible with. */
@@ -48,19 +54,20 @@ static void parse_info(struct strlist *reply, struct running_config *config)
         if (sscanf(line, "valkey_version:%31s", version) == 1)
             snprintf(config->version, sizeof(config->version), "Valkey %s", version);
         /* Valkey 9 lists its Lua engine as a module. Other servers have it built in. */
-        if (sscanf(line, "module:name=%127[^,],ver=%31[^,]", name, version) == 2 &&
+        if (sscanf(line, "module:name=%127[^,=],ver=%31[^,]", name, version) == 2 &&
             !str_eq(name, "lua"))
             strlist_add(&config->modules, xasprintf("%s=%s", name, version));
     }
+    sort(&config->modules, "=");
 }
 
 static void parse_users(struct strlist *reply, struct running_config *config)
 {
     for (size_t i = 0; i < reply->count; i++) {
-        if (str_starts(reply->item[i], "user "))
+        if (str_starts(reply->item[i], "user ") && strchr(reply->item[i] + strlen("user "), ' '))
             strlist_add(&config->users, xstrdup(reply->item[i] + strlen("user ")));
     }
-    sort(&config->users);
+    sort(&config->users, " ");
 }
 
 static void parse_settings(struct strlist *reply, struct running_config *config)
@@ -68,10 +75,10 @@ static void parse_settings(struct strlist *reply, struct running_config *config)
     for (size_t i = 0; i + 1 < reply->count; i += 2) {
         const char *name = reply->item[i], *value = reply->item[i + 1];
 
-        if (name)
+        if (name && !strchr(name, '='))
             strlist_add(&config->settings, xasprintf("%s=%s", name, value ? value : ""));
     }
-    sort(&config->settings);
+    sort(&config->settings, "=");
 }
 
 static const struct part {
@@ -112,8 +119,8 @@ int running_config_read(const struct redis_endpoint *endpoint, struct deadline d
 void running_config_clear(struct running_config *config)
 {
     strlist_clear(&config->modules);
-    clear_secrets(&config->users);
-    clear_secrets(&config->settings);
+    strlist_wipe(&config->users);
+    strlist_wipe(&config->settings);
 }
 
 static int compare_prefix(const void *prefix, const void *item)
@@ -278,6 +285,16 @@ void differences_find(const struct running_config *replica, const struct running
         compare_users(replica, primary, list);
     if (!(list->unknown & REPORT_UNKNOWN_SETTINGS))
         compare_settings(replica, primary, list);
+}
+
+bool differences_have_harmful_setting(const struct differences *list, const char *name)
+{
+    for_each_difference(difference, list)
+    {
+        if (difference->subject == DIFFERENCE_SETTING && str_eq(difference->name, name))
+            return difference->is_harmful;
+    }
+    return false;
 }
 
 void differences_clear(struct differences *list)

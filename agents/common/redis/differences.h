@@ -3,6 +3,8 @@
  * Compares what a replica and its primary are running: versions, modules, ACL users and settings.
  * Redis replicates none of these. A struct running_config contains passwords and their hashes, so
  * it never leaves the process. The text of a difference contains neither.
+ *
+ * This code parses what clients have stored in a server, so only redis-inspect may call it.
  */
 #ifndef RHA_COMMON_REDIS_DIFFERENCES_H
 #define RHA_COMMON_REDIS_DIFFERENCES_H
@@ -16,7 +18,7 @@ struct running_config {
     bool has_refused_login;
     char version[64];
     int64_t memory_used;     /* The bytes that count towards maxmemory. */
-    struct strlist modules;  /* NAME=VERSION */
+    struct strlist modules;  /* NAME=VERSION, sorted. */
     struct strlist users;    /* "NAME RULES", sorted. */
     struct strlist settings; /* NAME=VALUE, sorted. */
 };
@@ -62,6 +64,7 @@ struct differences {
 /* Fills `list`, which must be zeroed. `login` is the user that read both, or NULL for `default`. */
 void differences_find(const struct running_config *replica, const struct running_config *primary,
                       const char *login, struct differences *list);
+bool differences_have_harmful_setting(const struct differences *list, const char *name);
 void differences_clear(struct differences *list);
 #define cleanup_differences __attribute__((cleanup(differences_clear)))
 

@@ -15,11 +15,9 @@
 
 #define GATE_PROGRAM RHA_LIBEXEC_DIR "/redis-gate"
 
-#define GATE_SETTING_SERVER   "server"  /* "HOST PORT" of the local server. */
-#define GATE_SETTING_REPLICA  "replica" /* Likewise for another server, with an index appended. */
-#define GATE_SETTING_OWNER    "owner"   /* The user ID of the local server. */
-#define GATE_SETTING_USERNAME "username"
-#define GATE_SETTING_PASSWORD "password"
+/* A request also has the names of login.h. */
+#define GATE_SETTING_SERVER  "server"  /* "HOST PORT" of the local server. */
+#define GATE_SETTING_REPLICA "replica" /* Likewise for another server, with an index appended. */
 /* These are the fields of struct protocol_gate_orders. The last has a replica's index appended. */
 #define GATE_SETTING_ENDED    "ended"
 #define GATE_SETTING_EPOCH    "epoch"
@@ -27,10 +25,6 @@
 #define GATE_SETTING_DURABLE  "durable"
 #define GATE_SETTING_REQUIRED "required"
 #define GATE_SETTING_ON_DISK  "on-disk"
-/* These are present with TLS. The first two are in PEM format. */
-#define GATE_SETTING_AUTHORITIES  "authorities" /* Empty for the system's CAs. */
-#define GATE_SETTING_IDENTITY     "identity"    /* The client certificate and its key. */
-#define GATE_SETTING_KEY_PASSWORD "key-password"
 
 /*
  * Returns the path of gate.sock, gate.log or gate.process in the run directory. The caller frees

@@ -16,7 +16,6 @@
 #define CA_COPY       "tls-ca.pem"
 #define IDENTITY_COPY "tls-client.pem" /* This has the certificate chain and the key. */
 #define ORIGIN_FILE   "tls-origin"
-#define COPY_MAX      (2 << 20)
 
 /* Copies are valid for one server process and one set of paths. The caller frees the text. */
 static char *describe_origin(const struct ocf_context *context, const struct redis_tls_files *files)
@@ -36,16 +35,6 @@ bool redis_tls_has_copies(const struct ocf_context *context, const struct redis_
     cleanup_free char *origin = saved ? describe_origin(context, files) : NULL;
 
     return origin && str_eq(origin, saved);
-}
-
-/* Reads with the privileges of the server's user. Returns NULL on failure. */
-static char *read_as(const struct privileges *user, const char *file, const char *directory)
-{
-    cleanup_free char *path = NULL, *problem = NULL;
-    cleanup_close int fd = redis_tls_copy(user, file, directory, &path, &problem);
-    char *text = NULL;
-
-    return fd >= 0 && file_read(path, COPY_MAX, &text) == 0 ? text : NULL;
 }
 
 char *redis_tls_ca_copy(const struct ocf_context *context, const struct redis_tls_files *files)
@@ -68,13 +57,10 @@ void redis_tls_copies_clear(struct redis_tls_copies *copies)
 void redis_tls_copies_read(const struct ocf_context *context, const struct redis_tls_files *files,
                            struct redis_tls_copies *copies)
 {
-    cleanup_secret char *chain = read_as(files->cert_user, files->cert_file, NULL);
-    cleanup_secret char *key = read_as(files->cert_user, files->key_file, NULL);
-
     redis_tls_copies_clear(copies);
     copies->origin = describe_origin(context, files);
-    copies->authorities = read_as(files->ca_user, files->ca_file, files->ca_dir);
-    copies->identity = chain && key ? xasprintf("%s%s", chain, key) : NULL;
+    copies->authorities = redis_tls_read(files->ca_user, files->ca_file, files->ca_dir);
+    copies->identity = redis_tls_read_identity(files);
     if (!copies->origin || !copies->authorities || !copies->identity)
         redis_tls_copies_clear(copies);
 }

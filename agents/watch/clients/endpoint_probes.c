@@ -6,9 +6,12 @@
  * also probes once a minute. A probe connects as a client would, but sends no password. Addresses
  * in other nodes' results are only passed on to redis-ha and are never connected to. While
  * Corosync is stalled, a round consists of this node's probes alone.
+ *
+ * Any machine can claim a virtual IP, so redis-inspect makes the connections, without privileges.
  */
 #include "watch/clients/endpoint_probes.h"
 
+#include "common/redis/inspect.h"
 #include "common/state_file.h"
 #include "config.h"
 #include "lib/base/clock.h"
@@ -34,6 +37,17 @@
 #define REQUEST_TIMEOUT_MS    250  /* Corosync counts as stalled if our request takes longer. */
 #define ROUND_TIMEOUT_MS      (REPORT_PROBE_MS - 200)
 
+_Static_assert(CLIENT_ENDPOINTS_MAX <= INSPECT_TARGETS_MAX, "One request covers all endpoints.");
+
+/* Probes that run at the same time. The worker owns this while it is busy. */
+struct batch {
+    struct unprivileged inspector;
+    struct strlist request;
+    size_t count;
+    struct endpoint *endpoints[CLIENT_ENDPOINTS_MAX];
+    int results[CLIENT_ENDPOINTS_MAX];
+};
+
 struct endpoint_probes {
     struct watch *watch;
     struct cpg_group *group;
@@ -48,7 +62,9 @@ struct endpoint_probes {
     /* This node's probes. */
     bool is_probe_due;        /* This node probes after the next discovery. */
     int64_t next_periodic_ms; /* When the coordinator probes next. */
-    size_t running_probes;
+    struct worker *probe_worker;
+    struct batch batch;
+    bool has_failed; /* The last call of redis-inspect has failed, so the results are unknown. */
 
     /* The current round. */
     struct loop_timer *round_timer;
@@ -74,7 +90,7 @@ static void send_results(struct endpoint_probes *probes)
 
     snprintf(results.resource, sizeof(results.resource), "%.63s", context->instance);
     snprintf(results.node, sizeof(results.node), "%.63s", context->node);
-    for (size_t i = 0; i < probes->endpoints.count; i++) {
+    for (size_t i = 0; !probes->has_failed && i < probes->endpoints.count; i++) {
         const struct endpoint *endpoint = &probes->endpoints.endpoint[i];
         struct report_endpoint_probe *result;
 
@@ -94,14 +110,6 @@ static void send_results(struct endpoint_probes *probes)
     (void)cpg_group_send(probes->group, text, strlen(text)); /* The round has a timeout. */
 }
 
-static void finish_probe(struct endpoint_probes *probes)
-{
-    if (--probes->running_probes)
-        return;
-    local_vips_update(&probes->local_vips); /* The results show which ports lead to Redis. */
-    send_results(probes);
-}
-
 /* Returns the positive errno to report for the result of a connection, or 0 for success. */
 static int probe_error(const struct endpoint *endpoint, int rc)
 {
@@ -112,67 +120,99 @@ static int probe_error(const struct endpoint *endpoint, int rc)
     return redis_client_was_refused(rc) ? 0 : -rc;
 }
 
-static void start_probe(struct endpoint_probes *probes, struct endpoint *endpoint);
-
-static void on_probe_done(void *data, int rc, const char *error)
+static enum inspect_transport transport_of(const struct endpoint_probes *probes,
+                                           const struct endpoint *endpoint)
 {
-    struct endpoint *endpoint = data;
-    struct endpoint_probes *probes = endpoint->prober;
+    if (!probes->watch->server.uses_tls)
+        return INSPECT_PLAINTEXT;
+    if (endpoint->is_direct)
+        return INSPECT_ANONYMOUS_TLS;
+    return endpoint->is_plaintext ? INSPECT_PLAINTEXT : INSPECT_TLS;
+}
+
+/* Records the result of a connection. Returns true if it is to be repeated without TLS. */
+static bool record_result(const struct endpoint_probes *probes, struct endpoint *endpoint, int rc)
+{
     struct report_endpoint_probe *probe = &endpoint->probe;
-    bool used_frontend_tls =
-        probes->watch->server.uses_tls && !endpoint->is_direct && !endpoint->is_plaintext;
 
-    redis_async_free(steal_pointer(&endpoint->connection));
     probe->error = probe_error(endpoint, rc);
-    if (rc ==
-        -ENOKEY) /* This node's certificate is at fault, so the endpoint's state is unknown. */
+    /* This node's certificate is at fault, so the endpoint's state is unknown. */
+    if (rc == -ENOKEY)
         probe->last_success_s = 0;
-
     if (!probe->error) {
         /* A connection to a local VIP does not prove that clients can reach it. */
         if (!endpoint->is_direct || !address_is_local(probe->host))
             probe->last_success_s = (uint64_t)time(NULL);
-    } else if (!probe->last_success_s) {
-        /* Until a frontend has responded, probes alternate between TLS and plaintext. */
-        endpoint->is_plaintext = used_frontend_tls;
-        if (used_frontend_tls && rc != -ETIMEDOUT)
-            start_probe(probes, endpoint);
+        return false;
     }
-    finish_probe(probes);
+    if (probe->last_success_s)
+        return false;
+    /* Until a frontend has responded, probes alternate between TLS and plaintext. */
+    endpoint->is_plaintext = transport_of(probes, endpoint) == INSPECT_TLS;
+    return endpoint->is_plaintext && rc != -ETIMEDOUT;
 }
 
-static void start_probe(struct endpoint_probes *probes, struct endpoint *endpoint)
+static int run_batch(void *data)
 {
-    static const struct redis_tls_files no_certificates = {.trusts_no_ca = true};
-    static const struct redis_async_events events = {.down = on_probe_done};
-    const struct watch *watch = probes->watch;
-    struct redis_endpoint target = {.host = endpoint->probe.host, .port = endpoint->probe.port};
-    int rc;
+    struct batch *batch = &((struct endpoint_probes *)data)->batch;
 
-    if (watch->server.uses_tls) {
-        if (endpoint->is_direct)
-            target.tls = &no_certificates;
-        else if (!endpoint->is_plaintext)
-            target.tls = &watch->server.tls_files;
+    return inspect_probe(&batch->inspector, &batch->request, batch->count, batch->results);
+}
+
+static void start_batch(struct endpoint_probes *probes);
+
+static void on_batch_done(void *data, int rc)
+{
+    struct endpoint_probes *probes = data;
+    struct batch *batch = &probes->batch;
+    size_t repeated = 0;
+
+    strlist_wipe(&batch->request);
+    if (rc && !probes->has_failed)
+        log_warning("redis-inspect could not probe the client endpoints: %s", strerror(-rc));
+    probes->has_failed = rc;
+    for (size_t i = 0; !rc && i < batch->count; i++) {
+        if (record_result(probes, batch->endpoints[i], batch->results[i]))
+            batch->endpoints[repeated++] = batch->endpoints[i];
     }
-    endpoint->prober = probes;
-    rc = redis_async_open(watch->loop, &target, PROBE_TIMEOUT_MS, &events, endpoint,
-                          &endpoint->connection);
-    probes->running_probes++;
-    if (rc)
-        on_probe_done(endpoint, rc, "");
+    batch->count = repeated;
+    start_batch(probes);
+}
+
+/* Probes the endpoints of the batch, or sends the results if there are none left. */
+static void start_batch(struct endpoint_probes *probes)
+{
+    struct inspect_target targets[CLIENT_ENDPOINTS_MAX];
+    struct batch *batch = &probes->batch;
+
+    if (!batch->count) {
+        local_vips_update(&probes->local_vips); /* The results show which ports lead to Redis. */
+        send_results(probes);
+        return;
+    }
+    for (size_t i = 0; i < batch->count; i++) {
+        const struct endpoint *endpoint = batch->endpoints[i];
+
+        targets[i] = (struct inspect_target){.host = endpoint->probe.host,
+                                             .port = endpoint->probe.port,
+                                             .transport = transport_of(probes, endpoint)};
+    }
+    inspect_request_probes(targets, batch->count, &probes->watch->server.tls_files,
+                           PROBE_TIMEOUT_MS, &batch->request);
+    (void)worker_start(probes->probe_worker, run_batch, on_batch_done);
 }
 
 static void probe_all(struct endpoint_probes *probes)
 {
-    if (probes->running_probes)
+    struct batch *batch = &probes->batch;
+
+    if (worker_busy(probes->probe_worker))
         return;
-    probes->running_probes = 1; /* This prevents sending the results before all have started. */
     for (size_t i = 0; i < probes->endpoints.count; i++) {
         if (!endpoint_is_other_service(&probes->endpoints.endpoint[i]))
-            start_probe(probes, &probes->endpoints.endpoint[i]);
+            batch->endpoints[batch->count++] = &probes->endpoints.endpoint[i];
     }
-    finish_probe(probes);
+    start_batch(probes);
 }
 
 /* ---- Discovery ---- */
@@ -227,7 +267,7 @@ static void on_discovery_done(void *data, int rc)
     bool should_probe = probes->is_probe_due;
 
     cluster_settings_apply(&probes->discovery.settings, probes->watch);
-    if (rc || probes->running_probes)
+    if (rc || worker_busy(probes->probe_worker))
         return;
     if (adopt_endpoints(probes))
         should_probe = true;
@@ -380,6 +420,8 @@ struct endpoint_probes *endpoint_probes_open(struct watch *watch, struct cpg_gro
                     "virtual IP moves",
                     strerror(-rc));
     probes->worker = worker_new(watch->loop, probes);
+    probes->probe_worker = worker_new(watch->loop, probes);
+    probes->batch.inspector.program = INSPECT_PROGRAM;
     probes->discovery_timer = loop_timer_new(watch->loop, on_discovery_timer, probes);
     probes->request_timer = loop_timer_new(watch->loop, on_request_timeout, probes);
     probes->round_timer = loop_timer_new(watch->loop, finish_round, probes);

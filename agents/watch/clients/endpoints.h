@@ -16,10 +16,6 @@ struct endpoint {
     bool is_direct;                     /* It connects to Redis itself, rather than to HAProxy. */
     bool is_plaintext; /* The HAProxy frontend does not use TLS, although Redis does. */
     bool may_bind;     /* The address is configured for Redis. */
-
-    /* These are set while a probe is running. */
-    struct endpoint_probes *prober;
-    struct redis_async *connection;
 };
 
 struct endpoint_list {

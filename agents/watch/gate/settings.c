@@ -5,6 +5,7 @@
 #include "watch/gate/settings.h"
 
 #include "common/redis/gate_control.h"
+#include "common/redis/login.h"
 #include "gate/core/barrier.h"
 #include "watch/core/node_map.h"
 #include <inttypes.h>
@@ -40,29 +41,12 @@ static void add_orders(const struct watch *watch, const struct protocol_gate_ord
     }
 }
 
-static void add_certificates(const struct watch *watch, struct strlist *settings)
-{
-    const struct redis_tls_files *files = &watch->server.tls_files;
-    struct redis_tls_copies copies = {0};
-
-    redis_tls_copies_read(&watch->context, files, &copies);
-    add_setting(settings, GATE_SETTING_AUTHORITIES, copies.authorities);
-    /* This is set in any case, so that the password is never sent without TLS. */
-    add_setting(settings, GATE_SETTING_IDENTITY, copies.identity ? copies.identity : "");
-    add_setting(settings, GATE_SETTING_KEY_PASSWORD, files->key_password);
-    redis_tls_copies_clear(&copies);
-}
-
 void gate_settings_collect(const struct watch *watch, const struct protocol_gate_orders *orders,
                            struct strlist *settings)
 {
     const struct redis_endpoint *local = &watch->server.endpoint;
 
     strlist_add(settings, xasprintf(GATE_SETTING_SERVER "=%s %d", local->host, local->port));
-    strlist_add(settings, xasprintf(GATE_SETTING_OWNER "=%u", local->user->uid));
-    add_setting(settings, GATE_SETTING_USERNAME, local->username);
-    add_setting(settings, GATE_SETTING_PASSWORD, local->password);
+    login_export(local, settings);
     add_orders(watch, orders, settings);
-    if (local->tls)
-        add_certificates(watch, settings);
 }

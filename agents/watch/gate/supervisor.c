@@ -168,7 +168,8 @@ static bool make_command_line(const struct gate_supervisor *supervisor,
 static int launch(struct gate_supervisor *supervisor, const struct gate_task *task,
                   const struct strlist *argv, const char *log)
 {
-    const struct proc_spec spec = {.argv = (const char *const *)argv->item, .log_path = log};
+    const struct proc_spec spec = {
+        .argv = (const char *const *)argv->item, .changes_user = true, .log_path = log};
     cleanup_free char *record = gate_path(supervisor->context, "process");
     struct deadline deadline = deadline_in(START_MS);
     struct proc_id process;

@@ -1,12 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A worker thread reads the configuration of both servers over connections of its own, so neither a
- * slow primary nor thousands of users delay the event loop. A result is sent when it changes, and
- * again when a daemon joins the group.
+ * redis-inspect reads the configuration of both servers, without privileges. A worker thread waits
+ * for it, so neither a slow primary nor thousands of users delay the event loop. A result is sent
+ * when it changes, and again when a daemon joins the group.
  */
 #include "watch/monitor/comparison.h"
 
-#include "common/redis/differences.h"
+#include "common/redis/inspect.h"
 #include "lib/base/log.h"
 #include "watch/core/node_map.h"
 #include <string.h>
@@ -22,14 +22,12 @@
 
 /* The worker owns this while it is busy. */
 struct job {
-    struct strlist strings; /* Copies, because the loop may reload the credentials meanwhile. */
-    struct redis_tls_files tls;
-    struct privileges user, ca_user, cert_user;
-    struct redis_endpoint replica, primary;
+    struct unprivileged inspector;
+    struct strlist request;
+    char primary[REPORT_NAME_SIZE];
     uint64_t run; /* The local server's process. */
     int64_t started_ms;
-    struct report_comparison result;
-    bool can_load_dataset;
+    struct inspect_comparison result;
 };
 
 struct comparison {
@@ -38,6 +36,7 @@ struct comparison {
     struct loop_timer *timer;
     struct worker *worker;
     struct job job;
+    bool has_failed; /* The last call of redis-inspect has failed, and that was logged. */
 
     struct report_comparison own;
     uint64_t compared_run; /* The process that `own` describes. */
@@ -127,62 +126,8 @@ void comparison_set_rejected_writes(struct comparison *comparison, bool has_reje
 static int compare_servers(void *data)
 {
     struct job *job = &((struct comparison *)data)->job;
-    struct deadline deadline = deadline_in(TIMEOUT_MS);
-    cleanup_running_config struct running_config replica = {0}, primary = {0};
-    cleanup_differences struct differences list = {0};
-    int rc = running_config_read(&job->primary, deadline, &primary);
 
-    if (rc)
-        return rc;
-    rc = running_config_read(&job->replica, deadline, &replica);
-    if (rc)
-        return rc;
-    differences_find(&replica, &primary, job->replica.username, &list);
-    differences_summarize(&list, &job->result);
-    job->can_load_dataset = !job->result.groups[REPORT_GROUP_MODULES].count;
-    for_each_difference(difference, &list)
-    {
-        if (difference->is_harmful && str_eq(difference->name, "databases"))
-            job->can_load_dataset = false;
-    }
-    return 0;
-}
-
-static char *copy_string(struct job *job, const char *text)
-{
-    if (!text)
-        return NULL;
-    strlist_add(&job->strings, xstrdup(text));
-    return job->strings.item[job->strings.count - 1];
-}
-
-static const struct privileges *copy_user(struct privileges *copy, const struct privileges *user)
-{
-    if (!user)
-        return NULL;
-    *copy = *user;
-    return copy;
-}
-
-static void copy_endpoint(struct job *job, const struct redis_endpoint *local)
-{
-    job->replica = *local;
-    job->replica.host = copy_string(job, local->host);
-    job->replica.unix_path = copy_string(job, local->unix_path);
-    job->replica.username = copy_string(job, local->username);
-    job->replica.password = copy_string(job, local->password);
-    job->replica.user = copy_user(&job->user, local->user);
-    if (!local->tls)
-        return;
-    job->tls = *local->tls;
-    job->tls.ca_file = copy_string(job, local->tls->ca_file);
-    job->tls.ca_dir = copy_string(job, local->tls->ca_dir);
-    job->tls.cert_file = copy_string(job, local->tls->cert_file);
-    job->tls.key_file = copy_string(job, local->tls->key_file);
-    job->tls.key_password = copy_string(job, local->tls->key_password);
-    job->tls.ca_user = copy_user(&job->ca_user, local->tls->ca_user);
-    job->tls.cert_user = copy_user(&job->cert_user, local->tls->cert_user);
-    job->replica.tls = &job->tls;
+    return inspect_compare(&job->inspector, &job->request, &job->result);
 }
 
 /* ---- The loop ---- */
@@ -225,17 +170,22 @@ static void on_compared(void *data, int rc)
     int64_t pause_ms = (clock_ms() - job->started_ms) * COST_FACTOR;
 
     loop_timer_start(comparison->timer, MIN(MAX(pause_ms, INTERVAL_MS), INTERVAL_MAX_MS));
-    for (size_t i = 0; i < job->strings.count; i++)
-        secret_free(steal_pointer(&job->strings.item[i]));
-    strlist_clear(&job->strings);
-    if (rc) {
-        log_debug("could not compare the server with the primary: %s", strerror(-rc));
+    strlist_wipe(&job->request);
+    if (rc && !comparison->has_failed)
+        log_warning("redis-inspect could not compare the servers: %s", strerror(-rc));
+    comparison->has_failed = rc;
+    if (rc)
+        return;
+    if (job->result.error) {
+        log_debug("could not compare the server with the primary: %s",
+                  strerror(-job->result.error));
         return;
     }
     comparison->compared_run = job->run;
     comparison->compared_ms = clock_ms();
-    comparison->can_load_dataset = job->can_load_dataset;
-    set_result(comparison, job->result);
+    comparison->can_load_dataset = job->result.can_load_dataset;
+    memcpy(job->result.summary.primary, job->primary, sizeof(job->primary));
+    set_result(comparison, job->result.summary);
 }
 
 static void start_job(struct comparison *comparison, const struct protocol_member *primary)
@@ -243,16 +193,14 @@ static void start_job(struct comparison *comparison, const struct protocol_membe
     struct watch *watch = comparison->watch;
     struct job *job = &comparison->job;
     char host[REDIS_HOST_SIZE] = "";
+    int port = 0;
 
-    *job = (struct job){.run = watch->protocol.server.snapshot.run, .started_ms = clock_ms()};
-    snprintf(job->result.primary, sizeof(job->result.primary), "%.63s",
+    job->run = watch->protocol.server.snapshot.run;
+    job->started_ms = clock_ms();
+    snprintf(job->primary, sizeof(job->primary), "%.63s",
              node_map_name(watch->node_map, primary->id));
-    copy_endpoint(job, &watch->server.endpoint);
-    job->primary = (struct redis_endpoint){.username = job->replica.username,
-                                           .password = job->replica.password,
-                                           .tls = job->replica.tls};
-    (void)node_map_get_address(watch->node_map, primary->id, host, &job->primary.port);
-    job->primary.host = copy_string(job, host);
+    (void)node_map_get_address(watch->node_map, primary->id, host, &port);
+    inspect_request_comparison(&watch->server.endpoint, host, port, TIMEOUT_MS, &job->request);
     (void)worker_start(comparison->worker, compare_servers, on_compared);
 }
 
@@ -291,6 +239,7 @@ struct comparison *comparison_open(struct watch *watch, struct cpg_group *group)
 
     comparison->watch = watch;
     comparison->group = group;
+    comparison->job.inspector.program = INSPECT_PROGRAM;
     comparison->worker = worker_new(watch->loop, comparison);
     comparison->timer = loop_timer_new(watch->loop, on_timer, comparison);
     loop_timer_start(comparison->timer, IDLE_MS);

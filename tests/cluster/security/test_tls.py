@@ -12,6 +12,7 @@ import pytest
 from cluster.helpers.backup_kit import assert_round_trip
 from cluster.helpers.endpoint_probes import DROP_ADDRESS, wait_all_probes_succeeded, wait_status_contains
 from cluster.helpers.labs import undeployed_cluster
+from cluster.helpers.privileges import CLIENT_HELLO, assert_unprivileged, held, senders
 from cluster.helpers.setup_cluster import output_of
 from cluster.helpers.tls import CONVERT, CREATE, EDIT, NODES, RENEW, START, STOP, TLS_DIR, TlsCluster
 
@@ -53,6 +54,15 @@ def test_endpoint_probes_use_tls(encrypted):
                              "Finding endpoint-unreachable")
     finally:
         encrypted.node(vip_node).run("nft delete table ip shut")
+
+
+def test_endpoint_probes_speak_tls_without_privileges(encrypted):
+    node, address = encrypted.node(next(name for name in NODES if name != encrypted.vip_node())), encrypted.example.vip
+    with held(node, address, CLIENT_HELLO):
+        found = encrypted.wait(lambda: node.run("timeout 0.5 redis-ha", check=False) and senders(node, address), 30,
+                               "a probe starts its handshake")
+    for process in found:
+        assert_unprivileged(process)
 
 
 def test_servers_are_compared_over_tls(encrypted):
