@@ -176,6 +176,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/common/process.c agents/common/process.h \
 	agents/common/relay.c agents/common/relay.h \
 	agents/common/risk.c agents/common/risk.h \
+	agents/common/versions.c agents/common/versions.h \
 	agents/common/vip_clients.c agents/common/vip_clients.h \
 	agents/common/vip_verdict.c agents/common/vip_verdict.h \
 	agents/common/vrrp.h \

@@ -17,6 +17,7 @@
 #include "common/redis/state_files.h"
 #include "common/redis/watch_client.h"
 #include "common/state_file.h"
+#include "common/versions.h"
 #include "config.h"
 #include "lib/corosync/nodes.h"
 #include "lib/process/run.h"
@@ -114,6 +115,42 @@ static void report_units(void)
         print_owned("units-failed", run_describe_failure(argv[0], rc, &result));
     else
         print_fact("units-failed", "%s printed output that cannot be parsed", argv[0]);
+}
+
+/* ---- The installed programs ---- */
+
+static void report_program(enum software software, const char *program,
+                           const struct privileges *user)
+{
+    char *version = software_query_version(software, program, user);
+
+    if (version)
+        print_owned(text_format("version.%s", software_name(software)), version);
+}
+
+/* Returns the parameter `binary` of a resource whose run directory matches, or NULL if none. */
+static const char *configured_binary(const char *pattern)
+{
+    const char *binary = NULL;
+    glob_t files = {0};
+
+    (void)glob(text_format("%s/watch.params", pattern), 0, NULL, &files);
+    for (size_t i = 0; !binary && i < files.gl_pathc; i++)
+        binary = text_own(helper_params_value(files.gl_pathv[i], "binary"));
+    globfree(&files);
+    return binary;
+}
+
+/* `haproxy` is the ID of that resource, or empty. Only the VRRP agent creates its directory. */
+static void report_programs(const struct redis_server *server, const char *haproxy)
+{
+    report_program(SOFTWARE_REDIS, server->binary, &server->privileges);
+    report_program(SOFTWARE_PACEMAKER, NULL, NULL);
+    report_program(SOFTWARE_HAPROXY,
+                   configured_binary(text_format(HAPROXY_RUN_DIRS "%s", *haproxy ? haproxy : "*")),
+                   NULL);
+    if (access(RHA_RUN_DIR "/vrrp", F_OK) == 0)
+        report_program(SOFTWARE_KEEPALIVED, configured_binary(RHA_RUN_DIR "/vrrp/*"), NULL);
 }
 
 /* ---- The running server ---- */
@@ -578,6 +615,7 @@ static void report_redis(struct dump *dump)
     report_start(dump);
     report_corosync();
     report_units();
+    report_programs(server, report.haproxy);
     report_peers(server, &report);
     report_gate_ports(&report, PEER_MS);
 }

@@ -120,6 +120,13 @@ static const char *param_from_lines(const char *name, void *data)
     return NULL;
 }
 
+char *helper_params_value(const char *path, const char *name)
+{
+    cleanup_free char *text = NULL;
+
+    return file_read(path, PARAMS_MAX, &text) ? NULL : (char *)param_from_lines(name, text);
+}
+
 int helper_params_read(const struct ocf_context *context, const struct param *table, void *params)
 {
     cleanup_free char *path = helper_path(context, "params");

@@ -44,6 +44,8 @@ struct ocf_context helper_context(const char *agent, const char *instance, const
  * value, or another -errno. A failure is logged.
  */
 int helper_params_read(const struct ocf_context *context, const struct param *table, void *params);
+/* Returns one parameter of such a file, or NULL if it is not set. The caller frees it. */
+char *helper_params_value(const char *path, const char *name);
 
 /*
  * Formats the parameters that are set, for the helper's parameter file. The caller frees the text.

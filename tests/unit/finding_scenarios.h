@@ -894,6 +894,10 @@ static void report_reason(const char *name, char *reason)
       facts.config.promote_demotes_on_failure = false) \
     X(priorities, OK, "no-promotable-replica node=n3", \
       report(n1, "priority=0"); report(n3, "priority=0")) \
+    X(old_redis, OK, "version-too-old software=Redis version=6.2.6 minimum=7.0", \
+      report(n3, "version.Redis=6.2.6")) \
+    X(old_keepalived, OK, "version-too-old software=keepalived version=2.2.4 minimum=2.2.7", \
+      report(n3, "version.Redis=10.0.1\nversion.Pacemaker=2.1.0\nversion.keepalived=2.2.4")) \
     X(versions, OK, "version-mismatch local=7.2.4 common=7.0.15", report(n3, "same.version=7.2.4")) \
     X(running_settings, OK, "running-config-differs node=n3", \
       differ(n3, REPORT_GROUP_HARMLESS, "hz is 9 instead of 10")) \

@@ -7,6 +7,7 @@
 #include "cli/rules/private.h"
 
 #include "cli/facts/save_fit.h"
+#include "common/versions.h"
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
@@ -274,6 +275,21 @@ static void check_units(const struct facts *facts, const struct facts_node *node
     }
 }
 
+static void check_versions(const struct facts *facts, const struct facts_node *node,
+                           struct findings *findings)
+{
+    for (enum software software = 0; software < SOFTWARE_COUNT; software++) {
+        const char *name = software_name(software);
+        const char *version = facts_selfcheck(node, text_format("version.%s", name));
+        const char *shortcoming = software_shortcoming(software, version);
+
+        if (shortcoming && (software != SOFTWARE_HAPROXY || facts->config.has_haproxy))
+            findings_add(findings, FINDING_VERSION_TOO_OLD, node->name, "software", name, "version",
+                         shell_quoted(version), "shortcoming", shortcoming, "minimum",
+                         software_minimum(software));
+    }
+}
+
 static void check_holding(const struct facts *facts, const struct facts_node *node,
                           struct findings *findings)
 {
@@ -349,6 +365,7 @@ const struct node_check node_checks[] = {
     {"HAProxy can reuse its ports", check_port_reuse, "ports.reuse"},
     {"there is enough disk space", check_disk, "disk"},
     {"systemd leaves the servers to Pacemaker", check_units, "same.redis-ha"},
+    {"no program is known to be too old", check_versions, "version.Redis"},
     {"HAProxy has reported no servers of its own", check_own_backends, NULL},
     {"HAProxy holds new connections during a failover", check_holding, "not-holding"},
     {"the clock is synchronized", check_clock, "clock-off"},

@@ -749,5 +749,6 @@ int cli_setup(const struct cli_args *args)
     if (fflush(stdout) || ferror(stdout))
         return cli_refuse("cannot write to standard output: %s", strerror(errno));
     print_instructions(&plan, lost_lines);
+    setup_warn_of_old_programs(&plan);
     return CLI_DONE;
 }

@@ -8,6 +8,7 @@
 #include "cli/support/cli.h"
 #include "common/process.h"
 #include "common/redis/server.h"
+#include "common/versions.h"
 #include "lib/process/run.h"
 #include <string.h>
 
@@ -114,4 +115,27 @@ int setup_require_tls_support(const struct plan *plan)
     if (!plan->has.redis && require_tls(server, plan_server_name(plan), "tls-cert-file"))
         return CLI_NOT_DONE;
     return plan_adds_haproxy(plan) ? require_tls(haproxy, "nobody", "+OPENSSL") : CLI_DONE;
+}
+
+static void warn_if_too_old(enum software software, const char *program,
+                            const struct privileges *user)
+{
+    cleanup_free char *version = software_query_version(software, program, user);
+    const char *shortcoming = software_shortcoming(software, version);
+
+    if (shortcoming)
+        fprintf(stderr, "Warning: %s %s on this node is too old: %s. Install %s or later.\n",
+                software_name(software), version, shortcoming, software_minimum(software));
+}
+
+void setup_warn_of_old_programs(const struct plan *plan)
+{
+    const struct privileges user = privileges_of_user(plan_server_name(plan));
+
+    warn_if_too_old(SOFTWARE_REDIS, plan->binary, geteuid() == 0 ? &user : NULL);
+    warn_if_too_old(SOFTWARE_PACEMAKER, NULL, NULL);
+    if (plan_adds_haproxy(plan))
+        warn_if_too_old(SOFTWARE_HAPROXY, NULL, NULL);
+    if (plan->wants_vrrp && !plan->has.vrrp)
+        warn_if_too_old(SOFTWARE_KEEPALIVED, NULL, NULL);
 }

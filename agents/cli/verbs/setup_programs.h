@@ -20,4 +20,7 @@ int setup_choose_programs(struct plan *plan, const char *requested);
  */
 int setup_require_tls_support(const struct plan *plan);
 
+/* Warns on standard error of each program that new resources would run, if it is too old. */
+void setup_warn_of_old_programs(const struct plan *plan);
+
 #endif

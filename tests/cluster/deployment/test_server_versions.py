@@ -72,6 +72,8 @@ def test_the_given_programs_run_and_check_finds_no_error(cluster, server, report
     result = report(cluster, "n2", "check")
     assert result["state"] == "ok"
     assert [finding for finding in result["findings"] if finding["severity"] == "error"] == []
+    is_too_old = " v=6." in subprocess.check_output([server, "--version"], text=True, timeout=60)
+    assert any(finding["id"] == "version-too-old" for finding in result["findings"]) == is_too_old
 
 
 def test_later_runs_of_setup_keep_the_programs(cluster, server):

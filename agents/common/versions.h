@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The oldest versions of other programs that work, for `redis-ha setup` and `redis-ha check`.
+ * docs/reference/versions.md lists the same.
+ */
+#ifndef RHA_COMMON_VERSIONS_H
+#define RHA_COMMON_VERSIONS_H
+
+#include "lib/base/privileges.h"
+
+enum software {
+    SOFTWARE_REDIS, /* This includes Valkey, whose first release is newer than any minimum. */
+    SOFTWARE_HAPROXY,
+    SOFTWARE_KEEPALIVED,
+    SOFTWARE_PACEMAKER,
+    SOFTWARE_COUNT
+};
+
+/* Returns a name such as "HAProxy". */
+const char *software_name(enum software software);
+
+/*
+ * Asks a program for its version, which takes two seconds at most. `program` is NULL for the one
+ * that is installed, and `user` is NULL for the current one. Returns a text such as "2.4.22", which
+ * the caller frees, or NULL if the version is unknown.
+ */
+char *software_query_version(enum software software, const char *program,
+                             const struct privileges *user);
+
+/* Returns the oldest version with which everything works. */
+const char *software_minimum(enum software software);
+
+/* Returns a clause that says what fails with this version, or NULL if it is recent or unknown. */
+const char *software_shortcoming(enum software software, const char *version);
+
+#endif
