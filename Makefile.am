@@ -346,7 +346,7 @@ agents_cli_redis_selfcheck_SOURCES = agents/cli/redis-selfcheck.c \
 	agents/cli/support/dump.c agents/cli/support/progress.c agents/cli/support/scratch.c \
 	agents/cli/support/startable.c agents/cli/support/watch.c
 agents_gate_redis_gate_SOURCES = agents/gate/main.c
-agents_inspect_redis_inspect_SOURCES = agents/inspect/main.c
+agents_inspect_redis_inspect_SOURCES = agents/inspect/main.c agents/inspect/sync.c agents/inspect/sync.h
 agents_haproxy_haproxy_SOURCES = agents/haproxy/agent/main.c
 agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch/main.c
 agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c

@@ -6,6 +6,7 @@
 #include "common/redis/differences.h"
 #include "common/redis/inspect.h"
 #include "common/redis/login.h"
+#include "inspect/sync.h"
 #include "lib/redis/async.h"
 
 struct address {
@@ -63,6 +64,16 @@ static void compare(const struct strlist *request, const struct login *login, st
             atoll(strlist_lookup(&replica.settings, "maxmemory")) < primary.memory_used;
     }
     inspect_write_comparison(&result, reply);
+}
+
+static void copy(const struct strlist *request, const struct login *login, struct strlist *reply)
+{
+    struct address from = parse_address(strlist_lookup(request, INSPECT_PRIMARY));
+    struct address to = parse_address(strlist_lookup(request, INSPECT_REPLICA));
+    struct redis_endpoint source = login_endpoint(login, from.host, from.port, false);
+    struct redis_endpoint target = login_endpoint(login, to.host, to.port, false);
+
+    sync_serve(request, &source, &target, reply);
 }
 
 /* ---- Probing ---- */
@@ -140,6 +151,8 @@ static void handle(const struct strlist *request, struct strlist *reply)
     login_open(&login, request);
     if (str_eq(task, INSPECT_TASK_COMPARE))
         compare(request, &login, reply);
+    else if (str_eq(task, INSPECT_TASK_SYNC))
+        copy(request, &login, reply);
     else if (str_eq(task, INSPECT_TASK_PROBE))
         probe_all(request, &login, reply);
 }

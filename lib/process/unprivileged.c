@@ -128,6 +128,7 @@ void unprivileged_close(struct unprivileged *child)
 int unprivileged_call(struct unprivileged *child, const struct strlist *request,
                       struct deadline deadline, struct strlist *reply)
 {
+    size_t limit = child->reply_max ? child->reply_max : UNPRIVILEGED_REPLY_MAX;
     int rc;
 
     /* Between requests, the connection is readable only if the program has exited or misbehaves. */
@@ -137,7 +138,7 @@ int unprivileged_call(struct unprivileged *child, const struct strlist *request,
     if (!rc)
         rc = send_message(child->fd, request, deadline);
     if (!rc)
-        rc = receive_message(child->fd, UNPRIVILEGED_REPLY_MAX, deadline, reply);
+        rc = receive_message(child->fd, limit, deadline, reply);
     if (!rc && !make_printable(reply))
         rc = -EBADMSG;
     if (rc) {

@@ -14,9 +14,10 @@
 
 #define UNPRIVILEGED_REPLY_MAX 65536 /* In bytes. */
 
-/* The caller sets `program` in a zeroed struct. One thread at a time may use it. */
+/* The caller sets the first two fields of a zeroed struct. One thread at a time may use it. */
 struct unprivileged {
     const char *program; /* The path of a program whose main() calls unprivileged_serve(). */
+    size_t reply_max;    /* In bytes, or 0 for UNPRIVILEGED_REPLY_MAX. */
     struct proc_id process;
     int fd; /* The connection. It is valid while process.pid is not 0. */
 };

@@ -1,12 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Opens the directory of a file that a verb writes as root.
+ * Opens the directory of a file that a verb writes as root, and finds redis-inspect.
  */
 #include "cli/support/cli.h"
 
+#include "common/redis/inspect.h"
 #include "lib/base/untrusted.h"
 #include <errno.h>
 #include <string.h>
+
+#define OWN_PATH "/sbin/redis-ha"
 
 int cli_open_parent(const char *path, const char **name)
 {
@@ -21,4 +24,17 @@ int cli_open_parent(const char *path, const char **name)
     else if (fd < 0)
         (void)cli_refuse("%s: %s", path, strerror(-fd));
     return fd < 0 ? -1 : fd;
+}
+
+const char *cli_inspect_program(void)
+{
+    cleanup_free char *prefix = realpath("/proc/self/exe", NULL);
+    char *name = prefix ? strstr(prefix, OWN_PATH) : NULL;
+    const char *path;
+
+    if (!str_eq(name, OWN_PATH))
+        return INSPECT_PROGRAM;
+    *name = '\0';
+    path = text_format("%s/libexec/redis-ha/redis-inspect", prefix);
+    return file_is_program(path) ? path : INSPECT_PROGRAM;
 }

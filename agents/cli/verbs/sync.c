@@ -6,18 +6,17 @@
  * or have a retired password. A first pass therefore finds the changes that cannot be taken back or
  * that alter who can log in, and the second makes only those that the operator has confirmed.
  *
- * An error reply may quote a password hash or a value, so none is printed. What remains different
- * is determined by comparing the servers again.
+ * redis-inspect talks to the servers, without privileges; see inspect/sync.c.
  */
 #include "cli/support/cli.h"
 #include "cli/support/dump.h"
-#include "common/redis/differences.h"
+#include "common/redis/inspect.h"
 
-#include <errno.h>
 #include <string.h>
 
-#define REPLY_MS  5000
-#define REPORT_MS 10000 /* Each redis-watch compares its server again within this time. */
+#define TARGET_MS 120000     /* This is ample for copying tens of thousands of users. */
+#define REPLY_MAX (16 << 20) /* In bytes. */
+#define REPORT_MS 10000      /* Each redis-watch compares its server again within this time. */
 
 struct sync {
     struct dump dump;
@@ -26,281 +25,73 @@ struct sync {
     bool is_all_confirmed;
     struct strlist to_confirm; /* The lines that describe the changes which need confirmation. */
     const char *primary_name, *source_name;
-    struct redis_endpoint source_endpoint;
-    struct running_config source;
-    size_t changes;
+    struct report_node source;
+    struct unprivileged inspector;
+    bool has_changed;   /* A server was changed, or may have been. */
     bool is_incomplete; /* A difference remains, or something could not be compared. */
 };
 
-struct target {
-    const struct report_node *node;
-    bool is_primary;
-    struct redis_endpoint endpoint;
-    struct redis_client *client;
-    struct running_config config;
-    struct differences differences;
-    bool keeps_own_users; /* The source's definitions would lock out the cluster itself. */
-};
+/* ---- One target ---- */
 
-static void target_close(struct target *target)
+static void add_flag(struct strlist *request, const char *name, bool is_set)
 {
-    redis_client_close(&target->client);
-    running_config_clear(&target->config);
-    differences_clear(&target->differences);
-}
-#define cleanup_target __attribute__((cleanup(target_close)))
-
-/* Returns NULL on success, else the reason. */
-static const char *read_server(const struct redis_endpoint *endpoint, struct running_config *config)
-{
-    int rc = running_config_read(endpoint, deadline_in(REPLY_MS), config);
-
-    if (rc)
-        return rc == -EREMOTEIO ? "it is busy or loading" : strerror(-rc);
-    return config->has_refused_login ? "it rejects the password that this node has" : NULL;
+    if (is_set)
+        strlist_add(request, xasprintf("%s=1", name));
 }
 
-/* ---- The users of the cluster itself ---- */
-
-/* Returns a replication setting of the target, or NULL if it is not set. */
-static const char *replication_setting(const struct target *target, const char *name)
+static void describe_target(const struct sync *run, const struct report_node *node,
+                            struct strlist *request)
 {
-    const char *value = strlist_lookup(&target->config.settings, name);
+    const struct report_comparison *comparison = &node->comparison;
+    const char *prefix = text_format("%s: ", node->name);
 
-    return str_is_empty(value) ? NULL : value;
+    add_flag(request, INSPECT_SYNC_IS_PRIMARY, str_eq(node->name, run->primary_name));
+    add_flag(request, INSPECT_SYNC_WAS_COMPARED,
+             *comparison->primary && comparison->unknown != REPORT_UNKNOWN_ALL);
+    add_flag(request, INSPECT_SYNC_ALL_CONFIRMED, run->is_all_confirmed);
+    for (size_t i = 0; i < run->to_confirm.count; i++) {
+        const char *line = run->to_confirm.item[i];
+
+        if (str_starts(line, prefix))
+            strlist_add(request, xasprintf(INSPECT_SYNC_LINE "=%s", line + strlen(prefix)));
+    }
 }
 
-static const char *user_or_default(const char *name)
+/* Has redis-inspect take a step, and appends its lines. Returns NULL, or why it could not. */
+static const char *take_step(struct sync *run, const char *step, const struct report_node *node,
+                             struct strlist *lines)
 {
-    return name ? name : "default";
-}
-
-static bool is_own_user(const struct target *target, const char *name)
-{
-    return str_eq(name, user_or_default(target->endpoint.username)) ||
-           str_eq(name, user_or_default(replication_setting(target, "masteruser")));
-}
-
-/* Returns true if the source's users let the target connect for replication. */
-static bool allows_replication(const struct sync *run, const struct target *target)
-{
-    struct redis_endpoint endpoint = run->source_endpoint;
-    const char *user = replication_setting(target, "masteruser"), *problem;
+    struct redis_endpoint target = dump_endpoint(&run->dump, node);
+    cleanup_secrets struct strlist request = {0};
     cleanup_strlist struct strlist reply = {0};
-
-    endpoint.username = user;
-    endpoint.password = replication_setting(target, "masterauth");
-    if (dump_command(&endpoint, (const char *const[]){"REPLCONF", "capa", "eof", NULL}, NULL,
-                     &problem) < 0)
-        return false;
-    /* Redis 6 has no such command, and our user need not be allowed to run it. */
-    if (dump_command(
-            &run->source_endpoint,
-            (const char *const[]){"ACL", "DRYRUN", user_or_default(user), "PSYNC", "?", "-1", NULL},
-            &reply, &problem) < 0)
-        return true;
-    return str_eq(reply.item[0], "OK");
-}
-
-/*
- * Returns true if the source accepts the password of the target's node, which may not be ours. A
- * comparison proves that for the primary. For another source, masterauth stands in for it if it
- * belongs to the same user, and allows_replication() tries that.
- */
-static bool allows_daemons(const struct sync *run, const struct target *target)
-{
-    const struct report_comparison *comparison = &target->node->comparison;
-    const char *user = user_or_default(target->endpoint.username);
-    const char *actual = running_config_user(&target->config, user);
-    const char *wanted = running_config_user(&run->source, user);
-
-    if (str_eq(run->source_name, run->primary_name))
-        return *comparison->primary && comparison->unknown != REPORT_UNKNOWN_ALL;
-    if (str_eq(user, user_or_default(replication_setting(target, "masteruser"))))
-        return true;
-    return actual && wanted && user_rules_have_same_login(actual, wanted);
-}
-
-/* Returns true if the daemons and replication would work with the source's users. */
-static bool can_copy_own_users(const struct sync *run, const struct target *target)
-{
-    struct redis_server source = {.endpoint = run->source_endpoint};
-    cleanup_free char *missing = NULL;
-
-    if (!allows_daemons(run, target))
-        return false;
-    missing = redis_missing_permission(&source, deadline_in(REPLY_MS));
-    return !missing && allows_replication(run, target);
-}
-
-/* ---- One difference ---- */
-
-static bool has_setting(const struct target *target, const char *name, const char *value)
-{
-    return str_eq(strlist_lookup(&target->config.settings, name), value);
-}
-
-static const char *find_user_obstacle(const struct sync *run, const struct target *target,
-                                      const struct difference *difference)
-{
-    bool is_on_both = running_config_user(&target->config, difference->name) &&
-                      running_config_user(&run->source, difference->name);
-
-    if (target->keeps_own_users && is_own_user(target, difference->name))
-        return "that could lock out redis-watch or replication";
-    if (!is_on_both || difference->is_harmful)
-        return NULL;
-    if (!running_config_prints_same_rules(&target->config, &run->source))
-        return "finish the upgrade first";
-    return NULL;
-}
-
-/* Returns why copying a setting could lose the target's data, or NULL if it could not. */
-static const char *find_data_risk(const struct sync *run, const struct target *target,
-                                  const char *name, const char *value)
-{
-    const char *limit = strlist_lookup(&run->source.settings, "maxmemory");
-    bool exceeds_limit = limit && atoll(limit) && atoll(limit) < target->config.memory_used;
-    bool is_memory_limit = str_eq(name, "maxmemory") || str_eq(name, "maxmemory-policy");
-
-    if (str_eq(name, "appendonly") && str_eq(value, "no"))
-        return "this command does not turn the append-only file off";
-    if (str_eq(name, "save") && !*value && !has_setting(target, "appendonly", "yes"))
-        return "this command does not turn snapshots off";
-    if (str_eq(name, "replica-ignore-maxmemory") && str_eq(value, "no"))
-        return "the replica would evict keys by itself";
-    if (is_memory_limit && target->is_primary && exceeds_limit)
-        return "the primary would evict keys or reject writes, because its dataset is larger";
-    if (is_memory_limit && has_setting(target, "replica-ignore-maxmemory", "no"))
-        return "the replica would evict keys; set `replica-ignore-maxmemory yes` there first";
-    return NULL;
-}
-
-/* Returns why a difference must not be copied, or NULL if it may. */
-static const char *find_obstacle(const struct sync *run, const struct target *target,
-                                 const struct difference *difference)
-{
-    const char *name = difference->name;
-    const char *value = strlist_lookup(&run->source.settings, name);
-
-    if (difference->subject == DIFFERENCE_VERSION)
-        return "install the same version on all nodes";
-    if (difference->subject == DIFFERENCE_MODULE)
-        return "correct `loadmodule` in redis.conf, and restart the server";
-    if (difference->subject == DIFFERENCE_USER)
-        return find_user_obstacle(run, target, difference);
-    if (str_eq(name, "protected-mode") && str_eq(value, "no"))
-        return NULL;
-    if (str_starts(name, "tls-") || str_eq(name, "protected-mode") || str_eq(name, "requirepass"))
-        return "that could lock out redis-watch or replication";
-    if (str_eq(name, "databases"))
-        return "change it in redis.conf, and restart the server";
-    return find_data_risk(run, target, name, value);
-}
-
-/*
- * Returns true if a change may destroy the last copy of something, or let in a password or a user
- * that was revoked. The output shows any other value that is overwritten.
- */
-static bool needs_confirmation(const struct sync *run, const struct target *target,
-                               const struct difference *difference)
-{
-    const char *name = difference->name, *actual, *wanted;
-
-    if (difference->is_surplus)
-        return true;
-    if (difference->subject == DIFFERENCE_USER) {
-        actual = running_config_user(&target->config, name);
-        wanted = running_config_user(&run->source, name);
-        return actual && (!wanted || !user_rules_have_same_login(actual, wanted));
-    }
-    actual = strlist_lookup(&target->config.settings, name);
-    wanted = strlist_lookup(&run->source.settings, name);
-    return !*wanted || !setting_is_printable(name, actual);
-}
-
-/*
- * Adds the rules that clear a user. `reset` also sets the flag sanitize-payload, which a user of
- * Redis 7.0 or older need not have. Redis 6 has no selectors.
- */
-static void add_reset(const char *actual, const char *wanted, struct strlist *command)
-{
-    if (strstr(wanted, "sanitize-payload")) {
-        strlist_append(command, "reset", NULL);
-        return;
-    }
-    strlist_append(command, "resetpass", "resetkeys", "resetchannels", "-@all", NULL);
-    if (actual && strstr(actual, " ("))
-        strlist_append(command, "clearselectors", NULL);
-}
-
-/* Builds the command that removes a difference. ACL SETUSER applies all of its rules or none. */
-static void build_command(const struct sync *run, const struct target *target,
-                          const struct difference *difference, struct strlist *command)
-{
-    const char *name = difference->name;
-    cleanup_secret char *rules = xstrdup(running_config_user(&run->source, name));
-    char *state = NULL;
-
-    if (difference->subject == DIFFERENCE_SETTING) {
-        strlist_append(command, "CONFIG", "SET", name, strlist_lookup(&run->source.settings, name),
-                       NULL);
-        return;
-    }
-    if (!rules) {
-        strlist_append(command, "ACL", "DELUSER", name, NULL);
-        return;
-    }
-    strlist_append(command, "ACL", "SETUSER", name, NULL);
-    add_reset(running_config_user(&target->config, name), rules, command);
-    for (char *rule = strtok_r(rules, " ", &state); rule; rule = strtok_r(NULL, " ", &state))
-        strlist_add(command, xstrdup(rule));
-}
-
-/* Returns NULL on success, else the reason. */
-static const char *copy(const struct sync *run, const struct target *target,
-                        const struct difference *difference)
-{
-    cleanup_strlist struct strlist command = {0};
+    const char *problem;
     int rc;
 
-    build_command(run, target, difference, &command);
-    rc = redis_command(target->client, deadline_in(REPLY_MS), NULL,
-                       (const char *const *)command.item);
-    if (rc != -EREMOTEIO)
-        return rc ? strerror(-rc) : NULL;
-    if (redis_error_is_permanent(redis_client_error_text(target->client)))
-        return text_format("the cluster's user may not run %s %s", command.item[0],
-                           command.item[1]);
-    if (difference->subject == DIFFERENCE_SETTING)
-        return "the server refuses; change it in redis.conf, and restart the server";
-    return "the server does not accept these rules";
+    inspect_request_sync(&target, run->source.host, run->source.port, step, &request);
+    if (!str_eq(run->source_name, run->primary_name))
+        strlist_add(&request, xasprintf(INSPECT_SYNC_LABEL "=%s", run->source_name));
+    describe_target(run, node, &request);
+    rc = unprivileged_call(&run->inspector, &request, deadline_in(TARGET_MS), &reply);
+    if (str_eq(step, INSPECT_STEP_COPY) && (rc || strlist_lookup(&reply, INSPECT_SYNC_CHANGED)))
+        run->has_changed = true;
+    if (rc)
+        return text_format("redis-inspect has failed: %s", strerror(-rc));
+    if (strlist_lookup(&reply, INSPECT_SYNC_INCOMPLETE))
+        run->is_incomplete = true;
+    for (size_t i = 0; i < reply.count; i++) {
+        if (str_starts(reply.item[i], INSPECT_SYNC_LINE "="))
+            strlist_add(lines, xasprintf("%s: %s", node->name, strchr(reply.item[i], '=') + 1));
+    }
+    problem = strlist_lookup(&reply, INSPECT_SYNC_SOURCE_PROBLEM);
+    return problem ? text_format("cannot query Redis on %s: %s", run->source_name, problem) : NULL;
 }
 
-static bool is_deletion(const struct sync *run, const struct difference *difference)
+/* Collects the changes that need confirmation. The second pass reports any problem. */
+static void survey_target(struct sync *run, const struct report_node *node)
 {
-    return difference->subject == DIFFERENCE_USER &&
-           !running_config_user(&run->source, difference->name);
+    if (report_has_dataset(node))
+        (void)take_step(run, INSPECT_STEP_SURVEY, node, &run->to_confirm);
 }
-
-/* Returns the line that announces a change. */
-static const char *describe_plan(const struct sync *run, const struct target *target,
-                                 const struct difference *difference)
-{
-    const char *action = needs_confirmation(run, target, difference) ? "overwritten" : "copied";
-
-    return text_format("%s: %s: would be %s", target->node->name, difference->text,
-                       is_deletion(run, difference) ? "deleted" : action);
-}
-
-static bool is_allowed(const struct sync *run, const struct target *target,
-                       const struct difference *difference)
-{
-    return run->is_all_confirmed || !needs_confirmation(run, target, difference) ||
-           strlist_contains(&run->to_confirm, describe_plan(run, target, difference));
-}
-
-/* ---- One target ---- */
 
 static void print_problem(struct sync *run, const char *node, const char *problem)
 {
@@ -308,117 +99,24 @@ static void print_problem(struct sync *run, const char *node, const char *proble
     run->is_incomplete = true;
 }
 
-/* Returns the number of differences that were not copied. */
-static size_t copy_all(struct sync *run, const struct target *target)
-{
-    const char *node = target->node->name;
-    size_t skipped = 0;
-
-    for_each_difference(difference, &target->differences)
-    {
-        const char *obstacle = find_obstacle(run, target, difference);
-
-        if (!obstacle && run->is_dry_run) {
-            puts(describe_plan(run, target, difference));
-            continue;
-        }
-        if (!obstacle && !is_allowed(run, target, difference))
-            obstacle = "this difference is new, and needs confirmation; run the command again";
-        if (!obstacle)
-            obstacle = copy(run, target, difference);
-        if (obstacle) {
-            print_problem(run, node, text_format("%s: NOT copied: %s", difference->text, obstacle));
-            skipped++;
-            continue;
-        }
-        printf("%s: %s: %s\n", node, difference->text,
-               is_deletion(run, difference) ? "deleted" : "copied");
-        run->changes++;
-    }
-    return skipped;
-}
-
-/* Compares the servers again. Only the `skipped` differences should be left. */
-static void read_back(struct sync *run, const struct target *target, size_t skipped)
-{
-    cleanup_running_config struct running_config config = {0};
-    cleanup_differences struct differences list = {0};
-    const char *error = read_server(&target->endpoint, &config), *node = target->node->name;
-    size_t count = 0;
-
-    if (error) {
-        print_problem(run, node, text_format("the result cannot be read back: %s", error));
-        return;
-    }
-    differences_find(&config, &run->source, target->endpoint.username, &list);
-    for_each_difference(difference, &list) count++;
-    if (count <= skipped)
-        return;
-    for_each_difference(difference, &list)
-        print_problem(run, node, text_format("still differs: %s", difference->text));
-}
-
-/* Connects to a server and compares it with the source. Returns NULL, or the reason of a failure.
- */
-static const char *target_open(const struct sync *run, struct target *target)
-{
-    const char *error;
-    char *problem = NULL;
-
-    /* Any user of that node could be listening on the port of a server that is down. */
-    if (!report_has_dataset(target->node))
-        return "Redis is down, loading or not responding";
-    target->is_primary = str_eq(target->node->name, run->primary_name);
-    target->endpoint = dump_endpoint(&run->dump, target->node);
-    error = read_server(&target->endpoint, &target->config);
-    if (error)
-        return error;
-    differences_find(&target->config, &run->source, target->endpoint.username,
-                     &target->differences);
-    target->keeps_own_users = target->differences.first && !can_copy_own_users(run, target);
-    (void)redis_client_open(&target->endpoint, deadline_in(REPLY_MS), &target->client, &problem);
-    return text_own(problem);
-}
-
-/* Collects the changes that need confirmation. The second pass reports any problem. */
-static void survey_target(struct sync *run, const struct report_node *node)
-{
-    cleanup_target struct target target = {.node = node};
-
-    if (target_open(run, &target))
-        return;
-    for_each_difference(difference, &target.differences)
-    {
-        if (!find_obstacle(run, &target, difference) &&
-            needs_confirmation(run, &target, difference))
-            strlist_add(&run->to_confirm, xstrdup(describe_plan(run, &target, difference)));
-    }
-}
-
 static void sync_target(struct sync *run, const struct report_node *node)
 {
-    cleanup_target struct target target = {.node = node};
-    const char *error = target_open(run, &target);
-    size_t skipped;
+    cleanup_strlist struct strlist lines = {0};
+    const char *error;
 
-    if (error) {
-        print_problem(run, node->name, text_format("skipped: %s", error));
+    /* Any user of that node could be listening on the port of a server that is down. */
+    if (!report_has_dataset(node)) {
+        print_problem(run, node->name, "skipped: Redis is down, loading or not responding");
         return;
     }
-    if (target.differences.unknown)
-        print_problem(run, node->name,
-                      text_format("its %s are unknown: the cluster's user needs `+info +config|get "
-                                  "+acl|list` on all servers",
-                                  format_unknown_parts(target.differences.unknown)));
     if (node->comparison.has_rejected_writes)
         print_problem(run, node->name, "its dataset lacks rejected writes; see redis-ha status");
-    if (!target.differences.first) {
-        printf("%s: no differences found\n", node->name);
-        return;
-    }
-    skipped = copy_all(run, &target);
-    if (!run->is_dry_run)
-        read_back(run, &target, skipped);
+    error =
+        take_step(run, run->is_dry_run ? INSPECT_STEP_DRY_RUN : INSPECT_STEP_COPY, node, &lines);
+    for (size_t i = 0; i < lines.count; i++)
+        puts(lines.item[i]);
+    if (error)
+        print_problem(run, node->name, error);
 }
 
 /* ---- The whole run ---- */
@@ -491,17 +189,17 @@ static int conclude(struct sync *run)
         puts("This was a dry run. Nothing was changed.");
         return CLI_DONE;
     }
-    if (run->changes)
+    if (run->has_changed)
         puts("Note: redis.conf and the ACL file were not changed. A server that restarts returns "
              "to what\nits files say, so make the same changes there on every node.");
     fflush(stdout);
     if (run->is_incomplete)
-        return cli_fail(run->changes > 0, "not every server matches %s. See above.",
+        return cli_fail(run->has_changed, "not every server matches %s. See above.",
                         run->source_name);
     /* A status right after this command should not show what has just been fixed. */
     (void)cli_wait(&run->report, REPORT_MS, NULL, shows_no_difference);
     if (!has_same_primary(run))
-        return cli_fail(run->changes > 0, "%s may no longer be the primary. See redis-ha status.",
+        return cli_fail(run->has_changed, "%s may no longer be the primary. See redis-ha status.",
                         run->primary_name);
     printf("Done. All servers have the users and settings of %s.\n", run->source_name);
     return CLI_DONE;
@@ -525,12 +223,10 @@ static int open_source(struct sync *run, const char *from)
         return cli_refuse("Redis on %s is down, loading or not responding.", source->name);
     run->primary_name = text_format("%s", primary->name);
     run->source_name = text_format("%s", source->name);
-    run->source_endpoint = dump_endpoint(&run->dump, source);
-    run->source_endpoint.host = text_format("%s", source->host); /* The report is read again. */
-    error = read_server(&run->source_endpoint, &run->source);
+    run->source = *source; /* The report is read again. */
+    error = take_step(run, INSPECT_STEP_READ, source, &run->to_confirm);
     if (error)
-        return cli_refuse("cannot query Redis on %s: %s.", source->name, error);
-    run->source.label = source == primary ? NULL : run->source_name;
+        return cli_refuse("%s.", error);
     printf("Copying from %s, %s.\n", source->name, source == primary ? "the primary" : "a replica");
     return CLI_DONE;
 }
@@ -551,7 +247,8 @@ static int sync_all(struct sync *run, const char *from)
 
 int cli_sync(const struct cli_args *args)
 {
-    struct sync run = {.is_dry_run = strlist_lookup(&args->options, "dry-run"),
+    struct sync run = {.inspector = {.program = cli_inspect_program(), .reply_max = REPLY_MAX},
+                       .is_dry_run = strlist_lookup(&args->options, "dry-run"),
                        .is_all_confirmed = strlist_lookup(&args->options, "yes")};
     int rc;
 
@@ -562,7 +259,7 @@ int cli_sync(const struct cli_args *args)
         return rc;
     rc = sync_all(&run, strlist_lookup(&args->options, "from"));
     strlist_clear(&run.to_confirm);
-    running_config_clear(&run.source);
+    unprivileged_close(&run.inspector);
     redis_server_close(&run.dump.server);
     return rc;
 }

@@ -46,13 +46,27 @@ static bool read_number(const char *text, int64_t max, int64_t *number)
 
 /* ---- Comparing ---- */
 
+static void add_servers(const struct redis_endpoint *replica, const char *primary_host,
+                        int primary_port, struct strlist *request)
+{
+    strlist_add(request, xasprintf(INSPECT_PRIMARY "=%s %d", primary_host, primary_port));
+    strlist_add(request, xasprintf(INSPECT_REPLICA "=%s %d", replica->host, replica->port));
+    login_export(replica, request);
+}
+
 void inspect_request_comparison(const struct redis_endpoint *replica, const char *primary_host,
                                 int primary_port, int64_t timeout_ms, struct strlist *request)
 {
     begin_request(INSPECT_TASK_COMPARE, timeout_ms, request);
-    strlist_add(request, xasprintf(INSPECT_PRIMARY "=%s %d", primary_host, primary_port));
-    strlist_add(request, xasprintf(INSPECT_REPLICA "=%s %d", replica->host, replica->port));
-    login_export(replica, request);
+    add_servers(replica, primary_host, primary_port, request);
+}
+
+void inspect_request_sync(const struct redis_endpoint *target, const char *source_host,
+                          int source_port, const char *step, struct strlist *request)
+{
+    strlist_append(request, INSPECT_TASK "=" INSPECT_TASK_SYNC, NULL);
+    strlist_add(request, xasprintf(INSPECT_SYNC_STEP "=%s", step));
+    add_servers(target, source_host, source_port, request);
 }
 
 void inspect_write_comparison(const struct inspect_comparison *result, struct strlist *reply)

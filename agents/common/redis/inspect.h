@@ -45,6 +45,31 @@ int inspect_compare(struct unprivileged *inspector, const struct strlist *reques
 void inspect_write_comparison(const struct inspect_comparison *result, struct strlist *reply);
 bool inspect_read_comparison(const struct strlist *reply, struct inspect_comparison *result);
 
+/* ---- Copying users and settings ---- */
+
+/* INSPECT_PRIMARY is the source, and INSPECT_REPLICA is the target. */
+#define INSPECT_TASK_SYNC    "sync"
+#define INSPECT_SYNC_STEP    "step"
+#define INSPECT_STEP_READ    "read"   /* It only reads the source. */
+#define INSPECT_STEP_SURVEY  "survey" /* It lists the changes that need confirmation. */
+#define INSPECT_STEP_DRY_RUN "dry-run"
+#define INSPECT_STEP_COPY    "copy"
+#define INSPECT_SYNC_LABEL   "label" /* The source's node, unless it has the primary. */
+/* In a reply, a line of output. In a request, a line of the survey that was confirmed. */
+#define INSPECT_SYNC_LINE           "line"
+#define INSPECT_SYNC_SOURCE_PROBLEM "source-problem" /* Why the source cannot be read. */
+/* These flags of a request are true if they are present. */
+#define INSPECT_SYNC_IS_PRIMARY    "is-primary"
+#define INSPECT_SYNC_WAS_COMPARED  "was-compared" /* The primary accepts its redis-watch. */
+#define INSPECT_SYNC_ALL_CONFIRMED "all-confirmed"
+/* So are these of a reply. */
+#define INSPECT_SYNC_CHANGED    "changed"
+#define INSPECT_SYNC_INCOMPLETE "incomplete"
+
+/* Begins a request, which then contains secrets. Both servers get the target's login. */
+void inspect_request_sync(const struct redis_endpoint *target, const char *source_host,
+                          int source_port, const char *step, struct strlist *request);
+
 /* ---- Probing client endpoints ---- */
 
 #define INSPECT_TASK_PROBE "probe"

@@ -55,7 +55,7 @@ def test_a_replica_compares_without_privileges(tutorial):
     assert_senders_unprivileged(tutorial, "n2", tutorial.node("n1").address, ACL_LIST)
 
 
-@pytest.mark.parametrize("command", ["redis-ha switchover n2 --dry-run"])
+@pytest.mark.parametrize("command", ["redis-ha switchover n2 --dry-run", "redis-ha sync --dry-run"])
 def test_a_verb_compares_without_privileges(tutorial, command):
     """The primary's node makes no periodic comparison, so the connection is the command's."""
     assert_senders_unprivileged(tutorial, "n1", tutorial.node("n2").address, ACL_LIST, command)
