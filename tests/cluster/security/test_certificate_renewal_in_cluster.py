@@ -56,7 +56,7 @@ def test_a_faulty_renewal_is_refused_and_a_corrected_one_is_loaded(encrypted, au
     assert output_of(encrypted, "n1", "redis-ha check").count(rejection) == len(NODES)
     assert "Clients can write" in output_of(encrypted, "n1", "redis-ha")
     restart = encrypted.node("n1").run("redis-ha restart", check=False, timeout=120)
-    assert restart.returncode != 0 and "certificates that were refused" in restart.stderr
+    assert restart.returncode != 0 and "[certificate-rejected]" in restart.stderr
     assert subjects(encrypted) == served
     encrypted.node("n1").run("redis-ha switchover", timeout=120)
     assert encrypted.wait_healthy() != primary
