@@ -124,6 +124,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/verbs/plan.c agents/cli/verbs/plan.h \
 	agents/cli/verbs/template.c agents/cli/verbs/template.h \
 	agents/cli/facts/config.c \
+	agents/cli/facts/fencing.c \
 	agents/cli/facts/facts.c \
 	agents/cli/facts/facts.h \
 	agents/cli/facts/synchronous.c \
@@ -142,6 +143,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/render/status.c \
 	agents/cli/render/tables.c \
 	agents/cli/render/terminal.c \
+	agents/cli/rules/change.c agents/cli/rules/change.h \
 	agents/cli/rules/check_cluster.c \
 	agents/cli/rules/check_heartbeats.c \
 	agents/cli/rules/check_node.c \
@@ -246,6 +248,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/watch/monitor/write_probe.c agents/watch/monitor/write_probe.h \
 	agents/watch/monitor/certificates.c agents/watch/monitor/certificates.h \
 	agents/watch/monitor/comparison.c agents/watch/monitor/comparison.h \
+	agents/watch/monitor/selfchecks.c agents/watch/monitor/selfchecks.h \
 	agents/watch/monitor/rejected_writes.c agents/watch/monitor/rejected_writes.h \
 	agents/watch/monitor/poller.c agents/watch/monitor/poller.h \
 	agents/watch/monitor/snapshot.c agents/watch/monitor/snapshot.h \
@@ -325,6 +328,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/support/paths.c \
 	agents/cli/support/progress.c agents/cli/support/progress.h \
 	agents/cli/verbs/replica_lag.c agents/cli/verbs/replica_lag.h \
+	agents/cli/verbs/preflight.c agents/cli/verbs/preflight.h \
 	agents/cli/verbs/restart.c \
 	agents/cli/verbs/restore.c agents/cli/verbs/restore.h \
 	agents/cli/verbs/restore_files.c \

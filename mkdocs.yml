@@ -119,6 +119,7 @@ nav:
       - dev/architecture.md
       - dev/protocol.md
       - Routing: dev/routing.md
+      - dev/verdict.md
       - dev/holding.md
       - dev/reachability.md
       - dev/vrrp.md

@@ -20,6 +20,8 @@
 #include "common/versions.h"
 #include "config.h"
 #include "lib/corosync/nodes.h"
+#include "lib/corosync/votes.h"
+#include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
 #include "lib/redis/tls_check.h"
 #include <errno.h>
@@ -357,7 +359,7 @@ static void report_drift(const struct redis_server *server, struct redis_client 
     print_fact("config-modified", "%d", may_config_be_modified(server));
 }
 
-static void report_running_server(const struct redis_server *server)
+static void report_running_server(const struct redis_server *server, bool is_background)
 {
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
@@ -379,7 +381,8 @@ static void report_running_server(const struct redis_server *server)
     report_running_settings(client, deadline_in(RESPONSE_MS));
     report_drift(server, client, &info);
     print_owned("right", redis_missing_permission(server, deadline_in(RESPONSE_MS)));
-    if (server->params->synchronous && info.role != REDIS_ROLE_REPLICA)
+    /* Listing thousands of clients delays them all, and can only lead to a warning. */
+    if (!is_background && server->params->synchronous && info.role != REDIS_ROLE_REPLICA)
         report_direct_clients(server, client, deadline_in(RESPONSE_MS));
 }
 
@@ -428,7 +431,10 @@ static const char *peer_result(int rc)
     return rc == 0 || redis_client_was_refused(rc) ? "open" : "silent";
 }
 
-/* Connects to every other server with the credentials that a replica would use. */
+/*
+ * Connects to every other server with the credentials that a replica would use. A server that its
+ * own node does not confirm is skipped, because another program could be waiting for the password.
+ */
 static void report_peers(const struct redis_server *server, const struct report *report)
 {
     for_each_node (peer, report) {
@@ -443,7 +449,7 @@ static void report_peers(const struct redis_server *server, const struct report 
         cleanup_redis_client struct redis_client *client = NULL;
         int rc;
 
-        if (!*peer->host || str_eq(peer->name, report->node))
+        if (!*peer->host || str_eq(peer->name, report->node) || !report_has_dataset(peer))
             continue;
         rc = redis_client_open(&endpoint, deadline_in(PEER_MS), &client, &problem);
         print_fact(text_format("way.%s", peer->name), "%s %s %d", peer_result(rc), peer->host,
@@ -581,30 +587,54 @@ static void report_from_watch(const struct report *report)
         print_fact("obstacle", "%s", report->obstacle);
 }
 
-static void report_corosync(void)
+/* Also reads the node list, which is left empty if that fails. */
+static void report_corosync(struct nodes *nodes)
 {
     bool is_connected[NODES_MAX];
-    struct nodes nodes;
-    int rc = nodes_read(&nodes);
+    struct votes votes;
+    int rc = nodes_read(nodes);
 
+    if (!rc)
+        rc = votes_read(nodes, &votes);
     if (rc) {
         print_fact("corosync-failed", "the query of Corosync failed: %s", strerror(-rc));
+        nodes->count = 0;
         return;
     }
-    print_fact("ring-change", "%" PRIu32 " %" PRIu32, nodes.ring_change_ms, nodes.token_ms);
-    rc = nodes_connected(&nodes, is_connected);
+    print_fact("ring-change", "%" PRIu32 " %" PRIu32, nodes->ring_change_ms, nodes->token_ms);
+    print_owned("split-brain-setting", xstrdup(votes_split_brain_setting(&votes)));
+    rc = nodes_connected(nodes, is_connected);
     if (rc == 0 || rc == -ENOTSUP)
         print_fact("link-state", "%d", rc == 0);
 }
 
-static void report_redis(struct dump *dump)
+/* Reports how many devices the local fencer has for each other node. It may have to ask them. */
+static void report_fence_devices(const struct nodes *nodes, const char *here,
+                                 struct deadline deadline)
+{
+    for (size_t i = 0; i < nodes->count; i++) {
+        const char *name = nodes->node[i].name;
+        int count;
+
+        if (!*name || str_eq(name, here))
+            continue;
+        if (fencing_count_devices(name, deadline, &count)) {
+            print_fact("fence-failed", "%s", tool_failure());
+            return;
+        }
+        print_fact(text_format("fence.%s", name), "%d", count);
+    }
+}
+
+static void report_redis(struct dump *dump, bool is_background)
 {
     const struct redis_server *server = &dump->server;
     struct report report = {0};
+    struct nodes nodes;
 
     if (server->conf)
         report_settings(server);
-    report_running_server(server);
+    report_running_server(server, is_background);
     if (report_query(dump->context.instance, REPORT_NOW, deadline_in(RESPONSE_MS), &report) < 0)
         report.node_count = 0;
     report_refused_certificates(server);
@@ -613,19 +643,22 @@ static void report_redis(struct dump *dump)
     report_haproxy_backends("mixed");
     report_haproxy_backends(NOT_HOLDING_FILE);
     report_start(dump);
-    report_corosync();
+    report_corosync(&nodes);
     report_units();
     report_programs(server, report.haproxy);
     report_peers(server, &report);
     report_gate_ports(&report, PEER_MS);
+    report_fence_devices(&nodes, dump->context.node, deadline_in(TOOL_MS));
 }
 
 int main(int argc, char **argv)
 {
+    bool is_background = argc == 4 && str_eq(argv[3], SELFCHECK_BACKGROUND_OPTION);
     struct dump dump = {0};
 
-    if (argc != 3) {
-        fputs("Usage: redis-selfcheck RESOURCE NODE\nThis program is run by `redis-ha check`.\n",
+    if (argc != 3 && !is_background) {
+        fputs("Usage: redis-selfcheck RESOURCE NODE [" SELFCHECK_BACKGROUND_OPTION "]\n"
+              "This program is run by redis-watch and `redis-ha check`.\n",
               stderr);
         return 2;
     }
@@ -638,7 +671,7 @@ int main(int argc, char **argv)
     report_machine();
     if (helper_params_read(&dump.context, redis_param_table, &dump.params) == 0) {
         redis_server_open(&dump.server, &dump.context, &dump.params);
-        report_redis(&dump);
+        report_redis(&dump, is_background);
         redis_server_close(&dump.server);
     } else {
         report_start_unverified("the parameters of the resource cannot be read");

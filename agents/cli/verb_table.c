@@ -24,6 +24,8 @@ const struct verb verb_table[] = {
             "The first line says whether clients can write. The lines below it give the cause of "
             "each problem and the action to take, and the affected nodes are marked with `>`. The "
             "first line and the exit status follow the conventions of monitoring plugins.\n"
+            "The state is not OK while `check` would report an error. The nodes test themselves "
+            "every few minutes for that, so an error on a node can take five minutes to appear.\n"
             "If the cluster has several Redis resources, there is one line for each, the worst "
             "first, and `--json` prints the object `{\"resources\": [...]}`.",
         .options =
@@ -120,7 +122,8 @@ const struct verb verb_table[] = {
                  .help = "Only show which node would be promoted, and the replication lag of each "
                          "replica."},
                 {.name = "force",
-                 .help = "Accept a target whose running configuration differs from the primary's. "
+                 .help = "Accept a target whose running configuration differs from the primary's, "
+                         "or whose promotion would make a finding worse. "
                          "The target must still catch up, so this never loses writes."},
                 RESOURCE_OPTION,
             },
@@ -168,7 +171,8 @@ const struct verb verb_table[] = {
             "primary. Clients can write throughout, except during the switchover. With NODE, only "
             "that server is restarted.\n"
             "The command refuses to start if a server could not save its dataset within "
-            "Pacemaker's stop timeout, or if synchronous mode would be left with too few replicas. "
+            "Pacemaker's stop timeout, would not start or replicate again, or if synchronous mode "
+            "would be left with too few replicas. "
             "It stops early if a server does not come back, a node goes "
             "offline or a failover happens, and then lists the nodes that were restarted. Running "
             "the same command on the same node within an hour resumes the restart.\n"
@@ -183,11 +187,8 @@ const struct verb verb_table[] = {
                          "with your keys. If COMMAND fails, Redis is started again and the restart "
                          "stops."},
                 {.name = "force",
-                 .help = "Restart servers even if they may be unable to save, after which they may "
-                         "need a "
-                         "full resynchronization. Also restart them while a node has rejected new "
-                         "certificates, which a restarted server loads, or if the dataset exceeds "
-                         "the `maxmemory` of the restarted servers."},
+                 .help = "Restart servers even if that would make a finding worse, or if the "
+                         "dataset exceeds the `maxmemory` of the restarted servers."},
                 RESOURCE_OPTION,
             },
         .exit_codes = {"The servers were restarted.", "No server was stopped.",
@@ -259,7 +260,9 @@ const struct verb verb_table[] = {
             "If there is no primary, each node keeps its existing files in such a subdirectory, "
             "and a disabled resource is enabled. If the command is killed, the cluster recovers by "
             "itself with one of the two datasets.",
-        .options = {RESOURCE_OPTION},
+        .options = {{.name = "force",
+                     .help = "Restore the file even if that would make a finding worse."},
+                    RESOURCE_OPTION},
         .exit_codes = {"The backup was restored.", "Nothing was changed.",
                        "The restore failed; the output says whether it was rolled back."},
         .example = "redis-ha restore /var/backups/redis/dump.rdb",

@@ -34,10 +34,23 @@ static int read_requires(const char *resource, struct deadline deadline, bool *r
     return rc;
 }
 
+char *risk_reason(const char *split_brain_setting, bool is_unfenced, bool requires_quorum,
+                  bool ignores_quorum)
+{
+    if (split_brain_setting && is_unfenced)
+        return finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", split_brain_setting);
+    if (split_brain_setting && requires_quorum)
+        return finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", split_brain_setting, "risk",
+                              "a network partition can cause split-brain");
+    if (ignores_quorum && requires_quorum)
+        return finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", (NO_QUORUM_POLICY "=ignore"),
+                              "risk", "both sides of a partition may hold a virtual IP");
+    return ignores_quorum ? finding_reason(FINDING_QUORUM_IGNORED, NULL) : NULL;
+}
+
 int cluster_risk(const char *resource, struct deadline deadline, struct cluster_risk *risk)
 {
     cleanup_strlist struct strlist found = {0};
-    const char *split;
     struct nodes nodes;
     struct votes votes;
     bool is_unfenced, has_requires, ignores_quorum;
@@ -63,17 +76,7 @@ int cluster_risk(const char *resource, struct deadline deadline, struct cluster_
     rc = votes_read(&nodes, &votes);
     if (rc)
         return rc;
-    split = votes_split_brain_setting(&votes);
-    if (split && is_unfenced)
-        risk->reason = finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", split);
-    else if (split && risk->requires_quorum)
-        risk->reason = finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", split, "risk",
-                                      "a network partition can cause split-brain");
-    else if (ignores_quorum && risk->requires_quorum)
-        risk->reason =
-            finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", (NO_QUORUM_POLICY "=ignore"),
-                           "risk", "both sides of a partition may hold a virtual IP");
-    else if (ignores_quorum)
-        risk->reason = finding_reason(FINDING_QUORUM_IGNORED, NULL);
+    risk->reason = risk_reason(votes_split_brain_setting(&votes), is_unfenced,
+                               risk->requires_quorum, ignores_quorum);
     return 0;
 }

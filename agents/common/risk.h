@@ -15,6 +15,13 @@ struct cluster_risk {
 };
 
 /*
+ * Returns the exit reason for the most dangerous of these settings, which the caller frees, or NULL
+ * if they are safe. The first argument is the result of votes_split_brain_setting().
+ */
+char *risk_reason(const char *split_brain_setting, bool is_unfenced, bool requires_quorum,
+                  bool ignores_quorum);
+
+/*
  * Queries Corosync and Pacemaker about the cluster and its Redis resource `resource`, which takes
  * about 20 ms. Returns 0 or -errno. The caller frees risk->reason.
  */

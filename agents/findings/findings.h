@@ -22,7 +22,7 @@ enum finding_severity {
     SEVERITY_ERROR,   /* Writes are, or would be, unavailable or lost. */
 };
 
-/* `status` shows the findings that apply now. `check` shows both kinds. */
+/* `check` shows both kinds. Of the second, `status` shows only the errors. */
 enum finding_time {
     APPLIES_NOW,
     APPLIES_AT_NEXT_FAILURE,
@@ -78,6 +78,11 @@ struct finding_type {
     const char *explanation; /* For the reference. It has no placeholders. */
     const char *section;     /* If set, a section of the reference begins with this entry. */
 };
+
+static inline bool finding_is_in_status(const struct finding_type *type)
+{
+    return type->time == APPLIES_NOW || type->severity == SEVERITY_ERROR;
+}
 
 /* This is indexed by enum finding_id. It is a pointer so that tests can substitute the wording. */
 extern const struct finding_type *finding_table;

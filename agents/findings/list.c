@@ -111,15 +111,30 @@ enum service_state findings_state(const struct findings *findings)
     return worst;
 }
 
+static void remove_finding(struct findings *findings, struct finding **link)
+{
+    struct finding *finding = *link;
+
+    *link = finding->next;
+    findings->count--;
+    strlist_clear(&finding->args);
+    free(finding);
+}
+
+void findings_reduce_to_status(struct findings *findings)
+{
+    for (struct finding **link = &findings->first; *link;) {
+        if (finding_is_in_status(&finding_table[(*link)->id]))
+            link = &(*link)->next;
+        else
+            remove_finding(findings, link);
+    }
+}
+
 void findings_clear(struct findings *findings)
 {
-    while (findings->first) {
-        struct finding *finding = findings->first;
-
-        findings->first = finding->next;
-        strlist_clear(&finding->args);
-        free(finding);
-    }
+    while (findings->first)
+        remove_finding(findings, &findings->first);
     strlist_clear(&findings->context);
     strlist_clear(&findings->passed);
     *findings = (struct findings){0};

@@ -43,6 +43,9 @@ struct finding *findings_find(const struct findings *findings, enum finding_id i
 /* Orders the findings worst first: by their state, and then by their position in the table. */
 void findings_sort(struct findings *findings);
 
+/* Removes the findings that only `check` shows. This does not change the state. */
+void findings_reduce_to_status(struct findings *findings);
+
 /* Returns the worst state of all findings. DOWN is worse than UNKNOWN. */
 enum service_state findings_state(const struct findings *findings);
 

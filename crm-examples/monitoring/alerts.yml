@@ -28,6 +28,12 @@ groups:
         labels:
           severity: warning
         annotations: *texts
+      # Such an error does not go away by itself, so this does not wait as RedisHADegraded does.
+      - alert: RedisHAUnsafe
+        expr: max by (job, resource) (redis_ha:node_state == 1 and redis_ha_latent_errors > 0) and redis_ha:state < 2
+        labels:
+          severity: warning
+        annotations: *texts
       - alert: RedisHAStateUnknown
         expr: redis_ha:state == 3
         for: 2m

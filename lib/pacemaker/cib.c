@@ -187,6 +187,20 @@ int fencing_is_pending(const char *node, struct deadline deadline, bool *is_pend
     return rc;
 }
 
+int fencing_count_devices(const char *node, struct deadline deadline, int *count)
+{
+    const char *const argv[] = {"stonith_admin", "--list", node, "--output-as=xml", NULL};
+    cleanup_free char *xml = NULL;
+    int rc = run_tool(argv, deadline, &xml);
+    const char *attribute = rc ? NULL : strstr(xml, " count=\"");
+
+    if (rc)
+        return rc;
+    if (!attribute || sscanf(attribute, " count=\"%9d", count) != 1)
+        return tool_reject_output(argv[0]);
+    return 0;
+}
+
 /* ---- Maintenance mode ---- */
 
 #define IS_MAINTENANCE "//nvpair[@name='maintenance']" CIB_IS_TRUE

@@ -125,6 +125,8 @@ void cib_parse_node_names(const char *xml, struct nodes *nodes);
 
 /* Determines whether the local fencer knows of a request to fence `node` that has not ended. */
 int fencing_is_pending(const char *node, struct deadline deadline, bool *is_pending);
+/* Counts the local fencer's devices that can fence `node`. That may contact the devices. */
+int fencing_count_devices(const char *node, struct deadline deadline, int *count);
 
 /* ---- Node attributes ---- */
 

@@ -205,3 +205,36 @@ int run_function(int (*function)(const void *data), const void *data)
     }
     return WIFEXITED(status) ? WEXITSTATUS(status) : -EINTR;
 }
+
+struct writer {
+    int (*function)(const void *data, FILE *out);
+    const void *data;
+    FILE *out;
+};
+
+static int call_writer(const void *data)
+{
+    const struct writer *writer = data;
+
+    return writer->function(writer->data, writer->out);
+}
+
+int run_function_output(int (*function)(const void *data, FILE *out), const void *data,
+                        size_t limit, char **output)
+{
+    int fd = memfd_create("output", MFD_CLOEXEC), rc;
+    struct writer writer = {function, data, fd < 0 ? NULL : fdopen(fd, "w")};
+    cleanup_free char *path = NULL;
+
+    if (!writer.out) {
+        rc = -errno;
+        if (fd >= 0)
+            close(fd);
+        return rc;
+    }
+    rc = run_function(call_writer, &writer);
+    path = xasprintf("/proc/self/fd/%d", fd);
+    (void)file_read(path, limit, output);
+    fclose(writer.out);
+    return rc;
+}

@@ -8,6 +8,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/privileges.h"
 #include "lib/base/strlist.h"
+#include <stdio.h>
 
 #define RUN_OUTPUT_MAX (1024 * 1024)
 
@@ -60,5 +61,11 @@ void run_clear(struct run_result *result);
  * Returns the function's result (0 to 255), -EINTR if a signal killed the child, or another -errno.
  */
 int run_function(int (*function)(const void *data), const void *data);
+/*
+ * Does the same, and returns what the function has written to `out`, even if it has failed. *output
+ * stays NULL if that exceeds `limit` bytes or cannot be read. The caller frees it.
+ */
+int run_function_output(int (*function)(const void *data, FILE *out), const void *data,
+                        size_t limit, char **output);
 
 #endif

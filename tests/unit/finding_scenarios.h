@@ -228,6 +228,7 @@ static void report_everywhere(const char *lines)
 /* Adds the facts that `check` gathers in a healthy cluster. */
 static void add_check_facts(void)
 {
+    facts.has_fresh_selfchecks = true;
     facts.config = (struct facts_config){.is_known = true,
                                          .auth_file = "/etc/ha auth",
                                          .has_stop_op = true,
@@ -750,9 +751,9 @@ static void report_reason(const char *name, char *reason)
       strlist_clear(&n3->selfcheck); report(n3, "same.redis-ha=1.0.0")) \
     X(voter_in_standby, OK, "spare-node-standby", n3->standby = true; n3->has_redis = false) \
     X(failure_on_record, OK, "past-failure", n3->has_past_failure = true) \
-    X(address_not_bound, OK, "start-would-fail 'line=bind 127.0.0.1 192.0.2.13'", \
+    X(address_not_bound, DEGRADED, "start-would-fail 'line=bind 127.0.0.1 192.0.2.13'", \
       report(n3, "ocf-exit-reason:config: bind\nbind=127.0.0.1 192.0.2.13")) \
-    X(auth_file_readable, OK, "start-would-fail 'auth_file=/etc/ha auth'", \
+    X(auth_file_readable, DEGRADED, "start-would-fail 'auth_file=/etc/ha auth'", \
       report(n3, "start=auth_file\nauth-file=")) \
     X(scratch_server_too_slow, OK, "start-not-verified", report(n3, "start-unverified=slow")) \
     X(directory_changed, DEGRADED, "config-drift 'line=dir /data'", \
@@ -762,14 +763,16 @@ static void report_reason(const char *name, char *reason)
     X(appendonly_changed_at_run_time, DEGRADED, "config-not-saved 'line=appendonly no'", \
       report_reason("restart", DRIFT("appendonly", "no")); report(n3, "config-modified=0")) \
     X(drift_is_fixed, OK, "", degrade(&n3->redis_failure, DRIFT("dir", "/data"))) \
+    X(drift_is_newer_than_the_self_check, DEGRADED, "config-drift", \
+      degrade(&n3->redis_failure, DRIFT("dir", "/data")); facts.has_fresh_selfchecks = false) \
     X(shared_pid_file, OK, "file-shared", report(n3, "shared=pidfile")) \
     X(acl_rule_missing, DEGRADED, "acl-missing user=ha rule=~redis-ha:* second_rule=+setrange", \
       report_reason("right", NO_ACL("ha", "~redis-ha:* +setrange"))) \
-    X(command_renamed, OK, "command-rejected", report(n3, "right=rename-command")) \
-    X(peer_silent, OK, "peer-unreachable peer=n1 is_silent=yes", \
+    X(command_renamed, DEGRADED, "command-rejected", report(n3, "right=rename-command")) \
+    X(peer_silent, DEGRADED, "peer-unreachable peer=n1 is_silent=yes", \
       report(n3, "way.n1=silent 192.0.2.11 6379")) \
-    X(peer_closed, OK, "peer-unreachable is_refused=yes", report(n3, "way.n1=closed h 6379")) \
-    X(peer_password, OK, "peer-auth-failed peer=n2", report(n3, "way.n2=refuses h 6379")) \
+    X(peer_closed, DEGRADED, "peer-unreachable is_refused=yes", report(n3, "way.n1=closed h 6379")) \
+    X(peer_password, DEGRADED, "peer-auth-failed peer=n2", report(n3, "way.n2=refuses h 6379")) \
     X(min_replicas, OK, "min-replicas-too-high value=1", report(n3, "min-replicas=2")) \
     X(no_persistence, OK, "persistence-disabled 'cli=redis-cli --tls -p 6380'", \
       report(n3, "saves=0\nport=6380\ncli=redis-cli --tls")) \
@@ -822,9 +825,9 @@ static void report_reason(const char *name, char *reason)
       report(n3, "ports.reuse=1\nports.count=28232\nports.time-wait=14000")) \
     X(large_dataset, OK, "memory-low", report(n3, "data=6000000000")) \
     X(disk_nearly_full, OK, "disk-space-low user=redis", report(n3, "disk=900000000 50000000000 /d")) \
-    X(redis_unit, OK, "systemd-unit-enabled unit=redis-server", \
+    X(redis_unit, DEGRADED, "systemd-unit-enabled unit=redis-server", \
       report(n3, "unit.redis-server=active\nunit.haproxy=active")) \
-    X(haproxy_unit, OK, "systemd-unit-enabled unit=haproxy", \
+    X(haproxy_unit, DEGRADED, "systemd-unit-enabled unit=haproxy", \
       report(n3, "unit.haproxy=active"); facts.config.has_haproxy = true) \
     X(haproxy_unit_of_another_service, OK, "", report(n3, "unit.haproxy=active"); \
       facts.config.has_haproxy = facts.config.haproxy_has_own_file = true) \
@@ -836,27 +839,33 @@ static void report_reason(const char *name, char *reason)
     X(clock_is_off, OK, "clock-skew seconds=90", report(n3, "clock-off=90")) \
     X(old_certificate, OK, "certificate-expiring date=1970-01-01", \
       report(n3, "certificate-end=1000 /r.crt")) \
-    X(bad_certificate, OK, "certificate-rejected", report(n3, "certificate-unfit=mismatch")) \
+    X(bad_certificate, DEGRADED, "certificate-rejected", report(n3, "certificate-unfit=mismatch")) \
     X(backend_has_replicas, DEGRADED, "haproxy-routes-to-replicas haproxy=lb backend=w", \
       report(n3, "mixed=lb w")) \
     X(no_fencing, OK, "fencing-disabled has_device=yes", facts.fencing_disabled = true) \
-    X(two_nodes_without_fencing, OK, "split-brain-possible has_device=", \
-      facts.fencing_disabled = true; facts.config.device_count = 0; facts.config.risk = \
-          text_own(finding_reason(FINDING_SPLIT_BRAIN_POSSIBLE, "setting", "two nodes"))) \
-    X(two_nodes_with_requires_quorum, OK, "fast-failover-unsafe", facts.config.risk = \
-          text_own(finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", "two nodes", \
-                                  "risk", "split-brain"))) \
-    X(quorum_policy, OK, "quorum-ignored", \
-      facts.config.risk = text_own(finding_reason(FINDING_QUORUM_IGNORED, NULL))) \
-    X(no_device, OK, "no-fence-device", facts.config.device_count = 0) \
-    X(device_stopped, OK, "fence-device-stopped device=pdu", \
+    X(two_nodes_without_fencing, DEGRADED, "split-brain-possible has_device=", \
+      facts.fencing_disabled = true; facts.config.device_count = 0; \
+      facts.config.knows_votes = true; facts.config.split_brain_setting = "two nodes") \
+    X(two_nodes_with_requires_quorum, DEGRADED, "fast-failover-unsafe", \
+      facts.requires_quorum = true; report(n1, "split-brain-setting=two nodes")) \
+    X(third_node_added_since_the_self_check, OK, "", facts.config.knows_votes = true; \
+      facts.requires_quorum = true; report(n1, "split-brain-setting=two nodes")) \
+    X(quorum_policy, DEGRADED, "quorum-ignored", facts.config.ignores_quorum = true) \
+    X(node_not_listed, DEGRADED, "node-not-fenceable node=n3", n3->lacks_fence_device = true) \
+    X(node_unknown_to_devices, DEGRADED, "node-not-fenceable node=n3", \
+      report(n1, "fence.n3=0\nfence.n2=1"); report(n2, "fence.n3=0")) \
+    X(device_on_one_node, OK, "", report(n1, "fence.n3=0"); report(n2, "fence.n3=1")) \
+    X(device_may_be_on_a_voter, OK, "", report(n1, "fence.n3=0"); report(n2, "fence.n3=0"); \
+      add_voter("n4"); facts.config.has_placed_devices = true) \
+    X(no_device, DEGRADED, "no-fence-device", facts.config.device_count = 0) \
+    X(device_stopped, DEGRADED, "fence-device-stopped device=pdu", \
       strlist_add(&facts.config.stopped_devices, xstrdup("pdu"))) \
     X(only_ipmi, OK, "fencing-shares-power", facts.config.onboard_device_count = 1) \
     X(direct_clients, OK, "gate-bypassed count=2 addresses=::1 | sentinel-bypasses-gate", \
       enable_gates(); report(n2, "direct.count=2\ndirect.addresses=::1")) \
     X(clients_not_listed, OK, "gate-bypass-unknown | sentinel-bypasses-gate", \
       enable_gates()) \
-    X(gate_firewalled, OK, "gate-unreachable peer=n3 port=16379 | sentinel-bypasses-gate", \
+    X(gate_firewalled, DEGRADED, "gate-unreachable peer=n3 port=16379 | sentinel-bypasses-gate", \
       enable_gates(); report(n2, "direct.count=0\ngate-unreachable=n3 16379")) \
     X(gates_and_one_voter, OK, "sentinel-bypasses-gate", \
       enable_gates(); report(n2, "direct.count=0\ngate-unreachable="); add_voter("n4")) \
@@ -892,7 +901,7 @@ static void report_reason(const char *name, char *reason)
       strlist_add(&facts.config.pinned_resources, xstrdup("vip"))) \
     X(promote_restarts, OK, "promote-failure-restarts", \
       facts.config.promote_demotes_on_failure = false) \
-    X(priorities, OK, "no-promotable-replica node=n3", \
+    X(priorities, DEGRADED, "no-promotable-replica node=n3", \
       report(n1, "priority=0"); report(n3, "priority=0")) \
     X(old_redis, OK, "version-too-old software=Redis version=6.2.6 minimum=7.0", \
       report(n3, "version.Redis=6.2.6")) \
@@ -905,7 +914,7 @@ static void report_reason(const char *name, char *reason)
       n3->redis.comparison.unknown = REPORT_UNKNOWN_USERS) \
     X(settings, OK, "setting-mismatch 'line=maxmemory 0'", report(n3, "same.maxmemory=2gb")) \
     /* Neither Redis's user nor another node may choose what root is advised to run. */ \
-    X(hostile_path, OK, "start-would-fail config=", \
+    X(hostile_path, DEGRADED, "start-would-fail config=", \
       report(n3, "start=x\nbind=';id;'\nconfig=/etc/cron.d/redis")) \
     X(hostile_setting, DEGRADED, "config-drift line=", \
       report_reason("restart", DRIFT("loadmodule", "/x.so")); report(n3, "config-modified=0")) \

@@ -4,6 +4,7 @@
  * finding_scenarios.h. Only the first line's fixed words and the JSON keys are compared as text.
  */
 #include "cli/render/render.h"
+#include "cli/rules/change.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -154,6 +155,63 @@ static void rewording_changes_no_finding_and_no_state(void **unused)
     assert_int_equal(wrong, 0);
 }
 
+static void the_status_is_not_ok_while_check_has_an_error(void **unused)
+{
+    for_each_scenario (scenario) {
+        size_t errors = 0;
+
+        evaluate(scenario->prepare);
+        for_each_finding (finding, &findings)
+            errors += finding_severity(finding) == SEVERITY_ERROR;
+        findings_reduce_to_status(&findings);
+        assert_true(!errors || findings_state(&findings) != SERVICE_OK);
+        for_each_finding (finding, &findings)
+            errors -= finding_severity(finding) == SEVERITY_ERROR;
+        assert_int_equal(errors, 0);
+    }
+}
+
+static void a_change_is_refused_only_for_what_it_worsens(void **unused)
+{
+    static const struct {
+        void (*prepare)(void);
+        struct change change;
+        enum change_effect effect;
+    } cases[] = {
+        {address_not_bound, {.restarted = "n3"}, CHANGE_WORSENS},
+        {address_not_bound, {.restarted = CHANGE_ANY_NODE}, CHANGE_WORSENS},
+        {address_not_bound, {.restarted = "n3", .runs_command = true}, CHANGE_WARNS},
+        {address_not_bound, {.restarted = "n1"}, CHANGE_WARNS},
+        {address_not_bound, {.promoted = "n3"}, CHANGE_WARNS},
+        {bad_certificate, {.restarted = "n3"}, CHANGE_WORSENS},
+        {appendonly_changed_at_run_time, {.restarted = "n3"}, CHANGE_WORSENS},
+        {appendonly_changed_in_file, {.restarted = "n3"}, CHANGE_WARNS},
+        {peer_password, {.restarted = "n3"}, CHANGE_WORSENS},
+        {peer_password, {.restarted = "n2"}, CHANGE_WARNS},
+        {peer_silent, {.promoted = "n1"}, CHANGE_WORSENS},
+        {peer_silent, {.promoted = "n3"}, CHANGE_WARNS},
+        {gate_firewalled, {.promoted = "n3"}, CHANGE_WORSENS},
+        {failing_save, {.restarted = "n2", .promoted = CHANGE_ANY_NODE}, CHANGE_WORSENS},
+        {slow_save, {.restarted = "n3"}, CHANGE_WORSENS},
+        {slow_save, {.promoted = "n3"}, CHANGE_IGNORES},
+        {running_settings, {.restarted = "n2"}, CHANGE_WARNS},
+        {node_not_listed, {.restarted = CHANGE_ANY_NODE, .promoted = "n3"}, CHANGE_WARNS},
+        {awaited_node_offline, {.restarted = CHANGE_ANY_NODE, .promoted = "n1"}, CHANGE_IGNORES},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        evaluate(cases[i].prepare);
+        if (change_effect_on(&cases[i].change, &facts, findings.first) != cases[i].effect)
+            fail_msg("case %zu: %s", i, finding_table[findings.first->id].id);
+    }
+    for_each_scenario (scenario) {
+        evaluate(scenario->prepare);
+        for_each_finding (finding, &findings)
+            assert_int_not_equal(change_effect_on(&(struct change){0}, &facts, finding),
+                                 CHANGE_WORSENS);
+    }
+}
+
 /* ---- The table ---- */
 
 static void every_entry_is_complete(void **unused)
@@ -164,6 +222,7 @@ static void every_entry_is_complete(void **unused)
         assert_int_equal(finding_lookup(type->id), id);
         assert_int_equal(strspn(type->id, "abcdefghijklmnopqrstuvwxyz-"), strlen(type->id));
         assert_true(type->text && type->explanation);
+        assert_true(type->severity != SEVERITY_ERROR || type->state != SERVICE_OK);
         assert_true(type->state == SERVICE_OK || type->brief || type->headline);
         for (const struct finding_step *step = type->steps; step < type->steps + FINDING_STEPS_MAX;
              step++) {
@@ -400,6 +459,8 @@ int main(void)
         cmocka_unit_test(each_scenario_has_its_findings),
         cmocka_unit_test(every_finding_is_triggered_by_a_scenario),
         cmocka_unit_test(rewording_changes_no_finding_and_no_state),
+        cmocka_unit_test(the_status_is_not_ok_while_check_has_an_error),
+        cmocka_unit_test(a_change_is_refused_only_for_what_it_worsens),
         cmocka_unit_test(every_entry_is_complete),
         cmocka_unit_test(the_reference_shows_each_form_of_a_template),
         cmocka_unit_test(every_placeholder_is_filled_and_both_remedies_exist),

@@ -258,7 +258,8 @@ static struct facts_node read_n1(const char *operation, const char *fenced_hosts
                   operation);
     cleanup_free char *cib = xasprintf(
         "<configuration><resources><primitive id='redis' provider='redis-ha' type='redis'/>"
-        "<primitive id='pdu' class='stonith'><nvpair name='pcmk_host_map' value='%s'/></primitive>"
+        "<primitive id='pdu' class='stonith'><instance_attributes>"
+        "<nvpair name='pcmk_host_map' value='%s'/></instance_attributes></primitive>"
         "</resources></configuration>",
         fenced_hosts);
     cleanup_cluster_status struct cluster_status *cluster = NULL;
@@ -289,6 +290,59 @@ static void only_whole_ids_match(void **unused)
     assert_string_equal(node.disabled_device, "pdu");
 }
 
+#define PARAM(name, value) "<nvpair name='" name "' value='" value "'/>"
+#define DEVICE(id, params)                                                                         \
+    "<resources><primitive id='" id "' class='stonith'><instance_attributes>" params               \
+    "</instance_attributes></primitive></resources>"
+#define LEVEL(id, target, devices)                                                                 \
+    "<fencing-topology><fencing-level id='" id "' " target " devices='" devices                    \
+    "'/></fencing-topology>"
+#define OWN_AND_OTHER                                                                              \
+    DEVICE("own", PARAM("pcmk_host_list", "n1")) DEVICE("other", PARAM("pcmk_host_list", "n2"))
+#define WATCHDOG(timeout)                                                                          \
+    "<crm_config>" PARAM("have-watchdog", "true")                                                  \
+        PARAM("stonith-watchdog-timeout", timeout) "</crm_config>"
+
+static void a_node_is_covered_as_pacemaker_would_decide(void **unused)
+{
+    static const struct {
+        bool is_covered;
+        const char *configuration;
+    } cases[] = {
+        {true, DEVICE("a", "")},
+        {true, DEVICE("a", PARAM("pcmk_host_list", "n2, N1;n3"))},
+        {false, DEVICE("a", PARAM("pcmk_host_list", "n10 n1.example.org"))},
+        {true, DEVICE("a", PARAM("pcmk_host_map", "n2:2,3;n1=4"))},
+        {false, DEVICE("a", PARAM("pcmk_host_map", "n2:n1;n3:x,n1"))},
+        {true, DEVICE("a", PARAM("pcmk_host_map", "n2:2") PARAM("pcmk_host_list", "n1"))},
+        {true, DEVICE("a", PARAM("pcmk_host_list", "n2") PARAM("pcmk_host_check", "none"))},
+        {false, DEVICE("a", PARAM("pcmk_host_check", "static-list"))},
+        {true, OWN_AND_OTHER LEVEL("l", "target='n2'", "other")},
+        {false, OWN_AND_OTHER LEVEL("l", "target='n1'", "other")},
+        {false, OWN_AND_OTHER LEVEL("l", "target-pattern='^n[0-9]'", "own,deleted")},
+        {true, OWN_AND_OTHER LEVEL("l", "target='n1'", "other") LEVEL("m", "target='n1'", "own")},
+        {true, WATCHDOG("10s")},
+        {false, WATCHDOG("0")},
+        {true, "<resources><template id='t' class='stonith'/><primitive id='a' template='t'/>"
+               "</resources>"},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_free char *cib =
+            xasprintf("<configuration>%s</configuration>", cases[i].configuration);
+        cleanup_cluster_status struct cluster_status *cluster = NULL;
+        struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
+
+        assert_int_equal(cluster_status_parse("<pacemaker-result><nodes><node name='n1' "
+                                              "type='member'/></nodes></pacemaker-result>",
+                                              cib, &cluster),
+                         0);
+        pacemaker_add_facts(cluster, &facts);
+        if (facts.nodes[0].lacks_fence_device == cases[i].is_covered)
+            fail_msg("%s", cases[i].configuration);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -299,6 +353,7 @@ int main(void)
         cmocka_unit_test(the_last_attempt_to_fence_counts),
         cmocka_unit_test(a_recovered_crash_is_not_reported),
         cmocka_unit_test(only_whole_ids_match),
+        cmocka_unit_test(a_node_is_covered_as_pacemaker_would_decide),
         cmocka_unit_test(a_second_resource_anywhere_requires_a_selector),
         cmocka_unit_test(a_read_only_ip_is_recognized_by_its_rule),
         cmocka_unit_test(invalid_xml_is_rejected),

@@ -98,40 +98,6 @@ int64_t pacemaker_stop_timeout_ms(const struct cluster_status *cluster, const ch
     return defaults.count ? shortest_ms(&defaults) : DEFAULT_TIMEOUT_MS;
 }
 
-/* ---- Fencing ---- */
-
-#define FENCE_DEVICES CONFIGURATION "//primitive[@class='stonith']"
-
-/* These management controllers get their power from the node that they fence. */
-static bool is_onboard_device(const char *type)
-{
-    static const char *const prefixes[] = {"fence_ipmi",   "fence_ilo", "fence_idrac",
-                                           "fence_drac",   "fence_imm", "fence_redfish",
-                                           "external/ipmi"};
-
-    for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
-        if (str_starts(type, prefixes[i]))
-            return true;
-    }
-    return false;
-}
-
-static void read_fence_devices(const struct cluster_status *cluster, struct facts_config *config)
-{
-    cleanup_strlist struct strlist ids = cluster_status_all(cluster, FENCE_DEVICES "/@id");
-    cleanup_strlist struct strlist types = cluster_status_all(cluster, FENCE_DEVICES "/@type");
-
-    config->has_watchdog = cluster_status_has(cluster, HAS_WATCHDOG);
-    config->device_count = ids.count;
-    for (size_t i = 0; i < types.count; i++)
-        config->onboard_device_count += is_onboard_device(types.item[i]);
-    for (size_t i = 0; i < ids.count; i++) {
-        if (!cluster_status_has(cluster, INSTANCES_OF "[@active='true' and @failed='false']",
-                                ids.item[i]))
-            strlist_add(&config->stopped_devices, xstrdup(ids.item[i]));
-    }
-}
-
 /* ---- Resources ---- */
 
 #define PROMOTE_OP CONFIGURATION "//primitive[@id='%s']/operations/op[@name='promote']"
@@ -175,6 +141,6 @@ void pacemaker_add_config(const struct cluster_status *cluster, struct facts *fa
     config->ignores_quorum = cluster_status_has(
         cluster, CONFIGURATION "/crm_config//nvpair[@name='no-quorum-policy' and @value='ignore']");
 
-    read_fence_devices(cluster, config);
+    fencing_read_devices(cluster, config);
     read_pinned_resources(cluster, config);
 }

@@ -223,3 +223,22 @@ void facts_clear(struct facts *facts)
     strlist_clear(&facts->config.stopped_devices);
     strlist_clear(&facts->config.pinned_resources);
 }
+
+bool facts_has_watch(const struct facts *facts, const struct facts_node *node)
+{
+    if (!node->has_redis || !node->online)
+        return false;
+    if (facts->watch == FACTS_RESPONDED)
+        return node->redis.presence == REPORT_PRESENT;
+    /* Without a local redis-watch, only Pacemaker knows where the others run. */
+    return node->runs && !str_eq(node->name, facts->here);
+}
+
+bool facts_lack_selfcheck(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        if (facts_has_watch(facts, node) && !node->selfcheck.count)
+            return true;
+    }
+    return false;
+}

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Everything that a verb can know about one Redis resource, as seen from the local node. The
- * sources are the report of the local redis-watch, Pacemaker, the primary itself and, for `check`,
- * the self-check of every node. An empty string means that there is no such thing, or that it is
+ * sources are the report of the local redis-watch, Pacemaker, the primary itself and the self-check
+ * of every node. An empty string means that there is no such thing, or that it is
  * not known.
  */
 #ifndef RHA_CLI_FACTS_FACTS_H
@@ -53,8 +53,9 @@ struct facts_node {
     bool has_past_failure;       /* A failed monitor of Redis is still in the history. */
     bool fencing_pending;        /* A request to fence it has not ended, even if it has returned. */
     bool fencing_failed;         /* The last completed attempt to fence it failed. */
-    char disabled_device[REPORT_NAME_SIZE];  /* One of its fence devices, if all are disabled. */
-    char score[16];                          /* Its promotion score. */
+    char disabled_device[REPORT_NAME_SIZE]; /* One of its fence devices, if all are disabled. */
+    bool lacks_fence_device; /* None is configured for it, not even a disabled one. */
+    char score[16];          /* Its promotion score. */
     char sentinel_primary[REPORT_NAME_SIZE]; /* The node that its Sentinel announces. */
     struct facts_failure redis_failure;
     bool is_sentinel_out_of_sync;
@@ -120,7 +121,7 @@ enum facts_write {
     WRITE_REJECTED, /* For any other reason. */
 };
 
-/* The parts of the cluster's configuration that only `check` needs. Strings are NULL if not set. */
+/* The configuration that matters at the next failure. Strings are NULL if not set. */
 struct facts_config {
     bool is_known;
     const char *config_file, *binary, *user, *auth_file; /* Parameters of the Redis resource. */
@@ -133,7 +134,9 @@ struct facts_config {
     size_t device_count, onboard_device_count; /* All fence devices, and those like IPMI. */
     struct strlist stopped_devices;
     struct strlist pinned_resources; /* Those with a constraint from `move` or `ban`. */
-    const char *risk;                /* The result of cluster_risk(), as a tagged reason. */
+    bool has_placed_devices;         /* Constraints decide on which nodes fence devices run. */
+    const char *split_brain_setting; /* See votes_split_brain_setting(). */
+    bool knows_votes;                /* Corosync was asked for that setting, and has responded. */
 };
 
 /* The ID of a maintenance lock's date expression. The name of the owner's node follows it. */
@@ -153,8 +156,9 @@ struct facts {
     bool lacks_persistence;                  /* The local redis.conf disables persistence. */
     char haproxy_check[2 * FACTS_TEXT_SIZE]; /* The local HAProxy's FAILED_CHECK_FILE. */
 
-    struct report report;  /* Empty unless redis-watch responded. */
-    bool probes_are_fresh; /* The endpoint probes in the report were run for this command. */
+    struct report report;      /* Empty unless redis-watch responded. */
+    bool has_fresh_selfchecks; /* The self-checks were run for this command. */
+    bool probes_are_fresh;     /* The endpoint probes in the report were run for this command. */
 
     /* The primary, as seen from the local node. */
     bool reaches_primary;
@@ -243,6 +247,10 @@ bool facts_probe_reaches(const struct report_endpoint_probe *probe,
 const char *facts_selfcheck(const struct facts_node *node, const char *name);
 /* Returns the same as a number, or -1 if it is missing, negative or not a number. */
 int64_t facts_selfcheck_number(const struct facts_node *node, const char *name);
+/* Returns true if the node is known to run a redis-watch, which can run its self-check. */
+bool facts_has_watch(const struct facts *facts, const struct facts_node *node);
+/* Returns true if the self-check of such a node is missing. */
+bool facts_lack_selfcheck(const struct facts *facts);
 
 /* Sets `tool_failure` if `rc`, the result of a function of lib/pacemaker, is a tool's failure. */
 void facts_record_tool_failure(struct facts *facts, int rc);
@@ -299,7 +307,10 @@ struct gathered {
  */
 void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms,
             struct gathered *gathered);
-/* Does the same and adds what the rules need: a test write, and the scheduler's explanations. */
+/*
+ * Does the same and adds what the rules need, except for the self-checks: a test write, the
+ * configuration, and the scheduler's explanations.
+ */
 void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathered *gathered);
 void gathered_clear(struct gathered *gathered);
 #define cleanup_gathered __attribute__((cleanup(gathered_clear)))
@@ -322,17 +333,21 @@ void gather_test_write(struct facts *facts);
 
 /* ---- selfchecks.c ---- */
 
-/*
- * Fills in `selfcheck` of every node that responds within five seconds. It can be called once per
- * process, and `facts` must stay valid until the process exits, because a thread may still read it.
- */
+/* Has every node check itself now, and waits five seconds at most. This requires root. */
 void gather_selfchecks(struct facts *facts);
+/* Fills in the last results that the local redis-watch has seen, which are minutes old at most. */
+void gather_stored_selfchecks(struct facts *facts);
+/*
+ * Asks the nodes for results that are at most `max_age_ms` old, and waits a second at most. A node
+ * that does not reply keeps its result. For a user other than root, this does nothing.
+ */
+void gather_recent_selfchecks(struct facts *facts, int max_age_ms);
 
 /* ---- pacemaker.c, config.c and simulation.c: read Pacemaker's XML ---- */
 
 /* Adds what Pacemaker knows about `facts->resource`. The report must already be filled in. */
 void pacemaker_add_facts(const struct cluster_status *cluster, struct facts *facts);
-/* Fills in `facts->config`, except for `risk`. */
+/* Fills in `facts->config`, except for what Corosync knows. */
 void pacemaker_add_config(const struct cluster_status *cluster, struct facts *facts);
 /* Fills in `facts->placement` if something is missing and the cause is not known yet. */
 void pacemaker_explain_placement(const struct cluster_status *cluster, struct deadline deadline,

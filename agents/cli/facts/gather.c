@@ -10,9 +10,12 @@
 #include "common/state_file.h"
 #include "common/vrrp.h"
 #include "config.h"
+#include "lib/corosync/votes.h"
+#include "lib/process/run.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/time.h>
 #include <time.h>
 
 /* This is the budget for all watches and primaries together, beyond the timeout of one watch. */
@@ -20,6 +23,7 @@
 /* After a demotion, the local watch may take this long to learn of the next primary. */
 #define SUCCESSOR_MS      500
 #define SUCCESSOR_POLL_MS 25
+#define VOTES_MS          500
 #define COROSYNC_CONF     "/etc/corosync/corosync.conf"
 #define COROSYNC_PID      "/run/corosync.pid"
 #define COROSYNC_CONF_MAX (1024 * 1024)
@@ -323,6 +327,33 @@ void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct
     run_query(&(struct query){resource, watch_ms, pacemaker_ms, false}, gathered);
 }
 
+/* This runs in a child process, because Corosync's library has no timeout. */
+static int write_split_brain_setting(const void *unused, FILE *out)
+{
+    const struct itimerval timeout = {.it_value.tv_usec = VOTES_MS * 1000L};
+    struct nodes nodes;
+    struct votes votes;
+
+    if (setitimer(ITIMER_REAL, &timeout, NULL) || nodes_read(&nodes) || votes_read(&nodes, &votes))
+        return EXIT_FAILURE;
+    if (votes_split_brain_setting(&votes))
+        fputs(votes_split_brain_setting(&votes), out);
+    return EXIT_SUCCESS;
+}
+
+/* Corosync is asked only if its settings matter, which they do unless a failover awaits fencing. */
+static void add_votes(struct facts *facts)
+{
+    cleanup_free char *setting = NULL;
+
+    if (!facts->fencing_disabled && !facts->requires_quorum)
+        return;
+    if (run_function_output(write_split_brain_setting, NULL, FACTS_TEXT_SIZE, &setting) || !setting)
+        return;
+    facts->config.knows_votes = true;
+    facts->config.split_brain_setting = *setting ? text_format("%s", setting) : NULL;
+}
+
 void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathered *gathered)
 {
     run_query(&(struct query){resource, GATHER_WATCH_MS, pacemaker_ms, true}, gathered);
@@ -331,8 +362,11 @@ void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathere
     for (size_t i = 0; i < gathered->count; i++) {
         struct facts *facts = gathered->facts[i];
 
+        if (*facts->resource)
+            pacemaker_add_config(gathered->cluster, facts);
         if (facts_ring_is_stalled(facts))
             continue;
+        add_votes(facts);
         pacemaker_explain_placement(gathered->cluster, deadline_in(pacemaker_ms), facts);
         if (facts->has_promotion_bans && !facts->placement.is_known)
             pacemaker_simulate_failover(gathered->cluster, deadline_in(pacemaker_ms), facts);

@@ -78,16 +78,6 @@ static bool is_excluded_from(const struct cluster_status *cluster, const char *i
                               id, clone, node);
 }
 
-/*
- * Returns true if an online node has no resource history yet. When a node joins, Pacemaker briefly
- * forgets what runs on the other nodes.
- */
-static bool is_reprobing(const struct cluster_status *cluster)
-{
-    return cluster_status_has(cluster, STATUS "/nodes/node[@type='member' and @online='true' and "
-                                              "not(@name=" STATUS "/node_history/node/@name)]");
-}
-
 /* ---- Nodes ---- */
 
 static bool node_flag(const struct reader *reader, const char *node, const char *attribute)
@@ -135,22 +125,6 @@ static void read_sentinel_primary(const struct reader *reader, struct facts_node
     }
 }
 
-static void read_disabled_device(const struct reader *reader, struct facts_node *node)
-{
-    static const char is_disabled[] = "@id=" STATUS "/resources//*[@target_role='Stopped']/@id";
-    static const char host_lists[] = ".//nvpair[@name='pcmk_host_list' or @name='pcmk_host_map']";
-    /* A device without a list of hosts may be able to fence any node. */
-    const char *devices = text_format(
-        CONFIGURATION "//primitive[@class='stonith'][not(%s) or "
-                      "%s[contains(concat(' ', translate(@value, ',;:=', '    '), ' '), ' %s ')]]",
-        host_lists, host_lists, node->name);
-
-    if (reader->facts->fencing_disabled)
-        return;
-    if (!cluster_status_has(reader->cluster, HAS_WATCHDOG " | %s[not(%s)]", devices, is_disabled))
-        COPY_XPATH(node->disabled_device, reader->cluster, "%s/@id", devices);
-}
-
 static void read_membership(const struct reader *reader, struct facts_node *node)
 {
     node->in_cib = true;
@@ -174,7 +148,6 @@ static void read_membership(const struct reader *reader, struct facts_node *node
         STATUS
         "/fence_history/fence_event[@target='%s' and @status!='pending'][1][@status='failed']",
         node->name);
-    read_disabled_device(reader, node);
 }
 
 static void read_service(const struct reader *reader, const char *id, const char *node,
@@ -509,6 +482,30 @@ static const char *find_sentinel(const struct cluster_status *cluster, const str
                       "sentinel", facts->resource, facts->clone);
 }
 
+/*
+ * Returns false if no constraint could keep the role off a node that runs the server. The scheduler
+ * then need not be asked, which is the case with the constraints of `setup`.
+ */
+static bool may_constrain_promotion(const struct cluster_status *cluster, const char *id,
+                                    const char *clone)
+{
+    const char *is_redis = text_format("[.='%s' or .='%s']", id, clone);
+
+    if (cluster_status_has(cluster,
+                           CONFIGURATION
+                           "/constraints/rsc_location[@rsc%s or @rsc-pattern]"
+                           "/descendant-or-self::*[@role='Promoted' or @role='Master']"
+                           "/descendant-or-self::*"
+                           "[starts-with(@score, '-') or @score-attribute]",
+                           is_redis))
+        return true;
+    return cluster_status_has(cluster,
+                              CONFIGURATION "/constraints/*[self::rsc_colocation/@rsc%s or "
+                                            "self::rsc_ticket/@rsc%s or .//resource_ref/@id%s or "
+                                            "self::*[not(@kind='Optional')]/@then%s]",
+                              is_redis, is_redis, is_redis, is_redis);
+}
+
 static void read_resources(const struct cluster_status *cluster, struct facts *facts)
 {
     const char *id = facts->resource;
@@ -536,10 +533,7 @@ static void read_resources(const struct cluster_status *cluster, struct facts *f
                id);
     facts->requires_quorum =
         cluster_status_has(cluster, CONFIGURATION "//primitive[@id='%s']" CIB_REQUIRES_QUORUM, id);
-    facts->has_promotion_bans = cluster_status_has(
-        cluster,
-        LOCATIONS "/descendant-or-self::*[@score='-INFINITY'][@role='Promoted' or @role='Master']",
-        id, facts->clone);
+    facts->has_promotion_bans = may_constrain_promotion(cluster, id, facts->clone);
 }
 
 static void read_summary(const struct cluster_status *cluster, struct facts *facts)
@@ -593,6 +587,7 @@ void pacemaker_add_facts(const struct cluster_status *cluster, struct facts *fac
     read_maintenance_lock(cluster, facts);
     read_last_backup(cluster, facts);
     read_nodes(&reader);
+    fencing_read_coverage(cluster, facts);
     read_synchronous(&reader);
     read_endpoints(&reader, facts->resource, true);
     read_endpoints(&reader, facts->haproxy.id, false);

@@ -14,7 +14,6 @@
 #define OUR_PRIMITIVES CONFIGURATION "//primitive[@provider='redis-ha' and @type='%s']"
 /* Takes the ID of a primitive, group or clone, and selects the status of its instances. */
 #define INSTANCES_OF STATUS "/resources//*[@id='%s']/descendant-or-self::resource"
-#define HAS_WATCHDOG CONFIGURATION "/crm_config//nvpair[@name='have-watchdog' and @value='true']"
 
 /* Returns the first attribute that the XPath selects, or NULL. The result need not be freed. */
 #define xpath_text(cluster, ...) text_own(cluster_status_text(cluster, __VA_ARGS__))
@@ -31,6 +30,23 @@ static inline void copy_text(char *buffer, size_t size, const char *text)
         buffer[length] = text[length];
     buffer[length] = '\0';
 }
+
+/*
+ * Returns true if an online node has no resource history yet. When a node joins, Pacemaker briefly
+ * forgets what runs on the other nodes.
+ */
+static inline bool is_reprobing(const struct cluster_status *cluster)
+{
+    return cluster_status_has(cluster, STATUS "/nodes/node[@type='member' and @online='true' and "
+                                              "not(@name=" STATUS "/node_history/node/@name)]");
+}
+
+/* ---- fencing.c ---- */
+
+/* Sets `disabled_device` and `lacks_fence_device` of every node. */
+void fencing_read_coverage(const struct cluster_status *cluster, struct facts *facts);
+/* Fills in what `config` has about the fence devices and the watchdog. */
+void fencing_read_devices(const struct cluster_status *cluster, struct facts_config *config);
 
 /* ---- failures.c ---- */
 

@@ -1,107 +1,179 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Collects the self-check of every node. The request goes to the CPG group of the helper daemons,
- * where each redis-watch replies with the output of redis-selfcheck. The local node is also checked
- * directly, because it may have no redis-watch.
+ * Collects the self-check of every node, either from the local redis-watch, which keeps the last
+ * results, or by a request to the CPG group of the helper daemons.
+ *
+ * The group is joined in a child process, because a CPG connection lasts as long as its process.
+ * A verb may run for hours, and Corosync would queue the group's messages for it all that time.
  */
 #include "cli/facts/facts.h"
 
 #include "common/route.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/loop/loop.h"
+#include "lib/process/run.h"
 #include <inttypes.h>
 #include <string.h>
 #include <time.h>
 
-#define REPLIES_MS (SELFCHECK_MS + 1000)
+#define REPLIES_MS        (SELFCHECK_MS + 1000)
+#define RECENT_REPLIES_MS 1000
+#define RESULTS_MAX       ((size_t)FACTS_NODES_MAX * CPG_GROUP_MESSAGE_MAX)
 
-struct collector {
-    struct loop *loop;
-    struct cpg_group *group;
-    struct facts *facts;
-    time_t started;
+struct request {
+    const struct facts *facts;
+    int max_age_ms;
 };
 
-static bool can_reply(const struct facts *facts, const struct facts_node *node)
-{
-    if (!node->has_redis)
-        return false;
-    if (str_eq(node->name, facts->here))
-        return true;
-    /* Without a local redis-watch, only Pacemaker knows where the others run. */
-    if (facts->watch != FACTS_RESPONDED)
-        return node->online && node->runs;
-    return node->online && node->redis.presence == REPORT_PRESENT;
-}
+struct collector {
+    struct request request;
+    struct loop *loop;
+    struct cpg_group *group;
+    FILE *out;
+    time_t started;
+    bool is_awaited[FACTS_NODES_MAX]; /* Indexed like the nodes of the facts. */
+};
 
-static bool have_all_replied(const struct facts *facts)
+/* ---- The stored results ---- */
+
+/* Replaces the results of the nodes that `text` has a paragraph for. */
+static void add_results(struct facts *facts, const char *text)
 {
-    for_each_node (node, facts) {
-        if (can_reply(facts, node) && !node->selfcheck.count)
-            return false;
+    for (char *result; (result = str_paragraph(&text)); free(result)) {
+        cleanup_strlist struct strlist values = {0};
+        char name[SELFCHECK_NODE_SIZE];
+        struct facts_node *node;
+
+        if (!selfcheck_read(result, strlen(result), facts->resource, name, &values))
+            continue;
+        node = facts_find(facts, name);
+        if (!node || !facts_has_watch(facts, node))
+            continue;
+        strlist_clear(&node->selfcheck);
+        node->selfcheck = values;
+        values = (struct strlist){0};
     }
-    return true;
 }
 
-/*
- * Adds the node's clock skew to its self-check results. The node read its clock at some time
- * between our request and now.
- */
-static void add_clock_skew(const struct collector *collector, struct facts_node *node)
+void gather_stored_selfchecks(struct facts *facts)
 {
-    int64_t remote_s = facts_selfcheck_number(node, "clock");
-    int64_t now_s = time(NULL), skew_s = 0;
+    cleanup_free char *text = NULL;
 
-    if (remote_s < 0)
+    if (facts->watch == FACTS_RESPONDED &&
+        report_request(facts->resource, SELFCHECK_STORED, RESULTS_MAX, deadline_in(GATHER_WATCH_MS),
+                       &text) == 0)
+        add_results(facts, text);
+}
+
+/* ---- The request to the group ---- */
+
+/* Adds the node's clock skew. The node read its clock at some time between `started` and now. */
+static void add_clock_skew(time_t started, struct strlist *values)
+{
+    int64_t remote_s, now_s = time(NULL), skew_s = 0;
+    const char *clock = strlist_lookup(values, "clock");
+
+    if (!clock || parse_int64(clock, 0, INT64_MAX, &remote_s) < 0)
         return;
-    if (remote_s < collector->started)
-        skew_s = collector->started - remote_s;
+    if (remote_s < started)
+        skew_s = started - remote_s;
     else if (remote_s > now_s)
         skew_s = remote_s - now_s;
-    strlist_assign(&node->selfcheck, xasprintf("clock-off=%" PRId64, skew_s));
+    strlist_assign(values, xasprintf("clock-off=%" PRId64, skew_s));
 }
 
-static void handle_reply(const struct collector *collector, const void *bytes, size_t length)
+static bool awaits_reply(const struct collector *collector)
 {
+    for (size_t i = 0; i < ARRAY_SIZE(collector->is_awaited); i++) {
+        if (collector->is_awaited[i])
+            return true;
+    }
+    return false;
+}
+
+static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
+{
+    struct collector *collector = data;
+    const struct facts *facts = collector->request.facts;
     cleanup_strlist struct strlist values = {0};
     char name[SELFCHECK_NODE_SIZE];
-    struct facts_node *node;
+    const struct facts_node *node;
+    bool is_background;
 
-    if (!selfcheck_read(bytes, length, collector->facts->resource, name, &values))
+    if (!selfcheck_read(bytes, length, facts->resource, name, &values))
         return;
-    node = facts_find(collector->facts, name);
-    /* The local node replies twice if it has a redis-watch. */
-    if (!node || !node->has_redis || node->selfcheck.count)
+    node = facts_find(facts, name);
+    is_background = strlist_lookup(&values, SELFCHECK_BACKGROUND);
+    if (!node || (is_background && !collector->request.max_age_ms))
         return;
-    node->selfcheck = values;
-    values = (struct strlist){0};
-    add_clock_skew(collector, node);
-    if (have_all_replied(collector->facts))
+    if (!is_background)
+        add_clock_skew(collector->started, &values);
+    selfcheck_write(collector->out, facts->resource, name, &values);
+    collector->is_awaited[node - facts->nodes] = false;
+    if (!awaits_reply(collector))
         loop_stop(collector->loop);
 }
 
 static void on_joined(void *data, struct cpg_group_member self)
 {
     const struct collector *collector = data;
-    cleanup_free char *request = xasprintf(SELFCHECK_REQUEST, collector->facts->resource);
+    cleanup_free char *request = xasprintf(SELFCHECK_REQUEST, collector->request.facts->resource,
+                                           collector->request.max_age_ms);
 
     /* If this fails, the other nodes are reported as not checked. */
     (void)cpg_group_send(collector->group, request, strlen(request));
 }
 
-static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
-{
-    handle_reply(data, bytes, length);
-}
-
-static void on_local_result(void *data, const char *reply)
-{
-    handle_reply(data, reply, strlen(reply));
-}
-
 static void on_timeout(void *loop)
 {
     loop_stop(loop);
+}
+
+/* This runs in the child process, and writes the results that arrive in time. */
+static int collect(const void *data, FILE *out)
+{
+    static const struct cpg_group_events events = {.up = on_joined, .message = on_message};
+    /* The thread that connects to Corosync may outlive this function. */
+    static struct collector collector;
+    const struct request *request = data;
+
+    collector = (struct collector){
+        .request = *request, .loop = loop_new(), .out = out, .started = time(NULL)};
+    for_each_node (node, request->facts)
+        collector.is_awaited[node - request->facts->nodes] = facts_has_watch(request->facts, node);
+    if (!awaits_reply(&collector))
+        return 0;
+    loop_timer_start(loop_timer_new(collector.loop, on_timeout, collector.loop),
+                     request->max_age_ms ? RECENT_REPLIES_MS : REPLIES_MS);
+    collector.group = cpg_group_open(collector.loop, HELPER_CPG_GROUP, &events, &collector);
+    loop_run(collector.loop);
+    return 0;
+}
+
+void gather_recent_selfchecks(struct facts *facts, int max_age_ms)
+{
+    cleanup_free char *text = NULL;
+
+    if (geteuid() != 0)
+        return;
+    (void)run_function_output(collect, &(struct request){facts, max_age_ms}, RESULTS_MAX, &text);
+    if (text)
+        add_results(facts, text);
+}
+
+/* The local node may have no redis-watch, for example because its server does not start. */
+static void check_local_node(struct facts *facts)
+{
+    struct facts_node *node = facts_find(facts, facts->here);
+    cleanup_free char *result = NULL;
+    char name[SELFCHECK_NODE_SIZE];
+    time_t started = time(NULL);
+
+    if (!node || !node->has_redis || node->selfcheck.count)
+        return;
+    result = selfcheck_run(facts->resource, facts->here, false);
+    (void)selfcheck_read(result, strlen(result), facts->resource, name, &node->selfcheck);
+    add_clock_skew(started, &node->selfcheck);
 }
 
 /* The request has also made every replica compare itself with the primary again. */
@@ -121,15 +193,8 @@ static void refresh_comparisons(struct facts *facts)
 
 void gather_selfchecks(struct facts *facts)
 {
-    static const struct cpg_group_events events = {.up = on_joined, .message = on_message};
-    /* The worker thread may outlive this function. */
-    static struct collector collector;
-
-    collector = (struct collector){.facts = facts, .loop = loop_new(), .started = time(NULL)};
-    loop_timer_start(loop_timer_new(collector.loop, on_timeout, collector.loop), REPLIES_MS);
-    collector.group = cpg_group_open(collector.loop, HELPER_CPG_GROUP, &events, &collector);
-    (void)selfcheck_start(worker_new(collector.loop, &collector), facts->resource, facts->here,
-                          on_local_result);
-    loop_run(collector.loop);
+    gather_recent_selfchecks(facts, 0);
+    check_local_node(facts);
     refresh_comparisons(facts);
+    facts->has_fresh_selfchecks = true;
 }

@@ -20,6 +20,22 @@ static double state(const struct view *view)
     return findings_state(view->findings);
 }
 
+/* A disabled fence device and a constrained failover are about the next failure too. */
+static double latent_errors(const struct view *view)
+{
+    double count = 0;
+
+    for_each_finding (finding, view->findings) {
+        bool is_latent = finding_table[finding->id].time == APPLIES_AT_NEXT_FAILURE ||
+                         finding->id == FINDING_FENCE_DEVICE_DISABLED ||
+                         finding->id == FINDING_FAILOVER_CONSTRAINED;
+
+        count += is_latent && finding_severity(finding) == SEVERITY_ERROR;
+    }
+    return if_known(
+        count > 0 || (view->facts->config.is_known && !facts_lack_selfcheck(view->facts)), count);
+}
+
 static double downtime_s(const struct view *view)
 {
     uint64_t since_s = view->findings->down_since_s;
@@ -247,6 +263,8 @@ static const struct metric {
 } metrics[] = {
     {"redis_ha_state", "Whether clients can write (0 OK, 1 degraded, 2 down, 3 unknown).",
      .of_resource = state},
+    {"redis_ha_latent_errors", "Errors that would take effect at the next failure or restart.",
+     .of_resource = latent_errors},
     {"redis_ha_writes_off_seconds",
      "Duration of the current write downtime, or 0 if there is none.", .of_resource = downtime_s},
     {"redis_ha_last_change_time_seconds", "Unix time of the last promotion.",
@@ -296,7 +314,7 @@ static const struct metric {
     {"redis_ha_replica_differences",
      "Number of settings, users, modules and versions in which this replica differs.",
      .of_node = differences},
-    {"redis_ha_finding", "A finding that applies now. redis-ha findings ID explains it.",
+    {"redis_ha_finding", "A finding of redis-ha status. redis-ha findings ID explains it.",
      .print = print_findings},
     {"redis_ha_says",
      "The first line of redis-ha status, the action to take, and the finding's ID.",

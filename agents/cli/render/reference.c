@@ -147,7 +147,7 @@ static void print_markdown_entry(FILE *out, const struct finding_type *type)
     for_each_listed_step (step, type)
         print_markdown_step(out, step);
     fprintf(out, "Severity: %s. Shown by %s.\n", finding_severity_names[type->severity],
-            type->time == APPLIES_NOW ? "`status` and `check`" : "`check` only");
+            finding_is_in_status(type) ? "`status` and `check`" : "`check` only");
 }
 
 /* Prints a row of the summary, with the first sentence of the finding's text. */

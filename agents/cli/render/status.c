@@ -205,8 +205,6 @@ void print_details(FILE *out, const struct view *view)
 
     print_nodes(out, view);
     for_each_finding (finding, view->findings) {
-        if (finding_table[finding->id].time != APPLIES_NOW)
-            continue;
         print_finding(out, finding, previous, view->tool);
         previous = finding;
     }

@@ -5,6 +5,7 @@
  */
 #include "cli/rules/private.h"
 
+#include "common/risk.h"
 #include <inttypes.h>
 #include <sys/param.h>
 
@@ -24,13 +25,25 @@ static bool has_fencing(const struct facts *facts)
     return !facts->fencing_disabled;
 }
 
+/* Only root may ask Corosync. For other users, the nodes have done so in their self-checks. */
+static const char *find_risk(const struct facts *facts)
+{
+    const struct facts_config *config = &facts->config;
+    const char *setting = config->knows_votes ? config->split_brain_setting
+                                              : from_any_node(facts, "split-brain-setting");
+    char *reason = risk_reason(setting, facts->fencing_disabled, facts->requires_quorum,
+                               config->ignores_quorum);
+
+    return reason ? text_own(reason) : "";
+}
+
 static void check_fencing(const struct facts *facts, struct findings *findings)
 {
     const struct facts_config *config = &facts->config;
-    const char *risk = config->risk ? config->risk : "";
+    const char *risk = find_risk(facts);
     enum finding_id id;
 
-    if (config->ignores_quorum || finding_reason_is(risk, FINDING_QUORUM_IGNORED))
+    if (config->ignores_quorum)
         findings_add(findings, FINDING_QUORUM_IGNORED, NULL);
     if (finding_reason_is(risk, FINDING_FAST_FAILOVER_UNSAFE))
         findings_add(findings, FINDING_FAST_FAILOVER_UNSAFE, NULL, "reason", reason_text(risk));
@@ -59,6 +72,9 @@ static void check_devices(const struct facts *facts, struct findings *findings)
 {
     const struct strlist *stopped = &facts->config.stopped_devices;
 
+    /* Without quorum or a DC, Pacemaker starts nothing, and other findings say so. */
+    if (!facts->quorate)
+        return;
     for (size_t i = 0; i < stopped->count; i++) {
         if (!is_device_reported(findings, stopped->item[i]))
             findings_add(findings, FINDING_FENCE_DEVICE_STOPPED, NULL, "device", stopped->item[i]);
@@ -68,6 +84,36 @@ static void check_devices(const struct facts *facts, struct findings *findings)
 static bool has_fence_devices(const struct facts *facts)
 {
     return has_fencing(facts) && facts->config.device_count > 0;
+}
+
+/*
+ * Returns true if the fencer of every other node has found no device for the target. A node without
+ * Redis has no self-check, but has the same devices unless constraints say otherwise.
+ */
+static bool is_unknown_to_fencers(const struct facts *facts, const struct facts_node *target)
+{
+    size_t denials = 0;
+
+    for_each_node (node, facts) {
+        int64_t devices = facts_selfcheck_number(node, text_format("fence.%s", target->name));
+
+        if (node == target || !node->online)
+            continue;
+        if (devices > 0 || (devices < 0 && facts->config.has_placed_devices))
+            return false;
+        denials += devices == 0;
+    }
+    return denials > 0;
+}
+
+static void check_coverage(const struct facts *facts, struct findings *findings)
+{
+    for_each_node (node, facts) {
+        if (*node->disabled_device || !node->in_cib)
+            continue;
+        if (node->lacks_fence_device || is_unknown_to_fencers(facts, node))
+            findings_add(findings, FINDING_NODE_NOT_FENCEABLE, node->name);
+    }
 }
 
 static void check_device_power(const struct facts *facts, struct findings *findings)
@@ -257,6 +303,7 @@ static void check_consistency(const struct facts *facts, struct findings *findin
 
 const struct cluster_check cluster_checks[] = {
     {"fencing is configured", check_fencing, NULL},
+    {"every node has a fence device", check_coverage, has_fence_devices},
     {"no other fence device is stopped", check_devices, has_fence_devices},
     {"fencing does not depend on a node's power", check_device_power, has_fence_devices},
     {"Corosync's token timeout is suitable", check_token, knows_token},

@@ -56,6 +56,8 @@ static void check_reply(const struct facts *facts, const struct facts_node *node
     else if (!facts_selfcheck(node, "end"))
         findings_add(findings, FINDING_NODE_CHECK_INCOMPLETE, node->name);
     add_if_failed(findings, node, "corosync-failed", "Corosync's settings");
+    if (!facts->fencing_disabled)
+        add_if_failed(findings, node, "fence-failed", "its fence devices");
 }
 
 static void check_past_failure(const struct facts *facts, const struct facts_node *node,

@@ -9,8 +9,7 @@
 #include "findings/list.h"
 
 /*
- * Runs every rule and leaves the findings sorted worst first. The rules about the next failure
- * find something only in the facts that `check` gathers. The caller clears the findings.
+ * Runs every rule and leaves the findings sorted worst first. The caller clears them.
  */
 void rules_evaluate(const struct facts *facts, struct findings *findings);
 

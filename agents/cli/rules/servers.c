@@ -184,14 +184,14 @@ void rule_lag(const struct facts *facts, const struct facts_node *node, struct f
 
 /*
  * Returns the exit reason for something that both the monitor and the self-check can find, or NULL.
- * The self-check has just run, so it overrides the monitor, and a remedy takes effect at once.
+ * A self-check that has just run overrides the monitor, so that a remedy takes effect at once.
  */
 static const char *current_reason(const struct facts *facts, const struct facts_node *node,
                                   const char *name, enum finding_id id)
 {
     const char *checked = facts_selfcheck(node, name);
 
-    if (checked)
+    if (checked && (*checked || facts->has_fresh_selfchecks))
         return *checked ? checked : NULL;
     if (degraded_id(&node->redis_failure) == id && is_settled(facts, node))
         return node->redis_failure.reason;

@@ -165,6 +165,7 @@ void rule_haproxy_routing(const struct facts *facts, struct findings *findings)
 
     for_each_node (node, facts) {
         const char *checked = facts_selfcheck(node, "mixed");
+        bool is_freshly_checked = facts->has_fresh_selfchecks && facts_selfcheck(node, "end");
         cleanup_strlist struct strlist words = {0};
 
         /* The self-check reports the resource and the backend, and is newer than the monitor. */
@@ -173,7 +174,7 @@ void rule_haproxy_routing(const struct facts *facts, struct findings *findings)
         if (words.count >= 2)
             findings_add(findings, id, node->name, "haproxy", words.item[0], "backend",
                          words.item[1]);
-        else if (!facts_selfcheck(node, "end") && degraded_id(&node->haproxy.failure) == id)
+        else if (!is_freshly_checked && degraded_id(&node->haproxy.failure) == id)
             add_haproxy_failure(facts, node, id, findings);
     }
 }

@@ -57,20 +57,6 @@ int cli_switch_to_best_replica(struct maintenance_lock *lock, bool is_forced,
 int cli_print_state(const char *resource, int64_t settle_ms);
 /* Returns true as soon as `status` finds that clients can write, or false after the timeout. */
 bool cli_wait_writable(const char *resource, int64_t timeout_ms);
-/*
- * Verifies that every running server could save its dataset within Pacemaker's stop timeout.
- * Returns CLI_DONE if so, or if no server runs or needs to save. Otherwise, and if a node's reply
- * is missing, prints the reasons and remedies on standard error and returns CLI_NOT_DONE. Changes
- * nothing, needs no local redis-watch, and usually takes less than a second. Requires root.
- */
-int cli_require_save_fits(const char *resource);
-/* Does the same for one node, or for all if `node` is NULL, but prints no "Not done" line. */
-bool cli_save_fits(const char *resource, const char *node);
-/*
- * Returns CLI_DONE unless a node reports that it has refused new certificates. Otherwise prints the
- * reasons on standard error and returns CLI_NOT_DONE. Changes nothing. Requires root.
- */
-int cli_require_accepted_certificates(const char *resource);
 
 /* ---- watch.c ---- */
 

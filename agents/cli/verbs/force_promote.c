@@ -7,6 +7,7 @@
  */
 #include "cli/render/render.h"
 #include "cli/support/cli.h"
+#include "cli/verbs/preflight.h"
 
 #include "config.h"
 #include "lib/pacemaker/cib.h"
@@ -322,6 +323,8 @@ static int force(struct facts *facts, const char *name, const struct strlist *op
                           name);
     if (require_no_unwatched_server(facts))
         return CLI_NOT_DONE;
+    /* This verb is the last resort, so nothing is a reason to refuse it. */
+    (void)preflight_allows(facts->resource, &(struct change){0}, PREFLIGHT_FORCED);
     find_losses(&promotion);
     show_losses(&promotion);
     if (confirm_losses(&promotion, options))

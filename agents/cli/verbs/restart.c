@@ -10,6 +10,7 @@
 #include "cli/verbs/maintenance_lock.h"
 
 #include "cli/render/render.h"
+#include "cli/verbs/preflight.h"
 #include "config.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
@@ -30,7 +31,7 @@ struct restart {
     struct maintenance_lock lock;
     const char *command;       /* The value of --run, or "". */
     const char *only;          /* The node that was named, or NULL for all nodes. */
-    bool skips_save_check;     /* --force */
+    bool is_forced;            /* --force */
     bool is_repair;            /* The primary refuses writes, and `only` cannot connect to it. */
     const char *progress_path; /* This file has the command, then one line per node of `done`. */
     struct strlist done;       /* The nodes that this run, or the one that it resumes, completed. */
@@ -254,15 +255,26 @@ static bool verify_other_copy(struct restart *run, const char *name)
                                  name));
 }
 
-/*
- * Checks again that the servers can save. A disk may have filled up since the check at the start.
- * NULL selects all nodes.
- */
-static bool verify_can_save(struct restart *run, const char *name)
+/* Runs the preflight for the restart of one node, or of all with CHANGE_ANY_NODE. */
+static bool passes_preflight(const struct restart *run, const char *name, unsigned flags)
 {
-    if (!run->changed || run->skips_save_check || cli_save_fits(run->lock.report.resource, name))
+    const struct report *report = &run->lock.report;
+    bool includes_primary = str_eq(name, CHANGE_ANY_NODE) || str_eq(name, report->primary);
+    const struct change change = {.restarted = name,
+                                  .promoted = includes_primary ? CHANGE_ANY_NODE : NULL,
+                                  .runs_command = *run->command};
+
+    return preflight_allows(report->resource, &change,
+                            flags | (run->is_forced ? PREFLIGHT_FORCED : 0));
+}
+
+/* A disk may have filled up, or a file have been edited, since the check at the start. */
+static bool verify_still_safe(struct restart *run, const char *name)
+{
+    if (!run->changed || passes_preflight(run, name, PREFLIGHT_REPEATED))
         return true;
-    return fail(run, "a server may be unable to save its dataset, so no further one was stopped.");
+    return fail(run, "a restart would make the problem above worse, so no further server was "
+                     "stopped.");
 }
 
 /* Returns false if synchronous mode needs this server in order to confirm writes. */
@@ -424,7 +436,7 @@ static bool switch_over(struct restart *run, const char *name)
         return fail(run, NULL);
     printf("%s: is the primary, switching over\n", name);
     fflush(stdout);
-    rc = cli_switch_to_best_replica(&run->lock, run->skips_save_check, &other_took_over);
+    rc = cli_switch_to_best_replica(&run->lock, run->is_forced, &other_took_over);
     fflush(stdout);
     if (rc != CLI_NOT_DONE)
         run->changed = true;
@@ -470,8 +482,7 @@ static bool restart_all(struct restart *run)
 
         if (!verify_dispensable(run, name))
             return false;
-        /* A switchover must not promote a server that cannot save, so all nodes count then. */
-        if (!verify_can_save(run, is_primary ? NULL : name))
+        if (!verify_still_safe(run, name))
             return false;
         succeeded = is_primary ? switch_over(run, name) : restart_replica(run, name);
         if (!succeeded)
@@ -509,8 +520,6 @@ static int prepare(struct restart *run)
     run->is_repair = named && !cli_accepts_writes(report) && is_due_and_disconnected(run, named);
     if (!is_primary_usable(run))
         return cli_refuse("no primary accepts writes. See redis-ha status.");
-    if (!run->skips_save_check && cli_require_accepted_certificates(report->resource))
-        return CLI_NOT_DONE;
 
     run->last_promotion_s = facts_last_promotion(report)->when_s;
     for_each_node (node, report) {
@@ -522,18 +531,12 @@ static int prepare(struct restart *run)
     return CLI_DONE;
 }
 
-/* Checks that the servers can save, and that --run can reach their nodes. Returns an exit code. */
+/* Runs the preflight, and checks that --run can reach the nodes. Returns an exit code. */
 static int require_restartable(struct restart *run)
 {
-    const struct report *report = &run->lock.report;
-    bool needs_switchover = !run->only || str_eq(run->only, report->primary);
-
-    if (!run->skips_save_check &&
-        !cli_save_fits(report->resource, needs_switchover ? NULL : run->only))
-        return cli_refuse(
-            "Redis may be unable to save its dataset within the stop timeout. No server was "
-            "stopped.\n"
-            "With --force the servers are restarted anyway, and may need a full sync.");
+    if (!passes_preflight(run, run->only ? run->only : CHANGE_ANY_NODE, 0))
+        return cli_refuse("a restart would make the problem above worse. No server was stopped.\n"
+                          "With --force the servers are restarted anyway.");
     return *run->command ? require_ssh(run) : CLI_DONE;
 }
 
@@ -641,7 +644,7 @@ int cli_restart(const struct cli_args *args)
     const char *command = strlist_lookup(&args->options, "run");
     struct restart run = {.command = command ? command : "",
                           .only = args->operand,
-                          .skips_save_check = strlist_lookup(&args->options, "force")};
+                          .is_forced = strlist_lookup(&args->options, "force")};
     int rc = lock_begin(&run.lock, args->resource);
 
     if (rc == CLI_DONE)

@@ -15,6 +15,7 @@
 #include "cli/render/render.h"
 #include "cli/support/startable.h"
 #include "cli/verbs/dump_cluster.h"
+#include "cli/verbs/preflight.h"
 #include "cli/verbs/write_pause.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
@@ -147,8 +148,9 @@ static int check_replicas(struct restore *run)
 }
 
 /* Verifies that the restore can finish, and determines the replicas. Returns an exit code. */
-static int check_cluster(struct restore *run)
+static int check_cluster(struct restore *run, unsigned preflight_flags)
 {
+    const struct change change = {.restarted = CHANGE_ANY_NODE, .promoted = run->facts->here};
     const struct facts *facts = run->facts;
     const char *obstacle;
 
@@ -179,7 +181,12 @@ static int check_cluster(struct restore *run)
     dump_locate_servers(&run->dump, run->gathered.facts[0]);
     if (run->primary && check_replicas(run) != CLI_DONE)
         return CLI_NOT_DONE;
-    return cli_require_save_fits(facts->resource);
+    if (run->is_forced)
+        preflight_flags |= PREFLIGHT_FORCED;
+    if (!preflight_allows(facts->resource, &change, preflight_flags))
+        return cli_refuse("a restore would make the problem above worse. No server was stopped, "
+                          "and nothing was changed.\nWith --force the file is restored anyway.");
+    return CLI_DONE;
 }
 
 /*
@@ -513,7 +520,7 @@ static int run_confirmed(struct restore *run)
     int rc;
 
     read_cluster(run, resource);
-    rc = check_cluster(run);
+    rc = check_cluster(run, PREFLIGHT_REPEATED);
     if (rc)
         return rc;
     if (had_primary != (run->primary != NULL) || was_disabled != run->facts->disabled)
@@ -540,7 +547,7 @@ static int run_restore(struct restore *run)
                                     : cli_refuse("%s: %s", lock_path, strerror(errno));
     if (!server->conf || server->auth_problem)
         return refuse_unchanged("%s", server->conf ? server->auth_problem : server->conf_problem);
-    rc = check_cluster(run);
+    rc = check_cluster(run, 0);
     if (rc)
         return rc;
     catch_interrupts();
@@ -555,7 +562,8 @@ static int run_restore(struct restore *run)
 
 int cli_restore(const struct cli_args *args)
 {
-    struct restore run = {.source = args->operand};
+    struct restore run = {.source = args->operand,
+                          .is_forced = strlist_lookup(&args->options, "force")};
     int rc;
 
     if (!args->operand)

@@ -18,6 +18,7 @@ struct dataset {
 };
 
 struct restore {
+    bool is_forced;     /* --force */
     const char *source; /* The file that the operator named. */
     struct dump dump;
     struct maintenance_lock lock;

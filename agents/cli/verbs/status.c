@@ -12,6 +12,8 @@
 #define PACEMAKER_MS   3000
 #define REFRESH_MS     2000
 #define SETTLE_POLL_MS 500
+/* A problem that a self-check has found is tested again unless the result is this recent. */
+#define CONFIRMED_MS 2000
 
 /* The evaluated state of all selected resources. The arrays are indexed like `gathered.facts`. */
 struct status {
@@ -26,11 +28,47 @@ static enum service_state status_state(const struct status *status)
     return findings_state(&status->findings[status->worst]);
 }
 
+/* Evaluates the facts again, and returns the number of findings that are not OK. */
+static size_t count_problems(const struct facts *facts, struct findings *findings)
+{
+    size_t count = 0;
+
+    findings_clear(findings);
+    rules_evaluate(facts, findings);
+    findings_reduce_to_status(findings);
+    for_each_finding (finding, findings)
+        count += finding->state != SERVICE_OK;
+    return count;
+}
+
+/*
+ * Applies the rules of `check` to the last self-checks. The nodes are asked only to confirm a
+ * problem, or to fill a gap that would otherwise be reported as OK. An outage is reported at once.
+ */
+static void evaluate(struct facts *facts, struct findings *findings)
+{
+    size_t known = count_problems(facts, findings), problems;
+
+    if (service_state_is_worse(findings_state(findings), SERVICE_DEGRADED) ||
+        facts_ring_is_stalled(facts))
+        return;
+    gather_stored_selfchecks(facts);
+    problems = count_problems(facts, findings);
+    if (!problems && facts_lack_selfcheck(facts)) {
+        gather_recent_selfchecks(facts, SELFCHECK_INTERVAL_MS);
+        problems = count_problems(facts, findings);
+    }
+    if (problems > known) {
+        gather_recent_selfchecks(facts, CONFIRMED_MS);
+        (void)count_problems(facts, findings);
+    }
+}
+
 static void status_open(struct status *status, const char *resource, enum remedy_tool tool)
 {
     gather_for_rules(resource, PACEMAKER_MS, &status->gathered);
     for (size_t i = 0; i < status->gathered.count; i++) {
-        rules_evaluate(status->gathered.facts[i], &status->findings[i]);
+        evaluate(status->gathered.facts[i], &status->findings[i]);
         status->views[i] = (struct view){status->gathered.facts[i], &status->findings[i], tool};
         if (service_state_is_worse(findings_state(&status->findings[i]), status_state(status)))
             status->worst = i;

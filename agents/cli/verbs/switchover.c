@@ -13,6 +13,7 @@
 #include "cli/render/render.h"
 #include "cli/support/cli.h"
 #include "cli/verbs/catch_up.h"
+#include "cli/verbs/preflight.h"
 #include "cli/verbs/replica_lag.h"
 #include "cli/verbs/target_check.h"
 
@@ -39,6 +40,7 @@ struct switchover {
     struct replica_lag lags[REDIS_NODES_MAX];
     struct target_check checks[REDIS_NODES_MAX]; /* Indexed in the same way. */
     enum target_risk accepted_risk;
+    const char *differences; /* How the target differs from the primary, or "". */
 };
 
 /* ---- Choosing the target ---- */
@@ -178,6 +180,7 @@ static int choose_target(struct switchover *run, const char *name)
     run->from = text_format("%s", report->primary);
     run->to = text_format("%s", target->name);
     run->target_since_s = target->since_s;
+    run->differences = target_all_differences(check_of(run, target));
     return CLI_DONE;
 }
 
@@ -374,7 +377,13 @@ static int verify_and_report(struct switchover *run)
     rc = confirm_and_list_replicas(run);
     if (rc)
         return rc;
-    printf("Done. Write downtime was %s, and nothing was lost.\n", downtime);
+    if (*run->differences)
+        printf("Done. Write downtime was %s, and no write was lost.\n"
+               "Warning: %s does not run with the configuration of %s: %s.\n"
+               "To copy the users and settings of %s, run:\nredis-ha sync --from %s\n",
+               downtime, run->to, run->from, run->differences, run->from, shell_quoted(run->from));
+    else
+        printf("Done. Write downtime was %s, and nothing was lost.\n", downtime);
     return CLI_DONE;
 }
 
@@ -382,6 +391,7 @@ static int verify_and_report(struct switchover *run)
 static int refuse_not_demoted(const struct switchover *run)
 {
     const struct report_node *target;
+    const char *cause;
     bool stayed_eligible;
 
     if (!cli_query_report(run->report->resource, run->report))
@@ -391,6 +401,11 @@ static int refuse_not_demoted(const struct switchover *run)
     if (!stayed_eligible)
         return cli_refuse("replication to %s was interrupted, so %s is still the primary.", run->to,
                           run->from);
+    cause = preflight_explain_blocked_promotion(run->report->resource, run->to);
+    if (cause)
+        return cli_refuse("Pacemaker did not move the primary role away from %s.\n%s\n"
+                          "See redis-ha status.",
+                          run->from, cause);
     return cli_refuse("Pacemaker did not move the primary role away from %s. A constraint may "
                       "prevent it:\n%s",
                       run->from, for_default_tool("pcs constraint --full", "crm configure show"));
@@ -493,15 +508,21 @@ int cli_switchover(const struct cli_args *args)
 {
     struct report report;
     struct switchover run = {.report = &report, .is_verbose = true};
+    bool is_forced = strlist_lookup(&args->options, "force");
     int rc;
 
     if (!cli_query_report(args->resource, &report))
         return CLI_NOT_DONE;
-    if (strlist_lookup(&args->options, "force"))
+    if (is_forced)
         run.accepted_risk = TARGET_TOO_SMALL;
     rc = choose_target(&run, args->operand);
     if (rc)
         return rc;
+    if (!preflight_allows(args->resource, &(struct change){.promoted = run.to},
+                          is_forced ? PREFLIGHT_FORCED : 0))
+        return cli_refuse("promoting %s would make the problem above worse.\n"
+                          "To accept that, run:\nredis-ha switchover %s --force",
+                          run.to, shell_quoted(run.to));
     print_plan(&run);
     if (!strlist_lookup(&args->options, "dry-run"))
         return switch_over(&run);

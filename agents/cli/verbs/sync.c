@@ -10,6 +10,7 @@
  */
 #include "cli/support/cli.h"
 #include "cli/support/dump.h"
+#include "cli/verbs/preflight.h"
 #include "common/redis/inspect.h"
 
 #include <string.h>
@@ -257,6 +258,7 @@ int cli_sync(const struct cli_args *args)
     rc = dump_open(&run.dump, args->resource);
     if (rc)
         return rc;
+    (void)preflight_allows(args->resource, &(struct change){0}, 0);
     rc = sync_all(&run, strlist_lookup(&args->options, "from"));
     strlist_clear(&run.to_confirm);
     unprivileged_close(&run.inspector);

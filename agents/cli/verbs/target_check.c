@@ -49,12 +49,20 @@ struct target_check target_check(const struct report *report, const struct repor
                 text_format("%s%s%s", check.differences, *check.differences ? "; " : "",
                             result.groups[group].text);
     }
+    check.harmless = text_format("%s", result.groups[REPORT_GROUP_HARMLESS].text);
     check.unknown = result.unknown;
     if (result.has_rejected_writes)
         check.risk = TARGET_INCOMPLETE;
     else if (*check.differences)
         check.risk = is_too_small ? TARGET_TOO_SMALL : TARGET_DIFFERS;
     return check;
+}
+
+const char *target_all_differences(const struct target_check *check)
+{
+    bool has_both = *check->differences && *check->harmless;
+
+    return text_format("%s%s%s", check->differences, has_both ? "; " : "", check->harmless);
 }
 
 int target_accept(const struct target_check *check, const char *node, enum target_risk accepted)
@@ -74,6 +82,9 @@ int target_accept(const struct target_check *check, const char *node, enum targe
                           node, consequence, check->differences, shell_quoted(node));
     if (check->risk != TARGET_SAFE)
         printf("Warning: %s %s: %s.\n", node, consequence, check->differences);
+    if (*check->harmless)
+        printf("Warning: %s differs from the primary, which clients may notice: %s.\n", node,
+               check->harmless);
     if (check->unknown)
         printf("Note: it is unknown whether %s has the same %s as the primary.\n", node,
                format_unknown_parts(check->unknown));

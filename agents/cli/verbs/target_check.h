@@ -19,6 +19,7 @@ enum target_risk {
 struct target_check {
     enum target_risk risk;
     const char *differences; /* The harmful ones, or "". */
+    const char *harmless;    /* The others, or "". */
     unsigned unknown;        /* Bits of enum report_unknown. */
 };
 
@@ -27,6 +28,9 @@ struct target_check {
  * is used if the servers cannot be queried.
  */
 struct target_check target_check(const struct report *report, const struct report_node *replica);
+
+/* Returns the differences of both kinds, or "". */
+const char *target_all_differences(const struct target_check *check);
 
 /*
  * Returns CLI_DONE if the risk does not exceed `accepted`, after printing a warning about it.

@@ -487,19 +487,26 @@ int report_read(const char *text, struct report *report)
     return -EBADMSG;
 }
 
-int report_query(const char *resource, const char *request, struct deadline deadline,
-                 struct report *report)
+int report_request(const char *resource, const char *request, size_t limit,
+                   struct deadline deadline, char **reply)
 {
     cleanup_free char *path = xasprintf(RHA_RUN_DIR "/" REPORT_DIRECTORY "/%s.sock", resource);
-    cleanup_free char *line = xasprintf("%s\n", request), *text = NULL;
+    cleanup_free char *line = xasprintf("%s\n", request);
     cleanup_close int fd = fd_unix_connect(path);
-    struct report received;
-    int rc;
 
     if (fd < 0)
         return fd;
-    /* redis-watch closes the connection after the report. */
-    rc = fd_request(fd, line, REPORT_TEXT_MAX, deadline, &text);
+    /* redis-watch closes the connection after the reply. */
+    return fd_request(fd, line, limit, deadline, reply);
+}
+
+int report_query(const char *resource, const char *request, struct deadline deadline,
+                 struct report *report)
+{
+    cleanup_free char *text = NULL;
+    struct report received;
+    int rc = report_request(resource, request, REPORT_TEXT_MAX, deadline, &text);
+
     if (rc)
         return rc;
     rc = report_read(text, &received);

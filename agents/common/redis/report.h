@@ -2,7 +2,7 @@
 /*
  * The report in which a redis-watch describes all servers of its resource to redis-ha. Every verb
  * uses the same report. Times are in seconds since the Unix epoch, and 0 means unknown. Only
- * report_query() does I/O.
+ * report_query() and report_request() do I/O.
  */
 #ifndef RHA_COMMON_REDIS_REPORT_H
 #define RHA_COMMON_REDIS_REPORT_H
@@ -238,6 +238,10 @@ void report_read_comparison(const char *line, struct report_comparison *result);
  */
 int report_query(const char *resource, const char *request, struct deadline deadline,
                  struct report *report);
+
+/* Does the same, but returns a reply of at most `limit` bytes as text, which the caller frees. */
+int report_request(const char *resource, const char *request, size_t limit,
+                   struct deadline deadline, char **reply);
 
 /* Returns the node with that name, or NULL if there is none. */
 const struct report_node *report_find(const struct report *report, const char *name);

@@ -7,7 +7,6 @@
 
 #include "lib/base/util.h"
 #include "lib/process/run.h"
-#include <errno.h>
 #include <string.h>
 
 #define REPLY_HEADER "redis-ha-checked 1 "
@@ -24,39 +23,15 @@ bool request_matches(const char *text, const char *command, const char *resource
     return str_eq(actual_command, command) && str_eq(actual_resource, resource);
 }
 
-/* The worker passes only its owner's data to the callbacks. A process runs one check at a time. */
-static struct {
-    const char *resource, *node;
-    char *reply;
-    selfcheck_fn *fn;
-} job;
-
-/* Runs redis-selfcheck and stores the reply. This runs on the worker thread. */
-static int job_run(void *data)
+char *selfcheck_run(const char *resource, const char *node, bool is_background)
 {
-    const char *const argv[] = {RHA_LIBEXEC_DIR "/redis-selfcheck", job.resource, job.node, NULL};
+    const char *const argv[] = {RHA_LIBEXEC_DIR "/redis-selfcheck", resource, node,
+                                is_background ? SELFCHECK_BACKGROUND_OPTION : NULL, NULL};
     cleanup_run struct run_result result = {0};
 
     (void)run_program(argv, deadline_in(SELFCHECK_MS), &result);
-    job.reply = xasprintf(REPLY_HEADER "%s %s\n%.*s", job.resource, job.node, FACTS_MAX,
-                          result.output ? result.output : "");
-    return 0;
-}
-
-static void job_done(void *data, int rc)
-{
-    job.fn(data, job.reply);
-    free(job.reply);
-}
-
-int selfcheck_start(struct worker *worker, const char *resource, const char *node, selfcheck_fn *fn)
-{
-    if (worker_busy(worker))
-        return -EBUSY;
-    job.resource = resource;
-    job.node = node;
-    job.fn = fn;
-    return worker_start(worker, job_run, job_done);
+    return xasprintf(REPLY_HEADER "%s %s\n%.*s", resource, node, FACTS_MAX,
+                     result.output ? result.output : "");
 }
 
 bool selfcheck_read(const void *bytes, size_t length, const char *resource,
@@ -76,4 +51,12 @@ bool selfcheck_read(const void *bytes, size_t length, const char *resource,
             strlist_assign(facts, xstrdup(line));
     }
     return true;
+}
+
+void selfcheck_write(FILE *out, const char *resource, const char *node, const struct strlist *facts)
+{
+    fprintf(out, REPLY_HEADER "%s %s\n", resource, node);
+    for (size_t i = 0; i < facts->count; i++)
+        fprintf(out, "%s\n", facts->item[i]);
+    fputc('\n', out);
 }

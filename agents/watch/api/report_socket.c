@@ -15,6 +15,7 @@
 #include "watch/core/stall.h"
 #include "watch/gate/mode.h"
 #include "watch/monitor/comparison.h"
+#include "watch/monitor/selfchecks.h"
 #include <errno.h>
 #include <grp.h>
 #include <string.h>
@@ -299,6 +300,12 @@ static void on_request(void *data, struct request *request, const char *line)
 {
     struct watch *watch = data;
 
+    if (str_eq(line, SELFCHECK_STORED)) {
+        cleanup_free char *results = selfchecks_format(watch->selfchecks);
+
+        request_reply(request, results);
+        return;
+    }
     if (!str_starts(line, REPORT_PROBE)) {
         send_report(watch, request);
         return;

@@ -76,6 +76,7 @@ struct watch {
     struct lost_nodes *lost_nodes;
     struct snapshots *snapshots;
     struct comparison *comparison;
+    struct selfchecks *selfchecks;
     struct poller *poller;
     struct certificate_monitor *certificate_monitor;
     struct gate_mode *gate_mode;

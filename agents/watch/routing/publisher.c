@@ -14,6 +14,7 @@
 #include "watch/core/node_map.h"
 #include "watch/gate/mode.h"
 #include "watch/monitor/comparison.h"
+#include "watch/monitor/selfchecks.h"
 #include "watch/routing/drain.h"
 #include "watch/server/witness.h"
 #include <string.h>
@@ -23,7 +24,6 @@
 struct route_publisher {
     struct watch *watch;
     struct cpg_group *group;
-    struct worker *selfcheck_worker;
     char *message;                      /* The current route, or NULL. */
     int64_t local_due_ms, group_due_ms; /* When it is next sent to each kind of receiver. */
     uint64_t open_epoch;                /* The last epoch in which the route was open. */
@@ -134,16 +134,6 @@ static void handle_witness_report(struct watch *watch, const char *text)
         witness_report_unresponsive(watch->witness);
 }
 
-/* Sends the result to `redis-ha check`, which may run on any node (common/redis/selfcheck.c). */
-static void on_selfcheck_done(void *data, const char *result)
-{
-    struct route_publisher *publisher = data;
-    int rc = cpg_group_send(publisher->group, result, strlen(result));
-
-    if (rc)
-        log_info("could not reply to redis-ha check: %s", strerror(-rc));
-}
-
 static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
     struct route_publisher *publisher = data;
@@ -156,10 +146,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
     drain_on_message(watch->drain, from, text);
     gate_mode_on_message(watch->gate_mode, from.node, text);
     comparison_on_message(watch->comparison, from.node, text);
-    /* If a self-check is already running, its result also serves this request. */
-    if (request_matches(text, SELFCHECK_COMMAND, watch->context.instance))
-        (void)selfcheck_start(publisher->selfcheck_worker, watch->context.instance,
-                              watch->context.node, on_selfcheck_done);
+    selfchecks_on_message(watch->selfchecks, from.node, text);
 }
 
 struct route_publisher *route_publisher_open(struct watch *watch)
@@ -169,11 +156,11 @@ struct route_publisher *route_publisher_open(struct watch *watch)
     struct route_publisher *publisher = xcalloc(1, sizeof(*publisher));
 
     publisher->watch = watch;
-    publisher->selfcheck_worker = worker_new(watch->loop, publisher);
     publisher->group = cpg_group_open(watch->loop, HELPER_CPG_GROUP, &events, publisher);
     watch->endpoint_probes = endpoint_probes_open(watch, publisher->group);
     watch->gate_mode = gate_mode_open(watch, publisher->group);
     watch->drain = drain_open(watch);
     watch->comparison = comparison_open(watch, publisher->group);
+    watch->selfchecks = selfchecks_open(watch, publisher->group);
     return publisher;
 }

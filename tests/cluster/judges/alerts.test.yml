@@ -201,3 +201,24 @@ tests:
             exp_annotations: {summary: 'redis: 6 switchovers within the last 15 minutes.', description: 'redis-ha history'}
       - eval_time: 25m
         alertname: RedisHAWriteDowntime
+  # A latent error raises an alert with the first sample that shows it.
+  - interval: 1m
+    input_series:
+      - series: 'node_textfile_mtime_seconds{file="/var/lib/prometheus/node-exporter/redis-ha.prom",job="redis",instance="n1"}'
+        values: 0+60x3
+      - series: 'redis_ha_state{resource="redis",job="redis",instance="n1"}'
+        values: 0 1 1 0
+      - series: 'redis_ha_latent_errors{resource="redis",job="redis",instance="n1"}'
+        values: 0 2 0 0
+      - series: 'redis_ha_says{resource="redis",says="n3 could not be fenced.",do_now="Add a device.",finding="node-not-fenceable",job="redis",instance="n1"}'
+        values: _ 1 1 stale
+    alert_rule_test:
+      - eval_time: 0m
+        alertname: RedisHAUnsafe
+      - eval_time: 1m
+        alertname: RedisHAUnsafe
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, resource: redis}
+            exp_annotations: {summary: 'redis: n3 could not be fenced.', description: Add a device., finding: node-not-fenceable}
+      - eval_time: 2m
+        alertname: RedisHAUnsafe

@@ -1,0 +1,222 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Determines from the configuration which devices can fence which nodes, by the rules in the
+ * chapter "Fencing" of Pacemaker Explained. A device that decides that for itself counts as able to
+ * fence any node. The self-check asks the fencer about those.
+ */
+#include "cli/facts/private.h"
+
+#include "lib/pacemaker/cib.h"
+#include <regex.h>
+#include <string.h>
+
+#define TEMPLATES CONFIGURATION "/resources/template"
+#define DEVICES                                                                                    \
+    CONFIGURATION "//primitive[@class='stonith' or @template=" TEMPLATES "[@class='stonith']/@id]"
+#define PROPERTIES CONFIGURATION "/crm_config//nvpair"
+#define LEVELS     CONFIGURATION "/fencing-topology/fencing-level"
+
+/* The values are ordered from the worst to the best. */
+enum coverage {
+    NOT_COVERED,
+    DISABLED, /* The node could be fenced if a device were enabled. */
+    COVERED,
+};
+
+struct verdict {
+    enum coverage coverage;
+    const char *device; /* The device in question, with DISABLED. */
+};
+
+/* ---- One device ---- */
+
+/* Returns what an XPath selects below the device, or else below its template, or NULL. */
+static const char *device_text(const struct cluster_status *cluster, const char *id,
+                               const char *path)
+{
+    const char *own = xpath_text(cluster, DEVICES "[@id='%s']/%s", id, path);
+
+    if (own)
+        return own;
+    return xpath_text(cluster, TEMPLATES "[@id=" DEVICES "[@id='%s']/@template]/%s", id, path);
+}
+
+static const char *device_param(const struct cluster_status *cluster, const char *id,
+                                const char *name)
+{
+    return device_text(cluster, id,
+                       text_format("instance_attributes/nvpair[@name='%s']/@value", name));
+}
+
+/* Returns true if an entry of the list is NODE, NODE:PLUG or NODE=PLUG. The list may be NULL. */
+static bool lists_node(const char *list, const char *separators, const char *node)
+{
+    while (list && *(list += strspn(list, separators))) {
+        size_t length = strcspn(list, text_format("%s:=", separators));
+
+        if (length == strlen(node) && strncasecmp(list, node, length) == 0)
+            return true;
+        list += strcspn(list, separators);
+    }
+    return false;
+}
+
+static bool is_meant_for(const struct cluster_status *cluster, const char *id, const char *node)
+{
+    const char *check = device_param(cluster, id, "pcmk_host_check");
+    const char *list = device_param(cluster, id, "pcmk_host_list");
+    const char *map = device_param(cluster, id, "pcmk_host_map");
+    bool is_static = check ? strcasecmp(check, "static-list") == 0 : list || map;
+
+    /* In a map, commas separate the plugs of one node. */
+    return !is_static || lists_node(list, " \t\n,;", node) || lists_node(map, " \t\n;", node);
+}
+
+static struct verdict judge_device(const struct cluster_status *cluster, const char *id,
+                                   const char *node)
+{
+    if (!cluster_status_has(cluster, DEVICES "[@id='%s']", id) || !is_meant_for(cluster, id, node))
+        return (struct verdict){NOT_COVERED, NULL};
+    if (cluster_status_has(cluster, INSTANCES_OF "[@target_role='Stopped']", id))
+        return (struct verdict){DISABLED, text_format("%s", id)};
+    return (struct verdict){COVERED, NULL};
+}
+
+/* ---- One node ---- */
+
+/* sbd fences through the watchdog only if Pacemaker is told how long that takes. */
+static bool has_watchdog(const struct cluster_status *cluster)
+{
+    const char *timeout =
+        xpath_text(cluster, PROPERTIES "[@name='stonith-watchdog-timeout' or "
+                                       "@name='fencing-watchdog-timeout']/@value");
+
+    if (!timeout || !strpbrk(timeout, "123456789"))
+        return false;
+    return cluster_status_has(cluster, PROPERTIES "[@name='have-watchdog']" CIB_IS_TRUE);
+}
+
+static bool matches_pattern(const char *pattern, const char *node)
+{
+    regex_t compiled;
+    bool matches;
+
+    if (!pattern || regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB))
+        return false;
+    matches = regexec(&compiled, node, 0, NULL, 0) == 0;
+    regfree(&compiled);
+    return matches;
+}
+
+/* `level` is the XPath of one level of the fencing topology. */
+static bool level_applies(const struct cluster_status *cluster, const char *level, const char *node)
+{
+    if (matches_pattern(xpath_text(cluster, "%s/@target-pattern", level), node))
+        return true;
+    return cluster_status_has(cluster,
+                              "%s[@target='%s'] | " CONFIGURATION "/nodes/node[@uname='%s']//nvpair"
+                              "[@name=%s/@target-attribute and @value=%s/@target-value]",
+                              level, node, node, level, level);
+}
+
+/* A level succeeds only if all of its devices do. */
+static struct verdict judge_level(const struct cluster_status *cluster, const char *level,
+                                  const char *node)
+{
+    cleanup_free char *devices = cluster_status_text(cluster, "%s/@devices", level);
+    struct verdict worst = {COVERED, NULL};
+
+    for (char *rest = devices, *id; (id = strsep(&rest, ", "));) {
+        struct verdict verdict;
+
+        if (!*id || (str_eq(id, "watchdog") && has_watchdog(cluster)))
+            continue;
+        verdict = judge_device(cluster, id, node);
+        if (verdict.coverage < worst.coverage)
+            worst = verdict;
+    }
+    return worst;
+}
+
+static struct verdict better_of(struct verdict a, struct verdict b)
+{
+    return b.coverage > a.coverage ? b : a;
+}
+
+static struct verdict judge_node(const struct cluster_status *cluster,
+                                 const struct strlist *devices, const char *node)
+{
+    cleanup_strlist struct strlist levels = cluster_status_all(cluster, LEVELS "/@id");
+    struct verdict best = {NOT_COVERED, NULL};
+    bool has_topology = false;
+
+    /* A device of the type fence_watchdog limits the watchdog to the nodes that it lists. */
+    if (has_watchdog(cluster) && !cluster_status_has(cluster, DEVICES "[@type='fence_watchdog']"))
+        return (struct verdict){COVERED, NULL};
+    for (size_t i = 0; i < levels.count; i++) {
+        const char *level = text_format(LEVELS "[@id='%s']", levels.item[i]);
+
+        if (!level_applies(cluster, level, node))
+            continue;
+        has_topology = true;
+        best = better_of(best, judge_level(cluster, level, node));
+    }
+    for (size_t i = 0; !has_topology && best.coverage != COVERED && i < devices->count; i++)
+        best = better_of(best, judge_device(cluster, devices->item[i], node));
+    return best;
+}
+
+void fencing_read_coverage(const struct cluster_status *cluster, struct facts *facts)
+{
+    cleanup_strlist struct strlist devices = cluster_status_all(cluster, DEVICES "/@id");
+
+    if (facts->fencing_disabled)
+        return;
+    for_each_node (node, facts) {
+        struct verdict verdict = judge_node(cluster, &devices, node->name);
+
+        COPY_TEXT(node->disabled_device, verdict.device);
+        node->lacks_fence_device = node->in_cib && verdict.coverage == NOT_COVERED;
+    }
+}
+
+/* ---- All devices ---- */
+
+/* These management controllers get their power from the node that they fence. */
+static bool is_onboard_device(const char *type)
+{
+    static const char *const prefixes[] = {"fence_ipmi",   "fence_ilo", "fence_idrac",
+                                           "fence_drac",   "fence_imm", "fence_redfish",
+                                           "external/ipmi"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(prefixes); i++) {
+        if (str_starts(type, prefixes[i]))
+            return true;
+    }
+    return false;
+}
+
+static bool is_stopped(const struct cluster_status *cluster, const char *id)
+{
+    if (cluster_status_has(cluster, INSTANCES_OF "[@active='true' and @failed='false']", id))
+        return false;
+    return !is_reprobing(cluster) && !cluster_status_has(cluster, INSTANCES_OF "[@pending]", id);
+}
+
+void fencing_read_devices(const struct cluster_status *cluster, struct facts_config *config)
+{
+    cleanup_strlist struct strlist ids = cluster_status_all(cluster, DEVICES "/@id");
+
+    config->has_watchdog = has_watchdog(cluster);
+    config->device_count = ids.count;
+    config->has_placed_devices = cluster_status_has(
+        cluster, CONFIGURATION "/constraints/rsc_location[@rsc=" DEVICES "/@id] | " PROPERTIES
+                               "[@name='symmetric-cluster']" CIB_IS_FALSE);
+    for (size_t i = 0; i < ids.count; i++) {
+        const char *type = device_text(cluster, ids.item[i], "@type");
+
+        config->onboard_device_count += type && is_onboard_device(type);
+        if (is_stopped(cluster, ids.item[i]))
+            strlist_add(&config->stopped_devices, xstrdup(ids.item[i]));
+    }
+}

@@ -1,0 +1,88 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A finding is no reason to refuse a change unless the change makes it worse. An operator who is
+ * repairing one problem must not be stopped by another.
+ */
+#include "cli/rules/change.h"
+
+static bool includes(const char *selection, const char *node)
+{
+    return selection && (str_eq(selection, CHANGE_ANY_NODE) || str_eq(selection, node));
+}
+
+static bool would_worsen(const struct change *change, const struct facts *facts,
+                         const struct finding *finding)
+{
+    const struct facts_node *node = facts_find(facts, finding_arg(finding, "node"));
+    const struct facts_node *peer = facts_find(facts, finding_arg(finding, "peer"));
+    bool is_restarted = node && node->runs && includes(change->restarted, node->name);
+
+    switch (finding->id) {
+    case FINDING_SAVE_TOO_SLOW:
+    case FINDING_SAVE_UNMEASURED:
+    case FINDING_SAVE_DURATION_UNKNOWN:
+        return node && includes(change->restarted, node->name);
+    case FINDING_SAVE_WOULD_FAIL:
+        /* A primary that cannot save rejects writes. */
+        return node &&
+               (includes(change->restarted, node->name) || includes(change->promoted, node->name));
+    case FINDING_START_WOULD_FAIL:
+        /* The command may be what makes the start work. */
+        return is_restarted && !change->runs_command;
+    case FINDING_CERTIFICATE_REJECTED:
+    case FINDING_CONFIG_NOT_SAVED:
+        return is_restarted;
+    case FINDING_PEER_AUTH_FAILED:
+        /* The link outlives the password that it was opened with, but not a restart. */
+        return is_restarted && facts_is_replicating(node) && peer == facts_primary(facts);
+    case FINDING_PEER_UNREACHABLE:
+    case FINDING_GATE_UNREACHABLE:
+        return peer && str_eq(change->promoted, peer->name);
+    case FINDING_COMMAND_REJECTED:
+        return node && str_eq(change->promoted, node->name);
+    default:
+        return false;
+    }
+}
+
+enum change_effect change_effect_on(const struct change *change, const struct facts *facts,
+                                    const struct finding *finding)
+{
+    if (would_worsen(change, facts, finding))
+        return CHANGE_WORSENS;
+    /* A restart reverts whatever was set at run time. */
+    if (finding->id == FINDING_RUNNING_CONFIG_DIFFERS && change->restarted)
+        return CHANGE_WARNS;
+    /* The lock belongs to the verb itself, or is reported when the verb tries to take it. */
+    if (finding->id == FINDING_MAINTENANCE_LOCK_HELD)
+        return CHANGE_IGNORES;
+    /* An outage is what a recovery is for. Any other verb refuses with a message of its own. */
+    return finding->state == SERVICE_DEGRADED ? CHANGE_WARNS : CHANGE_IGNORES;
+}
+
+const struct finding *change_find_blocker(const struct findings *findings, const char *node)
+{
+    for_each_finding (finding, findings) {
+        switch (finding->id) {
+        case FINDING_CLUSTER_MAINTENANCE:
+        case FINDING_RESOURCE_MAINTENANCE:
+        case FINDING_RESOURCE_UNMANAGED:
+        case FINDING_RECOVERY_BLOCKED:
+        case FINDING_FAILOVER_CONSTRAINED:
+        case FINDING_PACEMAKER_UNRESPONSIVE:
+            return finding;
+        case FINDING_NODE_MAINTENANCE:
+            if (finding->state != SERVICE_OK || str_eq(finding_arg(finding, "node"), node))
+                return finding;
+            break;
+        case FINDING_FENCING_FAILED:
+        case FINDING_FENCING_PENDING:
+            if (*finding_arg(finding, "waits_for_fencing"))
+                return finding;
+            break;
+        default:
+            break;
+        }
+    }
+    return NULL;
+}
