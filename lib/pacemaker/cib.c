@@ -51,6 +51,11 @@ const char *tool_failure(void)
     return failure;
 }
 
+void tool_set_failure(const char *text)
+{
+    snprintf(failure, sizeof(failure), "%s", text);
+}
+
 int tool_reject_output(const char *tool)
 {
     snprintf(failure, sizeof(failure), "%s printed output that cannot be parsed", tool);
@@ -64,7 +69,7 @@ int run_tool_program(const struct run_options *options, const char *const *argv,
     cleanup_free char *text =
         rc || result->exit_code ? run_describe_failure(argv[0], rc, result) : NULL;
 
-    snprintf(failure, sizeof(failure), "%s", text ? text : "");
+    tool_set_failure(text ? text : "");
     /* The errors of exec, such as ENOENT and EACCES, must not be taken for Pacemaker's replies. */
     return rc && rc != -ETIMEDOUT ? -ENOEXEC : rc;
 }

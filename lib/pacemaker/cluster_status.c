@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Runs crm_mon and then cibadmin, and combines their output for XPath searches. Each tool takes
- * about 20 ms, and blocks while Pacemaker hangs.
+ * Runs crm_mon and cibadmin side by side, and combines their output for XPath searches. Each tool
+ * takes about 20 ms, and blocks while Pacemaker hangs.
  */
 #include "lib/pacemaker/cluster_status.h"
 
@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <libxml/parser.h>
 #include <libxml/xpath.h>
+#include <pthread.h>
 #include <string.h>
 
 static bool is_valid_status(const char *xml)
@@ -18,26 +19,50 @@ static bool is_valid_status(const char *xml)
     return cluster_status_parse(xml, "<configuration/>", &cluster) == 0;
 }
 
+struct configuration_query {
+    struct deadline deadline;
+    char *xml;
+    int rc;
+    char failure[TOOL_FAILURE_SIZE]; /* The tool_failure() of the query's thread. */
+};
+
+static void *query_configuration(void *data)
+{
+    static const char *const argv[] = {"cibadmin", "--query", "--scope", "configuration", NULL};
+    struct configuration_query *query = data;
+
+    query->rc = run_tool(argv, query->deadline, &query->xml);
+    snprintf(query->failure, sizeof(query->failure), "%s", tool_failure());
+    return NULL;
+}
+
 int cluster_status_query(struct deadline deadline, struct cluster_status **cluster)
 {
     static const char sections[] =
         "--include=none,summary,options,nodes,resources,attributes,failures,fencing,operations";
-    static const char *const status[] = {"crm_mon",    "--one-shot", "--output-as=xml",
-                                         "--inactive", sections,     "--fence-history=3",
-                                         NULL};
-    static const char *const configuration[] = {"cibadmin", "--query", "--scope", "configuration",
-                                                NULL};
-    cleanup_free char *status_xml = NULL;
-    cleanup_free char *configuration_xml = NULL;
-    int rc = run_tool(status, deadline, &status_xml);
+    static const char *const argv[] = {"crm_mon",    "--one-shot", "--output-as=xml",
+                                       "--inactive", sections,     "--fence-history=3",
+                                       NULL};
+    struct configuration_query query = {.deadline = deadline};
+    cleanup_free char *status = NULL, *configuration = NULL;
+    pthread_t thread;
+    bool has_thread = pthread_create(&thread, NULL, query_configuration, &query) == 0;
+    int rc = run_tool(argv, deadline, &status);
 
-    if (!rc)
-        rc = run_tool(configuration, deadline, &configuration_xml);
+    if (has_thread)
+        (void)pthread_join(thread, NULL);
+    else if (!rc)
+        (void)query_configuration(&query);
+    configuration = query.xml;
     if (rc)
         return rc;
-    if (cluster_status_parse(status_xml, configuration_xml, cluster) == 0)
+    if (query.rc) {
+        tool_set_failure(query.failure);
+        return query.rc;
+    }
+    if (cluster_status_parse(status, configuration, cluster) == 0)
         return 0;
-    return tool_reject_output(is_valid_status(status_xml) ? configuration[0] : status[0]);
+    return tool_reject_output(is_valid_status(status) ? "cibadmin" : "crm_mon");
 }
 
 /* Skips the XML declaration, which is allowed only at the start of a document. */

@@ -17,6 +17,8 @@
  */
 int run_tool(const char *const *argv, struct deadline deadline, char **output);
 int run_tool_as(const struct run_options *options, const char *const *argv, char **output);
+/* Sets tool_failure() of the calling thread. */
+void tool_set_failure(const char *text);
 /* Sets tool_failure() for a tool whose output cannot be parsed. Returns -EBADMSG. */
 int tool_reject_output(const char *tool);
 
