@@ -194,7 +194,9 @@ static void a_change_is_refused_only_for_what_it_worsens(void **unused)
         {failing_save, {.restarted = "n2", .promoted = CHANGE_ANY_NODE}, CHANGE_WORSENS},
         {slow_save, {.restarted = "n3"}, CHANGE_WORSENS},
         {slow_save, {.promoted = "n3"}, CHANGE_IGNORES},
-        {running_settings, {.restarted = "n2"}, CHANGE_WARNS},
+        {running_settings, {.restarted = "n2"}, CHANGE_REVERTS},
+        {user_only_on_replica, {.restarted = "n3"}, CHANGE_REVERTS},
+        {user_only_on_replica, {.copies_settings = true}, CHANGE_IGNORES},
         {node_not_listed, {.restarted = CHANGE_ANY_NODE, .promoted = "n3"}, CHANGE_WARNS},
         {awaited_node_offline, {.restarted = CHANGE_ANY_NODE, .promoted = "n1"}, CHANGE_IGNORES},
     };

@@ -45,14 +45,21 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
     }
 }
 
+static bool is_difference(const struct finding *finding)
+{
+    return finding->id != FINDING_REPLICA_MODULE_MISSING && *finding_arg(finding, "differences");
+}
+
 enum change_effect change_effect_on(const struct change *change, const struct facts *facts,
                                     const struct finding *finding)
 {
     if (would_worsen(change, facts, finding))
         return CHANGE_WORSENS;
-    /* A restart reverts whatever was set at run time. */
-    if (finding->id == FINDING_RUNNING_CONFIG_DIFFERS && change->restarted)
-        return CHANGE_WARNS;
+    if (is_difference(finding) && change->copies_settings)
+        return CHANGE_IGNORES;
+    /* It is not known whether the difference is in the files, which is why this is not refused. */
+    if (is_difference(finding) && change->restarted)
+        return CHANGE_REVERTS;
     /* The lock belongs to the verb itself, or is reported when the verb tries to take it. */
     if (finding->id == FINDING_MAINTENANCE_LOCK_HELD)
         return CHANGE_IGNORES;

@@ -14,12 +14,14 @@
 struct change {
     const char *restarted; /* The node whose server is stopped and started again, or NULL. */
     const char *promoted;  /* The node that becomes the primary, or NULL. */
+    bool copies_settings;  /* The users and settings of one server replace the others'. */
     bool runs_command;     /* The operator's command runs while the server is stopped. */
 };
 
 enum change_effect {
     CHANGE_IGNORES, /* The finding has nothing to do with the change. */
     CHANGE_WARNS,   /* The operator should know about it. */
+    CHANGE_REVERTS, /* It is a difference, of which a restart keeps only what is in the files. */
     CHANGE_WORSENS, /* The change would turn it into a loss of data or of service. */
 };
 

@@ -73,6 +73,9 @@ bool preflight_allows(const char *resource, const struct change *change, unsigne
             is_allowed = false;
         } else if (effect != CHANGE_IGNORES && !(flags & PREFLIGHT_REPEATED)) {
             fprintf(stderr, "Warning: %s\n", describe(finding));
+            if (effect == CHANGE_REVERTS)
+                fputs("  A restarted server keeps only the users and settings in its files.\n",
+                      stderr);
         }
     }
     return is_allowed;

@@ -258,7 +258,7 @@ int cli_sync(const struct cli_args *args)
     rc = dump_open(&run.dump, args->resource);
     if (rc)
         return rc;
-    (void)preflight_allows(args->resource, &(struct change){0}, 0);
+    (void)preflight_allows(args->resource, &(struct change){.copies_settings = true}, 0);
     rc = sync_all(&run, strlist_lookup(&args->options, "from"));
     strlist_clear(&run.to_confirm);
     unprivileged_close(&run.inspector);
