@@ -202,7 +202,7 @@ def test_a_short_pause_of_the_primary_does_not_abort_the_run(tutorial):
 def test_the_remedy_works_when_the_local_server_does_not_start(tutorial):
     prepare(tutorial, "typo:")
     tutorial.configure('save ""', "no-such-setting 1")
-    failed = tutorial.shell("n1", "redis-ha restart n1", check=False)
+    failed = tutorial.shell("n1", "redis-ha restart n1 --force", check=False)
     tutorial.configure('save ""')
     refused = tutorial.shell("n1", "redis-ha restart n1", check=False)
     assert (failed.returncode, refused.returncode) == (2, 1)

@@ -63,6 +63,8 @@ def test_restart_resumes_at_the_server_that_failed_to_start(cluster, observed):
     old_ids, conf = run_ids(cluster), cluster.node("n3").read(CONF)
     cluster.node("n3").write(CONF, f"{conf}\nno-such-setting 1\n", 0o640, "root:redis")
     result = restart(cluster, "n1")
+    assert result.returncode == 1 and "Bad directive" in result.stderr and run_ids(cluster) == old_ids, result
+    result = restart(cluster, "n1", "--force")
     assert result.returncode == 2 and "Bad directive" in result.stderr, result
     assert cluster.promoted() == "n2"
 
