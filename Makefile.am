@@ -237,6 +237,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/watch/cluster/settings.c agents/watch/cluster/settings.h \
 	agents/watch/cluster/ticks.c agents/watch/cluster/ticks.h \
 	agents/watch/core/history.c agents/watch/core/history.h \
+	agents/watch/core/past_names.c agents/watch/core/past_names.h \
 	agents/watch/core/lag.c agents/watch/core/lag.h \
 	agents/watch/core/node_map.c agents/watch/core/node_map.h \
 	agents/watch/core/stall.c agents/watch/core/stall.h \

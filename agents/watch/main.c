@@ -109,6 +109,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
 
     minority_notify(protocol_is_in_minority(&watch->protocol), &watch->minority_sent_ms);
     history_update(&watch->history, &watch->protocol);
+    past_names_update(&watch->past_names, &watch->protocol, &watch->nodes);
     lag_log_update(&watch->lag_log, &watch->protocol);
     attributes_update_status(watch->attributes);
     failure_reporter_update(watch->failure_reporter);

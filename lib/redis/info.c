@@ -47,6 +47,7 @@ static const struct field info_fields[] = {
     {"rdb_last_bgsave_time_sec", FIELD_INT64, MEMBER(rdb_last_duration_s)},
     {"rdb_current_bgsave_time_sec", FIELD_INT64, MEMBER(rdb_current_duration_s)},
     {"total_forks", FIELD_INT64, MEMBER(forks)},
+    {"evicted_keys", FIELD_INT64, MEMBER(evicted_keys)},
     {"sync_full", FIELD_INT64, MEMBER(full_syncs)},
     {"rdb_changes_since_last_save", FIELD_INT64, MEMBER(changes)},
     {"master_replid", FIELD_TEXT, MEMBER(replid)},
@@ -125,6 +126,8 @@ static bool add_keys(struct redis_info *info, char *value)
     if (__builtin_add_overflow(info->keys, keys, &sum))
         return false;
     info->keys = sum;
+    if (str_starts(value, "expires=") && !str_starts(value, "expires=0"))
+        info->has_volatile_keys = true;
     return true;
 }
 
@@ -191,10 +194,15 @@ int redis_info_parse(const char *text, struct redis_info *info)
     return parsed > 0 ? 0 : -EINVAL;
 }
 
-/* Redis evicts keys before it runs INFO, so any remaining excess cannot be evicted. */
+/*
+ * An excess alone proves nothing while there are keys to evict. Redis evicts in batches, and not at
+ * all while it is paused or a replica.
+ */
 bool redis_info_is_out_of_memory(const struct redis_info *info)
 {
     if (info->memory_limit <= 0 || str_starts(info->eviction, "allkeys-"))
+        return false;
+    if (str_starts(info->eviction, "volatile-") && info->has_volatile_keys)
         return false;
     return info->memory_used - info->memory_not_counted > info->memory_limit;
 }

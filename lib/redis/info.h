@@ -50,8 +50,9 @@ struct redis_info {
     int64_t rdb_last_duration_s;    /* rdb_last_bgsave_time_sec; default -1. */
     int64_t rdb_current_duration_s; /* rdb_current_bgsave_time_sec; default -1. */
     /* Stats */
-    int64_t forks;             /* total_forks; default -1, as before Redis 6.2. */
-    int64_t full_syncs;        /* sync_full */
+    int64_t forks;      /* total_forks; default -1, as before Redis 6.2. */
+    int64_t full_syncs; /* sync_full */
+    int64_t evicted_keys;
     int64_t unexpected_errors; /* unexpected_error_replies, such as those to the primary. */
     /* Replication */
     enum redis_role role;
@@ -71,7 +72,8 @@ struct redis_info {
     size_t replica_count; /* Number of entries in `replicas`. */
     struct redis_replica_info replicas[REDIS_MAX_REPLICAS];
     /* Keyspace */
-    int64_t keys; /* Total over all databases. */
+    int64_t keys;           /* Total over all databases. */
+    bool has_volatile_keys; /* At least one key has a TTL. */
 };
 
 /* Parses INFO output. Returns 0, or -EINVAL if `text` is NULL or contains no known field. */

@@ -82,6 +82,18 @@ static void out_of_memory_is_detected(void **state)
     server_kill(pid);
 }
 
+/* A paused or demoted cache can be above its limit, but would evict keys for the next write. */
+static void a_cache_with_keys_to_evict_is_not_out_of_memory(void **state)
+{
+#define FULL_CACHE "used_memory:101\nmaxmemory:100\nmaxmemory_policy:volatile-lru\n"
+    struct redis_info info;
+
+    assert_int_equal(redis_info_parse(FULL_CACHE "db0:keys=9,expires=0,avg_ttl=0\n", &info), 0);
+    assert_true(redis_info_is_out_of_memory(&info));
+    assert_int_equal(redis_info_parse(FULL_CACHE "db0:keys=9,expires=5,avg_ttl=7\n", &info), 0);
+    assert_false(redis_info_is_out_of_memory(&info));
+}
+
 static void replication_is_parsed_on_both_sides(void **state)
 {
     cleanup_free char *first = scratch_path("a.sock"), *second = scratch_path("b.sock");
@@ -308,6 +320,7 @@ int main(void)
         cmocka_unit_test_setup(replica_has_no_data_after_a_failed_full_sync, scratch_empty),
         cmocka_unit_test_setup(loading_is_detected, scratch_empty),
         cmocka_unit_test_setup(sentinel_is_detected, scratch_empty),
+        cmocka_unit_test(a_cache_with_keys_to_evict_is_not_out_of_memory),
         cmocka_unit_test(valkey_server_mode_is_parsed),
         cmocka_unit_test(missing_fields_keep_their_defaults),
         cmocka_unit_test(other_text_is_rejected),

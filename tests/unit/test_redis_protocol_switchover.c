@@ -3,8 +3,10 @@
  * Tests the switchover through promotion scores, and the cause and downtime that are recorded for a
  * promotion.
  */
+#include "lib/base/util.h"
 #include "protocol_machine.h"
 #include "watch/core/lag.h"
+#include "watch/core/past_names.h"
 
 #define GATHER_MS 200 /* As in policy/state_message.c */
 #define PING_SIZE 14
@@ -403,6 +405,58 @@ static void running_process_is_not_recorded_as_crashed(void **unused)
     assert_int_equal(cause_if(1034, false, false), REDIS_CAUSE_MOVED);
 }
 
+static void full_primary_that_requested_nothing_was_moved(void **unused)
+{
+    start_as_replica();
+    peer[2].full = true;
+    demote_primary();
+    assert_int_equal(machine.next.cause, REDIS_CAUSE_MOVED);
+}
+
+static void requested_switchover_keeps_its_cause_unless_withdrawn(void **unused)
+{
+    for (int is_withdrawn = 0; is_withdrawn <= 1; is_withdrawn++) {
+        start_as_replica();
+        peer[2].full = true;
+        peer[2].move_to = 1;
+        inject_state(1015, 2, &peer[2]);
+        peer[2].full = false;
+        peer[2].move_to = 0;
+        peer[2].moving = !is_withdrawn;
+        inject_state(1016, 2, &peer[2]);
+        demote_primary();
+        assert_int_equal(machine.next.cause, is_withdrawn ? REDIS_CAUSE_MOVED : REDIS_CAUSE_FULL);
+    }
+}
+
+/* The local node has just joined with the ID of a failed primary, and then the list changes. */
+static void history_keeps_the_names_of_replaced_nodes(void **unused)
+{
+    static struct nodes nodes = {
+        .count = 3,
+        .node = {{.id = 1, .name = "n4"}, {.id = 2, .name = "n2"}, {.id = 3, .name = "n3"}}};
+    struct past_names names = {0}, loaded = {0};
+    cleanup_free char *text = NULL, *file = NULL;
+
+    start_as_replica();
+    machine.record.timelines[0].from = 1;
+    machine.file.on_disk.timeline_count = 0;
+    past_names_update(&names, &machine, &nodes);
+    text = past_names_format(&names);
+    file = xasprintf("end\n%s", text);
+    past_names_parse(file, &loaded);
+
+    machine.file.on_disk = machine.record;
+    machine.record.timelines[machine.record.timeline_count++] =
+        (struct redis_timeline){.epoch = 2, .primary = 3, .from = 2};
+    strcpy(nodes.node[1].name, "n5");
+    past_names_update(&loaded, &machine, &nodes);
+    assert_string_equal(loaded.promotions[0].from, "");
+    assert_string_equal(loaded.promotions[0].primary, "n2");
+    assert_string_equal(loaded.promotions[1].from, "n2");
+    assert_string_equal(loaded.promotions[1].primary, "n3");
+}
+
 /* Its lease expired and it did not confirm the pause, but no witness had declared it hung. */
 static void killed_primary_is_not_recorded_as_crashed(void **unused)
 {
@@ -521,6 +575,9 @@ int main(void)
         cmocka_unit_test(clients_of_old_primary_wait_for_new_one),
         cmocka_unit_test(downtime_of_lost_node_includes_detection_time),
         cmocka_unit_test(running_process_is_not_recorded_as_crashed),
+        cmocka_unit_test(full_primary_that_requested_nothing_was_moved),
+        cmocka_unit_test(requested_switchover_keeps_its_cause_unless_withdrawn),
+        cmocka_unit_test(history_keeps_the_names_of_replaced_nodes),
         cmocka_unit_test(killed_primary_is_not_recorded_as_crashed),
         cmocka_unit_test(next_primary_knows_that_previous_was_killed),
         cmocka_unit_test(lost_node_may_return_before_next_promotion),

@@ -30,15 +30,21 @@ struct report_socket {
 
 /* ---- The report ---- */
 
-/* Writes the node's name, or its ID if it was removed from the cluster. ID 0 writes nothing. */
+/* Writes `known`, or the node's ID if that is empty. ID 0 writes nothing. */
+static void copy_name(const char *known, uint32_t id, char name[REPORT_NAME_SIZE])
+{
+    if (*known)
+        snprintf(name, REPORT_NAME_SIZE, "%.63s", known);
+    else if (id)
+        snprintf(name, REPORT_NAME_SIZE, "%u", id);
+}
+
+/* Writes the node's current name, or its ID if it was removed from the cluster. */
 static void copy_node_name(const struct watch *watch, uint32_t id, char name[REPORT_NAME_SIZE])
 {
     const struct node *node = node_map_find(watch->node_map, id);
 
-    if (node)
-        snprintf(name, REPORT_NAME_SIZE, "%.63s", node->name);
-    else if (id)
-        snprintf(name, REPORT_NAME_SIZE, "%u", id);
+    copy_name(node ? node->name : "", id, name);
 }
 
 /*
@@ -197,10 +203,11 @@ static int64_t lost_bytes(const struct protocol_record *record, size_t index)
 static void add_promotion(const struct watch *watch, size_t index, struct report *report)
 {
     const struct redis_timeline *timeline = &watch->protocol.record.timelines[index];
+    const struct promotion_names *names = &watch->past_names.promotions[index];
     struct report_promotion *promotion = &report->promotions[report->promotion_count++];
 
-    copy_node_name(watch, timeline->primary, promotion->to);
-    copy_node_name(watch, timeline->from, promotion->from);
+    copy_name(names->primary, timeline->primary, promotion->to);
+    copy_name(names->from, timeline->from, promotion->from);
     promotion->when_s = timeline->unix_s;
     promotion->cause = timeline->cause;
     promotion->proof = timeline->proof;

@@ -530,6 +530,32 @@ static bool has_primary_handed_over(const struct history *h, const struct protoc
     return h->primary_handed_over && p->election.in_progress && !m->last.live;
 }
 
+/*
+ * Remembers why the primary has requested an automatic switchover. Its state after the demotion
+ * does not show that: a server may be full without that being the reason for its demotion.
+ */
+static void track_switchover_request(struct history *h, const struct protocol *p)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    const struct protocol_member *m = protocol_find_member(p, newest->primary);
+
+    if (!m || m->last.role != MEMBER_ROLE_PRIMARY)
+        return;
+    if (!m->last.move_to || !m->last.full) {
+        /* A request also ends when the handover begins, which does not withdraw it. */
+        if (m->last.writable && !m->last.moving)
+            h->requesting_epoch = 0;
+        return;
+    }
+    h->requesting_epoch = newest->epoch;
+    if (m->last.has_failed_gate)
+        h->requested_cause = REDIS_CAUSE_GATE;
+    else if (m->last.unreachable_ms || m->last.reachability.is_unfit_as_primary)
+        h->requested_cause = REDIS_CAUSE_UNREACHABLE;
+    else
+        h->requested_cause = REDIS_CAUSE_FULL;
+}
+
 static void track_primary_failure(struct history *h, const struct protocol *p)
 {
     bool has_recovered = p->server.answered && p->server.live;
@@ -578,10 +604,8 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
         return REDIS_CAUSE_HUNG;
     if (previous->last.display.killed)
         return REDIS_CAUSE_KILLED;
-    if (previous->last.yields && previous->last.has_failed_gate)
-        return REDIS_CAUSE_GATE;
-    if (previous->last.yields && previous->last.full)
-        return previous->last.unreachable_ms ? REDIS_CAUSE_UNREACHABLE : REDIS_CAUSE_FULL;
+    if (h->primary_handed_over && h->requesting_epoch == newest->epoch)
+        return h->requested_cause;
     if (h->primary_handed_over || was_stopped)
         return REDIS_CAUSE_MOVED;
     return previous->last.live ? REDIS_CAUSE_DETACHED : REDIS_CAUSE_CRASHED;
@@ -632,6 +656,7 @@ void history_update(struct history *h, struct protocol *p)
     count_promotions(&p->record);
     merge_member_reports(p);
     track_local_epoch(h, p);
+    track_switchover_request(h, p);
     track_primary_failure(h, p);
     if (writable)
         record_available(h, p, writable);

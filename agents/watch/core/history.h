@@ -43,6 +43,9 @@ struct history {
     bool primary_hung;        /* It may have been killed since. */
     bool primary_crashed;     /* Pacemaker may have stopped it since. */
     bool primary_handed_over; /* It may have been restarted since. */
+    /* Why the primary of `requesting_epoch` has asked to be replaced. That is 0 if none has. */
+    enum redis_cause requested_cause;
+    uint64_t requesting_epoch;
 
     /* The local server. */
     bool was_killed;              /* As in struct redis_display_state. */

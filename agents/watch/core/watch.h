@@ -24,6 +24,7 @@
 #include "protocol/protocol.h"
 #include "watch/core/history.h"
 #include "watch/core/lag.h"
+#include "watch/core/past_names.h"
 
 /* The state of the local Redis server that several modules observe. */
 struct local_server {
@@ -45,6 +46,7 @@ struct watch {
     struct loop_timer *wake_timer; /* Delivers PROTOCOL_EVENT_WAKE when the protocol needs it. */
     struct protocol protocol;
     struct history history;
+    struct past_names past_names;
     struct lag_log lag_log;
     struct local_server local;
     struct connectivity connectivity;

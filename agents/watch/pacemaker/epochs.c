@@ -74,7 +74,10 @@ static void on_slow_write(void *data)
 
 void epoch_store_write(struct epoch_store *store)
 {
-    store->pending_text = redis_record_format(&store->watch->protocol.record);
+    cleanup_free char *record = redis_record_format(&store->watch->protocol.record);
+    cleanup_free char *names = past_names_format(&store->watch->past_names);
+
+    store->pending_text = xasprintf("%s%s", record, names);
     loop_timer_start(store->slow_write_timer, SLOW_WRITE_MS);
     (void)worker_start(store->disk_worker, write_file, on_file_written);
 }
@@ -92,6 +95,8 @@ static int read_file(struct epoch_store *store)
         log_error("cannot use %s: %s; restore it, or remove it if this node's data may be "
                   "discarded",
                   store->path, strerror(-rc));
+    else
+        past_names_parse(text, &store->watch->past_names);
     return rc;
 }
 
