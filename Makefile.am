@@ -333,6 +333,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/verbs/restart.c \
 	agents/cli/verbs/restore.c agents/cli/verbs/restore.h \
 	agents/cli/verbs/restore_files.c \
+	agents/cli/verbs/restore_memory.c \
 	agents/cli/verbs/restore_servers.c \
 	agents/cli/support/scratch.c agents/cli/support/scratch.h \
 	agents/cli/support/startable.c agents/cli/support/startable.h \

@@ -177,7 +177,8 @@ const struct verb verb_table[] = {
             "offline or a failover happens, and then lists the nodes that were restarted. Running "
             "the same command on the same node within an hour resumes the restart.\n"
             "While the command runs, the constraint `RESOURCE-restart` locks out other operators. "
-            "The constraint expires if the command is killed.",
+            "The constraint expires if the command is killed, but not while the COMMAND of --run "
+            "may be running.",
         .options =
             {
                 {.name = "run",
@@ -260,9 +261,11 @@ const struct verb verb_table[] = {
             "If there is no primary, each node keeps its existing files in such a subdirectory, "
             "and a disabled resource is enabled. If the command is killed, the cluster recovers by "
             "itself with one of the two datasets.",
-        .options = {{.name = "force",
-                     .help = "Restore the file even if that would make a finding worse."},
-                    RESOURCE_OPTION},
+        .options =
+            {{.name = "force",
+              .help = "Restore the file even if that would make a finding worse, or if it exceeds "
+                      "the `maxmemory` of a node. Redis then evicts keys or rejects writes."},
+             RESOURCE_OPTION},
         .exit_codes = {"The backup was restored.", "Nothing was changed.",
                        "The restore failed; the output says whether it was rolled back."},
         .example = "redis-ha restore /var/backups/redis/dump.rdb",

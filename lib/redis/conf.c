@@ -656,3 +656,25 @@ bool redis_conf_is_passwordless(const struct redis_conf *conf)
     return default_user.is_defined ? default_user.is_passwordless
                                    : !redis_conf_default_password(conf);
 }
+
+int64_t redis_conf_parse_size(const char *text)
+{
+    static const struct {
+        const char *suffix;
+        int64_t bytes;
+    } units[] = {{"", 1},        {"b", 1},        {"k", 1000},       {"kb", 1 << 10},
+                 {"m", 1000000}, {"mb", 1 << 20}, {"g", 1000000000}, {"gb", 1 << 30}};
+    char *suffix;
+    int64_t number;
+
+    if (!text)
+        return 0;
+    number = strtoll(text, &suffix, 10);
+    for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
+        bool is_in_range = number > 0 && number < INT64_MAX / units[i].bytes;
+
+        if (is_in_range && strcasecmp(suffix, units[i].suffix) == 0)
+            return number * units[i].bytes;
+    }
+    return 0;
+}

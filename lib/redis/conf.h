@@ -93,6 +93,9 @@ bool redis_conf_bind_lists(const struct redis_conf *conf, const char *address);
  */
 char *redis_conf_bind_text(const struct redis_conf *conf);
 
+/* Returns a size of redis.conf, such as "64mb", in bytes. Returns 0 if it is NULL or invalid. */
+int64_t redis_conf_parse_size(const char *text);
+
 /* Quotes and escapes a string for use in redis.conf. The caller frees the result. */
 char *redis_conf_quote(const char *text);
 

@@ -186,7 +186,7 @@ static bool poll_server(void *data)
         scratch->result =
             (struct scratch_result){.outcome = SCRATCH_LOADED,
                                     .keys = info.keys,
-                                    .exceeds_maxmemory = redis_info_is_out_of_memory(&info)};
+                                    .memory = info.memory_used - info.memory_not_counted};
     } else if (rc == -EACCES || rc == -EREMOTEIO) {
         scratch->result = not_verified("the scratch server rejects the resource's credentials");
     } else if (memory_available() < RESERVE / 2) {

@@ -20,9 +20,9 @@ enum scratch_outcome {
 
 struct scratch_result {
     enum scratch_outcome outcome;
-    const char *reason;     /* Why the outcome is not SCRATCH_LOADED. It need not be freed. */
-    int64_t keys;           /* The keys that were loaded and have not expired. */
-    bool exceeds_maxmemory; /* The real server would evict keys or refuse writes. */
+    const char *reason; /* Why the outcome is not SCRATCH_LOADED. It need not be freed. */
+    int64_t keys;       /* The keys that were loaded and have not expired. */
+    int64_t memory;     /* The bytes that then counted towards maxmemory. */
 };
 
 /* `directory` belongs to Redis's user and contains only SCRATCH_RDB, which `summary` describes. */

@@ -248,8 +248,6 @@ static void describe_backup(const struct restore *run)
     if (scratch->keys < summary->keys)
         printf("Note:     %s will remain, because the others have expired.\n",
                format_keys((uint64_t)scratch->keys));
-    if (scratch->exceeds_maxmemory)
-        puts("Warning:  The dataset exceeds maxmemory. Redis will evict keys or refuse writes.");
 }
 
 static void describe_cluster(const struct restore *run)
@@ -264,15 +262,13 @@ static void describe_cluster(const struct restore *run)
     for_each_node (node, run->facts) {
         struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
         bool is_shown = has_primary ? node == run->primary : node->runs;
-        bool takes_part =
-            str_eq(node->name, run->facts->here) || strlist_contains(&run->replicas, node->name);
         struct redis_info info = {0};
 
         if (is_shown && dump_query_info(&endpoint, &info) == 0 && !info.loading)
             printf("Current:  %s on %s\n", format_keys((uint64_t)info.keys), node->name);
         else if (is_shown)
             printf("Current:  an unknown number of keys on %s\n", node->name);
-        if (node->has_redis && !takes_part)
+        if (node->has_redis && !restore_includes(run, node))
             printf("Note:     Redis is down on %s. Its data will be overwritten when it rejoins.\n",
                    node->name);
     }
@@ -290,6 +286,8 @@ static int ask_for_confirmation(const struct restore *run)
 
     putchar('\n');
     describe_backup(run);
+    if (restore_check_memory(run) != CLI_DONE)
+        return CLI_NOT_DONE;
     describe_cluster(run);
     printf("This replaces the dataset of %s on all nodes. All writes since the backup are lost.\n"
            "Type \"restore\" to continue: ",
@@ -477,6 +475,7 @@ static void report_success(struct restore *run)
                join_names(&run->replicas));
     else
         printf("Restore complete: %s serves the backup. No replica is running.\n", here);
+    restore_report_memory(run);
     report_kept_files(run, stdout);
 }
 

@@ -36,6 +36,16 @@ struct restore {
     bool may_lack_writes; /* The primary may have accepted writes that `previous` lacks. */
 };
 
+/* ---- restore_memory.c ---- */
+
+/*
+ * Warns about each node whose maxmemory the verified backup exceeds, and then refuses to continue
+ * without --force. Returns an exit code.
+ */
+int restore_check_memory(const struct restore *run);
+/* Prints a warning if the restored server has evicted keys or rejects writes. */
+void restore_report_memory(const struct restore *run);
+
 /* ---- restore_files.c ---- */
 
 /* Copies the source into the staging directory and verifies the copy. */
@@ -58,6 +68,8 @@ void restore_remove_temporary_files(const struct restore *run);
 
 /* ---- restore_servers.c ---- */
 
+/* Returns true if the node is to receive the dataset. */
+bool restore_includes(const struct restore *run, const struct facts_node *node);
 /* Has running servers write an RDB file if they are configured to keep data in memory only. */
 const char *restore_save_volatile_servers(struct restore *run);
 /* Stops Redis on all nodes. */

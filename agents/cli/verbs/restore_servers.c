@@ -32,6 +32,11 @@ struct start {
     bool responds;                  /* That INFO is from the last poll. */
 };
 
+bool restore_includes(const struct restore *run, const struct facts_node *node)
+{
+    return str_eq(node->name, run->facts->here) || strlist_contains(&run->replicas, node->name);
+}
+
 /* ---- Stopping ---- */
 
 static const char *save_server(struct restore *run, const struct facts_node *node)
@@ -183,6 +188,14 @@ static void give_up_stopped_nodes(const struct report *report)
     }
 }
 
+static bool is_promoted(const struct start *start)
+{
+    const struct report *report = &start->run->lock.report;
+
+    return report->state == REPORT_HAS_PRIMARY && str_eq(report->primary, start->here) &&
+           start->local.role == REDIS_ROLE_PRIMARY;
+}
+
 static const char *promote_local(struct start *start)
 {
     struct restore *run = start->run;
@@ -196,8 +209,9 @@ static const char *promote_local(struct start *start)
             return problem;
         if (report_query(run->facts->resource, REPORT_NOW, deadline, report))
             continue;
-        if (cli_accepts_writes(report) && str_eq(report->primary, start->here) &&
-            start->local.role == REDIS_ROLE_PRIMARY)
+        /* A server above maxmemory will not accept writes, however long this waits. */
+        if (is_promoted(start) &&
+            (cli_accepts_writes(report) || redis_info_is_out_of_memory(&start->local)))
             return NULL;
         if (report->state == REPORT_HAS_PRIMARY)
             continue;
@@ -206,6 +220,8 @@ static const char *promote_local(struct start *start)
         run->was_promotion_requested = true;
         (void)cli_watch_request(run->facts->resource, CLI_REQUEST_FORCE, start->here);
     } while (deadline_sleep(deadline, POLL_MS));
+    if (is_promoted(start))
+        return text_format("Redis on %s was promoted, but does not accept writes", start->here);
     return text_format("Redis on %s was not promoted", start->here);
 }
 
@@ -367,7 +383,9 @@ const char *restore_start_servers(struct restore *run, const struct dataset *dat
     run->was_promoted = true;
     /* Clients write from now on, and a lost SSH session is no reason to discard their writes. */
     (void)signal(SIGHUP, SIG_IGN);
-    printf("%s is primary and accepts writes.\n", start.here);
+    printf("%s is primary%s.\n", start.here,
+           cli_accepts_writes(&run->lock.report) ? " and accepts writes"
+                                                 : ", but rejects writes because of maxmemory");
     problem = start_replicas(&start);
     if (problem)
         return problem;

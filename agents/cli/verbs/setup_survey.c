@@ -345,29 +345,6 @@ int setup_survey_cluster(struct plan *plan)
     return plan->readers.ip ? survey_readers(plan, cib) : CLI_DONE;
 }
 
-/* Returns a size of redis.conf, such as "64mb", in bytes. Returns 0 if it is NULL or invalid. */
-static int64_t parse_size(const char *text)
-{
-    static const struct {
-        const char *suffix;
-        int64_t bytes;
-    } units[] = {{"", 1},        {"b", 1},        {"k", 1000},       {"kb", 1 << 10},
-                 {"m", 1000000}, {"mb", 1 << 20}, {"g", 1000000000}, {"gb", 1 << 30}};
-    char *suffix;
-    int64_t number;
-
-    if (!text)
-        return 0;
-    number = strtoll(text, &suffix, 10);
-    for (size_t i = 0; i < ARRAY_SIZE(units); i++) {
-        bool is_in_range = number > 0 && number < INT64_MAX / units[i].bytes;
-
-        if (is_in_range && strcasecmp(suffix, units[i].suffix) == 0)
-            return number * units[i].bytes;
-    }
-    return 0;
-}
-
 void setup_survey_node(struct plan *plan)
 {
     static const char *const policies[] = {"noeviction",      "allkeys-lru",  "allkeys-lfu",
@@ -386,7 +363,7 @@ void setup_survey_node(struct plan *plan)
         return;
     plan->fsyncs_always = redis_conf_equals(conf, "appendonly", "yes") &&
                           redis_conf_equals(conf, "appendfsync", "always");
-    plan->maxmemory = parse_size(redis_conf_value(conf, "maxmemory"));
+    plan->maxmemory = redis_conf_parse_size(redis_conf_value(conf, "maxmemory"));
     for (size_t i = 0; i < ARRAY_SIZE(policies); i++) {
         if (redis_conf_equals(conf, "maxmemory-policy", policies[i]))
             plan->maxmemory_policy = policies[i];

@@ -260,11 +260,49 @@ def test_a_hangup_interrupts_only_before_the_promotion_and_without_nohup(backup_
     assert (result.returncode, backup_cluster.states()) == (code, states)
 
 
-def test_a_dataset_above_maxmemory_gets_a_warning(backup_cluster):
-    backup_cluster.fill(3000)
+def make_large_backup(backup_cluster):
+    """Returns a backup that needs about 10 MB of memory. The servers are almost empty afterwards."""
+    backup_cluster.fill(8000)
     path = backup_cluster.make_backup()
-    with backup_cluster.configured_with("maxmemory 2mb\nmaxmemory-policy allkeys-lru", ["n1"]):
-        assert "exceeds maxmemory" in backup_cluster.command("n1", "restore", path, answer="").stdout
+    backup_cluster.via_vip_retrying("FLUSHALL")
+    backup_cluster.set_state("modified")
+    return path
+
+
+@pytest.mark.parametrize("names, policy, consequence", [
+    (NODES, "noeviction", "reject writes"),
+    (["n1"], "allkeys-lru", "evict restored keys"),
+    (["n3"], "noeviction", "reject writes"),
+], ids=["everywhere", "evicting", "another node"])
+def test_a_dataset_above_maxmemory_is_refused_before_anything_stops(backup_cluster, names, policy, consequence):
+    path, servers = make_large_backup(backup_cluster), backup_cluster.server_processes()
+    with backup_cluster.configured_with(f"maxmemory 6mb\nmaxmemory-policy {policy}", names):
+        result = backup_cluster.command("n1", "restore", path)
+    assert result.returncode == 1 and "maxmemory" in result.stderr and "--force" in result.stderr
+    assert [name for name in NODES if f"exceeds maxmemory on {name}" in result.stdout] == list(names)
+    assert consequence in result.stdout and "to continue" not in result.stdout
+    assert backup_cluster.states() == MODIFIED and backup_cluster.server_processes() == servers
+
+
+def test_an_unverified_file_is_compared_with_maxmemory_by_the_size_that_it_records(backup_cluster, little_memory):
+    path = make_large_backup(backup_cluster)
+    with backup_cluster.configured_with("maxmemory 6mb", ["n2"]):
+        result = backup_cluster.command("n1", "restore", path)
+    assert result.returncode == 1 and "not verified" in result.stdout and "exceeds maxmemory on n2" in result.stdout
+
+
+@pytest.mark.parametrize("policy, warning", [("noeviction", "n1 rejects writes"), ("allkeys-lru", "has evicted")])
+def test_a_dataset_above_maxmemory_is_restored_with_force(backup_cluster, policy, warning):
+    path = make_large_backup(backup_cluster)
+    try:
+        with backup_cluster.configured_with(f"maxmemory 6mb\nmaxmemory-policy {policy}"):
+            result = backup_cluster.command("n1", "restore", "--force", path)
+        assert result.returncode == 0 and warning in result.stdout and "not promoted" not in result.stderr
+        assert policy != "noeviction" or backup_cluster.states() == GOOD
+    finally:
+        for name in NODES:
+            backup_cluster.redis(name, "CONFIG", "SET", "maxmemory", "0", "maxmemory-policy", "noeviction")
+    assert backup_cluster.via_vip_retrying("SET", "writes", "resume") == "OK"
 
 
 def test_a_cluster_without_persistence_is_restored(backup_cluster):
