@@ -329,6 +329,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/support/paths.c \
 	agents/cli/support/progress.c agents/cli/support/progress.h \
 	agents/cli/verbs/replica_lag.c agents/cli/verbs/replica_lag.h \
+	agents/cli/verbs/node_command.c agents/cli/verbs/node_command.h \
 	agents/cli/verbs/preflight.c agents/cli/verbs/preflight.h \
 	agents/cli/verbs/restart.c \
 	agents/cli/verbs/restore.c agents/cli/verbs/restore.h \

@@ -13,9 +13,11 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define START_POLL_MS 3
 #define LOG_TAIL      16384 /* Bytes at the end of the log that are searched for errors. */
+#define REASON_SIZE   128   /* Pacemaker keeps this many bytes of an exit reason. */
 #define NOFILE        10032 /* The default maxclients, plus 32 for Redis itself. */
 
 /* Adds the part of the command line that precedes the options of redis_data_prepare(). */
@@ -73,31 +75,49 @@ static char *find_exit_cause(const struct redis_server *server, off_t from, bool
     return redis_log_exit_reason(output, server->config, &server->privileges, in_config);
 }
 
-static bool indicates_corruption(const char *cause)
+/* Returns the file or directory that the server has failed to load. The caller frees the path. */
+static char *find_damaged_path(const struct redis_server *server, const char *cause)
 {
-    static const char *const patterns[] = {"redis-check-aof", "error in RDB", "Wrong signature"};
+    cleanup_strlist struct strlist settings = {0};
+    bool is_aof = redis_stored_load(server->context).from_aof || strstr(cause, "AOF");
+    struct stat status;
+    const char *dir;
+    char *path;
 
-    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++) {
-        if (strstr(cause, patterns[i]))
-            return true;
-    }
-    return false;
+    redis_data_configured(server, &settings);
+    dir = strlist_lookup(&settings, "dir");
+    if (!is_aof)
+        return xasprintf("%s/%s", dir, strlist_lookup(&settings, "dbfilename"));
+    path = xasprintf("%s/%s", dir, strlist_lookup(&settings, "appenddirname"));
+
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+
+    if (stat(path, &status) == 0)
+        return path;
+    free(path); /* Redis 6 has a single file. */
+    return xasprintf("%s/%s", dir, strlist_lookup(&settings, "appendfilename"));
 }
 
 /*
- * Returns advice if `cause` shows that the data files are corrupt, or NULL. Redis itself suggests
- * redis-check-aof --fix, but that discards everything after the corruption, whereas another node
- * may still have it. The caller frees the text.
+ * Returns the exit reason if `cause` shows that the data files are damaged, or NULL. It applies
+ * only to a clone, where another node may still have the data. The caller frees the text.
  */
 static char *format_corruption_advice(const struct redis_server *server, const char *cause)
 {
-    if (server->mode != REDIS_MODE_PROMOTABLE)
+    cleanup_free char *error = cause ? redis_log_describe_damage(cause) : NULL;
+    cleanup_free char *path = NULL;
+    const char *user;
+    char *reason;
+
+    if (server->mode != REDIS_MODE_PROMOTABLE || !error)
         return NULL;
-    if (!cause || !indicates_corruption(cause))
-        return NULL;
-    return xasprintf(
-        "move the files in %s elsewhere and keep them: they are corrupt. Redis log: %s",
-        redis_conf_data_dir(server->conf), cause);
+    user = server_user(server->params->user, server->binary);
+    path = find_damaged_path(server, cause);
+    reason = finding_reason(FINDING_DATA_FILES_DAMAGED, "user", user, "path", path, "error", error);
+    if (strcspn(reason, "]") < REASON_SIZE - 1)
+        return reason;
+    free(reason);
+    return finding_reason(FINDING_DATA_FILES_DAMAGED, "user", user, "error", error);
 }
 
 char *redis_log_tail(const struct redis_server *server)

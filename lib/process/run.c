@@ -238,3 +238,30 @@ int run_function_output(int (*function)(const void *data, FILE *out), const void
     fclose(writer.out);
     return rc;
 }
+
+pid_t run_detached(void (*function)(void *data, int to_parent), void *data, int *from_child)
+{
+    cleanup_close int null = open("/dev/null", O_RDWR | O_CLOEXEC);
+    int ends[2], error;
+    pid_t child;
+
+    if (null < 0 || pipe2(ends, O_CLOEXEC) < 0)
+        return -errno;
+    child = fork();
+    error = errno;
+    if (child == 0) {
+        close(ends[0]);
+        (void)setsid();
+        for (int fd = STDIN_FILENO; fd <= STDERR_FILENO; fd++)
+            (void)dup2(null, fd);
+        function(data, ends[1]);
+        _exit(EXIT_SUCCESS);
+    }
+    close(ends[1]);
+    if (child < 0) {
+        close(ends[0]);
+        return -error;
+    }
+    *from_child = ends[0];
+    return child;
+}

@@ -68,4 +68,12 @@ int run_function(int (*function)(const void *data), const void *data);
 int run_function_output(int (*function)(const void *data, FILE *out), const void *data,
                         size_t limit, char **output);
 
+/*
+ * Starts a function in a child process that survives this one and its terminal. The child has
+ * /dev/null as its standard streams, and can write to the pipe that *from_child reads. The caller
+ * must have no other threads. It closes that descriptor, and reaps the child unless it exits first.
+ * Returns the child's PID, or -errno.
+ */
+pid_t run_detached(void (*function)(void *data, int to_parent), void *data, int *from_child);
+
 #endif

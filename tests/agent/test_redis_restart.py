@@ -153,8 +153,14 @@ def test_exit_reason_explains_an_unreadable_data_file(redis):
     assert "Permission denied" in one.must("start", ocf.ERR_GENERIC).reason[:128]
 
 
-@pytest.mark.parametrize("persistence, name", [(AOF, "appendonlydir/appendonly.aof.1.incr.aof"), (RDB, "dump.rdb")], ids=["aof", "rdb"])
-def test_corrupt_files_are_to_be_moved_aside(node, persistence, name):
+@pytest.mark.parametrize("persistence, name, position", [
+    (AOF, "appendonlydir/appendonly.aof.1.incr.aof", 0.5),
+    (AOF, "appendonlydir/appendonly.aof.manifest", 0),
+    (RDB, "dump.rdb", 0),
+    (RDB, "dump.rdb", 0.5),
+    (RDB, "dump.rdb", 1),
+], ids=["aof", "manifest", "rdb header", "rdb", "rdb checksum"])
+def test_corrupt_files_are_to_be_moved_aside(node, persistence, name, position):
     """Other nodes have the data. Redis's own advice would discard everything after the corruption."""
     one = node(*persistence)
     one.must("start")
@@ -162,13 +168,15 @@ def test_corrupt_files_are_to_be_moved_aside(node, persistence, name):
     fill(one)
     one.must("stop")
     data = bytearray((one.directory / name).read_bytes())
-    data[len(data) // 2:len(data) // 2 + 20] = b"?" * 20
+    start, length = int((len(data) - 8) * position), 20 if position < 1 else 8
+    data[start:start + length] = b"?" * length
     (one.directory / name).write_bytes(data)
     result = one.agent("start")
     if not result.code:  # The server is still loading.
         until(lambda: not ocf.is_alive(one.pid), "the server exits")
         result = one.monitor(ocf.NOT_RUNNING)
-    assert result.reason.startswith(f"move the files in {one.directory} elsewhere")
+    assert result.reason.startswith("[data-files-damaged ") and "--fix" not in result.reason
+    assert f" path={one.directory}/{name.split('/')[0]}] " in result.reason
     assert one.agent("demote").reason in (None, result.reason)  # Pacemaker shows only the last failure.
 
 

@@ -379,7 +379,8 @@ static void report_reason(const char *name, char *reason)
     X(first_start_fails, DOWN, "redis-failed node=n1 reason=bad", \
       stop_all_servers(); strcpy(n1->redis_failure.reason, "bad")) \
     X(all_in_standby, DOWN, "all-nodes-standby", \
-      stop_all_servers(); n1->standby = n2->standby = n3->standby = true) \
+      stop_all_servers(); n1->standby = n2->standby = n3->standby = true; \
+      n1->has_permanent_standby = n2->has_permanent_standby = n3->has_permanent_standby = true) \
     X(electing, DOWN, "election-in-progress", lose_primary(2)) \
     X(electing_for_long, DOWN, "no-primary", lose_primary(130)) \
     X(restoring, DOWN, "maintenance-lock-held owner=n1", \
@@ -484,6 +485,15 @@ static void report_reason(const char *name, char *reason)
     X(no_replica_runs, DEGRADED, "redis-stopped node=n1 no_successor=yes | redis-stopped node=n3", \
       stop_redis(n1); stop_redis(n3)) \
     X(replica_in_standby, DEGRADED, "node-standby node=n3", stop_redis(n3); n3->standby = true) \
+    X(standby_after_failure, DEGRADED, "node-standby standby_failure=shop is_permanent= is_transient=", \
+      stop_redis(n3); n3->standby = true; strcpy(n3->standby_failure, "shop")) \
+    X(standby_by_operator, DEGRADED, "node-standby is_permanent=yes is_transient=", \
+      stop_redis(n3); n3->standby = n3->has_permanent_standby = true) \
+    X(replica_has_damaged_file, DEGRADED, "data-files-damaged node=n3 user=redis path=/data/dump.rdb", \
+      stop_redis(n3); strcpy(n3->redis_failure.reason, \
+          "[data-files-damaged user=redis path=/data/dump.rdb] Redis log: RDB CRC error")) \
+    X(command_may_be_running, DEGRADED, "maintenance-lock-held command_node=n3", \
+      stop_redis(n3); strcpy(facts.locked_by, "n1"); strcpy(facts.command_node, "n3")) \
     X(node_stops, DEGRADED, "node-stopping", stop_redis(n3); n3->is_leaving = true) \
     X(node_joins, DEGRADED, "node-starting is_member=", stop_redis(n3); n3->is_joining = true) \
     X(replica_starts, DEGRADED, "node-starting is_member=yes", \

@@ -47,12 +47,14 @@ struct facts_node {
 
     /* The following come from Pacemaker. */
     bool in_cib, online, standby, in_maintenance, unclean;
-    bool is_unhealthy;           /* Its health is red, and a health strategy is set. */
-    bool is_joining, is_leaving; /* Pacemaker is starting or shutting down there. */
-    bool runs, promoted;         /* The state of its Redis instance. */
-    bool has_past_failure;       /* A failed monitor of Redis is still in the history. */
-    bool fencing_pending;        /* A request to fence it has not ended, even if it has returned. */
-    bool fencing_failed;         /* The last completed attempt to fence it failed. */
+    bool has_permanent_standby; /* The standby is in the configuration, where pcs sets it. */
+    char standby_failure[REPORT_NAME_SIZE]; /* The failed resource that has on-fail=standby. */
+    bool is_unhealthy;                      /* Its health is red, and a health strategy is set. */
+    bool is_joining, is_leaving;            /* Pacemaker is starting or shutting down there. */
+    bool runs, promoted;                    /* The state of its Redis instance. */
+    bool has_past_failure;                  /* A failed monitor of Redis is still in the history. */
+    bool fencing_pending; /* A request to fence it has not ended, even if it has returned. */
+    bool fencing_failed;  /* The last completed attempt to fence it failed. */
     char disabled_device[REPORT_NAME_SIZE]; /* One of its fence devices, if all are disabled. */
     bool lacks_fence_device; /* None is configured for it, not even a disabled one. */
     char score[16];          /* Its promotion score. */
@@ -175,9 +177,10 @@ struct facts {
     char maintenance_resource[REPORT_NAME_SIZE]; /* Redis or its HAProxy, if in maintenance. */
     char blocked_node[REPORT_NAME_SIZE];         /* Where on-fail=block leaves a failed primary. */
     char locked_by[REPORT_NAME_SIZE];            /* The node that holds the maintenance lock. */
-    bool has_promotion_bans;                     /* A constraint may keep the role off a node. */
-    char legacy_resource[REPORT_NAME_SIZE];      /* A resource of ocf:heartbeat:redis. */
-    uint64_t backup_s;                           /* The Unix time of the last backup, or 0. */
+    char command_node[REPORT_NAME_SIZE];    /* The node that it bans indefinitely, for --run. */
+    bool has_promotion_bans;                /* A constraint may keep the role off a node. */
+    char legacy_resource[REPORT_NAME_SIZE]; /* A resource of ocf:heartbeat:redis. */
+    uint64_t backup_s;                      /* The Unix time of the last backup, or 0. */
     struct facts_clone {
         char id[REPORT_NAME_SIZE];    /* The ID of the primitive. */
         char clone[REPORT_NAME_SIZE]; /* The ID of its clone, or of the primitive if it has none. */

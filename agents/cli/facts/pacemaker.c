@@ -7,6 +7,7 @@
 
 #include "common/route.h"
 #include "common/vrrp.h"
+#include "lib/ocf/ocf.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>
 #include <sys/param.h>
@@ -125,11 +126,46 @@ static void read_sentinel_primary(const struct reader *reader, struct facts_node
     }
 }
 
+/*
+ * Finds the failed resource that has put the node in standby. If no failed operation has that
+ * setting itself, it comes from the defaults, which apply to any failure.
+ */
+static void read_standby_failure(const struct reader *reader, struct facts_node *node)
+{
+    for (size_t i = 0; i < reader->failures.count; i++) {
+        const struct failed_action *failure = &reader->failures.items[i];
+
+        if (!str_eq(failure->node, node->name) || failure->exit_code >= OCF_DEGRADED)
+            continue;
+        COPY_TEXT(node->standby_failure, failure->resource);
+        if (cluster_status_has(reader->cluster,
+                               CONFIGURATION
+                               "//primitive[@id='%s']//op[@name='%s'][@on-fail='standby' "
+                               "or .//nvpair[@name='on-fail' and @value='standby']]",
+                               failure->resource, failure->action))
+            return;
+    }
+}
+
+static void read_standby(const struct reader *reader, struct facts_node *node)
+{
+    node->standby = node_flag(reader, node->name, "standby");
+    if (!node->standby)
+        return;
+    node->has_permanent_standby = cluster_status_has(
+        reader->cluster,
+        CONFIGURATION "/nodes/node[@uname='%s']//nvpair[@name='standby']"
+                      "[not(contains(' off false no n 0 ', concat(' ', @value, ' ')))]",
+        node->name);
+    if (node_flag(reader, node->name, "standby_onfail"))
+        read_standby_failure(reader, node);
+}
+
 static void read_membership(const struct reader *reader, struct facts_node *node)
 {
     node->in_cib = true;
     node->online = node_flag(reader, node->name, "online");
-    node->standby = node_flag(reader, node->name, "standby");
+    read_standby(reader, node);
     node->in_maintenance = node_flag(reader, node->name, "maintenance");
     node->unclean = node_flag(reader, node->name, "unclean");
     node->is_joining = node_flag(reader, node->name, "pending");
@@ -555,14 +591,18 @@ static void read_summary(const struct cluster_status *cluster, struct facts *fac
 static void read_maintenance_lock(const struct cluster_status *cluster, struct facts *facts)
 {
     const char *prefix = text_format(LOCK_OWNER_ID, facts->resource);
-    const char *id =
-        xpath_text(cluster,
-                   CONFIGURATION "//date_expression[starts-with(@id, '%s')]"
-                                 "[translate(@end, '-:TZ', '') > translate('%s', '-:TZ', '')]/@id",
-                   prefix, format_utc(facts->now_s));
+    const char *id = xpath_text(
+        cluster,
+        CONFIGURATION "//date_expression[starts-with(@id, '%s')]"
+                      "[not(translate(@end, '-:TZ', '') <= translate('%s', '-:TZ', ''))]/@id",
+        prefix, format_utc(facts->now_s));
 
-    if (id)
-        COPY_TEXT(facts->locked_by, id + strlen(prefix));
+    if (!id)
+        return;
+    COPY_TEXT(facts->locked_by, id + strlen(prefix));
+    COPY_XPATH(facts->command_node, cluster,
+               CONFIGURATION "//rule[date_expression[@id='%s' and not(@end)]]/expression/@value",
+               id);
 }
 
 /*

@@ -48,7 +48,7 @@ static void check_reply(const struct facts *facts, const struct facts_node *node
                         struct findings *findings)
 {
     if (node->standby && !node->has_redis)
-        findings_add(findings, FINDING_SPARE_NODE_STANDBY, node->name);
+        add_standby(findings, FINDING_SPARE_NODE_STANDBY, node);
     if (!is_in_service(node))
         return;
     if (!facts_selfcheck(node, "same.redis-ha"))

@@ -152,6 +152,23 @@ void set_context(const struct facts *facts, struct findings *findings)
     }
 }
 
+/* ---- Findings that several rules raise ---- */
+
+struct finding *add_maintenance_lock(const struct facts *facts, struct findings *findings)
+{
+    return findings_add(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL, "owner", facts->locked_by,
+                        "command_node", facts->command_node);
+}
+
+void add_standby(struct findings *findings, enum finding_id id, const struct facts_node *node)
+{
+    bool is_transient = !node->has_permanent_standby && !*node->standby_failure;
+
+    findings_add(findings, id, node->name, "is_permanent",
+                 finding_flag(node->has_permanent_standby), "standby_failure",
+                 node->standby_failure, "is_transient", finding_flag(is_transient));
+}
+
 /* ---- Findings that agents have raised ---- */
 
 enum finding_id degraded_id(const struct facts_failure *failure)

@@ -5,12 +5,13 @@
  */
 #include "cli/rules/private.h"
 
+/* If a standby has another cause, each node needs a remedy of its own. */
 static bool are_all_in_standby(const struct facts *facts)
 {
     bool has_standby = false;
 
     for_each_node (node, facts) {
-        if (node->standby)
+        if (node->has_permanent_standby && !*node->standby_failure)
             has_standby = true;
         else if (node->online)
             return false;
@@ -25,9 +26,7 @@ void rule_stopped_on_purpose(const struct facts *facts, struct findings *finding
     if (facts->disabled)
         findings_add(findings, FINDING_REDIS_DISABLED, NULL);
     else if (*facts->locked_by)
-        finding_escalate(
-            findings_add(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL, "owner", facts->locked_by),
-            SERVICE_DOWN);
+        finding_escalate(add_maintenance_lock(facts, findings), SERVICE_DOWN);
     if (facts_are_current(facts) && are_all_in_standby(facts))
         findings_add(findings, FINDING_ALL_NODES_STANDBY, NULL);
 }

@@ -115,6 +115,11 @@ node_rule_fn check_maxclients, check_ping_period, check_port_reuse;
 /* Sets the arguments that every finding has. */
 void set_context(const struct facts *facts, struct findings *findings);
 
+/* Adds the finding about the maintenance lock, and returns it. */
+struct finding *add_maintenance_lock(const struct facts *facts, struct findings *findings);
+/* Adds a finding about a node in standby, with the remedy for each cause of that. */
+void add_standby(struct findings *findings, enum finding_id id, const struct facts_node *node);
+
 /* Returns the names of the nodes that match, as in "n1, n2 and n3", or "" if there are none. */
 const char *list_nodes(const struct facts *facts,
                        bool (*matches)(const struct facts *facts, const struct facts_node *node));

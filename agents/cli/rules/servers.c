@@ -24,13 +24,16 @@ static bool is_stopped(const struct facts_node *node)
 static void report_failed_server(const struct facts *facts, const struct facts_node *node,
                                  struct findings *findings)
 {
+    const char *reason = node->redis_failure.reason;
+    bool is_damaged = finding_reason_is(reason, FINDING_DATA_FILES_DAMAGED);
     struct finding *finding;
 
     /* During an election Pacemaker is still recovering the server, or another finding covers it. */
     if (awaits_promotion(facts) && node->runs)
         return;
     finding =
-        add_from_reason(findings, FINDING_REDIS_FAILED, node->name, node->redis_failure.reason);
+        add_from_reason(findings, is_damaged ? FINDING_DATA_FILES_DAMAGED : FINDING_REDIS_FAILED,
+                        node->name, reason);
     if (awaits_promotion(facts) && facts->watch != FACTS_RESPONDED)
         finding_escalate(finding, SERVICE_DOWN);
 }
@@ -75,7 +78,7 @@ void rule_server_absent(const struct facts *facts, const struct facts_node *node
         bool is_serving = node == facts_primary(facts) || facts_is_replicating(node);
 
         if (!is_serving && !findings_find(findings, FINDING_ALL_NODES_STANDBY, NULL))
-            findings_add(findings, FINDING_NODE_STANDBY, node->name);
+            add_standby(findings, FINDING_NODE_STANDBY, node);
         return;
     }
     if (node->redis.presence == REPORT_OFFLINE) {
@@ -89,7 +92,7 @@ void rule_server_absent(const struct facts *facts, const struct facts_node *node
     if (!*facts->locked_by)
         explain_stopped_server(facts, node, findings);
     else if (!findings_find(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL))
-        findings_add(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL, "owner", facts->locked_by);
+        add_maintenance_lock(facts, findings);
 }
 
 /* ---- The server is running, but does not replicate ---- */

@@ -66,26 +66,29 @@ static const char *constraint_xml(const struct maintenance_lock *lock)
     const char *role = lock->bans_promotion_only ? " role=\"Promoted\"" : "";
     const char *expression =
         lock->expression_id ? lock->expression_id : text_format("%s-restart-node", id);
+    const char *period = lock->is_indefinite
+                             ? "operation=\"gt\" start=\"2000-01-01\""
+                             : text_format("operation=\"lt\" end=\"%s\"",
+                                           format_utc((uint64_t)time(NULL) + LIFETIME_S));
 
     return text_format("<rsc_location id=\"%s-restart\" rsc=\"%s\">"
                        "<rule id=\"%s-restart-rule\" score=\"-INFINITY\" boolean-op=\"and\"%s>"
                        "<expression id=\"%s\" attribute=\"#uname\" operation=\"%s\" value=\"%s\"/>"
-                       "<date_expression id=\"" LOCK_OWNER_ID "%s\" operation=\"lt\" end=\"%s\"/>"
+                       "<date_expression id=\"" LOCK_OWNER_ID "%s\" %s/>"
                        "</rule></rsc_location>",
                        id, lock->clone, id, role, expression,
                        lock->scope == LOCK_BAN_ALL_EXCEPT ? "ne" : "eq",
-                       lock->node ? lock->node : NO_NODE, id, lock->report.node,
-                       format_utc((uint64_t)time(NULL) + LIFETIME_S));
+                       lock->node ? lock->node : NO_NODE, id, lock->report.node, period);
 }
 
-/* Selects the constraint if this node owns it. `alternative` is "" or an XPath `or` clause. */
-static const char *constraint_xpath(const struct maintenance_lock *lock, const char *alternative)
+/* Selects the constraint if this node owns it. `clauses` is "", or continues that condition. */
+static const char *constraint_xpath(const struct maintenance_lock *lock, const char *clauses)
 {
     const char *id = lock->report.resource;
 
     return text_format("//rsc_location[@id='%s-restart']"
                        "[.//date_expression[@id='" LOCK_OWNER_ID "%s'%s]]",
-                       id, id, lock->report.node, alternative);
+                       id, id, lock->report.node, clauses);
 }
 
 /*
@@ -96,15 +99,15 @@ static const char *constraint_xpath(const struct maintenance_lock *lock, const c
 static int create_constraint(struct maintenance_lock *lock)
 {
     const char *path = text_format(RHA_STATE_DIR "/redis/%s/restart.lock", lock->report.resource);
-    const char *or_expired =
-        text_format(" or translate(@end, '-:TZ', '') < translate('%s', '-:TZ', '')",
+    const char *is_obsolete =
+        text_format(" and @end or translate(@end, '-:TZ', '') < translate('%s', '-:TZ', '')",
                     format_utc((uint64_t)time(NULL)));
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     int rc;
 
     if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0)
         return errno == EWOULDBLOCK ? CIBADMIN_EXISTS : -errno;
-    rc = run_cibadmin("--delete", "--xpath", constraint_xpath(lock, or_expired), NULL);
+    rc = run_cibadmin("--delete", "--xpath", constraint_xpath(lock, is_obsolete), NULL);
     if (rc)
         return rc;
     rc = run_cibadmin("--create", "--scope", "constraints", constraint_xml(lock));
@@ -124,9 +127,29 @@ bool lock_ban(struct maintenance_lock *lock, enum lock_scope scope, const char *
     return true;
 }
 
+bool lock_set_indefinite(struct maintenance_lock *lock, bool is_indefinite)
+{
+    lock->is_indefinite = is_indefinite;
+    return lock_ban(lock, lock->scope, lock->node);
+}
+
+const char *lock_indefinite_advice(const char *resource, const char *node)
+{
+    return text_format(
+        "Redis stays stopped on %s, because the command of `restart --run` may still "
+        "be running there. When it has ended, run:\n%s %s",
+        node, for_default_tool("pcs constraint delete", "crm configure delete"),
+        shell_quoted(text_format("%s-restart", resource)));
+}
+
+static bool must_be_maintained(const struct maintenance_lock *lock)
+{
+    return lock->renewed_ms && !lock->is_indefinite;
+}
+
 bool lock_keep_alive(struct maintenance_lock *lock)
 {
-    if (lock->renewed_ms && clock_ms() - lock->renewed_ms > RENEW_MS)
+    if (must_be_maintained(lock) && clock_ms() - lock->renewed_ms > RENEW_MS)
         (void)lock_ban(lock, lock->scope, lock->node); /* The next call retries a failure. */
     return !is_interrupted || lock->ignores_signals;
 }
@@ -238,6 +261,14 @@ void catch_interrupts(void)
         (void)sigaction(SIGHUP, &action, NULL);
 }
 
+static int refuse_locked(const struct facts *facts)
+{
+    if (!*facts->command_node)
+        return cli_refuse(ALREADY_LOCKED);
+    return cli_refuse(ALREADY_LOCKED "\n%s",
+                      lock_indefinite_advice(facts->resource, facts->command_node));
+}
+
 int lock_acquire(struct maintenance_lock *lock, const struct facts *facts)
 {
     int rc;
@@ -247,7 +278,7 @@ int lock_acquire(struct maintenance_lock *lock, const struct facts *facts)
     memcpy(lock->clone, facts->clone, sizeof(lock->clone));
     rc = create_constraint(lock);
     if (rc == CIBADMIN_EXISTS)
-        return cli_refuse(ALREADY_LOCKED);
+        return refuse_locked(facts);
     if (rc)
         return cli_refuse("the maintenance lock could not be created in the CIB: %s.",
                           *tool_failure() ? tool_failure() : strerror(-rc));
@@ -268,7 +299,7 @@ int lock_begin(struct maintenance_lock *lock, const char *resource)
     else if (gathered.cluster &&
              cluster_status_has(gathered.cluster,
                                 "/all/configuration//rsc_location[@id='%s-restart']", resource))
-        return cli_refuse(ALREADY_LOCKED);
+        return refuse_locked(gathered.facts[0]);
     else if (!cli_query_report(resource, &lock->report))
         return cli_refuse("this command needs Redis to run on this node. Use another node or, if "
                           "Redis failed to start here, fix the cause and run:\n"
@@ -286,7 +317,8 @@ int lock_begin(struct maintenance_lock *lock, const char *resource)
 
 void lock_release(struct maintenance_lock *lock)
 {
-    if (lock->renewed_ms && run_cibadmin("--delete", "--xpath", constraint_xpath(lock, ""), NULL))
+    if (must_be_maintained(lock) &&
+        run_cibadmin("--delete", "--xpath", constraint_xpath(lock, ""), NULL))
         fprintf(stderr, "Warning: the maintenance lock stays until it expires in a minute: %s.\n",
                 tool_failure());
     lock->renewed_ms = 0;

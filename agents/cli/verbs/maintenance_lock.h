@@ -4,7 +4,7 @@
  *
  * The lock is a location constraint, which also bans Redis from the nodes that its owner chooses.
  * It expires a minute after its last renewal, so the servers come back even if the command is
- * killed.
+ * killed. Only while an operator's command runs on a node does it not expire.
  */
 #ifndef RHA_CLI_VERBS_MAINTENANCE_LOCK_H
 #define RHA_CLI_VERBS_MAINTENANCE_LOCK_H
@@ -26,6 +26,8 @@ struct maintenance_lock {
 
     bool ignores_signals;          /* If set, lock_keep_alive() is true even after a signal. */
     bool tolerates_paused_primary; /* If set, lock_wait_replicating() does not wait for writes. */
+
+    bool is_indefinite; /* See lock_set_indefinite(). */
 
     /* The remaining fields are private. */
     char clone[REPORT_NAME_SIZE];
@@ -67,6 +69,15 @@ bool lock_keep_alive_callback(void *lock);
  * the lock now, or if Pacemaker does not respond.
  */
 bool lock_ban(struct maintenance_lock *lock, enum lock_scope scope, const char *node);
+
+/*
+ * Removes or restores the expiry of the current ban. An indefinite lock is neither renewed,
+ * released nor taken over. Returns false like lock_ban().
+ */
+bool lock_set_indefinite(struct maintenance_lock *lock, bool is_indefinite);
+
+/* Returns the advice for an indefinite lock that bans `node`. It need not be freed. */
+const char *lock_indefinite_advice(const char *resource, const char *node);
 
 /*
  * Calls lock_ban() and waits until Pacemaker has stopped the banned servers. Returns false on an

@@ -10,14 +10,13 @@
 #include "cli/verbs/maintenance_lock.h"
 
 #include "cli/render/render.h"
+#include "cli/verbs/node_command.h"
 #include "cli/verbs/preflight.h"
 #include "config.h"
 #include "lib/pacemaker/cib.h"
-#include "lib/process/run.h"
 #include <string.h>
 
 #define PACEMAKER_MS        10000
-#define COMMAND_MS          (60 * 60 * 1000)
 #define RESUME_MS           (60 * 60 * 1000) /* A later run resumes an earlier one for this long. */
 #define PROGRESS_MAX        65536
 #define SETTLE_MS           10000 /* Sentinels and HAProxies need a moment after the last restart. */
@@ -331,26 +330,6 @@ static bool verify_stopped(struct restart *run, const char *name)
 
 /* ---- One server ---- */
 
-/*
- * Runs a command on a node through the operator's own ssh, in batch mode because nobody would see a
- * prompt. Returns NULL on success, else the reason.
- */
-static const char *run_on_node(struct restart *run, const char *node, const char *command)
-{
-    const char *const argv[] = {"ssh", "-o", "BatchMode=yes", "--", node, command, NULL};
-    const struct run_options options = {.deadline = deadline_in(COMMAND_MS),
-                                        .should_continue = lock_keep_alive_callback,
-                                        .data = &run->lock};
-    cleanup_run struct run_result result = {0};
-    int rc = run_program_as(&options, argv, &result);
-
-    if (rc)
-        return text_format("%s", strerror(-rc));
-    if (result.exit_code)
-        return text_format("exit code %d: %s", result.exit_code, run_last_line(&result));
-    return NULL;
-}
-
 static void print_step(const char *node, const char *step, int64_t begun_ms)
 {
     printf("%s: %s (%s)\n", node, step, format_duration((uint64_t)(clock_ms() - begun_ms)));
@@ -377,18 +356,25 @@ static bool stop_server(struct restart *run, const char *name)
     return true;
 }
 
-/* Returns NULL on success, else the reason. */
-static const char *run_command(struct restart *run, const char *name)
+/* Returns false if the command may still be running. Otherwise sets *succeeded. */
+static bool run_command(struct restart *run, const char *name, bool *succeeded)
 {
     int64_t begun_ms = clock_ms();
-    const char *error = run_on_node(run, name, run->command);
+    struct node_command_result result = node_command_run(&run->lock, run->command);
 
-    if (!lock_keep_alive(&run->lock) && error)
-        print_step(name, "command interrupted, and may still be running there", begun_ms);
-    else
-        print_step(name, error ? text_format("command failed, %s", error) : "command done",
-                   begun_ms);
-    return error;
+    if (result.outcome == NODE_COMMAND_CONTINUES) {
+        print_step(name, "command continues, and Redis starts when it has ended", begun_ms);
+        return fail(run, NULL);
+    }
+    if (result.outcome == NODE_COMMAND_UNKNOWN) {
+        print_step(name, text_format("result of the command unknown, %s", result.error), begun_ms);
+        run->failure = lock_indefinite_advice(run->lock.report.resource, name);
+        return false;
+    }
+    *succeeded = result.outcome == NODE_COMMAND_DONE;
+    print_step(name, *succeeded ? "command done" : text_format("command failed, %s", result.error),
+               begun_ms);
+    return true;
 }
 
 static bool start_server(struct restart *run, const char *name)
@@ -411,15 +397,15 @@ static bool start_server(struct restart *run, const char *name)
 
 static bool restart_replica(struct restart *run, const char *name)
 {
-    const char *command_error = NULL;
+    bool command_succeeded = true;
 
     if (!stop_server(run, name))
         return false;
-    if (*run->command)
-        command_error = run_command(run, name);
+    if (*run->command && !run_command(run, name, &command_succeeded))
+        return false;
     if (!start_server(run, name))
         return false;
-    if (command_error)
+    if (!command_succeeded)
         return fail(run, text_format("the command failed on %s. Redis runs there again.", name));
     record_done(run, name);
     return true;
@@ -496,7 +482,7 @@ static int require_ssh(struct restart *run)
     const struct report *report = &run->lock.report;
 
     for_each_node (node, report) {
-        const char *error = is_due(run, node) ? run_on_node(run, node->name, "true") : NULL;
+        const char *error = is_due(run, node) ? node_command_test(&run->lock, node->name) : NULL;
 
         if (error)
             return cli_refuse("`ssh %s` failed, %s\n"

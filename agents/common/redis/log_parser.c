@@ -48,7 +48,7 @@ static void parse_line(struct exit_log *parsed, char *line)
     if (sscanf(line, "Reading the configuration file, at line %d", &parsed->line_number) == 1)
         return;
     if (str_starts(line, "*** FATAL")) {
-        parsed->is_config_error = true;
+        parsed->is_config_error = !strstr(line, "AOF MANIFEST");
     } else if (str_starts(line, ">>> '") && length > strlen(">>> ''")) {
         line[length - 1] = '\0';
         parsed->line = line + strlen(">>> '");
@@ -70,6 +70,8 @@ static bool ends_with(const char *text, const char *suffix)
 static bool is_bare_exit_message(const char *text)
 {
     if (ends_with(text, "aborting") || ends_with(text, "aborting."))
+        return true;
+    if (ends_with(text, "rdb file reading failure.") || ends_with(text, "argument. Exiting."))
         return true;
     return ends_with(text, "xiting.") && !strstr(text, ": ");
 }
@@ -245,4 +247,41 @@ char *redis_log_exit_reason(char *log, const char *config, const struct privileg
     if (parsed.previous_warning && is_bare_exit_message(parsed.last))
         return xasprintf("%s; %s", parsed.previous_warning, parsed.last);
     return xstrdup(parsed.last);
+}
+
+char *redis_log_describe_damage(const char *cause)
+{
+    static const char *const patterns[] = {"error in RDB",
+                                           "rdb file reading failure",
+                                           "Wrong signature",
+                                           "redis-check-aof",
+                                           "valkey-check-aof",
+                                           "' reading the append only file",
+                                           "Invalid AOF manifest",
+                                           "empty AOF manifest",
+                                           "The AOF manifest file contains",
+                                           "Unable to obtain the AOF file"};
+    /* These begin the advice of Redis to repair the file, or its announcement of the exit. */
+    static const char *const endings[] = {": make a backup", ". You can", "; "};
+    const char *detail = strstr(cause, " -> ");
+    bool is_damaged = false;
+    char *text;
+
+    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
+        is_damaged |= strstr(cause, patterns[i]) != NULL;
+    if (!is_damaged || ends_with(cause, strerror(EACCES)))
+        return NULL;
+    text = xstrdup(detail ? detail + strlen(" -> ") : cause);
+    for (size_t i = 0; i < ARRAY_SIZE(endings); i++) {
+        char *end = strstr(text, endings[i]);
+
+        if (end)
+            *end = '\0';
+    }
+    /* The message may quote the damaged bytes, and the CIB accepts only valid UTF-8. */
+    for (char *c = text; *c; c++) {
+        if (*c < ' ' || *c > '~')
+            *c = '?';
+    }
+    return text;
 }

@@ -32,4 +32,11 @@ char *redis_log_link_error(char *log);
  */
 char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory);
 
+/*
+ * Returns a short description if that reason shows that the data files are damaged, or NULL. It
+ * omits the advice to run redis-check-aof --fix, which discards everything after the damage. The
+ * caller frees the text.
+ */
+char *redis_log_describe_damage(const char *cause);
+
 #endif

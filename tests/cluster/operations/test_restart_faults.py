@@ -12,6 +12,7 @@ import subprocess
 
 import pytest
 
+from cluster.helpers import findings
 from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_cluster import DATA, TutorialCluster
 
@@ -169,6 +170,51 @@ def test_a_fault_at_each_step(tutorial, fault, step):
     recover(tutorial)
     assert_report_is_true(tutorial, run, code, output)
     assert [tutorial.count(name, prefix) for name in tutorial.names] == [KEYS] * 3
+
+
+def assert_n1_stays_stopped(tutorial):
+    """Asks the scheduler, instead of waiting for a constraint to expire."""
+    tutorial.settle()
+    assert not tutorial.processes("n1", "redis-server")
+    plan = tutorial.node("n2").output("crm_simulate --live-check --run --set-datetime $(date -I -d '2 days')")
+    assert not re.search(r"Start +redis", plan), plan
+
+
+def assert_n1_returns(tutorial, prefix):
+    tutorial.wait_healthy()
+    tutorial.wait(lambda: "redis-restart" not in tutorial.configuration()["constraints"], 60, "the lock is released")
+    assert tutorial.count("n1", prefix) == KEYS
+
+
+@pytest.mark.parametrize("signal", ["HUP", "KILL"])
+def test_redis_starts_only_after_the_command_if_redis_ha_ends_first(tutorial, signal):
+    prepare(tutorial, f"{signal}:")
+    run = Restart(tutorial, "n1-stopped")
+    try:
+        run.signal(signal)
+        run.process.wait(120)
+        assert_n1_stays_stopped(tutorial)
+        assert tutorial.shell("n2", "redis-ha restart n1", check=False).returncode == 1
+    finally:
+        run.finish()
+    assert_n1_returns(tutorial, f"{signal}:")
+
+
+@pytest.mark.parametrize("tool", ["pcs", "crmsh"])
+def test_redis_stays_stopped_if_ssh_loses_its_connection(tutorial, tool):
+    """ssh exits with 255, and the remote command continues."""
+    prepare(tutorial, f"{tool}:")
+    tutorial.node("n2").write("/tmp/lost/ssh", '#!/bin/sh\n[ "$5" = true ] && exit 0\necho Broken pipe\nexit 255\n', 0o755)
+    lost = tutorial.shell("n2", "PATH=/tmp/lost:$PATH redis-ha restart --run upgrade", check=False)
+    assert_n1_stays_stopped(tutorial)
+    refusals = [tutorial.shell(name, "redis-ha restart", check=False) for name in tutorial.names]
+    assert [result.returncode for result in (lost, *refusals)] == [2, 1, 1, 1]
+
+    finding = findings.wait_finding(tutorial, "n3", "maintenance-lock-held", state="degraded")
+    assert all(findings.remedy_commands(finding)[0] in result.stderr for result in (lost, *refusals))
+    (command,) = findings.remedy_commands(finding, tool=tool)
+    tutorial.shell("n3", command)
+    assert_n1_returns(tutorial, f"{tool}:")
 
 
 def test_the_only_copy_is_not_stopped_while_the_primary_hangs(tutorial):

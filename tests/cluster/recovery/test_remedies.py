@@ -11,12 +11,12 @@ import re
 import pytest
 
 from cluster.helpers import findings
-from cluster.helpers.data_files import DAMAGE, MOVE_AWAY, hide_data_dir, restore_data_dir
+from cluster.helpers.data_files import DAMAGE, hide_data_dir, restore_data_dir
 from cluster.helpers.faults import block_replication
 from cluster.helpers.labs import new_lab
 from cluster.helpers.layouts import PORT, Layout, write_confirmed
-from cluster.helpers.outages import (assert_serves, grow_to, save, start_empty, start_with_different_origins,
-                                     wait_offset_persisted)
+from cluster.helpers.outages import (assert_serves, grow_to, power_cycle_all, save, start_empty,
+                                     start_with_different_origins, wait_offset_persisted)
 from cluster.helpers.setup_steps import run_with_fake_ssh
 from cluster.helpers.status_screen import ACTION, ALTERNATIVE, finding_ids, remedy, wait_for_screen
 from cluster.helpers.terminal import run_as_printed
@@ -187,6 +187,42 @@ def test_the_primary_fails_with_on_fail_block(filled):
     follow_advice(filled, ACTION, "recovery-blocked", "primary on n1", "on-fail is block")
     assert_serves(filled, KEYS)
     filled.node("n1").run(["cibadmin", "--replace", "--xml-text", before])
+
+
+def end_standby_as_advised(cluster, *options):
+    status = wait_for_screen(cluster, "n2", "node-standby", "n1 is in standby", options=options)
+    cluster.settle()
+    run_as_printed(cluster, remedy(status, ACTION, "node-standby"))
+    assert cluster.crm_mon().find("nodes/node[@name='n1']").get("standby") == "false"
+    assert_serves(cluster, KEYS)
+
+
+@pytest.mark.parametrize("tool", ["--pcs", "--crmsh"])
+def test_the_primary_fails_with_on_fail_standby(filled, tool):
+    monitor = "//primitive[@id='redis']//op[@name='monitor' and @role='Promoted']"
+    before = filled.node("n1").output(["cibadmin", "--query", "--xpath", f"({monitor})[1]"])
+    filled.node("n1").run(["cibadmin", "--replace", "--xml-text", before.replace('"demote"', '"standby"')])
+    filled.settle()
+    filled.kill_redis("n1")
+    end_standby_as_advised(filled, tool)
+    filled.node("n1").run(["cibadmin", "--replace", "--xml-text", before])
+
+
+def test_another_service_has_put_a_node_in_standby(filled):
+    """An operator has done so too."""
+    filled.pcs(*"resource create shop ocf:pacemaker:Dummy state=/run/shop op monitor interval=1s on-fail=standby".split())
+    filled.pcs("constraint", "location", "shop", "prefers", "n1")
+    filled.settle()
+    filled.node("n1").run("rm /run/shop")
+    wait_for_screen(filled, "n2", "node-standby")
+    filled.pcs("node", "standby", "n1")
+    end_standby_as_advised(filled)
+    filled.pcs("resource", "delete", "shop", "--force")
+
+
+def test_a_node_is_in_standby_until_its_next_reboot(filled):
+    filled.node("n2").run("crm_standby --node n1 --lifetime reboot --update on")
+    end_standby_as_advised(filled)
 
 
 def test_pacemaker_does_not_respond(filled):
@@ -368,11 +404,57 @@ def test_the_awaited_node_is_unhealthy(filled):
 
 def test_redis_fails_to_start_on_the_awaited_node(filled):
     filled.pcs("resource", "disable", "redis-clone", "--wait=60")
-    filled.node("n1").run(DAMAGE["RDB"])
+    filled.node("n1").run("chmod 0 /var/lib/redis/dump.rdb")
     filled.pcs("resource", "enable", "redis-clone")
-    status = wait_for_screen(filled, "n2", "redis-failed", "DOWN", "Redis is not running on n1:", "move the files")
-    filled.node("n1").run(MOVE_AWAY)
+    status = wait_for_screen(filled, "n2", "redis-failed", "DOWN", "Redis is not running on n1:", "Permission denied")
+    filled.node("n1").run("chmod 660 /var/lib/redis/dump.rdb")
     run_as_printed(filled, remedy(status, ACTION, "redis-failed"))
+    assert_serves(filled, KEYS)
+
+
+def move_aside_as_advised(cluster, path, *options):
+    """Runs the remedy for damaged files on n1, and checks that it has kept them."""
+    def checksums(name):
+        return cluster.node("n1").output(f"find /var/lib/redis/{name} -type f -exec cat {{}} + | cksum")
+
+    status = wait_for_screen(cluster, "n2", "data-files-damaged", "DOWN", f"/var/lib/redis/{path}", options=options)
+    assert "--fix" not in status
+    damaged = checksums(path)
+    run_as_printed(cluster, remedy(status, ACTION, "data-files-damaged"), "n1")
+    assert checksums(f"{path}.damaged") == damaged
+
+
+def test_the_rdb_file_of_the_last_primary_is_damaged_after_an_outage(filled):
+    """The file is so large that Redis responds, and its start succeeds, before it gets to the wrong checksum."""
+    filled.via_vip_retrying("EVAL", "for i = 1, 300000 do redis.call('SET', 'other' .. i, redis.sha1hex(i)) end", 0)
+    save(filled, "n1")
+    filled.wait_replicated()
+    for name in ("n2", "n3"):
+        filled.redis(name, "SAVE")
+    filled.node("n1").run("truncate -s -8 /var/lib/redis/dump.rdb && printf checksum >>/var/lib/redis/dump.rdb")
+    power_cycle_all(filled, ("n2", "n3", "n1"))
+    move_aside_as_advised(filled, "dump.rdb")
+    assert_serves(filled, KEYS)
+    assert filled.via_vip_retrying("EXISTS", "other300000") == "1"
+    start_empty(filled)
+
+
+def test_the_aof_of_the_last_primary_is_damaged(unfenced, persistence):
+    persistence("AOF")
+    fill(unfenced).pcs("resource", "disable", "redis-clone", "--wait=60")
+    unfenced.node("n1").run("echo damaged >/var/lib/redis/appendonlydir/appendonly.aof.manifest")
+    unfenced.pcs("resource", "enable", "redis-clone")
+    move_aside_as_advised(unfenced, "appendonlydir", "--crmsh")
+    assert_serves(unfenced, KEYS)
+
+
+def test_a_damaged_file_with_the_newest_data_is_not_given_up_unasked(filled):
+    lose_power_with_newer_data_on_n1(filled, KEYS + 100)
+    filled.node("n1").power_on()
+    filled.node("n1").run(DAMAGE["RDB"])  # Redis does not start there before the others are back.
+    power_on(filled, "n2", "n3")
+    move_aside_as_advised(filled, "dump.rdb")
+    force_as_advised(filled, ALTERNATIVE, "n2", KEYS, "data-files-missing")
     assert_serves(filled, KEYS)
 
 

@@ -18,7 +18,7 @@ from cluster.helpers.outages import force_promote, power_off_in_turn, wait_offse
 pytestmark = pytest.mark.profiles("standard")
 
 CONF = "/etc/redis/redis.conf"
-MOVE_AWAY_ADVICE = "move the files in /var/lib/redis elsewhere and keep them"
+DAMAGED = "Redis is not running on n1, because it cannot load its data from /var/lib/redis/"
 # Writes 60 MB, and repeats that forever if FOREVER is set.
 WRITE_LARGE_KEYS = """awk 'BEGIN { value = sprintf("%10000s", "x")
 do for (i = 0; i < 6000; i++) printf "SET big%d \\"%s\\"\\r\\n", i, value; while (ENVIRON["FOREVER"]) }' |
@@ -49,7 +49,7 @@ def test_corrupt_files_on_the_last_primary(unfenced, persistence, kind):
     cluster.node("n1").run(DAMAGE[kind])
     cluster.pcs("resource", "enable", "redis-clone")
     for name in ("n1", "n2"):
-        output = wait_for_status(cluster, name, f"Redis is not running on n1: {MOVE_AWAY_ADVICE}")
+        output = wait_for_status(cluster, name, DAMAGED)
         assert "--fix" not in output
     cluster.node("n1").run(MOVE_AWAY)
     run_suggested(cluster, output, "pcs resource cleanup")
@@ -75,7 +75,7 @@ def test_corrupt_files_had_the_newest_data(unfenced, persistence):
     cluster.lab.clear()
     for node in cluster.lab.nodes:
         node.power_on()
-    wait_for_status(cluster, "n2", "waiting for n1.", MOVE_AWAY_ADVICE)
+    wait_for_status(cluster, "n2", "waiting for n1.", DAMAGED)
 
     cluster.node("n1").run(MOVE_AWAY)
     cluster.pcs("resource", "cleanup", "redis-clone")
