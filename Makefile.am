@@ -134,6 +134,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/facts/save_fit.c \
 	agents/cli/facts/save_fit.h \
 	agents/cli/facts/simulation.c \
+	agents/cli/facts/updates.c \
 	agents/cli/render/advice.c \
 	agents/cli/render/check.c \
 	agents/cli/render/json.c \
@@ -148,6 +149,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/rules/check_heartbeats.c \
 	agents/cli/rules/check_node.c \
 	agents/cli/rules/check_settings.c \
+	agents/cli/rules/check_updates.c \
 	agents/cli/rules/cluster.c \
 	agents/cli/rules/common.c \
 	agents/cli/rules/differences.c \
@@ -350,6 +352,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 agents_cli_redis_selfcheck_SOURCES = agents/cli/redis-selfcheck.c \
 	agents/cli/selfcheck_gate.c agents/cli/selfcheck_gate.h \
 	agents/cli/selfcheck_settings.c agents/cli/selfcheck_settings.h \
+	agents/cli/selfcheck_updates.c agents/cli/selfcheck_updates.h \
 	agents/cli/support/dump.c agents/cli/support/progress.c agents/cli/support/scratch.c \
 	agents/cli/support/startable.c agents/cli/support/watch.c
 agents_gate_redis_gate_SOURCES = agents/gate/main.c
@@ -371,7 +374,9 @@ dist_template_DATA = agents/cli/templates/auth.tmpl \
 	agents/cli/templates/redis.conf.tmpl
 bashcompletiondir = $(datadir)/bash-completion/completions
 dist_bashcompletion_DATA = agents/cli/completion/redis-ha
-pacemakerunitdir = $(prefix)/lib/systemd/system/pacemaker.service.d
+unitdir = $(prefix)/lib/systemd/system
+dist_unit_DATA = agents/cli/systemd/redis-ha-backup.service agents/cli/systemd/redis-ha-backup.timer
+pacemakerunitdir = $(unitdir)/pacemaker.service.d
 dist_pacemakerunit_DATA = agents/common/pacemaker.service.d/redis-ha-agents.conf
 
 # The programs print their own man pages, so the pages cannot differ from the code.

@@ -7,6 +7,7 @@
  */
 #include "cli/selfcheck_gate.h"
 #include "cli/selfcheck_settings.h"
+#include "cli/selfcheck_updates.h"
 #include "cli/support/scratch.h"
 #include "cli/support/startable.h"
 #include "common/helper.h"
@@ -669,6 +670,7 @@ int main(int argc, char **argv)
     dump.context.deadline = deadline_in(SELFCHECK_MS);
     print_fact("same.redis-ha", "%s", PACKAGE_VERSION);
     report_machine();
+    report_outdated_programs(argv[1]);
     if (helper_params_read(&dump.context, redis_param_table, &dump.params) == 0) {
         redis_server_open(&dump.server, &dump.context, &dump.params);
         report_redis(&dump, is_background);

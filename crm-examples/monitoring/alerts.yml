@@ -116,3 +116,21 @@ groups:
         annotations:
           summary: '{{ $labels.resource }}: the last backup is {{ $value | humanizeDuration }} old.'
           description: 'redis-ha backup DIR'
+      # Without any successful backup, the rule above has no time to compare. Delete this rule if the
+      # data needs no backups.
+      - alert: RedisHABackupMissing
+        expr: redis_ha:state{resource!=""} unless on (job, resource) redis_ha_last_backup_time_seconds
+        for: 2d
+        labels:
+          severity: warning
+        annotations:
+          summary: '{{ $labels.resource }}: no backup has been recorded.'
+          description: 'Schedule backups, or find out why they fail: docs/how-to/backup.md'
+      - alert: RedisHAUpdateNeedsRestart
+        expr: max by (job, resource, node) (redis_ha_update_needs_restart and on (job, instance, resource) redis_ha:node_state) > 0
+        for: 1h
+        labels:
+          severity: info
+        annotations:
+          summary: '{{ $labels.resource }}: programs on {{ $labels.node }} need a restart after an update.'
+          description: 'redis-ha check'

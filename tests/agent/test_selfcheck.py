@@ -1,12 +1,14 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tests that redis-selfcheck, which `redis-ha check` runs on every node, predicts whether Redis would start."""
 
+import shutil
 import subprocess
 
 import pytest
 
 import ocf
 from certificates import Authority
+from valkey import named
 
 PASSWORD = ("requirepass old-secret", "masterauth old-secret")
 
@@ -91,3 +93,24 @@ def test_address_that_cannot_be_queried(node):
     one.set_attribute_error(102)
     facts = run_selfcheck(one)
     assert facts["start"] == "" and "cannot query" in facts["start-unverified"]
+
+
+@pytest.mark.parametrize("update", ["replace", "delete", "redirect"])
+def test_updated_executable_needs_a_restart(node, directory, update):
+    first, second, link = (directory / version / "redis-server" for version in ("1", "2", "current"))
+    for path in (first, second):
+        path.parent.mkdir()
+        shutil.copy(shutil.which(named("redis-server")), path)
+    link.parent.symlink_to("1")
+    one = node(binary=link)
+    one.must("start")
+    fact = f"outdated.redis.{one.agent.instance}"
+    assert run_selfcheck(one)[fact] == ""
+    if update == "replace":
+        second.rename(first)
+    elif update == "delete":
+        first.unlink()
+    else:
+        link.parent.unlink()
+        link.parent.symlink_to("2")
+    assert run_selfcheck(one)[fact] == str(link if update == "redirect" else first)

@@ -846,6 +846,12 @@ static void report_reason(const char *name, char *reason)
     X(haproxy_has_own_backends, OK, "haproxy-own-backends node=n3 backend=writes haproxy=lb", \
       list_own_servers(n3)) \
     X(systemctl_fails, OK, "node-check-failed node=n3", report(n3, "units-failed=killed")) \
+    X(redis_was_updated, OK, "update-needs-restart program=redis is_server=yes", \
+      report(n3, "outdated.redis.redis=/lib/libssl.so\noutdated.redis-watch.redis=/lib/libssl.so")) \
+    X(haproxy_was_updated, OK, "update-needs-restart target=haproxy-clone is_server=", \
+      report(n3, "outdated.redis.redis=\noutdated.haproxy.haproxy=/usr/sbin/haproxy")) \
+    X(update_is_not_known, OK, "node-check-failed node=n3", \
+      report(n3, "outdated.redis.redis=cannot read")) \
     X(clock_is_off, OK, "clock-skew seconds=90", report(n3, "clock-off=90")) \
     X(old_certificate, OK, "certificate-expiring date=1970-01-01", \
       report(n3, "certificate-end=1000 /r.crt")) \

@@ -391,6 +391,21 @@ static void json_keeps_its_keys(void **unused)
         assert_contains(render(print_json), parts[i]);
 }
 
+static void only_known_programs_of_this_redis_have_a_sample(void **unused)
+{
+    const char *text;
+
+    evaluate(link_down);
+    report(n3, "outdated.redis.redis=/usr/bin/redis-server\noutdated.redis-watch.redis=\n"
+               "outdated.sentinel.sentinel=cannot read\noutdated.haproxy.web=/usr/sbin/haproxy");
+    text = render(print_one_resource_metrics);
+    assert_contains(text, "node=\"n3\",program=\"redis\",part_of=\"redis\"} 1\n");
+    assert_contains(text, "node=\"n3\",program=\"redis-watch\",part_of=\"redis\"} 0\n");
+    assert_null(strstr(text, "program=\"sentinel\""));
+    assert_null(strstr(text, "program=\"haproxy\""));
+    assert_null(strstr(text, "node=\"n1\",program="));
+}
+
 static void metrics_keep_their_names(void **unused)
 {
     static const char *const parts[] = {
@@ -474,6 +489,7 @@ int main(void)
         cmocka_unit_test(a_remedy_does_not_run_its_alternative),
         cmocka_unit_test(each_form_of_maintenance_warns_against_stopping_corosync),
         cmocka_unit_test(json_keeps_its_keys),
+        cmocka_unit_test(only_known_programs_of_this_redis_have_a_sample),
         cmocka_unit_test(metrics_keep_their_names),
         cmocka_unit_test(synchronous_mode_is_shown_as_on_only_if_it_is),
         cmocka_unit_test(the_metrics_of_each_scenario_can_be_parsed),

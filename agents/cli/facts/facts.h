@@ -86,6 +86,7 @@ struct facts_endpoint {
     /* These are for ocf:redis-ha:vrrp, which runs on several nodes. `node` is then the holder. */
     struct {
         bool is_running;
+        char clone[REPORT_NAME_SIZE];
         /* These are lists for display, such as "n1 and n2". */
         char blocked_nodes[FACTS_TEXT_SIZE], duplicate_nodes[FACTS_TEXT_SIZE];
         char unready_node[REPORT_NAME_SIZE]; /* This node should be a backup, but is not. */
@@ -291,6 +292,24 @@ bool facts_lack_haproxy(const struct facts *facts);
 /* These return true if the node's server or its HAProxy has the mode on, or has it off. */
 bool facts_node_is_synchronous(const struct facts *facts, const struct facts_node *node);
 bool facts_node_is_asynchronous(const struct facts *facts, const struct facts_node *node);
+
+/* ---- updates.c: the programs that need a restart after an update ---- */
+
+/* A running server or helper daemon. Its pointers are valid as long as the facts are. */
+struct facts_program {
+    char name[32], resource[REPORT_NAME_SIZE];
+    const char *clone; /* The ID of the resource's clone, or its own if it has none. */
+    bool is_known, is_outdated;
+    const char *detail; /* The file that was replaced, or why that is not known. */
+    size_t position;
+};
+
+/*
+ * Advances *program, which must be zeroed at first, to the next program that serves this Redis on
+ * the node. Returns false if there is none.
+ */
+bool facts_next_program(const struct facts *facts, const struct facts_node *node,
+                        struct facts_program *program);
 
 /* ---- gather.c: queries the sources ---- */
 

@@ -368,6 +368,7 @@ static void read_vrrp(const struct reader *reader, struct facts_endpoint *endpoi
 
     COPY_TEXT(clone.id, endpoint->id);
     COPY_TEXT(clone.clone, pacemaker_clone(cluster, endpoint->id));
+    COPY_TEXT(endpoint->vrrp.clone, clone.clone);
     endpoint->vrrp.is_running = *endpoint->node;
     *endpoint->node = '\0';
     for_each_node (node, reader->facts) {

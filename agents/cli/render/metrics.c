@@ -206,6 +206,20 @@ static double differences(const struct facts *facts, const struct facts_node *no
     return if_known(count >= 0, (double)count);
 }
 
+/* ---- One sample per node and program ---- */
+
+static void print_needed_restarts(FILE *out, const char *name, const struct view *view)
+{
+    for_each_node (node, view->facts) {
+        for (struct facts_program each = {0}; facts_next_program(view->facts, node, &each);) {
+            if (each.is_known)
+                fprintf(out, "%s{resource=\"%s\",node=\"%s\",program=\"%s\",part_of=\"%s\"} %d\n",
+                        name, view->facts->resource, node->name, each.name, each.resource,
+                        each.is_outdated);
+        }
+    }
+}
+
 /* ---- Samples that carry text ---- */
 
 static void print_findings(FILE *out, const char *name, const struct view *view)
@@ -314,6 +328,9 @@ static const struct metric {
     {"redis_ha_replica_differences",
      "Number of settings, users, modules and versions in which this replica differs.",
      .of_node = differences},
+    {"redis_ha_update_needs_restart",
+     "Whether this program still runs an executable or library that was replaced.",
+     .print = print_needed_restarts},
     {"redis_ha_finding", "A finding of redis-ha status. redis-ha findings ID explains it.",
      .print = print_findings},
     {"redis_ha_says",

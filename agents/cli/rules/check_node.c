@@ -370,6 +370,7 @@ const struct node_check node_checks[] = {
     {"no program is known to be too old", check_versions, "version.Redis"},
     {"HAProxy has reported no servers of its own", check_own_backends, NULL},
     {"HAProxy holds new connections during a failover", check_holding, "not-holding"},
+    {"no program needs a restart after an update", check_updates, "same.redis-ha"},
     {"the clock is synchronized", check_clock, "clock-off"},
     {"no new certificate was rejected", check_renewed_certificates, "certificate-unfit"},
     {"the certificate is valid for two more weeks", check_certificate_expiry, "certificate-end"},

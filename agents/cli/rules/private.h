@@ -110,6 +110,10 @@ rule_fn check_heartbeats;
 node_rule_fn check_backlog, check_replica_buffer, check_repl_timeout, check_replica_copy;
 node_rule_fn check_maxclients, check_ping_period, check_port_reuse;
 
+/* ---- check_updates.c ---- */
+
+node_rule_fn check_updates;
+
 /* ---- common.c ---- */
 
 /* Sets the arguments that every finding has. */

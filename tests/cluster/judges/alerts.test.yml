@@ -222,3 +222,38 @@ tests:
             exp_annotations: {summary: 'redis: n3 could not be fenced.', description: Add a device., finding: node-not-fenceable}
       - eval_time: 2m
         alertname: RedisHAUnsafe
+  # The resource `cache` has never had a backup, and `redis` had its last one at the start. HAProxy on n2 is updated.
+  - interval: 1m
+    input_series:
+      - series: 'node_textfile_mtime_seconds{file="/var/lib/prometheus/node-exporter/redis-ha.prom",job="redis",instance="n1"}'
+        values: 0+60x3000
+      - series: 'redis_ha_state{resource="redis",job="redis",instance="n1"}'
+        values: 0x3000
+      - series: 'redis_ha_state{resource="cache",job="redis",instance="n1"}'
+        values: 0x3000
+      - series: 'redis_ha_last_backup_time_seconds{resource="redis",job="redis",instance="n1"}'
+        values: 1x3000
+      - series: 'redis_ha_update_needs_restart{resource="redis",node="n2",program="haproxy",part_of="haproxy",job="redis",instance="n1"}'
+        values: 0x9 1x100 0x100
+    alert_rule_test:
+      - eval_time: 1h
+        alertname: RedisHAUpdateNeedsRestart
+      - eval_time: 80m
+        alertname: RedisHAUpdateNeedsRestart
+        exp_alerts:
+          - exp_labels: {severity: info, job: redis, resource: redis, node: n2}
+            exp_annotations: {summary: 'redis: programs on n2 need a restart after an update.', description: redis-ha check}
+      - eval_time: 2h
+        alertname: RedisHAUpdateNeedsRestart
+      - eval_time: 47h
+        alertname: RedisHABackupMissing
+      - eval_time: 49h
+        alertname: RedisHABackupMissing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, resource: cache}
+            exp_annotations: {summary: 'cache: no backup has been recorded.', description: 'Schedule backups, or find out why they fail: docs/how-to/backup.md'}
+      - eval_time: 49h
+        alertname: RedisHABackupTooOld
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, resource: redis}
+            exp_annotations: {summary: 'redis: the last backup is 2d 0h 59m 59s old.', description: redis-ha backup DIR}

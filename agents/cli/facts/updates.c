@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reads what a node's self-check says about programs that need a restart after an update. The
+ * format is described in cli/selfcheck_updates.h.
+ */
+#include "cli/facts/facts.h"
+
+#include <string.h>
+
+/* Returns the ID by which the resource is restarted, or NULL if it does not serve this Redis. */
+static const char *find_clone(const struct facts *facts, const char *resource)
+{
+    if (str_eq(resource, facts->resource))
+        return facts->clone;
+    if (str_eq(resource, facts->sentinel.id))
+        return facts->sentinel.clone;
+    if (str_eq(resource, facts->haproxy.id))
+        return facts->haproxy.clone;
+    for_each_endpoint (endpoint, facts) {
+        if (str_eq(resource, endpoint->id) && *endpoint->vrrp.clone)
+            return endpoint->vrrp.clone;
+    }
+    return NULL;
+}
+
+bool facts_next_program(const struct facts *facts, const struct facts_node *node,
+                        struct facts_program *program)
+{
+    while (program->position < node->selfcheck.count) {
+        const char *line = node->selfcheck.item[program->position++];
+
+        if (sscanf(line, "outdated.%31[a-z-].%63[^=]", program->name, program->resource) != 2)
+            continue;
+        program->clone = find_clone(facts, program->resource);
+        if (!program->clone)
+            continue;
+        program->detail = strchr(line, '=') + 1;
+        program->is_outdated = *program->detail == '/';
+        program->is_known = program->is_outdated || !*program->detail;
+        return true;
+    }
+    return false;
+}
