@@ -20,3 +20,6 @@ redis_ha_voters: []
 redis_ha_fence_packages: []
 redis_ha_fence_devices: {}
 redis_ha_allow_no_fencing: false
+redis_ha_backup_schedule: ""
+redis_ha_backup_directory: /var/backups/redis
+redis_ha_backup_keep: 7

@@ -76,3 +76,12 @@ argument_specs:
       redis_ha_allow_no_fencing:
         description: Whether to disable fencing if the cluster has no fence device.
         type: bool
+      redis_ha_backup_schedule:
+        description: When each server takes a backup, as a systemd calendar event such as daily. If empty, never.
+        type: str
+      redis_ha_backup_directory:
+        description: The directory for the backups on each server.
+        type: str
+      redis_ha_backup_keep:
+        description: The number of backups to keep in that directory.
+        type: int

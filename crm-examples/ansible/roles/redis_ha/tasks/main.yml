@@ -45,6 +45,18 @@
           redis_ha_old_password != ''
           or ansible_play_hosts | map('extract', hostvars, 'redis_ha_password_plan') | selectattr('is_pending') | list != []
 
+    - name: Restart the programs that were updated
+      ansible.builtin.include_tasks: updates.yml
+      when: redis_ha_resource != '' and redis_ha_is_installed and redis_ha_has_cluster
+
+    - name: Find the ID of the new resource
+      ansible.builtin.include_tasks: survey.yml
+      when: redis_ha_resource == '' and not ansible_check_mode
+
+    - name: Configure the backups
+      ansible.builtin.include_tasks: backups.yml
+      when: redis_ha_is_installed and redis_ha_has_cluster
+
     - name: Verify the cluster
       ansible.builtin.include_tasks: verify.yml
       when: not ansible_check_mode

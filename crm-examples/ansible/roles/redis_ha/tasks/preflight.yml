@@ -116,3 +116,32 @@
       ansible.builtin.fail:
         msg: "{{ redis_ha_upgrade_check.stderr }}"
       when: redis_ha_upgrade_check.rc != 0
+
+- name: Require valid settings for the backups
+  when: redis_ha_backup_schedule != ''
+  block:
+    # YAML takes 3:00 for the number 180, which systemd rejects.
+    - name: Test the schedule of the backups
+      ansible.builtin.command:
+        argv: [systemd-analyze, calendar, --, "{{ redis_ha_backup_schedule }}"]
+      register: redis_ha_calendar
+      check_mode: false
+      changed_when: false
+      failed_when: false
+
+    - name: Refuse invalid settings for the backups
+      ansible.builtin.fail:
+        msg: "{{ item.name }} is '{{ lookup('ansible.builtin.vars', item.name) }}'; expected {{ item.expected }}."
+      when: not item.is_valid
+      loop:
+        - name: redis_ha_backup_schedule
+          is_valid: "{{ redis_ha_calendar.rc == 0 and 'never' not in redis_ha_calendar.stdout }}"
+          expected: a future calendar event of systemd.time(7), such as daily or "03:00" with the quotes
+        - name: redis_ha_backup_directory
+          is_valid: "{{ redis_ha_backup_directory is match('(?!/(usr|boot|etc)(/|$))/[\\w ./@+-]+$') }}"
+          expected: an absolute path without special characters, outside /usr, /boot and /etc
+        - name: redis_ha_backup_keep
+          is_valid: "{{ 1 <= redis_ha_backup_keep | int <= 100000 }}"
+          expected: a number from 1 to 100000
+      loop_control:
+        label: "{{ item.name }}"

@@ -1,7 +1,3 @@
-- name: Find the ID of the new resource
-  ansible.builtin.include_tasks: survey.yml
-  when: redis_ha_resource == ''
-
 - name: Verify the cluster from one node
   run_once: true
   delegate_to: "{{ redis_ha_server_host }}"

@@ -4,6 +4,9 @@ redis_ha_settings_file: /etc/redis-ha/ansible.conf
 redis_ha_checksum_file: /var/lib/redis-ha-ansible.sha256
 redis_ha_package_probe: /run/redis-ha-ansible.deb
 redis_ha_package_copy: /var/cache/redis-ha-agents.deb
+redis_ha_backup_files:
+  timer: /etc/systemd/system/redis-ha-backup.timer.d/ansible.conf
+  service: /etc/systemd/system/redis-ha-backup.service.d/ansible.conf
 
 # redis_ha_node is the result of files/survey.sh, with the node's host, name and address.
 redis_ha_nodes: "{{ ansible_play_hosts | map('extract', hostvars, 'redis_ha_node') | list }}"

@@ -1,0 +1,43 @@
+# Every server takes its own backups, so that they continue when any node is lost.
+- name: Schedule the backups
+  when: redis_ha_backup_schedule != '' and redis_ha_node.name not in redis_ha_voters
+  block:
+    - name: Create the directories for the settings of the backup units
+      ansible.builtin.file:
+        path: "{{ item | dirname }}"
+        state: directory
+        mode: "0755"
+      loop: "{{ redis_ha_backup_files.values() | list }}"
+
+    - name: Write the settings of the backup units
+      ansible.builtin.template:
+        src: backup.{{ item }}.j2
+        dest: "{{ redis_ha_backup_files[item] }}"
+        mode: "0644"
+      loop: [timer, service]
+
+    - name: Start the backup timer
+      ansible.builtin.shell: |
+        set -e
+        if systemctl show --property=NeedDaemonReload redis-ha-backup.timer redis-ha-backup.service | grep -q =yes; then
+            echo reload
+            {{ '' if ansible_check_mode else 'systemctl daemon-reload' }}
+        fi
+        if ! systemctl --quiet is-enabled redis-ha-backup.timer || ! systemctl --quiet is-active redis-ha-backup.timer; then
+            echo enable
+            {{ '' if ansible_check_mode else 'systemctl enable --now redis-ha-backup.timer' }}
+        fi
+      register: redis_ha_timer
+      check_mode: false
+      changed_when: redis_ha_timer.stdout != ''
+
+# A timer without the role's settings was enabled by the operator, and is left alone.
+- name: Turn the backups off
+  ansible.builtin.shell:
+    cmd: |
+      set -e
+      systemctl disable --now redis-ha-backup.timer
+      rm -f {{ redis_ha_backup_files.service }} {{ redis_ha_backup_files.timer }}
+      systemctl daemon-reload
+    removes: "{{ redis_ha_backup_files.timer }}"
+  when: redis_ha_backup_schedule == '' or redis_ha_node.name in redis_ha_voters

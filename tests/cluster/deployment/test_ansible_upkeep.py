@@ -1,0 +1,115 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The role restarts updated programs and schedules backups, on nodes that were booted with systemd."""
+
+import re
+from contextlib import contextmanager
+from types import SimpleNamespace
+
+import pytest
+
+from cluster.helpers.example import REDIS
+from cluster.helpers.harness import Cluster
+from cluster.helpers.labs import new_lab
+from cluster.helpers.playbook import PASSWORD, Playbook
+from cluster.helpers.setup_cluster import PROFILES
+from cluster.helpers.updates import DAEMONS, LIBCRYPTO, outdated_processes, replace
+from documents import commands
+
+BACKUP_GUIDE = "docs/how-to/backup.md"
+TIMER, SERVICE = "redis-ha-backup.timer", "redis-ha-backup.service"
+VISIT = "Restart the updated programs of a node"
+# A run leaves this behind if it is killed while HAProxy is stopped.
+BAN = "<rsc_location id='redis-ha-ansible-restart' rsc='haproxy-clone' node='n2' score='-INFINITY'/>"
+
+
+class RoleCluster(Cluster):
+    writes_port, reads_port = REDIS, None
+
+
+@contextmanager
+def deployed(config, package, home, profile):
+    with new_lab(config, "upkeep", bare=True, install_dir=None, systemd=True) as lab:
+        playbook = Playbook(lab, home, package)
+        playbook.variables.update(redis_ha_profile=profile, redis_ha_settings=[])
+        playbook.use_debian_defaults()
+        playbook.run()
+        password_file = lab.state_dir.path / "password"
+        password_file.write_text(PASSWORD)
+        yield playbook, RoleCluster(lab, SimpleNamespace(vip=playbook.vip, password=PASSWORD, password_file=password_file))
+
+
+def timer_state(node):
+    return node.run(f"systemctl is-enabled {TIMER}; systemctl is-active {TIMER}", check=False).stdout.split()
+
+
+def backups(node, directory):
+    return [name for name in node.run(["ls", directory], check=False).stdout.split() if name.endswith(".rdb")]
+
+
+@pytest.mark.parametrize("profile", PROFILES)
+def test_updated_programs_are_restarted_one_node_at_a_time(pytestconfig, package, tmp_path, profile, report_figure):
+    with deployed(pytestconfig, package, tmp_path, profile) as (playbook, cluster), cluster.observer() as observer:
+        observer.wait_writes_after(0, 30)
+        primary, nodes = cluster.promoted(), cluster.lab.nodes
+        for node in nodes:
+            replace(node, f"{LIBCRYPTO} {DAEMONS}")
+        before = cluster.server_processes()
+        assert playbook.preview() == len(nodes)
+        assert cluster.server_processes() == before
+
+        playbook.interrupt(VISIT, occurrence=2)
+        (first,) = [node.name for node in nodes if not outdated_processes(node)]
+        assert first != primary == cluster.promoted()
+        restarted = cluster.run_id(first)
+        playbook.first.run(["cibadmin", "--create", "--scope", "constraints", "--xml-text", BAN])
+
+        assert playbook.run() > 0
+        assert not any(map(outdated_processes, nodes))
+        assert cluster.run_id(first) == restarted
+        assert "ansible" not in cluster.configuration()["constraints"]
+        counters = re.findall(r"^redis_ha_(failovers|switchovers)_total\S+ (\d+)", playbook.first.output("redis-ha metrics"), re.M)
+        assert counters == [("failovers", "0"), ("switchovers", "1")]
+        verdict = observer.finish()
+        assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
+        report_figure(f"longest write gap during the restarts: {verdict.longest_gap('plain'):.2f} s")
+        assert playbook.run() == 0
+
+
+def test_backups_are_scheduled_and_survive_the_loss_of_a_node(pytestconfig, package, tmp_path):
+    with deployed(pytestconfig, package, tmp_path, "fast") as (playbook, cluster):
+        nodes, first, directory = cluster.lab.nodes, playbook.first, "/var/backups/of the shop"
+        assert [timer_state(node) for node in nodes] == [["disabled", "inactive"]] * 3
+        verified = first.run(["systemd-analyze", "verify", TIMER, SERVICE, "--man=no"])
+        assert "redis-ha" not in verified.stdout + verified.stderr
+        first.run("\n".join(commands(BACKUP_GUIDE, "Schedule backups")))
+        assert timer_state(first) == ["enabled", "active"]
+        first.run(f"systemctl start {SERVICE} || {{ journalctl -u {SERVICE} | tail -5 | tr '\\n' ' ' >&2; false; }}", timeout=120)
+        assert len(backups(first, "/var/backups/redis")) == 1
+
+        assert playbook.run(failure="expected a future calendar event", redis_ha_backup_schedule="often") == 0
+        playbook.variables.update(redis_ha_backup_schedule="*:*:0/20", redis_ha_backup_directory=directory,
+                                  redis_ha_backup_keep=1)
+        assert playbook.preview() > 0
+        assert timer_state(nodes[1]) == ["disabled", "inactive"]
+        assert playbook.run() > 0
+        assert playbook.run() == 0
+        cluster.wait(lambda: all(backups(node, directory) for node in nodes), 180, "every node has a backup")
+
+        lost = cluster.node(cluster.promoted())
+        others = [node for node in nodes if node != lost]
+        lost.power_off()
+        cluster.wait_promoted_elsewhere(lost.name, 90)
+        for node in others:
+            old = set(backups(node, directory))
+            cluster.wait(lambda: len(names := backups(node, directory)) == 1 and not old & set(names), 180,
+                         f"a new backup has replaced the old one on {node.name}")
+            assert "\nredis_ha_last_backup_time_seconds{" in node.output("redis-ha metrics")
+        if lost not in cluster.lab.nodes_on():
+            lost.power_on()
+        lost.wait_booted()
+        cluster.wait(lambda: first.output("redis-ha"), 180, "the cluster is OK")
+        assert timer_state(lost) == ["enabled", "active"]
+
+        assert playbook.run(redis_ha_backup_schedule="") == len(nodes)
+        assert [timer_state(node) for node in nodes] == [["disabled", "inactive"]] * 3
+        assert all(backups(node, directory) for node in nodes)
