@@ -343,6 +343,27 @@ static void a_node_is_covered_as_pacemaker_would_decide(void **unused)
     }
 }
 
+/* crm_mon shows no history for a node on which nothing has ever run, such as n3. */
+static void a_voter_does_not_hide_a_stopped_fence_device(void **unused)
+{
+    static const char xml[] = "<pacemaker-result><nodes>" NODE("n1", "true")
+        NODE("n3", "true") "</nodes><node_history>" HISTORY(
+            "n1", "") "</node_history></pacemaker-result>";
+    static const char cib[] = "<configuration>" DEVICE("pdu", "") "</configuration>";
+    cleanup_cluster_status struct cluster_status *cluster = NULL;
+
+    assert_int_equal(cluster_status_parse(xml, cib, &cluster), 0);
+    for (int is_voter = 0; is_voter <= 1; is_voter++) {
+        struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
+
+        pacemaker_add_facts(cluster, &facts);
+        facts_find(&facts, "n3")->has_redis = !is_voter;
+        pacemaker_add_config(cluster, &facts);
+        assert_int_equal(facts.config.stopped_devices.count, is_voter);
+        facts_clear(&facts);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -354,6 +375,7 @@ int main(void)
         cmocka_unit_test(a_recovered_crash_is_not_reported),
         cmocka_unit_test(only_whole_ids_match),
         cmocka_unit_test(a_node_is_covered_as_pacemaker_would_decide),
+        cmocka_unit_test(a_voter_does_not_hide_a_stopped_fence_device),
         cmocka_unit_test(a_second_resource_anywhere_requires_a_selector),
         cmocka_unit_test(a_read_only_ip_is_recognized_by_its_rule),
         cmocka_unit_test(invalid_xml_is_rejected),

@@ -141,6 +141,6 @@ void pacemaker_add_config(const struct cluster_status *cluster, struct facts *fa
     config->ignores_quorum = cluster_status_has(
         cluster, CONFIGURATION "/crm_config//nvpair[@name='no-quorum-policy' and @value='ignore']");
 
-    fencing_read_devices(cluster, config);
+    fencing_read_devices(cluster, facts);
     read_pinned_resources(cluster, config);
 }

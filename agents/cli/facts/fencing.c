@@ -196,16 +196,30 @@ static bool is_onboard_device(const char *type)
     return false;
 }
 
-static bool is_stopped(const struct cluster_status *cluster, const char *id)
+/*
+ * When a node joins, Pacemaker briefly forgets what runs on the others. Only the nodes of Redis can
+ * show that, because crm_mon also has no history for a node on which nothing has ever run.
+ */
+static bool is_history_missing(const struct cluster_status *cluster, const struct facts *facts)
 {
-    if (cluster_status_has(cluster, INSTANCES_OF "[@active='true' and @failed='false']", id))
-        return false;
-    return !is_reprobing(cluster) && !cluster_status_has(cluster, INSTANCES_OF "[@pending]", id);
+    for_each_node (node, facts) {
+        if (node->has_redis && node->online && !node->standby &&
+            !cluster_status_has(cluster, STATUS "/node_history/node[@name='%s']", node->name))
+            return true;
+    }
+    return false;
 }
 
-void fencing_read_devices(const struct cluster_status *cluster, struct facts_config *config)
+static bool is_stopped(const struct cluster_status *cluster, const char *id)
+{
+    return !cluster_status_has(cluster,
+                               INSTANCES_OF "[@pending or @active='true' and @failed='false']", id);
+}
+
+void fencing_read_devices(const struct cluster_status *cluster, struct facts *facts)
 {
     cleanup_strlist struct strlist ids = cluster_status_all(cluster, DEVICES "/@id");
+    struct facts_config *config = &facts->config;
 
     config->has_watchdog = has_watchdog(cluster);
     config->device_count = ids.count;
@@ -216,7 +230,7 @@ void fencing_read_devices(const struct cluster_status *cluster, struct facts_con
         const char *type = device_text(cluster, ids.item[i], "@type");
 
         config->onboard_device_count += type && is_onboard_device(type);
-        if (is_stopped(cluster, ids.item[i]))
+        if (is_stopped(cluster, ids.item[i]) && !is_history_missing(cluster, facts))
             strlist_add(&config->stopped_devices, xstrdup(ids.item[i]));
     }
 }

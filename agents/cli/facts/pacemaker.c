@@ -79,6 +79,16 @@ static bool is_excluded_from(const struct cluster_status *cluster, const char *i
                               id, clone, node);
 }
 
+/*
+ * Returns true if an online node has no resource history yet. When a node joins, Pacemaker briefly
+ * forgets what runs on the other nodes.
+ */
+static bool is_reprobing(const struct cluster_status *cluster)
+{
+    return cluster_status_has(cluster, STATUS "/nodes/node[@type='member' and @online='true' and "
+                                              "not(@name=" STATUS "/node_history/node/@name)]");
+}
+
 /* ---- Nodes ---- */
 
 static bool node_flag(const struct reader *reader, const char *node, const char *attribute)

@@ -31,22 +31,12 @@ static inline void copy_text(char *buffer, size_t size, const char *text)
     buffer[length] = '\0';
 }
 
-/*
- * Returns true if an online node has no resource history yet. When a node joins, Pacemaker briefly
- * forgets what runs on the other nodes.
- */
-static inline bool is_reprobing(const struct cluster_status *cluster)
-{
-    return cluster_status_has(cluster, STATUS "/nodes/node[@type='member' and @online='true' and "
-                                              "not(@name=" STATUS "/node_history/node/@name)]");
-}
-
 /* ---- fencing.c ---- */
 
 /* Sets `disabled_device` and `lacks_fence_device` of every node. */
 void fencing_read_coverage(const struct cluster_status *cluster, struct facts *facts);
-/* Fills in what `config` has about the fence devices and the watchdog. */
-void fencing_read_devices(const struct cluster_status *cluster, struct facts_config *config);
+/* Fills in what `facts->config` has about the fence devices and the watchdog. */
+void fencing_read_devices(const struct cluster_status *cluster, struct facts *facts);
 
 /* ---- failures.c ---- */
 
