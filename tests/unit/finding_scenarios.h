@@ -781,7 +781,11 @@ static void report_reason(const char *name, char *reason)
     X(command_renamed, DEGRADED, "command-rejected", report(n3, "right=rename-command")) \
     X(peer_silent, DEGRADED, "peer-unreachable peer=n1 is_silent=yes", \
       report(n3, "way.n1=silent 192.0.2.11 6379")) \
+    X(all_peers_silent, DEGRADED, "peer-unreachable peer=n2", \
+      report(n3, "way.n1=silent h 6379\nway.n2=silent h 6379")) \
     X(peer_closed, DEGRADED, "peer-unreachable is_refused=yes", report(n3, "way.n1=closed h 6379")) \
+    X(password_rejected_by_all, DEGRADED, "peer-auth-failed peer=n2", \
+      report(n3, "way.n1=refuses h 6379\nway.n2=refuses h 6379")) \
     X(peer_password, DEGRADED, "peer-auth-failed peer=n2", report(n3, "way.n2=refuses h 6379")) \
     X(min_replicas, OK, "min-replicas-too-high value=1", report(n3, "min-replicas=2")) \
     X(no_persistence, OK, "persistence-disabled 'cli=redis-cli --tls -p 6380'", \
@@ -870,6 +874,8 @@ static void report_reason(const char *name, char *reason)
     X(node_not_listed, DEGRADED, "node-not-fenceable node=n3", n3->lacks_fence_device = true) \
     X(node_unknown_to_devices, DEGRADED, "node-not-fenceable node=n3", \
       report(n1, "fence.n3=0\nfence.n2=1"); report(n2, "fence.n3=0")) \
+    X(watchdog_instead_of_a_device, OK, "", facts.config.has_watchdog = true; \
+      report(n1, "fence.n3=0"); report(n2, "fence.n3=0")) \
     X(device_on_one_node, OK, "", report(n1, "fence.n3=0"); report(n2, "fence.n3=1")) \
     X(device_may_be_on_a_voter, OK, "", report(n1, "fence.n3=0"); report(n2, "fence.n3=0"); \
       add_voter("n4"); facts.config.has_placed_devices = true) \
@@ -919,6 +925,8 @@ static void report_reason(const char *name, char *reason)
       facts.config.promote_demotes_on_failure = false) \
     X(priorities, DEGRADED, "no-promotable-replica node=n3", \
       report(n1, "priority=0"); report(n3, "priority=0")) \
+    X(priority_of_a_server_unknown, OK, "node-not-checked node=n1", \
+      strlist_clear(&n1->selfcheck); report(n3, "priority=0")) \
     X(old_redis, OK, "version-too-old software=Redis version=6.2.6 minimum=7.0", \
       report(n3, "version.Redis=6.2.6")) \
     X(old_keepalived, OK, "version-too-old software=keepalived version=2.2.4 minimum=2.2.7", \

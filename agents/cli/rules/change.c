@@ -10,6 +10,14 @@ static bool includes(const char *selection, const char *node)
     return selection && (str_eq(selection, CHANGE_ANY_NODE) || str_eq(selection, node));
 }
 
+/* A finding names only one of the peers that a node cannot reach. `peer` may be NULL. */
+static bool cannot_reach(const struct facts_node *node, const char *peer)
+{
+    const char *result = peer ? facts_selfcheck(node, text_format("way.%s", peer)) : NULL;
+
+    return result && (str_starts(result, "silent ") || str_starts(result, "closed "));
+}
+
 static bool would_worsen(const struct change *change, const struct facts *facts,
                          const struct finding *finding)
 {
@@ -36,6 +44,7 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
         /* The link outlives the password that it was opened with, but not a restart. */
         return is_restarted && facts_is_replicating(node) && peer == facts_primary(facts);
     case FINDING_PEER_UNREACHABLE:
+        return node && cannot_reach(node, change->promoted);
     case FINDING_GATE_UNREACHABLE:
         return peer && str_eq(change->promoted, peer->name);
     case FINDING_COMMAND_REJECTED:

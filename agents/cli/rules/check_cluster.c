@@ -94,6 +94,9 @@ static bool is_unknown_to_fencers(const struct facts *facts, const struct facts_
 {
     size_t denials = 0;
 
+    /* A fencer lists the watchdog only for its own node. */
+    if (facts->config.has_watchdog)
+        return false;
     for_each_node (node, facts) {
         int64_t devices = facts_selfcheck_number(node, text_format("fence.%s", target->name));
 
@@ -233,10 +236,11 @@ static void check_priorities(const struct facts *facts, struct findings *finding
     for_each_node (node, facts) {
         int64_t priority = facts_selfcheck_number(node, "priority");
 
-        if (priority > 0)
-            eligible++;
-        else if (priority == 0)
+        /* A server that has not reported its priority may well be eligible. */
+        if (priority == 0)
             ineligible = node;
+        else if (node->has_redis)
+            eligible++;
     }
     if (ineligible && eligible < 2)
         set_config_line(findings_add(findings, FINDING_NO_PROMOTABLE_REPLICA, ineligible->name),

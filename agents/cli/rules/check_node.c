@@ -94,27 +94,41 @@ static void check_shared_files(const struct facts *facts, const struct facts_nod
     add_reported(findings, FINDING_FILE_SHARED, node, "shared");
 }
 
-/* Reports only the first peer that fails, because the cause is usually the same for all. */
+/* Returns true if the node could not replicate from that peer. */
+static bool report_peer(const struct facts_node *node, const struct facts_node *peer,
+                        struct findings *findings)
+{
+    const char *line = facts_selfcheck(node, text_format("way.%s", peer->name));
+    const char *cli = redis_cli_command(peer);
+    char result[16], host[256], port[8];
+
+    if (!line || !peer->runs)
+        return false;
+    if (sscanf(line, "%15s %255s %7s", result, host, port) != 3 || str_eq(result, "open"))
+        return false;
+    if (str_eq(result, "refuses"))
+        findings_add(findings, FINDING_PEER_AUTH_FAILED, node->name, "peer", peer->name);
+    else
+        findings_add(findings, FINDING_PEER_UNREACHABLE, node->name, "peer", peer->name, "program",
+                     text_format("%.*s", (int)strcspn(cli, " "), cli), "host", host, "port", port,
+                     str_eq(result, "closed") ? "is_refused" : "is_silent", finding_flag(true));
+    return true;
+}
+
+/*
+ * Reports only the first peer that fails, because the cause is usually the same for all. The
+ * primary comes first, because it decides whether the node may be restarted.
+ */
 static void check_peers(const struct facts *facts, const struct facts_node *node,
                         struct findings *findings)
 {
-    for_each_node (peer, facts) {
-        const char *line = facts_selfcheck(node, text_format("way.%s", peer->name));
-        const char *cli = redis_cli_command(peer);
-        char result[16], host[256], port[8];
+    const struct facts_node *primary = facts_primary(facts);
 
-        if (!is_in_service(node) || !line || !peer->runs)
-            continue;
-        if (sscanf(line, "%15s %255s %7s", result, host, port) != 3 || str_eq(result, "open"))
-            continue;
-        if (str_eq(result, "refuses"))
-            findings_add(findings, FINDING_PEER_AUTH_FAILED, node->name, "peer", peer->name);
-        else
-            findings_add(findings, FINDING_PEER_UNREACHABLE, node->name, "peer", peer->name,
-                         "program", text_format("%.*s", (int)strcspn(cli, " "), cli), "host", host,
-                         "port", port, str_eq(result, "closed") ? "is_refused" : "is_silent",
-                         finding_flag(true));
+    if (!is_in_service(node) || (primary && report_peer(node, primary, findings)))
         return;
+    for_each_node (peer, facts) {
+        if (report_peer(node, peer, findings))
+            return;
     }
 }
 
