@@ -160,6 +160,7 @@ static bool has_same_primary(struct sync *run)
 /* Returns an exit code, which is CLI_DONE if the changes may be made. */
 static int confirm(struct sync *run)
 {
+    const struct report_node *source;
     char line[32];
 
     visit_targets(run, survey_target);
@@ -181,6 +182,11 @@ static int confirm(struct sync *run)
     if (!has_same_primary(run))
         return cli_refuse("%s may no longer be the primary. Nothing was changed.",
                           run->primary_name);
+    /* Any user of that node could be listening for the password by now. */
+    source = report_find(&run->report, run->source_name);
+    if (!source || !report_has_dataset(source))
+        return cli_refuse("Redis on %s has stopped responding. Nothing was changed.",
+                          run->source_name);
     return CLI_DONE;
 }
 
