@@ -35,6 +35,13 @@ const struct node *node_map_find(const struct node_map *map, uint32_t id)
     return NULL;
 }
 
+int node_map_index(const struct node_map *map, uint32_t id)
+{
+    const struct node *node = node_map_find(map, id);
+
+    return node ? (int)(node - map->watch->nodes.node) : -1;
+}
+
 const char *node_map_name(struct node_map *map, uint32_t id)
 {
     const struct node *node = node_map_find(map, id);

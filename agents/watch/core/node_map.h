@@ -19,6 +19,8 @@ void node_map_check(struct node_map *map);
 
 /* Returns the node with this ID, or NULL if it is not in the node list. */
 const struct node *node_map_find(const struct node_map *map, uint32_t id);
+/* Returns the index of that node in watch->nodes, or -1. */
+int node_map_index(const struct node_map *map, uint32_t id);
 
 /*
  * Returns the node's name, "node ID" if it is not in the node list, or "a foreign server" for

@@ -51,14 +51,6 @@ struct gate_mode {
 
 /* ---- The status of all gates ---- */
 
-/* Returns the node's index in the node list, or -1. */
-static ptrdiff_t index_of(const struct gate_mode *mode, uint32_t id)
-{
-    const struct node *node = node_map_find(mode->watch->node_map, id);
-
-    return node ? node - mode->watch->nodes.node : -1;
-}
-
 static struct known_status *local_status(struct gate_mode *mode)
 {
     return &mode->known[mode->watch->nodes.local];
@@ -66,7 +58,7 @@ static struct known_status *local_status(struct gate_mode *mode)
 
 struct gate_status gate_mode_status(const struct gate_mode *mode, uint32_t node)
 {
-    ptrdiff_t index = index_of(mode, node);
+    int index = node_map_index(mode->watch->node_map, node);
     struct gate_status status = {.state = GATE_OFF};
 
     if (index < 0)
@@ -145,7 +137,7 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
 
 void gate_mode_on_message(struct gate_mode *mode, uint32_t node, const char *text)
 {
-    ptrdiff_t index = index_of(mode, node);
+    int index = node_map_index(mode->watch->node_map, node);
 
     if (index < 0 || node == mode->watch->protocol.config.self || !str_starts(text, mode->prefix))
         return;

@@ -66,22 +66,10 @@ static void publish(struct comparison *comparison)
     comparison->sent = steal_pointer(&text);
 }
 
-/* Returns the index of a node in the node list, or -1. */
-static int index_of(const struct comparison *comparison, uint32_t node)
-{
-    const struct nodes *nodes = &comparison->watch->nodes;
-
-    for (size_t i = 0; i < nodes->count; i++) {
-        if (nodes->node[i].id == node)
-            return (int)i;
-    }
-    return -1;
-}
-
 void comparison_on_message(struct comparison *comparison, uint32_t node, const char *text)
 {
     const char *resource = comparison->watch->context.instance;
-    int index = index_of(comparison, node);
+    int index = node_map_index(comparison->watch->node_map, node);
     cleanup_free char *copy = NULL;
     char *rest, *line;
 
@@ -104,7 +92,7 @@ void comparison_on_group_changed(struct comparison *comparison)
 
 struct report_comparison comparison_of(const struct comparison *comparison, uint32_t node)
 {
-    int index = index_of(comparison, node);
+    int index = node_map_index(comparison->watch->node_map, node);
 
     if (node == comparison->watch->protocol.config.self)
         return comparison->own;

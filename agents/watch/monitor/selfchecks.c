@@ -37,14 +37,6 @@ struct selfchecks {
 
 /* ---- The results ---- */
 
-/* Returns the index of a node in the node list, or -1. */
-static int index_of(const struct selfchecks *selfchecks, uint32_t id)
-{
-    const struct node *node = node_map_find(selfchecks->watch->node_map, id);
-
-    return node ? (int)(node - selfchecks->watch->nodes.node) : -1;
-}
-
 static bool is_valid(const struct result *result)
 {
     return result->facts.count && clock_ms() - result->received_ms < SELFCHECK_EXPIRY_MS;
@@ -54,7 +46,7 @@ static void store(struct selfchecks *selfchecks, uint32_t node, const char *text
 {
     cleanup_strlist struct strlist facts = {0};
     char name[SELFCHECK_NODE_SIZE];
-    int index = index_of(selfchecks, node);
+    int index = node_map_index(selfchecks->watch->node_map, node);
 
     if (index < 0 ||
         !selfcheck_read(text, strlen(text), selfchecks->watch->context.instance, name, &facts))
