@@ -11,9 +11,10 @@ The nodes start as Debian's packages leave them: each is a single-node cluster, 
 import json
 import re
 
+from cluster.helpers.node_guide import exchange_nodes, prepare_node
 from cluster.helpers.package import install
 from cluster.helpers.setup_steps import run_setup
-from cluster.helpers.tutorial import (COMMAND_TIMEOUT, PASSWORD, apply_debian_defaults, install_cluster_stack,
+from cluster.helpers.tutorial import (COMMAND_TIMEOUT, apply_debian_defaults, install_cluster_stack,
                                       on_all_nodes, run_documented)
 from documents import commands, inline_command, sample_output
 
@@ -78,12 +79,13 @@ def node_and_replica_count(lab):
 
 
 def replace_node(lab):
-    """Removes n3, and adds it again as if it were a new node."""
-    run_documented(lab.node("n1"), commands("docs/how-to/nodes.md", "Remove or replace a node")[0])
-    lab.wait(lambda: node_and_replica_count(lab) == (2, 1), 90, "two nodes remain")
-    *_, auth, add = (command.replace("n4", "n3") for command in commands("docs/how-to/nodes.md", "Add a node"))
-    lab.node("n1").run(auth, input=f"{PASSWORD}\n", timeout=COMMAND_TIMEOUT)
-    run_documented(lab.node("n1"), add)
+    """Stops and erases n3, and then exchanges it for a new node on the same machine."""
+    *members, n3 = lab.nodes
+    n3.run("systemctl disable --now pacemaker corosync && rm -r /var/lib/pacemaker/cib/* /var/lib/redis-ha/* /var/lib/redis/*",
+           timeout=COMMAND_TIMEOUT)
+    lab.wait(lambda: "node-offline" in members[0].run("redis-ha", check=False).stdout, 90, "n3 is reported as offline")
+    prepare_node(members[0], n3)
+    exchange_nodes(members, old="n3", new=("n3", n3))
     lab.wait(lambda: node_and_replica_count(lab) == (3, 2), 90, "the third node is back")
 
 

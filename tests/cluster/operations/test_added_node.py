@@ -11,9 +11,10 @@ import pytest
 
 from cluster.helpers.example import WRITES
 from cluster.helpers.labs import undeployed_cluster
-from cluster.helpers.setup_steps import run_setup, run_with_fake_ssh
-from cluster.helpers.tutorial import (COMMAND_TIMEOUT, PROMPT_INPUT, apply_debian_defaults, install_cluster_stack,
-                                      on_all_nodes, run_documented)
+from cluster.helpers.node_guide import exchange_nodes, prepare_node
+from cluster.helpers.setup_steps import run_setup
+from cluster.helpers.tutorial import (COMMAND_TIMEOUT, apply_debian_defaults, install_cluster_stack, on_all_nodes,
+                                      run_documented)
 from documents import commands
 
 CONF = "/etc/redis/redis.conf"
@@ -36,16 +37,11 @@ class ExtendedCluster:
         self.wait_replicas(3)
 
     def _add_node(self, node):
-        *copy_files, bind, auth, add = (
-            command.replace("192.0.2.14", node.address) for command in commands("docs/how-to/nodes.md", "Add a node"))
         # run_setup() installed these on every machine of the lab, but a new node would not have them.
-        node.run(f"rm -r /etc/redis-ha {CONF} /etc/haproxy/haproxy.cfg")
-        for command in copy_files:
-            run_with_fake_ssh(self.lab, "n1", command)
-        node.run(bind)
-        self.n1.run(auth, input=PROMPT_INPUT["passwd hacluster"], timeout=COMMAND_TIMEOUT)
-        run_documented(self.n1, add)
+        node.run(f"rm -r /etc/redis-ha {CONF} /etc/haproxy/haproxy.cfg /etc/sysctl.d/redis-ha.conf")
+        prepare_node(self.n1, node)
         self.n1.run(["pcs", "stonith", "update", "fence-lab", "pcmk_host_list=n1 n2 n3 n4"])
+        exchange_nodes(self.lab.nodes[:3], new=(node.name, node))
 
     def wait_replicas(self, count):
         def connected():

@@ -323,18 +323,12 @@ def test_crmsh_resolves_a_finding_of_check(filled, cause, finding):
     assert_serves(filled, KEYS)
 
 
-def test_crmsh_removes_a_lost_node(filled):
-    """The lab has neither an editor nor SSH, so the test itself changes corosync.conf on both nodes."""
-    filled.node("n3").power_off()
-    lost = findings.wait_finding(filled, "n2", "node-offline", on="n3")
-    edit, push, *commands = findings.remedy_commands(lost, ALTERNATIVE, "crmsh")
-    assert edit.startswith("crm corosync edit") and push == "crm corosync push"
-    for node in filled.lab.nodes_on():
-        path = "/etc/corosync/corosync.conf"
-        node.write(path, re.sub(r"node \{[^}]*name: n3\b[^}]*\}", "", node.read(path)))
-    run_as_printed(filled, commands)
-    filled.wait(lambda: "node-offline" not in findings.finding_ids(filled, "n2"), 60, "n3 is no longer reported")
-    assert int(filled.via_vip_retrying("DBSIZE")) >= KEYS
+def test_the_advice_for_a_lost_node_does_not_leave_two_nodes(filled):
+    """test_ansible_nodes.py follows the guide that it names."""
+    filled.node("n3").cluster_stop()
+    lost = findings.wait_finding(filled, "n2", "node-offline", on="n3")["remedy_pcs"]
+    filled.node("n3").cluster_start()
+    assert "nodes.md" in lost and not re.search("node (remove|delete)", lost)
 
 
 def test_a_refusal_names_crmsh_where_pcs_is_not_installed(cluster):
