@@ -125,6 +125,7 @@ nav:
       - dev/vrrp.md
       - dev/synchronous.md
       - dev/quorum.md
+      - dev/membership.md
       - dev/bench.md
       - dev/applications.md
       - dev/field.md

@@ -108,8 +108,10 @@ def test_one_run_creates_the_cluster_and_a_second_changes_nothing(playbook):
     ("must be one of", {"redis_ha_profile": "quick"}),
     ("differs from", {"redis_ha_password": SECRET}),
     ("existing address", {"redis_ha_vip": "192.0.2.99/24"}),
-    ("does not add or remove", {"redis_ha_node_name": "other-{{ inventory_hostname }}"}),
+    ("cannot be renamed", {"redis_ha_node_name": "other-{{ inventory_hostname }}"}),
     ("must be a memory value", {"redis_ha_settings": ["maxmemory plenty"]}),
+    ("the user app has no password", {"redis_ha_settings": ["user app on"]}),
+    ("the user app has no password", {"redis_ha_settings": ["user other on nopass", "USER app on ~* +@all"]}),
     ("must not contain dir,", {"redis_ha_settings": ["hz 10\n DIR\t/tmp"]}),
     ("must not contain user default,", {"redis_ha_settings": [f"user  default on >{SECRET}"]}),
 ])

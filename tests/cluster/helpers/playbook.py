@@ -123,7 +123,7 @@ class Playbook:
         return changes
 
     def on_all(self, command):
-        return [node.run(command, check=False, env={"REDISCLI_AUTH": PASSWORD}).stdout for node in self.lab.nodes]
+        return [node.run(command, check=False, env={"REDISCLI_AUTH": PASSWORD}).stdout for node in self.lab.nodes_on()]
 
     def snapshot(self):
         return self.servers(), self.on_all(f"find {FILES} -type f -exec md5sum {{}} +; cibadmin -Q -o resources")

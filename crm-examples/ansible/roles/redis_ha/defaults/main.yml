@@ -17,6 +17,8 @@ redis_ha_fast_failover: "{{ redis_ha_profile in ['fast', 'durable'] }}"
 redis_ha_vrrp: "{{ redis_ha_profile in ['fast', 'durable'] }}"
 redis_ha_synchronous: "{{ redis_ha_profile == 'durable' }}"
 redis_ha_voters: []
+redis_ha_removed_nodes: []
+redis_ha_replaced_nodes: []
 redis_ha_fence_packages: []
 redis_ha_fence_devices: {}
 redis_ha_allow_no_fencing: false

@@ -147,8 +147,6 @@ user=${user:-$server}
 cat <<END
 {
   "cluster": "$(cluster_state)",
-  "members": "$(cib_values "//nodes/node[not(@type='remote')]" uname)",
-  "fence_devices": "$(cib_values "//primitive[@class='stonith']" id)",
   "vips": "$(cib_values "//primitive[@class='ocf']//nvpair[@name='ip']" value)",
   "resource": "$resource",
   "server": "$server",

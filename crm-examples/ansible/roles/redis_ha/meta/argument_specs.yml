@@ -16,7 +16,7 @@ argument_specs:
         description: The name of this node in the cluster.
         type: str
       redis_ha_node_address:
-        description: The IP address of this node in a new cluster.
+        description: The IP address of this node when it joins the cluster.
         type: str
       redis_ha_package_file:
         description: The .deb file on the control node. If empty, apt installs from your repositories.
@@ -64,6 +64,14 @@ argument_specs:
         type: bool
       redis_ha_voters:
         description: The names of the nodes that do not run Redis.
+        type: list
+        elements: str
+      redis_ha_removed_nodes:
+        description: The names of the nodes to remove from the cluster.
+        type: list
+        elements: str
+      redis_ha_replaced_nodes:
+        description: The names of the nodes that a new machine replaces under the same name.
         type: list
         elements: str
       redis_ha_fence_packages:

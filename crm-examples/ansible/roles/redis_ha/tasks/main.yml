@@ -8,6 +8,11 @@
          or not (redis_ha_nodes | selectattr('missing_packages') | list or redis_ha_deb is changed) }}
     redis_ha_has_cluster: "{{ not ansible_check_mode or redis_ha_states == ['running'] }}"
   block:
+    # The other nodes take care of it, whether or not it is still in the inventory.
+    - name: Leave out a node that is being removed
+      ansible.builtin.meta: end_host
+      when: redis_ha_node_name in redis_ha_removed_nodes
+
     - ansible.builtin.import_tasks: survey.yml
     - ansible.builtin.import_tasks: preflight.yml
 
@@ -23,9 +28,13 @@
       vars: {redis_ha_tls_is_test: false}
       when: redis_ha_tls_dir != ''
 
+    - name: Add, replace and remove nodes
+      ansible.builtin.include_tasks: membership.yml
+      when: redis_ha_plan.actions != []
+
     - name: Create the cluster
       ansible.builtin.include_tasks: cluster.yml
-      when: redis_ha_states != ['running']
+      when: redis_ha_states != ['running'] and redis_ha_plan.actions == []
 
     - name: Predict the configuration of Redis
       ansible.builtin.debug:

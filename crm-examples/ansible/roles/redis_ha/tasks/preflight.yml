@@ -2,32 +2,31 @@
 - name: Require all nodes
   ansible.builtin.fail:
     msg: >-
-      The play must reach exactly the hosts of the group {{ redis_ha_group }} (redis_ha_group).
-      Do not use --limit or serial.
-  when: ansible_play_batch | sort != groups.get(redis_ha_group, []) | sort
+      The play must reach exactly the hosts of the group {{ redis_ha_group }} (redis_ha_group), but
+      differs in {{ difference | join(', ') }}. Do not use --limit or serial. To remove a node that is
+      lost for good, list it in redis_ha_removed_nodes. Nothing was changed.
+  vars:
+    difference: >-
+      {{ groups.get(redis_ha_group, []) | difference(redis_ha_removed_hosts)
+         | symmetric_difference(ansible_play_batch) | sort }}
+  run_once: true
+  when: difference != []
 
 - name: Leave a stopped node alone
   ansible.builtin.fail:
     msg: This node belongs to a cluster, but Pacemaker is not running. Start it, and try again.
   when: redis_ha_node.cluster == 'stopped'
 
-- name: Require the inventory to match an existing cluster
-  ansible.builtin.fail:
-    msg: >-
-      This node belongs to a cluster of {{ redis_ha_node.members }}. The inventory must list exactly
-      these nodes, and each must be a member already. The role does not add or remove nodes.
-  when:
-    - redis_ha_node.cluster == 'running' and 'prepared' not in redis_ha_states
-    - >-
-      'none' in redis_ha_states
-      or redis_ha_node.members.split() | sort != redis_ha_nodes | map(attribute='name') | sort
+- ansible.builtin.import_tasks: membership_plan.yml
 
 - name: Protect an existing Redis
   ansible.builtin.fail:
     msg: >-
       Redis cannot be set up on this node, because {{ redis_ha_node.conflict }}. Nothing was changed.
       See "Existing data" in docs/how-to/ansible.md.
-  when: redis_ha_node.conflict != ''
+  when:
+    - redis_ha_node.conflict != ''
+    - redis_ha_node.cluster == 'none' or inventory_hostname not in redis_ha_plan.preparations
 
 - name: Require an address for a new node
   ansible.builtin.fail:
@@ -66,6 +65,17 @@
     credentials: [requirepass, user default, aclfile, masterauth, masteruser, primaryauth, primaryuser]
     refused: "{{ redis_ha_directives | intersect(files + listeners + credentials) }}"
   when: refused != []
+
+- name: Refuse a user whose password YAML has taken for a comment
+  ansible.builtin.fail:
+    msg: >-
+      In redis_ha_settings, the user {{ cut | map('split') | map(attribute=1) | join(', ') }} has no
+      password. YAML ends a line at " #", so put a line with a password hash in quotes.
+  vars:
+    cut: >-
+      {{ redis_ha_settings | select('match', '(?i) *user +[^ ]')
+         | reject('search', '(?i) [^a-z0-9 ]?([#>]|(nopass|off)( |$))') | list }}
+  when: cut != []
 
 - name: Refuse settings that would have no effect
   ansible.builtin.fail:

@@ -17,14 +17,13 @@
   failed_when: "'not listen anywhere' not in redis_ha_scratch.stdout"
   when: redis_ha_settings != []
 
-- name: Create the fence devices
-  ansible.builtin.command: >-
-    {{ 'echo' if ansible_check_mode else '' }}
-    pcs stonith create {{ item | quote }} {{ redis_ha_fence_devices[item] }}
-  loop: "{{ redis_ha_fence_devices | reject('in', redis_ha_node.fence_devices.split()) | list }}"
+- name: Configure the fence devices
+  redis_ha_members:
+    action: fence
+    arguments:
+      devices: "{{ redis_ha_fence_devices }}"
+      removed: "{{ redis_ha_removed_nodes }}"
   run_once: true
-  check_mode: false
-  changed_when: true
 
 - ansible.builtin.import_tasks: generate.yml
 

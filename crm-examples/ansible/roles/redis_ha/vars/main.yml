@@ -13,6 +13,17 @@ redis_ha_nodes: "{{ ansible_play_hosts | map('extract', hostvars, 'redis_ha_node
 redis_ha_states: "{{ redis_ha_nodes | map(attribute='cluster') | unique | list }}"
 redis_ha_resource: "{{ redis_ha_node.resource }}"
 
+# For each node name in the inventory, this has the host and its SSH address.
+redis_ha_routes: >-
+  {%- set routes = {} -%}
+  {%- for host in groups.get(redis_ha_group, []) -%}
+    {%- set _ = routes.update({hostvars[host].redis_ha_node_name | default(host):
+                               {'host': host, 'route': hostvars[host].ansible_host | default(host)}}) -%}
+  {%- endfor -%}
+  {{ routes }}
+redis_ha_removed_hosts: >-
+  {{ redis_ha_removed_nodes | select('in', redis_ha_routes) | map('extract', redis_ha_routes, 'host') | list }}
+
 # A voter knows too little about the servers to check or restart them.
 redis_ha_server_host: "{{ (redis_ha_nodes | rejectattr('name', 'in', redis_ha_voters) | first).host }}"
 

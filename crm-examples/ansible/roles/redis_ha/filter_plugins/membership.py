@@ -1,0 +1,288 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Plans the changes that turn the cluster's nodes into those of the inventory.
+
+The plan depends only on what the nodes have reported, so the next run completes an interrupted
+one. Its actions are those of library/redis_ha_members.py. docs/dev/membership.md explains their order.
+"""
+
+from collections import Counter
+
+GUIDE = 'See "Add, replace and remove nodes" in docs/how-to/ansible.md.'
+
+
+class Refusal(Exception):
+    """The inventory cannot be applied. The argument says why."""
+
+
+def refuse_if(offenders, text):
+    if offenders:
+        raise Refusal(text.format(", ".join(sorted(offenders))))
+
+
+def names(nodes):
+    return [node["name"] for node in nodes]
+
+
+def identity(node):
+    return node["name"], node["id"]
+
+
+def clashes(node, other):
+    return node["name"] == other["name"] or node["address"] == other["address"]
+
+
+class Change:
+    """Compares the inventory with the cluster, as one member with quorum sees it.
+
+    members    hosts that are in the cluster and stay there
+    pending    hosts that an interrupted run has put on the node list, but that have not joined
+    new        hosts that are not on the node list
+    leaving    entries of the node list that are removed or replaced
+    stale      nodes that are no longer on the node list, but that Pacemaker still knows
+    """
+
+    def __init__(self, hosts, wanted):
+        self.hosts, self.wanted = hosts, wanted
+        self.reference = max(hosts, key=lambda host: (bool(host["resource"]), host["view"].get("has_quorum", False)))
+        self.view = self.reference["view"]
+        self.listed = self.view["nodes"]
+        identities = set(map(identity, self.listed))
+        on_list = [host for host in hosts if (host["name"], host["view"]["id"]) in identities]
+        self.members = [host for host in on_list if host["resource"] or host["view"]["id"] in self.view["alive"]]
+        self.pending = [host for host in on_list if host not in self.members]
+        self.new = [host for host in hosts if host not in on_list]
+        self.leaving = [node for node in self.listed if node["name"] not in names(on_list)]
+        self.stale = [node for node in self.view["stale"] if node["name"] not in names(self.members)]
+
+    def is_server(self, name):
+        is_new_voter = name in self.wanted["voters"] and name not in names(self.members)
+        return name not in self.view["voters"] and not is_new_voter
+
+    def is_alive(self, node):
+        return node["id"] in self.view["alive"]
+
+    def is_needed(self):
+        return bool(self.pending or self.new or self.leaving or self.stale)
+
+    def is_list_inconsistent(self):
+        """Returns true if a run was interrupted between editing corosync.conf and reloading it."""
+        ids = sorted(node["id"] for node in self.listed)
+        views = [host["view"] for host in self.members]
+        return any(view["last_id"] for view in views) and any(
+            view["ids_in_file"] != ids or sorted(node["id"] for node in view["nodes"]) != ids for view in views)
+
+    def check_intent(self):
+        """Refuses a difference that the operator has not asked for explicitly."""
+        in_inventory = set(names(self.hosts))
+        refuse_if([host["host"] for host in self.new if host["cluster"] == "running"],
+                  "The inventory names {} differently than the cluster does, or they run another cluster. "
+                  "A node cannot be renamed, and a removed one must be reinstalled before it is added again.")
+        refuse_if(set(names(self.leaving + self.stale)) - in_inventory - set(self.wanted["removed"]),
+                  "The cluster has nodes that the inventory lacks: {}. Add them to the inventory, or list them in "
+                  "redis_ha_removed_nodes to remove them.")
+        refuse_if((set(names(self.leaving)) & in_inventory) - set(self.wanted["replaced"]),
+                  "The inventory has a new machine under the name of an existing node: {}. To replace the node, "
+                  "list it in redis_ha_replaced_nodes.")
+        in_use = [node["address"] for node in self.listed if node not in self.leaving or self.is_alive(node)]
+        in_use += [address for address, count in Counter(host["address"] for host in self.new).items() if count > 1]
+        refuse_if([host["name"] for host in self.new if host["address"] in in_use],
+                  "Another node uses the address of {}.")
+
+    def check_cluster(self):
+        """Refuses to change a cluster in which that could lose data or start a second primary."""
+        if self.view["obstacle"]:
+            raise Refusal(f"The role cannot change the nodes, because {self.view['obstacle']}.")
+        refuse_if([host["name"] for host in self.members if host["view"]["id"] not in self.view["alive"]],
+                  "These nodes are running, but are partitioned from the others: {}.")
+        refuse_if([node["name"] for node in self.leaving if not self.is_alive(node) and node["id"] in self.view["unfenced"]],
+                  "{0} may still be running, because it was neither fenced nor shut down. Switch it off, and confirm "
+                  "that on a node with `pcs stonith confirm {0}`.")
+
+    def check_result(self):
+        """Refuses a set of nodes that would be unsafe, or on which Redis would not run."""
+        count, servers = len(self.hosts), sum(map(self.is_server, names(self.hosts)))
+        least = 3 if self.view["is_synchronous"] else 2
+        if servers < least and self.leaving:
+            raise Refusal(f"Too few Redis servers would remain: {servers}, and this cluster needs {least}. "
+                          "Add a replacement to the inventory.")
+        if count == 2 and len(self.listed) != 2 and (self.view["skips_fencing"] or not self.view["has_fencing"]):
+            raise Refusal("Two nodes would remain. Both keep quorum in a network partition, so they need fencing, "
+                          "and must not use fast failover (requires=quorum). Add a replacement to the inventory.")
+        if count < self.view["sentinel_quorum"]:
+            raise Refusal(f"Sentinel has quorum={self.view['sentinel_quorum']}, but {count} nodes would remain.")
+        if self.new:
+            self._check_new_nodes()
+
+    def _check_new_nodes(self):
+        if self.view["obstacle_to_adding"]:
+            raise Refusal(f"The role cannot add a node, because {self.view['obstacle_to_adding']}.")
+        if self.view["has_fencing"] and None not in self.view["fence_targets"]:
+            refuse_if(set(names(self.new)) - set(self.view["fence_targets"]),
+                      "No fence device covers {}. Add one to redis_ha_fence_devices.")
+        if "/etc/haproxy/haproxy.cfg" in self.view["files"]:
+            refuse_if([host["name"] for host in self.new if host["cluster"] == "none" and host["has_own_haproxy"]],
+                      "haproxy.cfg would be replaced on {}, but it has been edited or haproxy.service is running.")
+
+
+class Plan:
+    """Collects the actions of a Change, and tracks the node list that they produce."""
+
+    def __init__(self, change):
+        self.change = change
+        self.actions, self.preparations = [], {}
+        self.listed = list(change.listed)
+        self.last_id = max(*(node["id"] for node in self.listed + change.stale),
+                           *(host["view"]["last_id"] for host in change.members))
+        self.running = list(change.members)
+        self.retiring = [node for node in change.leaving if change.is_alive(node)]
+        # A voter knows too little about the servers.
+        self.driver = max(change.members, key=lambda host: change.is_server(host["name"]))
+        self.checks = [self._settling(is_strict=False)]
+        self.checks += [self._action(f"Reach {node['name']}", node, "identify", id=node["id"]) for node in self.retiring]
+
+    def _action(self, title, node, action, **arguments):
+        """A node that is not in the inventory is reached at its Corosync address, with a member's settings."""
+        route = node
+        if "host" not in node:
+            route = self.change.wanted["routes"].get(node["name"]) if node["name"] in self.change.wanted["removed"] else None
+            route = route or {"host": self.driver["host"], "route": node["address"]}
+        return {"title": title, "host": route["host"], "route": route["route"], "action": action, "arguments": arguments}
+
+    def _add(self, *action, **arguments):
+        self.actions.append(self._action(*action, **arguments))
+
+    def _settling(self, is_strict=True):
+        servers = list(filter(self.change.is_server, names(self.running)))
+        count = sum(map(self.change.is_server, names(self.listed)))
+        return self._action(f"Wait until {', '.join(servers)} replicate", self.driver, "settle", names=servers,
+                            count=count if is_strict else 0)
+
+    def _node_list(self):
+        """A cluster that has two nodes already keeps its setting."""
+        two_node = len(self.listed) == 2 and (len(self.change.listed) != 2 or self.change.view["two_node"])
+        return {"nodes": list(self.listed), "last_id": self.last_id, "two_node": two_node}
+
+    def publish_list(self):
+        for node in self.running + self.retiring:
+            self._add(f"Write the node list on {node['name']}", node, "write_list", **self._node_list())
+        self._add(f"Load the node list {', '.join(names(self.listed))}", self.driver, "load_list", nodes=list(self.listed))
+
+    def forget(self, nodes):
+        for node in nodes:
+            self._add(f"Delete the old {node['name']} from Pacemaker", self.driver, "forget", name=node["name"], id=node["id"],
+                      is_replaced=node["name"] in names(self.change.hosts))
+
+    def start(self, host):
+        self.preparations[host["host"]] = self._node_list()
+        self._add(f"Start {host['name']}", host, "start")
+        self.running.append(host)
+        self.actions.append(self._settling())
+
+    def retire(self, node):
+        """Takes the primary role and all resources from a running node, and stops it."""
+        self.actions.append(self._settling(is_strict=False))
+        self._add(f"Move the primary away from {node['name']}", self.driver, "vacate", name=node["name"],
+                  names=list(filter(self.change.is_server, names(self.running))))
+        self._add(f"Stop {node['name']}", node, "retire", id=node["id"])
+        self.retiring.remove(node)
+
+    def exchange(self, old, host=None):
+        """Takes stopped nodes off the node list and puts a host on it, in one step."""
+        self.listed = [node for node in self.listed if node not in old]
+        if host:
+            self.last_id += 1
+            self.listed.append({"name": host["name"], "id": self.last_id, "address": host["address"]})
+            if not self.change.is_server(host["name"]):
+                self._add(f"Keep Redis off {host['name']}", self.driver, "ban", name=host["name"])
+        if 2 * len(self.running + self.retiring) <= len(self.listed) and not self._node_list()["two_node"]:
+            raise Refusal(f"The running nodes would lose quorum among {', '.join(names(self.listed))}.")
+        self.publish_list()
+        self.forget(old)
+        if host:
+            self.start(host)
+        else:
+            self.actions.append(self._settling())
+
+    def build(self):
+        change = self.change
+        if change.new or change.pending:
+            self._add("Configure the fence devices of the new nodes", self.driver, "fence", devices=change.wanted["devices"],
+                      removed=change.wanted["removed"], names=names(change.new + change.pending))
+        if change.is_list_inconsistent():
+            self.publish_list()
+        self.forget(change.stale)
+        for host in change.pending:
+            self.start(host)
+        new = self._replace_dead_nodes(list(change.new))
+        for host in sorted(new, key=lambda host: host["name"] in names(self.retiring)):
+            namesakes = [node for node in self.retiring if node["name"] == host["name"]]
+            for node in namesakes:
+                self.retire(node)
+            self.exchange(namesakes, host)
+        for node in list(self.retiring):
+            self.retire(node)
+            self.exchange([node])
+        return self
+
+    def _replace_dead_nodes(self, new):
+        """Returns the hosts that have replaced none. Beside a dead node, one more vote could cost the quorum."""
+        dead = [node for node in self.change.leaving if node not in self.retiring]
+        candidates = [host for host in new if host["name"] not in names(self.retiring)]
+        for host in sorted(candidates, key=lambda host: not any(clashes(node, host) for node in dead)):
+            old = [node for node in dead if clashes(node, host)] or dead[:1]
+            if old:
+                self.exchange(old, host)
+                dead = [node for node in dead if node not in old]
+                new.remove(host)
+        for node in dead:
+            self.exchange([node])
+        return new
+
+
+def check_cluster_without_redis(hosts):
+    """A cluster that the role is still creating has no "none" among its states."""
+    for host in hosts:
+        members = sorted(names(host["view"].get("nodes", [])))
+        if host["cluster"] == "running" and (members != sorted(names(hosts)) or any(h["cluster"] == "none" for h in hosts)):
+            raise Refusal(f"{host['host']} belongs to a cluster of {', '.join(members)}, which has no Redis yet. "
+                          "The first run must have exactly these nodes in the inventory.")
+
+
+def make_plan(hosts, wanted):
+    refuse_if([name for name, count in Counter(names(hosts)).items() if count > 1], "Several hosts have the node name {}.")
+    refuse_if(set(wanted["removed"]) & set(wanted["replaced"]), "{} cannot be both removed and replaced.")
+    if not any(host["resource"] for host in hosts):
+        check_cluster_without_redis(hosts)
+        return {}
+    change = Change(hosts, wanted)
+    change.check_intent()
+    if not change.is_needed() and not change.is_list_inconsistent():
+        return {}
+    change.check_cluster()
+    change.check_result()
+    plan = Plan(change).build()
+    return {"checks": plan.checks, "actions": plan.actions, "preparations": plan.preparations, "source": plan.driver["host"]}
+
+
+def redis_ha_membership_plan(hosts, views, **wanted):
+    """Returns the plan for the hosts of the play.
+
+    hosts and views have the results of survey.sh and of the action `survey`, in the same order. `wanted` has the
+    role's variables removed, replaced, voters and devices. Its `routes` has the host and the SSH address of each
+    node name in the inventory.
+
+    The result has a refusal, or else the checks and actions to run. Its preparations have the node list for each
+    host that gets a copy of the files of the host `source`.
+    """
+    routes = {entry["host"]: entry["route"] for entry in wanted["routes"].values()}
+    hosts = [{**host, "view": view, "route": routes.get(host["host"])} for host, view in zip(hosts, views)]
+    result = {"refusal": "", "checks": [], "actions": [], "preparations": {}}
+    try:
+        return {**result, **make_plan(hosts, wanted)}
+    except Refusal as refusal:
+        return {**result, "refusal": f"{refusal} Nothing was changed. {GUIDE}"}
+
+
+class FilterModule:
+    def filters(self):
+        return {"redis_ha_membership_plan": redis_ha_membership_plan}

@@ -1,0 +1,494 @@
+#!/usr/bin/python3
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Reports and changes the nodes and the fence devices of a cluster, without pcsd.
+
+`action` names one of the functions in ACTIONS, and `arguments` are passed to it. Each action
+can be repeated, and reads its result back. filter_plugins/membership.py decides on their order.
+"""
+
+import base64
+import glob
+import grp
+import json
+import os
+import pwd
+import re
+import shlex
+import shutil
+import socket
+import subprocess
+import tempfile
+import time
+from xml.etree import ElementTree
+
+from ansible.module_utils.basic import AnsibleModule
+
+COROSYNC_CONF = "/etc/corosync/corosync.conf"
+LAST_ID = "# The highest node ID that the Ansible role redis_ha has seen: "
+NODE_LIST = re.compile(r"^\s*nodelist\s*\{(?:[^{}]|\{[^{}]*\})*\}\n", re.M)
+NODE = "    node {{\n        name: {name}\n        nodeid: {id}\n        ring0_addr: {address}\n    }}\n"
+PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+SECRET = re.compile(r"(passw(or)?d|secret|token|community|(secret|api)[_-]?key)$", re.I)
+TRUE = ("true", "yes", "y", "on", "1")
+TIMEOUT_S, STOP_TIMEOUT_S, FULL_SYNC_TIMEOUT_S = 180, 1800, 3600
+MAX_BIND_ADDRESSES, MAX_COUNTED_SERVERS = 16, 9
+
+
+class Failure(Exception):
+    """The action has failed. The argument says why."""
+
+
+def run(*argv, check=True, timeout=TIMEOUT_S, **options):
+    result = subprocess.run(argv, capture_output=True, timeout=timeout, check=False,
+                            env={"PATH": PATH, "LC_ALL": "C"}, **{"text": True, **options})
+    if check and result.returncode != 0:
+        raise Failure(f"`{shlex.join(argv)}` failed: {result.stderr or result.stdout}")
+    return result
+
+
+def wait(problem):
+    """Waits until problem() returns nothing. Otherwise, its last result is the error."""
+    deadline = time.monotonic() + TIMEOUT_S
+    while text := problem():
+        if time.monotonic() > deadline:
+            raise Failure(f"After {TIMEOUT_S} s, {text}")
+        time.sleep(1)
+
+
+def read(path):
+    """Returns the text of a file, or nothing if it does not exist."""
+    try:
+        with open(path, encoding="utf-8") as file:
+            return file.read()
+    except FileNotFoundError:
+        return ""
+
+
+def write(path, text):
+    """Replaces a file in one of root's directories atomically."""
+    with open(f"{path}.new", "w", encoding="utf-8") as file:
+        file.write(text)
+        file.flush()
+        os.fsync(file.fileno())
+    os.replace(f"{path}.new", path)
+
+
+def set_aside(*patterns):
+    """Moves files to a new directory, so that nothing is lost."""
+    paths = [path for pattern in patterns for path in glob.glob(pattern)]
+    directory = paths and tempfile.mkdtemp(prefix="cluster-before-ansible.", dir="/var/lib")
+    for path in paths:
+        run("mv", path, directory)
+
+
+# ---- Corosync ----
+
+def corosync_keys():
+    return dict(re.findall(r"^(\S+) \(\w+\) = (.*)$", run("corosync-cmapctl").stdout, re.M))
+
+
+def listed_nodes(keys):
+    """Returns the node list that Corosync has loaded. A name is None if only Pacemaker knows it."""
+    prefixes = [key[:-len("nodeid")] for key in keys if re.fullmatch(r"nodelist\.node\.\d+\.nodeid", key)]
+    return [{"name": keys.get(prefix + "name"), "id": int(keys[prefix + "nodeid"]), "address": keys[prefix + "ring0_addr"]}
+            for prefix in prefixes]
+
+
+def alive_ids(keys):
+    return [int(key.split(".")[2]) for key, value in keys.items() if key.startswith("runtime.members.") and value == "joined"]
+
+
+def quorum():
+    return dict(re.findall(r"^([\w ]+): +(\S+)", run("corosync-quorumtool", "-s", check=False).stdout, re.M))
+
+
+def with_node_list(conf, nodes, last_id, two_node):
+    """Returns corosync.conf with another node list. The comment keeps IDs from being used twice."""
+    entries = "".join(NODE.format(**node) for node in nodes)
+    conf, count = NODE_LIST.subn(lambda _: f"\nnodelist {{\n    {LAST_ID}{last_id}\n{entries}}}\n", conf)
+    if count != 1:
+        raise Failure(f"{COROSYNC_CONF} has {count} node lists; expected one.")
+    conf = re.sub(r"^[ \t]*two_node\s*:.*\n", "", conf, flags=re.M)
+    return re.sub(r"^\s*quorum\s*\{.*\n", r"\g<0>    two_node: 1\n", conf, flags=re.M) if two_node else conf
+
+
+def write_list(nodes, last_id, two_node):
+    write(COROSYNC_CONF, with_node_list(read(COROSYNC_CONF), nodes, last_id, two_node))
+
+
+def load_list(nodes):
+    """Makes all nodes load their corosync.conf. The expected votes show whether all have done so."""
+    ids = {node["id"] for node in nodes}
+
+    def problem():
+        if {node["id"] for node in listed_nodes(corosync_keys())} != ids:
+            return "Corosync has not loaded the node list. See its log."
+        expected = quorum().get("Highest expected")
+        return expected != str(len(ids)) and f"Corosync expects {expected} votes instead of {len(ids)}."
+
+    if returned := set(alive_ids(corosync_keys())) - ids:
+        raise Failure(f"The node with the ID {min(returned)} has rejoined the cluster. Run the playbook again.")
+    run("corosync-cfgtool", "-R")
+    wait(problem)
+
+
+# ---- Pacemaker ----
+
+def query_cib():
+    return ElementTree.fromstring(run("cibadmin", "--query").stdout)
+
+
+def values(element, path):
+    return {pair.get("name"): pair.get("value", "") for pair in element.iterfind(f"{path}/nvpair")}
+
+
+def parameters(primitive):
+    return values(primitive, "instance_attributes")
+
+
+def our_primitives(cib, agent=None):
+    return [each for each in cib.iterfind(".//primitive[@provider='redis-ha']") if agent in (None, each.get("type"))]
+
+
+def our_clones(cib, agent=None):
+    return [clone for clone in cib.iterfind(".//clone") if our_primitives(clone, agent)]
+
+
+def delete(tag, id):
+    run("cibadmin", "--delete", "--xml-text", ElementTree.tostring(ElementTree.Element(tag, id=id), "unicode"))
+
+
+def banned_nodes(cib, clone):
+    return [each.get("node") for each in cib.iterfind(".//rsc_location[@node][@score='-INFINITY']")
+            if each.get("rsc") == clone.get("id") and each.get("role", "Started") == "Started"]
+
+
+def ban(name):
+    """Makes a node a voter, with the constraints that `redis-ha setup --voter` creates."""
+    cib = query_cib()
+    for clone in our_clones(cib, "redis") + our_clones(cib, "vrrp"):
+        if name not in banned_nodes(cib, clone):
+            constraint = ElementTree.Element("rsc_location", id=f"{clone.get('id')}-not-on-{name}", rsc=clone.get("id"),
+                                             node=name, score="-INFINITY")
+            run("cibadmin", "--create", "--scope", "constraints", "--xml-text", ElementTree.tostring(constraint, "unicode"))
+
+
+def forget(name, id, is_replaced):
+    """Deletes a node that is no longer on the node list. A replacement inherits its constraints."""
+    cib = query_cib()
+    for tag, key in () if is_replaced else (("rsc_location", "node"), ("fencing-level", "target")):
+        for element in cib.iter(tag):
+            if element.get(key) == name:
+                delete(tag, element.get("id"))
+
+    # Before Pacemaker 2.1.7, a busy controller can miss the request. It would restore the node at the next election.
+    def problem():
+        run("crm_node", "--force", "--remove", name)
+        is_cached = re.search(rf"^{id} ", run("crm_node", "--list").stdout, re.M)
+        return (is_cached or query_cib().find(f".//nodes/node[@id='{id}']") is not None) and f"Pacemaker still knows {name}."
+
+    wait(problem)
+
+
+# ---- Fence devices ----
+
+def parse_device(text):
+    """Returns the agent and the parameters from the arguments of `pcs stonith create ID`."""
+    agent, *words = shlex.split(text)
+    end = next((i for i, word in enumerate(words) if "=" not in word or word.startswith("-")), len(words))
+    return agent, {name: value for name, value in (word.split("=", 1) for word in words[:end]) if value}
+
+
+def host_entries(settings, name):
+    """Returns {node: entry} for the parameter pcmk_host_list or pcmk_host_map."""
+    separators = r"[\s,;]+" if name == "pcmk_host_list" else r"[\s;]+"
+    return {re.split("[:=]", entry)[0]: entry for entry in re.split(separators, settings.get(name, "")) if entry}
+
+
+def targets(settings):
+    """Returns the nodes that a device can fence, or {None} if only the device knows them."""
+    return {*host_entries(settings, "pcmk_host_list"), *host_entries(settings, "pcmk_host_map")} or {None}
+
+
+def existing_devices(cib):
+    return {each.get("id"): (each.get("type"), parameters(each)) for each in cib.iterfind(".//primitive[@class='stonith']")}
+
+
+def keep_covering(settings, old, nodes):
+    """Returns the settings, with the entries that the old ones had for these nodes."""
+    result = dict(settings)
+    for name, separator in (("pcmk_host_list", " "), ("pcmk_host_map", ";")):
+        kept = [entry for node, entry in host_entries(old, name).items() if node in nodes - targets(settings)]
+        if kept and name in settings:
+            result[name] = separator.join([settings[name], *kept])
+    return result
+
+
+def fence_commands(cib, devices, removed, new):
+    """Yields the arguments for `pcs stonith`. A device covers a removed node for as long as that is a member."""
+    existing, wanted = existing_devices(cib), {id: parse_device(text) for id, text in devices.items()}
+    leaving = set(removed) & {node.get("uname") for node in cib.iterfind(".//nodes/node")}
+    gone = set(removed) - leaving
+    wanted = {id: device for id, device in wanted.items() if not targets(device[1]) <= gone}
+    for id, (agent, settings) in wanted.items():
+        old_agent, old = existing.get(id, (None, {}))
+        if old_agent != agent:
+            yield from [["delete", id]] if old_agent else []
+            yield ["create", id, *shlex.split(devices[id])]
+            continue
+        # The inventory must not contain secrets, so those that were set by hand stay.
+        settings = {**{name: "" for name in old if not SECRET.search(name)}, **keep_covering(settings, old, leaving)}
+        if changes := [f"{name}={value}" for name, value in settings.items() if old.get(name, "") != value]:
+            yield ["update", id, *changes]
+    # The device of a replaced machine would report success, although its successor is still running.
+    superseded = set(new) & {node for _, settings in wanted.values() for node in targets(settings)}
+    for id, (_, settings) in existing.items():
+        if id not in wanted and targets(settings) <= gone | superseded:
+            yield ["delete", id]
+
+
+def fence(devices, removed, names=(), is_dry_run=False):
+    """Creates, updates and deletes fence devices. `names` are the nodes that are about to join."""
+    commands = [["pcs", "stonith", *arguments] for arguments in fence_commands(query_cib(), devices, removed, names)]
+    if commands and not is_dry_run:
+        for command in commands:
+            run(*command)
+        if left := next(fence_commands(query_cib(), devices, removed, names), None):
+            raise Failure(f"The fence device {left[1]} still differs from the inventory.")
+    return {"changed": bool(commands), "diff": {"prepared": "\n".join(map(shlex.join, commands))}}
+
+
+# ---- The survey ----
+
+def find_obstacle(keys, cib, status):
+    """Returns why the role cannot change the nodes of this cluster, or nothing."""
+    unsupported = r"quorum\.(device\.model|expected_votes)|nodelist\.node\.\d+\.(ring[1-7]_addr|quorum_votes)"
+    if key := next((key for key in keys if re.fullmatch(unsupported, key)), None):
+        return f"corosync.conf sets {key}"
+    if len(our_primitives(cib, "redis")) > 1:
+        return "the cluster has several Redis resources"
+    if quorum().get("Quorate") != "Yes":
+        return "the cluster has no quorum"
+    if any(each.get("managed") == "false" for each in status.iterfind(".//resource")):
+        return "a resource is unmanaged or in maintenance mode"
+    return ""
+
+
+def haproxy_configs(cib):
+    return [parameters(each).get("config", "/etc/haproxy/haproxy.cfg") for each in our_primitives(cib, "haproxy")]
+
+
+def find_obstacle_to_adding(cib):
+    if values(cib, ".//cluster_property_set").get("have-watchdog") in TRUE:
+        return "the cluster uses sbd"
+    for clone in our_clones(cib):
+        if "clone-max" in values(clone, "meta_attributes"):
+            return f"{clone.get('id')} is limited by clone-max"
+    for path in haproxy_configs(cib):
+        if run("grep", "-rq", ":primary-of:", path, check=False).returncode == 1:
+            return f"{path} has its own list of servers"
+    return ""
+
+
+def shared_files(cib):
+    """Returns the paths that a new node needs, apart from the directory of redis.conf."""
+    named = [value for each in our_primitives(cib) for name, value in parameters(each).items()
+             if name == "config" or name.endswith("_file")]
+    return ["/etc/redis-ha", "/etc/redis-tls", "/etc/sysctl.d/redis-ha.conf", "/etc/corosync/authkey",
+            *haproxy_configs(cib), *named]
+
+
+def survey_cluster(devices):
+    keys, cib = corosync_keys(), query_cib()
+    status = ElementTree.fromstring(run("crm_mon", "--output-as=xml").stdout)
+    known = {int(node.get("id")): node.get("uname") for node in cib.iterfind(".//nodes/node") if node.get("type") != "remote"}
+    nodes = [{**node, "name": node["name"] or known.get(node["id"], node["address"])} for node in listed_nodes(keys)]
+    has_fencing = values(cib, ".//cluster_property_set").get("stonith-enabled", "true").lower() in TRUE
+    # Without fencing, Pacemaker takes every lost node to be off.
+    off = [id for id in known if cib.find(f".//node_state[@id='{id}'][@expected='down']") is not None]
+    unclean = [id for id in known if status.find(f"nodes/node[@id='{id}'][@unclean='true']") is not None]
+    fence_devices = {**existing_devices(cib), **{id: parse_device(text) for id, text in devices.items()}}
+    return {
+        "id": int(keys["runtime.votequorum.this_node_id"]),
+        "nodes": nodes,
+        "alive": alive_ids(keys),
+        "stale": [{"name": name, "id": id} for id, name in known.items() if id not in [node["id"] for node in nodes]],
+        "unfenced": unclean if has_fencing else [id for id in known if id not in off],
+        "voters": [name for clone in our_clones(cib, "redis") for name in banned_nodes(cib, clone)],
+        "has_quorum": quorum().get("Quorate") == "Yes",
+        "two_node": keys.get("quorum.two_node") == "1",
+        "has_fencing": has_fencing,
+        "skips_fencing": any(pair.get("value") in ("quorum", "nothing") for pair in cib.iterfind(".//nvpair[@name='requires']")),
+        "fence_targets": list({node for _, settings in fence_devices.values() for node in targets(settings)}),
+        "is_synchronous": any(parameters(each).get("synchronous", "").lower() in TRUE for each in our_primitives(cib, "redis")),
+        "sentinel_quorum": max([int(parameters(each).get("quorum", 0)) for each in our_primitives(cib, "sentinel")], default=0),
+        "files": shared_files(cib),
+        "obstacle": find_obstacle(keys, cib, status),
+        "obstacle_to_adding": find_obstacle_to_adding(cib),
+    }
+
+
+def survey(name, state, devices):
+    """Reports this node's view of the cluster. `state` is the one that survey.sh has found."""
+    conf = "" if state == "none" else read(COROSYNC_CONF)
+    own_id = re.search(rf"name: {re.escape(name)}\n\s*nodeid: (\d+)", conf)
+    last_id = re.search(rf"{LAST_ID}(\d+)", conf)
+    view = {"id": int(own_id[1]) if own_id else 0, "last_id": int(last_id[1]) if last_id else 0,
+            "ids_in_file": sorted(map(int, re.findall(r"^\s*nodeid\s*:\s*(\d+)", conf, re.M)))}
+    return {"changed": False, "view": {**view, **(survey_cluster(devices) if state == "running" else {})}}
+
+
+# ---- Joining ----
+
+def export(config):
+    """Returns what prepare() needs. The archive has secrets. tar follows no link of the Redis user."""
+    keys, directory = corosync_keys(), os.path.dirname(config)
+    paths = [directory if directory in ("/etc/redis", "/etc/valkey") else config, *shared_files(query_cib())]
+    archive = run("tar", "-c", "-C", "/", *(path.lstrip("/") for path in paths if os.path.lexists(path)), text=False).stdout
+    address = keys[f"nodelist.node.{keys['nodelist.local_node_pos']}.ring0_addr"]
+    return {"changed": False, "archive": base64.b64encode(archive).decode(),
+            "source": {"conf": read(COROSYNC_CONF), "address": socket.getaddrinfo(address, None)[0][4][0]}}
+
+
+def with_bind_address(line, address, source_address):
+    """Returns a `bind` line that also works on this node. The prefix "-" makes an address optional."""
+    words = line.split()
+    if {word.lstrip("-") for word in words} & {"::*" if ":" in address else "*", "::" if ":" in address else "0.0.0.0", address}:
+        return line
+    dropped = [source_address] + [f"-{source_address}"] * (len(words) > MAX_BIND_ADDRESSES)
+    return " ".join([word for word in words if word not in dropped] + [f"-{address}"])
+
+
+def create_user(redis):
+    """A server from outside the distribution may come without a user and directories."""
+    user, group, server = redis["user"], redis["group"], redis["server"]
+    if group not in [each.gr_name for each in grp.getgrall()]:
+        run("groupadd", "--system", group)
+    if user not in [each.pw_name for each in pwd.getpwall()]:
+        run("useradd", "--system", "--gid", group, "--home-dir", f"/var/lib/{server}", "--shell", "/usr/sbin/nologin", user)
+    for directory in (f"/var/lib/{server}", f"/var/log/{server}"):
+        if not os.path.isdir(directory):
+            os.mkdir(directory, 0o750)
+            shutil.chown(directory, user, group)
+
+
+def prepare(archive, source, redis, address, node_list):
+    """Gives a new node the files of a member, whose result of survey.sh is `redis`."""
+    run("systemctl", "disable", "--now", "pacemaker", "corosync")
+    set_aside("/var/lib/pacemaker/cib/*", "/var/lib/redis-ha/*")
+    write(COROSYNC_CONF, with_node_list(source["conf"], **node_list))
+    create_user(redis)
+    run("tar", "-x", "-C", "/", input=base64.b64decode(archive), text=False)
+    with open(os.open(redis["config"], os.O_RDWR | os.O_NOFOLLOW), "r+", errors="surrogateescape") as file:
+        text = re.sub(r"^bind .*", lambda line: with_bind_address(line[0], address, source["address"]), file.read(), flags=re.M)
+        file.seek(0)
+        file.write(text)
+        file.truncate()
+    run("sysctl", "-q", "-p", "/etc/sysctl.d/redis-ha.conf", check=False)  # `redis-ha check` reports a failure.
+    os.sync()
+
+
+def start():
+    def problem():
+        state = run("cibadmin", "--query", "--xpath", f"//node_state[@id='{id}'][@join='member']", check=False)
+        if state.returncode != 0 or quorum().get("Quorate") != "Yes":
+            return "this node has not joined the cluster. Check that no firewall blocks Corosync."
+        return None
+
+    run("systemctl", "enable", "--now", "corosync", "pacemaker")
+    id = corosync_keys()["runtime.votequorum.this_node_id"]
+    wait(problem)
+
+
+def redis_status():
+    return json.loads(run("redis-ha", "status", "--json", check=False).stdout or "{}")
+
+
+def replication_problem(status, names, count):
+    primary, nodes = status.get("primary"), {node["name"]: node for node in status.get("nodes", [])}
+    if not primary:
+        return "there is no primary"
+    if late := [name for name in names if name != primary and nodes.get(name, {}).get("link") != "up"]:
+        return f"these servers do not replicate: {', '.join(late)}"
+    if not count:
+        return None
+    if status["state"] not in ("ok", "degraded"):
+        return "clients cannot write"
+    if status["synchronous"] is False:
+        return None
+    is_joining = any(finding["id"] == "replica-not-counted" for finding in status["findings"])
+    if count <= MAX_COUNTED_SERVERS and (is_joining or status["replicas_required"] != count // 2):
+        return f"synchronous mode does not count {count} servers"
+    return None
+
+
+def settle(names, count):
+    """Waits until the named servers replicate. Unless `count` is 0, clients must also be able to write, and
+    synchronous mode must count that many servers. A full sync extends the timeout.
+    """
+    begun = progressed = time.monotonic()
+    while problem := replication_problem(status := redis_status(), names, count):
+        if any(node["link"] == "syncing" for node in status.get("nodes", [])):
+            progressed = time.monotonic()
+        if time.monotonic() > min(progressed + TIMEOUT_S, begun + FULL_SYNC_TIMEOUT_S):
+            raise Failure(f"The nodes are not changed any further, because {problem}. Fix that, and run the playbook "
+                          f"again.\n{run('redis-ha', 'status', check=False).stdout}")
+        time.sleep(1)
+    return {"changed": False}
+
+
+# ---- Leaving ----
+
+def vacate(name, names):
+    """Switches over to the first of `names` that can take over, if the node `name` is the primary."""
+    if redis_status().get("primary") != name:
+        return {"changed": False}
+    for target in names:
+        result = run("redis-ha", "switchover", target, check=False, timeout=STOP_TIMEOUT_S)
+        if result.returncode != 1:
+            break
+    if result.returncode != 0:
+        raise Failure(f"{name} is not removed, because the switchover failed:\n{result.stdout}{result.stderr}")
+    return None
+
+
+def identify(id):
+    """Fails unless this machine is the node with that ID."""
+    found = corosync_keys()["runtime.votequorum.this_node_id"]
+    if found != str(id):
+        raise Failure(f"Ansible has reached the node with the ID {found}; expected {id}.")
+    return {"changed": False}
+
+
+def retire(id):
+    """Stops the cluster on this node for good. The data and the configuration of Redis stay."""
+    identify(id)
+    run("systemctl", "disable", "--now", "redis-ha-backup.timer", check=False)  # An older package lacks it.
+    run("systemctl", "disable", "pacemaker", "corosync")
+    run("systemctl", "stop", "pacemaker", timeout=STOP_TIMEOUT_S)
+    run("systemctl", "stop", "corosync")
+    set_aside(COROSYNC_CONF, "/etc/corosync/authkey", "/var/lib/pacemaker/cib/*")
+
+
+ACTIONS = {action.__name__: action for action in (
+    survey, fence, export, prepare, ban, write_list, load_list, start, settle, identify, vacate, retire, forget)}
+
+
+def main():
+    module = AnsibleModule({"action": {"choices": list(ACTIONS), "required": True}, "arguments": {"type": "dict", "default": {}},
+                            "archive": {"no_log": True}}, supports_check_mode=True)
+    action, arguments = ACTIONS[module.params["action"]], dict(module.params["arguments"])
+    if action is prepare:
+        arguments["archive"] = module.params["archive"]
+    if module.check_mode and action is fence:
+        arguments["is_dry_run"] = True
+    elif module.check_mode and action is not survey:
+        module.exit_json(changed=action not in (settle, identify))
+    try:
+        module.exit_json(**(action(**arguments) or {"changed": True}))
+    except (Failure, OSError, ValueError, subprocess.TimeoutExpired) as failure:
+        module.fail_json(msg=str(failure))
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,124 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Tests the plans of the Ansible role for changing the nodes. These tests need no lab."""
+
+import itertools
+import runpy
+from xml.etree import ElementTree
+
+import pytest
+
+from documents import TOP
+
+ROLE = TOP / "crm-examples/ansible/roles/redis_ha"
+make_plan = runpy.run_path(ROLE / "filter_plugins/membership.py")["redis_ha_membership_plan"]
+members = runpy.run_path(ROLE / "library/redis_ha_members.py")
+
+
+def entry(number):
+    return {"name": f"n{number}", "id": number, "address": f"192.0.2.{number}"}
+
+
+def plan(listed, inventory, dead=(), addresses=None, replaced=(), **view):
+    """Nodes are given by their numbers. Those that the inventory lacks are named for removal."""
+    view = {"nodes": list(map(entry, listed)), "alive": [each for each in listed if each not in dead], "stale": [],
+            "unfenced": [], "voters": [], "has_quorum": True, "two_node": len(listed) == 2, "has_fencing": True,
+            "skips_fencing": False, "fence_targets": [None], "is_synchronous": False, "sentinel_quorum": 0, "files": [],
+            "obstacle": "", "obstacle_to_adding": "", "last_id": 0, "ids_in_file": sorted(listed), **view}
+    hosts, views = [], []
+    for number in inventory:
+        is_member = number in listed and number not in replaced
+        hosts.append({"host": f"n{number}", "name": f"n{number}", "address": entry((addresses or {}).get(number, number))["address"],
+                      "cluster": "running" if is_member else "none", "resource": "redis" * is_member})
+        views.append({**view, "id": number} if is_member else {"id": 0, "last_id": 0, "ids_in_file": []})
+    return make_plan(hosts, views, removed=[f"n{each}" for each in listed if each not in inventory],
+                     replaced=[f"n{each}" for each in replaced], voters=[], devices={}, routes={})
+
+
+def node_lists(result):
+    return [action["arguments"]["nodes"] for action in result["actions"] if action["action"] == "load_list"]
+
+
+def layouts():
+    """Yields every way to remove dead and running nodes from three to five, and to add up to two."""
+    for count, dead, alive, added in itertools.product(range(3, 6), range(3), range(4), range(3)):
+        staying = count - dead - alive
+        if 2 * dead < count and staying >= 1 and staying + added >= 3:
+            listed = list(range(1, count + 1))
+            yield listed, listed[:staying] + list(range(10, 10 + added)), listed[count - dead:]
+
+
+def test_no_plan_loses_quorum_passes_through_two_nodes_or_reuses_an_id():
+    for listed, inventory, dead in layouts():
+        result = plan(listed, inventory, dead, is_synchronous=True, skips_fencing=True, last_id=7)
+        assert result["refusal"] == ""
+        nodes, running = list(map(entry, listed)), {f"n{each}" for each in listed if each not in dead}
+        for action in result["actions"]:
+            arguments = action["arguments"]
+            if action["action"] == "load_list":
+                added = [node for node in arguments["nodes"] if node not in nodes]
+                assert len(added) <= 1 and all(node["id"] > 7 for node in added)
+                nodes = arguments["nodes"]
+            elif action["action"] == "start":
+                running.add(action["host"])
+            elif action["action"] == "retire":
+                running.remove(f"n{arguments['id']}")
+                assert len(running) >= 3
+            assert len(nodes) >= 3 and 2 * len(running) > len(nodes) and not arguments.get("two_node")
+        assert {node["name"] for node in nodes} == running == {f"n{each}" for each in inventory}
+
+
+def test_a_new_node_takes_the_place_of_the_dead_one_whose_address_it_has():
+    first, _ = node_lists(plan([1, 2, 3, 4, 5], [1, 2, 3, 6, 7], dead=[4, 5], addresses={7: 5}))
+    assert [node["name"] for node in first] == ["n1", "n2", "n3", "n4", "n7"]
+
+
+def test_a_running_node_is_stopped_before_another_machine_gets_its_name():
+    result = plan([1, 2, 3], [1, 2, 3], addresses={3: 9}, replaced=[3])
+    (stop,) = (action for action in result["actions"] if action["action"] == "retire")
+    assert stop["route"] == "192.0.2.3"
+    assert node_lists(result) == [[entry(1), entry(2), {"name": "n3", "id": 4, "address": "192.0.2.9"}]]
+
+
+@pytest.mark.parametrize("refusal, inventory, arguments", [
+    ("Two nodes would remain", [1, 2], {"skips_fencing": True}),
+    ("Two nodes would remain", [1, 2], {"has_fencing": False}),
+    ("Too few Redis servers", [1, 2], {"is_synchronous": True}),
+    ("Too few Redis servers", [1, 2], {"voters": ["n2"]}),
+    ("Sentinel has quorum=3", [1, 2], {"sentinel_quorum": 3}),
+    ("n3 may still be running", [1, 2, 4], {"dead": [3], "unfenced": [3]}),
+    ("No fence device covers n4", [1, 2, 3, 4], {"fence_targets": ["n1", "n2", "n3"]}),
+    ("Another node uses the address of n4", [1, 2, 4], {"addresses": {4: 3}}),
+    ("partitioned from the others: n3", [1, 2, 3, 4], {"dead": [3]}),
+])
+def test_refusals(refusal, inventory, arguments):
+    result = plan([1, 2, 3], inventory, **arguments)
+    assert refusal in result["refusal"] and result["actions"] == []
+
+
+def fence_commands(nodes, existing, devices, removed=(), new=()):
+    primitives = "".join(
+        f"<primitive id='{id}' class='stonith' type='agent'><instance_attributes>"
+        + "".join(f"<nvpair name='{name}' value='{value}'/>" for name, value in settings.items())
+        + "</instance_attributes></primitive>" for id, settings in existing.items())
+    entries = "".join(f"<node uname='{name}'/>" for name in nodes.split())
+    return list(members["fence_commands"](ElementTree.fromstring(f"<cib><nodes>{entries}</nodes>{primitives}</cib>"),
+                                          devices, removed, new))
+
+
+def test_a_shared_device_covers_a_node_until_it_has_left():
+    existing, devices = {"all": {"pcmk_host_list": "n1 n2 n3"}}, {"all": "agent pcmk_host_list='n1 n2 n4'"}
+    assert fence_commands("n1 n2 n3", existing, devices, ["n3"]) == [["update", "all", "pcmk_host_list=n1 n2 n4 n3"]]
+    assert fence_commands("n1 n2 n4", existing, devices, ["n3"]) == [["update", "all", "pcmk_host_list=n1 n2 n4"]]
+
+
+def test_a_device_follows_the_inventory_but_keeps_its_secrets():
+    existing = {"a": {"ip": "old", "ipport": "624", "password": "secret"}}
+    assert fence_commands("n1", existing, {"a": "agent ip=new op monitor interval=9s"}) == [["update", "a", "ip=new", "ipport="]]
+    assert fence_commands("n1", existing, {}) == []
+
+
+def test_the_device_of_a_removed_or_replaced_machine_is_deleted():
+    existing = {"old": {"pcmk_host_list": "n3"}}
+    assert fence_commands("n3", existing, {}, removed=["n3"]) == []
+    assert fence_commands("n1", existing, {"old": "agent pcmk_host_list=n3"}, removed=["n3"]) == [["delete", "old"]]
+    assert fence_commands("n3", existing, {"new": "agent pcmk_host_list=n3"}, new=["n3"])[1:] == [["delete", "old"]]
