@@ -6,8 +6,8 @@
 #include "cli/selfcheck_updates.h"
 
 #include "cli/text/format.h"
+#include "common/helper.h"
 #include "common/process.h"
-#include "common/state_file.h"
 #include "config.h"
 #include <elf.h>
 #include <errno.h>
@@ -87,13 +87,10 @@ static bool is_machine_code(const char *path)
  */
 static const char *find_redirected_binary(const char *params, const struct proc_id *process)
 {
-    const char *line = params ? strstr(text_format("\n%s", params), "\nbinary ") : NULL;
-    const char *binary;
+    const char *binary = text_own(helper_params_value(params, "binary"));
 
-    if (!line || !*process->exe)
+    if (!binary || !*process->exe)
         return "";
-    line += strlen("\nbinary ");
-    binary = text_format("%.*s", (int)strcspn(line, "\n"), line);
     return is_machine_code(binary) && !proc_runs_binary(process, binary) ? binary : "";
 }
 
@@ -111,15 +108,14 @@ static const char *examine_server(const char *params, const struct proc_id *proc
 
 static void report_program(const struct program *program, const char *run_dir)
 {
-    cleanup_free char *params = program->params ? state_file_read(run_dir, program->params) : NULL;
+    const char *params = program->params ? text_format("%s/%s", run_dir, program->params) : NULL;
     cleanup_free char *value = NULL;
     struct proc_id process;
 
     if (proc_load(text_format("%s/%s", run_dir, program->record), &process) < 0 ||
         proc_check(&process) == PROC_GONE)
         return;
-    value = xstrdup(program->params ? examine_server(params, &process)
-                                    : find_deleted_file(process.pid));
+    value = xstrdup(params ? examine_server(params, &process) : find_deleted_file(process.pid));
     str_one_line(value);
     printf("outdated.%s.%s=%.200s\n", program->name, strrchr(run_dir, '/') + 1, value);
 }
