@@ -42,6 +42,15 @@ static int read_server(const struct login *login, const char *server, bool is_lo
     return running_config_read(&endpoint, deadline, config);
 }
 
+static uint32_t checksum_of(const struct strlist *list)
+{
+    uint64_t hash = STR_HASH_START;
+
+    for (size_t i = 0; i < list->count; i++)
+        hash = str_hash(hash, list->item[i]);
+    return (uint32_t)(hash >> 32);
+}
+
 static void compare(const struct strlist *request, const struct login *login, struct strlist *reply)
 {
     struct deadline deadline = deadline_in(timeout_of(request));
@@ -57,6 +66,7 @@ static void compare(const struct strlist *request, const struct login *login, st
     if (!result.error) {
         differences_find(&replica, &primary, login->endpoint.username, &list);
         differences_summarize(&list, &result.summary);
+        result.users_checksum = checksum_of(&replica.users);
         result.can_load_dataset = !result.summary.groups[REPORT_GROUP_MODULES].count &&
                                   !differences_have_harmful_setting(&list, "databases");
         result.is_too_small =

@@ -84,6 +84,9 @@ static inline bool str_is_empty(const char *text)
 bool str_starts(const char *text, const char *prefix);
 /* Sanitizes untrusted text for output by replacing control characters with spaces, in place. */
 void str_one_line(char *text);
+/* Adds a string to a 64-bit FNV-1a hash, which detects changes but does not resist an attacker. */
+uint64_t str_hash(uint64_t hash, const char *text);
+#define STR_HASH_START UINT64_C(0xcbf29ce484222325)
 /*
  * Returns the text up to the next empty line and advances *text past that line. Returns NULL at the
  * end of the text. The caller frees the result.

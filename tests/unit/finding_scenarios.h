@@ -740,6 +740,8 @@ static void report_reason(const char *name, char *reason)
       differ(n3, REPORT_GROUP_SETTINGS, "maxmemory is 1 instead of 2")) \
     X(user_only_on_replica, DEGRADED, "primary-lacks-config node=n3", \
       differ(n3, REPORT_GROUP_SURPLUS, "user app is not on the primary")) \
+    X(user_lost_in_failover, DEGRADED, "users-lost node=n2", \
+      differ(n2, REPORT_GROUP_USERS, "user app is missing")) \
     X(harmless_difference, OK, "", differ(n3, REPORT_GROUP_HARMLESS, "hz is 9 instead of 10")) \
     X(cache_emptied, DEGRADED, "database-emptied no_persistence=yes | recent-failover", \
       add_promotion(REDIS_CAUSE_STARTED, 0, -1, NOW_S - 160); facts.lacks_persistence = true) \

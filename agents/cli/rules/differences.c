@@ -16,8 +16,13 @@ static void report_group(const struct facts_node *node, enum report_group group,
 void rule_differences(const struct facts *facts, const struct facts_node *node,
                       struct findings *findings)
 {
-    if (!facts_are_current(facts) || node == facts_primary(facts))
+    if (!facts_are_current(facts))
         return;
+    /* A primary has a result only from before its promotion. */
+    if (node == facts_primary(facts)) {
+        report_group(node, REPORT_GROUP_USERS, FINDING_USERS_LOST, findings);
+        return;
+    }
     if (node->redis.comparison.has_rejected_writes && report_has_dataset(&node->redis))
         findings_add(findings, FINDING_REPLICA_REJECTED_WRITES, node->name);
     report_group(node, REPORT_GROUP_MODULES, FINDING_REPLICA_MODULE_MISSING, findings);

@@ -75,6 +75,7 @@ void inspect_write_comparison(const struct inspect_comparison *result, struct st
     strlist_add(reply, xasprintf("unknown=%u", result->summary.unknown));
     strlist_add(reply, xasprintf("can-load=%d", result->can_load_dataset));
     strlist_add(reply, xasprintf("too-small=%d", result->is_too_small));
+    strlist_add(reply, xasprintf("users=%" PRIu32, result->users_checksum));
     for (int group = 0; group < REPORT_GROUPS; group++) {
         const struct report_differences *found = &result->summary.groups[group];
 
@@ -99,18 +100,20 @@ static bool read_group(const struct strlist *reply, size_t group, struct report_
 
 bool inspect_read_comparison(const struct strlist *reply, struct inspect_comparison *result)
 {
-    int64_t error, unknown, can_load, is_too_small;
+    int64_t error, unknown, can_load, is_too_small, users;
 
     if (!read_number(strlist_lookup(reply, INSPECT_ERROR), ERRNO_MAX, &error) ||
         !read_number(strlist_lookup(reply, "unknown"), REPORT_UNKNOWN_ALL, &unknown))
         return false;
     if (!read_number(strlist_lookup(reply, "can-load"), 1, &can_load) ||
-        !read_number(strlist_lookup(reply, "too-small"), 1, &is_too_small))
+        !read_number(strlist_lookup(reply, "too-small"), 1, &is_too_small) ||
+        !read_number(strlist_lookup(reply, "users"), UINT32_MAX, &users))
         return false;
     *result = (struct inspect_comparison){.error = (int)-error,
                                           .summary.unknown = (unsigned)unknown,
                                           .can_load_dataset = can_load,
-                                          .is_too_small = is_too_small};
+                                          .is_too_small = is_too_small,
+                                          .users_checksum = (uint32_t)users};
     for (size_t group = 0; group < REPORT_GROUPS; group++) {
         if (!read_group(reply, group, &result->summary.groups[group]))
             return false;

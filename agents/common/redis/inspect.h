@@ -32,6 +32,7 @@ struct inspect_comparison {
     struct report_comparison summary; /* Only `unknown` and `groups` are set. */
     bool can_load_dataset;            /* The replica lacks neither a module nor a database. */
     bool is_too_small;                /* The replica's maxmemory is below the primary's dataset. */
+    uint32_t users_checksum; /* It changes with the replica's users, and must not leave the node. */
 };
 
 /* Fills an empty request, which then contains secrets. Both servers get the replica's login. */

@@ -91,21 +91,11 @@ static int list_all_files(const struct haproxy_params *params, struct strlist *f
     return list_files("extra_config", params->extra_config, files, problem);
 }
 
-/*
- * Adds a string to a 64-bit FNV-1a hash, which only has to detect changes, not resist an attacker.
- */
-static uint64_t hash_string(uint64_t hash, const char *text)
-{
-    for (; *text; text++)
-        hash = (hash ^ (unsigned char)*text) * UINT64_C(0x100000001b3);
-    return (hash ^ 0xff) * UINT64_C(0x100000001b3);
-}
-
 char *haproxy_config_checksum(const struct haproxy_params *params)
 {
     cleanup_strlist struct strlist files = {0};
     cleanup_free char *problem = NULL;
-    uint64_t hash = UINT64_C(0xcbf29ce484222325);
+    uint64_t hash = STR_HASH_START;
     int rc = list_all_files(params, &files, &problem);
 
     for (size_t i = 0; !rc && i < files.count; i++) {
@@ -113,7 +103,7 @@ char *haproxy_config_checksum(const struct haproxy_params *params)
 
         rc = file_read(files.item[i], FILE_LIMIT, &text);
         if (!rc)
-            hash = hash_string(hash_string(hash, files.item[i]), text);
+            hash = str_hash(str_hash(hash, files.item[i]), text);
     }
     return rc ? NULL : xasprintf("%016" PRIx64, hash);
 }

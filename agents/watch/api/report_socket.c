@@ -101,6 +101,15 @@ static struct report_comparison current_comparison(const struct watch *watch,
 
     if (!m->in_group)
         return (struct report_comparison){0};
+    /* Of the primary's result, only the users that it lacked at its promotion still matter. */
+    if (str_eq(node_map_name(watch->node_map, m->id), report->primary) &&
+        result.groups[REPORT_GROUP_USERS].count) {
+        struct report_comparison lost = {.has_rejected_writes = result.has_rejected_writes};
+
+        memcpy(lost.primary, result.primary, sizeof(lost.primary));
+        lost.groups[REPORT_GROUP_USERS] = result.groups[REPORT_GROUP_USERS];
+        return lost;
+    }
     if (!str_eq(result.primary, report->primary))
         return (struct report_comparison){.has_rejected_writes = result.has_rejected_writes};
     return result;

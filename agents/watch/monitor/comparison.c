@@ -3,6 +3,10 @@
  * redis-inspect reads the configuration of both servers, without privileges. A worker thread waits
  * for it, so neither a slow primary nor thousands of users delay the event loop. A result is sent
  * when it changes, and again when a daemon joins the group.
+ *
+ * Users that only the primary had are gone when it crashes, and all servers then look the same. A
+ * replica that lacked them therefore keeps its last result after a failover has promoted it, until
+ * its own users change. To notice that, it compares its server with itself.
  */
 #include "watch/monitor/comparison.h"
 
@@ -26,6 +30,7 @@ struct job {
     struct strlist request;
     char primary[REPORT_NAME_SIZE];
     uint64_t run; /* The local server's process. */
+    bool is_with_itself;
     int64_t started_ms;
     struct inspect_comparison result;
 };
@@ -42,6 +47,7 @@ struct comparison {
     uint64_t compared_run; /* The process that `own` describes. */
     int64_t compared_ms;
     bool can_load_dataset;
+    uint32_t users_checksum;
     char *sent; /* The last message, or NULL if it must be sent again. */
     struct report_comparison received[NODES_MAX]; /* Indexed like watch->nodes. */
 };
@@ -169,6 +175,12 @@ static void on_compared(void *data, int rc)
                   strerror(-job->result.error));
         return;
     }
+    if (job->is_with_itself) {
+        if (job->result.users_checksum != comparison->users_checksum)
+            set_result(comparison, (struct report_comparison){0});
+        return;
+    }
+    comparison->users_checksum = job->result.users_checksum;
     comparison->compared_run = job->run;
     comparison->compared_ms = clock_ms();
     comparison->can_load_dataset = job->result.can_load_dataset;
@@ -184,6 +196,7 @@ static void start_job(struct comparison *comparison, const struct protocol_membe
     int port = 0;
 
     job->run = watch->protocol.server.snapshot.run;
+    job->is_with_itself = primary->id == watch->protocol.config.self;
     job->started_ms = clock_ms();
     snprintf(job->primary, sizeof(job->primary), "%.63s",
              node_map_name(watch->node_map, primary->id));
@@ -201,12 +214,50 @@ static bool is_result_current(const struct comparison *comparison)
     return clock_ms() < comparison->compared_ms + EXPIRY_MS;
 }
 
+/* Returns true if a replica has what the local primary lacks, and so reports that itself. */
+static bool has_surviving_copy(const struct comparison *comparison)
+{
+    const struct watch *watch = comparison->watch;
+
+    for (size_t i = 0; i < watch->nodes.count; i++) {
+        const struct report_comparison *other = &comparison->received[i];
+
+        if (other->groups[REPORT_GROUP_SURPLUS].count &&
+            str_eq(other->primary, watch->context.node))
+            return true;
+    }
+    return false;
+}
+
+/* Returns true if the last result names users that a failover has lost, or is about to lose. */
+static bool shows_lost_users(const struct comparison *comparison)
+{
+    const struct protocol *p = &comparison->watch->protocol;
+    const struct redis_timeline *timeline = protocol_newest_timeline(p);
+
+    if (!comparison->own.groups[REPORT_GROUP_USERS].count ||
+        comparison->compared_run != p->server.snapshot.run)
+        return false;
+    if (!protocol_is_primary(p))
+        return !protocol_writable_primary(p);
+    /* A rolling restart removes users on purpose, and a forced switchover has shown them. */
+    if (timeline->primary == p->config.self && timeline->cause == REDIS_CAUSE_MOVED)
+        return false;
+    return !has_surviving_copy(comparison);
+}
+
 static void on_timer(void *data)
 {
     struct comparison *comparison = data;
-    const struct protocol_member *primary = find_upstream(comparison->watch);
+    const struct watch *watch = comparison->watch;
+    const struct protocol_member *primary = find_upstream(watch);
+    const struct protocol_member *writable = protocol_writable_primary(&watch->protocol);
+    bool keeps_result = shows_lost_users(comparison);
 
-    if (!is_result_current(comparison))
+    if (keeps_result && writable && writable->id == watch->protocol.config.self &&
+        watch->local.is_connected)
+        primary = writable;
+    if (!keeps_result && !is_result_current(comparison))
         set_result(comparison, (struct report_comparison){0});
     publish(comparison); /* Corosync may have been busy at the last attempt. */
     if (primary)

@@ -80,6 +80,26 @@ def test_a_user_that_a_failover_has_left_behind_is_reported_and_kept(tutorial):
         tutorial.redis(name, "ACL", "DELUSER", "app")
 
 
+def test_a_user_that_died_with_the_primary_is_reported_until_it_exists_again(tutorial):
+    create = ("ACL", "SETUSER", "app", "on", f">{SECRET}", "~*", "+@all")
+    tutorial.redis("n1", *create)
+    for name in ("n2", "n3"):
+        wait_degraded(tutorial, "replica-users-differ", name)
+    tutorial.kill_redis("n1")
+    primary = tutorial.wait_promoted_elsewhere("n1")
+    tutorial.wait_healthy()
+    tutorial.wait(lambda: [node["differences"] for node in tutorial.status()["nodes"] if node["name"] != primary] == [0, 0],
+                  60, "the replicas have been compared with the new primary")
+    assert "user app is missing" in wait_degraded(tutorial, "users-lost", primary)["text"]
+
+    tutorial.redis(primary, *create)
+    tutorial.shell("n1", "redis-ha sync")
+    assert "users-lost" not in finding_ids(tutorial, "n1")
+    tutorial.wait_ok()
+    for name in tutorial.names:
+        tutorial.redis(name, "ACL", "DELUSER", "app")
+
+
 def test_a_lower_maxmemory_bars_a_switchover(tutorial):
     """A replica with a lower maxmemory is avoided, and is a target only with --force."""
     tutorial.redis("n2", "CONFIG", "SET", "maxmemory", "500mb")
