@@ -111,7 +111,6 @@ def test_an_interrupted_change_is_completed_although_servers_restart(deploy):
     node = rotation.lab.node(rotation.replica())
     node.power_off()
     rotation.lab.wait(lambda: node.is_on, 120, "fencing has rebooted the node")
-    node.wait_booted()
     rotation.lab.wait(lambda: rotation.run_id(node.name), 120, "Redis has started")
     rotation.wait_ok()
     playbook.run()
