@@ -46,14 +46,6 @@
       ansible.builtin.include_tasks: redis.yml
       when: redis_ha_is_installed and redis_ha_has_cluster
 
-    - name: Change the password
-      ansible.builtin.include_tasks: password.yml
-      when:
-        - redis_ha_resource != '' or not ansible_check_mode
-        - >-
-          redis_ha_old_password != ''
-          or ansible_play_hosts | map('extract', hostvars, 'redis_ha_password_plan') | selectattr('is_pending') | list != []
-
     - name: Restart the programs that were updated
       ansible.builtin.include_tasks: updates.yml
       when: redis_ha_resource != '' and redis_ha_is_installed and redis_ha_has_cluster
@@ -61,6 +53,14 @@
     - name: Find the ID of the new resource
       ansible.builtin.include_tasks: survey.yml
       when: redis_ha_resource == '' and not ansible_check_mode
+
+    - name: Change the password
+      ansible.builtin.include_tasks: password.yml
+      when:
+        - redis_ha_resource != ''
+        - >-
+          redis_ha_old_password != ''
+          or ansible_play_hosts | map('extract', hostvars, 'redis_ha_password_plan') | selectattr('is_pending') | list != []
 
     - name: Configure the backups
       ansible.builtin.include_tasks: backups.yml

@@ -1,9 +1,5 @@
 # Changes the password without a restart. All nodes finish a task before the next one begins, so no
 # program uses a password before every server accepts it, or after one has dropped it.
-- name: Find the configuration of the new resource
-  ansible.builtin.include_tasks: survey.yml
-  when: redis_ha_resource == ''
-
 - name: Make every server accept the passwords of the inventory
   redis_ha_password: &node
     step: accept
