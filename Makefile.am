@@ -342,6 +342,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/support/startable.c agents/cli/support/startable.h \
 	agents/cli/verbs/setup.c \
 	agents/cli/verbs/setup_programs.c agents/cli/verbs/setup_programs.h \
+	agents/cli/verbs/setup_second.c agents/cli/verbs/setup_second.h \
 	agents/cli/verbs/setup_survey.c agents/cli/verbs/setup_survey.h \
 	agents/cli/verbs/setup_tls.c agents/cli/verbs/setup_tls.h \
 	agents/cli/verbs/sync.c \

@@ -8,6 +8,7 @@
 
 #include "lib/base/log.h"
 #include "lib/base/strlist.h"
+#include "lib/base/untrusted.h"
 #include "lib/base/util.h"
 #include "lib/process/run.h"
 #include <errno.h>
@@ -188,6 +189,19 @@ enum ocf_exit server_check_program(const char *path, const char *expected)
                         "binary: \"%s\" is not an executable on this node; expected %s", path,
                         expected);
     return OCF_SUCCESS;
+}
+
+enum ocf_exit server_check_root_program(const char *path, const char *expected)
+{
+    cleanup_free char *component = NULL;
+    enum ocf_exit rc = server_check_program(path, expected);
+
+    if (rc || untrusted_find_component(path, &component) != -EPERM)
+        return rc;
+    return ocf_fail(
+        OCF_ERR_PERM,
+        "binary: another user can replace \"%s\" through %s; expected that only root can", path,
+        component);
 }
 
 bool server_is_valkey(const char *binary)

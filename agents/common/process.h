@@ -73,6 +73,9 @@ const char *server_find_program(const char *name, const char *alternative);
  */
 enum ocf_exit server_check_program(const char *path, const char *expected);
 
+/* Works like server_check_program() for a program that root runs, which only root may control. */
+enum ocf_exit server_check_root_program(const char *path, const char *expected);
+
 /* Returns true if the path of the executable, which may be NULL, indicates Valkey. */
 bool server_is_valkey(const char *binary);
 

@@ -33,7 +33,7 @@ static enum ocf_exit resolve(const struct ocf_context *context, const struct vrr
     outcome = router_resolve(params, &keepalived->router);
     if (outcome)
         return outcome;
-    return server_check_program(keepalived->binary, "keepalived");
+    return server_check_root_program(keepalived->binary, "keepalived");
 }
 
 static enum ocf_exit vrrp_validate(const struct ocf_context *context, const void *params)

@@ -175,3 +175,44 @@ int untrusted_open_file(const char *path)
      */
     return reopen_as(status.st_nlink == 1 ? 0 : walk.parent_user, walk.fd);
 }
+
+static bool is_controlled_by_others(const struct stat *status)
+{
+    bool is_sticky = S_ISDIR(status->st_mode) && status->st_mode & S_ISVTX;
+
+    return status->st_uid != 0 || (status->st_mode & (S_IWGRP | S_IWOTH) && !is_sticky);
+}
+
+/* Returns the path of the last resolved component, or of the link that has blocked the walk. */
+static char *walk_position(const struct walk *walk)
+{
+    cleanup_free char *descriptor = xasprintf("/proc/self/fd/%d", walk->fd);
+    char path[PATH_MAX] = "";
+
+    if (readlink(descriptor, path, sizeof(path) - 1) < 0)
+        return xstrdup("a part of that path");
+    if (!walk->is_blocked)
+        return xstrdup(path);
+    return xasprintf("%s/%.*s", str_eq(path, "/") ? "" : path, (int)strcspn(walk->rest, "/"),
+                     walk->rest);
+}
+
+int untrusted_find_component(const char *path, char **component)
+{
+    __attribute__((cleanup(walk_close))) struct walk walk = {.fd = -1};
+    int rc = walk_continue_at(&walk, xstrdup(path));
+
+    for (; !rc; rc = walk_step(&walk, false)) {
+        struct stat status;
+
+        if (fstat(walk.fd, &status) < 0)
+            return -errno;
+        if (walk.is_blocked || is_controlled_by_others(&status)) {
+            *component = walk_position(&walk);
+            return -EPERM;
+        }
+        if (!*walk.rest)
+            return 0;
+    }
+    return rc;
+}

@@ -20,4 +20,12 @@ int untrusted_open_directory(const char *path);
  */
 int untrusted_open_file(const char *path);
 
+/*
+ * Returns 0 if only root can change or replace an existing file or directory, by any of the
+ * directories and symbolic links that lead to it. In a sticky directory such as /tmp, others cannot
+ * replace what is root's. Otherwise returns -EPERM and sets *component to the first path that
+ * another user controls, which the caller frees, or returns another -errno.
+ */
+int untrusted_find_component(const char *path, char **component);
+
 #endif

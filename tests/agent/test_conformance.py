@@ -80,6 +80,19 @@ def test_actions(name, text, agent):
         assert one(action).code != ocf.ERR_UNIMPLEMENTED, action
 
 
+def test_root_runs_no_program_of_another_user(agent, directory):
+    program = directory / "program"
+    program.write_text(f"#!/bin/sh\ntouch {directory}/ran\n")
+    program.chmod(0o755)
+    os.chown(program, 65534, 65534)
+    one = agent("haproxy", binary=program)
+    for action in "validate-all", "start":
+        assert "binary:" in one.must(action, ocf.ERR_PERM).reason
+    one.must("monitor", ocf.NOT_RUNNING)
+    one.must("stop")
+    assert not (directory / "ran").exists()
+
+
 def run_ocf_tester(resource, directory):
     options = [word for key, value in resource.agent.params.items() for word in ("-o", f"{key}={value}")]
     # The DTD is not installed at the path that the meta-data refers to.

@@ -74,5 +74,11 @@ def test_invalid_parameter_is_named(vrrp, name, value, code):
     vrrp.agent.must("stop", **{name: value})
 
 
+def test_root_runs_no_program_of_another_user(vrrp, tmp_path):
+    tmp_path.chmod(0o777)
+    (tmp_path / "keepalived").symlink_to("/bin/true")
+    assert "binary:" in vrrp.agent.must("start", ocf.ERR_PERM, binary=tmp_path / "keepalived").reason
+
+
 def test_start_fails_if_keepalived_exits(vrrp):
     assert "keepalived.log" in vrrp.agent.must("start", ocf.ERR_GENERIC, binary="/bin/false").reason

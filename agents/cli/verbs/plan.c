@@ -368,6 +368,10 @@ static void add_parameters(const struct plan *plan, struct strlist *variables)
         redis = text_format("%s config=/etc/%s/%s.conf", redis, server, second ? second : server);
     if (second)
         sentinel = text_format("%s redis=%s port=%d", sentinel, second, sentinel_port);
+    if (plan->binary && !plan->has.redis)
+        template_add(variables, "program", shell_quoted(plan->binary));
+    if (plan->sentinel_binary)
+        template_add(variables, "program", shell_quoted(plan->sentinel_binary));
     template_add(variables, "redis_parameters", redis);
     template_add(variables, "sentinel_parameters", sentinel);
 }

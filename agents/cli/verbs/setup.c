@@ -10,11 +10,13 @@
 #include "cli/verbs/haproxy_file.h"
 #include "cli/verbs/plan.h"
 #include "cli/verbs/setup_programs.h"
+#include "cli/verbs/setup_second.h"
 #include "cli/verbs/setup_survey.h"
 #include "cli/verbs/setup_tls.h"
 #include "common/process.h"
 #include "common/redis/gate_control.h"
 #include "config.h"
+#include "lib/base/untrusted.h"
 #include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
@@ -279,6 +281,8 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
         return cli_refuse("--profile: \"%s\"; expected standard, fast or durable.", profile);
     if (setup_choose_programs(plan, strlist_lookup(&args->options, "binary")))
         return CLI_NOT_DONE;
+    if (setup_validate_second(plan))
+        return CLI_NOT_DONE;
     setup_survey_node(plan);
     if (plan_profile_obstacle(plan))
         return cli_refuse("--profile %s %s.", profile, plan_profile_obstacle(plan));
@@ -364,24 +368,12 @@ static bool is_writable_by_others(const struct stat *status)
     return status->st_mode & (S_IWGRP | S_IWOTH);
 }
 
-/*
- * Returns true if only root can replace the working directory, any of its ancestors, or what root
- * creates in it. In a sticky directory such as /tmp, others can write but not replace root's files.
- */
+/* Returns true if only root can replace the working directory, or what root creates in it. */
 static bool is_working_directory_safe(void)
 {
-    cleanup_free char *working_directory = getcwd(NULL, 0);
-    struct stat status;
+    cleanup_free char *working_directory = getcwd(NULL, 0), *component = NULL;
 
-    for (char *path = working_directory; path; path = dirname(path)) {
-        if (stat(path, &status) < 0 || status.st_uid != 0)
-            return false;
-        if (is_writable_by_others(&status) && !(status.st_mode & S_ISVTX))
-            return false;
-        if (str_eq(path, "/"))
-            return true;
-    }
-    return false;
+    return working_directory && untrusted_find_component(working_directory, &component) == 0;
 }
 
 /*

@@ -9,7 +9,9 @@
 #include "common/process.h"
 #include "common/redis/server.h"
 #include "common/versions.h"
+#include "lib/base/untrusted.h"
 #include "lib/process/run.h"
+#include <errno.h>
 #include <string.h>
 
 #define VERSION_MS 10000
@@ -27,6 +29,22 @@ static const char *sentinel_path(const char *binary)
     if (!str_eq(name, "/redis-server") && !str_eq(name, "/valkey-server"))
         return NULL;
     return text_format("%.*ssentinel", (int)(strlen(binary) - strlen("server")), binary);
+}
+
+/* Whoever can replace a program gets the data and the password of Redis. A missing one passes. */
+static int validate_owner(const char *option, const char *program)
+{
+    cleanup_free char *component = NULL;
+    int rc = untrusted_find_component(program, &component);
+
+    if (rc == -EPERM)
+        return cli_refuse(
+            "%s: a user other than root can replace %s, through %s; expected a program "
+            "and directories that root owns, and that nobody else can write.",
+            option, program, component);
+    if (rc && rc != -ENOENT)
+        return cli_refuse("%s: %s: %s", option, program, strerror(-rc));
+    return CLI_DONE;
 }
 
 /* Runs the program as the server's user, or as nobody if that user does not exist yet. */
@@ -57,6 +75,10 @@ static int validate_binary(const struct plan *plan, const char *binary)
                           binary);
     if (!file_is_program(binary))
         return cli_refuse("--binary: %s is not an executable on this node.", binary);
+    if (validate_owner("--binary", binary) ||
+        validate_owner("--binary", text_format("%.*scheck-rdb",
+                                               (int)(strlen(binary) - strlen("server")), binary)))
+        return CLI_NOT_DONE;
     if (redis_binary_is_script(binary))
         return cli_refuse("--binary: %s is a script; expected the server itself.", binary);
     if (plan->has.redis && !str_eq(binary, plan->existing_binary))
@@ -80,7 +102,7 @@ int setup_choose_programs(struct plan *plan, const char *requested)
         return cli_refuse(
             "--sentinel: %s is missing. On every node, install it or run: ln -s %s %s",
             plan->sentinel_binary, plan->binary, plan->sentinel_binary);
-    return CLI_DONE;
+    return plan->sentinel_binary ? validate_owner("--sentinel", plan->sentinel_binary) : CLI_DONE;
 }
 
 /* Refuses a program unless its output contains `proof`. One that is not installed passes. */

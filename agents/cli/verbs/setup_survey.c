@@ -141,6 +141,23 @@ static void survey_second_redis(struct plan *plan, const struct cluster_status *
     plan->vip_id = text_format("%s-ip", plan->second);
 }
 
+/* crmsh would replace whatever else has one of the IDs of a second Redis. */
+static int validate_second_ids(const struct plan *plan, const struct cluster_status *cib)
+{
+    const char *taken;
+
+    if (!plan->second || plan->has.redis)
+        return CLI_DONE;
+    taken = text_own(cluster_status_text(cib, CONFIGURATION "//@id[.='%s' or .='%s' or .='%s']",
+                                         plan->second, plan->redis.clone,
+                                         plan->vip.ip ? plan->vip_id : ""));
+    if (taken)
+        return cli_refuse("--second: the name %s needs the ID %s, which the cluster uses already; "
+                          "expected another name.",
+                          plan->second, taken);
+    return CLI_DONE;
+}
+
 static int survey_readers(struct plan *plan, const struct cluster_status *cib)
 {
     const char *ip = plan->readers.ip;
@@ -336,6 +353,8 @@ int setup_survey_cluster(struct plan *plan)
         survey_second_redis(plan, cib);
     else
         survey_first_redis(plan, cib);
+    if (validate_second_ids(plan, cib))
+        return CLI_NOT_DONE;
     survey_program(plan, cib);
     survey_requires(plan, cib);
     survey_node_down_after(plan, cib);

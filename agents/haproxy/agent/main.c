@@ -29,7 +29,7 @@
 static enum ocf_exit validate_all(const struct haproxy_server *server)
 {
     cleanup_free char *problem = NULL;
-    enum ocf_exit outcome = server_check_program(server->binary, "haproxy");
+    enum ocf_exit outcome = server_check_root_program(server->binary, "haproxy");
     int rc;
 
     if (!outcome && server->params->user)

@@ -76,6 +76,15 @@ cluster_state() {
     fi
 }
 
+# Prints the first program of redis_ha_binary that a user other than root can replace, if any.
+untrusted_program() {
+    [ -n "$BINARY" ] || return 0
+    for file in "$BINARY" "${BINARY%server}sentinel" "${BINARY%server}check-rdb"; do
+        [ -e "$file" ] || continue
+        namei -l "$file" | grep -qEv '^f:|^ *([-d]....[^w]..[^w].|d........t|l.{9}) root ' && echo "$file" && return
+    done
+}
+
 # Debian's server saves an empty dataset when it is stopped, which does not count.
 has_data() {
     for file in /var/lib/"$server"/*.rdb /var/lib/"$server"/appendonly*; do
@@ -157,7 +166,8 @@ cat <<END
   "has_secret_settings": $(grep -qsiE "$SECRET_PATTERN" "$SETTINGS_FILE" && echo true || echo false),
   "uses_tls": $(uses_tls && echo true || echo false),
   "later_directives": "$(later_directives)",
-  "conflict": "$([ -n "$resource" ] || conflict)",
+  "conflict": "$([ -n "$resource$(untrusted_program)" ] || conflict)",
+  "untrusted_program": "$(untrusted_program)",
   "has_own_haproxy": $(has_own_haproxy && echo true || echo false),
   "missing_packages": "$(missing_packages)"
 }

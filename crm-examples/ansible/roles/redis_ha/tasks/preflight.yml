@@ -19,6 +19,13 @@
 
 - ansible.builtin.import_tasks: membership_plan.yml
 
+- name: Refuse a server that another user can replace
+  ansible.builtin.fail:
+    msg: >-
+      redis_ha_binary: a user other than root can replace {{ redis_ha_node.untrusted_program }};
+      expected a program and directories that root owns, and that nobody else can write.
+  when: redis_ha_node.untrusted_program != ''
+
 - name: Protect an existing Redis
   ansible.builtin.fail:
     msg: >-
