@@ -127,6 +127,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/facts/fencing.c \
 	agents/cli/facts/facts.c \
 	agents/cli/facts/facts.h \
+	agents/cli/facts/fence_race.h \
 	agents/cli/facts/synchronous.c \
 	agents/cli/facts/failures.c \
 	agents/cli/facts/pacemaker.c \

@@ -121,7 +121,7 @@ const char *votes_split_brain_setting(const struct votes *votes)
     if (votes->count < 2 || !votes->quorum)
         return NULL;
     if (votes->two_node) /* Corosync applies it to any partition of up to two nodes. */
-        return votes->count == 2 ? "two nodes" : "two_node in corosync.conf";
+        return votes->count == 2 ? VOTES_TWO_NODES : "two_node in corosync.conf";
     if (votes->last_man_standing)
         return "last_man_standing";
     for (size_t i = 0; i < votes->count; i++)

@@ -33,6 +33,7 @@ uint32_t votes_smallest_quorum(const struct votes *votes);
  * not matter which nodes they are.
  */
 bool votes_are_equal(const struct votes *votes);
+#define VOTES_TWO_NODES "two nodes" /* The setting two_node, in a cluster that has two. */
 /* Names the setting that lets both sides of a network partition be quorate, or returns NULL. */
 const char *votes_split_brain_setting(const struct votes *votes);
 

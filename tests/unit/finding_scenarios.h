@@ -868,7 +868,7 @@ static void report_reason(const char *name, char *reason)
     X(two_nodes_without_fencing, DEGRADED, "split-brain-possible has_device=", \
       facts.fencing_disabled = true; facts.config.device_count = 0; \
       facts.config.knows_votes = true; facts.config.split_brain_setting = "two nodes") \
-    X(two_nodes_with_requires_quorum, DEGRADED, "fast-failover-unsafe", \
+    X(two_nodes_with_requires_quorum, DEGRADED, "fast-failover-unsafe | primary-may-lose-fence-race", \
       facts.requires_quorum = true; report(n1, "split-brain-setting=two nodes")) \
     X(third_node_added_since_the_self_check, OK, "", facts.config.knows_votes = true; \
       facts.requires_quorum = true; report(n1, "split-brain-setting=two nodes")) \
@@ -884,6 +884,11 @@ static void report_reason(const char *name, char *reason)
     X(no_device, DEGRADED, "no-fence-device", facts.config.device_count = 0) \
     X(device_stopped, DEGRADED, "fence-device-stopped device=pdu", \
       strlist_add(&facts.config.stopped_devices, xstrdup("pdu"))) \
+    X(fence_race, OK, "primary-may-lose-fence-race fencing_delay=20s lacks_priority=yes", \
+      report(n1, "split-brain-setting=two nodes")) \
+    X(fence_race_with_rival, OK, "primary-may-lose-fence-race fencing_delay=60s rival=db", \
+      report(n1, "split-brain-setting=two nodes"); \
+      facts.config.fence_race = ((struct fence_race){true, "db", true, 20, 20})) \
     X(only_ipmi, OK, "fencing-shares-power", facts.config.onboard_device_count = 1) \
     X(direct_clients, OK, "gate-bypassed count=2 addresses=::1 | sentinel-bypasses-gate", \
       enable_gates(); report(n2, "direct.count=2\ndirect.addresses=::1")) \

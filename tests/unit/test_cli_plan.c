@@ -153,6 +153,28 @@ static void test_node_files_match_the_examples(void **state)
     assert_matches_example("haproxy.cfg", "three-nodes/haproxy.cfg");
 }
 
+/* ---- Two nodes ---- */
+
+static void test_primary_gets_a_head_start(void **state)
+{
+    plan.fence_race = (struct fence_race){.device_delay_s = 15};
+    plan.has_fence_race = plan.has.custom_properties = true;
+    for (int crmsh = 0; crmsh < 2; crmsh++) {
+        plan.uses_crmsh = crmsh;
+        assert_contains(render_cluster(), " priority-fencing-delay=50s\n");
+        assert_contains(render_cluster(), " meta priority=1 ");
+    }
+}
+
+static void test_fence_race_of_other_services_is_left_alone(void **state)
+{
+    plan.has_fence_race = plan.has.other_services = true;
+    assert_lacks(render_cluster(), "priority-fencing-delay");
+    assert_contains(render_cluster(), " meta priority=1 ");
+    plan.fence_race.rival = "database";
+    assert_lacks(render_cluster(), "priority");
+}
+
 /* ---- TLS ---- */
 
 static void test_tls_leaves_no_plain_port_or_check(void **state)
@@ -606,6 +628,8 @@ int main(void)
         TEST(test_full_example_for_crmsh),
         TEST(test_read_only_vip_is_added),
         TEST(test_node_files_match_the_examples),
+        TEST(test_primary_gets_a_head_start),
+        TEST(test_fence_race_of_other_services_is_left_alone),
         TEST(test_tls_leaves_no_plain_port_or_check),
         TEST(test_additions_follow_the_existing_tls),
         TEST(test_standard_profile_is_the_full_example),

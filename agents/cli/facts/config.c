@@ -4,6 +4,8 @@
  */
 #include "cli/facts/private.h"
 
+#include "lib/corosync/votes.h"
+#include "lib/pacemaker/cib.h"
 #include <string.h>
 #include <sys/param.h>
 
@@ -98,6 +100,90 @@ int64_t pacemaker_stop_timeout_ms(const struct cluster_status *cluster, const ch
     return defaults.count ? shortest_ms(&defaults) : DEFAULT_TIMEOUT_MS;
 }
 
+/* ---- The fence race of two nodes ---- */
+
+#define PRIMITIVE     CONFIGURATION "//primitive[@id='%s']"
+#define PRIORITY      "/meta_attributes/nvpair[@name='priority']/@value"
+#define FENCING_DELAY CONFIGURATION "/crm_config//nvpair[@name='priority-fencing-delay']/@value"
+#define DEVICE_PARAM                                                                               \
+    CONFIGURATION "//primitive[@class='stonith']/instance_attributes/nvpair[%s]/@value"
+
+/* A clone that is not promotable adds the same priority to both nodes. */
+#define RUNS_ON_ONE_NODE                                                                           \
+    "[not(ancestor::clone) or "                                                                    \
+    "ancestor::clone/meta_attributes/nvpair[@name='promotable']" CIB_IS_TRUE "]"
+/* Takes the ID of a clone, and selects the resources that must run with its promoted instance. */
+#define WITH_PRIMARY                                                                               \
+    "//rsc_colocation[@with-rsc='%s'][@with-rsc-role='Promoted' or @with-rsc-role='Master']"       \
+    "[@score='INFINITY' or @score='+INFINITY']/@rsc"
+
+bool fence_race_exists(const char *split_brain_setting)
+{
+    return str_eq(split_brain_setting, VOTES_TWO_NODES);
+}
+
+/* A primitive inherits its priority from its group or clone, and then from the defaults. */
+static bool has_priority(const struct cluster_status *cluster, const char *id)
+{
+    const char *value = xpath_text(
+        cluster, "(" PRIMITIVE "/ancestor-or-self::*[." PRIORITY "])[last()]" PRIORITY, id);
+
+    if (!value)
+        value = xpath_text(cluster, CONFIGURATION "/rsc_defaults" PRIORITY);
+    return value && (strtoll(value, NULL, 10) > 0 || str_eq(value, "INFINITY"));
+}
+
+/* The promoted role is worth one point at any priority, so any other priority can outweigh it. */
+static const char *find_rival(const struct cluster_status *cluster, const char *resource)
+{
+    cleanup_strlist struct strlist ids =
+        cluster_status_all(cluster,
+                           CONFIGURATION "//primitive[@id!='%s']" RUNS_ON_ONE_NODE
+                                         "[not(ancestor-or-self::*/@id = " WITH_PRIMARY ")]/@id",
+                           resource, pacemaker_clone(cluster, resource));
+
+    for (size_t i = 0; i < ids.count; i++) {
+        if (has_priority(cluster, ids.item[i]))
+            return text_format("%s", ids.item[i]);
+    }
+    return NULL;
+}
+
+/* Returns the longest of the selected parameters. A value may be a map, such as "n1:0s;n2:10s". */
+static int64_t longest_device_delay_s(const struct cluster_status *cluster, const char *predicate)
+{
+    cleanup_strlist struct strlist values = cluster_status_all(cluster, DEVICE_PARAM, predicate);
+    int64_t longest_ms = 0;
+
+    for (size_t i = 0; i < values.count; i++) {
+        char *rest = values.item[i];
+
+        for (const char *entry; (entry = strsep(&rest, "; \t"));) {
+            const char *colon = strrchr(entry, ':');
+
+            longest_ms = MAX(longest_ms, parse_duration_ms(colon ? colon + 1 : entry));
+        }
+    }
+    return howmany(longest_ms, 1000);
+}
+
+struct fence_race pacemaker_fence_race(const struct cluster_status *cluster, const char *resource)
+{
+    const char *delay = xpath_text(cluster, FENCING_DELAY);
+    bool uses_priorities = cluster_status_has(cluster, CONFIGURATION "/" PRIORITY);
+
+    return (struct fence_race){
+        .has_priority = uses_priorities && has_priority(cluster, resource),
+        .rival = uses_priorities ? find_rival(cluster, resource) : NULL,
+        .has_delay = delay != NULL,
+        .delay_s = delay ? MAX(parse_duration_ms(delay), 0) / 1000 : 0,
+        /* pcmk_delay_max includes pcmk_delay_base. The agent's own delay comes on top. */
+        .device_delay_s =
+            longest_device_delay_s(cluster, "@name='pcmk_delay_max' or @name='pcmk_delay_base'") +
+            longest_device_delay_s(cluster, "@name='delay'"),
+    };
+}
+
 /* ---- Resources ---- */
 
 #define PROMOTE_OP CONFIGURATION "//primitive[@id='%s']/operations/op[@name='promote']"
@@ -141,6 +227,7 @@ void pacemaker_add_config(const struct cluster_status *cluster, struct facts *fa
     config->ignores_quorum = cluster_status_has(
         cluster, CONFIGURATION "/crm_config//nvpair[@name='no-quorum-policy' and @value='ignore']");
 
+    config->fence_race = pacemaker_fence_race(cluster, id);
     fencing_read_devices(cluster, facts);
     read_pinned_resources(cluster, config);
 }

@@ -8,6 +8,7 @@
 #ifndef RHA_CLI_FACTS_FACTS_H
 #define RHA_CLI_FACTS_FACTS_H
 
+#include "cli/facts/fence_race.h"
 #include "cli/text/format.h"
 #include "common/redis/report.h"
 #include "lib/pacemaker/cluster_status.h"
@@ -136,6 +137,7 @@ struct facts_config {
     bool ignores_quorum;                       /* The cluster has no-quorum-policy=ignore. */
     size_t device_count, onboard_device_count; /* All fence devices, and those like IPMI. */
     struct strlist stopped_devices;
+    struct fence_race fence_race;
     struct strlist pinned_resources; /* Those with a constraint from `move` or `ban`. */
     bool has_placed_devices;         /* Constraints decide on which nodes fence devices run. */
     const char *split_brain_setting; /* See votes_split_brain_setting(). */
@@ -382,6 +384,8 @@ void pacemaker_simulate_failover(const struct cluster_status *cluster, struct de
 int64_t pacemaker_stop_timeout_ms(const struct cluster_status *cluster, const char *resource);
 /* Returns true if the resource has synchronous=true. */
 bool pacemaker_is_synchronous(const struct cluster_status *cluster, const char *resource);
+/* Reads what decides a fence race for a Redis resource, which need not exist yet. */
+struct fence_race pacemaker_fence_race(const struct cluster_status *cluster, const char *resource);
 /* Returns the IDs of all resources of ocf:redis-ha:redis. The caller clears them. */
 struct strlist pacemaker_resources(const struct cluster_status *cluster);
 /* Returns the ID of the clone that contains the primitive, or `id` if there is none. */

@@ -18,7 +18,17 @@
 #define DAY_S             86400
 #define OBSERVATION_S     (3 * DAY_S)
 
+/* The nodes start to fence up to a few seconds apart, because one must elect itself DC first. */
+#define SHORTEST_HEAD_START_S 5
+
 /* ---- Fencing ---- */
+
+static const char *split_brain_setting(const struct facts *facts)
+{
+    if (facts->config.knows_votes)
+        return facts->config.split_brain_setting;
+    return from_any_node(facts, "split-brain-setting");
+}
 
 static bool has_fencing(const struct facts *facts)
 {
@@ -29,8 +39,7 @@ static bool has_fencing(const struct facts *facts)
 static const char *find_risk(const struct facts *facts)
 {
     const struct facts_config *config = &facts->config;
-    const char *setting = config->knows_votes ? config->split_brain_setting
-                                              : from_any_node(facts, "split-brain-setting");
+    const char *setting = split_brain_setting(facts);
     char *reason = risk_reason(setting, facts->fencing_disabled, facts->requires_quorum,
                                config->ignores_quorum);
 
@@ -125,6 +134,38 @@ static void check_device_power(const struct facts *facts, struct findings *findi
 
     if (!config->has_watchdog && config->onboard_device_count == config->device_count)
         findings_add(findings, FINDING_FENCING_SHARES_POWER, NULL);
+}
+
+static bool has_fence_race(const struct facts *facts)
+{
+    return has_fencing(facts) && fence_race_exists(split_brain_setting(facts));
+}
+
+static void check_fence_race(const struct facts *facts, struct findings *findings)
+{
+    const struct fence_race *race = &facts->config.fence_race;
+    bool lacks_delay = race->delay_s < race->device_delay_s + SHORTEST_HEAD_START_S;
+    const char *reason;
+    struct finding *finding;
+
+    if (race->rival)
+        reason = text_format("the priority of %s may count for the other node", race->rival);
+    else if (!race->delay_s)
+        reason = "priority-fencing-delay is off";
+    else if (lacks_delay && race->device_delay_s)
+        reason = "priority-fencing-delay is too short for the delays of the fence devices";
+    else if (lacks_delay)
+        reason = "priority-fencing-delay is too short";
+    else if (!race->has_priority)
+        reason = "Redis has no priority";
+    else
+        return;
+    finding = findings_add(findings, FINDING_PRIMARY_MAY_LOSE_FENCE_RACE, NULL, "reason", reason,
+                           "rival", race->rival);
+    finding_set(finding, "lacks_priority", finding_flag(!race->has_priority));
+    if (lacks_delay)
+        finding_set(finding, "fencing_delay",
+                    text_format("%" PRId64 "s", fence_race_suggested_delay_s(race)));
 }
 
 /* ---- Corosync's token ---- */
@@ -310,6 +351,7 @@ const struct cluster_check cluster_checks[] = {
     {"every node has a fence device", check_coverage, has_fence_devices},
     {"no other fence device is stopped", check_devices, has_fence_devices},
     {"fencing does not depend on a node's power", check_device_power, has_fence_devices},
+    {"the primary is set to win a fence race", check_fence_race, has_fence_race},
     {"Corosync's token timeout is suitable", check_token, knows_token},
     {"no constraint is left from a manual move", check_leftover_constraints, NULL},
     {"a failed promotion loses no data", check_promote_operation, NULL},

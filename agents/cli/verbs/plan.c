@@ -215,6 +215,25 @@ bool plan_sets_synchronous(const struct plan *plan)
     return plan->wants_synchronous && !plan->has.synchronous;
 }
 
+/*
+ * Only one resource can decide the fence race. A second priority could cancel that of the first
+ * Redis or of another service.
+ */
+static bool may_decide_fence_race(const struct plan *plan)
+{
+    return plan->has_fence_race && !plan->second && !plan->fence_race.rival;
+}
+
+bool plan_sets_priority(const struct plan *plan)
+{
+    return may_decide_fence_race(plan) && !plan->fence_race.has_priority;
+}
+
+bool plan_sets_fencing_delay(const struct plan *plan)
+{
+    return may_decide_fence_race(plan) && !plan->fence_race.has_delay && !plan->has.other_services;
+}
+
 /* Only these two have TLS settings of their own. The other programs follow redis.conf. */
 static bool adds_redis_or_haproxy(const struct plan *plan)
 {
@@ -254,8 +273,10 @@ bool plan_is_needed(const struct plan *plan)
     bool adds_service = !plan->has.redis || adds_sentinel(plan) || plan_adds_haproxy(plan);
     bool changes_vip = adds_vip(plan) || moves_vip_to_haproxy(plan) || plan_adds_readers(plan);
     bool changes_failover = plan_changes_requires(plan) || plan_sets_node_down_after(plan);
+    bool changes_fencing = plan_sets_priority(plan) || plan_sets_fencing_delay(plan);
 
-    return adds_service || changes_vip || changes_failover || plan_sets_synchronous(plan);
+    return adds_service || changes_vip || changes_failover || changes_fencing ||
+           plan_sets_synchronous(plan);
 }
 
 /* ---- Template variables ---- */
@@ -430,6 +451,17 @@ static void add_synchronous(const struct plan *plan, struct strlist *variables)
     template_add(variables, "synchronous", is_set ? " synchronous=true" : "");
 }
 
+static void add_fence_race(const struct plan *plan, struct strlist *variables)
+{
+    bool sets_priority = plan_sets_priority(plan);
+
+    template_add(variables, "priority", sets_priority ? " priority=1" : "");
+    template_add_flag(variables, "updates_priority", sets_priority && plan->has.redis);
+    if (plan_sets_fencing_delay(plan))
+        template_add(variables, "fencing_delay",
+                     text_format("%" PRId64 "s", fence_race_suggested_delay_s(&plan->fence_race)));
+}
+
 static void add_tls(const struct plan *plan, struct strlist *variables)
 {
     static const char check_options[] =
@@ -461,6 +493,7 @@ const char *plan_render(const struct plan *plan, const char *template, const cha
     add_coexistence(plan, &variables);
     add_fast_failover(plan, &variables);
     add_synchronous(plan, &variables);
+    add_fence_race(plan, &variables);
     add_tls(plan, &variables);
     if (password) {
         cleanup_secret char *quoted = redis_conf_quote(password);

@@ -6,6 +6,7 @@
 #ifndef RHA_CLI_VERBS_PLAN_H
 #define RHA_CLI_VERBS_PLAN_H
 
+#include "cli/facts/fence_race.h"
 #include "lib/corosync/nodes.h"
 #include <stdio.h>
 
@@ -81,6 +82,9 @@ struct plan {
     const char *outdated_config; /* This node's configuration, if it has no generated backends. */
     bool has_config_directory;   /* That text is from the files of a directory. */
 
+    bool has_fence_race; /* There are two nodes, and no third vote. */
+    struct fence_race fence_race;
+
     struct plan_ids redis, sentinel, haproxy;
     const char *vip_id, *readers_id;
 
@@ -138,6 +142,10 @@ bool plan_sets_node_down_after(const struct plan *plan);
 const char *plan_synchronous_obstacle(const struct plan *plan);
 /* Returns true if the new or existing Redis resource is to get synchronous=true. */
 bool plan_sets_synchronous(const struct plan *plan);
+/* Returns true if the output gives Redis a priority, so that its primary wins a fence race. */
+bool plan_sets_priority(const struct plan *plan);
+/* Returns true if the output sets the cluster property priority-fencing-delay. */
+bool plan_sets_fencing_delay(const struct plan *plan);
 /* Returns why the result would use TLS only in part, or NULL. */
 const char *plan_tls_obstacle(const struct plan *plan);
 /* Returns true if the new Redis or HAProxy is to use TLS. */

@@ -22,6 +22,7 @@
 #include "lib/process/sockets.h"
 #include "lib/redis/credentials.h"
 #include <errno.h>
+#include <inttypes.h>
 #include <libgen.h>
 #include <limits.h>
 #include <string.h>
@@ -254,6 +255,14 @@ static int validate_synchronous(const struct plan *plan)
     return CLI_DONE;
 }
 
+/* Returns true if both sides of a network partition can be quorate. */
+static bool can_split(const struct nodes *nodes)
+{
+    struct votes votes;
+
+    return votes_read(nodes, &votes) == 0 && votes_split_brain_setting(&votes);
+}
+
 /* Builds the plan from the options and the state of the cluster. Returns an exit code. */
 static int make_plan(struct plan *plan, const struct cli_args *args)
 {
@@ -266,6 +275,7 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     if (parse_address(plan, args, "address", &plan->vip) ||
         parse_address(plan, args, "readers", &plan->readers))
         return CLI_NOT_DONE;
+    plan->has_fence_race = plan->nodes.count == 2 && can_split(&plan->nodes);
     if (setup_survey_cluster(plan))
         return CLI_NOT_DONE;
 
@@ -474,14 +484,6 @@ static const char *output_file_name(const struct plan *plan)
     return plan->uses_crmsh ? "redis.crm" : "redis.sh";
 }
 
-/* Returns true if both sides of a network partition can be quorate. */
-static bool can_split(const struct nodes *nodes)
-{
-    struct votes votes;
-
-    return votes_read(nodes, &votes) == 0 && votes_split_brain_setting(&votes);
-}
-
 static void print_step(int *number, const char *text)
 {
     fprintf(stderr, "%d. %s\n", ++*number, text);
@@ -523,6 +525,9 @@ static void print_load_steps(const struct plan *plan, const char *file, int *ste
         return;
     if (plan_changes_requires(plan))
         print_crmsh_requires(plan, step);
+    if (plan->has.redis && plan_sets_priority(plan))
+        print_step(step, text_format("On one node, run: crm_resource --meta -r %s -p priority -v 1",
+                                     shell_quoted(plan->redis.clone)));
     if (updates_timeout)
         print_step(
             step,
@@ -622,7 +627,7 @@ static void print_vrrp_note(const struct plan *plan)
     fputs("With --vrrp, every node needs keepalived, and firewalls must pass IP protocol 112 "
           "between them.\n",
           stderr);
-    if (plan->nodes.count == 2 && can_split(&plan->nodes))
+    if (plan->has_fence_race)
         fputs("With two nodes, both sides of a network partition hold the virtual IP until one is "
               "fenced.\n",
               stderr);
@@ -642,6 +647,31 @@ static void print_synchronous_note(const struct plan *plan)
             "Clients that connect directly to Redis or through Sentinel bypass the gate, and can "
             "still lose\nwrites. To turn this off, set synchronous=false.\n",
             plan->gate_port);
+}
+
+static void print_fence_race_note(const struct plan *plan)
+{
+    int64_t delay_s = fence_race_suggested_delay_s(&plan->fence_race);
+
+    if (plan_sets_fencing_delay(plan))
+        fprintf(stderr,
+                "In a network partition, the primary gets a head start of %" PRId64
+                " s to fence the other node.\n"
+                "The failover of a lost primary takes that much longer.\n",
+                delay_s);
+    else if (plan->fence_race.rival)
+        fprintf(stderr,
+                "The resource %s has a priority, so it decides which node survives a network "
+                "partition.\n"
+                "If that is not the primary's node, its latest writes are lost.\n",
+                plan->fence_race.rival);
+    else if (!plan->fence_race.delay_s)
+        fprintf(stderr,
+                "In a network partition, the primary may be fenced and lose its latest writes, "
+                "unless the cluster\n"
+                "property priority-fencing-delay is %" PRId64
+                "s. It affects all resources, so setup has not changed it.\n",
+                delay_s);
 }
 
 static void print_profile_note(const struct plan *plan)
@@ -714,6 +744,8 @@ static void print_instructions(const struct plan *plan, const char *lost_lines)
         fputs("Two nodes need fencing. Without it, a network partition can cause split-brain: both "
               "nodes\naccept writes, and the writes of one are lost.\n",
               stderr);
+    if (plan->has_fence_race)
+        print_fence_race_note(plan);
 }
 
 int cli_setup(const struct cli_args *args)

@@ -359,6 +359,7 @@ int setup_survey_cluster(struct plan *plan)
     survey_requires(plan, cib);
     survey_node_down_after(plan, cib);
     survey_synchronous(plan, cib);
+    plan->fence_race = pacemaker_fence_race(cib, plan->redis.primitive);
     if (plan->has.haproxy && plan->has.redis && !plan->second && survey_haproxy(plan, cib))
         return CLI_NOT_DONE;
     return plan->readers.ip ? survey_readers(plan, cib) : CLI_DONE;
