@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Only Redis 6.2 was tried. The other limits come from the release notes of those programs.
+ * Only Redis 6.2 was tried. The other limits are the versions that introduced what we use.
  */
 #include "common/versions.h"
 
