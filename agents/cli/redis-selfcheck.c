@@ -646,10 +646,11 @@ static void report_redis(struct dump *dump, bool is_background)
     report_start(dump);
     report_corosync(&nodes);
     report_units();
-    report_programs(server, report.haproxy);
     report_peers(server, &report);
     report_gate_ports(&report, PEER_MS);
     report_fence_devices(&nodes, dump->context.node, deadline_in(TOOL_MS));
+    /* This comes last, because it runs several programs and can only lead to a warning. */
+    report_programs(server, report.haproxy);
 }
 
 int main(int argc, char **argv)

@@ -160,7 +160,7 @@ void report_gate_ports(const struct report *report, int timeout_ms)
 
         if (peer->presence != REPORT_PRESENT || !is_running || str_eq(peer->name, report->node))
             continue;
-        if (peer->status == PROTOCOL_STATUS_DOWN) /* Its gate refuses connections. */
+        if (!report_has_dataset(peer)) /* Its gate may refuse connections. */
             continue;
         if (!accepts_connection(peer->host, peer->gate.port, timeout_ms)) {
             printf("gate-unreachable=%s %d\n", peer->name, peer->gate.port);

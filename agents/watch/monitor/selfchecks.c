@@ -12,10 +12,12 @@
 #define FIRST_MS 15000 /* The node's other resources have started by then. */
 #define RETRY_MS 15000
 
-enum run_kind {
-    RUN_NONE,
-    RUN_BACKGROUND,
-    RUN_COMPLETE,
+/* One kind of self-check. A complete one never waits for one that runs in the background. */
+struct runner {
+    struct selfchecks *selfchecks;
+    struct worker *worker;
+    bool is_background;
+    char *message; /* The worker owns this while it is busy. */
 };
 
 struct result {
@@ -27,11 +29,9 @@ struct selfchecks {
     struct watch *watch;
     struct cpg_group *group;
     struct loop_timer *timer;
-    struct worker *worker;
-    enum run_kind running;
-    bool owes_complete_run; /* It was requested during a run in the background. */
-    char *message;          /* The last local result. The worker owns it while it is busy. */
-    int64_t finished_ms;    /* When that was first sent, or 0. */
+    struct runner background, complete;
+    char *message;                    /* The last local result, or NULL. */
+    int64_t finished_ms;              /* When that check finished. */
     struct result results[NODES_MAX]; /* Indexed like watch->nodes. */
 };
 
@@ -89,60 +89,51 @@ static int send_result(const struct selfchecks *selfchecks, bool is_background)
     return rc;
 }
 
-static void start(struct selfchecks *selfchecks, enum run_kind kind);
-
 /* This runs on the worker's thread. */
 static int run(void *data)
 {
-    struct selfchecks *selfchecks = data;
-    const struct ocf_context *context = &selfchecks->watch->context;
+    struct runner *runner = data;
+    const struct ocf_context *context = &runner->selfchecks->watch->context;
 
-    free(selfchecks->message);
-    selfchecks->message =
-        selfcheck_run(context->instance, context->node, selfchecks->running == RUN_BACKGROUND);
+    runner->message = selfcheck_run(context->instance, context->node, runner->is_background);
     return 0;
 }
 
 static void on_done(void *data, int rc)
 {
-    struct selfchecks *selfchecks = data;
+    struct runner *runner = data;
+    struct selfchecks *selfchecks = runner->selfchecks;
 
-    if (!rc)
-        rc = send_result(selfchecks, selfchecks->running == RUN_BACKGROUND);
-    selfchecks->running = RUN_NONE;
-    selfchecks->finished_ms = rc ? 0 : clock_ms();
-    loop_timer_start(selfchecks->timer, rc ? RETRY_MS : SELFCHECK_INTERVAL_MS);
-    if (selfchecks->owes_complete_run)
-        start(selfchecks, RUN_COMPLETE);
-}
-
-static void start(struct selfchecks *selfchecks, enum run_kind kind)
-{
-    if (selfchecks->running == RUN_NONE) {
-        selfchecks->running = kind;
-        selfchecks->owes_complete_run = false;
-        (void)worker_start(selfchecks->worker, run, on_done);
-    } else if (kind == RUN_COMPLETE && selfchecks->running == RUN_BACKGROUND) {
-        selfchecks->owes_complete_run = true;
+    if (!rc) {
+        free(selfchecks->message);
+        selfchecks->message = steal_pointer(&runner->message);
+        selfchecks->finished_ms = clock_ms();
+        rc = send_result(selfchecks, runner->is_background);
     }
+    loop_timer_start(selfchecks->timer, rc ? RETRY_MS : SELFCHECK_INTERVAL_MS);
 }
 
-static void on_timer(void *data)
+/* If such a check is running already, its result serves this purpose too. */
+static void start(struct runner *runner)
 {
-    start(data, RUN_BACKGROUND);
+    (void)worker_start(runner->worker, run, on_done);
+}
+
+static void on_timer(void *background)
+{
+    start(background);
 }
 
 static void handle_request(struct selfchecks *selfchecks, const char *text)
 {
-    bool has_result = selfchecks->running == RUN_NONE && selfchecks->finished_ms;
     int max_age_ms;
 
     if (sscanf(text, "%*s %*s %*s %9d", &max_age_ms) != 1 || max_age_ms <= 0)
-        start(selfchecks, RUN_COMPLETE);
-    else if (has_result && clock_ms() - selfchecks->finished_ms < max_age_ms)
+        start(&selfchecks->complete);
+    else if (selfchecks->message && clock_ms() - selfchecks->finished_ms < max_age_ms)
         (void)send_result(selfchecks, true);
-    else
-        start(selfchecks, RUN_BACKGROUND);
+    else if (!worker_busy(selfchecks->complete.worker))
+        start(&selfchecks->background);
 }
 
 void selfchecks_on_message(struct selfchecks *selfchecks, uint32_t node, const char *text)
@@ -153,14 +144,22 @@ void selfchecks_on_message(struct selfchecks *selfchecks, uint32_t node, const c
         store(selfchecks, node, text);
 }
 
+static void open_runner(struct selfchecks *selfchecks, struct runner *runner, bool is_background)
+{
+    *runner = (struct runner){.selfchecks = selfchecks,
+                              .worker = worker_new(selfchecks->watch->loop, runner),
+                              .is_background = is_background};
+}
+
 struct selfchecks *selfchecks_open(struct watch *watch, struct cpg_group *group)
 {
     struct selfchecks *selfchecks = xcalloc(1, sizeof(*selfchecks));
 
     selfchecks->watch = watch;
     selfchecks->group = group;
-    selfchecks->worker = worker_new(watch->loop, selfchecks);
-    selfchecks->timer = loop_timer_new(watch->loop, on_timer, selfchecks);
+    open_runner(selfchecks, &selfchecks->background, true);
+    open_runner(selfchecks, &selfchecks->complete, false);
+    selfchecks->timer = loop_timer_new(watch->loop, on_timer, &selfchecks->background);
     loop_timer_start(selfchecks->timer, FIRST_MS);
     return selfchecks;
 }
