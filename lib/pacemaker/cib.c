@@ -18,6 +18,7 @@
 
 enum tool_exit {
     TOOL_OK = 0,
+    TOOL_DENIED = 4,       /* This user may not connect to the daemon. */
     TOOL_NOHOST = 68,      /* No such node (3.0). Version 2.1 returns TOOL_NOSUCH. */
     TOOL_CONFIG = 78,      /* attrd_updater found no value on that node. */
     TOOL_DISCONNECT = 102, /* The daemon is not running. */
@@ -30,6 +31,8 @@ static int exit_error(int code)
     switch (code) {
     case TOOL_OK:
         return 0;
+    case TOOL_DENIED:
+        return geteuid() == 0 ? -EREMOTEIO : -EACCES;
     case TOOL_DISCONNECT:
         return -ENOTCONN;
     case TOOL_NOHOST:

@@ -15,9 +15,9 @@
 struct cluster_status;
 
 /*
- * Queries Pacemaker. Returns 0, -ENOTCONN if it is not running here or denies access to this user,
- * -ETIMEDOUT, or another negative errno value if a tool has failed (see tool_failure()). The caller
- * frees *cluster.
+ * Queries Pacemaker. Returns 0, -ENOTCONN if it is not running here, -EACCES if it denies access to
+ * this user, -ETIMEDOUT, or another negative errno value if a tool has failed (see tool_failure()).
+ * The caller frees *cluster.
  */
 int cluster_status_query(struct deadline deadline, struct cluster_status **cluster);
 /*

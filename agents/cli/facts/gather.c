@@ -53,7 +53,9 @@ static enum facts_source source_status(int rc)
 
 static enum facts_source pacemaker_status(int rc)
 {
-    return !rc || rc == -ENOTCONN || rc == -ETIMEDOUT ? source_status(rc) : FACTS_FAILED;
+    bool is_understood = !rc || rc == -ENOTCONN || rc == -ETIMEDOUT || rc == -EACCES;
+
+    return is_understood ? source_status(rc) : FACTS_FAILED;
 }
 
 /* ---- redis-watch ---- */

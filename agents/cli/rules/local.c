@@ -55,7 +55,7 @@ static struct finding *report_failed_tool(const struct facts *facts, struct find
 
 static struct finding *report_no_pacemaker(const struct facts *facts, struct findings *findings)
 {
-    if (facts->pacemaker == FACTS_FAILED)
+    if (facts->pacemaker == FACTS_FAILED || facts->pacemaker == FACTS_REFUSED)
         return report_failed_tool(facts, findings);
     if (facts->pacemaker == FACTS_TIMED_OUT)
         return findings_add(findings, FINDING_PACEMAKER_UNRESPONSIVE, facts->here, "failure",
@@ -66,7 +66,7 @@ static struct finding *report_no_pacemaker(const struct facts *facts, struct fin
 
 static void report_no_source(const struct facts *facts, struct findings *findings)
 {
-    if (facts->watch == FACTS_REFUSED)
+    if (facts->watch == FACTS_REFUSED || facts->pacemaker == FACTS_REFUSED)
         findings_add(findings, FINDING_PERMISSION_DENIED, NULL);
     else if (!facts->has_corosync_conf)
         findings_add(findings, FINDING_NOT_IN_CLUSTER, NULL);

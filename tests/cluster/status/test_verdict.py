@@ -34,6 +34,10 @@ def replicas_of(cluster):
     return [name for name in cluster.names if name != primary]
 
 
+def test_user_without_privileges_is_not_told_that_a_tool_is_broken(tutorial):
+    assert "permission-denied" in tutorial.shell("n1", "runuser -u nobody -- redis-ha", check=False).stdout
+
+
 def test_node_without_a_fence_device_degrades_at_once(tutorial):
     tutorial.wait_ok()
     tutorial.shell("n1", HOST_LIST.format("n1 n2") + " --wait")
