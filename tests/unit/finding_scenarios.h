@@ -330,6 +330,8 @@ static void report_reason(const char *name, char *reason)
     /* The local node. */ \
     X(no_permission, UNKNOWN, "permission-denied", \
       lose_watch(); facts.watch = FACTS_REFUSED; facts.pacemaker = FACTS_ABSENT) \
+    X(no_permission_for_pacemaker, UNKNOWN, "permission-denied", \
+      lose_watch(); facts.pacemaker = FACTS_REFUSED) \
     X(no_cluster, UNKNOWN, "not-in-cluster", \
       lose_watch(); facts.pacemaker = FACTS_ABSENT; facts.has_corosync_conf = false) \
     X(nothing_runs_locally, UNKNOWN, "cluster-stopped service=Corosync other=n1", \
@@ -741,6 +743,8 @@ static void report_reason(const char *name, char *reason)
     X(user_only_on_replica, DEGRADED, "primary-lacks-config node=n3", \
       differ(n3, REPORT_GROUP_SURPLUS, "user app is not on the primary")) \
     X(user_lost_in_failover, DEGRADED, "users-lost node=n2", \
+      differ(n2, REPORT_GROUP_USERS, "user app is missing")) \
+    X(result_from_before_a_switchover, OK, "", add_promotion(REDIS_CAUSE_MOVED, 2001, 0, 0); \
       differ(n2, REPORT_GROUP_USERS, "user app is missing")) \
     X(harmless_difference, OK, "", differ(n3, REPORT_GROUP_HARMLESS, "hz is 9 instead of 10")) \
     X(cache_emptied, DEGRADED, "database-emptied no_persistence=yes | recent-failover", \

@@ -18,9 +18,10 @@ void rule_differences(const struct facts *facts, const struct facts_node *node,
 {
     if (!facts_are_current(facts))
         return;
-    /* A primary has a result only from before its promotion. */
+    /* A primary has a result only from before its promotion. A switchover discards it shortly. */
     if (node == facts_primary(facts)) {
-        report_group(node, REPORT_GROUP_USERS, FINDING_USERS_LOST, findings);
+        if (facts_last_promotion(&facts->report)->cause != REDIS_CAUSE_MOVED)
+            report_group(node, REPORT_GROUP_USERS, FINDING_USERS_LOST, findings);
         return;
     }
     if (node->redis.comparison.has_rejected_writes && report_has_dataset(&node->redis))
