@@ -357,15 +357,18 @@ void gather_test_write(struct facts *facts);
 
 /* ---- selfchecks.c ---- */
 
-/* Has every node check itself now, and waits five seconds at most. This requires root. */
+#define GATHER_SELFCHECKS_MS (SELFCHECK_MS + 1000) /* Every node that works replies in this time.  \
+                                                    */
+
+/* Has every node check itself now, and waits that long at most. This requires root. */
 void gather_selfchecks(struct facts *facts);
 /* Fills in the last results that the local redis-watch has seen, which are minutes old at most. */
 void gather_stored_selfchecks(struct facts *facts);
 /*
- * Asks the nodes for results that are at most `max_age_ms` old, and waits a second at most. A node
+ * Asks the nodes for results that are at most `max_age_ms` old, and waits for `wait_ms`. A node
  * that does not reply keeps its result. For a user other than root, this does nothing.
  */
-void gather_recent_selfchecks(struct facts *facts, int max_age_ms);
+void gather_recent_selfchecks(struct facts *facts, int max_age_ms, int64_t wait_ms);
 
 /* ---- pacemaker.c, config.c and simulation.c: read Pacemaker's XML ---- */
 

@@ -16,13 +16,12 @@
 #include <string.h>
 #include <time.h>
 
-#define REPLIES_MS        (SELFCHECK_MS + 1000)
-#define RECENT_REPLIES_MS 1000
-#define RESULTS_MAX       ((size_t)FACTS_NODES_MAX * CPG_GROUP_MESSAGE_MAX)
+#define RESULTS_MAX ((size_t)FACTS_NODES_MAX * CPG_GROUP_MESSAGE_MAX)
 
 struct request {
     const struct facts *facts;
     int max_age_ms;
+    int64_t wait_ms;
 };
 
 struct collector {
@@ -143,20 +142,20 @@ static int collect(const void *data, FILE *out)
         collector.is_awaited[node - request->facts->nodes] = facts_has_watch(request->facts, node);
     if (!awaits_reply(&collector))
         return 0;
-    loop_timer_start(loop_timer_new(collector.loop, on_timeout, collector.loop),
-                     request->max_age_ms ? RECENT_REPLIES_MS : REPLIES_MS);
+    loop_timer_start(loop_timer_new(collector.loop, on_timeout, collector.loop), request->wait_ms);
     collector.group = cpg_group_open(collector.loop, HELPER_CPG_GROUP, &events, &collector);
     loop_run(collector.loop);
     return 0;
 }
 
-void gather_recent_selfchecks(struct facts *facts, int max_age_ms)
+void gather_recent_selfchecks(struct facts *facts, int max_age_ms, int64_t wait_ms)
 {
     cleanup_free char *text = NULL;
 
     if (geteuid() != 0)
         return;
-    (void)run_function_output(collect, &(struct request){facts, max_age_ms}, RESULTS_MAX, &text);
+    (void)run_function_output(collect, &(struct request){facts, max_age_ms, wait_ms}, RESULTS_MAX,
+                              &text);
     if (text)
         add_results(facts, text);
 }
@@ -193,7 +192,7 @@ static void refresh_comparisons(struct facts *facts)
 
 void gather_selfchecks(struct facts *facts)
 {
-    gather_recent_selfchecks(facts, 0);
+    gather_recent_selfchecks(facts, 0, GATHER_SELFCHECKS_MS);
     check_local_node(facts);
     refresh_comparisons(facts);
     facts->has_fresh_selfchecks = true;

@@ -13,10 +13,13 @@
 #define REFRESH_MS     2000
 #define SETTLE_POLL_MS 500
 /* A problem that a self-check has found is tested again unless the result is this recent. */
-#define CONFIRMED_MS 2000
+#define CONFIRMED_MS  2000
+#define SELFCHECKS_MS 1000 /* An operator is not kept waiting for longer than this. */
 
 /* The evaluated state of all selected resources. The arrays are indexed like `gathered.facts`. */
 struct status {
+    bool
+        is_patient; /* An unconfirmed problem would raise an alert, so slow nodes are waited for. */
     struct gathered gathered;
     struct findings findings[GATHER_MAX];
     struct view views[GATHER_MAX];
@@ -45,7 +48,7 @@ static size_t count_problems(const struct facts *facts, struct findings *finding
  * Applies the rules of `check` to the last self-checks. The nodes are asked only to confirm a
  * problem, or to fill a gap that would otherwise be reported as OK. An outage is reported at once.
  */
-static void evaluate(struct facts *facts, struct findings *findings)
+static void evaluate(struct facts *facts, int64_t wait_ms, struct findings *findings)
 {
     size_t known = count_problems(facts, findings), problems;
 
@@ -55,20 +58,22 @@ static void evaluate(struct facts *facts, struct findings *findings)
     gather_stored_selfchecks(facts);
     problems = count_problems(facts, findings);
     if (!problems && facts_lack_selfcheck(facts)) {
-        gather_recent_selfchecks(facts, SELFCHECK_INTERVAL_MS);
+        gather_recent_selfchecks(facts, SELFCHECK_INTERVAL_MS, wait_ms);
         problems = count_problems(facts, findings);
     }
     if (problems > known) {
-        gather_recent_selfchecks(facts, CONFIRMED_MS);
+        gather_recent_selfchecks(facts, CONFIRMED_MS, wait_ms);
         (void)count_problems(facts, findings);
     }
 }
 
 static void status_open(struct status *status, const char *resource, enum remedy_tool tool)
 {
+    int64_t wait_ms = status->is_patient ? GATHER_SELFCHECKS_MS : SELFCHECKS_MS;
+
     gather_for_rules(resource, PACEMAKER_MS, &status->gathered);
     for (size_t i = 0; i < status->gathered.count; i++) {
-        evaluate(status->gathered.facts[i], &status->findings[i]);
+        evaluate(status->gathered.facts[i], wait_ms, &status->findings[i]);
         status->views[i] = (struct view){status->gathered.facts[i], &status->findings[i], tool};
         if (service_state_is_worse(findings_state(&status->findings[i]), status_state(status)))
             status->worst = i;
@@ -205,7 +210,7 @@ static int write_metrics(const char *path, const char *text)
 int cli_metrics(const struct cli_args *args)
 {
     const char *path = strlist_lookup(&args->options, "output");
-    cleanup_status struct status status = {0};
+    cleanup_status struct status status = {.is_patient = true};
     cleanup_free char *text = NULL;
     size_t size;
     FILE *out = open_memstream(&text, &size);
