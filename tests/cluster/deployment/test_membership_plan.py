@@ -122,3 +122,12 @@ def test_the_device_of_a_removed_or_replaced_machine_is_deleted():
     assert fence_commands("n3", existing, {}, removed=["n3"]) == []
     assert fence_commands("n1", existing, {"old": "agent pcmk_host_list=n3"}, removed=["n3"]) == [["delete", "old"]]
     assert fence_commands("n3", existing, {"new": "agent pcmk_host_list=n3"}, new=["n3"])[1:] == [["delete", "old"]]
+
+
+@pytest.mark.parametrize("before, after", [
+    ("bind * -::*", "bind * -::*"),
+    ("bind 127.0.0.1 -192.0.2.1", "bind 127.0.0.1 -192.0.2.1 -192.0.2.4"),
+    ("bind 192.0.2.1 -192.0.2.4", "bind -192.0.2.4"),
+])
+def test_the_copy_of_redis_conf_listens_once_on_the_new_address(before, after):
+    assert members["with_bind_address"](before, "192.0.2.4", "192.0.2.1") == after

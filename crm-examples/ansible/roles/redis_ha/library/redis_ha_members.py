@@ -343,19 +343,21 @@ def survey(name, state, devices):
 def export(config):
     """Returns what prepare() needs. The archive has secrets. tar follows no link of the Redis user."""
     keys, directory = corosync_keys(), os.path.dirname(config)
-    paths = [directory if directory in ("/etc/redis", "/etc/valkey") else config, *shared_files(query_cib())]
+    paths = [directory if directory in ("/etc/redis", "/etc/valkey") else config, COROSYNC_CONF, *shared_files(query_cib())]
     archive = run("tar", "-c", "-C", "/", *(path.lstrip("/") for path in paths if os.path.lexists(path)), text=False).stdout
     address = keys[f"nodelist.node.{keys['nodelist.local_node_pos']}.ring0_addr"]
     return {"changed": False, "archive": base64.b64encode(archive).decode(),
-            "source": {"conf": read(COROSYNC_CONF), "address": socket.getaddrinfo(address, None)[0][4][0]}}
+            "address": socket.getaddrinfo(address, None)[0][4][0]}
 
 
 def with_bind_address(line, address, source_address):
     """Returns a `bind` line that also works on this node. The prefix "-" makes an address optional."""
     words = line.split()
-    if {word.lstrip("-") for word in words} & {"::*" if ":" in address else "*", "::" if ":" in address else "0.0.0.0", address}:
+    if {word.lstrip("-") for word in words} & ({"::*", "::"} if ":" in address else {"*", "0.0.0.0"}):
         return line
-    dropped = [source_address] + [f"-{source_address}"] * (len(words) > MAX_BIND_ADDRESSES)
+    dropped = [source_address, address, f"-{address}"]
+    if len(words) > MAX_BIND_ADDRESSES:
+        dropped.append(f"-{source_address}")
     return " ".join([word for word in words if word not in dropped] + [f"-{address}"])
 
 
@@ -372,15 +374,18 @@ def create_user(redis):
             shutil.chown(directory, user, group)
 
 
-def prepare(archive, source, redis, address, node_list):
+def prepare(archive, redis, address, source_address, node_list):
     """Gives a new node the files of a member, whose result of survey.sh is `redis`."""
+    def tar(*arguments):
+        return run("tar", "-x", "-C", "/", *arguments, input=base64.b64decode(archive), text=False).stdout
+
     run("systemctl", "disable", "--now", "pacemaker", "corosync")
     set_aside("/var/lib/pacemaker/cib/*", "/var/lib/redis-ha/*")
-    write(COROSYNC_CONF, with_node_list(source["conf"], **node_list))
+    write(COROSYNC_CONF, with_node_list(tar("-O", COROSYNC_CONF[1:]).decode(), **node_list))
     create_user(redis)
-    run("tar", "-x", "-C", "/", input=base64.b64decode(archive), text=False)
+    tar("--exclude", COROSYNC_CONF[1:])
     with open(os.open(redis["config"], os.O_RDWR | os.O_NOFOLLOW), "r+", errors="surrogateescape") as file:
-        text = re.sub(r"^bind .*", lambda line: with_bind_address(line[0], address, source["address"]), file.read(), flags=re.M)
+        text = re.sub(r"^bind .*", lambda line: with_bind_address(line[0], address, source_address), file.read(), flags=re.M)
         file.seek(0)
         file.write(text)
         file.truncate()

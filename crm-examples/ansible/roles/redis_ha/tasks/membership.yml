@@ -18,9 +18,9 @@
         action: prepare
         archive: "{{ redis_ha_export.archive }}"
         arguments:
-          source: "{{ redis_ha_export.source }}"
           redis: "{{ source }}"
           address: "{{ redis_ha_node.address }}"
+          source_address: "{{ redis_ha_export.address }}"
           node_list: "{{ redis_ha_plan.preparations[inventory_hostname] }}"
       when: inventory_hostname in redis_ha_plan.preparations
 
