@@ -181,7 +181,7 @@ def forget(name, id, is_replaced):
             if element.get(key) == name:
                 delete(tag, element.get("id"))
 
-    # Before Pacemaker 2.1.7, a busy controller can miss the request. It would restore the node at the next election.
+    # In Pacemaker 2.1.5, a busy controller can miss the request. It would restore the node at the next election.
     def problem():
         run("crm_node", "--force", "--remove", name)
         is_cached = re.search(rf"^{id} ", run("crm_node", "--list").stdout, re.M)
