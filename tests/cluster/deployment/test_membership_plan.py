@@ -67,6 +67,11 @@ def test_no_plan_loses_quorum_passes_through_two_nodes_or_reuses_an_id():
         assert {node["name"] for node in nodes} == running == {f"n{each}" for each in inventory}
 
 
+def test_every_running_member_forgets_the_old_node():
+    actions = plan([1, 2, 3], [2, 3, 4], dead=[1])["actions"]
+    assert [action["host"] for action in actions if action["action"] == "forget"] == ["n2", "n3"]
+
+
 def test_a_new_node_takes_the_place_of_the_dead_one_whose_address_it_has():
     first, _ = node_lists(plan([1, 2, 3, 4, 5], [1, 2, 3, 6, 7], dead=[4, 5], addresses={7: 5}))
     assert [node["name"] for node in first] == ["n1", "n2", "n3", "n4", "n7"]

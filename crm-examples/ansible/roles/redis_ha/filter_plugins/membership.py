@@ -168,9 +168,11 @@ class Plan:
         self._add(f"Load the node list {', '.join(names(self.listed))}", self.driver, "load_list", nodes=list(self.listed))
 
     def forget(self, nodes):
+        """Every member has a cache of nodes that only it can verify, and the DC restores a node from its own."""
         for node in nodes:
-            self._add(f"Delete the old {node['name']} from Pacemaker", self.driver, "forget", name=node["name"], id=node["id"],
-                      is_replaced=node["name"] in names(self.change.hosts))
+            for member in self.running:
+                self._add(f"Delete the old {node['name']} from Pacemaker", member, "forget", name=node["name"], id=node["id"],
+                          is_replaced=node["name"] in names(self.change.hosts))
 
     def start(self, host):
         self.preparations[host["host"]] = self._node_list()
