@@ -333,13 +333,15 @@ void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct
 static int write_split_brain_setting(const void *unused, FILE *out)
 {
     const struct itimerval timeout = {.it_value.tv_usec = VOTES_MS * 1000L};
+    const char *setting;
     struct nodes nodes;
     struct votes votes;
 
     if (setitimer(ITIMER_REAL, &timeout, NULL) || nodes_read(&nodes) || votes_read(&nodes, &votes))
         return EXIT_FAILURE;
-    if (votes_split_brain_setting(&votes))
-        fputs(votes_split_brain_setting(&votes), out);
+    setting = votes_split_brain_setting(&votes);
+    if (setting)
+        fputs(setting, out);
     return EXIT_SUCCESS;
 }
 

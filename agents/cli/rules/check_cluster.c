@@ -23,6 +23,7 @@
 
 /* ---- Fencing ---- */
 
+/* Only root may ask Corosync. For other users, the nodes have done so in their self-checks. */
 static const char *split_brain_setting(const struct facts *facts)
 {
     if (facts->config.knows_votes)
@@ -35,7 +36,6 @@ static bool has_fencing(const struct facts *facts)
     return !facts->fencing_disabled;
 }
 
-/* Only root may ask Corosync. For other users, the nodes have done so in their self-checks. */
 static const char *find_risk(const struct facts *facts)
 {
     const struct facts_config *config = &facts->config;

@@ -18,8 +18,6 @@
 
 /* The evaluated state of all selected resources. The arrays are indexed like `gathered.facts`. */
 struct status {
-    bool
-        is_patient; /* An unconfirmed problem would raise an alert, so slow nodes are waited for. */
     struct gathered gathered;
     struct findings findings[GATHER_MAX];
     struct view views[GATHER_MAX];
@@ -67,10 +65,10 @@ static void evaluate(struct facts *facts, int64_t wait_ms, struct findings *find
     }
 }
 
-static void status_open(struct status *status, const char *resource, enum remedy_tool tool)
+/* `wait_ms` limits each wait for the nodes' self-checks. */
+static void status_open(struct status *status, const char *resource, enum remedy_tool tool,
+                        int64_t wait_ms)
 {
-    int64_t wait_ms = status->is_patient ? GATHER_SELFCHECKS_MS : SELFCHECKS_MS;
-
     gather_for_rules(resource, PACEMAKER_MS, &status->gathered);
     for (size_t i = 0; i < status->gathered.count; i++) {
         evaluate(status->gathered.facts[i], wait_ms, &status->findings[i]);
@@ -135,7 +133,7 @@ static int print_status(const struct cli_args *args, bool clears_screen)
 {
     cleanup_status struct status status = {0};
 
-    status_open(&status, args->resource, select_remedy_tool(&args->options));
+    status_open(&status, args->resource, select_remedy_tool(&args->options), SELFCHECKS_MS);
     if (clears_screen)
         fputs(isatty(STDOUT_FILENO) ? "\033[H\033[J" : "\n", stdout);
     if (strlist_lookup(&args->options, "json"))
@@ -166,7 +164,7 @@ bool cli_wait_writable(const char *resource, int64_t timeout_ms)
     do {
         cleanup_status struct status status = {0};
 
-        status_open(&status, resource, TOOL_PCS);
+        status_open(&status, resource, TOOL_PCS, SELFCHECKS_MS);
         if (!service_state_is_worse(status_state(&status), SERVICE_DEGRADED))
             return true;
     } while (deadline_sleep(deadline, SETTLE_POLL_MS));
@@ -180,7 +178,7 @@ int cli_print_state(const char *resource, int64_t settle_ms)
     for (;;) {
         cleanup_status struct status status = {0};
 
-        status_open(&status, resource, TOOL_PCS);
+        status_open(&status, resource, TOOL_PCS, SELFCHECKS_MS);
         if (status_state(&status) != SERVICE_OK && deadline_sleep(deadline, SETTLE_POLL_MS))
             continue;
         print_headline(stdout, &status.views[status.worst], "");
@@ -210,14 +208,15 @@ static int write_metrics(const char *path, const char *text)
 int cli_metrics(const struct cli_args *args)
 {
     const char *path = strlist_lookup(&args->options, "output");
-    cleanup_status struct status status = {.is_patient = true};
+    cleanup_status struct status status = {0};
     cleanup_free char *text = NULL;
     size_t size;
     FILE *out = open_memstream(&text, &size);
 
     if (!out)
         abort();
-    status_open(&status, NULL, select_remedy_tool(&args->options));
+    /* An unconfirmed problem would raise an alert, so slow nodes are waited for. */
+    status_open(&status, NULL, select_remedy_tool(&args->options), GATHER_SELFCHECKS_MS);
     print_metrics(out, status.views, status.gathered.count);
     if (fclose(out))
         abort();
