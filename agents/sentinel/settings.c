@@ -79,6 +79,25 @@ static int configure_clients(const struct credentials *credentials, struct redis
     return set_user(client, DEFAULT_USER_ACL_6_2, password, problem);
 }
 
+/*
+ * Has Sentinel write its file from scratch. It writes auth-pass without quotes, and keeps any line
+ * that it cannot parse as a comment, so a retired password could otherwise stay there.
+ */
+static int renew_file(const struct sentinel_server *server, struct redis_client *client,
+                      char **problem)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_strlist struct strlist command = {0};
+    int rc = file_remove(server->conf_path);
+
+    if (rc) {
+        *problem = xasprintf("cannot remove %s: %s", server->conf_path, strerror(-rc));
+        return rc;
+    }
+    strlist_append(&command, "SENTINEL", "FLUSHCONFIG", NULL);
+    return send_command(client, &command, problem);
+}
+
 int sentinel_configure(const struct sentinel_server *server, const struct sentinel_redis *redis,
                        struct redis_client *client, int other_sentinels, char **problem)
 {
@@ -106,6 +125,8 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
     rc = configure_clients(&redis->credentials, client, problem);
     if (!rc)
         rc = send_command(client, &settings, problem);
+    if (!rc && other_sentinels >= 0)
+        rc = renew_file(server, client, problem);
     if (!rc)
         (void)state_file_write(server->context->run_dir, APPLIED_FILE, state);
     return rc;

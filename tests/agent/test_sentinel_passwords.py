@@ -100,3 +100,15 @@ def test_named_acl_user_for_clients(sentinel, directory):
     assert "NOAUTH" in ping_error(sentinel.port)
     assert send_command(sentinel.port, "PING", user="watcher", password="pw") == "PONG"
     sentinel.agent.must("monitor")
+
+
+@pytest.mark.parametrize("old", ["retired", 'retired "quote', "retired 'quote", 'retired "a"b'])
+def test_a_retired_password_does_not_stay_in_the_file(sentinel, redis_port, redis_id, directory, old):
+    simulate_redis(redis_id, redis_port())
+    auth = sentinel.agent.params["auth_file"] = auth_file(directory, f"password {old}\n")
+    sentinel.agent.must("start")
+    sentinel.agent.must("monitor", interval=5000)
+    assert "retired" in sentinel.file.read_text()
+    auth.write_text("password current\n")
+    sentinel.agent.must("monitor", interval=5000)
+    assert "retired" not in sentinel.file.read_text() and "current" in sentinel.file.read_text()

@@ -94,8 +94,6 @@ def deploy(pytestconfig, package, tmp_path):
         yield create
 
 
-@pytest.mark.xfail(strict=True, raises=AssertionError,
-                   reason="O10: Sentinel keeps a retired password with an unbalanced quote as a comment in its file")
 def test_an_interrupted_change_is_completed_although_servers_restart(deploy):
     rotation = deploy(redis_ha_profile="fast")
     playbook = rotation.playbook
