@@ -59,15 +59,16 @@ bool strlist_contains(const struct strlist *list, const char *string)
 
 char *strlist_join(const char *const *items, const char *separator, const char *last_separator)
 {
-    char *text;
+    size_t size = strlen(last_separator) + 1;
+    char *text, *end;
 
-    if (!items || !items[0])
-        return xstrdup("");
-    text = xstrdup(items[0]);
-    for (size_t i = 1; items[i]; i++) {
-        cleanup_free char *prefix = text;
-
-        text = xasprintf("%s%s%s", prefix, items[i + 1] ? separator : last_separator, items[i]);
+    for (size_t i = 0; items && items[i]; i++)
+        size += strlen(items[i]) + strlen(separator);
+    end = text = xcalloc(1, size);
+    for (size_t i = 0; items && items[i]; i++) {
+        if (i > 0)
+            end = stpcpy(end, items[i + 1] ? separator : last_separator);
+        end = stpcpy(end, items[i]);
     }
     return text;
 }
