@@ -12,6 +12,7 @@
 #include "cli/support/startable.h"
 #include "common/helper.h"
 #include "common/process.h"
+#include "common/redis/inspect.h"
 #include "common/redis/last_save.h"
 #include "common/redis/probe.h"
 #include "common/redis/server.h"
@@ -360,6 +361,30 @@ static void report_drift(const struct redis_server *server, struct redis_client 
     print_fact("config-modified", "%d", may_config_be_modified(server));
 }
 
+/*
+ * Reports the users that were created at run time and would not survive a restart. A user that the
+ * files had when the server started was removed from them on purpose, and is left out.
+ */
+static void report_unsaved_users(const struct redis_server *server)
+{
+    const struct strlist *saved = redis_conf_users(server->conf);
+    cleanup_unprivileged struct unprivileged inspector = {.program = INSPECT_PROGRAM};
+    cleanup_free char *at_start = state_file_read(server->context->run_dir, REDIS_USERS_FILE);
+    cleanup_strlist struct strlist known = {0};
+    char *names;
+    int rc;
+
+    for (char *rest = at_start, *name; (name = strsep(&rest, "\n"));)
+        strlist_append(&known, name, NULL);
+    for (size_t i = 0; i < saved->count; i++)
+        strlist_append(&known, saved->item[i], NULL);
+    rc = inspect_find_users(&inspector, &server->endpoint, &known, RESPONSE_MS, &names);
+    if (!rc)
+        print_owned("unsaved-users", names);
+    else if (rc != -ENODATA)
+        print_fact("users-failed", "redis-inspect has failed: %s", strerror(-rc));
+}
+
 static void report_running_server(const struct redis_server *server, bool is_background)
 {
     cleanup_redis_client struct redis_client *client = NULL;
@@ -382,8 +407,12 @@ static void report_running_server(const struct redis_server *server, bool is_bac
     report_running_settings(client, deadline_in(RESPONSE_MS));
     report_drift(server, client, &info);
     print_owned("right", redis_missing_permission(server, deadline_in(RESPONSE_MS)));
-    /* Listing thousands of clients delays them all, and can only lead to a warning. */
-    if (!is_background && server->params->synchronous && info.role != REDIS_ROLE_REPLICA)
+    /* Listing thousands of users or clients delays all clients, and can only lead to a warning. */
+    if (is_background)
+        return;
+    if (server->conf)
+        report_unsaved_users(server);
+    if (server->params->synchronous && info.role != REDIS_ROLE_REPLICA)
         report_direct_clients(server, client, deadline_in(RESPONSE_MS));
 }
 

@@ -8,6 +8,7 @@
 #include "common/redis/login.h"
 #include "inspect/sync.h"
 #include "lib/redis/async.h"
+#include <string.h>
 
 struct address {
     char host[256];
@@ -84,6 +85,28 @@ static void copy(const struct strlist *request, const struct login *login, struc
     struct redis_endpoint target = login_endpoint(login, to.host, to.port, false);
 
     sync_serve(request, &source, &target, reply);
+}
+
+/* ---- Finding users ---- */
+
+static void find_users(const struct strlist *request, const struct login *login,
+                       struct strlist *reply)
+{
+    cleanup_running_config struct running_config config = {0};
+    cleanup_strlist struct strlist known = {0};
+    cleanup_free char *names = NULL;
+    int rc = read_server(login, strlist_lookup(request, INSPECT_SERVER),
+                         strlist_lookup(request, LOGIN_OWNER), deadline_in(timeout_of(request)),
+                         &config);
+
+    if (rc || (config.unknown & REPORT_UNKNOWN_USERS))
+        return;
+    for (size_t i = 0; i < request->count; i++) {
+        if (str_starts(request->item[i], INSPECT_KNOWN_USER "="))
+            strlist_append(&known, request->item[i] + strlen(INSPECT_KNOWN_USER "="), NULL);
+    }
+    names = running_config_other_users(&config, &known, INSPECT_USERS_MAX);
+    strlist_add(reply, xasprintf(INSPECT_USERS "=%s", names));
 }
 
 /* ---- Probing ---- */
@@ -163,6 +186,8 @@ static void handle(const struct strlist *request, struct strlist *reply)
         compare(request, &login, reply);
     else if (str_eq(task, INSPECT_TASK_SYNC))
         copy(request, &login, reply);
+    else if (str_eq(task, INSPECT_TASK_USERS))
+        find_users(request, &login, reply);
     else if (str_eq(task, INSPECT_TASK_PROBE))
         probe_all(request, &login, reply);
 }

@@ -40,6 +40,7 @@ struct redis_conf {
     size_t count;
     struct strlist monitored; /* The names of all `sentinel monitor` lines. */
     struct strlist modules;   /* The paths of all `loadmodule` lines. */
+    struct strlist users;     /* The names of all `user` lines but that of `default`. */
     char *directory; /* The server's working directory, which is the base of relative paths. */
 };
 
@@ -92,6 +93,7 @@ void redis_conf_free(struct redis_conf **conf)
     tdestroy((*conf)->settings, setting_free);
     strlist_clear(&(*conf)->monitored);
     strlist_clear(&(*conf)->modules);
+    strlist_clear(&(*conf)->users);
     free((*conf)->directory);
     free(steal_pointer(conf));
 }
@@ -119,6 +121,13 @@ const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf)
 const struct strlist *redis_conf_modules(const struct redis_conf *conf)
 {
     return &conf->modules;
+}
+
+const struct strlist *redis_conf_users(const struct redis_conf *conf)
+{
+    static const struct strlist none;
+
+    return conf ? &conf->users : &none;
 }
 
 const char *redis_conf_value(const struct redis_conf *conf, const char *key)
@@ -238,8 +247,8 @@ static int reader_fail_file(struct reader *reader, int rc, const char *path,
 }
 
 /*
- * Stores a setting and takes ownership of `tokens`. Only the `default` user is kept, because an
- * aclfile may define many. Sentinel's keys consist of two tokens.
+ * Stores a setting and takes ownership of `tokens`. Only the `default` user's rules are kept,
+ * because an aclfile may define many users. Sentinel's keys consist of two tokens.
  */
 static int reader_add(struct reader *reader, const struct source *source, sds *tokens, int count)
 {
@@ -247,6 +256,8 @@ static int reader_add(struct reader *reader, const struct source *source, sds *t
     struct setting *setting, **slot;
 
     if (!count || is_non_default_user(tokens, count)) {
+        if (count)
+            strlist_add(&conf->users, xstrdup(tokens[1]));
         free_tokens(tokens, count);
         return 0;
     }

@@ -77,6 +77,9 @@ const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf);
 /* Returns the paths of all `loadmodule` lines as they are written. `conf` owns them. */
 const struct strlist *redis_conf_modules(const struct redis_conf *conf);
 
+/* Returns the names of the ACL users other than `default`. `conf` owns them and may be NULL. */
+const struct strlist *redis_conf_users(const struct redis_conf *conf);
+
 /* Whether the last `bind` line makes the server listen on a given local address. */
 enum redis_bind {
     /* It matches the address or a wildcard for its family, or there is no `bind`. */

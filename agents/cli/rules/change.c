@@ -5,6 +5,8 @@
  */
 #include "cli/rules/change.h"
 
+#include <string.h>
+
 static bool includes(const char *selection, const char *node)
 {
     return selection && (str_eq(selection, CHANGE_ANY_NODE) || str_eq(selection, node));
@@ -16,6 +18,31 @@ static bool cannot_reach(const struct facts_node *node, const char *peer)
     const char *result = peer ? facts_selfcheck(node, text_format("way.%s", peer)) : NULL;
 
     return result && (str_starts(result, "silent ") || str_starts(result, "closed "));
+}
+
+/* Returns true if a server that the change leaves running has this unsaved user too. */
+static bool survives(const struct change *change, const struct facts *facts, const char *user)
+{
+    for_each_node (node, facts) {
+        const char *users = facts_selfcheck(node, "unsaved-users");
+
+        if (users && !includes(change->restarted, node->name) &&
+            strstr(text_format(" %s ", users), text_format(" %s ", user)))
+            return true;
+    }
+    return false;
+}
+
+static bool deletes_a_user(const struct change *change, const struct facts *facts,
+                           const struct facts_node *node)
+{
+    cleanup_free char *users = xstrdup(facts_selfcheck(node, "unsaved-users"));
+
+    for (char *rest = users, *user; (user = strsep(&rest, " "));) {
+        if (!survives(change, facts, user))
+            return true;
+    }
+    return false;
 }
 
 static bool would_worsen(const struct change *change, const struct facts *facts,
@@ -40,6 +67,8 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
     case FINDING_CERTIFICATE_REJECTED:
     case FINDING_CONFIG_NOT_SAVED:
         return is_restarted;
+    case FINDING_USERS_NOT_SAVED:
+        return is_restarted && deletes_a_user(change, facts, node);
     case FINDING_PEER_AUTH_FAILED:
         /* The link outlives the password that it was opened with, but not a restart. */
         return is_restarted && facts_is_replicating(node) && peer == facts_primary(facts);
@@ -66,7 +95,7 @@ enum change_effect change_effect_on(const struct change *change, const struct fa
         return CHANGE_WORSENS;
     if (is_difference(finding) && change->copies_settings)
         return CHANGE_IGNORES;
-    /* It is not known whether the difference is in the files, which is why this is not refused. */
+    /* A new redis.conf causes differences too, so only the loss of a whole user is refused. */
     if (is_difference(finding) && change->restarted)
         return CHANGE_REVERTS;
     /* The lock belongs to the verb itself, or is reported when the verb tries to take it. */

@@ -56,6 +56,7 @@ static void check_reply(const struct facts *facts, const struct facts_node *node
     else if (!facts_selfcheck(node, "end"))
         findings_add(findings, FINDING_NODE_CHECK_INCOMPLETE, node->name);
     add_if_failed(findings, node, "corosync-failed", "Corosync's settings");
+    add_if_failed(findings, node, "users-failed", "its ACL users");
     if (!facts->fencing_disabled)
         add_if_failed(findings, node, "fence-failed", "its fence devices");
 }
@@ -86,6 +87,12 @@ static void check_start(const struct facts *facts, const struct facts_node *node
     else
         return;
     finding_set(finding, "has_command", finding_flag(true));
+}
+
+static void check_saved_users(const struct facts *facts, const struct facts_node *node,
+                              struct findings *findings)
+{
+    add_reported(findings, FINDING_USERS_NOT_SAVED, node, "unsaved-users");
 }
 
 static void check_shared_files(const struct facts *facts, const struct facts_node *node,
@@ -362,6 +369,7 @@ const struct node_check node_checks[] = {
     {"the node was checked", check_reply, NULL},
     {"Pacemaker has no failure on record", check_past_failure, NULL},
     {"Redis would start again", check_start, "start"},
+    {"every ACL user would survive a restart", check_saved_users, "unsaved-users"},
     {"no other Redis uses the same log or pid file", check_shared_files, "shared"},
     {"Redis could replicate from every other node", check_peers, "port"},
     {"the gates of the other nodes are reachable", check_gate_ports, "gate-unreachable"},

@@ -9,7 +9,8 @@
 #include <errno.h>
 #include <string.h>
 
-#define MORE_SIZE sizeof("; and 4294967295 more")
+#define USER_NAME_MAX 100 /* Longer names are cut in a list. */
+#define MORE_SIZE     sizeof("; and 4294967295 more")
 
 /* ---- Reading ---- */
 
@@ -138,6 +139,31 @@ const char *running_config_user(const struct running_config *config, const char 
         return NULL;
     found = bsearch(prefix, users->item, users->count, sizeof(*users->item), compare_prefix);
     return found ? *found + strlen(prefix) : NULL;
+}
+
+char *running_config_other_users(const struct running_config *config, struct strlist *known,
+                                 size_t max)
+{
+    cleanup_strlist struct strlist names = {0};
+    size_t more = 0;
+
+    strlist_append(known, "default", NULL);
+    qsort(known->item, known->count, sizeof(*known->item), compare_strings);
+    for (size_t i = 0; i < config->users.count; i++) {
+        const char *user = config->users.item[i], *rules = strchr(user, ' ');
+        cleanup_free char *name = xasprintf("%.*s", (int)(rules - user), user);
+
+        if (str_starts(rules, " off") ||
+            bsearch(&name, known->item, known->count, sizeof(*known->item), compare_strings))
+            continue;
+        if (names.count < max)
+            strlist_add(&names, xasprintf("%.*s", USER_NAME_MAX, name));
+        else
+            more++;
+    }
+    if (more)
+        strlist_add(&names, xasprintf("+%zu", more));
+    return strlist_join((const char *const *)names.item, " ", " ");
 }
 
 /* ---- Comparing ---- */

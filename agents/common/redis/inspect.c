@@ -132,6 +132,27 @@ int inspect_compare(struct unprivileged *inspector, const struct strlist *reques
     return inspect_read_comparison(&reply, result) ? 0 : reject_reply(inspector);
 }
 
+/* ---- Finding users ---- */
+
+int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoint *server,
+                       const struct strlist *known, int64_t timeout_ms, char **names)
+{
+    cleanup_secrets struct strlist request = {0};
+    cleanup_strlist struct strlist reply = {0};
+    int rc;
+
+    begin_request(INSPECT_TASK_USERS, timeout_ms, &request);
+    strlist_add(&request, xasprintf(INSPECT_SERVER "=%s %d", server->host, server->port));
+    login_export(server, &request);
+    for (size_t i = 0; i < known->count; i++)
+        strlist_add(&request, xasprintf(INSPECT_KNOWN_USER "=%s", known->item[i]));
+    rc = call(inspector, &request, &reply);
+    if (rc)
+        return rc;
+    *names = xstrdup(strlist_lookup(&reply, INSPECT_USERS));
+    return *names ? 0 : -ENODATA;
+}
+
 /* ---- Probing ---- */
 
 void inspect_request_probes(const struct inspect_target *targets, size_t count,

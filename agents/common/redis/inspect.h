@@ -71,6 +71,23 @@ bool inspect_read_comparison(const struct strlist *reply, struct inspect_compari
 void inspect_request_sync(const struct redis_endpoint *target, const char *source_host,
                           int source_port, const char *step, struct strlist *request);
 
+/* ---- Finding users that were created at run time ---- */
+
+#define INSPECT_TASK_USERS "users"
+#define INSPECT_SERVER     "server"
+#define INSPECT_KNOWN_USER "known-user"
+#define INSPECT_USERS      "users"
+#define INSPECT_USERS_MAX  20
+
+/*
+ * Finds the enabled ACL users of the local server, other than `default` and those in `known`. Sets
+ * *names to the first INSPECT_USERS_MAX of them in sorted order, separated by spaces, and followed
+ * by "+N" if there are N more. The caller frees it. Returns 0, -ENODATA if the server does not list
+ * its users, or an error of unprivileged_call().
+ */
+int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoint *server,
+                       const struct strlist *known, int64_t timeout_ms, char **names);
+
 /* ---- Probing client endpoints ---- */
 
 #define INSPECT_TASK_PROBE "probe"

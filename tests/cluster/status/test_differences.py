@@ -100,6 +100,39 @@ def test_a_user_that_died_with_the_primary_is_reported_until_it_exists_again(tut
         tutorial.redis(name, "ACL", "DELUSER", "app")
 
 
+def test_a_restart_does_not_delete_the_last_copy_of_a_user(tutorial):
+    def assert_refused(command):
+        before = tutorial.server_processes()
+        refusal = tutorial.shell("n2", command, check=False)
+        assert refusal.returncode == 1 and "app [users-not-saved]" in refusal.stderr
+        assert tutorial.server_processes() == before
+
+    tutorial.redis("n3", "ACL", "SETUSER", "app", "on", f">{SECRET}", "~*", "+@all")
+    assert_refused("redis-ha restart n3")
+    tutorial.shell("n1", "redis-ha sync --from n3")
+    assert tutorial.status()["state"] == "ok"
+    assert_refused("redis-ha restart")
+
+    tutorial.shell("n1", "redis-ha restart n3")
+    tutorial.shell("n1", "redis-ha sync")
+    assert "app" in tutorial.redis("n3", "ACL", "USERS").split()
+    tutorial.shell("n1", "redis-ha restart --force")
+    assert "users-not-saved" not in finding_ids(tutorial, "n1", "check")
+
+
+def test_a_restart_applies_the_users_of_redis_conf(tutorial):
+    """Whoever has removed a user from the file wants it to be deleted."""
+    for name in tutorial.names:
+        tutorial.redis(name, "ACL", "SETUSER", "app", "on", f">{SECRET}")
+        tutorial.shell(name, f"echo 'user app on >{SECRET}' >>/etc/redis/redis.conf")
+    tutorial.shell("n1", "redis-ha restart")
+    for name in tutorial.names:
+        assert "app" in tutorial.redis(name, "ACL", "USERS").split()
+        tutorial.shell(name, "sed -i '/^user app /d' /etc/redis/redis.conf")
+    tutorial.shell("n1", "redis-ha restart")
+    assert {tutorial.redis(name, "ACL", "USERS") for name in tutorial.names} == {"default"}
+
+
 def test_a_lower_maxmemory_bars_a_switchover(tutorial):
     """A replica with a lower maxmemory is avoided, and is a target only with --force."""
     tutorial.redis("n2", "CONFIG", "SET", "maxmemory", "500mb")
