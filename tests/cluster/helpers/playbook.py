@@ -98,18 +98,23 @@ class Playbook:
         self.output = (self.directory / "log").read_text()
         return result
 
+    def _errors(self):
+        """Returns the output from the first failure on. Ansible prints "failed" for an item of a loop."""
+        first = re.search(r"^(fatal|failed): ", self.output, re.M)
+        return self.output[first.end():] if first else ""
+
     def interrupt(self, task, occurrence=1, **variables):
         """Runs the playbook, and kills it just before the task with this name starts or is skipped."""
         plugins = self.directory / "interrupter"
         plugins.mkdir(exist_ok=True)
         (plugins / "interrupter.py").write_text(INTERRUPTER.format(task=task, occurrence=occurrence))
         result = self._execute("Run the playbook", "", variables, ANSIBLE_CALLBACK_PLUGINS=str(plugins))
-        assert result.returncode == -signal.SIGKILL, self.output.partition("\nfatal: ")[2][:3000] or self.output[-3000:]
+        assert result.returncode == -signal.SIGKILL, self._errors()[:3000] or self.output[-3000:]
 
     def run(self, heading="Run the playbook", options="", failure=None, **variables):
         """Runs a command of the guide, and returns the number of changes."""
         result = self._execute(heading, options, variables)
-        _, _, errors = self.output.partition("\nfatal: ")
+        errors = self._errors()
         assert (result.returncode != 0) == bool(failure), errors[:3000] or self.output[-3000:]
         assert not failure or failure in errors
         assert self.output.count(SECRET) == 0
