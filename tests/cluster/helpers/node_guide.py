@@ -21,15 +21,16 @@ def prepare_node(member, machine):
 def exchange_nodes(members, old=None, new=None):
     """Removes the stopped node named `old`, and adds `new`, which is a name and a prepared machine."""
     first, *others = members
-    conf = first.read(CONF)
+    before = first.read(CONF)
+    conf = re.sub(rf" *node \{{[^}}]*name: {old}\n[^}}]*\}}\n", "", before)
     if new:
         name, machine = new
         (entry,) = sample_output(GUIDE, "Change the node list")
-        next_id = max(map(int, re.findall(r"nodeid: (\d+)", conf))) + 1
+        next_id = max(map(int, re.findall(r"nodeid: (\d+)", before))) + 1
         entry = entry.replace(NEW_ADDRESS, machine.address).replace("n4", name).replace("nodeid: 4", f"nodeid: {next_id}")
         conf = conf.replace("nodelist {\n", "nodelist {\n" + entry)
         others.append(machine)
-    first.write(CONF, re.sub(rf" *node \{{[^}}]*name: {old}\n[^}}]*\}}\n", "", conf))
+    first.write(CONF, conf)
     copy, reload, forget, delete_device, start = commands(GUIDE, "Change the node list")
     run_with_fake_ssh(first.lab, first.name, re.sub(r" in [^;]*;", f" in {' '.join(each.name for each in others)};", copy))
     first.run(reload)
