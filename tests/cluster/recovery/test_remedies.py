@@ -639,18 +639,13 @@ def test_the_interim_primary_waits_for_a_node_in_standby(interim):
 
 
 def test_the_interim_primary_waits_for_a_replica_with_a_wrong_setting(interim):
-    """n1 is permanently lost and is removed. n2 then replicates once it has been restarted."""
+    """n1 is permanently lost. n2 replicates once it has been restarted."""
     lab = interim.lab
-    for node in lab.nodes:
-        node.run("echo PCSD_WORKER_COUNT=2 >>/etc/default/pcsd; echo hacluster:secret | chpasswd; systemctl start pcsd")
-    lab.wait(lambda: lab.node("n3").run("pcs host auth -u hacluster -p secret n1 n2 n3", check=False).returncode == 0,
-             90, "pcs is authenticated")
     assert interim.query("n2", "CONFIG", "SET", "masterauth", "wrong") == "OK"
     write_without_n2(interim)
     lab.node("n1").power_off()
     lab.clear()
-    run_as_printed(lab, remedy(await_interim_primary(interim, "n1 is permanently lost"), ALTERNATIVE), "n3")
-    check, restart = remedy(await_interim_primary(interim, "redis-ha restart n2"), ACTION)
+    check, restart = remedy(await_interim_primary(interim, "redis-ha restart n2"), ACTION, "replica-link-down")
     assert "n2" in lab.node("n3").run(check, check=False).stdout
     run_as_printed(lab, [restart], "n3")
     assert_last_write_is_served(interim)
