@@ -16,10 +16,13 @@
         mode: "0644"
       loop: [timer, service]
 
+    # NeedDaemonReload misses the first drop-in of a unit that is already loaded.
     - name: Start the backup timer
       ansible.builtin.shell: |
         set -e
-        if systemctl show --property=NeedDaemonReload redis-ha-backup.timer redis-ha-backup.service | grep -q =yes; then
+        units=$(systemctl show --property=NeedDaemonReload,DropInPaths redis-ha-backup.timer redis-ha-backup.service)
+        has() { echo "$units" | grep -qF "$1"; }
+        if has NeedDaemonReload=yes || ! has {{ redis_ha_backup_files.timer }} || ! has {{ redis_ha_backup_files.service }}; then
             echo reload
             {{ '' if ansible_check_mode else 'systemctl daemon-reload' }}
         fi
