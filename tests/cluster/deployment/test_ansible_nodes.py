@@ -125,6 +125,25 @@ def test_a_node_is_replaced_under_its_name(machines, has_same_address):
     del machines.variables["redis_ha_replaced_nodes"]
 
 
+def test_a_running_primary_stays_fenceable_while_it_is_replaced_under_its_name(machines):
+    def devices():
+        return machines.member().output("pcs stonith config")
+
+    name, before = machines.primary(), devices()
+    machines.write_inventory()
+    mistyped = {**machines.variables["redis_ha_fence_devices"], f"fence-{name}": f"fence_mistyped pcmk_host_list={name}"}
+    machines.playbook.run(failure="fence_mistyped", redis_ha_fence_devices=mistyped)
+    assert devices() == before
+    with machines.writers():
+        machines.hosts[name] = machines.spare()
+        machines.variables["redis_ha_replaced_nodes"] = [name]
+        machines.write_inventory()
+        machines.playbook.interrupt(f"Move the primary away from {name}")
+        assert (machines.primary(), devices()) == (name, before)
+        machines.apply()
+    del machines.variables["redis_ha_replaced_nodes"]
+
+
 def test_an_interrupted_replacement_is_completed_by_the_next_run(machines):
     """Each run gets further than the last. The reboot makes a node load a list that the other has not yet received."""
     with machines.writers() as observer:

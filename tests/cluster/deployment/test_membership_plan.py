@@ -18,10 +18,11 @@ def entry(number):
     return {"name": f"n{number}", "id": number, "address": f"192.0.2.{number}"}
 
 
-def plan(listed, inventory, dead=(), addresses=None, replaced=(), **view):
+def plan(listed, inventory, dead=(), addresses=None, replaced=(), wanted_voters=None, **view):
     """Nodes are given by their numbers. Those that the inventory lacks are named for removal."""
     view = {"nodes": list(map(entry, listed)), "alive": [each for each in listed if each not in dead], "stale": [],
-            "unfenced": [], "voters": [], "has_quorum": True, "two_node": len(listed) == 2, "has_fencing": True,
+            "unfenced": [], "voters": [], "servers": [f"n{each}" for each in listed if f"n{each}" not in view.get("voters", [])],
+            "has_quorum": True, "two_node": len(listed) == 2, "has_fencing": True,
             "skips_fencing": False, "fence_targets": [None], "is_synchronous": False, "sentinel_quorum": 0, "files": [],
             "obstacle": "", "obstacle_to_adding": "", "last_id": 0, "ids_in_file": sorted(listed), **view}
     hosts, views = [], []
@@ -31,7 +32,8 @@ def plan(listed, inventory, dead=(), addresses=None, replaced=(), **view):
                       "cluster": "running" if is_member else "none", "resource": "redis" * is_member})
         views.append({**view, "id": number} if is_member else {"id": 0, "last_id": 0, "ids_in_file": []})
     return make_plan(hosts, views, removed=[f"n{each}" for each in listed if each not in inventory],
-                     replaced=[f"n{each}" for each in replaced], voters=[], devices={}, routes={})
+                     replaced=[f"n{each}" for each in replaced], voters=view["voters"] if wanted_voters is None else wanted_voters,
+                     devices={}, routes={})
 
 
 def node_lists(result):
@@ -84,6 +86,13 @@ def test_a_running_node_is_stopped_before_another_machine_gets_its_name():
     assert node_lists(result) == [[entry(1), entry(2), {"name": "n3", "id": 4, "address": "192.0.2.9"}]]
 
 
+def test_the_device_of_a_name_changes_between_the_stop_of_one_machine_and_the_start_of_the_next():
+    actions = plan([1, 2, 3], [1, 2, 3], addresses={2: 8, 3: 9}, replaced=[2, 3])["actions"]
+    steps = [(each["action"], each["arguments"].get("retiring")) for each in actions if each["action"] in ("fence", "retire", "start")]
+    assert steps == [("fence", ["n2", "n3"]), ("retire", None), ("fence", ["n3"]), ("start", None),
+                     ("retire", None), ("fence", []), ("start", None)]
+
+
 @pytest.mark.parametrize("refusal, inventory, arguments", [
     ("Two nodes would remain", [1, 2], {"skips_fencing": True}),
     ("Two nodes would remain", [1, 2], {"has_fencing": False}),
@@ -93,6 +102,10 @@ def test_a_running_node_is_stopped_before_another_machine_gets_its_name():
     ("n3 may still be running", [1, 2, 4], {"dead": [3], "unfenced": [3]}),
     ("No fence device covers n4", [1, 2, 3, 4], {"fence_targets": ["n1", "n2", "n3"]}),
     ("Another node uses the address of n4", [1, 2, 4], {"addresses": {4: 3}}),
+    ("No host of the inventory belongs to a cluster with Redis", [4, 5, 6], {}),
+    ("No host of the inventory belongs to a cluster with Redis", [1, 2, 3], {"replaced": [1, 2, 3]}),
+    ("Redis runs on n2", [1, 2, 3], {"wanted_voters": ["n2"]}),
+    ("keeps Redis off n2", [1, 2, 3], {"voters": ["n2"], "wanted_voters": []}),
     ("partitioned from the others: n3", [1, 2, 3, 4], {"dead": [3]}),
 ])
 def test_refusals(refusal, inventory, arguments):
@@ -100,14 +113,14 @@ def test_refusals(refusal, inventory, arguments):
     assert refusal in result["refusal"] and result["actions"] == []
 
 
-def fence_commands(nodes, existing, devices, removed=(), new=()):
+def fence_commands(nodes, existing, devices, removed=(), new=(), retiring=()):
     primitives = "".join(
         f"<primitive id='{id}' class='stonith' type='agent'><instance_attributes>"
         + "".join(f"<nvpair name='{name}' value='{value}'/>" for name, value in settings.items())
         + "</instance_attributes></primitive>" for id, settings in existing.items())
     entries = "".join(f"<node uname='{name}'/>" for name in nodes.split())
     return list(members["fence_commands"](ElementTree.fromstring(f"<cib><nodes>{entries}</nodes>{primitives}</cib>"),
-                                          devices, removed, new))
+                                          devices, removed, new, retiring))
 
 
 def test_a_shared_device_covers_a_node_until_it_has_left():
@@ -127,6 +140,25 @@ def test_the_device_of_a_removed_or_replaced_machine_is_deleted():
     assert fence_commands("n3", existing, {}, removed=["n3"]) == []
     assert fence_commands("n1", existing, {"old": "agent pcmk_host_list=n3"}, removed=["n3"]) == [["delete", "old"]]
     assert fence_commands("n3", existing, {"new": "agent pcmk_host_list=n3"}, new=["n3"])[1:] == [["delete", "old"]]
+
+
+@pytest.mark.parametrize("existing, devices", [
+    ({"a": {"ip": "old", "pcmk_host_list": "n3"}}, {"a": "agent ip=new pcmk_host_list=n3"}),
+    ({"a": {"ip": "old", "pcmk_host_list": "n3"}}, {"b": "agent ip=new pcmk_host_list=n3"}),
+    ({"a": {"pcmk_host_map": "n1:1;n3:old"}}, {"a": "agent pcmk_host_map=n1:1;n3:new"}),
+])
+def test_a_running_machine_keeps_its_device_until_its_namesake_takes_over(existing, devices):
+    assert fence_commands("n1 n3", existing, devices, new=["n3"], retiring=["n3"]) == []
+    assert "new" in str(fence_commands("n1 n3", existing, devices, new=["n3"]))
+
+
+@pytest.mark.parametrize("devices, removed", [
+    ({"a": "agent ip=new pcmk_host_list=n4"}, ["n3"]),
+    ({"b": "agent pcmk_host_map=n1:1;n3:new"}, []),
+])
+def test_no_device_is_pointed_at_another_machine_than_the_running_one(devices, removed):
+    with pytest.raises(members["Failure"], match="n3 is still running"):
+        fence_commands("n1 n3", {"a": {"ip": "old", "pcmk_host_list": "n3"}}, devices, removed, retiring=["n3"])
 
 
 @pytest.mark.parametrize("before, after", [

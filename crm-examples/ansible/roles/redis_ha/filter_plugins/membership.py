@@ -83,6 +83,11 @@ class Change:
         refuse_if((set(names(self.leaving)) & in_inventory) - set(self.wanted["replaced"]),
                   "The inventory has a new machine under the name of an existing node: {}. To replace the node, "
                   "list it in redis_ha_replaced_nodes.")
+        voters, members = set(self.wanted["voters"]), set(names(self.members))
+        refuse_if(members & voters & set(self.view["servers"]),
+                  "Redis runs on {}, contrary to redis_ha_voters. The role does not turn a server into a voter.")
+        refuse_if(members & set(self.view["voters"]) - voters,
+                  "A constraint keeps Redis off {}. Delete it, or list the node in redis_ha_voters.")
         in_use = [node["address"] for node in self.listed if node not in self.leaving or self.is_alive(node)]
         in_use += [address for address, count in Counter(host["address"] for host in self.new).items() if count > 1]
         refuse_if([host["name"] for host in self.new if host["address"] in in_use],
@@ -174,6 +179,11 @@ class Plan:
                 self._add(f"Delete the old {node['name']} from Pacemaker", member, "forget", name=node["name"], id=node["id"],
                           is_replaced=node["name"] in names(self.change.hosts))
 
+    def configure_fencing(self):
+        change = self.change
+        self._add("Configure the fence devices of the new nodes", self.driver, "fence", devices=change.wanted["devices"],
+                  removed=change.wanted["removed"], names=names(change.new + change.pending), retiring=names(self.retiring))
+
     def start(self, host):
         self.preparations[host["host"]] = self._node_list()
         self._add(f"Start {host['name']}", host, "start")
@@ -208,8 +218,7 @@ class Plan:
     def build(self):
         change = self.change
         if change.new or change.pending:
-            self._add("Configure the fence devices of the new nodes", self.driver, "fence", devices=change.wanted["devices"],
-                      removed=change.wanted["removed"], names=names(change.new + change.pending))
+            self.configure_fencing()
         if change.is_list_inconsistent():
             self.publish_list()
         self.forget(change.stale)
@@ -220,6 +229,7 @@ class Plan:
             namesakes = [node for node in self.retiring if node["name"] == host["name"]]
             for node in namesakes:
                 self.retire(node)
+                self.configure_fencing()
             self.exchange(namesakes, host)
         for node in list(self.retiring):
             self.retire(node)
@@ -254,6 +264,9 @@ def make_plan(hosts, wanted):
     refuse_if([name for name, count in Counter(names(hosts)).items() if count > 1], "Several hosts have the node name {}.")
     refuse_if(set(wanted["removed"]) & set(wanted["replaced"]), "{} cannot be both removed and replaced.")
     if not any(host["resource"] for host in hosts):
+        refuse_if({*wanted["removed"], *wanted["replaced"]},
+                  "No host of the inventory belongs to a cluster with Redis, so {} cannot be removed or replaced. Keep "
+                  "one member until the new nodes have the data. For a new cluster, delete these names.")
         check_cluster_without_redis(hosts)
         return {}
     change = Change(hosts, wanted)

@@ -215,47 +215,67 @@ def existing_devices(cib):
 
 
 def keep_covering(settings, old, nodes):
-    """Returns the settings, with the entries that the old ones had for these nodes."""
+    """Returns the settings, with the entries that the old ones had for these nodes instead of their own."""
     result = dict(settings)
     for name, separator in (("pcmk_host_list", " "), ("pcmk_host_map", ";")):
-        kept = [entry for node, entry in host_entries(old, name).items() if node in nodes - targets(settings)]
-        if kept and name in settings:
-            result[name] = separator.join([settings[name], *kept])
+        wanted = host_entries(settings, name)
+        entries = {node: entry for node, entry in wanted.items() if node not in nodes}
+        entries.update({node: entry for node, entry in host_entries(old, name).items() if node in nodes})
+        if name in settings and entries != wanted:
+            result[name] = separator.join(entries.values())
     return result
 
 
-def fence_commands(cib, devices, removed, new):
-    """Yields the arguments for `pcs stonith`. A device covers a removed node for as long as that is a member."""
+def fence_commands(cib, devices, removed, new, retiring):
+    """Yields the arguments for `pcs stonith`. A device covers a removed node for as long as that is a member.
+
+    `retiring` are the running nodes that will be stopped. A device must reach their machines until then, because it
+    would otherwise report that they are off. The inventory describes another machine for those that are not removed.
+    """
     existing, wanted = existing_devices(cib), {id: parse_device(text) for id, text in devices.items()}
     leaving = set(removed) & {node.get("uname") for node in cib.iterfind(".//nodes/node")}
-    gone = set(removed) - leaving
+    gone, namesakes = set(removed) - leaving, set(retiring) - set(removed)
     wanted = {id: device for id, device in wanted.items() if not targets(device[1]) <= gone}
     for id, (agent, settings) in wanted.items():
         old_agent, old = existing.get(id, (None, {}))
+        if targets(settings) <= namesakes:
+            continue
+        is_reused = not targets(old) & targets(settings)
+        if misled := (is_reused and targets(old) & set(retiring)) or (old_agent != agent and targets(settings) & namesakes):
+            raise Failure(f"{min(misled)} is still running, and the fence device {id} would reach another machine in its "
+                          "place. Give the new machine a device of its own, with a new ID.")
         if old_agent != agent:
             yield from [["delete", id]] if old_agent else []
             yield ["create", id, *shlex.split(devices[id])]
             continue
         # The inventory must not contain secrets, so those that were set by hand stay.
-        settings = {**{name: "" for name in old if not SECRET.search(name)}, **keep_covering(settings, old, leaving)}
+        settings = {**{name: "" for name in old if not SECRET.search(name)},
+                    **keep_covering(settings, old, (leaving - targets(settings)) | namesakes)}
         if changes := [f"{name}={value}" for name, value in settings.items() if old.get(name, "") != value]:
             yield ["update", id, *changes]
     # The device of a replaced machine would report success, although its successor is still running.
-    superseded = set(new) & {node for _, settings in wanted.values() for node in targets(settings)}
+    superseded = (set(new) - namesakes) & {node for _, settings in wanted.values() for node in targets(settings)}
     for id, (_, settings) in existing.items():
         if id not in wanted and targets(settings) <= gone | superseded:
             yield ["delete", id]
 
 
-def fence(devices, removed, names=(), is_dry_run=False):
+def fence(devices, removed, names=(), retiring=(), is_dry_run=False):
     """Creates, updates and deletes fence devices. `names` are the nodes that are about to join."""
-    commands = [["pcs", "stonith", *arguments] for arguments in fence_commands(query_cib(), devices, removed, names)]
+    def pending():
+        return [["stonith", *arguments] for arguments in fence_commands(query_cib(), devices, removed, names, retiring)]
+
+    commands = pending()
     if commands and not is_dry_run:
-        for command in commands:
-            run(*command)
-        if left := next(fence_commands(query_cib(), devices, removed, names), None):
-            raise Failure(f"The fence device {left[1]} still differs from the inventory.")
-    return {"changed": bool(commands), "diff": {"prepared": "\n".join(map(shlex.join, commands))}}
+        # A trial on a copy keeps a device from being deleted for a replacement that pcs rejects.
+        with tempfile.TemporaryDirectory(dir="/run") as directory:
+            write(f"{directory}/cib", run("cibadmin", "--query").stdout)
+            for options in (["-f", f"{directory}/cib"], []):
+                for command in commands:
+                    run("pcs", *options, *command)
+        if left := pending():
+            raise Failure(f"The fence device {left[0][2]} still differs from the inventory.")
+    return {"changed": bool(commands), "diff": {"prepared": "\n".join(shlex.join(["pcs", *each]) for each in commands)}}
 
 
 # ---- The survey ----
@@ -315,6 +335,7 @@ def survey_cluster(devices):
         "stale": [{"name": name, "id": id} for id, name in known.items() if id not in [node["id"] for node in nodes]],
         "unfenced": unclean if has_fencing else [id for id in known if id not in off],
         "voters": [name for clone in our_clones(cib, "redis") for name in banned_nodes(cib, clone)],
+        "servers": [node.get("name") for node in status.iterfind(".//resource[@resource_agent='ocf:redis-ha:redis']/node")],
         "has_quorum": quorum().get("Quorate") == "Yes",
         "two_node": keys.get("quorum.two_node") == "1",
         "has_fencing": has_fencing,
