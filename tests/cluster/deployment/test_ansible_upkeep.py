@@ -75,6 +75,17 @@ def test_updated_programs_are_restarted_one_node_at_a_time(pytestconfig, package
         assert playbook.run() == 0
 
 
+def test_users_that_are_in_no_file_stop_a_run_before_any_restart(pytestconfig, package, tmp_path):
+    with deployed(pytestconfig, package, tmp_path, "standard") as (playbook, cluster):
+        playbook.on_all("redis-cli ACL SETUSER app on nopass")
+        before = cluster.server_processes()
+        playbook.run(failure="users-not-saved", redis_ha_settings=["hz 20"])
+        for node in cluster.lab.nodes:
+            replace(node, LIBCRYPTO)
+        playbook.run(failure="a restart would delete these ACL users: app.")
+        assert cluster.server_processes() == before
+
+
 def test_backups_are_scheduled_and_survive_the_loss_of_a_node(pytestconfig, package, tmp_path):
     with deployed(pytestconfig, package, tmp_path, "fast") as (playbook, cluster):
         nodes, first, directory = cluster.lab.nodes, playbook.first, "/var/backups/of the shop"

@@ -65,6 +65,12 @@ works_as_before() {
     [ "$(ids "$here" | wc -l)" -ge "$1" ]
 }
 
+# `redis-ha restart` would refuse only the last copy of a user, after the other servers have lost theirs.
+require_saved_users() {
+    users=$(timeout 30 /usr/libexec/redis-ha/redis-selfcheck "$RESOURCE" "$NODE" | sed -n 's/^unsaved-users=//p')
+    [ -z "$users" ] || fail "a restart would delete these ACL users: $users. See redis-ha findings users-not-saved."
+}
+
 remove_ban() {
     cibadmin --delete --xpath "//rsc_location[@id='$ban']"
 }
@@ -93,6 +99,7 @@ for resource in $outdated; do
         wait_until "clients can write, and no other restart is in progress" is_ready
         is_outdated "$resource" || continue # keepalived is restarted together with HAProxy.
         if [ "$resource" = "$RESOURCE" ]; then
+            require_saved_users
             redis-ha restart "$NODE" --resource "$RESOURCE" >&2
         else
             restart_service "$resource"

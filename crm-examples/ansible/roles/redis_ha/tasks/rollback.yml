@@ -16,6 +16,14 @@
   no_log: true
   when: redis_ha_after_restart.rc != 2
 
+# Exit code 1 means that no server was stopped, so the previous settings need no restart.
+- name: Restore the record of the last restart
+  ansible.builtin.copy:
+    content: "{{ redis_ha_applied.stdout }}\n"
+    dest: "{{ redis_ha_checksum_file }}"
+    mode: "0600"
+  when: redis_ha_restart.rc == 1 and redis_ha_applied.stdout != ''
+
 - name: Report why the restart failed
   ansible.builtin.fail:
     msg:

@@ -47,6 +47,11 @@
 - name: Apply the changed configuration
   when: ansible_play_hosts | map('extract', hostvars, 'redis_ha_pending') | select('changed') | list != []
   block:
+    - name: Read the record of the last restart
+      ansible.builtin.shell: "[ ! -e {{ redis_ha_checksum_file }} ] || cat {{ redis_ha_checksum_file }}"
+      register: redis_ha_applied
+      changed_when: false
+
     # If this restart is interrupted, even a return to the previous settings needs another one. That
     # must include all servers, so `redis-ha restart` is kept from resuming.
     - name: Discard the records of earlier restarts
