@@ -382,7 +382,7 @@ static void report_unsaved_users(const struct redis_server *server)
     if (!rc)
         print_owned("unsaved-users", names);
     else if (rc != -ENODATA)
-        print_fact("users-failed", "redis-inspect has failed: %s", strerror(-rc));
+        print_fact("users-failed", "the query has failed: %s", strerror(-rc));
 }
 
 static void report_running_server(const struct redis_server *server, bool is_background)

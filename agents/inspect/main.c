@@ -99,6 +99,7 @@ static void find_users(const struct strlist *request, const struct login *login,
                          strlist_lookup(request, LOGIN_OWNER), deadline_in(timeout_of(request)),
                          &config);
 
+    strlist_add(reply, xasprintf(INSPECT_ERROR "=%d", -rc));
     if (rc || (config.unknown & REPORT_UNKNOWN_USERS))
         return;
     for (size_t i = 0; i < request->count; i++) {

@@ -944,6 +944,7 @@ static void report_reason(const char *name, char *reason)
       report(n3, "version.Redis=10.0.1\nversion.Pacemaker=2.1.0\nversion.keepalived=2.2.4")) \
     X(versions, OK, "version-mismatch local=7.2.4 common=7.0.15", report(n3, "same.version=7.2.4")) \
     X(unsaved_user, OK, "users-not-saved node=n3 report=app", report(n3, "unsaved-users=app")) \
+    X(users_not_listed, OK, "node-check-failed node=n3", report(n3, "users-failed=timed out")) \
     X(unsaved_user_twice, OK, "users-not-saved node=n2 | users-not-saved node=n3", \
       report(n2, "unsaved-users=app"); report(n3, "unsaved-users=app vault")) \
     X(unsaved_similar_users, OK, "users-not-saved node=n2 | users-not-saved node=n3", \

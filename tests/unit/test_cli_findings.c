@@ -199,6 +199,7 @@ static void a_change_is_refused_only_for_what_it_worsens(void **unused)
         {unsaved_user, {.restarted = "n3"}, CHANGE_WORSENS},
         {unsaved_user, {.restarted = "n2"}, CHANGE_IGNORES},
         {unsaved_user, {.promoted = "n2"}, CHANGE_IGNORES},
+        {users_not_listed, {.restarted = "n3"}, CHANGE_WARNS},
         {unsaved_user_twice, {.restarted = "n2"}, CHANGE_IGNORES},
         {unsaved_user_twice, {.restarted = CHANGE_ANY_NODE}, CHANGE_WORSENS},
         {unsaved_similar_users, {.restarted = "n2"}, CHANGE_WORSENS},

@@ -145,6 +145,7 @@ char *running_config_other_users(const struct running_config *config, struct str
                                  size_t max)
 {
     cleanup_strlist struct strlist names = {0};
+    uint64_t hash = STR_HASH_START;
     size_t more = 0;
 
     strlist_append(known, "default", NULL);
@@ -156,13 +157,15 @@ char *running_config_other_users(const struct running_config *config, struct str
         if (str_starts(rules, " off") ||
             bsearch(&name, known->item, known->count, sizeof(*known->item), compare_strings))
             continue;
-        if (names.count < max)
+        if (names.count < max) {
             strlist_add(&names, xasprintf("%.*s", USER_NAME_MAX, name));
-        else
+        } else {
+            hash = str_hash(str_hash(hash, name), " ");
             more++;
+        }
     }
     if (more)
-        strlist_add(&names, xasprintf("+%zu", more));
+        strlist_add(&names, xasprintf("+%zu:%08x", more, (unsigned)(hash >> 32)));
     return strlist_join((const char *const *)names.item, " ", " ");
 }
 

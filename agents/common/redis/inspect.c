@@ -139,6 +139,7 @@ int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoi
 {
     cleanup_secrets struct strlist request = {0};
     cleanup_strlist struct strlist reply = {0};
+    int64_t error;
     int rc;
 
     begin_request(INSPECT_TASK_USERS, timeout_ms, &request);
@@ -149,6 +150,10 @@ int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoi
     rc = call(inspector, &request, &reply);
     if (rc)
         return rc;
+    if (!read_number(strlist_lookup(&reply, INSPECT_ERROR), ERRNO_MAX, &error))
+        return reject_reply(inspector);
+    if (error)
+        return (int)-error;
     *names = xstrdup(strlist_lookup(&reply, INSPECT_USERS));
     return *names ? 0 : -ENODATA;
 }

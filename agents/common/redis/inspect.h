@@ -82,8 +82,8 @@ void inspect_request_sync(const struct redis_endpoint *target, const char *sourc
 /*
  * Finds the enabled ACL users of the local server, other than `default` and those in `known`. Sets
  * *names to the first INSPECT_USERS_MAX of them in sorted order, separated by spaces, and followed
- * by "+N" if there are N more. The caller frees it. Returns 0, -ENODATA if the server does not list
- * its users, or an error of unprivileged_call().
+ * by "+N:CHECKSUM" if there are N more. The caller frees it. Returns 0, -ENODATA if the server
+ * refuses to list its users, the -errno of a failed query, or an error of unprivileged_call().
  */
 int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoint *server,
                        const struct strlist *known, int64_t timeout_ms, char **names);

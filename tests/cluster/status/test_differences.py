@@ -169,5 +169,10 @@ def test_thousands_of_users_are_compared_and_copied(tutorial):
     assert "more" in wait_degraded(tutorial, "replica-users-differ", "n2")["text"]
     tutorial.shell("n1", "redis-ha sync >/dev/null")
     assert len(tutorial.redis("n3", "ACL", "USERS").split()) == 3001
+    for name in tutorial.names:  # The self-checks name only the first users, which are the same everywhere.
+        tutorial.redis(name, "ACL", "SETUSER", f"z-{name}", "on")
+    assert "[users-not-saved]" in tutorial.shell("n1", "redis-ha restart n3", check=False).stderr
+    for name in tutorial.names:
+        tutorial.redis(name, "ACL", "DELUSER", f"z-{name}")
     for name in tutorial.names:
         tutorial.shell(name, "seq -f 'ACL DELUSER u%g' 3000 | redis-cli >/dev/null")
