@@ -10,14 +10,17 @@ Its docstring is the title of its table in the results.
 
 import re
 import time
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 
-from cluster.helpers.example import WRITES, own_backends_config
+from cluster.helpers.example import REDIS, WRITES, own_backends_config
+from cluster.helpers.partial_faults import filtered, track_connections
+from observer import OldAndNew
 
 from .picture import AFTER
-from .recording import recorded
+from .recording import SILENT, longest_gap, recorded
 
 PARTITION_SECONDS, AFTER_HEAL = 12.0, 30.0
+LAG_SECONDS, FIREWALL_SECONDS = 0.5, 30.0
 SECOND_FAULT_AFTER = 10.0
 FROZEN_AFTER_RING_CHANGE = 10.0
 LOSS_PERCENT, LOSS_SECONDS = 1, 30.0
@@ -194,6 +197,7 @@ def partition_primary(system, address=None):
     with recorded(system, address) as record:
         old = system.lab.node(system.primary())
         record.fault(old.cut)
+        system.replace_isolated_vip(old.name)
         record.until(PARTITION_SECONDS)
         system.lab.heal()
         record.until(PARTITION_SECONDS + AFTER_HEAL)
@@ -212,6 +216,47 @@ def cut_both(system):
     return partition_primary(system)
 
 
+def two_faults(system):
+    """Overlapping faults: for 12 s, the primary's node is partitioned and the only up-to-date replica hangs"""
+    old, up_to_date = system.lab.node(system.primary()), system.vip_node()
+    lagging = system.lab.node(plain_replica(system))
+
+    def inject():
+        lagging.drop(REDIS)
+        time.sleep(LAG_SECONDS)
+        system.hang(up_to_date)
+        old.cut()
+        system.lab.clear()
+
+    with recorded(system) as record:
+        record.fault(inject)
+        record.until(PARTITION_SECONDS)
+        system.wake()
+        system.lab.heal()
+        record.wait_writes_resume()
+        record.wait_healthy()
+    return record.result
+
+
+def firewall(system):
+    """Firewall reload: for 30 s, the primary's node accepts no new connections. The outage is that of new clients"""
+    node, cluster = system.lab.node(system.primary()), system.cluster
+    track_connections(node)
+    clients = OldAndNew(system.lab.client, (system.example.vip, cluster.writes_port), system.example.password_file)
+    with recorded(system) as record, clients:
+        system.lab.wait(lambda: clients.have_written_after(0), 30, "new clients write")
+        with ExitStack() as reload:
+            record.fault(lambda: reload.enter_context(filtered(node, "no-new", "eth0")))
+            record.until(FIREWALL_SECONDS)
+            times, repaired = clients.times()["new"], time.monotonic()
+        record.wait_writes_resume()
+        record.wait_healthy()
+    if "error" not in record.result:
+        record.result["outage_s"]["plain"] = round(longest_gap(times, record.started, repaired), 3)
+        record.result["came_back"]["plain"] = times[-1] > repaired - SILENT
+    return record.result
+
+
 def haproxy_crash(system):
     """HAProxy crash: `kill -9` of all its processes on the node with the virtual IP"""
     with recorded(system) as record:
@@ -225,7 +270,7 @@ def haproxy_crash(system):
 FAULTS = {fault.__name__.replace("_", "-"): fault
           for fault in (crash, segfault, hang, power_off, switchover, second_crash, switchover_after_crash,
                         cluster_stop, standby, reboot, cut, haproxy_crash, power_off_both, power_off_vip, power_off_dc,
-                        power_off_replica, freeze, freeze_replica, packet_loss, cut_both)}
+                        power_off_replica, freeze, freeze_replica, packet_loss, cut_both, two_faults, firewall)}
 
 
 @contextmanager

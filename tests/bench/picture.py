@@ -6,8 +6,7 @@ from math import inf
 from statistics import median
 from xml.sax.saxutils import escape
 
-from .recording import RESUME_TIMEOUT
-from .table import runs_of
+from .table import downtimes, rounded, runs_of
 
 FAULT = "crash"
 WIDTH, LEFT, RIGHT, TOP, LANE, GAP, BOTTOM = 900, 20, 20, 46, 56, 40, 40
@@ -43,8 +42,8 @@ def svg(results):
 def downtime_svg(results):
     """Returns a bar for the median downtime of each fault and system, or None if none of these faults was measured."""
     condition = next(iter(results["conditions"]))
-    seconds = {(fault, system): median(run["outage_s"]["plain"] if run["came_back"]["plain"] else inf for run in runs)
-               for fault in BAR_FAULTS for system in results["systems"] if (runs := runs_of(results, fault, condition, system))}
+    seconds = {(fault, system): value for fault in BAR_FAULTS
+               for system, value in downtimes(results, fault, condition).items() if value is not None}
     if not seconds:
         return None
     # The bar of a system that did not recover is somewhat longer than all others.
@@ -58,7 +57,7 @@ def downtime_svg(results):
             if (value := seconds.get((fault, system))) is None:
                 continue
             y += BAR
-            width, label = min(value, longest) * unit, f"{value:.2f}" if value < inf else f"over {RESUME_TIMEOUT:g}"
+            width, label = min(value, longest) * unit, rounded(value)
             parts += [text(BAR_LEFT - 8, y, title, 12, "end"),
                       f'<rect x="{BAR_LEFT}" y="{y - 11}" width="{width:.1f}" height="{BAR - 4}" fill="{colour}"/>',
                       text(BAR_LEFT + width + 6, y, label, 12)]

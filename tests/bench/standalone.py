@@ -12,9 +12,11 @@ primary would be back within 0.1 s with its last RDB file, before Sentinel notic
 would resynchronize from it, and all writes since that save would be lost.
 """
 
-from cluster.helpers.example import REDIS
+import time
 
-from .system import DOWN_AFTER, System
+from cluster.helpers.example import REDIS, WRITES
+
+from .system import DOWN_AFTER, HAPROXY_DEFAULTS, System
 
 HEALTHY_WITHIN = 90.0
 AS_REDIS = ["setpriv", "--reuid=redis", "--regid=redis", "--init-groups"]
@@ -156,8 +158,38 @@ def _values(reply):
     return found
 
 
-class StandaloneGuarded(Standalone):
-    """The primary rejects writes after 10 s without a replica."""
+# HAProxy asks the local Sentinel for the primary, as a Sentinel client would. Unlike a check of
+# role:master, that neither waits for a hung server nor accepts a deposed one.
+ASK_SENTINEL = f"""
+backend {{name}}
+    option tcp-check
+    tcp-check connect addr 127.0.0.1 port 26379
+    tcp-check send "SENTINEL GET-MASTER-ADDR-BY-NAME {MASTER}\\r\\nQUIT\\r\\n"
+    tcp-check expect string "{{address}}\\r"
+    server {{name}} {{address}}:{REDIS} check inter 50ms fall 1 rise 1 on-marked-down shutdown-sessions
+"""
+VRRP_TAKEOVER = 0.5  # Seconds, as with our own keepalived
 
-    name, title = "standalone-min-replicas", "Sentinel + HAProxy, min-replicas-to-write 1"
-    extra_conf = "\nmin-replicas-to-write 1\nmin-replicas-max-lag 10\n"
+
+class StandaloneTuned(Standalone):
+    """Every setting is the best that we know for these faults. docs/dev/bench.md gives the reasons."""
+
+    name, title = "standalone-tuned", "Sentinel and HAProxy"
+    extra_conf = "\nmin-replicas-to-write 1\nmin-replicas-max-lag 1\n"
+
+    def deploy(self):
+        self.cluster.reads_port = None
+        routes = "".join(f"    use_backend {node.name} if {{ nbsrv({node.name}) gt 0 }}\n" for node in self.lab.nodes)
+        backends = "".join(ASK_SENTINEL.format(name=node.name, address=node.address) for node in self.lab.nodes)
+        (self.directory / "haproxy.cfg").write_text(f"{HAPROXY_DEFAULTS}\nfrontend writes\n    bind :{WRITES}\n{routes}{backends}")
+        super().deploy()
+
+    def switchover(self):
+        """Pauses writes first, as the documentation of CLIENT PAUSE advises for a planned change."""
+        self.cluster.redis(self.primary(), "CLIENT", "PAUSE", "5000", "WRITE")
+        super().switchover()
+
+    def replace_isolated_vip(self, name):
+        if self._vip_node == name:
+            time.sleep(VRRP_TAKEOVER)
+            self.move_vip(next(node.name for node in self.lab.nodes if node.name != name))

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The interface that the faults use for each system under comparison.
 
-All systems use the same redis.conf and haproxy.cfg, from crm-examples/three-nodes. They differ only
-in what performs the failover. Those that cannot generate backends get the example of release 1.1.0.
+All systems start from the redis.conf and haproxy.cfg of crm-examples/three-nodes. Those that cannot
+generate backends get the haproxy.cfg of release 1.1.0, or one that is tuned for them.
 """
 
 import os
@@ -15,6 +15,19 @@ from lab.corosync import seconds_to_notice_loss
 from .infrastructure import Infrastructure
 
 DOWN_AFTER = 1000        # Milliseconds, for every system that has such a setting
+# The beginning of a tuned haproxy.cfg.
+HAPROXY_DEFAULTS = """global
+    user haproxy
+    group haproxy
+
+defaults
+    mode tcp
+    timeout connect 1s
+    timeout check 2s
+    timeout client 24h
+    timeout server 24h
+    retries 0
+"""
 
 
 class System:
@@ -26,6 +39,7 @@ class System:
     name = title = None
     bare = False             # Whether to run without corosync and Pacemaker
     generates_backends = False
+    token = None             # Seconds, if the system does not use the token of the infrastructure
     cluster_class = Cluster
 
     def __init__(self, lab, directory):
@@ -41,7 +55,7 @@ class System:
     @classmethod
     def new_lab(cls, install_dir, evidence, infrastructure=Infrastructure()):
         return Lab(nodes=3, name=f"bench-{os.getpid()}", install_dir=install_dir, bare=cls.bare,
-                   dump_dir=evidence, token=infrastructure.token, transport=infrastructure.transport)
+                   dump_dir=evidence, token=cls.token or infrastructure.token, transport=infrastructure.transport)
 
     def deploy(self):
         """Deploys the system on running nodes, and waits until it is healthy."""
@@ -72,6 +86,9 @@ class System:
 
     def replace_lost_vip(self):
         """Moves the virtual IP away from a lost node, if the system cannot do that itself."""
+
+    def replace_isolated_vip(self, name):
+        """Does the same for a node that has just been partitioned from the others."""
 
     def restore(self):
         """Undoes any fault, and waits until all three servers are healthy."""

@@ -2,6 +2,7 @@
 """Formats the results as Markdown, with a table per fault and a row per condition and system."""
 
 from itertools import product
+from math import inf
 from statistics import median
 
 NONE = "-"
@@ -11,7 +12,7 @@ def markdown(results):
     """Returns all tables, followed by a description of the machine."""
     parts = ["Each figure is the median (minimum to maximum) of the runs."]
     parts += [_table(results, fault, text) for fault, text in results["faults"].items()]
-    parts += [_throughput(results), _monitors(results), _origin(results)]
+    parts += [_throughput(results), comparison(results), _monitors(results), _origin(results)]
     return "\n\n".join(part for part in parts if part) + "\n"
 
 
@@ -76,6 +77,52 @@ def _throughput(results):
     rows = [[results["systems"][name], spread(ratios, "{:.2f}")] for name, ratios in results.get("throughput", {}).items()]
     title = "**SET from 50 clients through the virtual IP**"
     return f"{title}\n\n{_grid(['system', 'rate, relative to a direct connection'], rows)}" if rows else None
+
+
+def comparison(results):
+    """Returns a table with a column per system, in which figures that differ only within the scatter are equal."""
+    if len(results["systems"]) < 2:
+        return None
+    condition, rows = next(iter(results["conditions"])), []
+    for fault in results["faults"]:
+        lost = pooled({system: [run["lost"]["plain"] for run in runs_of(results, fault, condition, system)]
+                       for system in results["systems"]})
+        rows += [[f"{fault}: write downtime, s", *map(rounded, downtimes(results, fault, condition).values())],
+                 [f"{fault}: writes lost", *map(rounded, lost.values())]]
+    if ratios := results.get("throughput"):
+        rates = pooled({system: ratios.get(system, []) for system in results["systems"]})
+        rows.append(["relative throughput", *map(rounded, rates.values())])
+    title = "**Comparison.** Systems whose ranges overlap share the median of all their runs."
+    return f"{title}\n\n{_grid(['', *results['systems'].values()], rows)}"
+
+
+def downtimes(results, fault, condition):
+    """Returns the pooled() write downtimes in seconds. Infinity stands for no recovery."""
+    return pooled({system: [run["outage_s"]["plain"] if run["came_back"]["plain"] else inf
+                            for run in runs_of(results, fault, condition, system)] for system in results["systems"]})
+
+
+def pooled(samples):
+    """Converts {system: values} to {system: median}, which is None without values.
+
+    Systems with neighboring medians form a group if all their ranges overlap, and get its median.
+    """
+    groups = []
+    for system in sorted(filter(samples.get, samples), key=lambda system: median(samples[system])):
+        joined = [*groups[-1], system] if groups else []
+        if joined and max(min(samples[name]) for name in joined) <= min(max(samples[name]) for name in joined):
+            groups[-1] = joined
+        else:
+            groups.append([system])
+    medians = {system: median(value for name in group for value in samples[name]) for group in groups for system in group}
+    return {system: medians.get(system) for system in samples}
+
+
+def rounded(value):
+    """Formats a figure with two significant digits at most."""
+    if value is None:
+        return NONE
+    return "no recovery" if value == inf else f"{round(float(f'{value:.2g}'), 2):,g}"
 
 
 def _monitors(results):

@@ -11,13 +11,14 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from bench import limits, table  # noqa: E402 - the path must be known first
 from bench.conditions import PlainChecks  # noqa: E402
-from bench.with_pacemaker import Heartbeat, HeartbeatMoving, Suite, SystemdHaproxy  # noqa: E402
+from bench.with_pacemaker import Heartbeat, HeartbeatMoving, HeartbeatTuned, Suite, SystemdHaproxy  # noqa: E402
 from cluster.helpers.example import EXAMPLE_DIR, OLD_HAPROXY_CFG  # noqa: E402
 
 
 @pytest.mark.parametrize("kind, has, has_not", [
     (Suite, "down_after=1000", "ocf:heartbeat:redis"), (Heartbeat, "ocf:heartbeat:redis", "ocf:redis-ha:redis"),
     (HeartbeatMoving, "migration-threshold=1\n", "ocf:redis-ha:redis"),
+    (HeartbeatTuned, "role=Promoted timeout=2s", "timeout=10s"),
     (SystemdHaproxy, "ocf:bench:haproxy-unit", "ocf:redis-ha:haproxy")])
 def test_system_can_be_substituted_into_the_example(kind, has, has_not):
     script = kind.edit(kind.__new__(kind), (EXAMPLE_DIR / "cluster.pcs.sh").read_text())
@@ -33,6 +34,18 @@ def test_plain_checks_remove_the_tuning_of_the_example():
 
 def test_missing_figure_is_shown_as_a_dash():
     assert table.spread([None, None], "{:.1f}") == table.NONE
+
+
+@pytest.mark.parametrize("samples, expected", [
+    ({"a": [1, 2, 3], "b": [3, 4, 5], "c": [9], "d": []}, {"a": 3, "b": 3, "c": 9, "d": None}),
+    ({"a": [1, 2, 3], "b": [3, 4, 5], "c": [5, 6, 7]}, {"a": 3, "b": 3, "c": 6}),
+    ({"a": [0, 0], "b": [1, 1]}, {"a": 0, "b": 1})])
+def test_figures_within_the_scatter_are_equal(samples, expected):
+    assert table.pooled(samples) == expected
+
+
+def test_figures_have_two_digits():
+    assert [table.rounded(value) for value in (0.0634, 1.04, 2014, 0)] == ["0.06", "1", "2,000", "0"]
 
 
 def results_with(fault, outages, system="readme", **last_run):

@@ -23,7 +23,7 @@ pcs constraint order promote redis-clone then start floating-ip
 
 
 class Readme(Clustered):
-    name, title = "readme", "redis-ha-agents"
+    name, title = "readme", "redis-ha-agents, fast"
     agent = "redis-ha:redis"
     profile = "fast"
 
@@ -60,17 +60,26 @@ class ReadmeSynchronous(Readme):
         super().healthy()
 
 
+class Standard(Readme):
+    name, title = "standard", "redis-ha-agents, standard"
+    profile = "standard"
+
+
+class Durable(Readme):
+    name, title = "durable", "redis-ha-agents, durable"
+    profile = "durable"
+
+
 def durable_with(server):
     """Returns a system with the profile `durable` and the server at that path."""
-    class Durable(Readme):
-        name, title = "durable", "redis-ha-agents, durable"
+    class WithServer(Durable):
         profile = f"durable --binary {PREFIX}/bin/{server.name}"
 
         def deploy(self):
             for node in self.lab.nodes:
                 copy_server(node, server)
             super().deploy()
-    return Durable
+    return WithServer
 
 
 class AddressCluster(HeartbeatCluster):

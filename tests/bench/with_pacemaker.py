@@ -7,10 +7,11 @@ in the same way to all of them.
 
 import re
 
+from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.harness import Cluster
 
 from . import monitor
-from .system import DOWN_AFTER, System
+from .system import DOWN_AFTER, HAPROXY_DEFAULTS, System
 
 SCRIPT = "cluster.pcs.sh"
 
@@ -176,6 +177,36 @@ class HeartbeatMoving(Heartbeat):
         super().restore()
         self.lab.wait(lambda: len(self.cluster.roles()) == len(self.lab.nodes), 60, "Redis runs on every node again")
         self.cluster.wait_healthy()
+
+
+FAST_CHECKS = f"""
+listen primary-in-sight
+    bind :{WRITES}
+    option tcp-check
+    tcp-check send "AUTH {{password}}\\r\\nINFO replication\\r\\nQUIT\\r\\n"
+    tcp-check expect string role:master
+    default-server inter 50ms fall 1 rise 1 on-marked-down shutdown-sessions
+"""
+
+
+class HeartbeatTuned(HeartbeatMoving):
+    """It detects a hang and a lost node as soon as the `fast` profile. docs/dev/bench.md gives the reasons."""
+
+    name, title = "heartbeat-tuned", "ocf:heartbeat:redis and HAProxy"
+    token = 0.45  # Corosync declares a node lost after 2.2 times this.
+
+    def edit(self, script):
+        script = replace(super().edit(script), "role=Promoted timeout=5s", "role=Promoted timeout=2s")
+        return re.sub(r"\b(stop|demote|notify) timeout=10s", r"\1 timeout=4s", script)
+
+    def deploy(self):
+        self.example.change_password("needs-no-quoting")
+        self.cluster.reads_port = None
+        servers = "".join(f"    server {node.name} {node.address}:{REDIS} check\n" for node in self.lab.nodes)
+        (self.directory / "haproxy.cfg").write_text(HAPROXY_DEFAULTS + FAST_CHECKS.format(password=self.example.password) + servers)
+        with open(self.directory / "redis.conf", "a") as conf:
+            conf.write("min-replicas-to-write 1\nmin-replicas-max-lag 1\n")
+        super().deploy()
 
 
 # ---- HAProxy under systemd ----

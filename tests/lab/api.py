@@ -50,8 +50,8 @@ class Lab:
         """
         if not 1 <= nodes <= 16:
             raise LabError(f"nodes {nodes}: expected 1 to 16")
-        if not 1 <= token <= 60:
-            raise LabError(f"token {token}: expected 1 to 60 seconds")
+        if not 0.4 <= token <= 60:
+            raise LabError(f"token {token}: expected 0.4 to 60 seconds")
         if transport not in TRANSPORTS:
             raise LabError(f"transport '{transport}': expected {' or '.join(TRANSPORTS)}")
         self.state_dir = StateDir(name)
