@@ -164,8 +164,8 @@ ASK_SENTINEL = f"""
 backend {{name}}
     option tcp-check
     tcp-check connect addr 127.0.0.1 port 26379
-    tcp-check send "SENTINEL GET-MASTER-ADDR-BY-NAME {MASTER}\\r\\nQUIT\\r\\n"
-    tcp-check expect string "{{address}}\\r"
+    tcp-check send "SENTINEL GET-MASTER-ADDR-BY-NAME {MASTER}\\r\\n"
+    tcp-check expect min-recv 20 string "{{address}}\\r"
     server {{name}} {{address}}:{REDIS} check inter 50ms fall 1 rise 1 on-marked-down shutdown-sessions
 """
 VRRP_TAKEOVER = 0.5  # Seconds, as with our own keepalived

@@ -159,6 +159,12 @@ class Heartbeat(Clustered):
         script = replace_section(script, "redis", HEARTBEAT_REDIS.format(threshold=self.threshold))
         return replace_section(script, "sentinel", "")
 
+    def deploy(self):
+        """The agent takes the quotes in redis.conf for a part of the password."""
+        password = self.example.password
+        (self.directory / "redis.conf").write_text(self.example.text("redis.conf").replace(f'"{password}"', password))
+        super().deploy()
+
 
 class MovingCluster(HeartbeatCluster):
     """A failed server stays stopped, so Redis need not run on every node."""
@@ -200,7 +206,6 @@ class HeartbeatTuned(HeartbeatMoving):
         return re.sub(r"\b(stop|demote|notify) timeout=10s", r"\1 timeout=4s", script)
 
     def deploy(self):
-        self.example.change_password("needs-no-quoting")
         self.cluster.reads_port = None
         servers = "".join(f"    server {node.name} {node.address}:{REDIS} check\n" for node in self.lab.nodes)
         (self.directory / "haproxy.cfg").write_text(HAPROXY_DEFAULTS + FAST_CHECKS.format(password=self.example.password) + servers)
