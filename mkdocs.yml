@@ -62,11 +62,23 @@ nav:
           - how-to/fencing.md
           - how-to/virtual-ip.md
           - how-to/sizing.md
+          - how-to/monitoring.md
+          - how-to/ocf-tester.md
           - how-to/migrate-from-sentinel.md
           - how-to/migrate-from-heartbeat.md
-      - Operate:
+      - Secure:
+          - how-to/tls.md
+          - how-to/acl-users.md
+  - Runbooks:
+      - runbooks/index.md
+      - Incidents:
+          - runbooks/alerts.md
+          - troubleshooting.md
+          - how-to/backup.md
+          - how-to/flushall.md
+          - runbooks/second-site.md
+      - Planned work:
           - how-to/status.md
-          - how-to/monitoring.md
           - how-to/switchover.md
           - how-to/sync.md
           - how-to/rolling-restart.md
@@ -75,13 +87,7 @@ nav:
           - how-to/nodes.md
           - how-to/upgrade.md
           - how-to/haproxy.md
-      - Recover:
-          - how-to/backup.md
-          - how-to/flushall.md
-      - Secure:
-          - how-to/tls.md
           - how-to/passwords.md
-          - how-to/acl-users.md
   - Frameworks:
       - frameworks/index.md
       - frameworks/sidekiq.md
@@ -92,7 +98,6 @@ nav:
       - frameworks/redlock.md
       - frameworks/ioredis.md
       - frameworks/redis-py.md
-  - Troubleshooting: troubleshooting.md
   - Reference:
       - reference/commands.md
       - reference/findings.md
@@ -101,6 +106,8 @@ nav:
           - reference/haproxy-agent.md
           - reference/sentinel-agent.md
           - reference/vrrp-agent.md
+      - reference/haproxy.md
+      - reference/virtual-ip.md
       - reference/cluster-settings.md
       - reference/node-attributes.md
       - reference/json.md

@@ -1,5 +1,7 @@
 # Alerting rules for Prometheus. List this file in rule_files, as prometheus.yml does, and give each
 # cluster its own job. The annotation `finding` has an ID that `redis-ha findings ID` explains.
+# `runbook_url` names the copy that is installed on every node. If you publish the documentation,
+# replace its beginning here.
 groups:
   - name: redis-ha
     rules:
@@ -19,6 +21,7 @@ groups:
         labels:
           severity: critical
         annotations: &texts
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#clients-cannot-write
           summary: '{{ $labels.resource }}: {{ with printf `redis_ha_says{job="%s",resource=~"|%s"} and on (job, instance, resource) redis_ha:node_state == %v` $labels.job $labels.resource $value | query }}{{ . | first | label "says" }}{{ else }}no node reports metrics.{{ end }}'
           description: '{{ with printf `redis_ha_says{job="%s",resource=~"|%s"} and on (job, instance, resource) redis_ha:node_state == %v` $labels.job $labels.resource $value | query }}{{ . | first | label "do_now" }}{{ else }}redis-ha{{ end }}'
           finding: '{{ with printf `redis_ha_says{job="%s",resource=~"|%s"} and on (job, instance, resource) redis_ha:node_state == %v` $labels.job $labels.resource $value | query }}{{ . | first | label "finding" }}{{ else }}unknown{{ end }}'
@@ -27,19 +30,25 @@ groups:
         for: 5m
         labels:
           severity: warning
-        annotations: *texts
+        annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#the-cluster-is-degraded-or-unsafe
+          <<: *texts
       # Such an error does not go away by itself, so this does not wait as RedisHADegraded does.
       - alert: RedisHAUnsafe
         expr: max by (job, resource) (redis_ha:node_state == 1 and redis_ha_latent_errors > 0) and redis_ha:state < 2
         labels:
           severity: warning
-        annotations: *texts
+        annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#the-cluster-is-degraded-or-unsafe
+          <<: *texts
       - alert: RedisHAStateUnknown
         expr: redis_ha:state == 3
         for: 2m
         labels:
           severity: critical
-        annotations: *texts
+        annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#the-state-is-unknown
+          <<: *texts
       # The node is out of service or partitioned. The other nodes may be working normally.
       - alert: RedisHANodeStateUnknown
         expr: redis_ha:node_state == 3
@@ -47,6 +56,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#the-state-is-unknown
           summary: '{{ $labels.instance }}: {{ with printf `redis_ha_says{job="%s",instance="%s"}` $labels.job $labels.instance | query }}{{ . | first | label "says" }}{{ end }}'
           description: '{{ with printf `redis_ha_says{job="%s",instance="%s"}` $labels.job $labels.instance | query }}{{ . | first | label "do_now" }}{{ end }}'
           finding: '{{ with printf `redis_ha_says{job="%s",instance="%s"}` $labels.job $labels.instance | query }}{{ . | first | label "finding" }}{{ end }}'
@@ -56,6 +66,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#metrics-are-stale
           summary: '{{ $labels.instance }} has stopped updating its redis-ha metrics.'
           description: 'Check the timer that runs redis-ha metrics.'
       # Every node reports the counters of the whole cluster, and catches up when it returns. That
@@ -71,6 +82,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-interrupted
           summary: '{{ $labels.resource }}: {{ $value }} failover(s) within the last 15 minutes.'
           description: 'redis-ha history'
       - alert: RedisHAWriteDowntime
@@ -78,6 +90,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-interrupted
           summary: '{{ $labels.resource }}: writes were unavailable for {{ $value | printf "%.0f" }} s within the last 15 minutes.'
           description: 'redis-ha history. If the primary has not changed, see its log and SLOWLOG GET.'
       # A rolling restart or a reboot of each node needs fewer switchovers than this.
@@ -86,6 +99,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-interrupted
           summary: '{{ $labels.resource }}: {{ $value }} switchovers within the last 15 minutes.'
           description: 'redis-ha history'
       - alert: RedisHAWritesLost
@@ -93,6 +107,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-lost
           summary: '{{ $labels.resource }}: at least {{ $value | humanize1024 }}B of writes were lost within the last hour.'
           description: 'redis-ha history'
       - alert: RedisHAUnprovenPromotion
@@ -100,6 +115,7 @@ groups:
         labels:
           severity: critical
         annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-lost
           summary: '{{ $labels.resource }}: writes that synchronous mode had acknowledged may have been lost within the last hour.'
           description: 'redis-ha history'
       - alert: RedisHACertificateExpiring
@@ -107,6 +123,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-certificate-expires
           summary: '{{ $labels.resource }}: a certificate expires in {{ $value | humanizeDuration }}.'
           description: 'Replace it: docs/how-to/tls.md'
       - alert: RedisHABackupTooOld
@@ -114,6 +131,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#backups-are-missing
           summary: '{{ $labels.resource }}: the last backup is {{ $value | humanizeDuration }} old.'
           description: 'redis-ha backup DIR'
       # Without any successful backup, the rule above has no time to compare. Delete this rule if the
@@ -124,6 +142,7 @@ groups:
         labels:
           severity: warning
         annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#backups-are-missing
           summary: '{{ $labels.resource }}: no backup has been recorded.'
           description: 'Schedule backups, or find out why they fail: docs/how-to/backup.md'
       - alert: RedisHAUpdateNeedsRestart
@@ -132,5 +151,6 @@ groups:
         labels:
           severity: info
         annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#an-update-needs-a-restart
           summary: '{{ $labels.resource }}: programs on {{ $labels.node }} need a restart after an update.'
           description: 'redis-ha check'

@@ -97,6 +97,17 @@ def links():
                     yield f"{path}:{number}: no such file: {target}"
 
 
+def runbooks():
+    """Requires every alert to link to a complete runbook that names it."""
+    rules, page = Path("crm-examples/monitoring/alerts.yml"), Path("docs/runbooks/alerts.md")
+    sections = {text.partition("\n")[0].lower().replace(" ", "-"): text for text in source.text(page).split("\n## ")}
+    for rule in source.text(rules).split("- alert: ")[1:]:
+        alert, link = rule.split()[0], re.search(rf"runbook_url: \S*/{page}#(\S+)", rule)
+        for part in (f"`{alert}`", "**Symptom:**", "**Impact:**", "**Steps:**", "**Verification:**"):
+            if part not in sections.get(link and link[1], ""):
+                yield f"{rules}: the runbook of {alert} lacks {part}"
+
+
 def roles():
     """Requires the table of role transitions in the protocol documentation to match the code."""
     code, page = Path("agents/protocol/core/role.c"), Path("docs/dev/protocol.md")
@@ -124,4 +135,4 @@ def independence():
 
 
 CHECKS = {check.__name__: (lambda check=check: list(check()))
-          for check in (sizes, cleanups, conditions, heads, words, lists, links, roles, upgrade, independence)}
+          for check in (sizes, cleanups, conditions, heads, words, lists, links, runbooks, roles, upgrade, independence)}

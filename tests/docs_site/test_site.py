@@ -27,6 +27,7 @@ FIRST_RESULTS = {
     "full sync": "concepts/replication.html",
     "rolling restart": "how-to/rolling-restart.html",
     "downtime": "concepts/rpo-rto.html",
+    "runbooks": "runbooks/index.html",
     "RPO": "concepts/rpo-rto.html",
     "STONITH": "how-to/fencing.html",
     "virtual IP": "how-to/virtual-ip.html",

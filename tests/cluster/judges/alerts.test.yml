@@ -27,14 +27,14 @@ tests:
         alertname: RedisHADown
         exp_alerts:
           - exp_labels: {severity: critical, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: No primary.', description: Start n1., finding: newest-data-unavailable}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#clients-cannot-write', summary: 'redis: No primary.', description: Start n1., finding: newest-data-unavailable}
       - eval_time: 3m
         alertname: RedisHADown
       - eval_time: 10m
         alertname: RedisHADegraded
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: 1 of 2 replicas connected.', description: redis-ha check, finding: replica-link-down}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#the-cluster-is-degraded-or-unsafe', summary: 'redis: 1 of 2 replicas connected.', description: redis-ha check, finding: replica-link-down}
       - eval_time: 10m
         alertname: RedisHAStateUnknown
   # n2 has booted without its cluster. From the 10th minute on n1 is off as well, and from the 20th both are.
@@ -61,17 +61,17 @@ tests:
         alertname: RedisHANodeStateUnknown
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, instance: n2}
-            exp_annotations: {summary: 'n2: Corosync is not running on n2.', description: Start it., finding: cluster-stopped}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#the-state-is-unknown', summary: 'n2: Corosync is not running on n2.', description: Start it., finding: cluster-stopped}
       - eval_time: 13m
         alertname: RedisHAStateUnknown
         exp_alerts:
           - exp_labels: {severity: critical, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: Corosync is not running on n2.', description: Start it., finding: cluster-stopped}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#the-state-is-unknown', summary: 'redis: Corosync is not running on n2.', description: Start it., finding: cluster-stopped}
       - eval_time: 30m
         alertname: RedisHAStateUnknown
         exp_alerts:
           - exp_labels: {severity: critical, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: no node reports metrics.', description: redis-ha, finding: unknown}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#the-state-is-unknown', summary: 'redis: no node reports metrics.', description: redis-ha, finding: unknown}
   # n1 stops updating its metrics, so a newer report of n2 overrides its last one. n1 also reports lost writes.
   - interval: 1m
     input_series:
@@ -97,13 +97,14 @@ tests:
         exp_alerts:
           - exp_labels: {severity: critical, job: redis, resource: redis}
             exp_annotations:
+              runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-lost
               summary: 'redis: writes that synchronous mode had acknowledged may have been lost within the last hour.'
               description: redis-ha history
       - eval_time: 1m
         alertname: RedisHADown
         exp_alerts:
           - exp_labels: {severity: critical, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: No primary.', description: Start n1., finding: newest-data-unavailable}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#clients-cannot-write', summary: 'redis: No primary.', description: Start n1., finding: newest-data-unavailable}
       - eval_time: 2m
         alertname: RedisHADown
       - eval_time: 3m
@@ -112,12 +113,12 @@ tests:
         alertname: RedisHAMetricsStale
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, instance: n1}
-            exp_annotations: {summary: n1 has stopped updating its redis-ha metrics., description: Check the timer that runs redis-ha metrics.}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#metrics-are-stale', summary: n1 has stopped updating its redis-ha metrics., description: Check the timer that runs redis-ha metrics.}
       - eval_time: 3m
         alertname: RedisHAWritesLost
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: at least 2kiB of writes were lost within the last hour.', description: redis-ha history}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-lost', summary: 'redis: at least 2kiB of writes were lost within the last hour.', description: redis-ha history}
       - eval_time: 5m
         alertname: RedisHAWritesLost
   # The first failover raises one alert. n1 loses power in it, and raises none by catching up later.
@@ -136,12 +137,12 @@ tests:
         alertname: RedisHAFailover
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: 1 failover(s) within the last 15 minutes.', description: 'redis-ha history'}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-interrupted', summary: 'redis: 1 failover(s) within the last 15 minutes.', description: 'redis-ha history'}
       - eval_time: 10m
         alertname: RedisHAFailover
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: 1 failover(s) within the last 15 minutes.', description: 'redis-ha history'}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-interrupted', summary: 'redis: 1 failover(s) within the last 15 minutes.', description: 'redis-ha history'}
       - eval_time: 20m
         alertname: RedisHAFailover
       - eval_time: 32m
@@ -172,7 +173,7 @@ tests:
         alertname: RedisHAFailover
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: 40 failover(s) within the last 15 minutes.', description: 'redis-ha history'}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-interrupted', summary: 'redis: 40 failover(s) within the last 15 minutes.', description: 'redis-ha history'}
   # Three switchovers raise no alert. An outage of 18 s does, and so do three more switchovers.
   - interval: 1m
     input_series:
@@ -193,12 +194,12 @@ tests:
         alertname: RedisHAWriteDowntime
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: writes were unavailable for 18 s within the last 15 minutes.', description: 'redis-ha history. If the primary has not changed, see its log and SLOWLOG GET.'}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-interrupted', summary: 'redis: writes were unavailable for 18 s within the last 15 minutes.', description: 'redis-ha history. If the primary has not changed, see its log and SLOWLOG GET.'}
       - eval_time: 8m
         alertname: RedisHAFrequentSwitchovers
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: 6 switchovers within the last 15 minutes.', description: 'redis-ha history'}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-interrupted', summary: 'redis: 6 switchovers within the last 15 minutes.', description: 'redis-ha history'}
       - eval_time: 25m
         alertname: RedisHAWriteDowntime
   # A latent error raises an alert with the first sample that shows it.
@@ -219,7 +220,7 @@ tests:
         alertname: RedisHAUnsafe
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: n3 could not be fenced.', description: Add a device., finding: node-not-fenceable}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#the-cluster-is-degraded-or-unsafe', summary: 'redis: n3 could not be fenced.', description: Add a device., finding: node-not-fenceable}
       - eval_time: 2m
         alertname: RedisHAUnsafe
   # The resource `cache` has never had a backup, and `redis` had its last one at the start. HAProxy on n2 is updated.
@@ -242,7 +243,7 @@ tests:
         alertname: RedisHAUpdateNeedsRestart
         exp_alerts:
           - exp_labels: {severity: info, job: redis, resource: redis, node: n2}
-            exp_annotations: {summary: 'redis: programs on n2 need a restart after an update.', description: redis-ha check}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#an-update-needs-a-restart', summary: 'redis: programs on n2 need a restart after an update.', description: redis-ha check}
       - eval_time: 2h
         alertname: RedisHAUpdateNeedsRestart
       - eval_time: 47h
@@ -251,9 +252,9 @@ tests:
         alertname: RedisHABackupMissing
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: cache}
-            exp_annotations: {summary: 'cache: no backup has been recorded.', description: 'Schedule backups, or find out why they fail: docs/how-to/backup.md'}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#backups-are-missing', summary: 'cache: no backup has been recorded.', description: 'Schedule backups, or find out why they fail: docs/how-to/backup.md'}
       - eval_time: 49h
         alertname: RedisHABackupTooOld
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: redis}
-            exp_annotations: {summary: 'redis: the last backup is 2d 0h 59m 59s old.', description: redis-ha backup DIR}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#backups-are-missing', summary: 'redis: the last backup is 2d 0h 59m 59s old.', description: redis-ha backup DIR}
