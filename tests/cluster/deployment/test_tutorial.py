@@ -89,6 +89,14 @@ def replace_node(lab):
     lab.wait(lambda: node_and_replica_count(lab) == (3, 2), 90, "the third node is back")
 
 
+def uninstall(lab):
+    delete, purge = commands("docs/how-to/setup.md", "Uninstall")
+    lab.node("n1").run(f"set -e; {delete}", timeout=300)
+    for node in lab.nodes:
+        run_documented(node, purge)
+        assert node.output("pgrep -a 'redis|haproxy|keepalived|sentinel|vrrp'; ls /var/lib/redis") == "dump.rdb"
+
+
 def test_tutorial_from_start_to_finish(machines, package):
     on_all_nodes(machines.lab, apply_debian_defaults)
     on_all_nodes(machines.lab, install_cluster_stack)
@@ -98,3 +106,4 @@ def test_tutorial_from_start_to_finish(machines, package):
     check_and_switch_over(machines.lab)
     exercise_standby_and_fencing(machines.lab)
     replace_node(machines.lab)
+    uninstall(machines.lab)

@@ -14,6 +14,7 @@ from documents import commands
 TUTORIAL = "docs/tutorial.md"
 FLUSHALL = "docs/how-to/flushall.md"
 MAINTENANCE = "docs/how-to/maintenance-mode.md"
+OCF_TESTER = "docs/how-to/ocf-tester.md"
 SIZING = "docs/how-to/sizing.md"
 DOCUMENTED_ADDRESS = "192.0.2.10"
 BACKUPS = "/var/backups/redis"
@@ -67,6 +68,27 @@ def test_tutorial_key_survives_a_failover(tutorial):
     value, *history = run(tutorial, *commands(TUTORIAL, "8. Verify the result")).splitlines()
     assert value == "hello"
     assert any(previous in line and primary in line for line in history)
+
+
+def test_a_client_is_found_by_the_port_that_redis_shows(tutorial):
+    (command,) = commands("docs/how-to/clients.md", "Find a client's real address")
+    primary = tutorial.wait_healthy()
+    with tutorial.lab.client.popen(["redis-cli", "-h", tutorial.address, "BLPOP", "found", "120"],
+                                   env={"REDISCLI_AUTH": tutorial.password}):
+        port = tutorial.wait(lambda: re.findall(r" addr=\S+:(\d+) .*cmd=blpop", tutorial.redis(primary, "CLIENT", "LIST")),
+                             30, "the client is blocked")[0]
+        found = run(tutorial, command.replace("PORT", port), node=tutorial.vip_node()).split()
+        tutorial.redis(None, "RPUSH", "found", "1")
+    assert len(found) == 1 and f"{tutorial.lab.client.address}:" in found[0]
+
+
+def test_ocf_tester_passes_beside_a_running_cluster(tutorial):
+    tutorial.wait_ok()
+    before = tutorial.server_processes()
+    testers = commands(OCF_TESTER, "Run the tests")
+    output = run(tutorial, *commands(OCF_TESTER, "Prepare the files"), *testers, *commands(OCF_TESTER, "Clean up"))
+    assert output.count("passed all tests") == len(testers) == 4
+    assert (tutorial.server_processes(), tutorial.status()["state"]) == (before, "ok")
 
 
 def test_sizing_commands(tutorial):
