@@ -49,7 +49,7 @@ def sample_output(document, heading):
     """Returns the sample output under a heading, that is, its fenced blocks without a language."""
     text = (TOP / document).read_text()
     section = re.search(rf"^#+ {re.escape(heading)}\n(.*?)(?=^#|\Z)", text, re.M | re.S)
-    return re.findall(r"^```\n(.*?)^```$", re.sub(r"^```sh\n.*?^```$", "", section[1], flags=re.M | re.S), re.M | re.S)
+    return re.findall(r"^```\n(.*?)^```$", re.sub(r"^```\w+\n.*?^```$", "", section[1], flags=re.M | re.S), re.M | re.S)
 
 
 def inline(document):
