@@ -203,14 +203,14 @@ class HeartbeatTuned(HeartbeatMoving):
 
     def edit(self, script):
         script = replace(super().edit(script), "role=Promoted timeout=5s", "role=Promoted timeout=2s")
-        return re.sub(r"\b(stop|demote|notify) timeout=10s", r"\1 timeout=4s", script)
+        for action, seconds in (("notify", 2), ("stop", 3), ("demote", 4)):  # A demotion pauses clients for 2 s.
+            script = replace(script, f"op {action} timeout=10s", f"op {action} timeout={seconds}s")
+        return script
 
     def deploy(self):
         self.cluster.reads_port = None
         servers = "".join(f"    server {node.name} {node.address}:{REDIS} check\n" for node in self.lab.nodes)
         (self.directory / "haproxy.cfg").write_text(HAPROXY_DEFAULTS + FAST_CHECKS.format(password=self.example.password) + servers)
-        with open(self.directory / "redis.conf", "a") as conf:
-            conf.write("min-replicas-to-write 1\nmin-replicas-max-lag 1\n")
         super().deploy()
 
 
