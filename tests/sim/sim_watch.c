@@ -101,7 +101,8 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     n->current_ring = watch->protocol.ring.current && protocol_quorate(&watch->protocol)
                           ? watch->protocol.ring.number
                           : 0;
-    if (n->promoted) /* A probe can do this too. */
+    /* A probe can do this too. The daemon clears the agent's flag if it cancels a demotion. */
+    if (n->promoted && n->act != ACT_DEMOTE)
         protocol_on_promoted(&watch->protocol);
     n->promoted_early = watch->protocol.early.promoted;
     if (n->promoted_early)
