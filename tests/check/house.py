@@ -108,6 +108,15 @@ def runbooks():
                 yield f"{rules}: the runbook of {alert} lacks {part}"
 
 
+def defects():
+    """Requires the page of known defects to name exactly the scenarios that are expected to fail."""
+    page = Path("docs/dev/known-defects.md")
+    listed = {name for cell in re.findall(r"^\| (`.*?) \|", source.text(page), re.M) for name in re.findall(r"`(.*?)`", cell)}
+    failing = {path.stem for path in source.files()
+               if path.match("sim/scenarios/*.txt") and "# Expected failure" in source.text(path)}
+    yield from (f"{page}: the list differs from the scenarios in {name}" for name in sorted(listed ^ failing))
+
+
 def roles():
     """Requires the table of role transitions in the protocol documentation to match the code."""
     code, page = Path("agents/protocol/core/role.c"), Path("docs/dev/protocol.md")
@@ -135,4 +144,5 @@ def independence():
 
 
 CHECKS = {check.__name__: (lambda check=check: list(check()))
-          for check in (sizes, cleanups, conditions, heads, words, lists, links, runbooks, roles, upgrade, independence)}
+          for check in (sizes, cleanups, conditions, heads, words, lists, links, runbooks, defects, roles, upgrade,
+                        independence)}
