@@ -87,10 +87,9 @@ def test_a_running_node_is_stopped_before_another_machine_gets_its_name():
 
 
 def test_the_device_of_a_name_changes_between_the_stop_of_one_machine_and_the_start_of_the_next():
-    actions = plan([1, 2, 3], [1, 2, 3], addresses={2: 8, 3: 9}, replaced=[2, 3])["actions"]
+    actions = plan([1, 2, 3], [1, 2, 3], addresses={3: 9}, replaced=[3])["actions"]
     steps = [(each["action"], each["arguments"].get("retiring")) for each in actions if each["action"] in ("fence", "retire", "start")]
-    assert steps == [("fence", ["n2", "n3"]), ("retire", None), ("fence", ["n3"]), ("start", None),
-                     ("retire", None), ("fence", []), ("start", None)]
+    assert steps == [("fence", ["n3"]), ("retire", None), ("fence", []), ("start", None)]
 
 
 @pytest.mark.parametrize("refusal, inventory, arguments", [
@@ -104,6 +103,7 @@ def test_the_device_of_a_name_changes_between_the_stop_of_one_machine_and_the_st
     ("Another node uses the address of n4", [1, 2, 4], {"addresses": {4: 3}}),
     ("No host of the inventory belongs to a cluster with Redis", [4, 5, 6], {}),
     ("No host of the inventory belongs to a cluster with Redis", [1, 2, 3], {"replaced": [1, 2, 3]}),
+    ("n2, n3 are running", [1, 2, 3], {"addresses": {2: 8, 3: 9}, "replaced": [2, 3]}),
     ("Redis runs on n2", [1, 2, 3], {"wanted_voters": ["n2"]}),
     ("keeps Redis off n2", [1, 2, 3], {"voters": ["n2"], "wanted_voters": []}),
     ("partitioned from the others: n3", [1, 2, 3, 4], {"dead": [3]}),

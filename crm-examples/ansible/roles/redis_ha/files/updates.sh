@@ -67,7 +67,9 @@ works_as_before() {
 
 # `redis-ha restart` would refuse only the last copy of a user, after the other servers have lost theirs.
 require_saved_users() {
-    users=$(timeout 30 /usr/libexec/redis-ha/redis-selfcheck "$RESOURCE" "$NODE" | sed -n 's/^unsaved-users=//p')
+    facts=$(timeout 30 /usr/libexec/redis-ha/redis-selfcheck "$RESOURCE" "$NODE") || fail "redis-selfcheck failed."
+    ! echo "$facts" | grep '^users-failed=' >&2 || fail "it is not known whether a restart would delete ACL users."
+    users=$(echo "$facts" | sed -n 's/^unsaved-users=//p')
     [ -z "$users" ] || fail "a restart would delete these ACL users: $users. See redis-ha findings users-not-saved."
 }
 

@@ -83,6 +83,9 @@ class Change:
         refuse_if((set(names(self.leaving)) & in_inventory) - set(self.wanted["replaced"]),
                   "The inventory has a new machine under the name of an existing node: {}. To replace the node, "
                   "list it in redis_ha_replaced_nodes.")
+        namesakes = [node["name"] for node in self.leaving if node["name"] in in_inventory and self.is_alive(node)]
+        if len(namesakes) > 1:  # A shared fence device cannot reach the old machine of one and the new one of another.
+            raise Refusal(f"{', '.join(namesakes)} are running. Replace only one of them under its name in each run.")
         voters, members = set(self.wanted["voters"]), set(names(self.members))
         refuse_if(members & voters & set(self.view["servers"]),
                   "Redis runs on {}, contrary to redis_ha_voters. The role does not turn a server into a voter.")

@@ -262,18 +262,19 @@ def fence_commands(cib, devices, removed, new, retiring):
 
 def fence(devices, removed, names=(), retiring=(), is_dry_run=False):
     """Creates, updates and deletes fence devices. `names` are the nodes that are about to join."""
-    def pending():
+    def pending(retiring):
         return [["stonith", *arguments] for arguments in fence_commands(query_cib(), devices, removed, names, retiring)]
 
-    commands = pending()
-    if commands and not is_dry_run:
-        # A trial on a copy keeps a device from being deleted for a replacement that pcs rejects.
+    commands = pending(retiring)
+    if not is_dry_run and (commands or retiring):
+        # A trial of the final state on a copy finds what pcs rejects, before a device or a node is given up for it.
         with tempfile.TemporaryDirectory(dir="/run") as directory:
             write(f"{directory}/cib", run("cibadmin", "--query").stdout)
-            for options in (["-f", f"{directory}/cib"], []):
-                for command in commands:
-                    run("pcs", *options, *command)
-        if left := pending():
+            for command in pending(()):
+                run("pcs", "-f", f"{directory}/cib", *command)
+        for command in commands:
+            run("pcs", *command)
+        if left := pending(retiring):
             raise Failure(f"The fence device {left[0][2]} still differs from the inventory.")
     return {"changed": bool(commands), "diff": {"prepared": "\n".join(shlex.join(["pcs", *each]) for each in commands)}}
 
@@ -327,6 +328,7 @@ def survey_cluster(devices):
     # Without fencing, Pacemaker takes every lost node to be off.
     off = [id for id in known if cib.find(f".//node_state[@id='{id}'][@expected='down']") is not None]
     unclean = [id for id in known if status.find(f"nodes/node[@id='{id}'][@unclean='true']") is not None]
+    managed = our_clones(cib, "redis")[:1]  # The role manages only the first Redis.
     fence_devices = {**existing_devices(cib), **{id: parse_device(text) for id, text in devices.items()}}
     return {
         "id": int(keys["runtime.votequorum.this_node_id"]),
@@ -334,8 +336,8 @@ def survey_cluster(devices):
         "alive": alive_ids(keys),
         "stale": [{"name": name, "id": id} for id, name in known.items() if id not in [node["id"] for node in nodes]],
         "unfenced": unclean if has_fencing else [id for id in known if id not in off],
-        "voters": [name for clone in our_clones(cib, "redis") for name in banned_nodes(cib, clone)],
-        "servers": [node.get("name") for node in status.iterfind(".//resource[@resource_agent='ocf:redis-ha:redis']/node")],
+        "voters": [name for clone in managed for name in banned_nodes(cib, clone)],
+        "servers": [node.get("name") for clone in managed for node in status.iterfind(f".//clone[@id='{clone.get('id')}']//node")],
         "has_quorum": quorum().get("Quorate") == "Yes",
         "two_node": keys.get("quorum.two_node") == "1",
         "has_fencing": has_fencing,
