@@ -354,6 +354,7 @@ struct sim_node {
     uint64_t approved_ring; /* Ring in which the scheduler approved it, or 0 */
     bool allowed;           /* Pacemaker approved or requested its promotion */
     bool promoted_early;    /* As saved in its daemon's run directory */
+    bool has_canceled;      /* Its daemon has cleared the agent's flag during this demotion. */
     uint64_t promoted_run;  /* The process that was last promoted */
 };
 

@@ -105,6 +105,7 @@ void agent_begin(struct sim *sim, int node, enum sim_act act)
     uint64_t late = 5 * SECOND + 2 * sim->ring_change; /* Two rings may fail in a row. */
 
     n->act = act;
+    n->has_canceled = false;
     n->act_token++;
     n->act_step = 1;
     n->act_deadline = sim->now + late + SECOND;

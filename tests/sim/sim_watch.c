@@ -101,8 +101,9 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     n->current_ring = watch->protocol.ring.current && protocol_quorate(&watch->protocol)
                           ? watch->protocol.ring.number
                           : 0;
-    /* A probe can do this too. The daemon clears the agent's flag if it cancels a demotion. */
-    if (n->promoted && n->act != ACT_DEMOTE)
+    if (watch->protocol.role.state == PROTOCOL_CANCELING)
+        n->has_canceled = true;
+    if (n->promoted && !n->has_canceled) /* A probe can do this too. */
         protocol_on_promoted(&watch->protocol);
     n->promoted_early = watch->protocol.early.promoted;
     if (n->promoted_early)
