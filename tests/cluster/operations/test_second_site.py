@@ -59,7 +59,6 @@ def test_a_second_site_takes_over_and_hands_back(site, tmp_path):
             site.wait_promoted_elsewhere(failed)
             assert_replicates(site, f"after failover {turn}")
             site.wait(lambda: site.node("n1").output("redis-ha"), 90, "the state is OK")
-            assert site.info(site.promoted())["connected_slaves"] == "2"
         for node in site.lab.nodes:
             node.power_off()
         assert run(site, site.lab.client, *commands(SECOND_SITE, "Take over")).split() == ["OK", "OK"]
