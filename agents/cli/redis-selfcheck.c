@@ -374,8 +374,8 @@ static void report_unsaved_users(const struct redis_server *server)
     char *names;
     int rc;
 
-    for (char *rest = at_start, *name; (name = strsep(&rest, "\n"));)
-        strlist_append(&known, name, NULL);
+    for (char *rest = at_start, *hash; (hash = strsep(&rest, "\n"));)
+        strlist_append(&known, hash, NULL);
     for (size_t i = 0; i < saved->count; i++)
         strlist_append(&known, saved->item[i], NULL);
     rc = inspect_find_users(&inspector, &server->endpoint, &known, RESPONSE_MS, &names);

@@ -222,10 +222,10 @@ char *redis_output_path(const struct redis_server *server)
 
 static void record_users(const struct redis_server *server)
 {
-    cleanup_free char *names =
+    cleanup_free char *hashes =
         strlist_join((const char *const *)redis_conf_users(server->conf)->item, "\n", "\n");
 
-    (void)state_file_write(server->context->run_dir, REDIS_USERS_FILE, *names ? names : NULL);
+    (void)state_file_write(server->context->run_dir, REDIS_USERS_FILE, *hashes ? hashes : NULL);
 }
 
 enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id)

@@ -40,7 +40,7 @@ struct redis_conf {
     size_t count;
     struct strlist monitored; /* The names of all `sentinel monitor` lines. */
     struct strlist modules;   /* The paths of all `loadmodule` lines. */
-    struct strlist users;     /* The names of all `user` lines but that of `default`. */
+    struct strlist users;     /* A hash for each `user` line but that of `default`. */
     char *directory; /* The server's working directory, which is the base of relative paths. */
 };
 
@@ -128,6 +128,11 @@ const struct strlist *redis_conf_users(const struct redis_conf *conf)
     static const struct strlist none;
 
     return conf ? &conf->users : &none;
+}
+
+char *redis_conf_user_hash(const char *name)
+{
+    return xasprintf("%016llx", (unsigned long long)str_hash(STR_HASH_START, name));
 }
 
 const char *redis_conf_value(const struct redis_conf *conf, const char *key)
@@ -257,7 +262,7 @@ static int reader_add(struct reader *reader, const struct source *source, sds *t
 
     if (!count || is_non_default_user(tokens, count)) {
         if (count)
-            strlist_add(&conf->users, xstrdup(tokens[1]));
+            strlist_add(&conf->users, redis_conf_user_hash(tokens[1]));
         free_tokens(tokens, count);
         return 0;
     }

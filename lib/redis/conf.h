@@ -77,8 +77,13 @@ const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf);
 /* Returns the paths of all `loadmodule` lines as they are written. `conf` owns them. */
 const struct strlist *redis_conf_modules(const struct redis_conf *conf);
 
-/* Returns the names of the ACL users other than `default`. `conf` owns them and may be NULL. */
+/*
+ * Returns the redis_conf_user_hash() of each ACL user other than `default`. `conf` owns them and
+ * may be NULL.
+ */
 const struct strlist *redis_conf_users(const struct redis_conf *conf);
+/* Returns a text that stands for a user, whose name is part of a login. The caller frees it. */
+char *redis_conf_user_hash(const char *name);
 
 /* Whether the last `bind` line makes the server listen on a given local address. */
 enum redis_bind {

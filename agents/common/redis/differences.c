@@ -5,6 +5,7 @@
  */
 #include "common/redis/differences.h"
 
+#include "lib/redis/conf.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <string.h>
@@ -148,14 +149,15 @@ char *running_config_other_users(const struct running_config *config, struct str
     uint64_t hash = STR_HASH_START;
     size_t more = 0;
 
-    strlist_append(known, "default", NULL);
+    strlist_add(known, redis_conf_user_hash("default"));
     qsort(known->item, known->count, sizeof(*known->item), compare_strings);
     for (size_t i = 0; i < config->users.count; i++) {
         const char *user = config->users.item[i], *rules = strchr(user, ' ');
         cleanup_free char *name = xasprintf("%.*s", (int)(rules - user), user);
+        cleanup_free char *key = redis_conf_user_hash(name);
 
         if (str_starts(rules, " off") ||
-            bsearch(&name, known->item, known->count, sizeof(*known->item), compare_strings))
+            bsearch(&key, known->item, known->count, sizeof(*known->item), compare_strings))
             continue;
         if (names.count < max) {
             strlist_add(&names, xasprintf("%.*s", USER_NAME_MAX, name));

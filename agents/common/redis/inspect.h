@@ -80,10 +80,11 @@ void inspect_request_sync(const struct redis_endpoint *target, const char *sourc
 #define INSPECT_USERS_MAX  20
 
 /*
- * Finds the enabled ACL users of the local server, other than `default` and those in `known`. Sets
- * *names to the first INSPECT_USERS_MAX of them in sorted order, separated by spaces, and followed
- * by "+N:CHECKSUM" if there are N more. The caller frees it. Returns 0, -ENODATA if the server
- * refuses to list its users, the -errno of a failed query, or an error of unprivileged_call().
+ * Finds the enabled ACL users of the local server, other than `default` and those whose
+ * redis_conf_user_hash() is in `known`. Sets *names to the first INSPECT_USERS_MAX of them in
+ * sorted order, separated by spaces, and followed by "+N:CHECKSUM" if there are N more. The caller
+ * frees it. Returns 0, -ENODATA if the server refuses to list its users, the -errno of a failed
+ * query, or an error of unprivileged_call().
  */
 int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoint *server,
                        const struct strlist *known, int64_t timeout_ms, char **names);

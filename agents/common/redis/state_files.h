@@ -12,7 +12,7 @@
  *   crash-pending   the pid of a primary whose crash is not in Pacemaker's fail count yet
  *   stored          the age and condition of the data files at startup (stored.h)
  *   last-save       the duration of the last background save (last_save.h)
- *   users           the names of the ACL users that the files defined when the server started
+ *   users           a hash of each ACL user that the files defined when the server started
  *   watch.params    the parameters of redis-watch; the Sentinel agent reads down_after from it
  *   process         the server's process (common/process.h)
  *
