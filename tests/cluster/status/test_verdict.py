@@ -81,26 +81,19 @@ def test_errors_on_the_nodes_show_without_a_check_and_go_with_their_cause(tutori
     tutorial.wait(lambda: tutorial.status()["state"] == "ok", 30, "the state is OK long before the next periodic check")
 
 
-def test_periodic_checks_disturb_no_client(tutorial, report_figure):
+def test_periodic_checks_disturb_no_client(tutorial):
     """Runs an hour's checks on every node, while clients keep connections and open new ones."""
-    def command_times_us():
-        statistics = tutorial.redis(primary, "INFO", "commandstats")
-        return {name: int(total) for name, total in re.findall(r"cmdstat_(\S+):calls=\d+,usec=(\d+)", statistics)}
-
     tutorial.wait_ok()
-    primary, rounds = tutorial.wait_healthy(), 18
+    rounds = 18
     with Visits(tutorial.lab.client, (tutorial.address, 6380), (tutorial.address, 6381), tutorial.example.password_file,
                 visitors=1, guests=1) as visits:
         visits.wait_served()
-        before = command_times_us()
         for name in tutorial.names:
             command = f"/usr/libexec/redis-ha/redis-selfcheck redis {name} --background"
             assert tutorial.node(name).output(f"for i in $(seq {rounds}); do {command}; done", timeout=300).count("\nend=") == rounds
-        spent = sum(total - before.get(name, 0) for name, total in command_times_us().items())
         visits.wait_served()
         report = visits.finish()
     assert [list(report[kind]) for kind in ("visitors", "guests", "reader")] == [["served"], ["answered"], ["read"]], report
-    report_figure(f"the primary executed commands for {spent / rounds / 1000:.1f} ms per round of checks, including all other clients'")
 
 
 def test_switchover_names_the_setting_that_the_target_lacks(tutorial):
