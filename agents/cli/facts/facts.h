@@ -357,9 +357,8 @@ void gather_test_write(struct facts *facts);
 
 /* ---- selfchecks.c ---- */
 
-#define GATHER_SELFCHECKS_MS                                                                       \
-    (SELFCHECK_MS + 1000) /* Every node that works replies in this time.                           \
-                           */
+/* Every node that works replies in this time. */
+#define GATHER_SELFCHECKS_MS (SELFCHECK_MS + 1000)
 
 /* Has every node check itself now, and waits that long at most. This requires root. */
 void gather_selfchecks(struct facts *facts);
