@@ -237,7 +237,7 @@ static void print_markdown_verb(const struct verb *verb)
 {
     const char *arguments = argument_syntax(verb);
 
-    printf("\n## redis-ha %s\n\n%s.\n\n```text\n", verb->name, verb->summary);
+    printf("\n## redis-ha %s\n\n```text\n", verb->name);
     print_wrapped(text_format("redis-ha %s ", verb->name), arguments + (*arguments == ' '),
                   TERMINAL_WIDTH);
     puts("```\n");

@@ -146,31 +146,15 @@ static void print_markdown_entry(FILE *out, const struct finding_type *type)
     fputc('\n', out);
     for_each_listed_step (step, type)
         print_markdown_step(out, step);
-    fprintf(out, "Severity: %s. Shown by %s.\n", finding_severity_names[type->severity],
-            finding_is_in_status(type) ? "`status` and `check`" : "`check` only");
-}
-
-/* Prints a row of the summary, with the first sentence of the finding's text. */
-static void print_summary_row(FILE *out, const struct finding_type *type)
-{
-    const char *text = text_own(template_describe(type->text, 0, &markdown_markup));
-    const char *period = strstr(text, ". ");
-    size_t length = period ? (size_t)(period + 1 - text) : strlen(text);
-
-    fprintf(out, "| [%s](#%s) | %s | %.*s |\n", type->id, type->id,
-            finding_severity_names[type->severity], (int)length, text);
+    fprintf(out, "Severity: %s.%s\n", finding_severity_names[type->severity],
+            finding_is_in_status(type) ? "" : " Only `check` shows it.");
 }
 
 void print_findings_markdown(FILE *out)
 {
     const struct finding_type *end = finding_table + FINDING_ID_COUNT;
 
-    fprintf(out, "# Findings\n\n%s\n## Summary\n", introduction);
-    for (const struct finding_type *type = finding_table; type < end; type++) {
-        if (type->section)
-            fprintf(out, "\n**%s**\n\n| ID | Severity | Message |\n|---|---|---|\n", type->section);
-        print_summary_row(out, type);
-    }
+    fprintf(out, "# Findings\n\n%s", introduction);
     for (const struct finding_type *type = finding_table; type < end; type++) {
         if (type->section)
             fprintf(out, "\n## %s\n", type->section);
