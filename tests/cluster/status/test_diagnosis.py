@@ -230,6 +230,8 @@ def test_history_does_not_report_loss_of_quorum_as_a_crash(unfenced):
         node.cut()
     for node in cluster.lab.nodes:
         wait_for_status(cluster, node.name, f"{node.name} has no quorum since")
+    # The status knows that from the heartbeats. A partition that ends before Corosync has noticed it demotes no server.
+    cluster.wait(lambda: cluster.info(primary)["role"] == "slave", 60, f"{primary} is demoted")
     cluster.lab.heal()
     cluster.wait_healthy()
     assert cluster.pid(primary) == pid
