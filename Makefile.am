@@ -176,6 +176,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/common/address.c agents/common/address.h \
 	agents/common/helper.c agents/common/helper.h \
 	agents/common/helper_main.c \
+	agents/common/lost_monitor.c agents/common/lost_monitor.h \
 	agents/common/route.c agents/common/route.h \
 	agents/common/state_file.c agents/common/state_file.h \
 	agents/common/process.c agents/common/process.h \

@@ -6,6 +6,7 @@
  */
 #include "redis/redis.h"
 
+#include "common/lost_monitor.h"
 #include "common/process.h"
 #include "common/redis/gate_control.h"
 #include "common/redis/set_aside.h"
@@ -212,6 +213,7 @@ static enum ocf_exit redis_monitor(const struct ocf_context *context, const void
     cleanup_redis_view struct redis_view view = {0};
     enum ocf_exit rc;
 
+    lost_monitor_recover(context);
     redis_server_open(&server, context, params);
     probe_server(&server, server.response_timeout_ms, &view);
     if (view.has_process && is_identified(&server) && !redis_has_saved_endpoint(&server)) {

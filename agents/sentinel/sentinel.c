@@ -7,6 +7,7 @@
 #include "sentinel/sentinel.h"
 
 #include "common/helper.h"
+#include "common/lost_monitor.h"
 #include "common/redis/server.h"
 #include "lib/base/log.h"
 #include "lib/corosync/nodes.h"
@@ -299,6 +300,7 @@ static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const v
     enum proc_state state;
     enum ocf_exit rc;
 
+    lost_monitor_recover(context);
     sentinel_server_open(&server, context, params);
     state = server_recorded(context, &server.process);
     if (state == PROC_GONE)

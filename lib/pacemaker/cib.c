@@ -182,6 +182,24 @@ int cib_last_failure(const char *node, const char *resource, struct deadline dea
     return 0;
 }
 
+int cib_delete_canceled_monitor(const char *node, const char *resource, struct deadline deadline)
+{
+    cleanup_free char *path =
+        xasprintf("//node_state[@uname='%s']//lrm_rsc_op[@id='%s_last_failure_0']"
+                  "[@rc-code=190 or @rc-code=191][@interval!=0]"
+                  "[not(@operation_key = ../lrm_rsc_op/@id)]"
+                  "[not(@call-id < ../lrm_rsc_op[@id='%s_last_0']/@call-id)]",
+                  node, resource, resource);
+    const char *const argv[] = {"cibadmin", "--delete", "--xpath", path, NULL};
+    cleanup_free char *xml = NULL, *output = NULL;
+    /* A query is answered locally, whereas a deletion has to wait for Corosync. */
+    int rc = query(path, deadline, &xml);
+
+    if (rc)
+        return rc;
+    return *xml ? run_tool(argv, deadline, &output) : -ENODATA;
+}
+
 /* ---- Fencing ---- */
 
 int fencing_is_pending(const char *node, struct deadline deadline, bool *is_pending)

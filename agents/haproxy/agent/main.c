@@ -5,6 +5,7 @@
  * also reloads HAProxy when reload_token or a certificate has changed.
  */
 #include "common/helper.h"
+#include "common/lost_monitor.h"
 #include "findings/findings.h"
 #include "haproxy/server/backends.h"
 #include "haproxy/server/certificates.h"
@@ -310,6 +311,7 @@ static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const vo
     enum proc_state state;
     bool may_reconfigure = !context->is_probe && context->params_valid;
 
+    lost_monitor_recover(context);
     haproxy_server_open(&server, context, params);
     state = find_master(&server);
     if (state == PROC_GONE) {
