@@ -104,7 +104,7 @@ static bool allows_replication(const struct sync *run, const struct target *targ
             (const char *const[]){"ACL", "DRYRUN", user_or_default(user), "PSYNC", "?", "-1", NULL},
             &reply) < 0)
         return true;
-    return str_eq(reply.item[0], "OK");
+    return reply.count > 0 && str_eq(reply.item[0], "OK");
 }
 
 /*

@@ -51,7 +51,8 @@ def c_sources():
     return [path for path in source.c_files("agents", "lib") if path.suffix == ".c"]
 
 
-OWN_FLAGS = ["-D_GNU_SOURCE", "-DPACKAGE_VERSION=\"0\"", "-DRHA_RUN_DIR=\"/run/redis-ha\"",
+OWN_FLAGS = ["-D_GNU_SOURCE", "-DPACKAGE_VERSION=\"0\"", "-DPACKAGE_TARNAME=\"redis-ha-agents\"",
+             "-DRHA_RUN_DIR=\"/run/redis-ha\"",
              "-DRHA_STATE_DIR=\"/var/lib/redis-ha\"", "-DRHA_LIBEXEC_DIR=\"/usr/libexec/redis-ha\"",
              "-DRHA_DATA_DIR=\"/usr/share/redis-ha-agents\"", f"-I{source.TOP}", f"-I{source.TOP}/agents"]
 

@@ -10,7 +10,7 @@
 /* Returns the ID by which the resource is restarted, or NULL if it does not serve this Redis. */
 static const char *find_clone(const struct facts *facts, const char *resource)
 {
-    if (str_eq(resource, facts->resource))
+    if (strcmp(resource, facts->resource) == 0)
         return facts->clone;
     if (str_eq(resource, facts->sentinel.id))
         return facts->sentinel.clone;

@@ -32,7 +32,7 @@ const char *cli_inspect_program(void)
     char *name = prefix ? strstr(prefix, OWN_PATH) : NULL;
     const char *path;
 
-    if (!str_eq(name, OWN_PATH))
+    if (!name || !str_eq(name, OWN_PATH))
         return INSPECT_PROGRAM;
     *name = '\0';
     path = text_format("%s/libexec/redis-ha/redis-inspect", prefix);

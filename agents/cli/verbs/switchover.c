@@ -377,7 +377,7 @@ static int verify_and_report(struct switchover *run)
     rc = confirm_and_list_replicas(run);
     if (rc)
         return rc;
-    if (*run->differences)
+    if (!str_is_empty(run->differences))
         printf("Done. Write downtime was %s, and no write was lost.\n"
                "Warning: %s does not run with the configuration of %s: %s.\n"
                "To copy the users and settings of %s, run:\nredis-ha sync --from %s\n",

@@ -25,7 +25,8 @@ bool request_matches(const char *text, const char *command, const char *resource
 
 char *selfcheck_run(const char *resource, const char *node, bool is_background)
 {
-    const char *const argv[] = {RHA_LIBEXEC_DIR "/redis-selfcheck", resource, node,
+    static const char program[] = RHA_LIBEXEC_DIR "/redis-selfcheck";
+    const char *const argv[] = {program, resource, node,
                                 is_background ? SELFCHECK_BACKGROUND_OPTION : NULL, NULL};
     cleanup_run struct run_result result = {0};
 

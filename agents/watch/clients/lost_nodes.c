@@ -253,6 +253,20 @@ static bool has_withdrawn(const struct peer *peer, const struct protocol_member 
 
 /* ---- All nodes ---- */
 
+static void update_member(struct peer *peer, const struct protocol_member *m, bool has_joined)
+{
+    const struct protocol *p = &peer->watch->protocol;
+
+    if (protocol_is_primary(p) && has_withdrawn(peer, m)) {
+        close_connections(peer);
+        return;
+    }
+    if (has_joined || p->now_ms < m->peer.heard_ms + VRRP_HOLDER_DOWN_MS)
+        peer->is_closed = false;
+    else if (!peer->is_closed && is_losing_vip(p, m))
+        close_connections(peer);
+}
+
 static void update_peer(struct peer *peer)
 {
     const struct protocol *p = &peer->watch->protocol;
@@ -260,16 +274,10 @@ static void update_peer(struct peer *peer)
     bool is_in_ring = m && m->in_ring, was_in_ring = peer->was_in_ring;
 
     peer->was_in_ring = is_in_ring;
-    if (!is_in_ring) {
-        if (was_in_ring)
-            on_left_ring(peer);
-    } else if (protocol_is_primary(p) && has_withdrawn(peer, m)) {
-        close_connections(peer);
-    } else if (!was_in_ring || p->now_ms < m->peer.heard_ms + VRRP_HOLDER_DOWN_MS) {
-        peer->is_closed = false;
-    } else if (!peer->is_closed && is_losing_vip(p, m)) {
-        close_connections(peer);
-    }
+    if (is_in_ring)
+        update_member(peer, m, !was_in_ring);
+    else if (was_in_ring)
+        on_left_ring(peer);
     peer->was_holder = is_in_ring && is_holder(m);
 }
 
