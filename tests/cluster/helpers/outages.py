@@ -18,12 +18,10 @@ def start_empty(cluster):
 
 def save(cluster, name):
     """Saves until the node's redis-watch has recorded that its file holds the current data."""
-    offset, saved = cluster.offset(name), cluster.redis(name, "LASTSAVE")
-    for _ in range(2):  # redis-watch detects a save by its timestamp, which has a resolution of one second.
-        cluster.wait(lambda last=saved: cluster.redis(name, "SAVE") and cluster.redis(name, "LASTSAVE") != last,
-                     30, f"{name} has saved")
-        saved = cluster.redis(name, "LASTSAVE")
-    wait_offset_persisted(cluster, name, offset)
+    offset = cluster.offset(name)
+    # redis-watch detects a save by its timestamp, and credits it with the offset that it saw at the previous one.
+    cluster.wait(lambda: cluster.redis(name, "SAVE") and persisted_offset(cluster, name) >= offset, 30,
+                 f"redis-watch has recorded a save of {name}")
 
 
 def assert_serves(cluster, keys):
@@ -32,15 +30,17 @@ def assert_serves(cluster, keys):
     assert [len(cluster.redis(name, "KEYS", "key*").split()) for name in NODES] == [keys] * 3
 
 
-def wait_offset_persisted(cluster, name, offset):
-    """Waits until either copy in the node's epoch file records that the data is on disk up to that offset.
+def persisted_offset(cluster, name):
+    """Returns the offset up to which the node's epoch file records that the data is on disk.
 
-    The other copy may belong to an earlier epoch, whose offsets can be higher.
+    One of the file's two copies may belong to an earlier epoch, whose offsets can be higher.
     """
-    def newest_offset():
-        records = cluster.node(name).output(["grep", "-a", "^stored ", EPOCHS]).splitlines()
-        return max([int(number) for number in line.split()[1:3]] for line in records)[1]
-    cluster.wait(lambda: newest_offset() >= offset, 30, f"redis-watch has recorded what is on the disk of {name}")
+    records = cluster.node(name).output(["grep", "-a", "^stored ", EPOCHS]).splitlines()
+    return max([int(number) for number in line.split()[1:3]] for line in records)[1]
+
+
+def wait_offset_persisted(cluster, name, offset):
+    cluster.wait(lambda: persisted_offset(cluster, name) >= offset, 30, f"redis-watch has recorded what is on the disk of {name}")
 
 
 def power_off_in_turn(cluster, nodes, save=True):
