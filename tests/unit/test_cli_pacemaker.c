@@ -343,12 +343,45 @@ static void a_node_is_covered_as_pacemaker_would_decide(void **unused)
     }
 }
 
+#define FAILED_PDU "<node name='n1'><resource_history id='pdu' fail-count='1000000'/></node>"
+
+static void a_fence_device_that_is_being_moved_is_not_stopped(void **unused)
+{
+    static const struct {
+        const char *resources, *history, *constraints;
+        bool is_stopped;
+    } cases[] = {
+        {"<resource id='pdu' active='false' managed='true' failed='false'/>", "", "", false},
+        {"<resource id='pdu' active='false' target_role='Stopped'/>", "", "", true},
+        {"<resource id='pdu' active='false' managed='false'/>", "", "", true},
+        {"<resource id='pdu' active='true' failed='true'/>", "", "", true},
+        {"<resource id='pdu' active='false'/>", FAILED_PDU, "", true},
+        {"<resource id='pdu' active='false'/>", "", "<rsc_location rsc='pdu'/>", true},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_free char *xml = xasprintf("<pacemaker-result><resources>%s</resources>"
+                                           "<node_history>%s</node_history></pacemaker-result>",
+                                           cases[i].resources, cases[i].history);
+        cleanup_free char *cib =
+            xasprintf("<configuration>%s<constraints>%s</constraints></configuration>",
+                      DEVICE("pdu", ""), cases[i].constraints);
+        cleanup_cluster_status struct cluster_status *cluster = NULL;
+        struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
+
+        assert_int_equal(cluster_status_parse(xml, cib, &cluster), 0);
+        pacemaker_add_config(cluster, &facts);
+        assert_int_equal(facts.config.stopped_devices.count, cases[i].is_stopped);
+        facts_clear(&facts);
+    }
+}
+
 /* crm_mon shows no history for a node on which nothing has ever run, such as n3. */
 static void a_voter_does_not_hide_a_stopped_fence_device(void **unused)
 {
     static const char xml[] = "<pacemaker-result><nodes>" NODE("n1", "true")
-        NODE("n3", "true") "</nodes><node_history>" HISTORY(
-            "n1", "") "</node_history></pacemaker-result>";
+        NODE("n3", "true") "</nodes><node_history>" HISTORY("n1", "") FAILED_PDU
+        "</node_history></pacemaker-result>";
     static const char cib[] = "<configuration>" DEVICE("pdu", "") "</configuration>";
     cleanup_cluster_status struct cluster_status *cluster = NULL;
 
@@ -375,6 +408,7 @@ int main(void)
         cmocka_unit_test(a_recovered_crash_is_not_reported),
         cmocka_unit_test(only_whole_ids_match),
         cmocka_unit_test(a_node_is_covered_as_pacemaker_would_decide),
+        cmocka_unit_test(a_fence_device_that_is_being_moved_is_not_stopped),
         cmocka_unit_test(a_voter_does_not_hide_a_stopped_fence_device),
         cmocka_unit_test(a_second_resource_anywhere_requires_a_selector),
         cmocka_unit_test(a_read_only_ip_is_recognized_by_its_rule),

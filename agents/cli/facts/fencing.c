@@ -216,6 +216,22 @@ static bool is_stopped(const struct cluster_status *cluster, const char *id)
                                INSTANCES_OF "[@pending or @active='true' and @failed='false']", id);
 }
 
+/*
+ * Returns true if something may keep Pacemaker from starting a stopped device. Otherwise it is only
+ * being moved, as after its node was lost or when a node joins, and can fence in the meantime.
+ */
+static bool may_stay_stopped(const struct cluster_status *cluster, const struct facts *facts,
+                             const char *id)
+{
+    if (facts->config.has_placed_devices)
+        return true;
+    return cluster_status_has(
+        cluster,
+        INSTANCES_OF "[@target_role='Stopped' or @managed='false' or @failed='true'] | " STATUS
+                     "/node_history/node/resource_history[@id='%s'][@fail-count]",
+        id, id);
+}
+
 void fencing_read_devices(const struct cluster_status *cluster, struct facts *facts)
 {
     cleanup_strlist struct strlist ids = cluster_status_all(cluster, DEVICES "/@id");
@@ -230,7 +246,9 @@ void fencing_read_devices(const struct cluster_status *cluster, struct facts *fa
         const char *type = device_text(cluster, ids.item[i], "@type");
 
         config->onboard_device_count += type && is_onboard_device(type);
-        if (is_stopped(cluster, ids.item[i]) && !is_history_missing(cluster, facts))
+        if (!is_stopped(cluster, ids.item[i]) || is_history_missing(cluster, facts))
+            continue;
+        if (may_stay_stopped(cluster, facts, ids.item[i]))
             strlist_add(&config->stopped_devices, xstrdup(ids.item[i]));
     }
 }
