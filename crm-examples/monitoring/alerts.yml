@@ -60,15 +60,18 @@ groups:
           summary: '{{ $labels.instance }}: {{ with printf `redis_ha_says{job="%s",instance="%s"}` $labels.job $labels.instance | query }}{{ . | first | label "says" }}{{ end }}'
           description: '{{ with printf `redis_ha_says{job="%s",instance="%s"}` $labels.job $labels.instance | query }}{{ . | first | label "do_now" }}{{ end }}'
           finding: '{{ with printf `redis_ha_says{job="%s",instance="%s"}` $labels.job $labels.instance | query }}{{ . | first | label "finding" }}{{ end }}'
-      # The metrics have not been updated for three minutes.
+      # The metrics have not been updated for three minutes, or cannot be scraped any more.
       - alert: RedisHAMetricsStale
-        expr: time() - max by (job, instance) (node_textfile_mtime_seconds{file=~".*redis-ha.prom"}) > 180
+        expr: |
+          time() - max by (job, instance) (
+            node_textfile_mtime_seconds{file=~".*redis-ha.prom"}
+            or last_over_time(node_textfile_mtime_seconds{file=~".*redis-ha.prom"}[7d]) and on (job, instance) up == 0) > 180
         labels:
           severity: warning
         annotations:
           runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#metrics-are-stale
           summary: '{{ $labels.instance }} has stopped updating its redis-ha metrics.'
-          description: 'Check the timer that runs redis-ha metrics.'
+          description: 'Check the node exporter and the timer that runs redis-ha metrics.'
       # Every node reports the counters of the whole cluster, and catches up when it returns. That
       # is not a new event, so use these rules instead of increase() on the series of one node.
       - record: redis_ha:failovers

@@ -1,4 +1,5 @@
-# Add these lines to /etc/prometheus/prometheus.yml, and copy alerts.yml to the same directory.
+# Merge these settings into the sections of /etc/prometheus/prometheus.yml that have the same names,
+# and copy alerts.yml to the same directory.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s

@@ -113,7 +113,7 @@ tests:
         alertname: RedisHAMetricsStale
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, instance: n1}
-            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#metrics-are-stale', summary: n1 has stopped updating its redis-ha metrics., description: Check the timer that runs redis-ha metrics.}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#metrics-are-stale', summary: n1 has stopped updating its redis-ha metrics., description: Check the node exporter and the timer that runs redis-ha metrics.}
       - eval_time: 3m
         alertname: RedisHAWritesLost
         exp_alerts:
@@ -258,3 +258,22 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, resource: redis}
             exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#backups-are-missing', summary: 'redis: the last backup is 2d 0h 59m 59s old.', description: redis-ha backup DIR}
+  # The exporter of n1 stops in the 5th minute. n2 is removed from the targets at the same time.
+  - interval: 1m
+    input_series:
+      - series: 'node_textfile_mtime_seconds{file="/var/lib/prometheus/node-exporter/redis-ha.prom",job="redis",instance="n1"}'
+        values: 0+60x4 stale
+      - series: 'node_textfile_mtime_seconds{file="/var/lib/prometheus/node-exporter/redis-ha.prom",job="redis",instance="n2"}'
+        values: 0+60x4 stale
+      - series: 'up{job="redis",instance="n1"}'
+        values: 1x4 0x60
+      - series: 'up{job="redis",instance="n2"}'
+        values: 1x4 stale
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: RedisHAMetricsStale
+      - eval_time: 1h
+        alertname: RedisHAMetricsStale
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, instance: n1}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#metrics-are-stale', summary: n1 has stopped updating its redis-ha metrics., description: Check the node exporter and the timer that runs redis-ha metrics.}
