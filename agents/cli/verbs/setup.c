@@ -600,15 +600,21 @@ static void print_node_down_after_note(const struct plan *plan)
 
 static void print_fast_failover_note(const struct plan *plan)
 {
-    fputs(
+    const char *safe_writes =
+        plan->wants_synchronous
+            ? "Writes through HAProxy are\n  safe without WAIT, because of --synchronous."
+            : "Writes confirmed with WAIT 1 are\n  safe with up to three servers; with more, WAIT "
+              "for half of them.";
+
+    fprintf(
+        stderr,
         "With --fast-failover, a lost node is still fenced, but the failover does not wait for "
         "that.\nWhat you give up:\n"
         "- A frozen node, such as a paused virtual machine, that resumes before it is fenced may "
-        "briefly\n  serve stale reads and acknowledge writes that are lost. Writes confirmed with "
-        "WAIT 1 are\n  safe with up to three servers; with more, WAIT for half of them.\n"
+        "briefly\n  serve stale reads and acknowledge writes that are lost. %s\n"
         "- Until it is fenced, a node may keep the virtual IP although another has taken it over."
         "\nTo turn this off, set requires=fencing on the same resources.\n",
-        stderr);
+        safe_writes);
     print_node_down_after_note(plan);
     if (plan->has.quorum_freezes)
         fputs("With no-quorum-policy=freeze, a partitioned node keeps the virtual IP until it is "
@@ -731,6 +737,11 @@ static void print_instructions(const struct plan *plan, const char *lost_lines)
     if (plan_uses_tls(plan))
         fputs("Clients must use TLS, and present a certificate from the CA in " PLAN_TLS_DIR
               "/ca.crt.\n",
+              stderr);
+    if (plan->second)
+        fputs("The second instance does not inherit the options of the first. From now on, most "
+              "commands need\n--resource. Add it to OPTIONS of redis-ha-backup.service, or "
+              "scheduled backups fail.\n",
               stderr);
     if (plan->profile.name)
         print_profile_note(plan);
