@@ -12,46 +12,46 @@
 
 #include <errno.h>
 #include <inttypes.h>
-#include <string.h>
+#include <stdio.h>
 
 #define MONITORS_FILE "monitors"
 #define GRACE_MS      5000
 #define CIB_MS        2000
 
-static bool is_overdue(const char *line)
+/*
+ * Handles one line of the state file. Returns true if that monitor is overdue, and the history has
+ * no entry that could be the reason. It has then been canceled for good, or will be started again.
+ */
+static bool is_settled(const struct ocf_context *context, const char *line,
+                       struct deadline deadline)
 {
-    const char *separator = strchr(line, '=');
-    int64_t overdue_at;
+    int64_t interval_ms, overdue_at;
+    int rc;
 
-    return separator && parse_int64(separator + 1, 0, clock_ms(), &overdue_at) == 0;
-}
-
-/* Returns true if the history is known to have no entry of a canceled monitor afterwards. */
-static bool clear_history(const struct ocf_context *context)
-{
-    struct deadline deadline = deadline_min(context->deadline, deadline_in(CIB_MS));
-    int rc = cib_delete_canceled_monitor(context->node, context->instance, deadline);
-
+    if (sscanf(line, "%" SCNd64 "=%" SCNd64, &interval_ms, &overdue_at) != 2)
+        return true;
+    if (clock_ms() < overdue_at)
+        return false;
+    rc = cib_delete_canceled_monitor(context->node, context->instance, interval_ms, deadline);
     if (!rc)
         log_notice("removed the degraded result of a canceled monitor, so that it runs again");
-    return !rc || rc == -ENODATA;
+    return rc == -ENODATA;
 }
 
 void lost_monitor_recover(const struct ocf_context *context)
 {
-    cleanup_strlist struct strlist all = {0}, on_time = {0};
+    cleanup_strlist struct strlist lines = {0}, remaining = {0};
+    struct deadline deadline = deadline_min(context->deadline, deadline_in(CIB_MS));
     bool is_recurring = context->interval_ms > 0;
-    bool is_cleared;
 
     if (!context->in_cluster || context->is_forced || !is_recurring)
         return;
-    state_file_read_pairs(context->run_dir, MONITORS_FILE, &all);
-    strlist_assign(&all, xasprintf("%" PRId64 "=%" PRId64, context->interval_ms,
-                                   clock_ms() + context->interval_ms + GRACE_MS));
-    for (size_t i = 0; i < all.count; i++) {
-        if (!is_overdue(all.item[i]))
-            strlist_add(&on_time, xstrdup(all.item[i]));
+    state_file_read_pairs(context->run_dir, MONITORS_FILE, &lines);
+    strlist_assign(&lines, xasprintf("%" PRId64 "=%" PRId64, context->interval_ms,
+                                     clock_ms() + context->interval_ms + GRACE_MS));
+    for (size_t i = 0; i < lines.count; i++) {
+        if (!is_settled(context, lines.item[i], deadline))
+            strlist_add(&remaining, xstrdup(lines.item[i]));
     }
-    is_cleared = on_time.count < all.count && clear_history(context);
-    state_file_write_pairs(context->run_dir, MONITORS_FILE, is_cleared ? &on_time : &all);
+    state_file_write_pairs(context->run_dir, MONITORS_FILE, &remaining);
 }

@@ -9,6 +9,7 @@
 #include "lib/pacemaker/private.h"
 #include "lib/process/run.h"
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -182,14 +183,16 @@ int cib_last_failure(const char *node, const char *resource, struct deadline dea
     return 0;
 }
 
-int cib_delete_canceled_monitor(const char *node, const char *resource, struct deadline deadline)
+int cib_delete_canceled_monitor(const char *node, const char *resource, int64_t interval_ms,
+                                struct deadline deadline)
 {
+    /* If the first result was degraded, a pending entry (status -1) outlives the cancellation. */
     cleanup_free char *path =
         xasprintf("//node_state[@uname='%s']//lrm_rsc_op[@id='%s_last_failure_0']"
-                  "[@rc-code=190 or @rc-code=191][@interval!=0]"
-                  "[not(@operation_key = ../lrm_rsc_op/@id)]"
+                  "[@rc-code=190 or @rc-code=191][@interval=%" PRId64 "]"
+                  "[not(@operation_key = ../lrm_rsc_op[@op-status!=-1]/@id)]"
                   "[not(@call-id < ../lrm_rsc_op[@id='%s_last_0']/@call-id)]",
-                  node, resource, resource);
+                  node, resource, interval_ms, resource);
     const char *const argv[] = {"cibadmin", "--delete", "--xpath", path, NULL};
     cleanup_free char *xml = NULL, *output = NULL;
     /* A query is answered locally, whereas a deletion has to wait for Corosync. */

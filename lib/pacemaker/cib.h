@@ -113,10 +113,12 @@ int cib_last_failure(const char *node, const char *resource, struct deadline dea
                      char **cause);
 
 /*
- * Deletes the last failure of a resource on a node if it is a degraded result in the current role,
- * and its monitor has no other entry. Returns -ENODATA if there is no such failure.
+ * Deletes the last failure of a resource on a node if it is a degraded result of the monitor with
+ * that interval in the current role, and that monitor has no other result. Returns -ENODATA if
+ * there is no such failure.
  */
-int cib_delete_canceled_monitor(const char *node, const char *resource, struct deadline deadline);
+int cib_delete_canceled_monitor(const char *node, const char *resource, int64_t interval_ms,
+                                struct deadline deadline);
 
 /*
  * Returns a number that changes with every configuration change, and at least every ten minutes.
