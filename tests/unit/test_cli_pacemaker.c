@@ -357,6 +357,9 @@ static void a_fence_device_that_is_being_moved_is_not_stopped(void **unused)
         {"<resource id='pdu' active='true' failed='true'/>", "", "", true},
         {"<resource id='pdu' active='false'/>", FAILED_PDU, "", true},
         {"<resource id='pdu' active='false'/>", "", "<rsc_location rsc='pdu'/>", true},
+        {"<resource id='pdu' active='false'/>", "", "<rsc_location rsc='other'/>", false},
+        {"<resource id='pdu' active='false'/>", "", "<rsc_location rsc-pattern='p'/>", true},
+        {"<resource id='pdu' active='false'/>", "", "<rsc_colocation rsc='pdu'/>", true},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

@@ -220,10 +220,16 @@ static bool is_stopped(const struct cluster_status *cluster, const char *id)
  * Returns true if something may keep Pacemaker from starting a stopped device. Otherwise it is only
  * being moved, as after its node was lost or when a node joins, and can fence in the meantime.
  */
-static bool may_stay_stopped(const struct cluster_status *cluster, const struct facts *facts,
-                             const char *id)
+static bool may_stay_stopped(const struct cluster_status *cluster, const char *id)
 {
-    if (facts->config.has_placed_devices)
+    bool is_constrained = cluster_status_has(
+        cluster,
+        CONFIGURATION "/constraints//*[@rsc-pattern or @rsc='%s' or @id='%s'] | " PROPERTIES
+                      "[@name='stop-all-resources']" CIB_IS_TRUE " | " PROPERTIES
+                      "[@name='symmetric-cluster']" CIB_IS_FALSE,
+        id, id);
+
+    if (is_constrained)
         return true;
     return cluster_status_has(
         cluster,
@@ -248,7 +254,7 @@ void fencing_read_devices(const struct cluster_status *cluster, struct facts *fa
         config->onboard_device_count += type && is_onboard_device(type);
         if (!is_stopped(cluster, ids.item[i]) || is_history_missing(cluster, facts))
             continue;
-        if (may_stay_stopped(cluster, facts, ids.item[i]))
+        if (may_stay_stopped(cluster, ids.item[i]))
             strlist_add(&config->stopped_devices, xstrdup(ids.item[i]));
     }
 }
