@@ -70,6 +70,7 @@ static void a_slow_reload_delays_the_receipt_but_not_the_commands(void **state)
 {
     cleanup_close int lock = backends_lock(scratch_dir, deadline_in(0));
 
+    assert_true(lock >= 0);
     assert_int_equal(writer_apply(&writer), -ETIMEDOUT);
     assert_int_equal(writer.resource[0].applied.serial, 0);
     servers = WRITES("6379", "MAINT");
