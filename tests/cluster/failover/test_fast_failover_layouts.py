@@ -32,7 +32,7 @@ def test_two_servers_and_a_voter_fail_over_although_fencing_fails(pytestconfig, 
         new = "n2" if old == "n1" else "n1"
         # As under load, the fencing keeps Pacemaker from doing anything else.
         lab.node("n3").run("crm configure property batch-limit=1")
-        lab.node("n3").run("crm resource move floating-ip n3 && crm_resource --wait", timeout=120)
+        lab.node("n3").run("crm configure location on-voter floating-ip inf: n3 && crm_resource --wait", timeout=120)
         lab.wait(lambda: lab.client.run(["redis-cli", "-h", setup.address], input="SET confirmed 1\nWAIT 1 5000\n",
                                         env={"REDISCLI_AUTH": setup.password}).stdout.split() == ["OK", "1"],
                  60, "a write is confirmed")
