@@ -411,6 +411,7 @@ struct sim {
     bool impatient_operator;  /* The operator intervenes before the faults have ended */
     bool udpu;                /* Corosync's transport has no link state */
     bool has_client_network;  /* The virtual IP is in another network than Redis and corosync */
+    bool keeps_primary;       /* A scenario requires that its faults move no role */
     bool checks_vip;          /* The guarantees for half-broken nodes apply to this cluster */
     struct sim_vip vip;
     unsigned old_release; /* Mask of nodes whose daemons lack heartbeat support */
