@@ -387,6 +387,7 @@ void protocol_on_state_message(struct protocol *p, uint32_t node,
     if (m->fresh && state->claim > m->last.claim)
         m->witnessed_claim = state->claim;
     m->last = *state;
+    m->last_ms = p->now_ms;
     m->has_state = true;
     m->left = false;
     /* Our heartbeats acknowledge this message, so its sender may rely on being armed (rule 5). */

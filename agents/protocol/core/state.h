@@ -38,6 +38,7 @@ struct protocol_member {
     bool fresh;         /* Has sent its state in the present ring */
     bool has_state;     /* `last` is valid */
     uint64_t fresh_ms;  /* When it first sent its state in the present ring */
+    uint64_t last_ms;   /* When `last` was delivered */
     uint64_t joined_ms; /* When it joined the group */
     uint64_t left_s;    /* When it left the ring */
     /* Its latest claim that this daemon saw appear, and which is thus younger than the daemon */

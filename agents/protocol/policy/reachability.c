@@ -18,7 +18,7 @@
 #define PENALTY_MAX   (DECAY * (CONFIRM_MS + PROTOCOL_PROBE_TIMEOUT_MS))
 #define COOLDOWN_MS   10000 /* A node that has lost a job must then be reached for this long. */
 #define EXPIRY_MS     60000 /* A verdict ends after this long without evidence either way. */
-#define STALL_MS      300   /* After a longer stall of the ring, reports may be out of date. */
+#define REPORT_MS     900   /* A failure that has not been repeated for this long is out of date. */
 
 #define for_each_peer_report(p, m)                                                                 \
     for_each_member (p, m)                                                                         \
@@ -107,10 +107,26 @@ static void require_new_verification(struct protocol *p)
 
 /* ---- The evidence ---- */
 
-static void add_result(struct tally *tally, const struct protocol_member *from,
-                       const struct protocol_member *to, unsigned paths)
+/*
+ * Returns the latest results of `from` for the node `to`. Corosync can stall unnoticed, and then
+ * withholds the success that follows a short fault. A failure therefore counts only while it is
+ * repeated.
+ */
+static struct redis_probe_result current_result(const struct protocol *p,
+                                                const struct protocol_member *from, uint32_t to)
 {
-    struct redis_probe_result result = redis_probe_result_for(&from->last.reachability, to->id);
+    struct redis_probe_result result = redis_probe_result_for(&from->last.reachability, to);
+
+    if (has_elapsed(p, from->last_ms, REPORT_MS))
+        result.failed = 0;
+    return result;
+}
+
+static void add_result(const struct protocol *p, struct tally *tally,
+                       const struct protocol_member *from, const struct protocol_member *to,
+                       unsigned paths)
+{
+    struct redis_probe_result result = current_result(p, from, to->id);
 
     if (result.failed & paths)
         tally->failed++;
@@ -125,7 +141,7 @@ static struct tally tally_probes_of(const struct protocol *p, const struct proto
     struct tally tally = {0};
 
     for_each_peer_report (p, m)
-        add_result(&tally, m, target, paths);
+        add_result(p, &tally, m, target, paths);
     return tally;
 }
 
@@ -194,7 +210,7 @@ static struct evidence weigh_outbound(const struct protocol *p, enum redis_path 
     for_each_peer_report (p, m) {
         if (!is_needed || (is_to_primary && m != protocol_writable_primary(p)))
             continue;
-        add_result(&evidence.tally, local_member(p), m, paths & ~m->last.reachability.excused);
+        add_result(p, &evidence.tally, local_member(p), m, paths & ~m->last.reachability.excused);
         if (evidence.tally.failed && tally_probes_of(p, m, paths).reached)
             evidence.works_elsewhere = true;
     }
@@ -236,8 +252,7 @@ static bool has_failed(const struct protocol *p, const struct protocol_member *m
 {
     if (path >= PATHS_PROBED)
         return is_self(p, m) && evidence->is_blocked;
-    return m->fresh &&
-           (redis_probe_result_for(&m->last.reachability, p->config.self).failed & PATH_BIT(path));
+    return m->fresh && (current_result(p, m, p->config.self).failed & PATH_BIT(path));
 }
 
 /*
@@ -285,7 +300,7 @@ static bool judge_path(struct protocol *p, enum redis_path path)
     struct protocol_path *state = &p->reachability.path[path];
     struct evidence evidence = {0};
 
-    if (protocol_quorate(p) && !protocol_ring_is_stalled(p, STALL_MS))
+    if (protocol_quorate(p))
         evidence = path < PATHS_PROBED ? weigh_inbound(p, path) : weigh_outbound(p, path);
 
     if (evidence.tally.failed && !evidence.tally.reached)

@@ -225,6 +225,18 @@ static bool has_urgent_change(const struct protocol *p)
     return differs_except_offset(&urgent, sent);
 }
 
+/* Returns true if a failed probe must be reported again, which shows that it is still current. */
+static bool failure_is_due(const struct protocol *p)
+{
+    const struct redis_reachability *state = &p->outgoing.reachability;
+
+    for (size_t i = 0; i < state->result_count; i++) {
+        if (state->results[i].failed)
+            return has_elapsed(p, p->sent.at_ms, PROTOCOL_PROBE_TIMEOUT_MS);
+    }
+    return false;
+}
+
 /* Returns true if the message must be sent now, and schedules a wakeup for batched changes. */
 static bool message_is_due(struct protocol *p)
 {
@@ -233,7 +245,7 @@ static bool message_is_due(struct protocol *p)
     if (!p->sent.at_ms || p->sent.resend_count != p->ring.resend_count)
         return true;
     /* CPG does not lose messages, so the periodic resend is only a safeguard. */
-    if (has_elapsed(p, p->sent.at_ms, RESEND_MS) || offset_is_due(p))
+    if (has_elapsed(p, p->sent.at_ms, RESEND_MS) || offset_is_due(p) || failure_is_due(p))
         return true;
     if (!differs_except_offset(&p->outgoing, &p->sent.outgoing))
         return false;
