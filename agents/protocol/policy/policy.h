@@ -20,6 +20,8 @@ void protocol_reconcile_witness(struct protocol *p);
 /* reachability.c judges whether the local node can be reached. */
 void protocol_on_connectivity(struct protocol *p, const struct connectivity *connectivity);
 void protocol_judge_reachability(struct protocol *p);
+/* Returns true if any probe of another node has failed in these results. */
+bool protocol_reports_failure(const struct redis_reachability *state);
 
 /* isolation.c lets an unreachable primary give up the writes that it cannot hand over. */
 void protocol_judge_isolation(struct protocol *p);

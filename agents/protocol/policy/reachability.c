@@ -18,7 +18,8 @@
 #define PENALTY_MAX   (DECAY * (CONFIRM_MS + PROTOCOL_PROBE_TIMEOUT_MS))
 #define COOLDOWN_MS   10000 /* A node that has lost a job must then be reached for this long. */
 #define EXPIRY_MS     60000 /* A verdict ends after this long without evidence either way. */
-#define REPORT_MS     900   /* A failure that has not been repeated for this long is out of date. */
+#define STALL_MS      300   /* After a longer stall of the ring, reports may be out of date. */
+#define REPORT_MS     900   /* So is a failure that has not been repeated for this long. */
 
 #define for_each_peer_report(p, m)                                                                 \
     for_each_member (p, m)                                                                         \
@@ -80,6 +81,15 @@ void protocol_on_connectivity(struct protocol *p, const struct connectivity *con
     }
 }
 
+bool protocol_reports_failure(const struct redis_reachability *state)
+{
+    for (size_t i = 0; i < state->result_count; i++) {
+        if (state->results[i].failed)
+            return true;
+    }
+    return false;
+}
+
 /* Amid packet loss, a success must not stand for longer than a failure does. */
 uint32_t protocol_probe_interval_ms(const struct protocol *p)
 {
@@ -107,26 +117,10 @@ static void require_new_verification(struct protocol *p)
 
 /* ---- The evidence ---- */
 
-/*
- * Returns the latest results of `from` for the node `to`. Corosync can stall unnoticed, and then
- * withholds the success that follows a short fault. A failure therefore counts only while it is
- * repeated.
- */
-static struct redis_probe_result current_result(const struct protocol *p,
-                                                const struct protocol_member *from, uint32_t to)
+static void add_result(struct tally *tally, const struct protocol_member *from,
+                       const struct protocol_member *to, unsigned paths)
 {
-    struct redis_probe_result result = redis_probe_result_for(&from->last.reachability, to);
-
-    if (has_elapsed(p, from->last_ms, REPORT_MS))
-        result.failed = 0;
-    return result;
-}
-
-static void add_result(const struct protocol *p, struct tally *tally,
-                       const struct protocol_member *from, const struct protocol_member *to,
-                       unsigned paths)
-{
-    struct redis_probe_result result = current_result(p, from, to->id);
+    struct redis_probe_result result = redis_probe_result_for(&from->last.reachability, to->id);
 
     if (result.failed & paths)
         tally->failed++;
@@ -141,7 +135,7 @@ static struct tally tally_probes_of(const struct protocol *p, const struct proto
     struct tally tally = {0};
 
     for_each_peer_report (p, m)
-        add_result(p, &tally, m, target, paths);
+        add_result(&tally, m, target, paths);
     return tally;
 }
 
@@ -210,7 +204,7 @@ static struct evidence weigh_outbound(const struct protocol *p, enum redis_path 
     for_each_peer_report (p, m) {
         if (!is_needed || (is_to_primary && m != protocol_writable_primary(p)))
             continue;
-        add_result(p, &evidence.tally, local_member(p), m, paths & ~m->last.reachability.excused);
+        add_result(&evidence.tally, local_member(p), m, paths & ~m->last.reachability.excused);
         if (evidence.tally.failed && tally_probes_of(p, m, paths).reached)
             evidence.works_elsewhere = true;
     }
@@ -252,7 +246,8 @@ static bool has_failed(const struct protocol *p, const struct protocol_member *m
 {
     if (path >= PATHS_PROBED)
         return is_self(p, m) && evidence->is_blocked;
-    return m->fresh && (current_result(p, m, p->config.self).failed & PATH_BIT(path));
+    return m->fresh &&
+           (redis_probe_result_for(&m->last.reachability, p->config.self).failed & PATH_BIT(path));
 }
 
 /*
@@ -294,13 +289,28 @@ static bool has_recovered(const struct protocol *p, enum redis_path path, bool i
     return has_elapsed(p, state->failed_ms, has_job(p, path) ? CONFIRM_MS : COOLDOWN_MS);
 }
 
+/*
+ * Returns true if newer reports may be held up, such as the success after a short fault. The ring
+ * is probed only while a heartbeat is late, so other stalls show only in the age of the reports.
+ */
+static bool reports_are_outdated(const struct protocol *p)
+{
+    for_each_member (p, m) {
+        bool is_overdue = m->fresh && has_elapsed(p, m->last_ms, REPORT_MS);
+
+        if (is_overdue && protocol_reports_failure(&m->last.reachability))
+            return true;
+    }
+    return protocol_ring_is_stalled(p, STALL_MS);
+}
+
 /* Updates the verdict on one path, and returns true if it is blocked. */
 static bool judge_path(struct protocol *p, enum redis_path path)
 {
     struct protocol_path *state = &p->reachability.path[path];
     struct evidence evidence = {0};
 
-    if (protocol_quorate(p))
+    if (protocol_quorate(p) && !reports_are_outdated(p))
         evidence = path < PATHS_PROBED ? weigh_inbound(p, path) : weigh_outbound(p, path);
 
     if (evidence.tally.failed && !evidence.tally.reached)

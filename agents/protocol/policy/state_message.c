@@ -228,13 +228,8 @@ static bool has_urgent_change(const struct protocol *p)
 /* Returns true if a failed probe must be reported again, which shows that it is still current. */
 static bool failure_is_due(const struct protocol *p)
 {
-    const struct redis_reachability *state = &p->outgoing.reachability;
-
-    for (size_t i = 0; i < state->result_count; i++) {
-        if (state->results[i].failed)
-            return has_elapsed(p, p->sent.at_ms, PROTOCOL_PROBE_TIMEOUT_MS);
-    }
-    return false;
+    return protocol_reports_failure(&p->outgoing.reachability) &&
+           has_elapsed(p, p->sent.at_ms, PROTOCOL_PROBE_TIMEOUT_MS);
 }
 
 /* Returns true if the message must be sent now, and schedules a wakeup for batched changes. */
