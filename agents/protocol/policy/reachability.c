@@ -19,7 +19,7 @@
 #define COOLDOWN_MS   10000 /* A node that has lost a job must then be reached for this long. */
 #define EXPIRY_MS     60000 /* A verdict ends after this long without evidence either way. */
 #define STALL_MS      300   /* After a longer stall of the ring, reports may be out of date. */
-#define REPORT_MS     900   /* So is a failure that has not been repeated for this long. */
+#define REPORT_MS     900   /* While a probe fails, a working ring delivers a report this often. */
 
 #define for_each_peer_report(p, m)                                                                 \
     for_each_member (p, m)                                                                         \
@@ -295,13 +295,11 @@ static bool has_recovered(const struct protocol *p, enum redis_path path, bool i
  */
 static bool reports_are_outdated(const struct protocol *p)
 {
-    for_each_member (p, m) {
-        bool is_overdue = m->fresh && has_elapsed(p, m->last_ms, REPORT_MS);
+    bool expects_reports =
+        find_member(p, m, m->fresh && protocol_reports_failure(&m->last.reachability));
+    bool has_recent_report = find_member(p, m, m->fresh && !has_elapsed(p, m->last_ms, REPORT_MS));
 
-        if (is_overdue && protocol_reports_failure(&m->last.reachability))
-            return true;
-    }
-    return protocol_ring_is_stalled(p, STALL_MS);
+    return (expects_reports && !has_recent_report) || protocol_ring_is_stalled(p, STALL_MS);
 }
 
 /* Updates the verdict on one path, and returns true if it is blocked. */
