@@ -155,7 +155,6 @@ static void print_param(FILE *out, const struct param *param)
     fputc('\n', out);
     print_property(out, "Allowed values", expected);
     print_property(out, "Default", value);
-    print_property(out, "Reloadable", param->reloadable ? "yes" : "no");
     if (param->unique_group)
         print_property(out, "Unique group", param->unique_group);
 }

@@ -233,8 +233,7 @@ static void markdown_lists_parameters_and_actions(void **state)
     assert_contains(text, "| [`port`](#port) | integer | `6379` | no |\n");
     assert_contains(text, "| [`down_after`](#down_after) | duration | `2s` | yes |\n");
     assert_contains(text, "\n### `port`\n\n");
-    assert_contains(text,
-                    "\n\n- Allowed values: 1 to 65535\n- Default: `6379`\n- Reloadable: no\n");
+    assert_contains(text, "\n\n- Allowed values: 1 to 65535\n- Default: `6379`\n");
     assert_contains(text, "| `start` | 60 s | | | |\n");
     assert_contains(text, "| `monitor` | 30 s | 31 s | Promoted | 10 |\n");
 }
