@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tests the plans of the Ansible role for changing the nodes. These tests need no lab."""
 
+import functools
 import itertools
 import runpy
 from xml.etree import ElementTree
@@ -11,7 +12,12 @@ from documents import TOP
 
 ROLE = TOP / "crm-examples/ansible/roles/redis_ha"
 make_plan = runpy.run_path(ROLE / "filter_plugins/membership.py")["redis_ha_membership_plan"]
-members = runpy.run_path(ROLE / "library/redis_ha_members.py")
+
+
+@functools.cache
+def members():
+    """Loads the module only when a test needs it, because the CI gate collects this file without Ansible."""
+    return runpy.run_path(ROLE / "library/redis_ha_members.py")
 
 
 def entry(number):
@@ -119,7 +125,7 @@ def fence_commands(nodes, existing, devices, removed=(), new=(), retiring=()):
         + "".join(f"<nvpair name='{name}' value='{value}'/>" for name, value in settings.items())
         + "</instance_attributes></primitive>" for id, settings in existing.items())
     entries = "".join(f"<node uname='{name}'/>" for name in nodes.split())
-    return list(members["fence_commands"](ElementTree.fromstring(f"<cib><nodes>{entries}</nodes>{primitives}</cib>"),
+    return list(members()["fence_commands"](ElementTree.fromstring(f"<cib><nodes>{entries}</nodes>{primitives}</cib>"),
                                           devices, removed, new, retiring))
 
 
@@ -157,7 +163,7 @@ def test_a_running_machine_keeps_its_device_until_its_namesake_takes_over(existi
     ({"b": "agent pcmk_host_map=n1:1;n3:new"}, []),
 ])
 def test_no_device_is_pointed_at_another_machine_than_the_running_one(devices, removed):
-    with pytest.raises(members["Failure"], match="n3 is still running"):
+    with pytest.raises(members()["Failure"], match="n3 is still running"):
         fence_commands("n1 n3", {"a": {"ip": "old", "pcmk_host_list": "n3"}}, devices, removed, retiring=["n3"])
 
 
@@ -167,4 +173,4 @@ def test_no_device_is_pointed_at_another_machine_than_the_running_one(devices, r
     ("bind 192.0.2.1 -192.0.2.4", "bind -192.0.2.4"),
 ])
 def test_the_copy_of_redis_conf_listens_once_on_the_new_address(before, after):
-    assert members["with_bind_address"](before, "192.0.2.4", "192.0.2.1") == after
+    assert members()["with_bind_address"](before, "192.0.2.4", "192.0.2.1") == after
