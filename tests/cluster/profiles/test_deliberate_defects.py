@@ -25,7 +25,7 @@ DEFECTS = {
         " receiver->routes.route->epoch && *receiver->writer.resource->primary))",
         "resume_after_a_crash", "no write was acknowledged"),
     "redis-gate releases without a replica": (
-        "agents/gate/core/barrier.c", "int64_t highest = BARRIER_NO_OFFSET;", "int64_t highest = INT64_MAX;",
+        "agents/gate/core/barrier.c", "count_confirmations(barrier, oldest) < barrier->orders.required", "false",
         "while_all_replicas_lag", "== ([], [])"),
 }
 
