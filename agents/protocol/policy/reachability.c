@@ -75,10 +75,10 @@ void protocol_on_connectivity(struct protocol *p, const struct connectivity *con
 
         if (!m || !m->in_group)
             continue;
-        state->results[state->result_count] = interpret(p, m, probes);
-        if (state->results[state->result_count++].failed)
-            p->reachability.probe_failed_ms = p->now_ms;
+        state->results[state->result_count++] = interpret(p, m, probes);
     }
+    if (protocol_reports_failure(state))
+        p->reachability.probe_failed_ms = p->now_ms;
 }
 
 bool protocol_reports_failure(const struct redis_reachability *state)
@@ -303,12 +303,12 @@ static bool reports_are_outdated(const struct protocol *p)
 }
 
 /* Updates the verdict on one path, and returns true if it is blocked. */
-static bool judge_path(struct protocol *p, enum redis_path path)
+static bool judge_path(struct protocol *p, enum redis_path path, bool has_evidence)
 {
     struct protocol_path *state = &p->reachability.path[path];
     struct evidence evidence = {0};
 
-    if (protocol_quorate(p) && !reports_are_outdated(p))
+    if (has_evidence)
         evidence = path < PATHS_PROBED ? weigh_inbound(p, path) : weigh_outbound(p, path);
 
     if (evidence.tally.failed && !evidence.tally.reached)
@@ -329,10 +329,11 @@ void protocol_judge_reachability(struct protocol *p)
     struct redis_reachability *state = &p->reachability.state;
     unsigned no_carrier = p->reachability.local.no_carrier;
     unsigned blocked = no_carrier, unfit = no_carrier;
+    bool has_evidence = protocol_quorate(p) && !reports_are_outdated(p);
 
     require_new_verification(p);
     for (enum redis_path path = 0; path < PATHS; path++) {
-        if (judge_path(p, path))
+        if (judge_path(p, path, has_evidence))
             blocked |= PATH_BIT(path);
         if (p->reachability.path[path].is_unfit)
             unfit |= PATH_BIT(path);
