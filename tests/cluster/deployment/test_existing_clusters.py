@@ -153,8 +153,9 @@ rsc_defaults rsc_defaults-options: is-managed=false
 END
 crm configure load update /tmp/db2.crm
 """
+DB2_ERRORS = {"quorum-ignored"}
 
-# Each guide has a script for every node, a script for one node, and the errors that `check` may report.
+# Each guide has a script for every node, a script for one node, and the errors that its settings cause.
 GUIDES = {
     # https://clusterlabs.github.io/PAF/Quick_Start-Debian-10-pcs.html
     "PostgreSQL": (POSTGRESQL, PAF, set()),
@@ -162,7 +163,7 @@ GUIDES = {
     "OpenStack": (HAPROXY, OPENSTACK, set()),
     # https://github.com/junsulee75/db2pcmkconfig, docs/hadr_pacemaker_manual_conf_V1155.md
     # This is what IBM's db2cm creates. Db2 is not available here, so Stateful and Dummy replace its agents.
-    "Db2": ("", DB2, {"quorum-ignored"}),
+    "Db2": ("", DB2, DB2_ERRORS),
 }
 CONFIG_PATHS = ("crm_config//nvpair", "rsc_defaults//nvpair", "op_defaults//nvpair", "resources/*", "constraints/*")
 
@@ -184,9 +185,16 @@ def snapshot(node, names=None):
     return config, names, actions
 
 
-def healthy_primary(lab):
-    """Returns the primary's name. Raises LabError unless the status is OK."""
-    return json.loads(lab.nodes_on()[0].output("redis-ha --json"))["primary"]
+def read_status(lab):
+    return json.loads(lab.nodes_on()[0].run("redis-ha --json", check=False).stdout)
+
+
+def healthy_primary(lab, errors):
+    """Returns the primary's name if the status is OK, or is degraded by exactly the findings in `errors`."""
+    status = read_status(lab)
+    problems = {finding["id"] for finding in status["findings"] if finding["severity"] != "note"}
+    is_healthy = status["state"] == "degraded" and problems == errors if errors else status["state"] == "ok"
+    return is_healthy and status["primary"]
 
 
 def run_script(node, script, existing_vip):
@@ -196,7 +204,7 @@ def run_script(node, script, existing_vip):
 @pytest.mark.parametrize("guide", GUIDES)
 def test_existing_services_are_not_disturbed(pytestconfig, tmp_path, guide):
     """The other services are neither moved nor restarted, and their configuration does not change."""
-    node_script, cluster_script, allowed_errors = GUIDES[guide]
+    node_script, cluster_script, expected_errors = GUIDES[guide]
     (setup_command,) = commands("docs/how-to/setup.md", "With HAProxy")
     status, check, switchover = commands("docs/tutorial.md", "6. Check the cluster and switch over")
     with new_lab(pytestconfig, "neighbours") as lab:
@@ -210,20 +218,21 @@ def test_existing_services_are_not_disturbed(pytestconfig, tmp_path, guide):
         files = [node.output(read_config) for node in lab.nodes]
 
         setup = run_setup(lab, setup_command)
-        lab.wait(lambda: healthy_primary(lab), 90, "the status is OK")
-        assert first.output(status).startswith("OK")
+        lab.wait(lambda: healthy_primary(lab, expected_errors), 90, "Redis is healthy")
+        assert first.run(status, check=False).stdout.startswith("DEGRADED" if expected_errors else "OK")
         report = json.loads(first.run(f"{check} --json", check=False).stdout)
         errors = {finding["id"] for finding in report["findings"] if finding["severity"] == "error"}
-        assert errors <= allowed_errors, report
+        assert errors == expected_errors, report
         password = tmp_path / "password"
         password.write_text(f"{setup.password}\n")
         servers = {node.name: (node.address, REDIS) for node in lab.nodes}
         with Observer(lab.client, (setup.address, REDIS), servers, password, patience=lab.patience) as observer:
             observer.wait_writes_after(0, 30)
             first.run(switchover)
-            old = lab.wait(lambda: healthy_primary(lab), 60, "the switchover is complete")
+            old = lab.wait(lambda: healthy_primary(lab, expected_errors), 60, "the switchover is complete")
             lab.node(old).run("kill -KILL $(pidof redis-server)")
-            new = lab.wait(lambda: (name := healthy_primary(lab)) != old and name, 60, "the failover is complete")
+            new = lab.wait(lambda: (name := healthy_primary(lab, expected_errors)) != old and name, 60,
+                           "the failover is complete")
             victim = next(node for node in lab.nodes if f" {address}/" not in node.output("ip -brief address"))
             if new != victim.name:
                 first.run(f"{switchover} {victim.name}")
@@ -247,13 +256,13 @@ def test_second_resource_in_an_opt_in_cluster(pytestconfig):
         first = lab.node("n1")
         run_script(first, DB2, first.address.removesuffix("1") + "50")
         setup = run_setup(lab, setup_command.replace(" >", " --vrrp >"))
-        lab.wait(lambda: healthy_primary(lab), 90, "the status is OK")
+        lab.wait(lambda: healthy_primary(lab, DB2_ERRORS), 90, "Redis is healthy")
         before, _, _ = snapshot(first)
         assert "port 6381" in first.run(f"redis-ha setup --readers {DOCUMENTED_READ_ONLY_VIP}", check=False).stderr
         extend_setup(lab, command.replace(" >", f" --voter n3 --readers {DOCUMENTED_READ_ONLY_VIP} >"))
 
         def connected_replicas(name):
-            resources = json.loads(first.output("redis-ha --json"))["resources"]
+            resources = read_status(lab)["resources"]
             (resource,) = (resource for resource in resources if resource["resource"] == name)
             return resource["primary"] and resource["replicas_linked"]
         lab.wait(lambda: connected_replicas("second") == 1, 90, "the second resource has a primary and a replica")
