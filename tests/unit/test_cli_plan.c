@@ -166,6 +166,21 @@ static void test_primary_gets_a_head_start(void **state)
     }
 }
 
+/* crmsh refuses a file that has two of them. */
+static void test_crmsh_gets_one_property_statement(void **state)
+{
+    plan.uses_crmsh = plan.has_fence_race = true;
+    for (int variant = 0; variant < 4; variant++) {
+        plan.wants_fast_failover = variant & 1;
+        plan.has.custom_properties = variant & 2;
+        const char *statement = strstr(render_cluster(), "\nproperty ");
+
+        assert_non_null(statement);
+        assert_contains(statement, " priority-fencing-delay=");
+        assert_lacks(statement + 1, "\nproperty ");
+    }
+}
+
 static void test_fence_race_of_other_services_is_left_alone(void **state)
 {
     plan.has_fence_race = plan.has.other_services = true;
@@ -629,6 +644,7 @@ int main(void)
         TEST(test_read_only_vip_is_added),
         TEST(test_node_files_match_the_examples),
         TEST(test_primary_gets_a_head_start),
+        TEST(test_crmsh_gets_one_property_statement),
         TEST(test_fence_race_of_other_services_is_left_alone),
         TEST(test_tls_leaves_no_plain_port_or_check),
         TEST(test_additions_follow_the_existing_tls),

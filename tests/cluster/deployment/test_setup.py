@@ -49,6 +49,16 @@ def test_new_cluster_accepts_writes_and_survives_a_crash(pytestconfig, tmp_path,
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
 
 
+@pytest.mark.parametrize("option", ["", "--crmsh"], ids=["pcs", "crmsh"])
+def test_cluster_for_testing_starts_without_a_fence_device(pytestconfig, option):
+    (command,) = commands(GUIDE, WITHOUT_HAPROXY)
+    with new_lab(pytestconfig, "setup") as lab:
+        run_setup(lab, command.replace(" setup ", f" setup {option} "), has_fence_device=False)
+        lab.wait(lambda: "Clients can write" in lab.node("n1").run("redis-ha", check=False).stdout, 90, "Redis runs")
+        for name, value in (("stonith-enabled", "false"), ("no-quorum-policy", "demote")):
+            assert lab.node("n1").output(["crm_attribute", "--query", "--quiet", "--name", name]) == value
+
+
 def assert_untrusted_directories_are_refused(node):
     """Root runs the files that setup writes, so no other user may be able to replace them."""
     node.run("mkdir -p /tmp/open /tmp/theirs /tmp/taken /tmp/linked; chmod 777 /tmp/open; chown nobody /tmp/theirs")

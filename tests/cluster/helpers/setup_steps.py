@@ -4,7 +4,7 @@
 import re
 from dataclasses import dataclass
 
-from cluster.helpers.example import with_fencing
+from cluster.helpers.example import DEVICES, with_fencing
 
 DOCUMENTED_VIP, DOCUMENTED_READ_ONLY_VIP = "192.0.2.10/24", "192.0.2.20/24"  # As in the documentation
 SETUP_DIR, SSH = "/tmp/setup", "/tmp/by-ssh"
@@ -20,7 +20,7 @@ class SetupResult:
     files: dict  # The text of each generated file, by name
 
 
-def run_setup(lab, command):
+def run_setup(lab, command, has_fence_device=True):
     """Runs a setup command on n1 with a free address of the lab, and carries out the printed steps."""
     first = lab.node("n1")
     first.run(["mkdir", SETUP_DIR])
@@ -30,7 +30,8 @@ def run_setup(lab, command):
     name = load.split()[-1]
     if "DEVICE" in output:
         assert first.run(f"cd {SETUP_DIR} && {load}", check=False, timeout=TIMEOUT).returncode != 0, "loading must fail until a fence device is configured"
-        text = with_fencing(first.read(f"{SETUP_DIR}/{name}"), "cluster.crm" if load.startswith("crm") else "cluster.pcs.sh")
+        text, example = first.read(f"{SETUP_DIR}/{name}"), "cluster.crm" if load.startswith("crm") else "cluster.pcs.sh"
+        text = with_fencing(text, example) if has_fence_device else _without_fencing(first, text)
         first.write(f"{SETUP_DIR}/{name}", text)
     first.run(f"cd {SETUP_DIR} && {load}", timeout=TIMEOUT)
     password = re.search(r"^password (.*)$", first.read("/etc/redis-ha/auth"), re.M)[1]
@@ -68,6 +69,15 @@ def run_with_fake_ssh(lab, name, command):
 
 def read_only_vip(node):
     return re.sub(r"\d+$", "101", node.address)
+
+
+def _without_fencing(node, text):
+    """Follows the comment in a configuration file about a test cluster. Returns the edited file."""
+    instruction, command = re.search(r"^# For a test cluster (.*)\n# +(.*\n)", text, re.M).groups()
+    if "replace these lines" in instruction:
+        return DEVICES.sub(command, text)
+    node.run(command)
+    return DEVICES.sub("", text)
 
 
 def _run_with_lab_addresses(first, command):
