@@ -451,7 +451,7 @@ def test_root_opens_the_file_once_and_does_not_run_redis_programs(backup_cluster
     unprivileged = {line.split()[0] for line in lines if f"setresuid({uid}, {uid}, {uid}" in line}
     started = [line for line in lines if f'execve("/usr/bin/{SERVER}-' in line]
     assert started and {line.split()[0] for line in started} <= unprivileged
-    assert len(started) == 3, "the test of redis.conf, the checker and the scratch server"
+    assert len(started) == 2, "the checker and the scratch server"
     assert len([line for line in lines if "openat(" in line and "O_PATH" not in line and path in line]) == 1
     own = [line for line in lines if line.split()[0] in {start.split()[0] for start in started}]
     assert not [line for line in own if "AF_INET" in line or ".pid" in line]
