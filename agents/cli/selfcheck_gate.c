@@ -12,7 +12,6 @@
 #include "lib/base/util.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>
-#include <errno.h>
 #include <linux/inet_diag.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -137,18 +136,15 @@ void report_direct_clients(const struct redis_server *server, struct redis_clien
 
 /* ---- The gates of the other nodes ---- */
 
-/* Nothing is sent, because a gate may hold the reply or reset the connection. */
+/* The gate must not see a connection. It would open one to the server, which logs it with TLS. */
 static bool accepts_connection(const char *host, int port, int timeout_ms)
 {
-    cleanup_close int fd = fd_tcp_connect(host, port, true);
-    socklen_t size = sizeof(int);
-    int error;
+    int fd = port_probe_start(host, port);
 
-    if (fd < 0 || fd_wait(fd, POLLOUT, deadline_in(timeout_ms)) < 0)
+    if (fd < 0)
         return false;
-    if (getsockopt(fd, SOL_SOCKET, SO_ERROR, &error, &size) < 0)
-        return false;
-    return !error || error == ECONNRESET || error == EPIPE;
+    (void)fd_wait(fd, POLLOUT, deadline_in(timeout_ms));
+    return port_probe_finish(fd) == 0;
 }
 
 void report_gate_ports(const struct report *report, int timeout_ms)

@@ -11,7 +11,7 @@ import pytest
 from cluster.helpers.passwords import NEW_PASSWORD, add_new_password, remove_old_password
 from cluster.helpers.setup_cluster import cluster_from_setup
 from cluster.helpers.synchronous_kit import crash_with_lagging_replicas, gates, turn_on
-from cluster.helpers.tls import CREATE, RENEW, TLS_DIR, convert_to_tls, workers
+from cluster.helpers.tls import CREATE, NODES, RENEW, TLS_DIR, convert_to_tls, workers
 
 pytestmark = pytest.mark.profiles("durable")
 
@@ -117,6 +117,9 @@ def test_probes_of_the_gate_cause_no_tls_errors(encrypted):
 
     encrypted.wait_healthy()
     before = errors()
+    for name in NODES:
+        facts = encrypted.node(name).output(f"/usr/libexec/redis-ha/redis-selfcheck redis {name} --background")
+        assert "gate-unreachable=" in facts.splitlines()
     time.sleep(10)  # Every node probes the gate several times meanwhile.
     assert errors() == before
 
