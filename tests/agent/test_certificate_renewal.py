@@ -118,6 +118,29 @@ def test_a_requested_reload_tests_haproxys_own_client_certificate(proxy, directo
     assert proxy.worker != worker
 
 
+@pytest.mark.gate
+@pytest.mark.parametrize("kind", ["generated", "check port"])
+def test_the_certificate_of_a_health_check_is_tested(proxy, directory, authority, backend, kind):
+    pair, server = Pair(directory / "client", authority), backend(Pair(directory / "server", authority))
+    options = f"check-ssl verify required ca-file {authority.file} crt {pair.crt}"
+    if kind == "generated":
+        proxy.write(f"defaults all:health-of:redis\n    mode tcp\n    default-server {options}\n")
+    else:
+        proxy.write(check=f"check port {server} {options}")
+    proxy.agent.must("start")
+    if kind == "generated":
+        route = f"redis-ha-leader 1 redis 0 1\troute serial=1 state=open\tleads n1 127.0.0.1 {server}\t"
+        (proxy.agent.run_dir / "backends.cfg").write_text(f"# route: {route}\n")
+        proxy.agent.must("reload-agent", reload_token="1")
+    worker = proxy.worker
+    pair.write(*renewal(authority, "missing intermediate"))
+    reason = proxy.agent.must("reload-agent", reload_token="2").reason
+    assert proxy.worker == worker and f"rejects {pair.crt}" in reason
+    pair.write(*renewal(authority))
+    proxy.agent.must("reload-agent", reload_token="3")
+    assert proxy.worker != worker
+
+
 def test_slow_handshakes_do_not_hide_a_file_that_changed_right_after_the_start(proxy, directory, authority, backend, port):
     pair, server = Pair(directory / "client", authority), backend(Pair(directory / "server", authority))
     options = f"ssl verify required ca-file {authority.file} crt {pair.crt}"

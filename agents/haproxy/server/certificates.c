@@ -300,14 +300,11 @@ static void collect_options(const struct haproxy_section *section, const char *s
     }
 }
 
-/*
- * Returns true if the options make HAProxy's handshake differ from a plain one at the server's
- * address.
- */
+/* Returns true if the options make HAProxy's handshake differ from a plain one with the server. */
 static bool has_special_handshake(const struct strlist *options)
 {
-    static const char *const keywords[] = {
-        "sni", "check-sni", "port", "addr", "send-proxy", "send-proxy-v2", "check-send-proxy"};
+    static const char *const keywords[] = {"sni",        "check-sni",     "addr",
+                                           "send-proxy", "send-proxy-v2", "check-send-proxy"};
 
     for (size_t i = 0; i < ARRAY_SIZE(keywords); i++)
         if (strlist_contains(options, keywords[i]))
@@ -359,18 +356,21 @@ static const char *address_of(const struct haproxy_section *backend, const struc
     return row->field[HAPROXY_ADDRESS];
 }
 
-static void test_server(const struct inspection *inspection, const struct haproxy_section *backend,
-                        const struct haproxy_row *row, const struct redis_tls_files *files,
-                        struct results *results)
+static void test_server(const struct inspection *inspection, const char *address,
+                        const struct strlist *options, const struct haproxy_row *row,
+                        const struct redis_tls_files *files, struct results *results)
 {
-    const char *name = row->field[HAPROXY_NAME];
+    const char *name = row->field[HAPROXY_NAME], *check_port = haproxy_option(options, "port");
     struct deadline deadline = deadline_min(inspection->deadline, deadline_in(HANDSHAKE_MS));
     cleanup_tls_peer struct tls_peer peer = {0};
     cleanup_free char *problem = NULL;
-    int port = 0;
-    cleanup_free char *host = haproxy_split_address(address_of(backend, row), &port);
-    int rc = host && port ? tls_test_server(files, host, port, deadline, &peer) : -EPROTO;
+    int port = 0, rc;
+    cleanup_free char *host = haproxy_split_address(address, &port);
 
+    /* A health check on a port of its own uses TLS only with check-ssl. */
+    if (check_port && strlist_contains(options, "check-ssl"))
+        port = atoi(check_port);
+    rc = host && port ? tls_test_server(files, host, port, deadline, &peer) : -EPROTO;
     if (rc == -EPROTO) /* The server does not use TLS yet, so there is nothing to test. */
         results->is_accepted = true;
     if (rc)
@@ -444,7 +444,7 @@ static void check_server_files(const struct inspection *inspection,
         if (has_special_handshake(&options))
             results->is_accepted = true;
         else if (!results->problem)
-            test_server(inspection, backend, row, &files, results);
+            test_server(inspection, address_of(backend, row), &options, row, &files, results);
     }
     redis_tls_files_clear(&files);
 }
@@ -522,6 +522,7 @@ enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *s
     if (!is_requested && youngest_file_ms(&inspection) < TLS_SETTLE_MS)
         return TLS_SETTLING;
     haproxy_config_sections(server->params, &inspection.sections);
+    haproxy_add_generated_sections(server, &inspection.sections);
     *problem = test_listeners(&inspection);
     if (!*problem)
         *problem = test_new_listener_paths(&inspection);

@@ -121,7 +121,26 @@ bool haproxy_config_has_changed(const struct haproxy_server *server)
 /* This is called for each line that has a token. Returning an allocated string ends the search. */
 typedef char *(*line_fn)(const struct strlist *line, void *data);
 
-/* Returns "FILE:LINE: " and the first string that `fn` returns, or NULL. The caller frees it. */
+/* Returns "NAME:LINE: " and the first string that `fn` returns, or NULL. This modifies `text`. */
+static char *search_text(const char *name, char *text, line_fn fn, void *data)
+{
+    char *line, *found = NULL;
+
+    for (int number = 1; !found && (line = strsep(&text, "\n")); number++) {
+        cleanup_strlist struct strlist tokens = {0};
+        cleanup_free char *output = NULL;
+        const char *at = line;
+        char *token;
+
+        while ((token = shell_next_word(&at, true)))
+            strlist_add(&tokens, token);
+        output = tokens.count ? fn(&tokens, data) : NULL;
+        found = output ? xasprintf("%s:%d: %s", name, number, output) : NULL;
+    }
+    return found;
+}
+
+/* Does the same for all of the user's files. The caller frees the result. */
 static char *search_lines(const struct haproxy_params *params, line_fn fn, void *data)
 {
     cleanup_strlist struct strlist files = {0};
@@ -130,19 +149,9 @@ static char *search_lines(const struct haproxy_params *params, line_fn fn, void 
     (void)list_all_files(params, &files, &found);
     for (size_t i = 0; !found && i < files.count; i++) {
         cleanup_free char *text = NULL;
-        char *line, *rest = file_read(files.item[i], FILE_LIMIT, &text) ? NULL : text;
 
-        for (int number = 1; !found && (line = strsep(&rest, "\n")); number++) {
-            cleanup_strlist struct strlist tokens = {0};
-            cleanup_free char *output = NULL;
-            const char *at = line;
-            char *token;
-
-            while ((token = shell_next_word(&at, true)))
-                strlist_add(&tokens, token);
-            output = tokens.count ? fn(&tokens, data) : NULL;
-            found = output ? xasprintf("%s:%d: %s", files.item[i], number, output) : NULL;
-        }
+        if (file_read(files.item[i], FILE_LIMIT, &text) == 0)
+            found = search_text(files.item[i], text, fn, data);
     }
     return found;
 }
@@ -156,6 +165,24 @@ static char *add_to_sections(const struct strlist *line, void *sections)
 void haproxy_config_sections(const struct haproxy_params *params, struct haproxy_sections *sections)
 {
     free(search_lines(params, add_to_sections, sections));
+}
+
+/* Returns the generated backends that a reload would load. The caller frees the text. */
+static char *generate_backends(const struct haproxy_server *server,
+                               const struct haproxy_sections *sections)
+{
+    cleanup_free struct backends *backends = backends_load(server->context->run_dir);
+
+    backends_declare(backends, sections);
+    return backends_format(backends);
+}
+
+void haproxy_add_generated_sections(const struct haproxy_server *server,
+                                    struct haproxy_sections *sections)
+{
+    cleanup_free char *generated = generate_backends(server, sections);
+
+    free(search_text(BACKENDS_FILE, generated, add_to_sections, sections));
 }
 
 /* Returns the path of the socket, PID file or chroot directory that a line names, or NULL. */
@@ -287,10 +314,8 @@ static bool is_resolver_failure(const char *output)
 }
 
 /* The generated backends are passed in memory, because a validation must change nothing. */
-static int run_check(const struct haproxy_server *server, const struct backends *backends,
-                     char **problem)
+static int run_check(const struct haproxy_server *server, const char *generated, char **problem)
 {
-    cleanup_free char *generated = backends_format(backends);
     cleanup_close int input = memfd_create(BACKENDS_FILE, MFD_CLOEXEC);
     const struct run_options options = {
         .environment = &server->environment, .deadline = server->context->deadline, .input = input};
@@ -321,11 +346,11 @@ static int run_check(const struct haproxy_server *server, const struct backends 
 static int check_with_backends(const struct haproxy_server *server, char **problem)
 {
     cleanup_haproxy_sections struct haproxy_sections sections = {0};
-    cleanup_free struct backends *backends = backends_load(server->context->run_dir);
+    cleanup_free char *generated = NULL;
 
     haproxy_config_sections(server->params, &sections);
-    backends_declare(backends, &sections);
-    return run_check(server, backends, problem);
+    generated = generate_backends(server, &sections);
+    return run_check(server, generated, problem);
 }
 
 int haproxy_config_check(const struct haproxy_server *server, char **problem)

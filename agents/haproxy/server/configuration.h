@@ -27,9 +27,12 @@ int haproxy_config_check(const struct haproxy_server *server, char **problem);
 char *haproxy_config_checksum(const struct haproxy_params *params);
 /* Returns true if the configuration on disk differs from the one that HAProxy has loaded. */
 bool haproxy_config_has_changed(const struct haproxy_server *server);
-/* Reads all files of the configuration into *sections. Files that cannot be read are skipped. */
+/* Reads the user's configuration files into *sections. Files that cannot be read are skipped. */
 void haproxy_config_sections(const struct haproxy_params *params,
                              struct haproxy_sections *sections);
+/* Appends the generated backends that those sections declare, as a reload would load them. */
+void haproxy_add_generated_sections(const struct haproxy_server *server,
+                                    struct haproxy_sections *sections);
 /* Creates the directories under /run that the configuration uses, since a reboot removes them. */
 void haproxy_create_run_directories(const struct haproxy_params *params);
 /*
