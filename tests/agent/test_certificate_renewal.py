@@ -141,6 +141,25 @@ def test_the_certificate_of_a_health_check_is_tested(proxy, directory, authority
     assert proxy.worker != worker
 
 
+def test_a_backend_without_servers_holds_up_only_its_own_files(agent, directory, port, authority, backend, until):
+    server, workers = backend(Pair(directory / "server", authority)), {}
+    for name in ("shared", "own"):
+        pair = Pair(directory / name, authority)
+        other = pair if name == "shared" else Pair(directory / "other", authority)
+        options = f"check-ssl verify required ca-file {authority.file} crt"
+        proxy = Proxy(agent, pair.directory, port)
+        proxy.write(f"defaults reads:replicas-of:redis\n    mode tcp\n    default-server {options} {other.crt}\n",
+                    server=server, check=f"check {options} {pair.crt}")
+        proxy.agent.must("start")
+        workers[proxy] = proxy.worker
+        for files in (pair, other):
+            files.write(*renewal(authority))
+    shared, own = workers
+    until(lambda: monitor(shared).code == ocf.SUCCESS and shared.worker != workers[shared], "the files are loaded")
+    assert "no server of backend reads responds" in until(lambda: monitor(own).reason, "a verdict")
+    assert own.worker == workers[own]
+
+
 def test_slow_handshakes_do_not_hide_a_file_that_changed_right_after_the_start(proxy, directory, authority, backend, port):
     pair, server = Pair(directory / "client", authority), backend(Pair(directory / "server", authority))
     options = f"ssl verify required ca-file {authority.file} crt {pair.crt}"

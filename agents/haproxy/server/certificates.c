@@ -314,7 +314,8 @@ static bool has_special_handshake(const struct strlist *options)
 
 /* The results of testing the renewed files against the servers of one backend. */
 struct results {
-    bool is_renewed, is_accepted;
+    char *renewed; /* Identifies the certificate and CA. NULL if neither has changed. */
+    bool is_accepted;
     char *problem;           /* A definite failure, of a file itself or of a server that is up. */
     char *tentative_problem; /* A failure of a server that is down; used if none accepts. */
 };
@@ -439,7 +440,9 @@ static void check_server_files(const struct inspection *inspection,
     if (!str_eq(haproxy_option(&options, "verify"), "none"))
         files.ca_file = option_path(inspection, &options, "ca-file", "ca-base");
     if (are_files_renewed(inspection, &files)) {
-        results->is_renewed = true;
+        free(results->renewed);
+        results->renewed = xasprintf("%s\n%s", files.cert_file ? files.cert_file : "",
+                                     files.ca_file ? files.ca_file : "");
         results->problem = test_loading(&files);
         if (has_special_handshake(&options))
             results->is_accepted = true;
@@ -449,7 +452,7 @@ static void check_server_files(const struct inspection *inspection,
     redis_tls_files_clear(&files);
 }
 
-/* Tests the backend's servers that are up, or those that are down, until one fails. */
+/* Tests the servers that are up until one fails, or those that are down until one accepts. */
 static void check_servers(const struct inspection *inspection,
                           const struct haproxy_section *backend, bool is_up,
                           struct results *results)
@@ -459,65 +462,97 @@ static void check_servers(const struct inspection *inspection,
 
         if (!haproxy_row_is_server(row) || !str_eq(row->field[HAPROXY_PROXY], backend->name))
             continue;
-        if (haproxy_row_is_up(row) == is_up)
+        if (haproxy_row_is_up(row) == is_up && (is_up || !results->is_accepted))
             check_server_files(inspection, backend, row, results);
     }
 }
 
-static char *test_backend(const struct inspection *inspection,
-                          const struct haproxy_section *backend)
+static void results_clear(struct results *results)
 {
-    struct results results = {0};
-
-    if (!haproxy_section_has_server_option(backend, "crt") &&
-        !haproxy_section_has_server_option(backend, "ca-file"))
-        return NULL;
-    /* The servers that are up come first. Those that are down may only time out. */
-    check_servers(inspection, backend, true, &results);
-    if (!results.is_accepted)
-        check_servers(inspection, backend, false, &results);
-
-    cleanup_free char *tentative_problem = results.tentative_problem;
-
-    if (results.problem)
-        return results.problem;
-    if (!results.is_renewed || results.is_accepted)
-        return NULL;
-    if (tentative_problem || inspection->is_requested)
-        return steal_pointer(&tentative_problem);
-    return xasprintf("TLS: no server of backend %s responds, so the new files cannot be tested yet",
-                     backend->name);
+    free(results->renewed);
+    free(results->problem);
+    free(results->tentative_problem);
 }
 
+static bool uses_tls_files(const struct haproxy_section *section)
+{
+    return haproxy_section_has_server_option(section, "crt") ||
+           haproxy_section_has_server_option(section, "ca-file");
+}
+
+/* A backend in which no server responds relies on another one that has accepted the same files. */
 static char *test_backends(const struct inspection *inspection)
 {
-    char *problem = NULL;
+    cleanup_strlist struct strlist accepted = {0};
+    cleanup_strlist struct strlist untested = {0}; /* Pairs of the files and a backend's name. */
 
-    for (const struct haproxy_section *section = inspection->sections.first; section && !problem;
-         section = section->next)
-        if (haproxy_section_is_backend(section))
-            problem = test_backend(inspection, section);
-    return problem;
+    for (const struct haproxy_section *section = inspection->sections.first; section;
+         section = section->next) {
+        __attribute__((cleanup(results_clear))) struct results results = {0};
+
+        if (!haproxy_section_is_backend(section) || !uses_tls_files(section))
+            continue;
+        /* The servers that are up come first. Those that are down may only time out. */
+        check_servers(inspection, section, true, &results);
+        check_servers(inspection, section, false, &results);
+        if (results.problem)
+            return steal_pointer(&results.problem);
+        if (results.tentative_problem && !results.is_accepted)
+            return steal_pointer(&results.tentative_problem);
+        if (results.is_accepted)
+            strlist_add(&accepted, steal_pointer(&results.renewed));
+        else if (results.renewed)
+            strlist_add_pair(&untested, results.renewed, section->name);
+    }
+    for (size_t i = 0; i < untested.count && !inspection->is_requested; i += 2) {
+        if (!strlist_contains(&accepted, untested.item[i]))
+            return xasprintf(
+                "TLS: no server of backend %s responds, so the new files cannot be tested yet",
+                untested.item[i + 1]);
+    }
+    return NULL;
 }
 
 /* ---- all files ---- */
 
+/* Asks HAProxy what it has loaded. Returns false if it does not reply. The caller closes it. */
+static bool inspection_open(struct inspection *inspection, const struct haproxy_server *server)
+{
+    cleanup_free char *reply = NULL;
+
+    inspection->server = server;
+    inspection->deadline = deadline_in(deadline_left_ms(server->context->deadline) / 2);
+    reply = query(inspection, "show info;show stat");
+    if (!reply || proc_identify(haproxy_worker_pid(reply), &inspection->worker) ||
+        haproxy_stat_read(reply, &inspection->stat))
+        return false;
+    list_files(inspection, "show ssl cert", &inspection->certificates);
+    list_files(inspection, "show ssl ca-file", &inspection->authorities);
+    return true;
+}
+
+static bool have_files_changed(const struct inspection *inspection)
+{
+    return is_newer_than_worker(inspection, youngest_file_ms(inspection));
+}
+
+bool haproxy_certificates_are_current(const struct haproxy_server *server)
+{
+    __attribute__((cleanup(inspection_close))) struct inspection inspection = {0};
+
+    return inspection_open(&inspection, server) && !have_files_changed(&inspection);
+}
+
 enum tls_renewal_state haproxy_certificates_check(const struct haproxy_server *server,
                                                   bool is_requested, char **problem)
 {
-    __attribute__((cleanup(inspection_close))) struct inspection inspection = {
-        .server = server,
-        .deadline = deadline_in(deadline_left_ms(server->context->deadline) / 2),
-        .is_requested = is_requested};
-    cleanup_free char *reply = query(&inspection, "show info;show stat");
+    __attribute__((cleanup(inspection_close))) struct inspection inspection = {.is_requested =
+                                                                                   is_requested};
 
     /* Without a reply nothing is known, so the caller must neither reload nor report. */
-    if (!reply || proc_identify(haproxy_worker_pid(reply), &inspection.worker) ||
-        haproxy_stat_read(reply, &inspection.stat))
+    if (!inspection_open(&inspection, server))
         return TLS_SETTLING;
-    list_files(&inspection, "show ssl cert", &inspection.certificates);
-    list_files(&inspection, "show ssl ca-file", &inspection.authorities);
-    if (!is_requested && !is_newer_than_worker(&inspection, youngest_file_ms(&inspection)))
+    if (!is_requested && !have_files_changed(&inspection))
         return TLS_UNCHANGED;
     if (!is_requested && youngest_file_ms(&inspection) < TLS_SETTLE_MS)
         return TLS_SETTLING;

@@ -8,6 +8,9 @@
 #include "haproxy/server/server.h"
 #include "lib/redis/tls_check.h"
 
+/* Returns true if HAProxy replies, and none of its certificates has changed since it was loaded. */
+bool haproxy_certificates_are_current(const struct haproxy_server *server);
+
 /*
  * Tests the running HAProxy's certificates if one has changed on disk since it was loaded. This
  * uses half of the action's remaining time at most. `is_requested` means that an operator asked for

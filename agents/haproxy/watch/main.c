@@ -156,8 +156,7 @@ static void add_servers(struct haproxy_watch *watch, struct haproxy_server *serv
 
     if (!watch->needs_reload || clock_ms() < watch->next_reload_ms)
         return;
-    if (haproxy_config_has_changed(server) ||
-        haproxy_certificates_check(server, false, &problem) != TLS_UNCHANGED) {
+    if (haproxy_config_has_changed(server) || !haproxy_certificates_are_current(server)) {
         watch->next_reload_ms = clock_ms() + RELOAD_RETRY_MS;
         return;
     }
