@@ -282,7 +282,7 @@ static char *alert_text(const char *line)
     length = strcspn(text, "\r\n");
     shown = strcspn(text, "\r\n'\"<`");
     return xasprintf("%.*s%s", (int)shown, text,
-                     shown < length ? "... (see haproxy -c -f FILE)" : "");
+                     shown < length ? "... (see haproxy -c -f FILE -f backends.cfg)" : "");
 }
 
 char *haproxy_alert(const char *output, pid_t pid)
