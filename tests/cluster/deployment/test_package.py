@@ -242,6 +242,7 @@ def test_sos_report_is_complete_and_has_no_password(packaged):
     identity = node.read("/var/lib/redis-ha/sentinel/sentinel/identity").split()
     assert "Clients can write" in lines("Clients can write")
     assert "backend collected" in lines("backend collected")
+    assert "server n2 " in node.read("/tmp/sos/run/redis-ha/haproxy/haproxy/backends.cfg")
     assert "wrong number of arguments" in node.read(f"/tmp/sos{log}")
     assert "user app on" in lines("user app on")
     leaked = node.run(["grep", "-rx", "of-root", "/tmp/sos"], check=False).stdout
