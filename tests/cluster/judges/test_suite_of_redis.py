@@ -11,6 +11,7 @@ import subprocess
 import pytest
 
 from cluster.helpers.example import WRITES
+from cluster.helpers.harness import CLONES
 from valkey import SERVER
 
 SUITE_TIMEOUT_S = 1500
@@ -22,7 +23,7 @@ SKIPPED = (
     "/(Blocking |.*blocked client|.*should unblock).*",
     "/.*key type changed with.*",  # Counts all commands that the server has run.
     "/UNSUBSCRIBE.*without arguments.*",
-    "/(MONITOR|SLOWLOG).*",  # Also sees the commands of the health checks and of Sentinel.
+    "/(MONITOR|SLOWLOG).*",  # Also sees the commands of the health checks.
     # These count the error replies to all clients, including the health checks.
     "Consistent eval error reporting",
     "LUA redis.error_reply API with empty string",
@@ -31,7 +32,6 @@ SKIPPED = (
     "/NUMPATs returns.*",  # Counts clients whose disconnection HAProxy has not forwarded yet.
     "/CONFIG SET rollback.*",  # Needs a second port that is in use.
     "/.*(fuzz|stress|FUZZING|STRESS).*",  # Each takes minutes.
-    "/Keyspace notifications.*",  # Also receives Sentinel's hello messages.
 )
 
 
@@ -58,9 +58,8 @@ def run_suite(cluster, source, log):
     """Returns the number of tests that passed, and the messages of those that failed."""
     skipped = [arg for pattern in SKIPPED for arg in ("--skiptest", pattern)]
     # The list tests use blocking commands, and may hang behind a proxy.
-    # The pause tests count blocked clients, and a pause also blocks the hello message of each Sentinel.
     command = ["./runtest", "--host", cluster.example.vip, "--port", str(WRITES), "--durable",
-               "--tags", TAGS, "--skipunit", "unit/type/list", "--skipunit", "unit/pause", *skipped]
+               "--tags", TAGS, "--skipunit", "unit/type/list", *skipped]
     with open(log, "w") as out:
         process = cluster.lab.client.popen(["env", "-C", source, *command], stdin=subprocess.DEVNULL, stdout=out,
                                            stderr=subprocess.STDOUT)
@@ -75,7 +74,12 @@ def run_suite(cluster, source, log):
 
 @pytest.fixture
 def open_cluster(cluster):
-    """The cluster without a password, because the suite does not authenticate."""
+    """The cluster without a password, because the suite does not authenticate, and without Sentinels.
+
+    The suite blocks the server with one script after another, and a Sentinel would kill one of them.
+    """
+    cluster.pcs("resource", "disable", "sentinel-clone", "--wait=60")
+    cluster.clones = tuple(clone for clone in CLONES if clone != "sentinel-clone")
     for node in cluster.lab.nodes:
         cluster.redis(node.name, "CONFIG", "SET", "protected-mode", "no")
         cluster.redis(node.name, "ACL", "SETUSER", "default", "nopass")
@@ -85,6 +89,8 @@ def open_cluster(cluster):
     for node in cluster.lab.nodes:
         for name in ("requirepass", "masterauth"):
             cluster.redis(node.name, "CONFIG", "SET", name, cluster.example.password)
+    cluster.clones = CLONES
+    cluster.pcs("resource", "enable", "sentinel-clone")
 
 
 @pytest.mark.skipif(SERVER != "redis", reason="SKIPPED applies to Redis's suite, not to Valkey's")
