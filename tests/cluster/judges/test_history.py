@@ -38,8 +38,18 @@ def partition(cluster, old):
     cluster.lab.wait_online()
 
 
-def test_history_is_linearizable(unfenced, tmp_path, report_figure):
-    cluster, path = unfenced, tmp_path / "history.edn"
+@pytest.fixture
+def without_bans(unfenced):
+    """Most of the six crashes and hangs can hit one node, which migration-threshold would then ban for minutes."""
+    threshold = unfenced.node("n1").output("crm_resource --resource redis-clone --meta --get-parameter migration-threshold")
+    unfenced.pcs("resource", "meta", "redis-clone", f"migration-threshold={EVENTS}")
+    yield unfenced
+    unfenced.cleanup()
+    unfenced.pcs("resource", "meta", "redis-clone", f"migration-threshold={threshold}")
+
+
+def test_history_is_linearizable(without_bans, tmp_path, report_figure):
+    cluster, path = without_bans, tmp_path / "history.edn"
     random.seed(SEED)
     events = [(crash, hang, partition, switchover)[number % 4] for number in range(EVENTS)]
     random.shuffle(events)
