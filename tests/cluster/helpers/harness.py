@@ -223,14 +223,13 @@ class Cluster:
         """Returns the PIDs of a program on a node.
 
         Running agents are excluded, because the haproxy agent has the same name as the program. So
-        are configuration checks (`haproxy -c`, and the scratch server of the periodic self-check), and
-        the tools that redis-watch and haproxy-watch run, which have the name of their parent between
-        fork and exec.
+        are `haproxy -c`, the periodic self-check's `haproxy -v` and scratch server, and the tools that
+        redis-watch and haproxy-watch run, which have the name of their parent between fork and exec.
         """
         lines = self.node(node).output(["ps", "-eo", "pid=,ppid=,args="]).splitlines()
         rows = (line.split() for line in lines if "/tmp/redis-ha-check." not in line)
         parents = {int(pid): int(parent) for pid, parent, path, *rest in rows
-                   if Path(path).name == named(program) and "resource.d" not in path and "-c" not in rest}
+                   if Path(path).name == named(program) and "resource.d" not in path and not {"-c", "-v"} & set(rest)}
         runs_tools = program in ("redis-watch", "haproxy-watch")
         return sorted(pid for pid, parent in parents.items() if not (runs_tools and parent in parents))
 
