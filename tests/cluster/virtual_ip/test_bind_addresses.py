@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Redis is bound to a virtual IP only if that address is configured for Redis."""
 
+import itertools
 import re
 from contextlib import contextmanager
 
@@ -10,6 +11,7 @@ from cluster.helpers.example import REDIS
 from cluster.helpers.setup_cluster import WITHOUT_HAPROXY, cluster_from_setup, output_of
 
 CONF = "/etc/redis/redis.conf"
+WEB_HOSTS = itertools.count(130)  # redis-watch needs a few seconds to notice that an address has been deleted.
 
 
 def running_bind(cluster, name):
@@ -22,8 +24,8 @@ def accepts_writes(cluster, address):
 
 @contextmanager
 def web_service(cluster):
-    """A group of an address and a service is colocated with the primary. Yields the address."""
-    address = cluster.example.vip.removesuffix("100") + "130"
+    """A group of an address and a service is colocated with the primary. Yields the address, which is new each time."""
+    address = cluster.example.vip.removesuffix("100") + str(next(WEB_HOSTS))
     cluster.pcs("resource", "create", "web-ip", "ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24",
                 "--group", "web")
     cluster.pcs("resource", "create", "web-server", "ocf:pacemaker:Dummy", "--group", "web")
