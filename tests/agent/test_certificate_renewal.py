@@ -141,23 +141,28 @@ def test_the_certificate_of_a_health_check_is_tested(proxy, directory, authority
     assert proxy.worker != worker
 
 
-def test_a_backend_without_servers_holds_up_only_its_own_files(agent, directory, port, authority, backend, until):
-    server, workers = backend(Pair(directory / "server", authority)), {}
-    for name in ("shared", "own"):
-        pair = Pair(directory / name, authority)
-        other = pair if name == "shared" else Pair(directory / "other", authority)
-        options = f"check-ssl verify required ca-file {authority.file} crt"
-        proxy = Proxy(agent, pair.directory, port)
-        proxy.write(f"defaults reads:replicas-of:redis\n    mode tcp\n    default-server {options} {other.crt}\n",
-                    server=server, check=f"check {options} {pair.crt}")
-        proxy.agent.must("start")
-        workers[proxy] = proxy.worker
-        for files in (pair, other):
-            files.write(*renewal(authority))
-    shared, own = workers
-    until(lambda: monitor(shared).code == ocf.SUCCESS and shared.worker != workers[shared], "the files are loaded")
-    assert "no server of backend reads responds" in until(lambda: monitor(own).reason, "a verdict")
-    assert own.worker == workers[own]
+def test_only_a_backend_without_servers_relies_on_another_ones_test(agent, directory, port, authority, backend, until):
+    server, workers, proxies = backend(Pair(directory / "server", authority)), {}, {}
+    with socket.create_server(("127.0.0.1", 0)) as unresponsive:
+        for case in ("same files", "other files", "no handshake", "server is up"):
+            pair = Pair(directory / case.replace(" ", "-"), authority)
+            other = Pair(directory / "other", authority) if case == "other files" else pair
+            options = f"verify required ca-file {authority.file} crt"
+            reads = f"defaults reads:replicas-of:redis\n    mode tcp\n    default-server check-ssl {options} {other.crt}\n"
+            if case == "server is up":
+                reads = LISTEN.format(name="reads", port=port(), server=unresponsive.getsockname()[1],
+                                      check=f"ssl {options} {pair.crt}")
+            special = "check-sni redis" if case == "no handshake" else ""
+            proxy = proxies[case] = Proxy(agent, pair.directory, port)
+            proxy.write(reads, server=server, check=f"check check-ssl {special} {options} {pair.crt}")
+            proxy.agent.must("start")
+            workers[case] = proxy.worker
+            for files in (pair, other):
+                files.write(*renewal(authority))
+        for case, proxy in proxies.items():
+            until(lambda case=case, one=proxy: monitor(one).reason or one.worker != workers[case], f"{case}: a verdict")
+        assert [case for case, proxy in proxies.items() if proxy.worker != workers[case]] == ["same files"]
+        assert "no server of backend reads responds" in monitor(proxies["other files"]).reason
 
 
 def test_slow_handshakes_do_not_hide_a_file_that_changed_right_after_the_start(proxy, directory, authority, backend, port):

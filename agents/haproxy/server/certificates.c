@@ -314,8 +314,9 @@ static bool has_special_handshake(const struct strlist *options)
 
 /* The results of testing the renewed files against the servers of one backend. */
 struct results {
-    char *renewed; /* Identifies the certificate and CA. NULL if neither has changed. */
-    bool is_accepted;
+    char *renewed;    /* Identifies the files that are being tested. NULL if none has changed. */
+    bool is_accepted; /* A handshake has succeeded, or none is possible. */
+    struct strlist *proven;  /* Each `renewed` with which a handshake has succeeded is added. */
     char *problem;           /* A definite failure, of a file itself or of a server that is up. */
     char *tentative_problem; /* A failure of a server that is down; used if none accepts. */
 };
@@ -383,8 +384,10 @@ static void test_server(const struct inspection *inspection, const char *address
     else if (peer.verify_error && files->ca_file)
         problem = xasprintf("TLS: %s does not verify server %s: %s", files->ca_file, name,
                             peer.verify_error);
-    else
+    if (!problem) {
         results->is_accepted = true;
+        strlist_add(results->proven, xstrdup(results->renewed));
+    }
 
     char **slot = haproxy_row_is_up(row) ? &results->problem : &results->tentative_problem;
 
@@ -480,35 +483,46 @@ static bool uses_tls_files(const struct haproxy_section *section)
            haproxy_section_has_server_option(section, "ca-file");
 }
 
-/* A backend in which no server responds relies on another one that has accepted the same files. */
+static char *describe_untested(const char *backend)
+{
+    return xasprintf(
+        "TLS: no server of backend %s responds, so the new files cannot be tested yet; "
+        "change reload_token to load them anyway",
+        backend);
+}
+
+/* A backend whose servers are all down relies on a handshake with the same files in another one. */
 static char *test_backends(const struct inspection *inspection)
 {
-    cleanup_strlist struct strlist accepted = {0};
+    cleanup_strlist struct strlist proven = {0};
     cleanup_strlist struct strlist untested = {0}; /* Pairs of the files and a backend's name. */
 
     for (const struct haproxy_section *section = inspection->sections.first; section;
          section = section->next) {
-        __attribute__((cleanup(results_clear))) struct results results = {0};
+        __attribute__((cleanup(results_clear))) struct results results = {.proven = &proven};
+        bool is_in_use;
 
         if (!haproxy_section_is_backend(section) || !uses_tls_files(section))
             continue;
         /* The servers that are up come first. Those that are down may only time out. */
         check_servers(inspection, section, true, &results);
+        is_in_use = results.renewed;
         check_servers(inspection, section, false, &results);
         if (results.problem)
             return steal_pointer(&results.problem);
-        if (results.tentative_problem && !results.is_accepted)
+        if (results.is_accepted || !results.renewed)
+            continue;
+        if (results.tentative_problem)
             return steal_pointer(&results.tentative_problem);
-        if (results.is_accepted)
-            strlist_add(&accepted, steal_pointer(&results.renewed));
-        else if (results.renewed)
-            strlist_add_pair(&untested, results.renewed, section->name);
+        if (inspection->is_requested)
+            continue;
+        if (is_in_use)
+            return describe_untested(section->name);
+        strlist_add_pair(&untested, results.renewed, section->name);
     }
-    for (size_t i = 0; i < untested.count && !inspection->is_requested; i += 2) {
-        if (!strlist_contains(&accepted, untested.item[i]))
-            return xasprintf(
-                "TLS: no server of backend %s responds, so the new files cannot be tested yet",
-                untested.item[i + 1]);
+    for (size_t i = 0; i < untested.count; i += 2) {
+        if (!strlist_contains(&proven, untested.item[i]))
+            return describe_untested(untested.item[i + 1]);
     }
     return NULL;
 }
