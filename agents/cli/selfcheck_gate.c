@@ -12,6 +12,7 @@
 #include "lib/base/util.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>
+#include <errno.h>
 #include <linux/inet_diag.h>
 #include <netinet/tcp.h>
 #include <poll.h>
@@ -139,12 +140,14 @@ void report_direct_clients(const struct redis_server *server, struct redis_clien
 /* The gate must not see a connection. It would open one to the server, which logs it with TLS. */
 static bool accepts_connection(const char *host, int port, int timeout_ms)
 {
-    int fd = port_probe_start(host, port);
+    int fd = port_probe_start(host, port), rc;
 
     if (fd < 0)
         return false;
     (void)fd_wait(fd, POLLOUT, deadline_in(timeout_ms));
-    return port_probe_finish(fd) == 0;
+    rc = port_probe_finish(fd);
+    /* If we were slow, the handshake has completed, and a gate may have reset the connection. */
+    return !rc || rc == -ECONNRESET || rc == -EPIPE;
 }
 
 void report_gate_ports(const struct report *report, int timeout_ms)
