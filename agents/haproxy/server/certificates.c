@@ -485,10 +485,8 @@ static bool uses_tls_files(const struct haproxy_section *section)
 
 static char *describe_untested(const char *backend)
 {
-    return xasprintf(
-        "TLS: no server of backend %s responds, so the new files cannot be tested yet; "
-        "change reload_token to load them anyway",
-        backend);
+    return xasprintf("TLS: no server of backend %s responds; change reload_token to skip the test",
+                     backend);
 }
 
 /* A backend whose servers are all down relies on a handshake with the same files in another one. */
