@@ -219,7 +219,8 @@ def test_existing_services_are_not_disturbed(pytestconfig, tmp_path, guide):
 
         setup = run_setup(lab, setup_command)
         lab.wait(lambda: healthy_primary(lab, expected_errors), 90, "Redis is healthy")
-        assert first.run(status, check=False).stdout.startswith("DEGRADED" if expected_errors else "OK")
+        result = first.run(status, check=False)
+        assert (result.returncode, result.stdout.split()[0]) == ((1, "DEGRADED") if expected_errors else (0, "OK"))
         report = json.loads(first.run(f"{check} --json", check=False).stdout)
         errors = {finding["id"] for finding in report["findings"] if finding["severity"] == "error"}
         assert errors == expected_errors, report
