@@ -40,6 +40,12 @@ ERRORS = ("(error)", "ERR", "NOAUTH", "WRONGPASS", "LOADING", "READONLY", "MASTE
           "Could not connect", "Error:")
 
 
+def is_controller_idle(node):
+    """Returns whether the DC tells this node that no transition is in progress."""
+    query = "crmadmin --timeout 2s --status $(crmadmin --timeout 2s --dc_lookup --quiet)"
+    return "S_IDLE" in node.run(query, check=False).stdout
+
+
 class Cluster:
     """A lab on which a profile, the three-node example or a similar cluster, is deployed."""
 
@@ -349,8 +355,13 @@ class Cluster:
         return self.lab.nodes_on()[0].output(["pcs", *args], timeout=timeout)
 
     def cleanup(self, expected=None):
-        """Clears the failure history. `expected` matches a failure that will recur, as in failures()."""
+        """Clears the failure history. `expected` matches a failure that will recur, as in failures().
+
+        It lets a recovery finish first. If Pacemaker starts a monitor just after a cleanup, it does
+        not probe the resource, and has no record of it once maintenance mode cancels the monitors.
+        """
         first = self.lab.nodes_on()[0]
+        self.wait(lambda: is_controller_idle(first), 100, "Pacemaker's transition has ended")
         first.run(["crm_resource", "--cleanup"])
         self.wait(lambda: self.failures(expected=expected) == [], 60, "crm_mon lists no failures")
         self.settle()

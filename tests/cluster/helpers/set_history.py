@@ -7,7 +7,7 @@ from contextlib import contextmanager
 
 from cluster.helpers.clients import PROGRAMS
 from cluster.helpers.faults import is_being_fenced
-from cluster.helpers.harness import CRASH_HISTORY
+from cluster.helpers.harness import CRASH_HISTORY, is_controller_idle
 
 OPERATION = re.compile(r":time (\d+), :process (\d+), :type :(\w+), :f :(\w+), "
                        r":value \[(\d+) (?:#\{)?([\d ]*|nil)\}?\]")
@@ -35,18 +35,13 @@ def wait_for_sets(cluster, primary):
     cluster.wait(lambda: int(cluster.redis(primary, "DBSIZE")) >= sets + 3, 60, "the clients are writing")
 
 
-def is_controller_idle(cluster):
-    """Asks the DC from every node, and so through the ring. In a stall, the CIB still shows a healthy cluster."""
-    query = "crmadmin --timeout 2s --status $(crmadmin --timeout 2s --dc_lookup --quiet)"
-    return all("S_IDLE" in node.run(query, check=False).stdout for node in cluster.lab.nodes_on())
-
-
 def recover(cluster, meanwhile=lambda: None):
     """Waits until all nodes are back, and clears the failures, whose number would otherwise keep a server stopped."""
     def has_recovered():
         meanwhile()
         cluster.settle()
-        if not is_controller_idle(cluster):
+        # Every node asks, and so through the ring. In a stall, the CIB still shows a healthy cluster.
+        if not all(map(is_controller_idle, cluster.lab.nodes_on())):
             return False
         if is_being_fenced(cluster) or cluster.lab.nodes_on() != cluster.lab.nodes or cluster.health_problem():
             return False
