@@ -7,6 +7,7 @@ per kind of fault, side by side.
 
 import socket
 import ssl
+from contextlib import ExitStack
 
 import pytest
 
@@ -45,11 +46,11 @@ def authority(directory):
 
 @pytest.fixture
 def backend(directory, authority, spawn, port, until):
-    """backend(PAIR) starts a Redis that requires client certificates, and returns its port."""
-    def start(pair):
+    """backend(PAIR, OPTION...) starts a Redis that requires client certificates, and returns its port."""
+    def start(pair, *options):
         number = port()
         spawn("redis-server", "--port", 0, "--tls-port", number, "--save", "", "--dir", directory,
-              "--tls-cert-file", pair.crt, "--tls-key-file", pair.key, "--tls-ca-cert-file", authority.file)
+              "--tls-cert-file", pair.crt, "--tls-key-file", pair.key, "--tls-ca-cert-file", authority.file, *options)
 
         def listens():
             with socket.socket() as client:
@@ -163,6 +164,21 @@ def test_only_a_backend_without_servers_relies_on_another_ones_test(agent, direc
             until(lambda case=case, one=proxy: monitor(one).reason or one.worker != workers[case], f"{case}: a verdict")
         assert [case for case, proxy in proxies.items() if proxy.worker != workers[case]] == ["same files"]
         assert "no server of backend reads responds" in monitor(proxies["other files"]).reason
+
+
+def test_a_server_that_drops_the_handshake_proves_nothing(proxy, directory, authority, backend, until):
+    pair, server = Pair(directory / "client", authority), backend(Pair(directory / "server", authority), "--maxclients", 4)
+    proxy.write(server=server, check=f"ssl verify required ca-file {authority.file} crt {pair.crt}")
+    proxy.agent.must("start")
+    worker = proxy.worker
+    with ExitStack() as clients:
+        for _ in range(8):
+            clients.enter_context(socket.create_connection(("127.0.0.1", server)))
+        pair.write(*renewal(authority, "missing intermediate"))
+        until(lambda: monitor(proxy).reason or proxy.worker != worker, "a verdict")
+        assert proxy.worker == worker
+    pair.write(*renewal(authority))
+    until(lambda: monitor(proxy).code == ocf.SUCCESS and proxy.worker != worker, "the corrected files are loaded")
 
 
 def test_slow_handshakes_do_not_hide_a_file_that_changed_right_after_the_start(proxy, directory, authority, backend, port):

@@ -372,8 +372,16 @@ static void test_server(const struct inspection *inspection, const char *address
     /* A health check on a port of its own uses TLS only with check-ssl. */
     if (check_port && strlist_contains(options, "check-ssl"))
         port = atoi(check_port);
-    rc = host && port ? tls_test_server(files, host, port, deadline, &peer) : -EPROTO;
-    if (rc == -EPROTO) /* The server does not use TLS yet, so there is nothing to test. */
+    if (!host || !port) { /* Only TCP servers can be tested. */
+        results->is_accepted = true;
+        return;
+    }
+    rc = tls_test_server(files, host, port, deadline, &peer);
+    /*
+     * A requested reload may introduce TLS before the server uses it. Otherwise, a broken handshake
+     * proves nothing: a Redis at maxclients drops the connection.
+     */
+    if (rc == -EPROTO && inspection->is_requested)
         results->is_accepted = true;
     if (rc)
         return;
