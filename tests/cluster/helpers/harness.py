@@ -357,7 +357,7 @@ class Cluster:
     def cleanup(self, expected=None):
         """Clears the failure history. `expected` matches a failure that will recur, as in failures().
 
-        It lets a recovery finish first. If Pacemaker starts a monitor just after a cleanup, it does
+        It lets a transition end first. If Pacemaker starts a monitor just after a cleanup, it does
         not probe the resource, and has no record of it once maintenance mode cancels the monitors.
         """
         first = self.lab.nodes_on()[0]
