@@ -38,6 +38,8 @@ def primary_node(cluster):
     finally:
         cluster.pcs("resource", "delete", "second-clone")
         cluster.wait(lambda: len(cluster.processes(primary, "redis-watch")) == 1, 60, "the second resource has stopped")
+        for node in cluster.lab.nodes:  # `setup` refuses a name whose data directory is in use.
+            node.run(["rm", "-r", "/var/lib/redis-second"])
 
 
 def cpg_requests(cluster, node):
