@@ -216,11 +216,11 @@ def full():
         holder.close()
 
 
-def fill_slow_disk(one):
-    """Saves a dataset that takes a resource with SLOW_LOADING about 20 s to load."""
+def fill_slow_disk(one, keys=2000):
+    """Saves a dataset. A resource with SLOW_LOADING loads 100 keys per second."""
     one.must("start")
     one.call("REPLICAOF", "NO", "ONE")
-    one.call("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end", 0)
+    one.call("EVAL", f"for i = 1, {keys} do redis.call('SET', 'key' .. i, i) end", 0)
     one.call("SAVE")
     one.must("stop")
 

@@ -134,7 +134,7 @@ def test_loading_server(node):
     """`start` returns while the server is loading, `promote` fails until it has finished, and `stop` does not
     modify the RDB file."""
     one = node(*SLOW_LOADING)
-    fill_slow_disk(one)
+    fill_slow_disk(one, keys=20000)  # With replies this slow, `start` alone takes 15 s.
     one.must("start")
     assert one.info()["loading"] == "1" and one.monitor().reason is None
     assert (one.status, one.score) == ("loading", "-INFINITY")
