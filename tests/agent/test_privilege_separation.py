@@ -358,7 +358,7 @@ def test_documented_commands_use_the_directories_of_redis_only_as_that_user():
         for _, commands in documents.blocks(document):
             for command in commands:
                 unquoted = re.sub(r"'[^']*'", "''", command)  # Quoted text is data, such as a line for redis.conf.
-                parts = [part.strip() for part in re.split(r"\||;|&&", unquoted)]
+                parts = [part.strip() for part in re.split(r"\||;|&&|\(\) \{", unquoted)]
                 unsafe += [f"{document}: {command}" for part in parts if untrusted.search(part) and not safe.match(part)]
     assert unsafe == []
 
