@@ -7,9 +7,19 @@ require "./settings"
 class FailsInOutage
   include Sidekiq::Worker
 
+  # Returns a connection that does not reconnect. Sidekiq 6 uses redis-rb, and Sidekiq 7 uses redis-client.
+  def connect
+    if Sidekiq::VERSION.to_i < 7
+      Redis.new(Sidekiq.redis { |redis| redis._client.options }.merge(reconnect_attempts: 0, read_timeout: 0))
+    else
+      config = Sidekiq.redis(&:config)
+      RedisClient.new(host: config.host, port: config.port, password: config.password, read_timeout: 3600)
+    end
+  end
+
   def perform
-    connection = Redis.new(Sidekiq.redis { |redis| redis._client.options }.merge(reconnect_attempts: 0, read_timeout: 0))
-    connection.ping
+    connection = connect
+    connection.call(:ping)
     File.write("records", format("%.3f started %s\n", Time.now.to_f, jid), mode: "a")
     connection.call(:blpop, "never", 0)
   end
