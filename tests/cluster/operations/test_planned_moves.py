@@ -18,7 +18,8 @@ IP_HEADER_SIZE, TCP_HEADER_WORDS, PING_SIZE = 20, range(5, 16), 14
 TESTS = Path(__file__).resolve().parents[2]
 
 # The script makes the primary send a PING as soon as it has paused: with `hz 1`, the next timer tick runs the tasks of
-# every second. A reply that is never read keeps redis-watch from demoting the server before that tick.
+# every second. A reply that is never read keeps redis-watch from demoting the server before that tick. Redis 8
+# sends no PING in the second of its last write, so the script waits for the next one, which may come too late.
 PING_IN_PAUSE = f"""
 import sys, time
 sys.path.insert(0, "{TESTS}")
@@ -27,10 +28,13 @@ host, port, password = sys.stdin.readline().split()
 control, writer, slow_reader = (Connection((host, int(port)), password, 30, 30) for _ in range(3))
 slow_reader.send("EVAL", "return string.rep('x', 2e7)", 0)
 writer_id = writer.call("CLIENT", "ID")
+skips_pings = int(control.call("INFO", "server").split("redis_version:")[1].split(".")[0]) >= 8
 print("ready", flush=True)
 while " flags=b " not in control.call("CLIENT", "LIST", "ID", writer_id):
     writer.send("DEL", "no such key")
     time.sleep(0.01)
+if skips_pings:
+    time.sleep(1.01 - time.time() % 1)
 control.send_pipeline([("CONFIG", "SET", "{PERIOD}", 1), ("CONFIG", "SET", "hz", 1)])
 sys.stdin.read()
 """
@@ -82,11 +86,8 @@ def assert_nothing_is_lost(observer):
     assert observer.finish().lost_acknowledged == []
 
 
-@pytest.mark.release
-@pytest.mark.profiles(*PROFILES)
-@pytest.mark.parametrize("kind", MOVES)
-def test_ping_that_arrives_after_the_demotion(cluster, observed, kind):
-    """The replicas have every write, but receive the last PING only when the election has begun."""
+def move_with_late_ping(cluster, kind):
+    """Checks one move. Returns whether the primary sent its PING before the pause ended."""
     old, new = cluster.promoted(), cluster.replicas()[0]
     promoted, elections = promotions(cluster), count_in_logs(cluster, [new], "starting an election")
     with configured(cluster, PERIOD, 3600), configured(cluster, "hz", 100):
@@ -94,7 +95,7 @@ def test_ping_that_arrives_after_the_demotion(cluster, observed, kind):
             move = cluster.node(new).popen(MOVES[kind].format(old=old, new=new).split())
             cluster.wait(lambda: count_in_logs(cluster, [new], "starting an election") > elections, 60,
                          "the election has begun", every=0.02)
-            assert cluster.offset(new) < cluster.offset(old), "no PING is in flight"
+            was_in_flight = cluster.offset(new) < cluster.offset(old)
         assert move.wait(90) == 0
         successor = cluster.wait_promoted_elsewhere(old)
         if kind == "standby":
@@ -103,6 +104,18 @@ def test_ping_that_arrives_after_the_demotion(cluster, observed, kind):
             assert successor == new
         assert cluster.wait_healthy() == successor
     assert promotions(cluster) == promoted + 1
+    return was_in_flight
+
+
+@pytest.mark.release
+@pytest.mark.profiles(*PROFILES)
+@pytest.mark.parametrize("kind", MOVES)
+def test_ping_that_arrives_after_the_demotion(cluster, observed, kind):
+    """The replicas have every write, but receive the last PING only when the election has begun.
+
+    Every move must succeed, including one that ends before Redis 8 sends the PING.
+    """
+    assert any(move_with_late_ping(cluster, kind) for _ in range(10)), "no PING was ever in flight"
     assert_nothing_is_lost(observed)
 
 
