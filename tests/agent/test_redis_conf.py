@@ -39,6 +39,17 @@ def test_invalid_line_in_an_included_file_is_reported_with_that_file(redis):
     assert refused(one).reason == f"config: {more} line 2: wrong number of arguments"
 
 
+@pytest.mark.gate
+def test_misspelled_directive_is_reported_without_its_value(redis):
+    """Redis 8 takes it for a setting of a module, and quotes it in the log."""
+    one = redis()
+    more = one.directory / "more.conf"
+    more.write_text("# ours\nRequirepas hunter2\n")
+    one.conf.append(f"include {more}")
+    one.write()
+    assert "hunter2" not in refused(one, f"config: {more} line 2: Bad directive").log
+
+
 def test_startup_error_from_the_log_is_reported(redis):
     refused(redis("bind 192.0.2.55"), "192.0.2.55", "Cannot assign", code=ocf.ERR_GENERIC)
     refused(redis("loadmodule /nowhere.so"), "/nowhere.so", "No such file", code=ocf.ERR_GENERIC)
