@@ -201,7 +201,9 @@ struct reader {
     size_t files, text; /* Number of files and bytes read so far. */
     const char *wanted; /* The line that redis_conf_file_of() searches for, or NULL. */
     int wanted_number;
-    char *found_in; /* The first file that has this line at that number. */
+    char *found_in;               /* The first file that has this line at that number. */
+    const char *wanted_directive; /* The name that redis_conf_place_of() searches for, or NULL. */
+    char *place;                  /* "FILE line NUMBER" of its first use. */
 };
 
 static int read_file(struct reader *reader, const char *path, const struct source *parent,
@@ -421,6 +423,9 @@ static int read_line(struct reader *reader, const char *line, const struct sourc
         free_tokens(tokens, count);
         return reader_fail(reader, -EINVAL, source, "expected \"user NAME ...\"");
     }
+    if (reader->wanted_directive && count > 0 && !reader->place &&
+        token_is(tokens[0], reader->wanted_directive))
+        reader->place = xasprintf("%s line %d", source->path, source->line);
     tokens = split_quoted_list(tokens, &count);
     if (count == 2 && token_is(tokens[0], "include")) {
         rc = include(reader, tokens[1], source);
@@ -516,6 +521,17 @@ char *redis_conf_file_of(const char *path, const struct privileges *privileges, 
     redis_conf_free(&reader.conf);
     free(reader.problem);
     return reader.found_in ? reader.found_in : xstrdup(path);
+}
+
+char *redis_conf_place_of(const char *path, const struct privileges *privileges,
+                          const char *directive)
+{
+    struct reader reader = {.wanted_directive = directive};
+
+    (void)read_all(&reader, path, privileges);
+    redis_conf_free(&reader.conf);
+    free(reader.problem);
+    return reader.place ? reader.place : xstrdup(path);
 }
 
 /* ---- Bind addresses ---- */

@@ -39,6 +39,13 @@ char *redis_conf_file_of(const char *path, const struct privileges *privileges, 
                          const char *line);
 
 /*
+ * Returns "FILE line NUMBER" for the first use of a directive in `path` or its includes, or `path`
+ * if there is none. The caller frees the result. `privileges` is as for redis_conf_read().
+ */
+char *redis_conf_place_of(const char *path, const struct privileges *privileges,
+                          const char *directive);
+
+/*
  * Returns the first argument of the last line with this key. Returns NULL if the key is unset or
  * set to "", which is the same to the server, or if `conf` is NULL. `conf` owns the result. Keys
  * are case-insensitive, and aliases such as `slaveof` and `replicaof`, or `masterauth` and

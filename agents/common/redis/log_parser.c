@@ -2,7 +2,8 @@
 /*
  * If Redis rejects a line of its configuration, it prints "at line 4", then ">>> 'the line'", and
  * finally the error to its standard output. All other errors go to the log, whose last line may
- * only say that the server is exiting.
+ * only say that the server is exiting. Redis 8 takes an unknown directive for a module's setting,
+ * and logs ">>> 'name value'" if no module claims it. Either quotation may contain a password.
  */
 #include "common/redis/log_parser.h"
 
@@ -25,6 +26,7 @@ struct exit_log {
     bool is_config_error;
     int line_number; /* The number of the rejected configuration line, or 0. */
     char *line;      /* The text of that line, or NULL. */
+    char *unclaimed; /* The name of a directive that no module has claimed, or NULL. */
 };
 
 /*
@@ -44,6 +46,8 @@ static char *skip_prefix(char *line, bool *is_warning)
 static void parse_line(struct exit_log *parsed, char *line)
 {
     size_t length = strlen(line);
+    bool is_warning;
+    char *message = skip_prefix(line, &is_warning);
 
     if (sscanf(line, "Reading the configuration file, at line %d", &parsed->line_number) == 1)
         return;
@@ -52,10 +56,14 @@ static void parse_line(struct exit_log *parsed, char *line)
     } else if (str_starts(line, ">>> '") && length > strlen(">>> ''")) {
         line[length - 1] = '\0';
         parsed->line = line + strlen(">>> '");
+    } else if (is_warning && str_starts(message, ">>> '")) {
+        parsed->unclaimed = message + strlen(">>> '");
+        parsed->unclaimed[strcspn(parsed->unclaimed, " '")] = '\0';
     } else if (line[strspn(line, " \r")]) {
         if (parsed->last_is_warning)
             parsed->previous_warning = parsed->last;
-        parsed->last = skip_prefix(line, &parsed->last_is_warning);
+        parsed->last = message;
+        parsed->last_is_warning = is_warning;
     }
 }
 
@@ -232,6 +240,12 @@ char *redis_log_exit_reason(char *log, const char *config, const struct privileg
     if (!parsed.last)
         return NULL;
 
+    if (parsed.unclaimed && str_starts(parsed.last, "Module Configuration detected")) {
+        cleanup_free char *place = redis_conf_place_of(config, privileges, parsed.unclaimed);
+
+        *in_config = true;
+        return xasprintf("%s: Bad directive, or its module is not loaded", place);
+    }
     redact_password(parsed.last);
     acl_error = extract_acl_error(parsed.last);
     if (parsed.is_config_error || acl_error)
