@@ -11,6 +11,7 @@ from contextlib import closing, contextmanager, suppress
 import pytest
 
 import ocf
+from lua import busy_loop
 from redis_kit import SLOW_LOADING, fill_slow_disk, freeze, is_busy, promoted
 
 
@@ -75,16 +76,11 @@ def test_slow_save_is_awaited_if_shutdown_is_renamed(redis):
     assert one.call("DBSIZE") == 100
 
 
-SCRIPT = """
-redis.call('SET', 'first', 'yes')
-local start = tonumber(redis.call('TIME')[1])
-while redis.call('TIME')[1] - start < 6 do end
-redis.call('SET', 'last', 'yes')
-"""
+SCRIPT = f"redis.call('SET', 'first', 'yes') {busy_loop(5)} redis.call('SET', 'last', 'yes')"
 
 
 def test_running_script_is_allowed_to_finish(redis, spawn, until):
-    """SCRIPT KILL cannot stop a script that has written. This one runs for 5 to 6 s."""
+    """SCRIPT KILL cannot stop a script that has written. This one runs for 5 s."""
     one = promoted(redis, "save 900 1", "busy-reply-threshold 50")
     spawn("redis-cli", "-p", one.port, "EVAL", SCRIPT, 0)
     until(lambda: is_busy(one), "the server is in the script")

@@ -16,6 +16,7 @@ from cluster.helpers.labs import new_lab
 from cluster.helpers.partial_faults import BROKEN, arrange, broken, deploy, observe_fault, placement, wait_ok
 from cluster.helpers.setup_cluster import TOKEN
 from cluster.helpers.vrrp import address_stays
+from lua import busy_loop
 
 VERDICT_S = 6    # A wrong verdict would have moved something by then.
 DEGRADED_S = 20  # So would an HAProxy that has lost the primary.
@@ -127,7 +128,7 @@ def crowded(cluster, name):
 
 
 def test_busy_primary_with_a_full_accept_queue_is_not_unreachable(cluster):
-    script = f"local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t < {VERDICT_S + 2} do end"
+    script = busy_loop(VERDICT_S + 2)
     with nothing_moves(cluster) as primary:
         cluster.redis(primary, "CONFIG", "SET", "lua-time-limit", "60000")  # It does not even answer BUSY.
         with cluster.lab.client.popen(["redis-cli", "-h", cluster.host_of(primary), "EVAL", script, "0"],

@@ -14,11 +14,12 @@ import pytest
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.faults import heal_partition
 from cluster.helpers.setup_cluster import TOKEN
+from lua import busy_loop
 
 pytestmark = pytest.mark.profiles("standard")
 
 NEW_RING_S = 2.2 * TOKEN  # Corosync waits for the token, and then for consensus.
-SCRIPT = f"local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t < {NEW_RING_S + 6:.0f} do end"
+SCRIPT = busy_loop(NEW_RING_S + 6)
 
 
 def test_a_partitioned_primary_is_fenced(cluster, observed):

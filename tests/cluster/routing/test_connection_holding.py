@@ -11,6 +11,7 @@ import pytest
 
 from cluster.helpers.example import WRITES, own_backends_config
 from cluster.helpers.setup_cluster import cluster_from_setup
+from lua import busy_loop
 
 # For each line of input, the script sends that command on a new connection and prints "sent", and then the reply.
 # With the prefix "close", it closes the connection instead of waiting for the reply.
@@ -42,12 +43,7 @@ print(dict(outcomes))
 """
 SERVED = "+OK +OK +OK"
 
-THREE_SECOND_SCRIPT = """
-local function now() local time = redis.call('TIME') return time[1] + time[2] / 1e6 end
-local last = now() + 3
-repeat for i = 1, 1e5 do end until now() > last
-return 'done'
-"""
+THREE_SECOND_SCRIPT = f"{busy_loop(3)} return 'done'"
 
 # The script keeps sending writes while THREE_SECOND_SCRIPT runs, and prints the distinct replies.
 WRITER_DURING_SCRIPT = f"""

@@ -11,6 +11,7 @@ from cluster.helpers.endpoint_probes import wait_all_probes_succeeded
 from cluster.helpers.example import HAPROXY_LOG, WRITES
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.passive_clients import PassiveClients
+from lua import busy_loop
 
 pytestmark = pytest.mark.profiles("standard")
 
@@ -52,9 +53,8 @@ def test_idle_clients_are_disconnected_when_the_virtual_ip_moves(cluster):
 
 def test_client_gets_the_reply_of_a_long_script(cluster):
     primary = cluster.wait_healthy()
-    # The script takes 5 to 6 s on any machine. It writes first, because Sentinel kills a script that has not.
-    script = ("redis.call('SET', 'written', 1) local last = redis.call('TIME')[1] + 5"
-              " repeat for i = 1, 1e6 do end until tonumber(redis.call('TIME')[1]) > last return 'done'")
+    # The script writes first, because Sentinel kills a script that has not.
+    script = f"redis.call('SET', 'written', 1) {busy_loop(6)} return 'done'"
     vip_node, before = cluster.vip_node(), cluster.log_lines_by_node(HAPROXY_LOG, "haproxy-status=degraded")
     assert cluster.via_vip("EVAL", script, 0) == "done"
     assert (cluster.wait_healthy(), cluster.vip_node()) == (primary, vip_node)

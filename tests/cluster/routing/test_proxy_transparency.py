@@ -11,10 +11,9 @@ import pytest
 from cluster.helpers.example import READS, WRITES
 from cluster.helpers.findings import finding_ids, wait_finding
 from cluster.helpers.role_change_clients import Clients, idle, producer
+from lua import busy_loop
 
 pytestmark = pytest.mark.release
-
-TWELVE_SECONDS = "local last = redis.call('TIME')[1] + 12 repeat until redis.call('TIME')[1] + 0 > last"
 
 # The script keeps 4,200 idle connections open until its input ends.
 CROWD = """
@@ -30,7 +29,7 @@ sys.stdin.read()
 def busy(cluster, name):
     """Below lua-time-limit, a script blocks the server as KEYS does, but for the same time on any machine."""
     cluster.redis(name, "CONFIG", "SET", "lua-time-limit", 60000)
-    with cluster.node(name).popen(["redis-cli", "-e", "EVAL", TWELVE_SECONDS, "0"], stdout=subprocess.DEVNULL,
+    with cluster.node(name).popen(["redis-cli", "-e", "EVAL", busy_loop(12), "0"], stdout=subprocess.DEVNULL,
                                   env={"REDISCLI_AUTH": cluster.password}) as script:
         yield script
         assert script.wait(60) == 0

@@ -9,6 +9,7 @@ import pytest
 
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.harness import DEGRADED
+from lua import busy_loop
 
 pytestmark = pytest.mark.profiles("standard")
 
@@ -16,8 +17,7 @@ pytestmark = pytest.mark.profiles("standard")
 STALLED, NO_TRAFFIC = "did not respond within", "no traffic from the primary"
 HANG_CONFIRMED = "a second witness reports that the local server does not respond"
 HANG_WITHDRAWN = "the second witness no longer reports the local server as unresponsive"
-WRITE_AND_LOOP = ("redis.call('SET', KEYS[1], 1) local begun = redis.call('TIME')[1] "
-                  "while redis.call('TIME')[1] - begun < 9 do end return 'ran'")
+WRITE_AND_LOOP = f"redis.call('SET', KEYS[1], 1) {busy_loop(9)} return 'ran'"
 
 
 def count_logged(cluster, name, text):

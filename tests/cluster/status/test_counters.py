@@ -6,6 +6,7 @@ import re
 import pytest
 
 from cluster.helpers.setup_cluster import tutorial_cluster
+from lua import busy_loop
 
 FAILOVERS, SWITCHOVERS, DOWNTIME = "failovers", "switchovers", "write_downtime_seconds"
 
@@ -41,8 +42,7 @@ def test_counters_start_at_zero(cluster):
 @pytest.mark.parametrize("command", [
     ("CLIENT", "PAUSE", "7000", "WRITE"),
     # The script writes first, because Sentinel kills a script that has not.
-    ("EVAL", "redis.call('SET', 'written', 1)"
-             " local stop = redis.call('TIME')[1] + 8 while redis.call('TIME')[1] + 0 < stop do end", "0")],
+    ("EVAL", f"redis.call('SET', 'written', 1) {busy_loop(7)}", "0")],
     ids=["pause", "script"])
 def test_an_outage_without_a_change_of_primary_is_counted(cluster, report_figure, command):
     primary, before = cluster.wait_healthy(), wait_counters(cluster)

@@ -12,6 +12,7 @@ from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.routing_kit import reload_and_restart_haproxy, rogue_server, standby, writing
 from cluster.helpers.setup_cluster import cluster_from_setup
 from cluster.helpers.synchronous_kit import gates, last_promotion, replace_gate, turn_off, turn_on
+from lua import busy_loop
 
 GATE = REDIS + 10000
 HAPROXY_WATCH = "/usr/libexec/redis-ha/haproxy-watch"
@@ -175,7 +176,7 @@ def test_connections_survive_a_reload_and_the_restart_of_the_helper_daemons(sync
 
 
 def test_a_script_that_makes_the_server_busy_disconnects_no_client(synchronous):
-    script = "local t = redis.call('TIME')[1] while redis.call('TIME')[1] - t < 12 do end return 1"
+    script = f"{busy_loop(12)} return 1"
     with session(synchronous) as send:
         assert send(f'EVAL "{script}" 0') == ":1"
 
