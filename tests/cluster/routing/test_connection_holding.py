@@ -12,6 +12,7 @@ import pytest
 from cluster.helpers.example import WRITES, own_backends_config
 from cluster.helpers.setup_cluster import cluster_from_setup
 from lua import busy_loop
+from valkey import SERVER
 
 # For each line of input, the script sends that command on a new connection and prints "sent", and then the reply.
 # With the prefix "close", it closes the connection instead of waiting for the reply.
@@ -132,7 +133,8 @@ def test_a_script_of_three_seconds_causes_no_busy_reply_and_closes_no_connection
 
 
 @pytest.mark.release
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="X5: writes get NOREPLICAS after a script of more than 2 s")
+@pytest.mark.xfail(" v=7.0." in subprocess.check_output([f"{SERVER}-server", "--version"], text=True, timeout=60),
+                   strict=True, raises=AssertionError, reason="X5: writes get NOREPLICAS after a script of more than 2 s")
 def test_writes_that_wait_for_a_script_of_three_seconds_succeed(holding):
     """Redis runs its timer before it reads the acknowledgments that arrived during the script.
 
