@@ -24,6 +24,7 @@ WATCH_LOG = "/run/redis-ha/redis/{}/watch.log"
 def primary_node(cluster):
     """Adds a second resource as docs/how-to/setup.md describes. Yields the node that has both primaries."""
     (command,) = commands("docs/how-to/setup.md", "Add a second Redis instance")
+    cluster.discard_after_test()  # The instance's data and epochs remain, so its name cannot be used again.
     primary = cluster.wait_healthy()
     cluster.node("n1").run(["mkdir", "-p", SETUP_DIR])
     extend_setup(cluster.lab, command)
@@ -38,8 +39,6 @@ def primary_node(cluster):
     finally:
         cluster.pcs("resource", "delete", "second-clone")
         cluster.wait(lambda: len(cluster.processes(primary, "redis-watch")) == 1, 60, "the second resource has stopped")
-        for node in cluster.lab.nodes:  # `setup` refuses a name whose data directory is in use.
-            node.run(["rm", "-r", "/var/lib/redis-second"])
 
 
 def cpg_requests(cluster, node):
