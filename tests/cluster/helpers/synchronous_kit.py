@@ -30,9 +30,9 @@ def last_promotion(cluster):
     return report(cluster, "n1", "history")["promotions"][0]
 
 
-def force_promote(cluster, name):
+def force_promote(cluster, name, check=True):
     others = [argument for other in cluster.names if other != name for argument in ("--give-up", other)]
-    cluster.node(name).run(["redis-ha", "force-promote", name, *others], timeout=120)
+    return cluster.node(name).run(["redis-ha", "force-promote", name, *others], check=check, timeout=120)
 
 
 def replication_links(cluster, primary):

@@ -8,7 +8,6 @@ import pytest
 from cluster.helpers.findings import finding_ids, remedy_commands, report, wait_finding
 from cluster.helpers.outages import power_cycle_all
 from cluster.helpers.synchronous_kit import force_promote, lagging, last_promotion, wait_counted
-from lab.errors import LabError
 
 pytestmark = [pytest.mark.release, pytest.mark.profiles("durable")]
 AOF_LOST = "grep -rhao 'aof-lost=[0-9]*' /var/lib/redis-ha | sort -u"
@@ -75,8 +74,8 @@ def test_the_return_of_a_forced_server_discards_no_later_write(cluster):
         cluster.pcs("node", "standby", name, "--wait")
     cluster.pcs("node", "unstandby", forced, "--wait")
     wait_finding(cluster, forced, "newest-data-unavailable")
-    with pytest.raises(LabError, match="synchronous mode lacks replicas"):
-        force_promote(cluster, forced)
+    result = force_promote(cluster, forced, check=False)
+    assert result.returncode == 2 and "synchronous mode lacks replicas" in result.stdout, result
     cluster.pcs("node", "standby", forced, "--wait")
     cluster.node(forced).run(f"crm_attribute --node {forced} --name redis-epoch --delete")
     cluster.pcs("node", "unstandby", primary, other, "--wait")
