@@ -5,6 +5,7 @@ from contextlib import contextmanager
 
 import pytest
 
+from cluster.helpers.heartbeats import count_in_logs
 from cluster.helpers.role_change_clients import Clients, idle, late_reader, producer, reader_during_pause
 
 NODES = ("n1", "n2", "n3")
@@ -51,6 +52,25 @@ def test_crash_closes_the_clients_of_a_replica_only_if_one_is_blocked(cluster, c
     cluster.wait_promoted_elsewhere(old)
     cluster.wait_healthy()
     assert (blocked.outcome(), reader.outcome()) == ("closed", "PONG")
+
+
+@pytest.mark.release
+def test_blocked_client_of_a_replica_that_stalls_during_the_election_is_closed(cluster, clients):
+    """redis-watch cannot learn in time whether a client is blocked."""
+    old = cluster.wait_healthy()
+    stalled = cluster.replicas()[0]
+    blocked = clients.blocked(clients.direct(stalled), stalled, *XREAD)
+    seals, pid = count_in_logs(cluster, [stalled], "sealing the server"), str(cluster.pid(stalled))
+    old_pid = str(cluster.pid(old))
+    cluster.node(stalled).run(["kill", "-STOP", pid])
+    try:
+        cluster.node(old).run(["kill", "-KILL", old_pid])
+        cluster.wait(lambda: count_in_logs(cluster, [stalled], "sealing the server") > seals, 30,
+                     "the order to seal was sent", every=0.02)
+    finally:
+        cluster.node(stalled).run(["kill", "-CONT", pid])
+    cluster.wait_healthy()
+    assert blocked.outcome() == "closed"
 
 
 @pytest.mark.release
