@@ -7,7 +7,8 @@
  * - A primary that hands over waits until every HAProxy has applied its draining route, or its
  *   clients would come straight back. It then waits for pending replies, which CLIENT KILL would
  * discard.
- * - A replica checks whether any client is blocked. If none is, its readers stay connected.
+ * - A replica checks whether any client is blocked. If it replies in time that none is, its readers
+ *   stay connected.
  *
  * A write that waits in the pause before the seal would be closed without a reply, which libraries
  * cannot retry safely. A connection that is closed between two commands is simply replaced. So the
@@ -34,10 +35,9 @@
 #define HAPROXY_WAIT_MS 200 /* A healthy haproxy-watch replies within a few milliseconds. */
 #define PAUSE_LIMIT_MS  800 /* Slow readers are waited for until the pause has lasted this long. */
 #define ROUND_MS        20  /* The interval between checks for pending replies. */
-#define REPLICA_WAIT_MS 50  /* The time limit for asking a replica about blocked clients. */
 #define LULL_MS         4   /* This long without a write, clients are taken to be idle. */
 #define LULL_WAIT_MS    60  /* The time limit for finding a lull. It delays only new connections. */
-#define PAUSE_DELAY_MS  150 /* The pause is sent by this time, before the protocol repeats it. */
+#define HOLD_LIMIT_MS   150 /* A pause or a replica's order is sent before it is repeated. */
 
 enum step {
     STEP_IDLE,
@@ -64,7 +64,7 @@ struct drain {
     struct protocol_effect order;
     int64_t held_ms; /* When the protocol issued it. */
     bool is_primary;
-    bool has_blocked_clients;
+    bool may_have_blocked_clients;
     int64_t sampled_offset;      /* The offset at the previous sample, or -1. */
     uint64_t request;            /* Identifies the latest query. */
     struct strlist slow_readers; /* The IDs of the clients with pending replies. */
@@ -103,7 +103,8 @@ static void release_order(struct drain *drain)
 {
     struct watch *watch = drain->watch;
     bool is_lost = !stop_holding(drain);
-    bool must_close = drain->is_primary || drain->has_blocked_clients || drain->was_closed_at_seal;
+    bool must_close =
+        drain->is_primary || drain->may_have_blocked_clients || drain->was_closed_at_seal;
 
     if (drain->slow_readers.count)
         log_warning("closing %zu clients that have not read their replies in time",
@@ -161,7 +162,7 @@ static void on_replica_info(void *query, const struct redis_reply *reply)
     if (!drain)
         return;
     if (reply->rc == 0 && reply->text)
-        drain->has_blocked_clients = !strstr(reply->text, "\nblocked_clients:0\r");
+        drain->may_have_blocked_clients = !strstr(reply->text, "\nblocked_clients:0\r");
     release_order(drain);
 }
 
@@ -419,7 +420,7 @@ static void hold_pause(struct drain *drain, const struct protocol_effect *order)
     drain->order = *order;
     drain->sampled_offset = -1;
     drain->step = STEP_ROUTING;
-    loop_timer_start(drain->limit_timer, PAUSE_DELAY_MS);
+    loop_timer_start(drain->limit_timer, HOLD_LIMIT_MS);
     continue_if_drained(drain);
 }
 
@@ -431,9 +432,9 @@ static void hold_role_change(struct drain *drain, const struct protocol_effect *
     drain->order = *order;
     drain->held_ms = clock_ms();
     drain->is_primary = protocol_is_primary(p);
-    drain->has_blocked_clients = false;
+    drain->may_have_blocked_clients = true;
     if (!drain->is_primary) {
-        loop_timer_start(drain->limit_timer, REPLICA_WAIT_MS);
+        loop_timer_start(drain->limit_timer, HOLD_LIMIT_MS);
         send_query(drain, on_replica_info, COMMAND("INFO", "clients"));
     } else if (is_planned_handover(p)) {
         loop_timer_start(drain->limit_timer,
