@@ -187,11 +187,21 @@ static void failed_full_sync_reports_its_cause(void **unused)
     assert_string_equal(error, "Can't handle RDB format version 11");
 }
 
+static void quoted_directive_is_not_a_link_error(void **unused)
+{
+    char log[] = "7:S 01 Jan 2026 10:00:00.000 # >>> 'masterauht hunter2'\n"
+                 "8:S 01 Jan 2026 10:00:09.000 # Connection with master lost.\n";
+    cleanup_free char *error = redis_log_link_error(log);
+
+    assert_null(error);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(each_state_has_its_exit_code),
         cmocka_unit_test(failed_full_sync_reports_its_cause),
+        cmocka_unit_test(quoted_directive_is_not_a_link_error),
         cmocka_unit_test(connection_error_maps_to_server_state),
     };
 

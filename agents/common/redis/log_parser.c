@@ -14,6 +14,7 @@
 #include <string.h>
 #include <time.h>
 
+#define QUOTATION           ">>> '"
 #define RECENT_S            70 /* A replica retries a full sync every 30 seconds. */
 #define BUFFER_LIMIT_MIN_MB 64
 #define MESSAGE_MAX         90 /* Pacemaker keeps only 128 characters of an exit reason. */
@@ -53,11 +54,11 @@ static void parse_line(struct exit_log *parsed, char *line)
         return;
     if (str_starts(line, "*** FATAL")) {
         parsed->is_config_error = !strstr(line, "AOF MANIFEST");
-    } else if (str_starts(line, ">>> '") && length > strlen(">>> ''")) {
+    } else if (str_starts(line, QUOTATION) && length > strlen(">>> ''")) {
         line[length - 1] = '\0';
-        parsed->line = line + strlen(">>> '");
-    } else if (is_warning && str_starts(message, ">>> '")) {
-        parsed->unclaimed = message + strlen(">>> '");
+        parsed->line = line + strlen(QUOTATION);
+    } else if (is_warning && str_starts(message, QUOTATION)) {
+        parsed->unclaimed = message + strlen(QUOTATION);
         parsed->unclaimed[strcspn(parsed->unclaimed, " '")] = '\0';
     } else if (line[strspn(line, " \r")]) {
         if (parsed->last_is_warning)
@@ -168,6 +169,8 @@ char *redis_log_link_error(char *log)
         bool is_warning;
         const char *text = skip_prefix(line, &is_warning);
 
+        if (str_starts(text, QUOTATION))
+            continue;
         if (strstr(text, "onnecting to ")) {
             /* A detached replica logs a refused connection every second, which is expected. */
             is_detached = ends_with(text, detached);
