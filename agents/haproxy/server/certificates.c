@@ -303,8 +303,14 @@ static void collect_options(const struct haproxy_section *section, const char *s
 /* Returns true if the options make HAProxy's handshake differ from a plain one with the server. */
 static bool has_special_handshake(const struct strlist *options)
 {
-    static const char *const keywords[] = {"sni",        "check-sni",     "addr",
-                                           "send-proxy", "send-proxy-v2", "check-send-proxy"};
+    static const char *const keywords[] = {"sni",
+                                           "check-sni",
+                                           "addr",
+                                           "send-proxy",
+                                           "send-proxy-v2",
+                                           "send-proxy-v2-ssl",
+                                           "send-proxy-v2-ssl-cn",
+                                           "check-send-proxy"};
 
     for (size_t i = 0; i < ARRAY_SIZE(keywords); i++)
         if (strlist_contains(options, keywords[i]))
@@ -366,7 +372,7 @@ static void test_server(const struct inspection *inspection, const char *address
     struct deadline deadline = deadline_min(inspection->deadline, deadline_in(HANDSHAKE_MS));
     cleanup_tls_peer struct tls_peer peer = {0};
     cleanup_free char *problem = NULL;
-    int port = 0, rc;
+    int port = 0;
     cleanup_free char *host = haproxy_split_address(address, &port);
 
     /* A health check on a port of its own uses TLS only with check-ssl. */
@@ -376,14 +382,8 @@ static void test_server(const struct inspection *inspection, const char *address
         results->is_accepted = true;
         return;
     }
-    rc = tls_test_server(files, host, port, deadline, &peer);
-    /*
-     * A requested reload may introduce TLS before the server uses it. Otherwise, a broken handshake
-     * proves nothing: a Redis at maxclients drops the connection.
-     */
-    if (rc == -EPROTO && inspection->is_requested)
-        results->is_accepted = true;
-    if (rc)
+    /* A broken handshake proves nothing: a Redis at maxclients drops the connection. */
+    if (tls_test_server(files, host, port, deadline, &peer))
         return;
     results->problem = test_shared_certificate(inspection, files, &peer);
     if (peer.rejection)
