@@ -24,16 +24,15 @@ PING_IN_PAUSE = f"""
 import sys, time
 sys.path.insert(0, "{TESTS}")
 from observer.resp import Connection
-host, port, password = sys.stdin.readline().split()
+host, port, password, skips_pings = sys.stdin.readline().split()
 control, writer, slow_reader = (Connection((host, int(port)), password, 30, 30) for _ in range(3))
 slow_reader.send("EVAL", "return string.rep('x', 2e7)", 0)
 writer_id = writer.call("CLIENT", "ID")
-skips_pings = int(control.call("INFO", "server").split("redis_version:")[1].split(".")[0]) >= 8
 print("ready", flush=True)
 while " flags=b " not in control.call("CLIENT", "LIST", "ID", writer_id):
     writer.send("DEL", "no such key")
     time.sleep(0.01)
-if skips_pings:
+if skips_pings == "True":
     time.sleep(1.01 - time.time() % 1)
 control.send_pipeline([("CONFIG", "SET", "{PERIOD}", 1), ("CONFIG", "SET", "hz", 1)])
 sys.stdin.read()
@@ -44,6 +43,10 @@ MOVES = {
     "standby": "pcs node standby {old}",
     "switchover": "redis-ha switchover {new}",
 }
+
+
+def skips_pings(cluster):
+    return int(cluster.info("n1", "server")["redis_version"].split(".")[0]) >= 8
 
 
 @contextmanager
@@ -68,7 +71,7 @@ def ping_in_flight(cluster, primary):
     script = cluster.lab.client.popen([sys.executable, "-c", PING_IN_PAUSE], text=True, stdin=subprocess.PIPE,
                                       stdout=subprocess.PIPE)
     try:
-        print(node.address, cluster.redis_port, cluster.example.password, file=script.stdin, flush=True)
+        print(node.address, cluster.redis_port, cluster.example.password, skips_pings(cluster), file=script.stdin, flush=True)
         assert script.stdout.readline() == "ready\n"
         yield
     finally:
@@ -95,7 +98,7 @@ def move_with_late_ping(cluster, kind):
             move = cluster.node(new).popen(MOVES[kind].format(old=old, new=new).split())
             cluster.wait(lambda: count_in_logs(cluster, [new], "starting an election") > elections, 60,
                          "the election has begun", every=0.02)
-            was_in_flight = cluster.offset(new) < cluster.offset(old)
+            was_in_flight = cluster.offset(old) - cluster.offset(new) == PING_SIZE
         assert move.wait(90) == 0
         successor = cluster.wait_promoted_elsewhere(old)
         if kind == "standby":
@@ -115,7 +118,8 @@ def test_ping_that_arrives_after_the_demotion(cluster, observed, kind):
 
     Every move must succeed, including one that ends before Redis 8 sends the PING.
     """
-    assert any(move_with_late_ping(cluster, kind) for _ in range(10)), "no PING was ever in flight"
+    moves = 10 if skips_pings(cluster) else 1
+    assert any(move_with_late_ping(cluster, kind) for _ in range(moves)), "no PING was in flight"
     assert_nothing_is_lost(observed)
 
 
