@@ -37,7 +37,7 @@
 #define ROUND_MS        20  /* The interval between checks for pending replies. */
 #define LULL_MS         4   /* This long without a write, clients are taken to be idle. */
 #define LULL_WAIT_MS    60  /* The time limit for finding a lull. It delays only new connections. */
-#define HOLD_LIMIT_MS   150 /* A pause or a replica's order is sent before it is repeated. */
+#define HOLD_LIMIT_MS   150 /* The protocol repeats no order earlier than this. */
 
 enum step {
     STEP_IDLE,
