@@ -62,8 +62,8 @@ def test_client_cannot_announce_another_primary_to_the_sentinels(cluster):
     primary = cluster.wait_healthy()
     epoch = 2 ** 62
     for node in cluster.lab.nodes:
-        cluster.wait(lambda node=node: cluster.redis(node.name, "PUBSUB", "NUMSUB", "__sentinel__:hello").split()[-1] == "3", 30,
-                     f"all Sentinels have discovered {node.name}")
+        cluster.wait(lambda node=node: cluster.redis(node.name, "CLIENT", "LIST", "TYPE", "pubsub").count("name=sentinel-") == 3,
+                     30, f"all Sentinels have discovered {node.name}")
         hello = ("PUBLISH", "__sentinel__:hello",
                  f"{node.address},26379,{'a' * 40},{epoch},mymaster,{cluster.lab.client.address},6379,{epoch}")
         assert cluster.redis(node.name, *hello) == "3", "all Sentinels are subscribed"
