@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A planned move succeeds at the first attempt, although the paused primary still sends PINGs to its replicas."""
 
+import re
 import subprocess
 import sys
 import time
@@ -11,6 +12,7 @@ import pytest
 
 from cluster.helpers.heartbeats import count_in_logs
 from cluster.helpers.setup_cluster import PROFILES
+from cluster.helpers.synchronous_kit import replication_links
 
 NODES = ("n1", "n2", "n3")
 PERIOD = "repl-ping-replica-period"
@@ -62,18 +64,21 @@ def configured(cluster, setting, value):
 
 @contextmanager
 def ping_in_flight(cluster, primary):
-    """Has the primary send a PING in its next pause, which the network drops until the context ends."""
+    """Has the primary send a PING in its next pause, which the network drops until the context ends.
+
+    Yields a function that returns whether that has happened.
+    """
     node = cluster.node(primary)
-    replicas = ", ".join(cluster.node(name).address for name in cluster.replicas())
-    rules = "".join(f"ip daddr {{ {replicas} }} tcp sport {cluster.redis_port} tcp doff {words}"
-                    f" meta length {IP_HEADER_SIZE + 4 * words + PING_SIZE} drop; " for words in TCP_HEADER_WORDS)
+    links = ", ".join(f"{address} . {port}" for address, port in replication_links(cluster, primary).items())
+    rules = "".join(f"ip daddr . tcp dport {{ {links} }} tcp sport {cluster.redis_port} tcp doff {words}"
+                    f" meta length {IP_HEADER_SIZE + 4 * words + PING_SIZE} counter drop; " for words in TCP_HEADER_WORDS)
     node.run(["nft", "-f", "-"], input=f"table inet pings {{ chain out {{ type filter hook output priority 0; {rules}}}; }}")
     script = cluster.lab.client.popen([sys.executable, "-c", PING_IN_PAUSE], text=True, stdin=subprocess.PIPE,
                                       stdout=subprocess.PIPE)
     try:
         print(node.address, cluster.redis_port, cluster.example.password, skips_pings(cluster), file=script.stdin, flush=True)
         assert script.stdout.readline() == "ready\n"
-        yield
+        yield lambda: bool(re.search(r"counter packets [1-9]", node.output("nft list table inet pings")))
     finally:
         node.run("nft delete table inet pings")
         script.kill()
@@ -94,11 +99,11 @@ def move_with_late_ping(cluster, kind):
     old, new = cluster.promoted(), cluster.replicas()[0]
     promoted, elections = promotions(cluster), count_in_logs(cluster, [new], "starting an election")
     with configured(cluster, PERIOD, 3600), configured(cluster, "hz", 100):
-        with ping_in_flight(cluster, old):
+        with ping_in_flight(cluster, old) as is_in_flight:
             move = cluster.node(new).popen(MOVES[kind].format(old=old, new=new).split())
             cluster.wait(lambda: count_in_logs(cluster, [new], "starting an election") > elections, 60,
                          "the election has begun", every=0.02)
-            was_in_flight = cluster.offset(old) - cluster.offset(new) == PING_SIZE
+            was_in_flight = is_in_flight()
         assert move.wait(90) == 0
         successor = cluster.wait_promoted_elsewhere(old)
         if kind == "standby":
