@@ -30,12 +30,18 @@ def refused(one, *texts, code=ocf.ERR_ARGS):
 # ---- Errors that Redis reports ----
 
 
-def test_invalid_line_in_an_included_file_is_reported_with_that_file(redis):
-    one = redis()
+def include_line(one, line):
+    """Makes redis.conf include a file whose second line is that one. Returns the file."""
     more = one.directory / "more.conf"
-    more.write_text("# ours\nmaxmemory 100mb # not too much\n")
+    more.write_text(f"# ours\n{line}\n")
     one.conf.append(f"include {more}")
     one.write()
+    return more
+
+
+def test_invalid_line_in_an_included_file_is_reported_with_that_file(redis):
+    one = redis()
+    more = include_line(one, "maxmemory 100mb # not too much")
     assert refused(one).reason == f"config: {more} line 2: wrong number of arguments"
 
 
@@ -43,10 +49,7 @@ def test_invalid_line_in_an_included_file_is_reported_with_that_file(redis):
 def test_misspelled_directive_is_reported_without_its_value(redis):
     """Redis 8 takes it for a setting of a module, and quotes it in the log."""
     one = redis()
-    more = one.directory / "more.conf"
-    more.write_text("# ours\nRequirepas hunter2\n")
-    one.conf.append(f"include {more}")
-    one.write()
+    more = include_line(one, "Requirepas hunter2")
     assert "hunter2" not in refused(one, f"config: {more} line 2: Bad directive").log
 
 
