@@ -60,15 +60,14 @@ def test_blocked_client_of_a_replica_that_stalls_during_the_election_is_closed(c
     old = cluster.wait_healthy()
     stalled = cluster.replicas()[0]
     blocked = clients.blocked(clients.direct(stalled), stalled, *XREAD)
-    seals, pid = count_in_logs(cluster, [stalled], "sealing the server"), str(cluster.pid(stalled))
-    old_pid = str(cluster.pid(old))
-    cluster.node(stalled).run(["kill", "-STOP", pid])
+    seals = count_in_logs(cluster, [stalled], "sealing the server")
+    cluster.signal(stalled, "redis-server", "STOP")
     try:
-        cluster.node(old).run(["kill", "-KILL", old_pid])
+        cluster.kill_redis(old)
         cluster.wait(lambda: count_in_logs(cluster, [stalled], "sealing the server") > seals, 30,
                      "the order to seal was sent", every=0.02)
     finally:
-        cluster.node(stalled).run(["kill", "-CONT", pid])
+        cluster.signal(stalled, "redis-server", "CONT")
     cluster.wait_healthy()
     assert blocked.outcome() == "closed"
 
