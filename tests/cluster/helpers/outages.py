@@ -43,6 +43,16 @@ def wait_offset_persisted(cluster, name, offset):
     cluster.wait(lambda: persisted_offset(cluster, name) >= offset, 30, f"redis-watch has recorded what is on the disk of {name}")
 
 
+def save_in_background(cluster, name):
+    """Saves without blocking the server. A primary that is in SAVE when it loses its lease cannot pause, and is killed."""
+    def result():
+        info = cluster.info(name, "persistence")
+        return info["rdb_bgsave_in_progress"] == "0" and info["rdb_last_bgsave_status"]
+
+    cluster.wait(lambda: cluster.redis(name, "BGSAVE") == "Background saving started", 30, f"{name} starts to save")
+    assert cluster.wait(result, 30, f"{name} has saved") == "ok"
+
+
 def power_off_in_turn(cluster, nodes, save=True):
     """Powers the nodes off in order, each with its data on disk. Returns the value that only the last two have."""
     for number, name in enumerate(nodes):
@@ -51,7 +61,7 @@ def power_off_in_turn(cluster, nodes, save=True):
                          "a write succeeds")
             cluster.wait_replicated()
         for node in cluster.lab.nodes_on() if save else ():
-            cluster.wait(lambda name=node.name: cluster.redis(name, "SAVE") == "OK", 30, "the data is saved")
+            save_in_background(cluster, node.name)
         if not save and cluster.info(name, "persistence")["aof_enabled"] == "1":
             wait_offset_persisted(cluster, name, cluster.offset(name))
         cluster.node(name).power_off()

@@ -13,7 +13,7 @@ import pytest
 from cluster.helpers.data_files import DAMAGE, MOUNT_SMALL_DISK, MOVE_AWAY
 from cluster.helpers.example import REDIS
 from cluster.helpers.operator_session import Operator, wait_for_status
-from cluster.helpers.outages import force_promote, power_off_in_turn, wait_offset_persisted
+from cluster.helpers.outages import force_promote, power_off_in_turn, save_in_background, wait_offset_persisted
 
 pytestmark = pytest.mark.profiles("standard")
 
@@ -67,7 +67,7 @@ def test_corrupt_files_had_the_newest_data(unfenced, persistence):
     assert cluster.redis("n1", "SET", "newest", "only on n1") == "OK"
     offset = cluster.offset("n1")
     time.sleep(1)  # Redis reports the time of the last save in whole seconds.
-    assert cluster.redis("n1", "SAVE") == "OK"
+    save_in_background(cluster, "n1")
     wait_offset_persisted(cluster, "n1", offset)
     cluster.node("n3").power_off()
     cluster.node("n1").run(DAMAGE["RDB"])
