@@ -12,7 +12,7 @@ import pytest
 
 from cluster.helpers.heartbeats import count_in_logs
 from cluster.helpers.setup_cluster import PROFILES
-from cluster.helpers.synchronous_kit import replication_links
+from cluster.helpers.synchronous_kit import block_replication, replication_links
 
 NODES = ("n1", "n2", "n3")
 PERIOD = "repl-ping-replica-period"
@@ -141,3 +141,32 @@ def test_consecutive_moves_by_pcs(cluster, observed, pytestconfig, report_figure
             observed.wait_writes_after(time.monotonic(), 30)
     assert_nothing_is_lost(observed)
     report_figure(f"{moves} moves by pcs at the first attempt: none of {observed.verdict.acknowledged} writes was lost")
+
+
+@pytest.fixture
+def crashed_in_demotion(cluster, observed):
+    """Kills the primary while its demotion waits for the replicas, and returns its node.
+
+    The guarantees are checked here, because a fixture cannot fail as expected.
+    """
+    old, catching_up = cluster.promoted(), "accepts writes while a replica catches up"
+    handovers = count_in_logs(cluster, [old], catching_up)
+    cluster.discard_after_test()
+    block_replication(cluster, old)
+    cluster.pcs("resource", "ban", "redis-clone", old, "--promoted")
+    cluster.wait(lambda: count_in_logs(cluster, [old], catching_up) > handovers, 60, "the demotion has begun", every=0.02)
+    cluster.kill_redis(old)
+    cluster.node(old).run("nft delete table ip lag")
+    successor = cluster.wait_promoted_elsewhere(old)
+    cluster.wait(lambda: cluster.is_linked(old, successor), 60, f"{old} is a replica")
+    cluster.settle()
+    observed.wait_writes_after(time.monotonic(), 30)
+    verdict = observed.finish()
+    assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
+    return old
+
+
+@pytest.mark.xfail(strict=True, raises=AssertionError, reason="X2: a demotion fails if the primary dies during it")
+def test_crash_during_the_demotion(cluster, crashed_in_demotion):
+    """The demotion succeeds, as it does if the crash comes before it."""
+    assert cluster.exit_reason(crashed_in_demotion, "demote") is None
