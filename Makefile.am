@@ -12,7 +12,7 @@ ARFLAGS = cq
 # Every program is linked against all libraries, and --as-needed drops the unused ones. An agent
 # must not load Pacemaker's, which would add 5 ms to each action. tests/agent/test_conformance.py
 # checks this.
-AM_CPPFLAGS = -D_GNU_SOURCE -I$(srcdir)/agents -DRHA_LIBEXEC_DIR='"$(residentdir)"' \
+AM_CPPFLAGS = -D_GNU_SOURCE -DRHA_LIBEXEC_DIR='"$(residentdir)"' \
 	-DRHA_DATA_DIR='"$(pkgdatadir)"' \
 	$(QB_CFLAGS) $(CMAP_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(VOTEQUORUM_CFLAGS) \
 	$(PACEMAKER_CFLAGS) $(XML_CFLAGS) $(HIREDIS_CFLAGS) $(OPENSSL_CFLAGS) $(EVENT_CFLAGS) \
@@ -556,12 +556,48 @@ clean-local:
 AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 
 # Releases include all tests, examples and documents, but no Python or build artifacts.
-source_dirs = lib/base lib/process lib/loop lib/ocf lib/corosync lib/pacemaker lib/redis \
-	agents/watch agents/watch/api agents/watch/clients agents/watch/cluster agents/watch/core agents/watch/monitor \
-	agents/watch/pacemaker agents/watch/routing agents/watch/server agents/watch/gate agents/gate agents/gate/core \
-	agents/common agents/common/redis agents/protocol agents/protocol/core agents/protocol/policy agents/redis agents/sentinel agents/vrrp \
-	agents/haproxy agents/haproxy/agent agents/haproxy/server agents/haproxy/watch \
-	agents/findings agents/cli agents/cli/facts agents/cli/render agents/cli/rules agents/cli/support agents/cli/templates agents/cli/text agents/cli/verbs
+source_dirs = \
+	agents/cli \
+	agents/cli/facts \
+	agents/cli/render \
+	agents/cli/rules \
+	agents/cli/support \
+	agents/cli/templates \
+	agents/cli/text \
+	agents/cli/verbs \
+	agents/common \
+	agents/common/redis \
+	agents/findings \
+	agents/gate \
+	agents/gate/core \
+	agents/haproxy \
+	agents/haproxy/agent \
+	agents/haproxy/server \
+	agents/haproxy/watch \
+	agents/inspect \
+	agents/protocol \
+	agents/protocol/core \
+	agents/protocol/policy \
+	agents/redis \
+	agents/sentinel \
+	agents/vrrp \
+	agents/watch \
+	agents/watch/api \
+	agents/watch/clients \
+	agents/watch/cluster \
+	agents/watch/core \
+	agents/watch/gate \
+	agents/watch/monitor \
+	agents/watch/pacemaker \
+	agents/watch/routing \
+	agents/watch/server \
+	lib/base \
+	lib/corosync \
+	lib/loop \
+	lib/ocf \
+	lib/pacemaker \
+	lib/process \
+	lib/redis
 EXTRA_DIST = $(unit_headers) $(source_dirs:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	.github mkdocs.yml tests/docs_site \
 	tests/agent tests/apps tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/compat tests/fuzz tests/lab tests/lua.py tests/model tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py

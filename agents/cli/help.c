@@ -3,7 +3,7 @@
  * Renders the table of verbs as terminal help, as a man page, as Markdown and as input for the Bash
  * completion. The texts that do not belong to any one verb are here too.
  */
-#include "cli/help.h"
+#include "agents/cli/help.h"
 
 #include "config.h"
 #include <string.h>

@@ -5,7 +5,7 @@
 #ifndef RHA_CLI_HELP_H
 #define RHA_CLI_HELP_H
 
-#include "cli/verb_table.h"
+#include "agents/cli/verb_table.h"
 
 /* Prints the list of verbs, for `redis-ha --help`. */
 void help_print_overview(void);

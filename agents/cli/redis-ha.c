@@ -3,8 +3,8 @@
  * The main program of redis-ha. It parses the command line according to the table of verbs, and
  * runs the verb or prints its help.
  */
-#include "cli/help.h"
-#include "cli/verb_table.h"
+#include "agents/cli/help.h"
+#include "agents/cli/verb_table.h"
 
 #include "config.h"
 #include "lib/base/privileges.h"

@@ -4,11 +4,11 @@
  * by the user that owns the socket. The cluster's other connections are recognized by their last
  * command, because they have no name and may come from any address of any node.
  */
-#include "cli/selfcheck_gate.h"
+#include "agents/cli/selfcheck_gate.h"
 
-#include "cli/text/format.h"
-#include "common/redis/gate_control.h"
-#include "common/redis/own_clients.h"
+#include "agents/cli/text/format.h"
+#include "agents/common/redis/gate_control.h"
+#include "agents/common/redis/own_clients.h"
 #include "lib/base/util.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>

@@ -2,10 +2,10 @@
 /*
  * Reads the settings of Redis, HAProxy and the kernel that have to fit together.
  */
-#include "cli/selfcheck_settings.h"
+#include "agents/cli/selfcheck_settings.h"
 
-#include "common/process.h"
-#include "common/state_file.h"
+#include "agents/common/process.h"
+#include "agents/common/state_file.h"
 #include "config.h"
 #include <glob.h>
 #include <string.h>

@@ -3,11 +3,11 @@
  * A package manager replaces a file by renaming a new one over it. A process keeps the old file
  * mapped, which /proc/PID/maps then marks as deleted (see proc(5)).
  */
-#include "cli/selfcheck_updates.h"
+#include "agents/cli/selfcheck_updates.h"
 
-#include "cli/text/format.h"
-#include "common/helper.h"
-#include "common/process.h"
+#include "agents/cli/text/format.h"
+#include "agents/common/helper.h"
+#include "agents/common/process.h"
 #include "config.h"
 #include <elf.h>
 #include <errno.h>

@@ -2,7 +2,7 @@
 /*
  * Describes every verb of redis-ha. To add a verb or an option, add it here and nowhere else.
  */
-#include "cli/verb_table.h"
+#include "agents/cli/verb_table.h"
 
 /* Versions of clang-format disagree about these macros. */
 /* clang-format off */

@@ -8,7 +8,7 @@
 #ifndef RHA_CLI_VERB_TABLE_H
 #define RHA_CLI_VERB_TABLE_H
 
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 
 #define VERB_OPTIONS_MAX 16
 #define VERB_EXIT_CODES  4

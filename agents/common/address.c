@@ -2,7 +2,7 @@
 /*
  * Looks up this node's address in Pacemaker's node attributes and in Corosync's node list.
  */
-#include "common/address.h"
+#include "agents/common/address.h"
 
 #include "lib/base/util.h"
 #include "lib/pacemaker/cib.h"

@@ -3,10 +3,10 @@
  * Starts, pings and stops an agent's helper daemon. The agent receives its parameters in the
  * environment, which the helper does not inherit, so they are passed on in a file.
  */
-#include "common/helper.h"
+#include "agents/common/helper.h"
 
-#include "common/process.h"
-#include "common/state_file.h"
+#include "agents/common/process.h"
+#include "agents/common/state_file.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/base/util.h"

@@ -3,7 +3,7 @@
  * The startup code that all helper daemons share: logging, signal handling, the event loop and the
  * connection to the attribute manager.
  */
-#include "common/helper.h"
+#include "agents/common/helper.h"
 
 #include "lib/base/log.h"
 #include <errno.h>

@@ -4,9 +4,9 @@
  * overdue. It only saves queries: the CIB decides whether a monitor is lost, or has been canceled
  * because the role has changed.
  */
-#include "common/lost_monitor.h"
+#include "agents/common/lost_monitor.h"
 
-#include "common/state_file.h"
+#include "agents/common/state_file.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 

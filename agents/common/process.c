@@ -4,7 +4,7 @@
  * `stop` removes the record, so a record without a process indicates a crash. The exception is a
  * `stop` that timed out while the process was dying.
  */
-#include "common/process.h"
+#include "agents/common/process.h"
 
 #include "lib/base/log.h"
 #include "lib/base/strlist.h"

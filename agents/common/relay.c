@@ -2,9 +2,9 @@
 /*
  * The sender finds the receivers by their sockets, so neither side has a connection to maintain.
  */
-#include "common/relay.h"
+#include "agents/common/relay.h"
 
-#include "common/route.h"
+#include "agents/common/route.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/base/util.h"

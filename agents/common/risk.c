@@ -4,9 +4,9 @@
  * quorum decides which. Some quorum settings let both sides continue, which results in split-brain.
  * The same is true with fencing if requires=quorum keeps Pacemaker from waiting for it.
  */
-#include "common/risk.h"
+#include "agents/common/risk.h"
 
-#include "findings/findings.h"
+#include "agents/findings/findings.h"
 #include "lib/base/util.h"
 #include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"

@@ -13,7 +13,7 @@
  * that a later release can add them. Releases up to 1.1.0 thus read this as their announcement of a
  * primary. They reject it in the state `none`, which has no line `leads`.
  */
-#include "common/route.h"
+#include "agents/common/route.h"
 
 #include "lib/base/strlist.h"
 #include "lib/base/util.h"

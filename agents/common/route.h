@@ -9,7 +9,7 @@
 #ifndef RHA_COMMON_ROUTE_H
 #define RHA_COMMON_ROUTE_H
 
-#include "protocol/core/message.h"
+#include "agents/protocol/core/message.h"
 
 /* The helper daemons of all nodes join this CPG group, including those on nodes without Redis. */
 #define HELPER_CPG_GROUP "redis-ha/leaders"

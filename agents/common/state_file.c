@@ -4,7 +4,7 @@
  * condition contains "[SUBJECT ]MS", where MS is the monotonic time at which it began. That clock
  * restarts at boot, but so does the run directory.
  */
-#include "common/state_file.h"
+#include "agents/common/state_file.h"
 
 #include "config.h"
 #include "lib/base/log.h"

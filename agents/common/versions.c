@@ -2,9 +2,9 @@
 /*
  * Only Redis 6.2 was tried. The other limits are the versions that introduced what we use.
  */
-#include "common/versions.h"
+#include "agents/common/versions.h"
 
-#include "common/process.h"
+#include "agents/common/process.h"
 #include "lib/process/run.h"
 #include <string.h>
 

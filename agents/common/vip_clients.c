@@ -6,10 +6,10 @@
  * server replies to what it has executed and closes, and HAProxy closes the client after the last
  * reply.
  */
-#include "common/vip_clients.h"
+#include "agents/common/vip_clients.h"
 
-#include "common/process.h"
-#include "common/state_file.h"
+#include "agents/common/process.h"
+#include "agents/common/state_file.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"

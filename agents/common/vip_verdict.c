@@ -2,9 +2,9 @@
 /*
  * The file has NAME=VALUE lines. Its expiry time is on the monotonic clock.
  */
-#include "common/vip_verdict.h"
+#include "agents/common/vip_verdict.h"
 
-#include "common/state_file.h"
+#include "agents/common/state_file.h"
 #include <inttypes.h>
 
 #define VERDICT_FILE "reachability"

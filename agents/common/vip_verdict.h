@@ -7,7 +7,7 @@
 #ifndef RHA_COMMON_VIP_VERDICT_H
 #define RHA_COMMON_VIP_VERDICT_H
 
-#include "protocol/core/paths.h"
+#include "agents/protocol/core/paths.h"
 
 #define VIP_VERDICT_REFRESH_MS 5000 /* An unchanged verdict must be written again this often. */
 

@@ -11,7 +11,7 @@
 
 enum finding_id {
 #define FINDING(constant, ...) FINDING_##constant,
-#include "findings/table.def"
+#include "agents/findings/table.def"
 #undef FINDING
     FINDING_ID_COUNT
 };

@@ -3,7 +3,7 @@
  * Keeps findings in a linked list, so that a rule's pointer to one stays valid while others are
  * added.
  */
-#include "findings/list.h"
+#include "agents/findings/list.h"
 
 #include "lib/base/util.h"
 

@@ -5,7 +5,7 @@
 #ifndef RHA_FINDINGS_LIST_H
 #define RHA_FINDINGS_LIST_H
 
-#include "findings/findings.h"
+#include "agents/findings/findings.h"
 #include <stdint.h>
 
 struct finding {

@@ -4,7 +4,7 @@
  * Pacemaker keeps only 128 bytes of a reason, so the tag comes first and has only the arguments
  * that rules and remedies need. In values, spaces, "]" and "%" are percent-encoded.
  */
-#include "findings/findings.h"
+#include "agents/findings/findings.h"
 
 #include "lib/base/util.h"
 #include <ctype.h>

@@ -2,7 +2,7 @@
 /*
  * Compiles table.def into the array of finding types.
  */
-#include "findings/findings.h"
+#include "agents/findings/findings.h"
 
 #include "config.h"
 #include "lib/base/util.h"
@@ -11,7 +11,7 @@
 
 static const struct finding_type types[FINDING_ID_COUNT] = {
 #define FINDING(constant, ...) [FINDING_##constant] = {.id = __VA_ARGS__},
-#include "findings/table.def"
+#include "agents/findings/table.def"
 #undef FINDING
 };
 

@@ -3,7 +3,7 @@
  * Expands the templates of table.def. Only the template is scanned for placeholders, never the
  * value of an argument, which may come from another node.
  */
-#include "findings/findings.h"
+#include "agents/findings/findings.h"
 
 #include "lib/base/util.h"
 #include <ctype.h>

@@ -4,7 +4,7 @@
  * starts it as root. It listens on PORT at each ADDRESS and on the Unix socket SOCKET, and becomes
  * the given user before it reads any input. Everything else arrives on that socket.
  */
-#include "gate/poller.h"
+#include "agents/gate/poller.h"
 #include "lib/base/log.h"
 #include "lib/process/child.h"
 #include "lib/process/sockets.h"

@@ -5,11 +5,11 @@
  * next one down. That covers a lagging replica, a busy script, and a MONITOR client, for which each
  * query would produce another reply to hold.
  */
-#include "gate/poller.h"
+#include "agents/gate/poller.h"
 
-#include "common/redis/gate_control.h"
-#include "common/redis/login.h"
-#include "gate/query.h"
+#include "agents/common/redis/gate_control.h"
+#include "agents/common/redis/login.h"
+#include "agents/gate/query.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <netinet/in.h>

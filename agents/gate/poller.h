@@ -6,7 +6,7 @@
 #ifndef RHA_GATE_POLLER_H
 #define RHA_GATE_POLLER_H
 
-#include "gate/relay.h"
+#include "agents/gate/relay.h"
 #include "lib/base/strlist.h"
 
 struct gate_poller;

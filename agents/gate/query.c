@@ -2,7 +2,7 @@
 /*
  * Drives a struct redis_wire, which handles TLS and the protocol, with libevent.
  */
-#include "gate/query.h"
+#include "agents/gate/query.h"
 
 #include "lib/redis/info.h"
 #include <errno.h>

@@ -4,7 +4,7 @@
  * back-pressure reaches the sender through TCP. Only `sendable` bytes ever leave a buffer, and for
  * replies that number grows nowhere but in release_hold().
  */
-#include "gate/relay.h"
+#include "agents/gate/relay.h"
 
 #include "lib/base/clock.h"
 #include "lib/base/util.h"

@@ -3,10 +3,10 @@
  * redis-inspect serves the requests of common/redis/inspect.h. They come from root and are trusted,
  * unlike anything that a server sends.
  */
-#include "common/redis/differences.h"
-#include "common/redis/inspect.h"
-#include "common/redis/login.h"
-#include "inspect/sync.h"
+#include "agents/common/redis/differences.h"
+#include "agents/common/redis/inspect.h"
+#include "agents/common/redis/login.h"
+#include "agents/inspect/sync.h"
 #include "lib/redis/async.h"
 #include <string.h>
 

@@ -5,13 +5,13 @@
  * An error reply may quote a password hash or a value, so none is reported. What remains different
  * is determined by comparing the servers again.
  */
-#include "inspect/sync.h"
+#include "agents/inspect/sync.h"
 
-#include "cli/text/format.h"
-#include "common/redis/acl_check.h"
-#include "common/redis/differences.h"
-#include "common/redis/inspect.h"
-#include "common/redis/server.h"
+#include "agents/cli/text/format.h"
+#include "agents/common/redis/acl_check.h"
+#include "agents/common/redis/differences.h"
+#include "agents/common/redis/inspect.h"
+#include "agents/common/redis/server.h"
 #include <errno.h>
 #include <string.h>
 

@@ -3,8 +3,8 @@
  * The entry point of the state machine. An event first updates what is known. Then each module, in
  * a fixed order, reconciles its actual state with the desired state.
  */
-#include "protocol/protocol.h"
-#include "protocol/policy/policy.h"
+#include "agents/protocol/protocol.h"
+#include "agents/protocol/policy/policy.h"
 
 #include <string.h>
 

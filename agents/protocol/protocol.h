@@ -14,7 +14,7 @@
 #ifndef RHA_PROTOCOL_PROTOCOL_H
 #define RHA_PROTOCOL_PROTOCOL_H
 
-#include "protocol/core/state.h"
+#include "agents/protocol/core/state.h"
 
 /*
  * Initializes the state machine with a copy of `config`. It requests nothing until it has received

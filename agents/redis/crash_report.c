@@ -8,9 +8,9 @@
  * changes of its role. The crash is therefore added to the fail count directly, and one degraded
  * result takes it to crm_mon and to the alert agents.
  */
-#include "redis/redis.h"
+#include "agents/redis/redis.h"
 
-#include "common/redis/state_files.h"
+#include "agents/common/redis/state_files.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>

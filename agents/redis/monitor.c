@@ -8,12 +8,12 @@
  * Pacemaker would recover this server before it promotes another, so redis-watch moves the role
  * first.
  */
-#include "redis/redis.h"
+#include "agents/redis/redis.h"
 
-#include "common/process.h"
-#include "common/redis/last_save.h"
-#include "common/redis/state_files.h"
-#include "findings/findings.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/last_save.h"
+#include "agents/common/redis/state_files.h"
+#include "agents/findings/findings.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <string.h>

@@ -2,10 +2,10 @@
 /*
  * Maps the state of the server to the exit code and the exit reason of a monitor. It does no I/O.
  */
-#include "redis/redis.h"
+#include "agents/redis/redis.h"
 
-#include "common/redis/state_files.h"
-#include "findings/findings.h"
+#include "agents/common/redis/state_files.h"
+#include "agents/findings/findings.h"
 #include <string.h>
 
 static enum ocf_exit running_code(bool is_promoted)

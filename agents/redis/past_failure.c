@@ -12,9 +12,9 @@
  * affected. Deleting the entry from the CIB would not last, because the controller reports its own
  * copy to each new DC.
  */
-#include "redis/redis.h"
+#include "agents/redis/redis.h"
 
-#include "common/redis/state_files.h"
+#include "agents/common/redis/state_files.h"
 #include "lib/pacemaker/cib.h"
 
 #define QUERY_MS 2000

@@ -4,13 +4,13 @@
  * probes the server, makes its change, and confirms the result. The table at the end has the
  * timeouts and intervals that the meta-data recommends.
  */
-#include "redis/redis.h"
+#include "agents/redis/redis.h"
 
-#include "common/lost_monitor.h"
-#include "common/process.h"
-#include "common/redis/gate_control.h"
-#include "common/redis/set_aside.h"
-#include "common/redis/state_files.h"
+#include "agents/common/lost_monitor.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/gate_control.h"
+#include "agents/common/redis/set_aside.h"
+#include "agents/common/redis/state_files.h"
 #include "lib/base/log.h"
 #include <string.h>
 #include <time.h>

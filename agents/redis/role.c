@@ -4,10 +4,10 @@
  * otherwise the agent sends REPLICAOF itself. A crashed primary is demoted by restarting it as a
  * replica, and a hung one is killed first.
  */
-#include "redis/redis.h"
+#include "agents/redis/redis.h"
 
-#include "common/process.h"
-#include "common/redis/state_files.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/state_files.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <string.h>

@@ -4,11 +4,11 @@
  * cluster needs are passed on the command line, so that redis.conf is never modified. If the server
  * exits, the exit reason is taken from its log.
  */
-#include "redis/redis.h"
+#include "agents/redis/redis.h"
 
-#include "common/process.h"
-#include "common/redis/state_files.h"
-#include "findings/findings.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/state_files.h"
+#include "agents/findings/findings.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <signal.h>

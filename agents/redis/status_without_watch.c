@@ -3,9 +3,9 @@
  * Publishes the server's status and promotion score while redis-watch is not running. It also
  * defines, for all monitors, when an idle replication link counts as lost.
  */
-#include "redis/redis.h"
+#include "agents/redis/redis.h"
 
-#include "common/redis/state_files.h"
+#include "agents/common/redis/state_files.h"
 #include "lib/pacemaker/cib.h"
 
 #define PING_PERIOD_S 10

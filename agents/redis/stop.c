@@ -3,7 +3,7 @@
  * Shuts the server down. It gets as much time as possible to save its data, while enough of the
  * action's timeout is reserved to kill it.
  */
-#include "redis/redis.h"
+#include "agents/redis/redis.h"
 
 #include "lib/base/log.h"
 #include <errno.h>

@@ -13,16 +13,16 @@
  * Sentinel is polled once a second. The replies provide the node attributes, and show whether a
  * promotion still has to be passed on.
  */
-#include "common/helper.h"
-#include "common/relay.h"
-#include "common/route.h"
+#include "agents/common/helper.h"
+#include "agents/common/relay.h"
+#include "agents/common/route.h"
+#include "agents/sentinel/sentinel.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/corosync/nodes.h"
 #include "lib/loop/loop.h"
 #include "lib/redis/async.h"
-#include "sentinel/sentinel.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

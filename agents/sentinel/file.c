@@ -6,9 +6,9 @@
  * omitted line is replaced by an empty one, so that the line numbers in Sentinel's error messages
  * match the `config` file.
  */
-#include "sentinel/sentinel.h"
+#include "agents/sentinel/sentinel.h"
 
-#include "common/address.h"
+#include "agents/common/address.h"
 #include "config.h"
 #include "lib/redis/tls.h"
 #include <errno.h>

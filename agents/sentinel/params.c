@@ -3,7 +3,7 @@
  * The parameters of ocf:redis-ha:sentinel. Parsing, validation, the meta-data and the man page are
  * all derived from this table.
  */
-#include "sentinel/sentinel.h"
+#include "agents/sentinel/sentinel.h"
 
 #define FIELD(name) offsetof(struct sentinel_params, name)
 

@@ -4,9 +4,9 @@
  * and the default for down_after. redis.conf belongs to the Redis user, so it is read with that
  * user's privileges.
  */
-#include "sentinel/sentinel.h"
+#include "agents/sentinel/sentinel.h"
 
-#include "common/redis/report.h"
+#include "agents/common/redis/report.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"

@@ -4,11 +4,11 @@
  * Sentinel, and keep sentinel-feed (feed.c) running. The monitor also restarts Sentinel when its
  * certificates have been renewed.
  */
-#include "sentinel/sentinel.h"
+#include "agents/sentinel/sentinel.h"
 
-#include "common/helper.h"
-#include "common/lost_monitor.h"
-#include "common/redis/server.h"
+#include "agents/common/helper.h"
+#include "agents/common/lost_monitor.h"
+#include "agents/common/redis/server.h"
 #include "lib/base/log.h"
 #include "lib/corosync/nodes.h"
 #include "lib/redis/tls_check.h"

@@ -4,7 +4,7 @@
  * is known from the start, and anything it prints before opening its log is captured. This file
  * also finds the Redis resource if the parameter `redis` is not set.
  */
-#include "sentinel/sentinel.h"
+#include "agents/sentinel/sentinel.h"
 
 #include "config.h"
 #include "lib/base/log.h"

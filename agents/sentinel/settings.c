@@ -4,7 +4,7 @@
  * failover-timeout and the passwords. Sentinel does not reveal passwords, so changes are detected
  * from the time stamps of the files that they came from.
  */
-#include "sentinel/sentinel.h"
+#include "agents/sentinel/sentinel.h"
 
 #include <errno.h>
 #include <inttypes.h>

@@ -4,7 +4,7 @@
  * by its listening socket. If it is the main process of a systemd service, the service is stopped,
  * because systemd would otherwise restart it.
  */
-#include "sentinel/sentinel.h"
+#include "agents/sentinel/sentinel.h"
 
 #include "lib/base/log.h"
 #include "lib/process/run.h"

@@ -3,7 +3,7 @@
  * Parses Sentinel's replies and chooses the value of <sentinel>-status. Sentinel returns lists as
  * alternating fields and values, and each entry begins with the field `name`.
  */
-#include "sentinel/sentinel.h"
+#include "agents/sentinel/sentinel.h"
 
 #include <limits.h>
 #include <string.h>

@@ -3,7 +3,7 @@
  * A raw socket receives a copy of each packet that keepalived receives. Only the first three bytes
  * are read (RFC 5798, section 5.1).
  */
-#include "vrrp/adverts.h"
+#include "agents/vrrp/adverts.h"
 
 #include <errno.h>
 #include <netdb.h>

@@ -6,8 +6,8 @@
 #ifndef RHA_VRRP_ADVERTS_H
 #define RHA_VRRP_ADVERTS_H
 
-#include "vrrp/eligibility.h"
-#include "vrrp/router.h"
+#include "agents/vrrp/eligibility.h"
+#include "agents/vrrp/router.h"
 
 struct adverts {
     const struct router *router;

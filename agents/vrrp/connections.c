@@ -3,7 +3,7 @@
  * The connections come from sock_diag(7). Unlike /proc/net/tcp, it leaves out the many sockets in
  * TIME_WAIT, and unlike HAProxy's `show sess`, it covers the workers from before a reload.
  */
-#include "vrrp/connections.h"
+#include "agents/vrrp/connections.h"
 
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>

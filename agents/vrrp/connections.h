@@ -5,7 +5,7 @@
 #ifndef RHA_VRRP_CONNECTIONS_H
 #define RHA_VRRP_CONNECTIONS_H
 
-#include "vrrp/router.h"
+#include "agents/vrrp/router.h"
 
 #define CONNECTIONS_MAX 65536 /* Any further connections are not tracked. */
 

@@ -6,9 +6,9 @@
  * therefore gives way only to a peer that keeps reporting: a condition must last for CONFIRM_MS,
  * which is longer than one message stays fresh.
  */
-#include "vrrp/eligibility.h"
+#include "agents/vrrp/eligibility.h"
 
-#include "common/vrrp.h"
+#include "agents/common/vrrp.h"
 
 #define FRESH_MS    (3 * STATE_REPEAT_MS)
 #define TAKEOVER_MS 1000 /* A backup has taken a released address and reported that by then. */

@@ -3,12 +3,12 @@
  * HAProxy is polled directly, because <haproxy>-status is stale while the ring is stalled or
  * haproxy-watch is dead.
  */
-#include "vrrp/fitness.h"
+#include "agents/vrrp/fitness.h"
 
-#include "common/relay.h"
-#include "common/vrrp.h"
+#include "agents/common/relay.h"
+#include "agents/common/vrrp.h"
+#include "agents/haproxy/server/server.h"
 #include "config.h"
-#include "haproxy/server/server.h"
 #include "lib/corosync/quorum.h"
 #include "lib/process/sockets.h"
 #include <errno.h>

@@ -6,9 +6,9 @@
 #ifndef RHA_VRRP_FITNESS_H
 #define RHA_VRRP_FITNESS_H
 
+#include "agents/vrrp/eligibility.h"
+#include "agents/vrrp/keepalived.h"
 #include "lib/loop/loop.h"
-#include "vrrp/eligibility.h"
-#include "vrrp/keepalived.h"
 
 struct fitness_monitor;
 

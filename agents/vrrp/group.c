@@ -4,7 +4,7 @@
  * including the sender, applies changes to the replicated set of connections on delivery. The
  * holder only has to send the difference between that set and the kernel's.
  */
-#include "vrrp/group.h"
+#include "agents/vrrp/group.h"
 
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"

@@ -6,10 +6,10 @@
 #ifndef RHA_VRRP_GROUP_H
 #define RHA_VRRP_GROUP_H
 
+#include "agents/vrrp/connections.h"
+#include "agents/vrrp/eligibility.h"
+#include "agents/vrrp/keepalived.h"
 #include "lib/loop/loop.h"
-#include "vrrp/connections.h"
-#include "vrrp/eligibility.h"
-#include "vrrp/keepalived.h"
 
 struct vrrp_group;
 

@@ -3,10 +3,10 @@
  * keepalived runs in the foreground of its own session, and does not restart its child, so that
  * vrrp-watch handles every failure in the same way. docs/dev/vrrp.md explains the timers.
  */
-#include "vrrp/keepalived.h"
+#include "agents/vrrp/keepalived.h"
 
-#include "common/process.h"
-#include "common/state_file.h"
+#include "agents/common/process.h"
+#include "agents/common/state_file.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <inttypes.h>

@@ -6,8 +6,8 @@
 #ifndef RHA_VRRP_KEEPALIVED_H
 #define RHA_VRRP_KEEPALIVED_H
 
+#include "agents/vrrp/router.h"
 #include "lib/process/proc.h"
-#include "vrrp/router.h"
 
 struct keepalived {
     const struct ocf_context *context;

@@ -2,7 +2,7 @@
 /*
  * Parsing, the meta-data and the man page of ocf:redis-ha:vrrp are all derived from this table.
  */
-#include "vrrp/params.h"
+#include "agents/vrrp/params.h"
 
 #define FIELD(name) offsetof(struct vrrp_params, name)
 

@@ -2,10 +2,10 @@
 /*
  * Finds the interface for a virtual IP, and removes an address that keepalived has left behind.
  */
-#include "vrrp/router.h"
+#include "agents/vrrp/router.h"
 
-#include "common/state_file.h"
-#include "common/vrrp.h"
+#include "agents/common/state_file.h"
+#include "agents/common/vrrp.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>

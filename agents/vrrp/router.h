@@ -7,8 +7,8 @@
 #ifndef RHA_VRRP_ROUTER_H
 #define RHA_VRRP_ROUTER_H
 
+#include "agents/vrrp/params.h"
 #include "lib/ocf/ocf.h"
-#include "vrrp/params.h"
 #include <net/if.h>
 #include <netinet/in.h>
 

@@ -3,9 +3,9 @@
  * Checks are counted instead of time, so that a pause of the whole machine is not taken for a hang.
  * A restart blocks the event loop briefly, during which the node does not hold the address anyway.
  */
-#include "vrrp/supervisor.h"
+#include "agents/vrrp/supervisor.h"
 
-#include "common/process.h"
+#include "agents/common/process.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #ifndef RHA_VRRP_SUPERVISOR_H
 #define RHA_VRRP_SUPERVISOR_H
 
-#include "vrrp/keepalived.h"
+#include "agents/vrrp/keepalived.h"
 
 #define SUPERVISOR_INTERVAL_MS  100
 #define SUPERVISOR_RESTARTS_MAX 3 /* The number of restarts allowed within a minute. */

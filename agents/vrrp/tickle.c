@@ -3,7 +3,7 @@
  * The ACKs are sent in batches, so that they do not overflow a queue, and in several rounds,
  * because a packet may be lost or a client may not have updated its ARP cache yet.
  */
-#include "vrrp/tickle.h"
+#include "agents/vrrp/tickle.h"
 
 #include "lib/base/log.h"
 #include <arpa/inet.h>

@@ -7,8 +7,8 @@
 #ifndef RHA_VRRP_TICKLE_H
 #define RHA_VRRP_TICKLE_H
 
+#include "agents/vrrp/connections.h"
 #include "lib/loop/loop.h"
-#include "vrrp/connections.h"
 
 struct tickler;
 

@@ -4,13 +4,13 @@
  * holds the virtual IP. In a cluster, keepalived starts in the FAULT state, and vrrp-watch decides
  * when it may leave it.
  */
-#include "common/helper.h"
-#include "common/process.h"
-#include "common/vip_clients.h"
+#include "agents/common/helper.h"
+#include "agents/common/process.h"
+#include "agents/common/vip_clients.h"
+#include "agents/vrrp/keepalived.h"
 #include "lib/corosync/nodes.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
-#include "vrrp/keepalived.h"
 #include <errno.h>
 #include <string.h>
 

@@ -53,11 +53,6 @@ def forbidden_calls():
                     yield f"{path}:{number}: {what} ({match.group()[:-1].strip()}) {belongs(places)}"
 
 
-def directory_of(path):
-    """Returns the directory of a file as an #include names it, which is without `agents/`."""
-    return str(path.parent).removeprefix("agents/")
-
-
 def declared_uses():
     """Returns {directory: the directories in its `Uses:` line}."""
     uses = {}
@@ -65,7 +60,7 @@ def declared_uses():
         if path.name == "README.md" and path.parts[0] in ("lib", "agents"):
             line = source.text(path).rstrip().splitlines()[-1]
             named = line.removeprefix("Uses: ").split(", ") if line.startswith("Uses: ") else []
-            uses[directory_of(path)] = set(named) - {"nothing"}
+            uses[str(path.parent)] = set(named) - {"nothing"}
     return uses
 
 
@@ -73,7 +68,7 @@ def directories():
     uses = declared_uses()
     used = {directory: set() for directory in uses}
     for path in source.c_files("lib", "agents"):
-        here = directory_of(path)
+        here = str(path.parent)
         if here not in uses:
             yield f"{path}: {path.parent} has no README.md"
             continue

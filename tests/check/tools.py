@@ -54,7 +54,7 @@ def c_sources():
 OWN_FLAGS = ["-D_GNU_SOURCE", "-DPACKAGE_VERSION=\"0\"", "-DPACKAGE_TARNAME=\"redis-ha-agents\"",
              "-DRHA_RUN_DIR=\"/run/redis-ha\"",
              "-DRHA_STATE_DIR=\"/var/lib/redis-ha\"", "-DRHA_LIBEXEC_DIR=\"/usr/libexec/redis-ha\"",
-             "-DRHA_DATA_DIR=\"/usr/share/redis-ha-agents\"", f"-I{source.TOP}", f"-I{source.TOP}/agents"]
+             "-DRHA_DATA_DIR=\"/usr/share/redis-ha-agents\"", f"-I{source.TOP}"]
 
 
 def compile_flags():

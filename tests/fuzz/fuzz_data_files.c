@@ -5,7 +5,7 @@
  */
 #include "replay.h"
 
-#include "common/redis/state_files.h"
+#include "agents/common/redis/state_files.h"
 #include <ftw.h>
 #include <sys/stat.h>
 

@@ -8,8 +8,8 @@
  */
 #include "replay.h"
 
-#include "common/redis/differences.c"
-#include "common/redis/inspect.h"
+#include "agents/common/redis/differences.c"
+#include "agents/common/redis/inspect.h"
 
 static void split_lines(char *text, struct strlist *reply)
 {

@@ -6,8 +6,8 @@
  */
 #include "replay.h"
 
-#include "common/redis/gate_status.h"
-#include "gate/core/barrier.h"
+#include "agents/common/redis/gate_status.h"
+#include "agents/gate/core/barrier.h"
 #include "lib/base/util.h"
 
 #define CALLS_MAX 2048

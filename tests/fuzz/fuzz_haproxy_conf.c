@@ -5,8 +5,8 @@
  */
 #include "replay.h"
 
-#include "haproxy/server/bypass.h"
-#include "haproxy/server/configuration.c"
+#include "agents/haproxy/server/bypass.h"
+#include "agents/haproxy/server/configuration.c"
 #include <sys/mman.h>
 
 static const struct route sample = {.resource = "redis",

@@ -4,7 +4,7 @@
  */
 #include "replay.h"
 
-#include "common/redis/log_parser.h"
+#include "agents/common/redis/log_parser.h"
 #include "lib/base/util.h"
 
 static bool is_line(const char *reason)

@@ -6,9 +6,9 @@
  */
 #include "replay.h"
 
-#include "common/redis/report.h"
+#include "agents/common/redis/report.h"
 #define main feed_main
-#include "sentinel/feed.c"
+#include "agents/sentinel/feed.c"
 #undef main
 
 static void check_peer(const uint8_t *data, size_t size)

@@ -5,8 +5,8 @@
  */
 #include "replay.h"
 
-#include "cli/render/render.h"
-#include "cli/rules/rules.h"
+#include "agents/cli/render/render.h"
+#include "agents/cli/rules/rules.h"
 
 static void reject(const char *line)
 {

@@ -5,7 +5,7 @@
  */
 #include "replay.h"
 
-#include "sentinel/file.c"
+#include "agents/sentinel/file.c"
 #include <sys/mman.h>
 
 static const char marker[] = "# Written by ocf:redis-ha:sentinel";

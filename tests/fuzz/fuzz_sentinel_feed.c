@@ -5,9 +5,9 @@
  */
 #include "replay.h"
 
+#include "agents/sentinel/sentinel.h"
 #include "lib/redis/async.c"
 #include "lib/redis/wire.c"
-#include "sentinel/sentinel.h"
 
 static void require(bool condition)
 {

@@ -8,8 +8,8 @@
 #ifndef RHA_SIM_H
 #define RHA_SIM_H
 
-#include "gate/core/barrier.h"
-#include "protocol/protocol.h"
+#include "agents/gate/core/barrier.h"
+#include "agents/protocol/protocol.h"
 #include "sim_fault.h"
 #include "sim_loss.h"
 #include "sim_vip.h"

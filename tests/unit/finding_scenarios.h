@@ -6,7 +6,7 @@
 #ifndef RHA_TESTS_UNIT_FINDING_SCENARIOS_H
 #define RHA_TESTS_UNIT_FINDING_SCENARIOS_H
 
-#include "cli/rules/rules.h"
+#include "agents/cli/rules/rules.h"
 #include <errno.h>
 #include <string.h>
 

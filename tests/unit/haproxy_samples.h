@@ -5,7 +5,7 @@
 #ifndef RHA_TEST_HAPROXY_SAMPLES_H
 #define RHA_TEST_HAPROXY_SAMPLES_H
 
-#include "haproxy/watch/plan.h"
+#include "agents/haproxy/watch/plan.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

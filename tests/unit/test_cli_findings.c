@@ -3,8 +3,8 @@
  * Tests the table of findings, the rules and the renderers, over the scenarios of
  * finding_scenarios.h. Only the first line's fixed words and the JSON keys are compared as text.
  */
-#include "cli/render/render.h"
-#include "cli/rules/change.h"
+#include "agents/cli/render/render.h"
+#include "agents/cli/rules/change.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

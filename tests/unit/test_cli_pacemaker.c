@@ -2,7 +2,7 @@
 /*
  * Tests how the XML of crm_mon and cibadmin is read into facts.
  */
-#include "cli/facts/facts.h"
+#include "agents/cli/facts/facts.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

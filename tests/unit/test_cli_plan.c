@@ -4,7 +4,7 @@
  * files in crm-examples/ must equal what setup generates for their nodes. If one does not, the
  * failure names a file that contains the generated text.
  */
-#include "cli/verbs/plan.h"
+#include "agents/cli/verbs/plan.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,9 +12,9 @@
 // cmocka requires setjmp.h, stdarg.h and stddef.h to be included first.
 #include <cmocka.h>
 
-#include "cli/text/format.h"
-#include "cli/verbs/haproxy_file.h"
-#include "cli/verbs/template.h"
+#include "agents/cli/text/format.h"
+#include "agents/cli/verbs/haproxy_file.h"
+#include "agents/cli/verbs/template.h"
 #include <string.h>
 
 #define FILE_MAX 65536

@@ -2,7 +2,7 @@
 /*
  * Tests the prediction of whether a save fits in the stop timeout.
  */
-#include "cli/facts/save_fit.h"
+#include "agents/cli/facts/save_fit.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -13,9 +13,9 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-#include "common/redis/report.h"
-#include "common/redis/state_files.h"
-#include "common/route.h"
+#include "agents/common/redis/report.h"
+#include "agents/common/redis/state_files.h"
+#include "agents/common/route.h"
 #include "lib/base/dual_file.h"
 #include "lib/process/proc.h"
 

@@ -2,7 +2,7 @@
 /*
  * Tests which server is suggested for a forced promotion, and whose data that would discard.
  */
-#include "common/redis/report.h"
+#include "agents/common/redis/report.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

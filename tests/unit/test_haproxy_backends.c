@@ -4,7 +4,7 @@
  */
 #include "haproxy_samples.h"
 
-#include "haproxy/server/bypass.h"
+#include "agents/haproxy/server/bypass.h"
 #include "scratch.h"
 #include <errno.h>
 

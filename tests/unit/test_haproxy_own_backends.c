@@ -4,7 +4,7 @@
  */
 #include "haproxy_samples.h"
 
-#include "haproxy/watch/diagnostics.c"
+#include "agents/haproxy/watch/diagnostics.c"
 
 #define ROW(backend, name, address, status, check)                                                 \
     backend "," name "," status ",2," check "," address ":6379,,,\n"

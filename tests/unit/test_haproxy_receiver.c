@@ -5,7 +5,7 @@
 #define attr_manager_set record_attribute
 #define worker_busy      is_always_busy
 #define cpg_group_send   record_receipt
-#include "haproxy/watch/receiver.c"
+#include "agents/haproxy/watch/receiver.c"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 /*
  * Tests whose connections haproxy-watch resets.
  */
-#include "haproxy/watch/sessions.h"
+#include "agents/haproxy/watch/sessions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Tests the stats socket client with sample replies, a real HAProxy, and unresponsive sockets. */
-#include "haproxy/server/stats.h"
+#include "agents/haproxy/server/stats.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

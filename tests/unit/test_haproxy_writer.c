@@ -4,7 +4,7 @@
  */
 #define haproxy_request            scripted_request
 #define sessions_reset_old_workers record_sweep
-#include "haproxy/watch/writer.c"
+#include "agents/haproxy/watch/writer.c"
 
 #include "haproxy_samples.h"
 #include "scratch.h"

@@ -10,7 +10,7 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-#include "common/process.h"
+#include "agents/common/process.h"
 #include <dirent.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>

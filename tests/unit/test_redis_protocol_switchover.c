@@ -3,10 +3,10 @@
  * Tests the switchover through promotion scores, and the cause and downtime that are recorded for a
  * promotion.
  */
+#include "agents/watch/core/lag.h"
+#include "agents/watch/core/past_names.h"
 #include "lib/base/util.h"
 #include "protocol_machine.h"
-#include "watch/core/lag.h"
-#include "watch/core/past_names.h"
 
 #define GATHER_MS 200 /* As in policy/state_message.c */
 #define PING_SIZE 14

@@ -2,7 +2,7 @@
 /*
  * Tests how routes are encoded, parsed and ordered.
  */
-#include "common/route.h"
+#include "agents/common/route.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

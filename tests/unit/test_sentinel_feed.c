@@ -3,7 +3,7 @@
  * Tests the commands that sentinel-feed sends after a promotion, and when it has the previous
  * primary's clients disconnected. Sentinel, the CPG group and redis-watch are simulated.
  */
-#include "common/route.h"
+#include "agents/common/route.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/redis/async.h"
 
@@ -13,7 +13,7 @@
 static int record_command(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
                           void *data, const char *const *elements);
 static int record_disconnect(const char *path);
-#include "sentinel/feed.c"
+#include "agents/sentinel/feed.c"
 #undef main
 
 #include <setjmp.h>

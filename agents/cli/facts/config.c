@@ -2,7 +2,7 @@
 /*
  * Reads the parts of Pacemaker's configuration that matter only at the next failure.
  */
-#include "cli/facts/private.h"
+#include "agents/cli/facts/private.h"
 
 #include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"

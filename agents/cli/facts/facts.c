@@ -2,7 +2,7 @@
 /*
  * Derives simple values from the facts. Nothing here does any I/O.
  */
-#include "cli/facts/facts.h"
+#include "agents/cli/facts/facts.h"
 
 #include "lib/pacemaker/cib.h"
 #include <errno.h>

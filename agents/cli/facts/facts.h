@@ -8,9 +8,9 @@
 #ifndef RHA_CLI_FACTS_FACTS_H
 #define RHA_CLI_FACTS_FACTS_H
 
-#include "cli/facts/fence_race.h"
-#include "cli/text/format.h"
-#include "common/redis/report.h"
+#include "agents/cli/facts/fence_race.h"
+#include "agents/cli/text/format.h"
+#include "agents/common/redis/report.h"
 #include "lib/pacemaker/cluster_status.h"
 
 #define FACTS_NODES_MAX     REDIS_NODES_MAX

@@ -3,7 +3,7 @@
  * Reads crm_mon's failed actions, and decides which of them still matter. crm_mon lists a failure
  * until it is cleaned up, so the operation history has to show whether it is over.
  */
-#include "cli/facts/private.h"
+#include "agents/cli/facts/private.h"
 
 #include "lib/ocf/ocf.h"
 #include <string.h>

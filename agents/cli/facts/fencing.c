@@ -4,7 +4,7 @@
  * chapter "Fencing" of Pacemaker Explained. A device that decides that for itself counts as able to
  * fence any node. The self-check asks the fencer about those.
  */
-#include "cli/facts/private.h"
+#include "agents/cli/facts/private.h"
 
 #include "lib/pacemaker/cib.h"
 #include <regex.h>

@@ -3,12 +3,12 @@
  * Queries the sources of the facts. The local redis-watch comes first, because it knows the most
  * and responds at once. Pacemaker's tools come last, because they hang when Pacemaker does.
  */
-#include "cli/facts/private.h"
+#include "agents/cli/facts/private.h"
 
-#include "cli/support/cli.h"
-#include "common/helper.h"
-#include "common/state_file.h"
-#include "common/vrrp.h"
+#include "agents/cli/support/cli.h"
+#include "agents/common/helper.h"
+#include "agents/common/state_file.h"
+#include "agents/common/vrrp.h"
 #include "config.h"
 #include "lib/corosync/votes.h"
 #include "lib/process/run.h"

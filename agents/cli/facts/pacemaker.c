@@ -3,10 +3,10 @@
  * Reads the state of the cluster from the XML of crm_mon and cibadmin: the nodes and their
  * attributes, the Redis, Sentinel and HAProxy resources, and the client endpoints.
  */
-#include "cli/facts/private.h"
+#include "agents/cli/facts/private.h"
 
-#include "common/route.h"
-#include "common/vrrp.h"
+#include "agents/common/route.h"
+#include "agents/common/vrrp.h"
 #include "lib/ocf/ocf.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>

@@ -3,10 +3,10 @@
  * Contacts the primary as a client would. The cluster's own view can be seconds old: it takes
  * down_after to notice a hang, and no state message arrives while Corosync is stalled.
  */
-#include "cli/facts/private.h"
+#include "agents/cli/facts/private.h"
 
-#include "common/helper.h"
-#include "common/redis/server.h"
+#include "agents/common/helper.h"
+#include "agents/common/redis/server.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <sys/param.h>

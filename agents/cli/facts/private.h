@@ -6,7 +6,7 @@
 #ifndef RHA_CLI_FACTS_PRIVATE_H
 #define RHA_CLI_FACTS_PRIVATE_H
 
-#include "cli/facts/facts.h"
+#include "agents/cli/facts/facts.h"
 
 #define STATUS        "/all/pacemaker-result"
 #define CONFIGURATION "/all/configuration"

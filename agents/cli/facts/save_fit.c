@@ -3,7 +3,7 @@
  * Compares the expected duration of a save with the stop timeout. The facts come from
  * report_save() in redis-selfcheck.c.
  */
-#include "cli/facts/save_fit.h"
+#include "agents/cli/facts/save_fit.h"
 
 #include <sys/param.h>
 

@@ -9,7 +9,7 @@
 #ifndef RHA_CLI_FACTS_SAVE_FIT_H
 #define RHA_CLI_FACTS_SAVE_FIT_H
 
-#include "cli/facts/facts.h"
+#include "agents/cli/facts/facts.h"
 
 enum save_verdict {
     SAVE_NOT_NEEDED, /* Persistence is off, or the append-only file has every write. */

@@ -6,9 +6,9 @@
  * The group is joined in a child process, because a CPG connection lasts as long as its process.
  * A verb may run for hours, and Corosync would queue the group's messages for it all that time.
  */
-#include "cli/facts/facts.h"
+#include "agents/cli/facts/facts.h"
 
-#include "common/route.h"
+#include "agents/common/route.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/loop/loop.h"
 #include "lib/process/run.h"

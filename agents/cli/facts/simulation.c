@@ -4,7 +4,7 @@
  * takes up to a second, so it is made only for the first thing that is missing without a known
  * cause.
  */
-#include "cli/facts/private.h"
+#include "agents/cli/facts/private.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
  * Derives the state of synchronous mode from three sources: the parameter, the status of each gate,
  * and the attribute of each HAProxy. The mode counts as on only if all of them agree.
  */
-#include "cli/facts/facts.h"
+#include "agents/cli/facts/facts.h"
 
 #define STALE_MS     3000 /* A node sends the status of its gate every second. */
 #define LONG_HOLD_US 2000000

@@ -3,7 +3,7 @@
  * Reads what a node's self-check says about programs that need a restart after an update. The
  * format is described in cli/selfcheck_updates.h.
  */
-#include "cli/facts/facts.h"
+#include "agents/cli/facts/facts.h"
 
 #include <string.h>
 

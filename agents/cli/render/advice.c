@@ -2,7 +2,7 @@
 /*
  * Fills the templates of the table with the arguments of a finding, for all renderers.
  */
-#include "cli/render/render.h"
+#include "agents/cli/render/render.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 /*
  * Prints `check`: a block for each node, one for the whole cluster, and a summary.
  */
-#include "cli/render/render.h"
+#include "agents/cli/render/render.h"
 
 #include <string.h>
 

@@ -2,7 +2,7 @@
 /*
  * Prints the JSON of `status` and `check`. Its keys and their values are an interface.
  */
-#include "cli/render/render.h"
+#include "agents/cli/render/render.h"
 
 #include <inttypes.h>
 

@@ -2,7 +2,7 @@
 /*
  * Prints the metrics in Prometheus's text format. A value that is unknown has no sample.
  */
-#include "cli/render/render.h"
+#include "agents/cli/render/render.h"
 
 #include <math.h>
 

@@ -2,7 +2,7 @@
 /*
  * Prints the table of findings as a reference, for a terminal and for the documentation.
  */
-#include "cli/render/render.h"
+#include "agents/cli/render/render.h"
 
 #include <string.h>
 

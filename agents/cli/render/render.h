@@ -6,8 +6,8 @@
 #ifndef RHA_CLI_RENDER_RENDER_H
 #define RHA_CLI_RENDER_RENDER_H
 
-#include "cli/facts/facts.h"
-#include "findings/list.h"
+#include "agents/cli/facts/facts.h"
+#include "agents/findings/list.h"
 
 /* The cluster shell for which remedies are written. */
 enum remedy_tool {

@@ -3,7 +3,7 @@
  * Prints `status` in the order in which an operator needs it: whether clients can write, the nodes,
  * and then each finding with its cause and what to do.
  */
-#include "cli/render/render.h"
+#include "agents/cli/render/render.h"
 
 #include <string.h>
 

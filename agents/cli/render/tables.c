@@ -2,7 +2,7 @@
 /*
  * Prints the tables of nodes. A `>` marks the nodes that the findings are about.
  */
-#include "cli/render/render.h"
+#include "agents/cli/render/render.h"
 
 #include "config.h"
 #include <inttypes.h>

@@ -2,7 +2,7 @@
 /*
  * Lays out text for a terminal of 80 columns.
  */
-#include "cli/render/render.h"
+#include "agents/cli/render/render.h"
 
 #include <string.h>
 #include <sys/param.h>

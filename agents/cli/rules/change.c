@@ -3,7 +3,7 @@
  * A finding is no reason to refuse a change unless the change makes it worse. An operator who is
  * repairing one problem must not be stopped by another.
  */
-#include "cli/rules/change.h"
+#include "agents/cli/rules/change.h"
 
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #ifndef RHA_CLI_RULES_CHANGE_H
 #define RHA_CLI_RULES_CHANGE_H
 
-#include "cli/rules/rules.h"
+#include "agents/cli/rules/rules.h"
 
 /* This stands for all nodes, or for one that has not been chosen yet. */
 #define CHANGE_ANY_NODE "*"

@@ -3,9 +3,9 @@
  * Finds what would go wrong in the cluster as a whole at the next failure: fencing, Corosync's
  * token, Pacemaker's configuration, and differences between the nodes.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
-#include "common/risk.h"
+#include "agents/common/risk.h"
 #include <inttypes.h>
 #include <sys/param.h>
 

@@ -3,9 +3,9 @@
  * Finds out whether the heartbeats between the nodes work, what a lost node costs where they do not
  * help, and whether node_down_after has an effect and a safe value.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
-#include "common/redis/params.h"
+#include "agents/common/redis/params.h"
 #include <sys/param.h>
 
 #define SILENCE_MARGIN_MS 300 /* A safe node_down_after exceeds every silence by this much. */

@@ -4,10 +4,10 @@
  * redis-selfcheck on that node. They may be any text, because Redis's user can write redis.conf, so
  * free text is quoted where it is shown, and never decides which command is advised.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
-#include "cli/facts/save_fit.h"
-#include "common/versions.h"
+#include "agents/cli/facts/save_fit.h"
+#include "agents/common/versions.h"
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>

@@ -3,7 +3,7 @@
  * Finds settings of one node that are valid on their own, but clash with each other, with HAProxy's
  * or with a failover. The facts "setting.NAME" are the values of the running server.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 #include <inttypes.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /*
  * Finds the resources that need a restart because an update has replaced their programs.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 static bool is_reported(const struct findings *findings, const char *node, const char *clone)
 {

@@ -4,7 +4,7 @@
  * of these degrades a cluster that has a primary, and is the cause of the outage in one that has
  * none.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 /* Fencing that has kept the cluster without a primary for this long is not going to succeed. */
 #define FENCING_STUCK_S 60

@@ -2,9 +2,9 @@
 /*
  * Conditions and arguments that several rules share.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
-#include "common/redis/server.h"
+#include "agents/common/redis/server.h"
 #include <inttypes.h>
 
 const char *list_nodes(const struct facts *facts,

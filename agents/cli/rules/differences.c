@@ -2,7 +2,7 @@
 /*
  * Reports how the running replicas differ from the primary, as their redis-watch has found.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 static void report_group(const struct facts_node *node, enum report_group group, enum finding_id id,
                          struct findings *findings)

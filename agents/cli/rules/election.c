@@ -3,7 +3,7 @@
  * Finds why there is no primary, as far as the cause is Redis or its election. The causes within
  * Pacemaker are in cluster.c.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 /* If a standby has another cause, each node needs a remedy of its own. */
 static bool are_all_in_standby(const struct facts *facts)

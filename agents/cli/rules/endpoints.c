@@ -4,7 +4,7 @@
  * The nodes' probes count first. Where a probe has never succeeded, or there is no address to
  * probe, Pacemaker's placement of the resource decides.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 #include <errno.h>
 #include <string.h>

@@ -2,7 +2,7 @@
 /*
  * Reports the last promotion for an hour, if it was a failover, lost data or took long.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 #include <time.h>
 

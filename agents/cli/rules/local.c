@@ -2,7 +2,7 @@
 /*
  * Finds the reasons why the local node knows the state of the cluster only in part, or not at all.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 static bool is_other_node(const struct facts *facts, const struct facts_node *node)
 {

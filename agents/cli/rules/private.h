@@ -6,7 +6,7 @@
 #ifndef RHA_CLI_RULES_PRIVATE_H
 #define RHA_CLI_RULES_PRIVATE_H
 
-#include "cli/rules/rules.h"
+#include "agents/cli/rules/rules.h"
 
 /* A state that is younger than this may be part of an ordinary change of the primary. */
 #define SETTLE_S 10

@@ -2,7 +2,7 @@
 /*
  * Reports the nodes that are alive, but that the others cannot connect to, or the reverse.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 struct finding *report_path(const struct facts_node *node, struct findings *findings)
 {

@@ -4,7 +4,7 @@
  * matters only where a rule builds on an earlier finding: rule_endpoints(), for example, escalates
  * the finding about a node that cannot be fenced if that node holds the virtual IP.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 static rule_fn *const cluster_rules[] = {
     rule_local_view,

@@ -5,8 +5,8 @@
 #ifndef RHA_CLI_RULES_RULES_H
 #define RHA_CLI_RULES_RULES_H
 
-#include "cli/facts/facts.h"
-#include "findings/list.h"
+#include "agents/cli/facts/facts.h"
+#include "agents/findings/list.h"
 
 /*
  * Runs every rule and leaves the findings sorted worst first. The caller clears them.

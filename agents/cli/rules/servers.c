@@ -3,9 +3,9 @@
  * Finds what is wrong with the Redis server of one node: why it is not running, why it does not
  * replicate, and what its monitor reports.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
-#include "common/redis/server.h"
+#include "agents/common/redis/server.h"
 #include <string.h>
 
 /* Under ordinary load a replica is milliseconds behind, and a burst of writes stays below this. */

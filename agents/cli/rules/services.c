@@ -3,7 +3,7 @@
  * Finds what is wrong with HAProxy and Sentinel, from their status attributes and the results of
  * their agents.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 #define DEFAULT_HAPROXY_FILE "/etc/haproxy/haproxy.cfg"
 

@@ -3,7 +3,7 @@
  * Reports whether synchronous mode is in effect, whether it keeps clients from writing, and what it
  * does not cover. Our test write goes to the server's own port, so it says nothing about the gate.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 /* ---- The current state ---- */
 

@@ -3,7 +3,7 @@
  * Finds what would keep a virtual IP of ocf:redis-ha:vrrp from failing over. Whether clients reach
  * it now is decided in endpoints.c, as for any other address.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 /* A node that has just started is not expected to be ready. */
 static void report_unready(const struct facts *facts, const struct facts_endpoint *endpoint,

@@ -5,7 +5,7 @@
  * some 15 s old. Writes count as unavailable if either of the first two says so, or if the monitor
  * does and the test write does not contradict it.
  */
-#include "cli/rules/private.h"
+#include "agents/cli/rules/private.h"
 
 static bool is_save_failure(enum finding_id id)
 {

@@ -6,9 +6,9 @@
 #ifndef RHA_CLI_SUPPORT_CLI_H
 #define RHA_CLI_SUPPORT_CLI_H
 
-#include "cli/text/format.h"
-#include "common/helper.h"
-#include "common/redis/server.h"
+#include "agents/cli/text/format.h"
+#include "agents/common/helper.h"
+#include "agents/common/redis/server.h"
 
 /* `status` has exit codes of its own, which follow the conventions of monitoring plugins. */
 enum cli_exit {

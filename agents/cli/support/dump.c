@@ -2,10 +2,10 @@
 /*
  * RDB files contain what clients wrote, so root only copies them and never parses them.
  */
-#include "cli/support/dump.h"
+#include "agents/cli/support/dump.h"
 
-#include "cli/support/cli.h"
-#include "cli/support/progress.h"
+#include "agents/cli/support/cli.h"
+#include "agents/cli/support/progress.h"
 #include "lib/process/run.h"
 #include "lib/redis/snapshot.h"
 #include <errno.h>

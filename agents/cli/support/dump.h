@@ -9,8 +9,8 @@
 #ifndef RHA_CLI_SUPPORT_DUMP_H
 #define RHA_CLI_SUPPORT_DUMP_H
 
-#include "cli/text/format.h"
-#include "common/redis/server.h"
+#include "agents/cli/text/format.h"
+#include "agents/common/redis/server.h"
 #include "lib/redis/info.h"
 
 struct dump {

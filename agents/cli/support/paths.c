@@ -2,9 +2,9 @@
 /*
  * Opens the directory of a file that a verb writes as root, and finds redis-inspect.
  */
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 
-#include "common/redis/inspect.h"
+#include "agents/common/redis/inspect.h"
 #include "lib/base/untrusted.h"
 #include <errno.h>
 #include <string.h>

@@ -2,9 +2,9 @@
 /*
  * Progress lines are frequent during a step's first minute, and less frequent after it.
  */
-#include "cli/support/progress.h"
+#include "agents/cli/support/progress.h"
 
-#include "cli/text/format.h"
+#include "agents/cli/text/format.h"
 
 #define EARLY_INTERVAL_MS 2000
 #define LATE_INTERVAL_MS  15000

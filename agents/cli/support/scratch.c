@@ -2,11 +2,11 @@
 /*
  * The scratch server is polled with INFO on a Unix socket in its directory until it has loaded.
  */
-#include "cli/support/scratch.h"
+#include "agents/cli/support/scratch.h"
 
-#include "cli/support/progress.h"
-#include "common/redis/log_parser.h"
-#include "common/redis/probe.h"
+#include "agents/cli/support/progress.h"
+#include "agents/common/redis/log_parser.h"
+#include "agents/common/redis/probe.h"
 #include "lib/process/memory.h"
 #include "lib/process/run.h"
 #include <errno.h>

@@ -7,7 +7,7 @@
 #ifndef RHA_CLI_SUPPORT_SCRATCH_H
 #define RHA_CLI_SUPPORT_SCRATCH_H
 
-#include "cli/support/dump.h"
+#include "agents/cli/support/dump.h"
 
 #define SCRATCH_RDB    "dump.rdb"
 #define SCRATCH_SOCKET "socket"

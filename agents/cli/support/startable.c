@@ -2,9 +2,9 @@
 /*
  * A running server keeps the settings of its last start, so redis.conf may have been broken since.
  */
-#include "cli/support/startable.h"
+#include "agents/cli/support/startable.h"
 
-#include "common/process.h"
+#include "agents/common/process.h"
 #include "lib/process/sockets.h"
 #include <errno.h>
 #include <libgen.h>

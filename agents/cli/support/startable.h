@@ -5,7 +5,7 @@
 #ifndef RHA_CLI_SUPPORT_STARTABLE_H
 #define RHA_CLI_SUPPORT_STARTABLE_H
 
-#include "cli/support/dump.h"
+#include "agents/cli/support/dump.h"
 
 /*
  * Covers what a scratch server cannot prove: the agent's own validation, the addresses and the port

@@ -3,9 +3,9 @@
  * The client side of the local redis-watch, which has two sockets. The status socket serves its
  * report to root and the group haclient, and the control socket accepts commands from root.
  */
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 
-#include "common/redis/watch_client.h"
+#include "agents/common/redis/watch_client.h"
 #include "config.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>

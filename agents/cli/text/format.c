@@ -2,7 +2,7 @@
 /*
  * Implements the string pool, and the formatting of times, amounts and promotions.
  */
-#include "cli/text/format.h"
+#include "agents/cli/text/format.h"
 
 #include <inttypes.h>
 #include <time.h>

@@ -8,7 +8,7 @@
 #ifndef RHA_CLI_TEXT_FORMAT_H
 #define RHA_CLI_TEXT_FORMAT_H
 
-#include "common/redis/report.h"
+#include "agents/common/redis/report.h"
 #include "lib/base/util.h"
 #include <stdio.h>
 

@@ -6,7 +6,7 @@
  * to any other. A shell's `>>` would follow that link as root, so the remedies of `check` and the
  * documentation use this command instead.
  */
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 
 #include <errno.h>
 #include <fcntl.h>

@@ -3,10 +3,10 @@
  * redis-ha backup DIR: downloads the dataset as a replica would, so no server stops. The file gets
  * its name only after it has been verified and synced. Old backups are deleted last.
  */
-#include "cli/verbs/maintenance_lock.h"
+#include "agents/cli/verbs/maintenance_lock.h"
 
-#include "cli/verbs/backup_dir.h"
-#include "cli/verbs/dump_cluster.h"
+#include "agents/cli/verbs/backup_dir.h"
+#include "agents/cli/verbs/dump_cluster.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <fcntl.h>

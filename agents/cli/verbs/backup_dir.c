@@ -5,7 +5,7 @@
  *
  * All access is relative to the directory's descriptor, and no link in it is followed.
  */
-#include "cli/verbs/backup_dir.h"
+#include "agents/cli/verbs/backup_dir.h"
 
 #include "lib/base/untrusted.h"
 #include "lib/corosync/nodes.h"

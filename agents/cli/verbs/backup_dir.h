@@ -6,8 +6,8 @@
 #ifndef RHA_CLI_VERBS_BACKUP_DIR_H
 #define RHA_CLI_VERBS_BACKUP_DIR_H
 
-#include "cli/facts/facts.h"
-#include "cli/support/dump.h"
+#include "agents/cli/facts/facts.h"
+#include "agents/cli/support/dump.h"
 
 struct backup_dir {
     int fd;

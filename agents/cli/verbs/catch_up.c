@@ -3,9 +3,9 @@
  * Waits for the target of a switchover for as long as its lag shrinks fast enough. This only keeps
  * a hopeless switchover from starting; redis-watch enforces the time limit of the pause.
  */
-#include "cli/verbs/catch_up.h"
+#include "agents/cli/verbs/catch_up.h"
 
-#include "cli/verbs/replica_lag.h"
+#include "agents/cli/verbs/replica_lag.h"
 
 #define CATCH_UP_MS 120000 /* The longest wait. */
 #define RATE_MS     15000  /* The progress is judged over periods of this length. */

@@ -6,7 +6,7 @@
 #ifndef RHA_CLI_VERBS_CATCH_UP_H
 #define RHA_CLI_VERBS_CATCH_UP_H
 
-#include "cli/verbs/maintenance_lock.h"
+#include "agents/cli/verbs/maintenance_lock.h"
 
 /*
  * Waits until the replica `to` keeps up with the report's primary, and prints its lag meanwhile.

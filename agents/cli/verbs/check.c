@@ -3,10 +3,10 @@
  * `redis-ha check` shows all findings: those of `status`, and what would go wrong at the next
  * failure.
  */
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 
-#include "cli/render/render.h"
-#include "cli/rules/rules.h"
+#include "agents/cli/render/render.h"
+#include "agents/cli/rules/rules.h"
 
 /* This verb is not time-critical, so a busy Pacemaker gets more time than from `status`. */
 #define PACEMAKER_MS 15000

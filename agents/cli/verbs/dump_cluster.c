@@ -2,9 +2,9 @@
 /*
  * Takes from Pacemaker what `backup` and `restore` cannot get from a local redis-watch.
  */
-#include "cli/verbs/dump_cluster.h"
+#include "agents/cli/verbs/dump_cluster.h"
 
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <string.h>

@@ -5,8 +5,8 @@
 #ifndef RHA_CLI_VERBS_DUMP_CLUSTER_H
 #define RHA_CLI_VERBS_DUMP_CLUSTER_H
 
-#include "cli/facts/facts.h"
-#include "cli/support/dump.h"
+#include "agents/cli/facts/facts.h"
+#include "agents/cli/support/dump.h"
 
 /*
  * Works like dump_open(), but takes the parameters from the CIB if Redis is down on this node.

@@ -2,9 +2,9 @@
 /*
  * `redis-ha findings` lists and explains the findings. It needs no cluster.
  */
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 
-#include "cli/render/render.h"
+#include "agents/cli/render/render.h"
 
 int cli_findings(const struct cli_args *args)
 {

@@ -5,9 +5,9 @@
  * data with NODE's. So the command shows every dataset first, and the operator confirms each loss
  * by the name of its node, which cannot be typed out of habit.
  */
-#include "cli/render/render.h"
-#include "cli/support/cli.h"
-#include "cli/verbs/preflight.h"
+#include "agents/cli/render/render.h"
+#include "agents/cli/support/cli.h"
+#include "agents/cli/verbs/preflight.h"
 
 #include "config.h"
 #include "lib/pacemaker/cib.h"

@@ -3,9 +3,9 @@
  * Lines are compared as text, and never interpreted. Whatever is not recognized counts as lost, so
  * that the operator is told.
  */
-#include "cli/verbs/haproxy_file.h"
+#include "agents/cli/verbs/haproxy_file.h"
 
-#include "cli/text/format.h"
+#include "agents/cli/text/format.h"
 #include <fnmatch.h>
 #include <string.h>
 

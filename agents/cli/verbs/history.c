@@ -2,9 +2,9 @@
 /*
  * redis-ha history: lists the promotions that redis-watch has recorded, newest first.
  */
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 
-#include "cli/render/render.h"
+#include "agents/cli/render/render.h"
 #include <string.h>
 #include <sys/param.h>
 

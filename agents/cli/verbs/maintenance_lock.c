@@ -4,10 +4,10 @@
  * owner's node is encoded in the ID of the date expression, because Pacemaker's schema has no place
  * for a comment.
  */
-#include "cli/verbs/maintenance_lock.h"
+#include "agents/cli/verbs/maintenance_lock.h"
 
-#include "cli/facts/facts.h"
-#include "cli/render/render.h"
+#include "agents/cli/facts/facts.h"
+#include "agents/cli/render/render.h"
 #include "config.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"

@@ -9,8 +9,8 @@
 #ifndef RHA_CLI_VERBS_MAINTENANCE_LOCK_H
 #define RHA_CLI_VERBS_MAINTENANCE_LOCK_H
 
-#include "cli/facts/facts.h"
-#include "cli/support/cli.h"
+#include "agents/cli/facts/facts.h"
+#include "agents/cli/support/cli.h"
 
 enum lock_scope {
     LOCK_BAN_NODE,

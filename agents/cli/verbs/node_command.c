@@ -3,7 +3,7 @@
  * A remote command outlives its ssh, and only ssh can report its end. So ssh runs in a child that
  * survives this process and its terminal, and the ban does not expire in the meantime.
  */
-#include "cli/verbs/node_command.h"
+#include "agents/cli/verbs/node_command.h"
 
 #include "lib/process/run.h"
 #include <errno.h>

@@ -5,7 +5,7 @@
 #ifndef RHA_CLI_VERBS_NODE_COMMAND_H
 #define RHA_CLI_VERBS_NODE_COMMAND_H
 
-#include "cli/verbs/maintenance_lock.h"
+#include "agents/cli/verbs/maintenance_lock.h"
 
 enum node_command_outcome {
     NODE_COMMAND_DONE,

@@ -2,12 +2,12 @@
 /*
  * Defines the variables that the templates in cli/templates can use.
  */
-#include "cli/verbs/plan.h"
+#include "agents/cli/verbs/plan.h"
 
-#include "cli/rules/rules.h"
-#include "cli/text/format.h"
-#include "cli/verbs/template.h"
-#include "common/redis/gate_status.h"
+#include "agents/cli/rules/rules.h"
+#include "agents/cli/text/format.h"
+#include "agents/cli/verbs/template.h"
+#include "agents/common/redis/gate_status.h"
 #include "lib/redis/conf.h"
 #include <inttypes.h>
 #include <sys/param.h>

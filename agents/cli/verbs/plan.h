@@ -6,7 +6,7 @@
 #ifndef RHA_CLI_VERBS_PLAN_H
 #define RHA_CLI_VERBS_PLAN_H
 
-#include "cli/facts/fence_race.h"
+#include "agents/cli/facts/fence_race.h"
 #include "lib/corosync/nodes.h"
 #include <stdio.h>
 

@@ -2,10 +2,10 @@
 /*
  * The facts are gathered again for each call, because a verb may run for hours.
  */
-#include "cli/verbs/preflight.h"
+#include "agents/cli/verbs/preflight.h"
 
-#include "cli/facts/save_fit.h"
-#include "cli/render/render.h"
+#include "agents/cli/facts/save_fit.h"
+#include "agents/cli/render/render.h"
 
 #define PACEMAKER_MS 10000
 

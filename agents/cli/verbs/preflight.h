@@ -6,7 +6,7 @@
 #ifndef RHA_CLI_VERBS_PREFLIGHT_H
 #define RHA_CLI_VERBS_PREFLIGHT_H
 
-#include "cli/rules/change.h"
+#include "agents/cli/rules/change.h"
 
 enum preflight_flags {
     PREFLIGHT_FORCED = 1,   /* The operator accepts what the change would worsen. */

@@ -3,7 +3,7 @@
  * The primary is always queried before the replica. A replica that has reached that offset has
  * every write that the primary had accepted when the measurement began.
  */
-#include "cli/verbs/replica_lag.h"
+#include "agents/cli/verbs/replica_lag.h"
 
 #include <sys/param.h>
 

@@ -7,11 +7,11 @@
  * dataset always stays in memory on another node. Each step is verified, and anything unexpected
  * stops the run. See "Orderly stop" in docs/dev/architecture.md.
  */
-#include "cli/verbs/maintenance_lock.h"
+#include "agents/cli/verbs/maintenance_lock.h"
 
-#include "cli/render/render.h"
-#include "cli/verbs/node_command.h"
-#include "cli/verbs/preflight.h"
+#include "agents/cli/render/render.h"
+#include "agents/cli/verbs/node_command.h"
+#include "agents/cli/verbs/preflight.h"
 #include "config.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>

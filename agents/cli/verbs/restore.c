@@ -10,13 +10,13 @@
  * A failure in step 1 or 2 changes nothing. After a failure in step 3 or 4, the same two steps are
  * repeated with the backup from step 2. See "Backup and restore" in docs/dev/architecture.md.
  */
-#include "cli/verbs/restore.h"
+#include "agents/cli/verbs/restore.h"
 
-#include "cli/render/render.h"
-#include "cli/support/startable.h"
-#include "cli/verbs/dump_cluster.h"
-#include "cli/verbs/preflight.h"
-#include "cli/verbs/write_pause.h"
+#include "agents/cli/render/render.h"
+#include "agents/cli/support/startable.h"
+#include "agents/cli/verbs/dump_cluster.h"
+#include "agents/cli/verbs/preflight.h"
+#include "agents/cli/verbs/write_pause.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <fcntl.h>

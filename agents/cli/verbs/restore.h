@@ -7,8 +7,8 @@
 #ifndef RHA_CLI_VERBS_RESTORE_H
 #define RHA_CLI_VERBS_RESTORE_H
 
-#include "cli/support/scratch.h"
-#include "cli/verbs/maintenance_lock.h"
+#include "agents/cli/support/scratch.h"
+#include "agents/cli/verbs/maintenance_lock.h"
 
 /* An RDB file in the data directory that the cluster can be started from. */
 struct dataset {

@@ -3,11 +3,11 @@
  * The files of `redis-ha restore`. The operator's file is opened once, and every later step uses a
  * private copy. The data directory is only accessed with the privileges of Redis's user.
  */
-#include "cli/verbs/restore.h"
+#include "agents/cli/verbs/restore.h"
 
-#include "cli/support/progress.h"
-#include "common/redis/set_aside.h"
-#include "common/redis/state_files.h"
+#include "agents/cli/support/progress.h"
+#include "agents/common/redis/set_aside.h"
+#include "agents/common/redis/state_files.h"
 #include "lib/base/untrusted.h"
 #include <errno.h>
 #include <fcntl.h>

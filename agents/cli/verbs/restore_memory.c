@@ -3,7 +3,7 @@
  * Compares the backup with `maxmemory`. A restore restarts every server, so the limit that counts
  * is the one in each node's redis.conf. A replica ignores its limit, but only until it is promoted.
  */
-#include "cli/verbs/restore.h"
+#include "agents/cli/verbs/restore.h"
 
 #include <sys/param.h>
 

@@ -6,10 +6,10 @@
  * The run ID ties all checks to the process that loaded the dataset. If that process exits, the
  * attempt has failed, whatever its successor contains.
  */
-#include "cli/verbs/restore.h"
+#include "agents/cli/verbs/restore.h"
 
-#include "cli/support/progress.h"
-#include "common/redis/set_aside.h"
+#include "agents/cli/support/progress.h"
+#include "agents/common/redis/set_aside.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <signal.h>

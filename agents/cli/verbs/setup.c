@@ -5,16 +5,16 @@
  * The Pacemaker configuration goes to standard output, the files for the nodes to ./files, and the
  * instructions to standard error. The cluster itself is not changed.
  */
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 
-#include "cli/verbs/haproxy_file.h"
-#include "cli/verbs/plan.h"
-#include "cli/verbs/setup_programs.h"
-#include "cli/verbs/setup_second.h"
-#include "cli/verbs/setup_survey.h"
-#include "cli/verbs/setup_tls.h"
-#include "common/process.h"
-#include "common/redis/gate_control.h"
+#include "agents/cli/verbs/haproxy_file.h"
+#include "agents/cli/verbs/plan.h"
+#include "agents/cli/verbs/setup_programs.h"
+#include "agents/cli/verbs/setup_second.h"
+#include "agents/cli/verbs/setup_survey.h"
+#include "agents/cli/verbs/setup_tls.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/gate_control.h"
 #include "config.h"
 #include "lib/base/untrusted.h"
 #include "lib/corosync/votes.h"

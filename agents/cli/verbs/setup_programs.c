@@ -3,12 +3,12 @@
  * The option --binary changes only the programs. The user and the directories stay those that the
  * node would have without it, so that `append-config` and the distribution's log rotation apply.
  */
-#include "cli/verbs/setup_programs.h"
+#include "agents/cli/verbs/setup_programs.h"
 
-#include "cli/support/cli.h"
-#include "common/process.h"
-#include "common/redis/server.h"
-#include "common/versions.h"
+#include "agents/cli/support/cli.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/server.h"
+#include "agents/common/versions.h"
 #include "lib/base/untrusted.h"
 #include "lib/process/run.h"
 #include <errno.h>

@@ -5,7 +5,7 @@
 #ifndef RHA_CLI_VERBS_SETUP_PROGRAMS_H
 #define RHA_CLI_VERBS_SETUP_PROGRAMS_H
 
-#include "cli/verbs/plan.h"
+#include "agents/cli/verbs/plan.h"
 
 /*
  * Sets plan->binary, plan->sentinel_binary and plan->uses_valkey. `requested` is the value of

@@ -3,9 +3,9 @@
  * install.sh gives the data directory to the user of Redis, and replaces the configuration file.
  * What an earlier run of that script has left is accepted, so that the steps can be repeated.
  */
-#include "cli/verbs/setup_second.h"
+#include "agents/cli/verbs/setup_second.h"
 
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 #include "config.h"
 #include <errno.h>
 #include <fnmatch.h>

@@ -5,7 +5,7 @@
 #ifndef RHA_CLI_VERBS_SETUP_SECOND_H
 #define RHA_CLI_VERBS_SETUP_SECOND_H
 
-#include "cli/verbs/plan.h"
+#include "agents/cli/verbs/plan.h"
 
 /*
  * Returns CLI_DONE unless the plan adds a second Redis whose files would be those of something

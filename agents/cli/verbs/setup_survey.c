@@ -2,14 +2,14 @@
 /*
  * The CIB is queried with XPath. An expression that contains %s is a printf format.
  */
-#include "cli/verbs/setup_survey.h"
+#include "agents/cli/verbs/setup_survey.h"
 
-#include "cli/facts/facts.h"
-#include "cli/support/cli.h"
-#include "cli/verbs/haproxy_file.h"
-#include "cli/verbs/setup_tls.h"
-#include "common/process.h"
-#include "common/redis/server.h"
+#include "agents/cli/facts/facts.h"
+#include "agents/cli/support/cli.h"
+#include "agents/cli/verbs/haproxy_file.h"
+#include "agents/cli/verbs/setup_tls.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/server.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/redis/conf.h"
 #include <errno.h>

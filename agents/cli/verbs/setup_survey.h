@@ -5,7 +5,7 @@
 #ifndef RHA_CLI_VERBS_SETUP_SURVEY_H
 #define RHA_CLI_VERBS_SETUP_SURVEY_H
 
-#include "cli/verbs/plan.h"
+#include "agents/cli/verbs/plan.h"
 
 /*
  * Reads the CIB and fills in plan->has and the IDs of all resources. An existing resource keeps

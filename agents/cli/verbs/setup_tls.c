@@ -3,9 +3,9 @@
  * One certificate serves all nodes, as both server and client. It is installed where
  * docs/how-to/tls.md puts it, so a cluster is renewed in the same way however it got TLS.
  */
-#include "cli/verbs/setup_tls.h"
+#include "agents/cli/verbs/setup_tls.h"
 
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 #include "lib/base/untrusted.h"
 #include "lib/redis/tls_check.h"
 #include <errno.h>

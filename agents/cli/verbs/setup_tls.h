@@ -5,7 +5,7 @@
 #ifndef RHA_CLI_VERBS_SETUP_TLS_H
 #define RHA_CLI_VERBS_SETUP_TLS_H
 
-#include "cli/verbs/plan.h"
+#include "agents/cli/verbs/plan.h"
 
 enum setup_tls_file {
     SETUP_TLS_CA,

@@ -3,10 +3,10 @@
  * `redis-ha status` says whether clients can write, and what to do if not. Its first line and its
  * exit code are those of a monitoring plugin. `redis-ha metrics` prints the same for Prometheus.
  */
-#include "cli/support/cli.h"
+#include "agents/cli/support/cli.h"
 
-#include "cli/render/render.h"
-#include "cli/rules/rules.h"
+#include "agents/cli/render/render.h"
+#include "agents/cli/rules/rules.h"
 #include <string.h>
 
 #define PACEMAKER_MS   3000

@@ -9,13 +9,13 @@
  *
  * Everything that is printed has been read back from redis-watch or from the servers.
  */
-#include "cli/facts/facts.h"
-#include "cli/render/render.h"
-#include "cli/support/cli.h"
-#include "cli/verbs/catch_up.h"
-#include "cli/verbs/preflight.h"
-#include "cli/verbs/replica_lag.h"
-#include "cli/verbs/target_check.h"
+#include "agents/cli/facts/facts.h"
+#include "agents/cli/render/render.h"
+#include "agents/cli/support/cli.h"
+#include "agents/cli/verbs/catch_up.h"
+#include "agents/cli/verbs/preflight.h"
+#include "agents/cli/verbs/replica_lag.h"
+#include "agents/cli/verbs/target_check.h"
 
 #include <string.h>
 #include <time.h>

@@ -8,10 +8,10 @@
  *
  * redis-inspect talks to the servers, without privileges; see inspect/sync.c.
  */
-#include "cli/support/cli.h"
-#include "cli/support/dump.h"
-#include "cli/verbs/preflight.h"
-#include "common/redis/inspect.h"
+#include "agents/cli/support/cli.h"
+#include "agents/cli/support/dump.h"
+#include "agents/cli/verbs/preflight.h"
+#include "agents/common/redis/inspect.h"
 
 #include <string.h>
 

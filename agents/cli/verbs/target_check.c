@@ -2,11 +2,11 @@
 /*
  * Compares a switchover target with the primary, and explains why it is refused.
  */
-#include "cli/verbs/target_check.h"
+#include "agents/cli/verbs/target_check.h"
 
-#include "cli/support/cli.h"
-#include "cli/support/dump.h"
-#include "common/redis/inspect.h"
+#include "agents/cli/support/cli.h"
+#include "agents/cli/support/dump.h"
+#include "agents/common/redis/inspect.h"
 #include <string.h>
 
 #define READ_MS 3000

@@ -2,9 +2,9 @@
 /*
  * The variables are a list of "NAME=VALUE" strings, in which a name can occur several times.
  */
-#include "cli/verbs/template.h"
+#include "agents/cli/verbs/template.h"
 
-#include "cli/text/format.h"
+#include "agents/cli/text/format.h"
 #include <string.h>
 
 #define TAG_OPEN  "{{"

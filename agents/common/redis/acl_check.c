@@ -3,10 +3,10 @@
  * Commands that would modify the server are queued in a MULTI transaction that is never executed.
  * Redis rejects a forbidden or renamed command as soon as it is queued.
  */
-#include "common/redis/acl_check.h"
+#include "agents/common/redis/acl_check.h"
 
-#include "common/redis/server.h"
-#include "findings/findings.h"
+#include "agents/common/redis/server.h"
+#include "agents/findings/findings.h"
 #include <errno.h>
 #include <string.h>
 

@@ -4,10 +4,10 @@
  * that would ignore existing data. It compares three sets of settings: those of the running server,
  * those recorded when it last ran, and those configured in redis.conf.
  */
-#include "common/redis/data_files.h"
+#include "agents/common/redis/data_files.h"
 
-#include "common/redis/state_files.h"
-#include "findings/findings.h"
+#include "agents/common/redis/state_files.h"
+#include "agents/findings/findings.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <inttypes.h>

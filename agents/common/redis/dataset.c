@@ -4,9 +4,9 @@
  * operator promote, and whose data would that discard? Only data that a server has loaded count in
  * its favor. What its files once held does not, because promoting it would not bring that back.
  */
-#include "common/redis/dataset.h"
+#include "agents/common/redis/dataset.h"
 
-#include "common/redis/report.h"
+#include "agents/common/redis/report.h"
 
 bool report_has_dataset(const struct report_node *node)
 {

@@ -3,7 +3,7 @@
  * Reads and compares the configuration of running servers. Modules are read from INFO rather than
  * from MODULE LIST, so that only the users need an ACL permission that a failover does not.
  */
-#include "common/redis/differences.h"
+#include "agents/common/redis/differences.h"
 
 #include "lib/redis/conf.h"
 #include "lib/redis/info.h"

@@ -9,7 +9,7 @@
 #ifndef RHA_COMMON_REDIS_DIFFERENCES_H
 #define RHA_COMMON_REDIS_DIFFERENCES_H
 
-#include "common/redis/report.h"
+#include "agents/common/redis/report.h"
 #include "lib/redis/client.h"
 
 struct running_config {

@@ -3,10 +3,10 @@
  * Compares the files in redis.conf with those that the other Redis resources on this node have
  * recorded in their state directories.
  */
-#include "common/redis/file_conflicts.h"
+#include "agents/common/redis/file_conflicts.h"
 
-#include "common/process.h"
-#include "common/redis/state_files.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/state_files.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>

@@ -2,7 +2,7 @@
 /*
  * Finds, queries and stops redis-gate. All of these calls may block until their deadline.
  */
-#include "common/redis/gate_control.h"
+#include "agents/common/redis/gate_control.h"
 
 #include "lib/pacemaker/cib.h"
 #include <errno.h>

@@ -9,8 +9,8 @@
 #ifndef RHA_COMMON_REDIS_GATE_CONTROL_H
 #define RHA_COMMON_REDIS_GATE_CONTROL_H
 
-#include "common/redis/gate_status.h"
-#include "common/redis/server.h"
+#include "agents/common/redis/gate_status.h"
+#include "agents/common/redis/server.h"
 #include "config.h"
 
 #define GATE_PROGRAM RHA_LIBEXEC_DIR "/redis-gate"

@@ -3,7 +3,7 @@
  * The line has the state, the numbers, a colon and the problem. A later release may add numbers
  * before the colon.
  */
-#include "common/redis/gate_status.h"
+#include "agents/common/redis/gate_status.h"
 
 #include "lib/base/util.h"
 #include <inttypes.h>

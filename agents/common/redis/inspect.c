@@ -2,9 +2,9 @@
 /*
  * A server may have taken redis-inspect over, so every value of a reply is checked for its range.
  */
-#include "common/redis/inspect.h"
+#include "agents/common/redis/inspect.h"
 
-#include "common/redis/login.h"
+#include "agents/common/redis/login.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

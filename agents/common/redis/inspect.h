@@ -10,7 +10,7 @@
 #ifndef RHA_COMMON_REDIS_INSPECT_H
 #define RHA_COMMON_REDIS_INSPECT_H
 
-#include "common/redis/report.h"
+#include "agents/common/redis/report.h"
 #include "lib/process/unprivileged.h"
 #include "lib/redis/client.h"
 

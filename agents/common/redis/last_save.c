@@ -3,9 +3,9 @@
  * Keeps the measurement of the last background save. The state file has one line: "ENDED DURATION
  * BYTES FORKS".
  */
-#include "common/redis/last_save.h"
+#include "agents/common/redis/last_save.h"
 
-#include "common/state_file.h"
+#include "agents/common/state_file.h"
 #include <inttypes.h>
 
 #define STATE_FILE "last-save"

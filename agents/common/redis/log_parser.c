@@ -5,10 +5,10 @@
  * only say that the server is exiting. Redis 8 takes an unknown directive for a module's setting,
  * and logs ">>> 'name value'" if no module claims it. Either quotation may contain a password.
  */
-#include "common/redis/log_parser.h"
+#include "agents/common/redis/log_parser.h"
 
-#include "common/redis/probe.h"
-#include "findings/findings.h"
+#include "agents/common/redis/probe.h"
+#include "agents/findings/findings.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

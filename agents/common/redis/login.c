@@ -2,7 +2,7 @@
 /*
  * OpenSSL loads certificates from paths, so the receiver puts them into in-memory files.
  */
-#include "common/redis/login.h"
+#include "agents/common/redis/login.h"
 
 #include "lib/redis/tls.h"
 #include <sys/mman.h>

@@ -2,7 +2,7 @@
 /*
  * Redis allows no space in a client's name, so a field cannot be forged with one.
  */
-#include "common/redis/own_clients.h"
+#include "agents/common/redis/own_clients.h"
 
 #include "lib/base/util.h"
 #include <string.h>

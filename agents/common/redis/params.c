@@ -3,7 +3,7 @@
  * The parameters of ocf:redis-ha:redis. This table is the only source of their names, types,
  * defaults and ranges. The meta-data and the man page are generated from it.
  */
-#include "common/redis/params.h"
+#include "agents/common/redis/params.h"
 
 #define FIELD(name) offsetof(struct redis_params, name)
 

@@ -3,10 +3,10 @@
  * The server uses one port for clients, replicas and the agents. If redis.conf disables non-TLS
  * connections, the agent never enables them.
  */
-#include "common/redis/port.h"
+#include "agents/common/redis/port.h"
 
-#include "common/process.h"
-#include "common/redis/server.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/server.h"
 #include "lib/redis/tls.h"
 
 static int plain_port(const struct redis_server *server)

@@ -3,11 +3,11 @@
  * The process table shows whether a server exists, and its response to INFO shows its role. A
  * server that the agent did not start is either adopted or classified as foreign.
  */
-#include "common/redis/probe.h"
+#include "agents/common/redis/probe.h"
 
-#include "common/process.h"
-#include "common/redis/state_files.h"
-#include "common/state_file.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/state_files.h"
+#include "agents/common/state_file.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
 #include <errno.h>

@@ -6,7 +6,7 @@
 #ifndef RHA_COMMON_REDIS_PROBE_H
 #define RHA_COMMON_REDIS_PROBE_H
 
-#include "common/redis/server.h"
+#include "agents/common/redis/server.h"
 #include "lib/redis/info.h"
 
 enum redis_state {

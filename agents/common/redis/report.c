@@ -29,7 +29,7 @@
  * 1.0.0 expects. Unknown lines and extra fields are ignored, so that a later release can add them.
  * An unknown enumeration value is read as 0, except that an unknown STATE invalidates the report.
  */
-#include "common/redis/report.h"
+#include "agents/common/redis/report.h"
 
 #include "config.h"
 #include "lib/base/util.h"

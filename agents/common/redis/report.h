@@ -7,13 +7,13 @@
 #ifndef RHA_COMMON_REDIS_REPORT_H
 #define RHA_COMMON_REDIS_REPORT_H
 
-#include "common/redis/dataset.h"
-#include "common/redis/gate_status.h"
-#include "common/redis/selfcheck.h"
+#include "agents/common/redis/dataset.h"
+#include "agents/common/redis/gate_status.h"
+#include "agents/common/redis/selfcheck.h"
+#include "agents/protocol/protocol.h"
 #include "lib/base/clock.h"
 #include "lib/base/strlist.h"
 #include "lib/loop/loop.h"
-#include "protocol/protocol.h"
 #include <stdio.h>
 
 /* This subdirectory of the run directory has RESOURCE.sock, which root and haclient may use. */

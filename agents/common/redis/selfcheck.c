@@ -3,7 +3,7 @@
  * The checks run in a separate program because many of them can hang. In that case the program is
  * killed, and its output up to that point is used.
  */
-#include "common/redis/selfcheck.h"
+#include "agents/common/redis/selfcheck.h"
 
 #include "lib/base/util.h"
 #include "lib/process/run.h"

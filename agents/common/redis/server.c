@@ -3,11 +3,11 @@
  * Combines the parameters, redis.conf and the state files, and validates the result for `start` and
  * `validate-all`. The port and the TLS settings are validated in port.c.
  */
-#include "common/redis/server.h"
+#include "agents/common/redis/server.h"
 
-#include "common/address.h"
-#include "common/process.h"
-#include "common/redis/state_files.h"
+#include "agents/common/address.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/state_files.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
 #include "lib/redis/tls.h"

@@ -6,10 +6,10 @@
 #ifndef RHA_COMMON_REDIS_SERVER_H
 #define RHA_COMMON_REDIS_SERVER_H
 
-#include "common/redis/acl_check.h"
-#include "common/redis/params.h"
-#include "common/redis/port.h"
-#include "common/redis/tls_copies.h"
+#include "agents/common/redis/acl_check.h"
+#include "agents/common/redis/params.h"
+#include "agents/common/redis/port.h"
+#include "agents/common/redis/tls_copies.h"
 #include "lib/ocf/ocf.h"
 #include "lib/process/proc.h"
 #include "lib/redis/client.h"

@@ -2,9 +2,9 @@
 /*
  * See "Backup and restore" in docs/dev/architecture.md for when files are set aside.
  */
-#include "common/redis/set_aside.h"
+#include "agents/common/redis/set_aside.h"
 
-#include "common/redis/state_files.h"
+#include "agents/common/redis/state_files.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>

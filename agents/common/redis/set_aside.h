@@ -6,7 +6,7 @@
 #ifndef RHA_COMMON_REDIS_SET_ASIDE_H
 #define RHA_COMMON_REDIS_SET_ASIDE_H
 
-#include "common/redis/server.h"
+#include "agents/common/redis/server.h"
 
 /* The name of the directory, which gets a number appended if it is taken. */
 #define SET_ASIDE_NAME "before-restore"

@@ -3,7 +3,7 @@
  * Decides which settings must be equal on all servers, which differences harm clients, and which
  * values may be shown. docs/how-to/sync.md lists the same for operators.
  */
-#include "common/redis/differences.h"
+#include "agents/common/redis/differences.h"
 
 #include <fnmatch.h>
 #include <string.h>

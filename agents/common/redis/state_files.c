@@ -2,9 +2,9 @@
 /*
  * Reads and writes the state files that are listed in state_files.h.
  */
-#include "common/redis/state_files.h"
+#include "agents/common/redis/state_files.h"
 
-#include "common/process.h"
+#include "agents/common/process.h"
 #include <inttypes.h>
 #include <string.h>
 

@@ -26,11 +26,11 @@
 #ifndef RHA_COMMON_REDIS_STATE_FILES_H
 #define RHA_COMMON_REDIS_STATE_FILES_H
 
-#include "common/redis/data_files.h"
-#include "common/redis/file_conflicts.h"
-#include "common/redis/probe.h"
-#include "common/redis/stored.h"
-#include "common/state_file.h"
+#include "agents/common/redis/data_files.h"
+#include "agents/common/redis/file_conflicts.h"
+#include "agents/common/redis/probe.h"
+#include "agents/common/redis/stored.h"
+#include "agents/common/state_file.h"
 
 #define REDIS_USERS_FILE "users"
 

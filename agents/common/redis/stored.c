@@ -4,10 +4,10 @@
  * dataset as of the moment when the save began. That can be long before its modification time, so
  * it is read from the file's header.
  */
-#include "common/redis/stored.h"
+#include "agents/common/redis/stored.h"
 
-#include "common/redis/server.h"
-#include "common/state_file.h"
+#include "agents/common/redis/server.h"
+#include "agents/common/state_file.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>

@@ -8,9 +8,9 @@
 #ifndef RHA_COMMON_REDIS_STORED_H
 #define RHA_COMMON_REDIS_STORED_H
 
+#include "agents/protocol/protocol.h"
 #include "lib/base/strlist.h"
 #include "lib/ocf/ocf.h"
-#include "protocol/protocol.h"
 
 struct redis_server;
 

@@ -4,11 +4,11 @@
  * faulty renewal from disk, the server would reject them, and no failover would be possible. So
  * redis-watch keeps a root-only copy of the accepted files in the run directory, and they use that.
  */
-#include "common/redis/tls_copies.h"
+#include "agents/common/redis/tls_copies.h"
 
-#include "common/process.h"
-#include "common/redis/server.h"
-#include "common/state_file.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/server.h"
+#include "agents/common/state_file.h"
 #include "lib/redis/tls.h"
 #include <errno.h>
 #include <inttypes.h>

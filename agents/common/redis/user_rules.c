@@ -4,7 +4,7 @@
  * expanded, so a replica counts as having fewer permissions unless its rules plainly include the
  * primary's.
  */
-#include "common/redis/differences.h"
+#include "agents/common/redis/differences.h"
 
 #include <string.h>
 

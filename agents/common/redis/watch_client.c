@@ -2,9 +2,9 @@
 /*
  * Sends requests to redis-watch, and restarts it when necessary.
  */
-#include "common/redis/watch_client.h"
+#include "agents/common/redis/watch_client.h"
 
-#include "common/redis/state_files.h"
+#include "agents/common/redis/state_files.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <string.h>

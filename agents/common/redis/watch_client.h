@@ -17,8 +17,8 @@
 #ifndef RHA_COMMON_REDIS_WATCH_CLIENT_H
 #define RHA_COMMON_REDIS_WATCH_CLIENT_H
 
-#include "common/helper.h"
-#include "common/redis/server.h"
+#include "agents/common/helper.h"
+#include "agents/common/redis/server.h"
 
 #define REDIS_WATCH_EPOCHS "epochs" /* A file in the state directory. */
 

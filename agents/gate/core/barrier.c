@@ -4,7 +4,7 @@
  * asked again even if the offset is unchanged, as in Raft's ReadIndex: that they are still linked
  * shows that no successor had been promoted when the reply was read.
  */
-#include "gate/core/barrier.h"
+#include "agents/gate/core/barrier.h"
 
 #include <string.h>
 #include <sys/param.h>

@@ -4,15 +4,15 @@
  * reload, monitors HAProxy through its stats socket, and drains sessions before a stop. The monitor
  * also reloads HAProxy when reload_token or a certificate has changed.
  */
-#include "common/helper.h"
-#include "common/lost_monitor.h"
-#include "findings/findings.h"
-#include "haproxy/server/backends.h"
-#include "haproxy/server/certificates.h"
-#include "haproxy/server/configuration.h"
-#include "haproxy/server/lifecycle.h"
-#include "haproxy/server/ports.h"
-#include "haproxy/server/status.h"
+#include "agents/common/helper.h"
+#include "agents/common/lost_monitor.h"
+#include "agents/findings/findings.h"
+#include "agents/haproxy/server/backends.h"
+#include "agents/haproxy/server/certificates.h"
+#include "agents/haproxy/server/configuration.h"
+#include "agents/haproxy/server/lifecycle.h"
+#include "agents/haproxy/server/ports.h"
+#include "agents/haproxy/server/status.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>

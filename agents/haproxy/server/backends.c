@@ -2,9 +2,9 @@
 /*
  * A server that must get no clients is `disabled`. No health check can undo that state.
  */
-#include "haproxy/server/backends.h"
+#include "agents/haproxy/server/backends.h"
 
-#include "common/state_file.h"
+#include "agents/common/state_file.h"
 #include "lib/base/util.h"
 #include "lib/corosync/nodes.h"
 #include <ctype.h>

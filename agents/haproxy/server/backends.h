@@ -10,8 +10,8 @@
 #ifndef RHA_HAPROXY_SERVER_BACKENDS_H
 #define RHA_HAPROXY_SERVER_BACKENDS_H
 
-#include "common/route.h"
-#include "haproxy/server/sections.h"
+#include "agents/common/route.h"
+#include "agents/haproxy/server/sections.h"
 #include "lib/base/clock.h"
 
 #define BACKENDS_FILE "backends.cfg" /* In the run directory. */

@@ -3,10 +3,10 @@
  * The agent applies these tests to a configuration before it is loaded, and haproxy-watch to the
  * running HAProxy.
  */
-#include "haproxy/server/bypass.h"
+#include "agents/haproxy/server/bypass.h"
 
-#include "findings/findings.h"
-#include "haproxy/server/stats.h"
+#include "agents/findings/findings.h"
+#include "agents/haproxy/server/stats.h"
 #include "lib/corosync/nodes.h"
 #include <string.h>
 #include <strings.h>

@@ -6,7 +6,7 @@
 #ifndef RHA_HAPROXY_SERVER_BYPASS_H
 #define RHA_HAPROXY_SERVER_BYPASS_H
 
-#include "haproxy/server/backends.h"
+#include "agents/haproxy/server/backends.h"
 
 /*
  * Returns the server of the route that a server of HAProxy leads to, or NULL. They match by their

@@ -4,10 +4,10 @@
  * tested in the role that the configuration gives it: the files of a `server` line in a handshake
  * with that server, and the certificate of a `bind` line in a handshake with a local client.
  */
-#include "haproxy/server/certificates.h"
+#include "agents/haproxy/server/certificates.h"
 
-#include "haproxy/server/configuration.h"
-#include "haproxy/server/stats.h"
+#include "agents/haproxy/server/configuration.h"
+#include "agents/haproxy/server/stats.h"
 #include <errno.h>
 #include <string.h>
 #include <strings.h>

@@ -5,7 +5,7 @@
 #ifndef RHA_HAPROXY_SERVER_CERTIFICATES_H
 #define RHA_HAPROXY_SERVER_CERTIFICATES_H
 
-#include "haproxy/server/server.h"
+#include "agents/haproxy/server/server.h"
 #include "lib/redis/tls_check.h"
 
 /* Returns true if HAProxy replies, and none of its certificates has changed since it was loaded. */

@@ -3,9 +3,9 @@
  * Reads the parts of HAProxy's configuration that the agent needs before HAProxy runs, builds the
  * command line, and validates the configuration.
  */
-#include "haproxy/server/configuration.h"
+#include "agents/haproxy/server/configuration.h"
 
-#include "haproxy/server/backends.h"
+#include "agents/haproxy/server/backends.h"
 #include "lib/process/run.h"
 #include <ctype.h>
 #include <dirent.h>

@@ -4,13 +4,13 @@
  * own session (-W -db). That way the master's PID is known from the start, SIGUSR2 triggers a
  * reload, and the errors of a failed start or reload end up in our log file.
  */
-#include "haproxy/server/lifecycle.h"
+#include "agents/haproxy/server/lifecycle.h"
 
-#include "haproxy/server/backends.h"
-#include "haproxy/server/bypass.h"
-#include "haproxy/server/configuration.h"
-#include "haproxy/server/ports.h"
-#include "haproxy/server/stats.h"
+#include "agents/haproxy/server/backends.h"
+#include "agents/haproxy/server/bypass.h"
+#include "agents/haproxy/server/configuration.h"
+#include "agents/haproxy/server/ports.h"
+#include "agents/haproxy/server/stats.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <inttypes.h>

@@ -5,7 +5,7 @@
 #ifndef RHA_HAPROXY_SERVER_LIFECYCLE_H
 #define RHA_HAPROXY_SERVER_LIFECYCLE_H
 
-#include "haproxy/server/server.h"
+#include "agents/haproxy/server/server.h"
 
 /*
  * Kills leftovers of a previous instance, starts HAProxy and waits until it responds. On failure it

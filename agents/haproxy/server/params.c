@@ -3,7 +3,7 @@
  * The parameters of ocf:redis-ha:haproxy. Parsing, validation, the meta-data and the man page are
  * all derived from this table.
  */
-#include "haproxy/server/params.h"
+#include "agents/haproxy/server/params.h"
 
 #include <stddef.h>
 

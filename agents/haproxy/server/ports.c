@@ -3,9 +3,9 @@
  * Checks HAProxy's listeners: no other process may share their ports, and they must cover the
  * virtual IPs.
  */
-#include "haproxy/server/ports.h"
+#include "agents/haproxy/server/ports.h"
 
-#include "haproxy/server/stats.h"
+#include "agents/haproxy/server/stats.h"
 #include "lib/pacemaker/cib.h"
 #include <dirent.h>
 #include <errno.h>

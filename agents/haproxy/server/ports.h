@@ -5,7 +5,7 @@
 #ifndef RHA_HAPROXY_SERVER_PORTS_H
 #define RHA_HAPROXY_SERVER_PORTS_H
 
-#include "haproxy/server/server.h"
+#include "agents/haproxy/server/server.h"
 #include "lib/process/sockets.h"
 
 /*

@@ -2,10 +2,10 @@
 /*
  * Describes the local HAProxy, and polls it.
  */
-#include "haproxy/server/server.h"
+#include "agents/haproxy/server/server.h"
 
-#include "haproxy/server/backends.h"
-#include "haproxy/server/stats.h"
+#include "agents/haproxy/server/backends.h"
+#include "agents/haproxy/server/stats.h"
 #include <errno.h>
 
 char *haproxy_socket(const struct ocf_context *context)

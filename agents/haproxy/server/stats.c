@@ -4,9 +4,9 @@
  * stat` returns CSV with a header line (HAProxy Management Guide, sections 9.1 and 9.3). Columns
  * are looked up by name, because every release adds some.
  */
-#include "haproxy/server/stats.h"
+#include "agents/haproxy/server/stats.h"
 
-#include "findings/findings.h"
+#include "agents/findings/findings.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>
 #include <errno.h>

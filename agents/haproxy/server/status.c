@@ -6,7 +6,7 @@
  * writes all values in one update of the CIB. A node that remains alone with its value is reported
  * when the dampening expires.
  */
-#include "haproxy/server/status.h"
+#include "agents/haproxy/server/status.h"
 
 #include "lib/base/util.h"
 #include "lib/pacemaker/cib.h"

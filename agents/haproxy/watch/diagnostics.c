@@ -2,10 +2,10 @@
 /*
  * If HAProxy serves several resources, each file describes the first that has the problem.
  */
-#include "haproxy/watch/diagnostics.h"
+#include "agents/haproxy/watch/diagnostics.h"
 
-#include "haproxy/server/bypass.h"
-#include "haproxy/watch/own_backends.h"
+#include "agents/haproxy/server/bypass.h"
+#include "agents/haproxy/watch/own_backends.h"
 #include <string.h>
 
 #define REQUEST_MS 1000

@@ -6,9 +6,9 @@
 #ifndef RHA_HAPROXY_WATCH_DIAGNOSTICS_H
 #define RHA_HAPROXY_WATCH_DIAGNOSTICS_H
 
-#include "haproxy/server/backends.h"
-#include "haproxy/server/server.h"
-#include "haproxy/server/stats.h"
+#include "agents/haproxy/server/backends.h"
+#include "agents/haproxy/server/server.h"
+#include "agents/haproxy/server/stats.h"
 
 /*
  * Writes SERVED_RESOURCES_FILE, FAILED_CHECK_FILE, MIXED_BACKEND_FILE and NOT_HOLDING_FILE. After a

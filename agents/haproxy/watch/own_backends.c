@@ -3,9 +3,9 @@
  * HAProxy's runtime API does not show health check rules, so the purpose of a backend is inferred
  * from the states of its servers.
  */
-#include "haproxy/watch/own_backends.h"
+#include "agents/haproxy/watch/own_backends.h"
 
-#include "haproxy/server/bypass.h"
+#include "agents/haproxy/server/bypass.h"
 #include <string.h>
 
 /* The states of the route's servers in one backend. */

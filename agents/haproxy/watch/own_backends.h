@@ -7,7 +7,7 @@
 #ifndef RHA_HAPROXY_WATCH_OWN_BACKENDS_H
 #define RHA_HAPROXY_WATCH_OWN_BACKENDS_H
 
-#include "haproxy/watch/plan.h"
+#include "agents/haproxy/watch/plan.h"
 
 /*
  * Adds the changes for a promotion. The route must have a primary. `previous` is the node of the

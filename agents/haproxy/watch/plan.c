@@ -2,7 +2,7 @@
 /*
  * A plan depends only on the route and on what HAProxy shows, so it can be repeated at any time.
  */
-#include "haproxy/watch/plan.h"
+#include "agents/haproxy/watch/plan.h"
 
 #include "lib/corosync/nodes.h"
 

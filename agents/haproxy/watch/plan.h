@@ -5,8 +5,8 @@
 #ifndef RHA_HAPROXY_WATCH_PLAN_H
 #define RHA_HAPROXY_WATCH_PLAN_H
 
-#include "haproxy/server/backends.h"
-#include "haproxy/server/stats.h"
+#include "agents/haproxy/server/backends.h"
+#include "agents/haproxy/server/stats.h"
 
 /* The commands are for the runtime API, and each ends with a semicolon. */
 struct plan {

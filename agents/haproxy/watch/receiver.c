@@ -3,11 +3,11 @@
  * A change starts a pass at once. Further passes follow at growing intervals, which covers a failed
  * pass, and anything that has changed HAProxy without the agent.
  */
-#include "haproxy/watch/receiver.h"
+#include "agents/haproxy/watch/receiver.h"
 
-#include "common/relay.h"
-#include "haproxy/server/backends.h"
-#include "haproxy/watch/writer.h"
+#include "agents/common/relay.h"
+#include "agents/haproxy/server/backends.h"
+#include "agents/haproxy/watch/writer.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
 #include <string.h>

@@ -6,7 +6,7 @@
 #ifndef RHA_HAPROXY_WATCH_RECEIVER_H
 #define RHA_HAPROXY_WATCH_RECEIVER_H
 
-#include "haproxy/server/params.h"
+#include "agents/haproxy/server/params.h"
 #include "lib/loop/loop.h"
 #include "lib/ocf/ocf.h"
 #include "lib/pacemaker/attr_manager.h"

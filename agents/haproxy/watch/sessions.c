@@ -2,10 +2,10 @@
 /*
  * Connections are reset through a duplicate of HAProxy's own descriptor (lib/process/sockets.h).
  */
-#include "haproxy/watch/sessions.h"
+#include "agents/haproxy/watch/sessions.h"
 
-#include "haproxy/server/ports.h"
-#include "haproxy/server/stats.h"
+#include "agents/haproxy/server/ports.h"
+#include "agents/haproxy/server/stats.h"
 #include <errno.h>
 #include <string.h>
 

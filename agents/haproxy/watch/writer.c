@@ -3,11 +3,11 @@
  * A pass holds the lock of backends.h. A reload thus either loads the new route from the file, or
  * has finished before the first command is sent.
  */
-#include "haproxy/watch/writer.h"
+#include "agents/haproxy/watch/writer.h"
 
-#include "haproxy/watch/diagnostics.h"
-#include "haproxy/watch/own_backends.h"
-#include "haproxy/watch/sessions.h"
+#include "agents/haproxy/watch/diagnostics.h"
+#include "agents/haproxy/watch/own_backends.h"
+#include "agents/haproxy/watch/sessions.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <inttypes.h>

@@ -5,7 +5,7 @@
  * persisted. Only then may clients write. Until the promotion itself, a claim can be abandoned at
  * any step without affecting other nodes.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include <errno.h>
 #include <sys/param.h>

@@ -7,7 +7,7 @@
  * messages alone is identical on all of them. For that reason even the local state counts here only
  * as CPG has delivered it back.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include "lib/base/util.h"
 #include <stdio.h>

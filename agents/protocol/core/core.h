@@ -9,7 +9,7 @@
 #ifndef RHA_PROTOCOL_CORE_H
 #define RHA_PROTOCOL_CORE_H
 
-#include "protocol/core/state.h"
+#include "agents/protocol/core/state.h"
 
 /* The pause reasons that mean that the lease has expired or cannot be relied on yet. */
 #define PROTOCOL_PAUSE_NO_LEASE (PROTOCOL_PAUSE_LEASE | PROTOCOL_PAUSE_AWAITS_REPORTS)

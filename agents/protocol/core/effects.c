@@ -2,7 +2,7 @@
 /*
  * Builds the list of effects that the caller of protocol_event() executes.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include <string.h>
 

@@ -3,7 +3,7 @@
  * An election takes place while a quorate ring has no working primary. All servers are sealed (rule
  * 2) and then ranked (rule 3). This file prepares the input for rank.c.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include <string.h>
 

@@ -6,7 +6,7 @@
  * remembers. A server that was restarted with less data, or with none, is therefore ranked by what
  * it really has.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include <string.h>
 

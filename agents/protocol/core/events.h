@@ -5,7 +5,7 @@
 #ifndef RHA_PROTOCOL_CORE_EVENTS_H
 #define RHA_PROTOCOL_CORE_EVENTS_H
 
-#include "protocol/core/message.h"
+#include "agents/protocol/core/message.h"
 
 #define PROTOCOL_TICK_MS            100   /* Interval between ticks */
 #define PROTOCOL_LEASE_MS           500   /* Lease granted by one tick */

@@ -3,7 +3,7 @@
  * Decides when the epoch file is written, and tracks the position that the server's data files are
  * known to have reached (rule 3).
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #define AOF_CHECKPOINT_MS 2000 /* Interval between stored positions when AOF is enabled */
 

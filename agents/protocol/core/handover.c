@@ -13,7 +13,7 @@
  * This file also tracks the operator's switchover request and decides how long clients stay blocked
  * on the previous primary.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include <errno.h>
 #include <sys/param.h>

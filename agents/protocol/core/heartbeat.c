@@ -8,7 +8,7 @@
  * If heartbeats stop although the ring still works, the cause is a firewall or a daemon and not a
  * lost node. The replica then disarms, and the lease depends on corosync alone again.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include <sys/param.h>
 

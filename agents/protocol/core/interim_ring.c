@@ -8,7 +8,7 @@
  * There is no membership protocol. All other daemons must take part, and each can enter only once
  * per epoch, because entering ends the epoch. If a second node fails, the rest wait for corosync.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include <sys/param.h>
 

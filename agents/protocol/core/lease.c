@@ -4,7 +4,7 @@
  * itself, CLIENT PAUSE while there is no lease, SIGSTOP and SIGKILL for a server that does not
  * confirm the pause, and min-replicas-to-write in case this daemon fails.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include <sys/param.h>
 

@@ -3,7 +3,7 @@
  * The wire format of a CPG message: magic, version and kind, followed by all fields in a fixed
  * order, in little-endian byte order. The encoder and the decoder use the same field tables.
  */
-#include "protocol/core/message.h"
+#include "agents/protocol/core/message.h"
 
 #include "lib/base/util.h"
 #include <endian.h>

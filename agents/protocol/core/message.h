@@ -11,8 +11,8 @@
 #ifndef RHA_PROTOCOL_MESSAGE_H
 #define RHA_PROTOCOL_MESSAGE_H
 
-#include "protocol/core/paths.h"
-#include "protocol/core/quorum.h"
+#include "agents/protocol/core/paths.h"
+#include "agents/protocol/core/quorum.h"
 
 #include <stdbool.h>
 #include <stddef.h>

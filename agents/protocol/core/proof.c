@@ -4,7 +4,7 @@
  * synchronous epoch, a server is promoted if the votes prove its position. Without a proof, all
  * servers must be sealed and comparable, or the operator must force it.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include <sys/param.h>
 

@@ -2,7 +2,7 @@
 /*
  * The rules of the promotion quorum. voting.c supplies their inputs, and persists their results.
  */
-#include "protocol/core/quorum.h"
+#include "agents/protocol/core/quorum.h"
 
 bool quorum_is_before(struct quorum_position a, struct quorum_position b)
 {

@@ -4,7 +4,7 @@
  * Before that, every position must be final (rule 2) and the newest data must be present. In case
  * of doubt no server wins, and the result names the node that is being waited for.
  */
-#include "protocol/core/rank.h"
+#include "agents/protocol/core/rank.h"
 
 #include <string.h>
 

@@ -7,7 +7,7 @@
 #ifndef RHA_PROTOCOL_RANK_H
 #define RHA_PROTOCOL_RANK_H
 
-#include "protocol/core/message.h"
+#include "agents/protocol/core/message.h"
 
 /* Pacemaker promotion scores. */
 #define RANK_SCORE_CHOSEN   1000       /* The server that should be the primary */

@@ -4,7 +4,7 @@
  * line shows that the file is complete. The keywords are part of the format: "over" is the last
  * ended epoch, and "held" is a holder entry.
  */
-#include "protocol/core/events.h"
+#include "agents/protocol/core/events.h"
 
 #include "lib/base/util.h"
 #include <errno.h>

@@ -4,7 +4,7 @@
  * the known primary, or is sealed. It is sealed while there is no primary, and while it backs off
  * after failed full resynchronizations. claim.c and handover.c drive the states in between.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include "lib/base/util.h"
 

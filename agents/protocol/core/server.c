@@ -2,7 +2,7 @@
 /*
  * Tracks the local Redis server: its last INFO snapshot and the state of its process.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 /* A server has this long to exit after a stop's deadline. Redis waits up to 10 s for replicas. */
 #define SHUTDOWN_MS 15000

@@ -9,8 +9,8 @@
 #ifndef RHA_PROTOCOL_CORE_STATE_H
 #define RHA_PROTOCOL_CORE_STATE_H
 
-#include "protocol/core/events.h"
-#include "protocol/core/rank.h"
+#include "agents/protocol/core/events.h"
+#include "agents/protocol/core/rank.h"
 
 /* The exchange of heartbeats with the present daemon of another node (heartbeat.c). */
 struct protocol_peer {

@@ -4,7 +4,7 @@
  * may serve. A node votes in synchronous epochs whatever its own parameter says, because a change
  * of the mode does not reach all nodes at once.
  */
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 #include <sys/param.h>
 

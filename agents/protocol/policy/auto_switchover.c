@@ -3,7 +3,7 @@
  * Automatic switchover: a primary whose disk or memory is full, whose redis-gate has failed, or
  * that reachability.c has found unfit, is replaced by a replica that can accept writes.
  */
-#include "protocol/policy/policy.h"
+#include "agents/protocol/policy/policy.h"
 
 #include <string.h>
 

@@ -4,7 +4,7 @@
  * partition or a freeze. It is paused already, but would serve stale reads and block writers until
  * Pacemaker's demote action, which can take a minute after a partition.
  */
-#include "protocol/policy/policy.h"
+#include "agents/protocol/policy/policy.h"
 
 /*
  * Returns true if the local server is the primary of an epoch that is not the newest. A server that

@@ -12,7 +12,7 @@
  * If Pacemaker promotes a different server after all, the early primary hands over to it. Pacemaker
  * considers the early primary a replica and would never demote it.
  */
-#include "protocol/policy/policy.h"
+#include "agents/protocol/policy/policy.h"
 
 /* A barred early primary waits this long, the time of a demotion, for a successor to catch up. */
 #define SUCCESSOR_MS 30000

@@ -6,7 +6,7 @@
  *
  * A hung server is killed, unless its memory may be the last copy of a confirmed write.
  */
-#include "protocol/policy/policy.h"
+#include "agents/protocol/policy/policy.h"
 
 /* Returns true if a Sentinel or another node has probed the local server with this result. */
 static bool witness_reports(const struct protocol *p, enum member_answer answer)

@@ -7,7 +7,7 @@
  * Pacemaker demotes it, and the election passes it over (rule 3). The server keeps its data until
  * it replicates again, so it is still there if no other can be promoted.
  */
-#include "protocol/policy/policy.h"
+#include "agents/protocol/policy/policy.h"
 
 #include <string.h>
 #include <sys/param.h>

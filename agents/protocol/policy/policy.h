@@ -9,7 +9,7 @@
 #ifndef RHA_PROTOCOL_POLICY_H
 #define RHA_PROTOCOL_POLICY_H
 
-#include "protocol/core/core.h"
+#include "agents/protocol/core/core.h"
 
 /* hang.c decides whether an unresponsive server is hung. */
 void protocol_detect_hang(struct protocol *p, uint64_t silent_ms);

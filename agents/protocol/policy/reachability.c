@@ -8,7 +8,7 @@
  * counts in two cases: a lost carrier is certain, and a port that is merely busy is excused.
  * docs/dev/reachability.md gives the reasons.
  */
-#include "protocol/policy/policy.h"
+#include "agents/protocol/policy/policy.h"
 
 #include <sys/param.h>
 

@@ -3,7 +3,7 @@
  * The mode, the servers and the fsync policy are part of an epoch. When one of them changes, the
  * primary ends its epoch, wins the election and continues in a new one.
  */
-#include "protocol/policy/policy.h"
+#include "agents/protocol/policy/policy.h"
 
 /* Returns true if the vote of `m` can never again fall below the start of the newest epoch. */
 static bool has_joined(const struct protocol *p, const struct protocol_member *m)

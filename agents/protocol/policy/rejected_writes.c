@@ -4,7 +4,7 @@
  * offset is as high as any. It stays out of the election while another server has a better one. If
  * none has, it competes as usual, since the alternative is an outage that brings no write back.
  */
-#include "protocol/policy/policy.h"
+#include "agents/protocol/policy/policy.h"
 
 #include <sys/param.h>
 

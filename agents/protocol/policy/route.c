@@ -4,7 +4,7 @@
  * primary's daemon opens a route, and says so in its state message. Every node repeats that until
  * it knows that the epoch has ended, or loses sight of the primary.
  */
-#include "protocol/policy/policy.h"
+#include "agents/protocol/policy/policy.h"
 
 #include <sys/param.h>
 

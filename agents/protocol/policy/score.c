@@ -5,7 +5,7 @@
  * transition is in progress, because every change makes Pacemaker compute a new transition, which
  * may restart a healthy server. The values are defined in core/rank.h.
  */
-#include "protocol/policy/policy.h"
+#include "agents/protocol/policy/policy.h"
 
 /*
  * Returns the score of a replica of a working primary. Normally it is not promoted, but a

@@ -2,7 +2,7 @@
 /*
  * Builds the state message for the other nodes and decides when it is sent.
  */
-#include "protocol/policy/policy.h"
+#include "agents/protocol/policy/policy.h"
 
 #include <string.h>
 

@@ -7,19 +7,19 @@
  * A reply begins with "done" or "refused". The agent appends the text after "refused" to its exit
  * reason.
  */
-#include "watch/api/agent_socket.h"
+#include "agents/watch/api/agent_socket.h"
 
+#include "agents/watch/api/decision_log.h"
+#include "agents/watch/cluster/config.h"
+#include "agents/watch/cluster/membership.h"
+#include "agents/watch/cluster/ring_probe.h"
+#include "agents/watch/core/node_map.h"
+#include "agents/watch/core/stall.h"
+#include "agents/watch/gate/mode.h"
+#include "agents/watch/pacemaker/failure.h"
+#include "agents/watch/server/commands.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
-#include "watch/api/decision_log.h"
-#include "watch/cluster/config.h"
-#include "watch/cluster/membership.h"
-#include "watch/cluster/ring_probe.h"
-#include "watch/core/node_map.h"
-#include "watch/core/stall.h"
-#include "watch/gate/mode.h"
-#include "watch/pacemaker/failure.h"
-#include "watch/server/commands.h"
 #include <inttypes.h>
 #include <string.h>
 

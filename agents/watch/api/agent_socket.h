@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_API_AGENT_SOCKET_H
 #define RHA_WATCH_API_AGENT_SOCKET_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Starts listening. Returns 0 on success, or a negative errno. */
 int agent_socket_open(struct watch *watch, struct agent_socket **result);

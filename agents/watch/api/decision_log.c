@@ -2,12 +2,12 @@
 /*
  * Compares the protocol's decisions after each event with those before it.
  */
-#include "watch/api/decision_log.h"
+#include "agents/watch/api/decision_log.h"
 
+#include "agents/watch/api/explain.h"
+#include "agents/watch/core/node_map.h"
+#include "agents/watch/core/stall.h"
 #include "lib/base/log.h"
-#include "watch/api/explain.h"
-#include "watch/core/node_map.h"
-#include "watch/core/stall.h"
 #include <inttypes.h>
 #include <time.h>
 

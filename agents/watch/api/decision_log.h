@@ -5,7 +5,7 @@
 #ifndef RHA_WATCH_API_DECISION_LOG_H
 #define RHA_WATCH_API_DECISION_LOG_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 struct decision_log *decision_log_open(struct watch *watch);
 

@@ -2,10 +2,10 @@
 /*
  * Turns the results of an election and the reasons for a write pause into text.
  */
-#include "watch/api/explain.h"
+#include "agents/watch/api/explain.h"
 
-#include "findings/findings.h"
-#include "watch/core/node_map.h"
+#include "agents/findings/findings.h"
+#include "agents/watch/core/node_map.h"
 
 void explain_member(const struct protocol_member *member, const struct redis_state_message *state,
                     struct report_node *node)

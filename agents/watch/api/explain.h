@@ -5,7 +5,7 @@
 #ifndef RHA_WATCH_API_EXPLAIN_H
 #define RHA_WATCH_API_EXPLAIN_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Fills in what a member's state message reports about its server and its data. */
 void explain_member(const struct protocol_member *member, const struct redis_state_message *state,

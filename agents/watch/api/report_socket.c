@@ -3,19 +3,19 @@
  * Builds the status report from the protocol's state, and replies with it. A request can ask for a
  * probe round to run first.
  */
-#include "watch/api/report_socket.h"
+#include "agents/watch/api/report_socket.h"
 
+#include "agents/watch/api/decision_log.h"
+#include "agents/watch/api/explain.h"
+#include "agents/watch/clients/endpoint_probes.h"
+#include "agents/watch/clients/reachability.h"
+#include "agents/watch/core/node_map.h"
+#include "agents/watch/core/stall.h"
+#include "agents/watch/gate/mode.h"
+#include "agents/watch/monitor/comparison.h"
+#include "agents/watch/monitor/selfchecks.h"
 #include "config.h"
 #include "lib/base/log.h"
-#include "watch/api/decision_log.h"
-#include "watch/api/explain.h"
-#include "watch/clients/endpoint_probes.h"
-#include "watch/clients/reachability.h"
-#include "watch/core/node_map.h"
-#include "watch/core/stall.h"
-#include "watch/gate/mode.h"
-#include "watch/monitor/comparison.h"
-#include "watch/monitor/selfchecks.h"
 #include <errno.h>
 #include <grp.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_API_REPORT_SOCKET_H
 #define RHA_WATCH_API_REPORT_SOCKET_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Starts listening. A failure is only logged, because failover does not depend on this socket. */
 struct report_socket *report_socket_open(struct watch *watch);

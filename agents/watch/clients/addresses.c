@@ -8,7 +8,7 @@
  * the server's sockets keep the connections open even if the server exits. common/vip_clients.c
  * deals with the clients of HAProxy.
  */
-#include "watch/clients/addresses.h"
+#include "agents/watch/clients/addresses.h"
 
 #include "lib/base/log.h"
 #include "lib/base/util.h"

@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_CLIENTS_ADDRESSES_H
 #define RHA_WATCH_CLIENTS_ADDRESSES_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /*
  * Calls `on_change(data)` whenever an address has been added or removed, or a link has changed.

@@ -9,19 +9,19 @@
  *
  * Any machine can claim a virtual IP, so redis-inspect makes the connections, without privileges.
  */
-#include "watch/clients/endpoint_probes.h"
+#include "agents/watch/clients/endpoint_probes.h"
 
-#include "common/redis/inspect.h"
-#include "common/state_file.h"
+#include "agents/common/redis/inspect.h"
+#include "agents/common/state_file.h"
+#include "agents/watch/clients/addresses.h"
+#include "agents/watch/clients/local_vips.h"
+#include "agents/watch/core/node_map.h"
+#include "agents/watch/core/stall.h"
 #include "config.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
-#include "watch/clients/addresses.h"
-#include "watch/clients/local_vips.h"
-#include "watch/core/node_map.h"
-#include "watch/core/stall.h"
 #include <errno.h>
 #include <string.h>
 #include <time.h>

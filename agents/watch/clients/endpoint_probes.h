@@ -7,8 +7,8 @@
 #ifndef RHA_WATCH_CLIENTS_ENDPOINT_PROBES_H
 #define RHA_WATCH_CLIENTS_ENDPOINT_PROBES_H
 
+#include "agents/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"
-#include "watch/core/watch.h"
 
 typedef void probe_round_fn(struct watch *watch);
 

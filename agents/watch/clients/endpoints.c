@@ -3,10 +3,10 @@
  * Finds the client endpoints. Their addresses come only from the CIB, which is trusted, and never
  * from messages of other nodes.
  */
-#include "watch/clients/endpoints.h"
+#include "agents/watch/clients/endpoints.h"
 
-#include "common/process.h"
-#include "common/state_file.h"
+#include "agents/common/process.h"
+#include "agents/common/state_file.h"
 #include "config.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"

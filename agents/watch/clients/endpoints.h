@@ -6,8 +6,8 @@
 #ifndef RHA_WATCH_CLIENTS_ENDPOINTS_H
 #define RHA_WATCH_CLIENTS_ENDPOINTS_H
 
-#include "watch/clients/vips.h"
-#include "watch/cluster/settings.h"
+#include "agents/watch/clients/vips.h"
+#include "agents/watch/cluster/settings.h"
 
 #define CLIENT_ENDPOINTS_MAX 12
 

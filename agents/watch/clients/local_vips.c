@@ -3,13 +3,13 @@
  * A virtual IP arrives on a node after its server has been promoted. If `bind` lists specific
  * addresses, Redis has no socket on the new one until `bind` is set again.
  */
-#include "watch/clients/local_vips.h"
+#include "agents/watch/clients/local_vips.h"
 
+#include "agents/watch/core/node_map.h"
+#include "agents/watch/server/commands.h"
 #include "lib/base/log.h"
 #include "lib/base/strlist.h"
 #include "lib/process/sockets.h"
-#include "watch/core/node_map.h"
-#include "watch/server/commands.h"
 #include <string.h>
 
 /* The write downtime of a promotion lasts until clients can connect to the virtual IP. */

@@ -5,7 +5,7 @@
 #ifndef RHA_WATCH_CLIENTS_LOCAL_VIPS_H
 #define RHA_WATCH_CLIENTS_LOCAL_VIPS_H
 
-#include "watch/clients/endpoints.h"
+#include "agents/watch/clients/endpoints.h"
 
 /* Both pointers must remain valid until the program exits. */
 struct local_vips {

@@ -11,16 +11,16 @@
  *
  * A node that is itself partitioned closes nothing, because all others look lost to it.
  */
-#include "watch/clients/lost_nodes.h"
+#include "agents/watch/clients/lost_nodes.h"
 
-#include "common/redis/gate_control.h"
-#include "common/redis/own_clients.h"
-#include "common/vrrp.h"
+#include "agents/common/redis/gate_control.h"
+#include "agents/common/redis/own_clients.h"
+#include "agents/common/vrrp.h"
+#include "agents/watch/core/node_map.h"
+#include "agents/watch/server/commands.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
-#include "watch/core/node_map.h"
-#include "watch/server/commands.h"
 #include <errno.h>
 #include <glob.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #ifndef RHA_WATCH_CLIENTS_LOST_NODES_H
 #define RHA_WATCH_CLIENTS_LOST_NODES_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 struct lost_nodes *lost_nodes_open(struct watch *watch);
 

@@ -2,10 +2,10 @@
 /*
  * The sockets are looked up for each notification, which costs nothing while the node is healthy.
  */
-#include "watch/clients/minority.h"
+#include "agents/watch/clients/minority.h"
 
-#include "common/relay.h"
-#include "common/vrrp.h"
+#include "agents/common/relay.h"
+#include "agents/common/vrrp.h"
 #include "config.h"
 #include "lib/base/util.h"
 

@@ -3,10 +3,10 @@
  * All probes of a round start together. Nothing is ever sent on a connection, so an address in
  * another node's state message cannot be used to deliver data.
  */
-#include "watch/clients/path_prober.h"
+#include "agents/watch/clients/path_prober.h"
 
+#include "agents/watch/core/node_map.h"
 #include "lib/process/sockets.h"
-#include "watch/core/node_map.h"
 #include <errno.h>
 #include <string.h>
 

@@ -7,7 +7,7 @@
 #ifndef RHA_WATCH_CLIENTS_PATH_PROBER_H
 #define RHA_WATCH_CLIENTS_PATH_PROBER_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Starts probing until the process exits. */
 struct path_prober *path_prober_open(struct watch *watch);

@@ -2,11 +2,11 @@
 /*
  * A verdict is described from the state messages, so all nodes describe it alike.
  */
-#include "watch/clients/reachability.h"
+#include "agents/watch/clients/reachability.h"
 
-#include "common/vip_verdict.h"
+#include "agents/common/vip_verdict.h"
+#include "agents/watch/clients/path_prober.h"
 #include "lib/base/log.h"
-#include "watch/clients/path_prober.h"
 #include <string.h>
 
 struct verdict_publisher {

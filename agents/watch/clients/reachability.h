@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_CLIENTS_REACHABILITY_H
 #define RHA_WATCH_CLIENTS_REACHABILITY_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 struct verdict_publisher *verdict_publisher_open(struct watch *watch);
 

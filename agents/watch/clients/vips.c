@@ -6,7 +6,7 @@
  * `bind` in redis.conf lists it. Only such an address is ever added to the running server's `bind`.
  * If no address is declared, one that the server already covers with a wildcard is monitored too.
  */
-#include "watch/clients/vips.h"
+#include "agents/watch/clients/vips.h"
 
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"

@@ -8,7 +8,7 @@
 #ifndef RHA_WATCH_CLIENTS_VIPS_H
 #define RHA_WATCH_CLIENTS_VIPS_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 struct vip_list {
     /* The caller sets these. */

@@ -2,12 +2,12 @@
 /*
  * Configures the protocol at startup and on a reload.
  */
-#include "watch/cluster/config.h"
+#include "agents/watch/cluster/config.h"
 
+#include "agents/watch/cluster/membership.h"
 #include "lib/base/log.h"
 #include "lib/corosync/votes.h"
 #include "lib/pacemaker/cib.h"
-#include "watch/cluster/membership.h"
 #include <errno.h>
 
 #define CIB_TIMEOUT_MS 2000 /* The CIB supplies node names that corosync.conf lacks. */

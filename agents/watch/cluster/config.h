@@ -5,7 +5,7 @@
 #ifndef RHA_WATCH_CLUSTER_CONFIG_H
 #define RHA_WATCH_CLUSTER_CONFIG_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /*
  * Reads the node list and initializes the protocol. This blocks and must be called before any

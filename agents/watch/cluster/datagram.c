@@ -2,7 +2,7 @@
 /*
  * Signs and verifies heartbeats with libcrypto.
  */
-#include "watch/cluster/datagram.h"
+#include "agents/watch/cluster/datagram.h"
 
 #include <endian.h>
 #include <errno.h>

@@ -2,11 +2,11 @@
 /*
  * Owns the UDP socket of the heartbeats, and the keys of all watches.
  */
-#include "watch/cluster/heartbeats.h"
+#include "agents/watch/cluster/heartbeats.h"
 
+#include "agents/watch/cluster/datagram.h"
+#include "agents/watch/core/node_map.h"
 #include "lib/base/log.h"
-#include "watch/cluster/datagram.h"
-#include "watch/core/node_map.h"
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>

@@ -7,7 +7,7 @@
 #ifndef RHA_WATCH_CLUSTER_HEARTBEATS_H
 #define RHA_WATCH_CLUSTER_HEARTBEATS_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /*
  * Generates the key and the protocol's session. The socket is opened with the first heartbeat.

@@ -2,14 +2,14 @@
 /*
  * Exchanges messages with the other watches of this resource, and tracks the ring and the quorum.
  */
-#include "watch/cluster/membership.h"
+#include "agents/watch/cluster/membership.h"
 
+#include "agents/watch/cluster/heartbeats.h"
+#include "agents/watch/core/node_map.h"
+#include "agents/watch/pacemaker/attributes.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/corosync/quorum.h"
-#include "watch/cluster/heartbeats.h"
-#include "watch/core/node_map.h"
-#include "watch/pacemaker/attributes.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

@@ -6,8 +6,8 @@
 #ifndef RHA_WATCH_CLUSTER_MEMBERSHIP_H
 #define RHA_WATCH_CLUSTER_MEMBERSHIP_H
 
+#include "agents/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"
-#include "watch/core/watch.h"
 
 struct membership *membership_open(struct watch *watch);
 

@@ -3,7 +3,7 @@
  * Sends messages to itself through a CPG group of its own, because a replica has no other traffic
  * that would show a stalled ring.
  */
-#include "watch/cluster/ring_probe.h"
+#include "agents/watch/cluster/ring_probe.h"
 
 #include "lib/base/clock.h"
 #include "lib/base/util.h"

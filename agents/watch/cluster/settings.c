@@ -3,11 +3,11 @@
  * Reads the cluster's settings and applies them to the watch. clients/endpoint_probes.c triggers
  * this whenever the CIB has changed.
  */
-#include "watch/cluster/settings.h"
+#include "agents/watch/cluster/settings.h"
 
+#include "agents/watch/cluster/membership.h"
+#include "agents/watch/pacemaker/attributes.h"
 #include "lib/base/log.h"
-#include "watch/cluster/membership.h"
-#include "watch/pacemaker/attributes.h"
 
 int cluster_settings_read(struct cluster_settings *settings, const struct watch *watch,
                           struct deadline deadline)

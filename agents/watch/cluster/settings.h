@@ -7,9 +7,9 @@
 #ifndef RHA_WATCH_CLUSTER_SETTINGS_H
 #define RHA_WATCH_CLUSTER_SETTINGS_H
 
-#include "common/address.h"
-#include "common/risk.h"
-#include "watch/core/watch.h"
+#include "agents/common/address.h"
+#include "agents/common/risk.h"
+#include "agents/watch/core/watch.h"
 
 /* The result of the last check. A zeroed struct is ready for use. */
 struct cluster_settings {

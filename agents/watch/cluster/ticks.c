@@ -3,10 +3,10 @@
  * The watches of one node, one for each Redis resource, share their ticks in a separate CPG group.
  * The daemon with the lowest process ID sends them, and the others take over if it stops.
  */
-#include "watch/cluster/ticks.h"
+#include "agents/watch/cluster/ticks.h"
 
+#include "agents/watch/cluster/membership.h"
 #include "lib/base/clock.h"
-#include "watch/cluster/membership.h"
 #include <time.h>
 
 #define SENDER_TIMEOUT_MS (PROTOCOL_TICK_MS + 50)

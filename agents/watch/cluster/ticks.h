@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_CLUSTER_TICKS_H
 #define RHA_WATCH_CLUSTER_TICKS_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 struct ticks *ticks_open(struct watch *watch);
 

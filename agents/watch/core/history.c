@@ -3,7 +3,7 @@
  * Derives the cause, the data loss and the write downtime of each promotion from the protocol's
  * state. It also derives the local server's status, which pacemaker/attributes.c publishes.
  */
-#include "watch/core/history.h"
+#include "agents/watch/core/history.h"
 
 #include <sys/param.h>
 

@@ -2,7 +2,7 @@
 /*
  * Keeps a log of the primary's offsets, and looks up when it passed the offset of a replica.
  */
-#include "watch/core/lag.h"
+#include "agents/watch/core/lag.h"
 
 /* The offset in a state message is at most this old: one poll, plus PROTOCOL_STATE_INTERVAL_MS. */
 #define OFFSET_AGE_MS 2000

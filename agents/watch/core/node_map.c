@@ -2,7 +2,7 @@
 /*
  * Keeps the names and server addresses of the cluster's nodes, and detects changes to the list.
  */
-#include "watch/core/node_map.h"
+#include "agents/watch/core/node_map.h"
 
 #include "lib/base/log.h"
 #include "lib/corosync/votes.h"

@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_CORE_NODE_MAP_H
 #define RHA_WATCH_CORE_NODE_MAP_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Stands in for a node ID when a server does not belong to this resource. */
 #define NODE_ID_FOREIGN UINT32_MAX

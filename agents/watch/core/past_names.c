@@ -3,7 +3,7 @@
  * Each node records the names when it learns of a promotion. They are not sent to other nodes,
  * because a state message must fit into one heartbeat.
  */
-#include "watch/core/past_names.h"
+#include "agents/watch/core/past_names.h"
 
 #include "lib/base/util.h"
 #include <inttypes.h>

@@ -3,7 +3,7 @@
  * The protocol suspects a node early, because that costs nothing. An operator should not be alarmed
  * by every lost packet, so a stall counts only once it has lasted.
  */
-#include "watch/core/stall.h"
+#include "agents/watch/core/stall.h"
 
 #define LASTING_MS 500
 

@@ -13,18 +13,18 @@
 #ifndef RHA_WATCH_CORE_WATCH_H
 #define RHA_WATCH_CORE_WATCH_H
 
-#include "common/redis/report.h"
-#include "common/redis/server.h"
-#include "common/redis/state_files.h"
-#include "common/redis/watch_client.h"
+#include "agents/common/redis/report.h"
+#include "agents/common/redis/server.h"
+#include "agents/common/redis/state_files.h"
+#include "agents/common/redis/watch_client.h"
+#include "agents/protocol/protocol.h"
+#include "agents/watch/core/history.h"
+#include "agents/watch/core/lag.h"
+#include "agents/watch/core/past_names.h"
 #include "lib/corosync/nodes.h"
 #include "lib/loop/loop.h"
 #include "lib/ocf/ocf.h"
 #include "lib/redis/async.h"
-#include "protocol/protocol.h"
-#include "watch/core/history.h"
-#include "watch/core/lag.h"
-#include "watch/core/past_names.h"
 
 /* The state of the local Redis server that several modules observe. */
 struct local_server {

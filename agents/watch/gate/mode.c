@@ -4,12 +4,12 @@
  * a gate that has yet to start. In the other direction, the status changes first, and the gate is
  * stopped after HAProxy has had time to leave it.
  */
-#include "watch/gate/mode.h"
+#include "agents/watch/gate/mode.h"
 
+#include "agents/watch/core/node_map.h"
+#include "agents/watch/gate/settings.h"
+#include "agents/watch/gate/supervisor.h"
 #include "lib/base/log.h"
-#include "watch/core/node_map.h"
-#include "watch/gate/settings.h"
-#include "watch/gate/supervisor.h"
 #include <errno.h>
 #include <string.h>
 

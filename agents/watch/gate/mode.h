@@ -6,8 +6,8 @@
 #ifndef RHA_WATCH_GATE_MODE_H
 #define RHA_WATCH_GATE_MODE_H
 
+#include "agents/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"
-#include "watch/core/watch.h"
 
 /* `group` is the CPG group of all helper daemons. */
 struct gate_mode *gate_mode_open(struct watch *watch, struct cpg_group *group);

@@ -2,12 +2,12 @@
 /*
  * The protocol decides what the gate may do. This file adds the addresses and the credentials.
  */
-#include "watch/gate/settings.h"
+#include "agents/watch/gate/settings.h"
 
-#include "common/redis/gate_control.h"
-#include "common/redis/login.h"
-#include "gate/core/barrier.h"
-#include "watch/core/node_map.h"
+#include "agents/common/redis/gate_control.h"
+#include "agents/common/redis/login.h"
+#include "agents/gate/core/barrier.h"
+#include "agents/watch/core/node_map.h"
 #include <inttypes.h>
 
 static void add_setting(struct strlist *settings, const char *name, const char *value)

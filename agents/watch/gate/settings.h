@@ -5,7 +5,7 @@
 #ifndef RHA_WATCH_GATE_SETTINGS_H
 #define RHA_WATCH_GATE_SETTINGS_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Appends the current settings as NAME=VALUE strings. They include secrets. */
 void gate_settings_collect(const struct watch *watch, const struct protocol_gate_orders *orders,

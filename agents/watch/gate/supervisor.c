@@ -3,11 +3,11 @@
  * A gate that has exited or hangs is replaced at once. If that fails or happens too often, the
  * status is GATE_FAILED until a later attempt succeeds.
  */
-#include "watch/gate/supervisor.h"
+#include "agents/watch/gate/supervisor.h"
 
-#include "common/process.h"
-#include "common/route.h"
-#include "common/state_file.h"
+#include "agents/common/process.h"
+#include "agents/common/route.h"
+#include "agents/common/state_file.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"

@@ -3,7 +3,7 @@
  * Redis creates a backlog only for a replica, so this module sends PSYNC as if it were one, and
  * disconnects as soon as the backlog exists.
  */
-#include "watch/monitor/backlog.h"
+#include "agents/watch/monitor/backlog.h"
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"

@@ -10,8 +10,8 @@
 #ifndef RHA_WATCH_MONITOR_BACKLOG_H
 #define RHA_WATCH_MONITOR_BACKLOG_H
 
+#include "agents/watch/core/watch.h"
 #include "lib/redis/info.h"
-#include "watch/core/watch.h"
 
 struct backlog *backlog_open(struct watch *watch);
 

@@ -4,13 +4,13 @@
  * lib/redis/tls_check.h. Existing connections stay open. A refused renewal is tested again at each
  * poll, since a certificate can become valid later.
  */
-#include "watch/monitor/certificates.h"
+#include "agents/watch/monitor/certificates.h"
 
-#include "common/state_file.h"
+#include "agents/common/state_file.h"
+#include "agents/watch/pacemaker/attributes.h"
+#include "agents/watch/server/commands.h"
 #include "lib/base/log.h"
 #include "lib/redis/tls_check.h"
-#include "watch/pacemaker/attributes.h"
-#include "watch/server/commands.h"
 #include <string.h>
 
 #define POLL_INTERVAL_MS     2000

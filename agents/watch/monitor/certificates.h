@@ -5,7 +5,7 @@
 #ifndef RHA_WATCH_MONITOR_CERTIFICATES_H
 #define RHA_WATCH_MONITOR_CERTIFICATES_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Starts polling the files. A refused renewal is published in the warning attribute. */
 struct certificate_monitor *certificate_monitor_open(struct watch *watch);

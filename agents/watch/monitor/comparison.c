@@ -8,11 +8,11 @@
  * replica that lacked them therefore keeps its last result after a failover has promoted it, until
  * its own users change. To notice that, it compares its server with itself.
  */
-#include "watch/monitor/comparison.h"
+#include "agents/watch/monitor/comparison.h"
 
-#include "common/redis/inspect.h"
+#include "agents/common/redis/inspect.h"
+#include "agents/watch/core/node_map.h"
 #include "lib/base/log.h"
-#include "watch/core/node_map.h"
 #include <string.h>
 #include <sys/param.h>
 

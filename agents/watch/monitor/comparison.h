@@ -6,8 +6,8 @@
 #ifndef RHA_WATCH_MONITOR_COMPARISON_H
 #define RHA_WATCH_MONITOR_COMPARISON_H
 
+#include "agents/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"
-#include "watch/core/watch.h"
 
 /* `group` is the CPG group of the helper daemons, whose events the caller must pass on. */
 struct comparison *comparison_open(struct watch *watch, struct cpg_group *group);

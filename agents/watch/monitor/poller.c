@@ -5,16 +5,16 @@
  * protocol/policy/hang.c decides whether that is a hang, but this module decides how much of the
  * time counts. Up to 30 s of CPU work on a slow command are excluded, and 60 s while loading data.
  */
-#include "watch/monitor/poller.h"
+#include "agents/watch/monitor/poller.h"
 
+#include "agents/watch/monitor/snapshot.h"
+#include "agents/watch/monitor/write_probe.h"
+#include "agents/watch/server/commands.h"
+#include "agents/watch/server/process.h"
+#include "agents/watch/server/witness.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
-#include "watch/monitor/snapshot.h"
-#include "watch/monitor/write_probe.h"
-#include "watch/server/commands.h"
-#include "watch/server/process.h"
-#include "watch/server/witness.h"
 #include <errno.h>
 #include <string.h>
 

@@ -5,7 +5,7 @@
 #ifndef RHA_WATCH_MONITOR_POLLER_H
 #define RHA_WATCH_MONITOR_POLLER_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Starts polling. An unresponsive server is reported as PROTOCOL_EVENT_SERVER_SILENT. */
 struct poller *poller_open(struct watch *watch);

@@ -6,11 +6,11 @@
  *
  * See "Differences between running servers" in docs/dev/architecture.md.
  */
-#include "watch/monitor/rejected_writes.h"
+#include "agents/watch/monitor/rejected_writes.h"
 
+#include "agents/watch/monitor/comparison.h"
+#include "agents/watch/server/commands.h"
 #include "lib/base/log.h"
-#include "watch/monitor/comparison.h"
-#include "watch/server/commands.h"
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>

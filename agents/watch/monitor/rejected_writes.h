@@ -6,8 +6,8 @@
 #ifndef RHA_WATCH_MONITOR_REJECTED_WRITES_H
 #define RHA_WATCH_MONITOR_REJECTED_WRITES_H
 
+#include "agents/watch/core/watch.h"
 #include "lib/redis/info.h"
-#include "watch/core/watch.h"
 
 /* Loads what an earlier redis-watch has recorded. */
 struct rejected_writes *rejected_writes_open(struct watch *watch);

@@ -3,10 +3,10 @@
  * Every result is stored when the group delivers it, the local one too. This module does not
  * interpret the facts, so `status` and `check` cannot come to different conclusions.
  */
-#include "watch/monitor/selfchecks.h"
+#include "agents/watch/monitor/selfchecks.h"
 
+#include "agents/watch/core/node_map.h"
 #include "lib/base/log.h"
-#include "watch/core/node_map.h"
 #include <string.h>
 
 #define FIRST_MS 15000 /* The node's other resources have started by then. */

@@ -6,8 +6,8 @@
 #ifndef RHA_WATCH_MONITOR_SELFCHECKS_H
 #define RHA_WATCH_MONITOR_SELFCHECKS_H
 
+#include "agents/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"
-#include "watch/core/watch.h"
 
 struct selfchecks *selfchecks_open(struct watch *watch, struct cpg_group *group);
 

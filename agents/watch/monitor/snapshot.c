@@ -3,16 +3,16 @@
  * Converts the local server's replies into a struct info_snapshot. This is where it is determined
  * whether the server is full or cannot save, and how many of its replicas count as connected.
  */
-#include "watch/monitor/snapshot.h"
+#include "agents/watch/monitor/snapshot.h"
 
+#include "agents/watch/core/node_map.h"
+#include "agents/watch/monitor/backlog.h"
+#include "agents/watch/monitor/rejected_writes.h"
+#include "agents/watch/server/commands.h"
+#include "agents/watch/server/process.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/redis/info.h"
-#include "watch/core/node_map.h"
-#include "watch/monitor/backlog.h"
-#include "watch/monitor/rejected_writes.h"
-#include "watch/server/commands.h"
-#include "watch/server/process.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

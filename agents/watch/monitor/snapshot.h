@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_MONITOR_SNAPSHOT_H
 #define RHA_WATCH_MONITOR_SNAPSHOT_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 struct snapshots *snapshots_open(struct watch *watch);
 

@@ -3,10 +3,10 @@
  * INFO does not show a pause, so the probe is a write command that changes nothing and is not
  * replicated. It has a connection of its own, because a pause holds all commands behind it.
  */
-#include "watch/monitor/write_probe.h"
+#include "agents/watch/monitor/write_probe.h"
 
+#include "agents/watch/server/commands.h"
 #include "lib/base/clock.h"
-#include "watch/server/commands.h"
 #include <errno.h>
 
 #define INTERVAL_MS        800

@@ -7,7 +7,7 @@
 #ifndef RHA_WATCH_MONITOR_WRITE_PROBE_H
 #define RHA_WATCH_MONITOR_WRITE_PROBE_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 struct write_probe *write_probe_open(struct watch *watch);
 

@@ -8,11 +8,11 @@
  * changes at the same moment. A refresh therefore requires a proven loss, and waits while the role
  * is moving.
  */
-#include "watch/pacemaker/attribute_repair.h"
+#include "agents/watch/pacemaker/attribute_repair.h"
 
+#include "agents/watch/pacemaker/markers.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/attr_readback.h"
-#include "watch/pacemaker/markers.h"
 
 /* Pacemaker deletes attributes for up to 2 s after a membership change. */
 #define AT_RISK_MS          10000

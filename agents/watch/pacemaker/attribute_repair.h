@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_PACEMAKER_ATTRIBUTE_REPAIR_H
 #define RHA_WATCH_PACEMAKER_ATTRIBUTE_REPAIR_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* The result lives as long as the program. */
 struct attribute_repair *attribute_repair_open(struct watch *watch, struct attr_manager *manager);

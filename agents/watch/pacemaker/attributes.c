@@ -3,11 +3,11 @@
  * Writes node attributes through Pacemaker's attribute manager. Each change makes the scheduler run
  * again, which takes 50 ms, so the status is not written while a role change is in progress.
  */
-#include "watch/pacemaker/attributes.h"
+#include "agents/watch/pacemaker/attributes.h"
 
+#include "agents/watch/pacemaker/attribute_repair.h"
+#include "agents/watch/pacemaker/markers.h"
 #include "lib/pacemaker/cib.h"
-#include "watch/pacemaker/attribute_repair.h"
-#include "watch/pacemaker/markers.h"
 
 #define STATUS_DELAY_MS 500 /* A status must last this long to be written. */
 

@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_PACEMAKER_ATTRIBUTES_H
 #define RHA_WATCH_PACEMAKER_ATTRIBUTES_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* The warning attribute joins the texts of these sources, in this order. */
 enum warning_source {

@@ -2,11 +2,11 @@
 /*
  * Connects the protocol to the local run of Pacemaker's scheduler (lib/pacemaker/scheduler.c).
  */
-#include "watch/pacemaker/early_promotion.h"
+#include "agents/watch/pacemaker/early_promotion.h"
 
+#include "agents/watch/pacemaker/failure.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/scheduler.h"
-#include "watch/pacemaker/failure.h"
 
 /* The names of the flag files in the run directory, which the agent also uses. */
 #define FLAG_PROMOTED "promoted" /* Pacemaker regards this instance as promoted. */

@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_PACEMAKER_EARLY_PROMOTION_H
 #define RHA_WATCH_PACEMAKER_EARLY_PROMOTION_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Creates the module. Also opens `watch->scheduler`. */
 struct early_promotion *early_promotion_open(struct watch *watch);

@@ -3,13 +3,13 @@
  * Reads and writes the epoch file, which has two copies (lib/base/dual_file.c), and its summary in
  * the CIB. Each write to the CIB makes the scheduler run again, so those writes are delayed.
  */
-#include "watch/pacemaker/epochs.h"
+#include "agents/watch/pacemaker/epochs.h"
 
+#include "agents/watch/core/stall.h"
+#include "agents/watch/pacemaker/attributes.h"
 #include "lib/base/dual_file.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
-#include "watch/core/stall.h"
-#include "watch/pacemaker/attributes.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

@@ -7,7 +7,7 @@
 #ifndef RHA_WATCH_PACEMAKER_EPOCHS_H
 #define RHA_WATCH_PACEMAKER_EPOCHS_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /*
  * Reads the epoch file and starts reading the attributes. The protocol begins when both have been

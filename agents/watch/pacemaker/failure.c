@@ -3,11 +3,11 @@
  * A state machine that delays the promotion score of a failed primary until a monitor has reported
  * the failure. Every waiting state has a timeout, except the one in which on-fail takes over.
  */
-#include "watch/pacemaker/failure.h"
+#include "agents/watch/pacemaker/failure.h"
 
+#include "agents/watch/pacemaker/attributes.h"
+#include "agents/watch/server/process.h"
 #include "lib/base/log.h"
-#include "watch/pacemaker/attributes.h"
-#include "watch/server/process.h"
 
 #define RULES_TIMEOUT_MS     5000 /* The wait for the scheduler's result. */
 #define SUCCESSOR_TIMEOUT_MS 1000 /* The wait for another server's early promotion. */

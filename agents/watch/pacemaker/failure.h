@@ -10,8 +10,8 @@
 #ifndef RHA_WATCH_PACEMAKER_FAILURE_H
 #define RHA_WATCH_PACEMAKER_FAILURE_H
 
+#include "agents/watch/core/watch.h"
 #include "lib/pacemaker/scheduler.h"
-#include "watch/core/watch.h"
 
 struct failure_reporter *failure_reporter_open(struct watch *watch);
 

@@ -3,7 +3,7 @@
  * Polls the fencing history for a while after each change of the ring. The CIB does not show a
  * pending request, and the local fencer learns of it from its peers some seconds after the return.
  */
-#include "watch/pacemaker/fencing.h"
+#include "agents/watch/pacemaker/fencing.h"
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"

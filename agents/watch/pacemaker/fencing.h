@@ -7,7 +7,7 @@
 #ifndef RHA_WATCH_PACEMAKER_FENCING_H
 #define RHA_WATCH_PACEMAKER_FENCING_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Creates the module, which maintains `watch->awaits_fencing`. */
 struct fencing_monitor *fencing_monitor_open(struct watch *watch);

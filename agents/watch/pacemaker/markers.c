@@ -2,9 +2,9 @@
 /*
  * The run directory is in memory, so these calls do not block the event loop.
  */
-#include "watch/pacemaker/markers.h"
+#include "agents/watch/pacemaker/markers.h"
 
-#include "common/state_file.h"
+#include "agents/common/state_file.h"
 #include "config.h"
 #include <glob.h>
 #include <inttypes.h>

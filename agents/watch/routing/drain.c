@@ -18,16 +18,16 @@
  * All of these have a time limit, and end at once when the protocol issues another order. A primary
  * that gives up its role for safety is not held back at all.
  */
-#include "watch/routing/drain.h"
+#include "agents/watch/routing/drain.h"
 
-#include "common/route.h"
+#include "agents/common/route.h"
+#include "agents/watch/gate/mode.h"
+#include "agents/watch/monitor/snapshot.h"
+#include "agents/watch/server/commands.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/process/sockets.h"
 #include "lib/redis/info.h"
-#include "watch/gate/mode.h"
-#include "watch/monitor/snapshot.h"
-#include "watch/server/commands.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

@@ -7,8 +7,8 @@
 #ifndef RHA_WATCH_ROUTING_DRAIN_H
 #define RHA_WATCH_ROUTING_DRAIN_H
 
+#include "agents/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"
-#include "watch/core/watch.h"
 
 /* The caller passes on the events of the helper daemons' CPG group. */
 struct drain *drain_open(struct watch *watch);

@@ -3,20 +3,20 @@
  * Every node passes its route to its own helper daemons, which works while Corosync is stalled. One
  * node also sends it to the CPG group, for the nodes on which no redis-watch runs.
  */
-#include "watch/routing/publisher.h"
+#include "agents/watch/routing/publisher.h"
 
-#include "common/relay.h"
-#include "common/route.h"
+#include "agents/common/relay.h"
+#include "agents/common/route.h"
+#include "agents/watch/clients/endpoint_probes.h"
+#include "agents/watch/core/node_map.h"
+#include "agents/watch/gate/mode.h"
+#include "agents/watch/monitor/comparison.h"
+#include "agents/watch/monitor/selfchecks.h"
+#include "agents/watch/routing/drain.h"
+#include "agents/watch/server/witness.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
-#include "watch/clients/endpoint_probes.h"
-#include "watch/core/node_map.h"
-#include "watch/gate/mode.h"
-#include "watch/monitor/comparison.h"
-#include "watch/monitor/selfchecks.h"
-#include "watch/routing/drain.h"
-#include "watch/server/witness.h"
 #include <string.h>
 
 #define LOCAL_REPEAT_MS 1000 /* The repetition serves a helper daemon that has just started. */

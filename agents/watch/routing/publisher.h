@@ -8,7 +8,7 @@
 #ifndef RHA_WATCH_ROUTING_PUBLISHER_H
 #define RHA_WATCH_ROUTING_PUBLISHER_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Creates the publisher. Also opens the other modules that use the same group. */
 struct route_publisher *route_publisher_open(struct watch *watch);

@@ -6,11 +6,11 @@
  * with renamed commands. The protocol would repeat such an order five times a second, so this
  * module remembers rejections and limits the retries.
  */
-#include "watch/server/commands.h"
+#include "agents/watch/server/commands.h"
 
+#include "agents/watch/core/node_map.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
-#include "watch/core/node_map.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

@@ -8,7 +8,7 @@
 #ifndef RHA_WATCH_SERVER_COMMANDS_H
 #define RHA_WATCH_SERVER_COMMANDS_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 /* Builds the NULL-terminated argument vector of a command. */
 #define COMMAND(...) ((const char *const[]){__VA_ARGS__, NULL})

@@ -5,15 +5,15 @@
  * The pidfd becomes readable only after the kernel has reclaimed all of the process's memory. For a
  * large primary, this module therefore also polls for the start of the exit.
  */
-#include "watch/server/process.h"
+#include "agents/watch/server/process.h"
 
-#include "common/process.h"
-#include "common/redis/probe.h"
+#include "agents/common/process.h"
+#include "agents/common/redis/probe.h"
+#include "agents/watch/server/commands.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/process/child.h"
 #include "lib/process/sockets.h"
-#include "watch/server/commands.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>

@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_SERVER_PROCESS_H
 #define RHA_WATCH_SERVER_PROCESS_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 struct process_monitor *process_monitor_open(struct watch *watch);
 

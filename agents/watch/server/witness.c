@@ -3,10 +3,10 @@
  * Pings the servers that other watches suspect of hanging, and collects reports about the local
  * server from witnesses that are not watches.
  */
-#include "watch/server/witness.h"
+#include "agents/watch/server/witness.h"
 
+#include "agents/watch/core/node_map.h"
 #include "lib/base/log.h"
-#include "watch/core/node_map.h"
 #include <errno.h>
 
 #define PING_TIMEOUT_MS  300

@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_SERVER_WITNESS_H
 #define RHA_WATCH_SERVER_WITNESS_H
 
-#include "watch/core/watch.h"
+#include "agents/watch/core/watch.h"
 
 struct witness *witness_open(struct watch *watch);
 
