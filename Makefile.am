@@ -76,40 +76,40 @@ lib_librha_a_SOURCES = \
 
 # The protocol is shared by redis-watch and the simulation.
 protocol_sources = \
-	agents/protocol/protocol.c agents/protocol/protocol.h \
-	agents/protocol/core/claim.c \
-	agents/protocol/core/cluster.c \
-	agents/protocol/core/core.h \
-	agents/protocol/core/effects.c \
-	agents/protocol/core/election.c \
-	agents/protocol/core/epochs.c \
-	agents/protocol/core/events.h \
-	agents/protocol/core/file.c \
-	agents/protocol/core/role.c \
-	agents/protocol/core/handover.c \
-	agents/protocol/core/heartbeat.c \
-	agents/protocol/core/interim_ring.c \
-	agents/protocol/core/lease.c \
-	agents/protocol/core/message.c agents/protocol/core/message.h \
-	agents/protocol/core/paths.h \
-	agents/protocol/core/proof.c \
-	agents/protocol/core/quorum.c agents/protocol/core/quorum.h \
-	agents/protocol/core/rank.c agents/protocol/core/rank.h \
-	agents/protocol/core/server.c \
-	agents/protocol/core/state.h \
-	agents/protocol/core/voting.c \
-	agents/protocol/policy/deposed.c \
-	agents/protocol/policy/early_promotion.c \
-	agents/protocol/policy/hang.c \
-	agents/protocol/policy/isolation.c \
-	agents/protocol/policy/policy.h \
-	agents/protocol/policy/reachability.c \
-	agents/protocol/policy/reconfiguration.c \
-	agents/protocol/policy/rejected_writes.c \
-	agents/protocol/policy/auto_switchover.c \
-	agents/protocol/policy/route.c \
-	agents/protocol/policy/score.c \
-	agents/protocol/policy/state_message.c
+	lib/ha/protocol/protocol.c lib/ha/protocol/protocol.h \
+	lib/ha/protocol/core/claim.c \
+	lib/ha/protocol/core/cluster.c \
+	lib/ha/protocol/core/core.h \
+	lib/ha/protocol/core/effects.c \
+	lib/ha/protocol/core/election.c \
+	lib/ha/protocol/core/epochs.c \
+	lib/ha/protocol/core/events.h \
+	lib/ha/protocol/core/file.c \
+	lib/ha/protocol/core/role.c \
+	lib/ha/protocol/core/handover.c \
+	lib/ha/protocol/core/heartbeat.c \
+	lib/ha/protocol/core/interim_ring.c \
+	lib/ha/protocol/core/lease.c \
+	lib/ha/protocol/core/message.c lib/ha/protocol/core/message.h \
+	lib/ha/protocol/core/paths.h \
+	lib/ha/protocol/core/proof.c \
+	lib/ha/protocol/core/quorum.c lib/ha/protocol/core/quorum.h \
+	lib/ha/protocol/core/rank.c lib/ha/protocol/core/rank.h \
+	lib/ha/protocol/core/server.c \
+	lib/ha/protocol/core/state.h \
+	lib/ha/protocol/core/voting.c \
+	lib/ha/protocol/policy/deposed.c \
+	lib/ha/protocol/policy/early_promotion.c \
+	lib/ha/protocol/policy/hang.c \
+	lib/ha/protocol/policy/isolation.c \
+	lib/ha/protocol/policy/policy.h \
+	lib/ha/protocol/policy/reachability.c \
+	lib/ha/protocol/policy/reconfiguration.c \
+	lib/ha/protocol/policy/rejected_writes.c \
+	lib/ha/protocol/policy/auto_switchover.c \
+	lib/ha/protocol/policy/route.c \
+	lib/ha/protocol/policy/score.c \
+	lib/ha/protocol/policy/state_message.c
 
 # The barrier is shared by redis-gate and the simulation.
 barrier_sources = agents/gate/core/barrier.c agents/gate/core/barrier.h
@@ -119,7 +119,7 @@ eligibility_sources = agents/vrrp/eligibility.c agents/vrrp/eligibility.h
 
 # Everything except the main programs.
 agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sources) \
-	agents/protocol/core/record.c \
+	lib/ha/protocol/core/record.c \
 	agents/cli/verbs/haproxy_file.c agents/cli/verbs/haproxy_file.h \
 	agents/cli/verbs/plan.c agents/cli/verbs/plan.h \
 	agents/cli/verbs/template.c agents/cli/verbs/template.h \
@@ -167,59 +167,59 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/rules/synchronous.c \
 	agents/cli/rules/vrrp.c \
 	agents/cli/rules/writes.c \
-	agents/cli/text/format.c agents/cli/text/format.h \
-	agents/findings/findings.h agents/findings/table.def \
-	agents/findings/list.c agents/findings/list.h \
-	agents/findings/reason.c \
-	agents/findings/table.c \
-	agents/findings/template.c \
-	agents/common/address.c agents/common/address.h \
-	agents/common/helper.c agents/common/helper.h \
-	agents/common/helper_main.c \
-	agents/common/lost_monitor.c agents/common/lost_monitor.h \
-	agents/common/route.c agents/common/route.h \
-	agents/common/state_file.c agents/common/state_file.h \
-	agents/common/process.c agents/common/process.h \
-	agents/common/relay.c agents/common/relay.h \
-	agents/common/risk.c agents/common/risk.h \
-	agents/common/versions.c agents/common/versions.h \
-	agents/common/vip_clients.c agents/common/vip_clients.h \
-	agents/common/vip_verdict.c agents/common/vip_verdict.h \
-	agents/common/vrrp.h \
-	agents/common/redis/watch_client.c agents/common/redis/watch_client.h \
+	lib/ha/text/format.c lib/ha/text/format.h \
+	lib/ha/findings/findings.h lib/ha/findings/table.def \
+	lib/ha/findings/list.c lib/ha/findings/list.h \
+	lib/ha/findings/reason.c \
+	lib/ha/findings/table.c \
+	lib/ha/findings/template.c \
+	lib/ha/resource/address.c lib/ha/resource/address.h \
+	lib/ha/resource/helper.c lib/ha/resource/helper.h \
+	lib/ha/resource/helper_main.c \
+	lib/ha/resource/lost_monitor.c lib/ha/resource/lost_monitor.h \
+	lib/ha/routing/route.c lib/ha/routing/route.h \
+	lib/ha/resource/state_file.c lib/ha/resource/state_file.h \
+	lib/ha/resource/process.c lib/ha/resource/process.h \
+	lib/ha/routing/relay.c lib/ha/routing/relay.h \
+	lib/ha/resource/risk.c lib/ha/resource/risk.h \
+	lib/ha/resource/versions.c lib/ha/resource/versions.h \
+	lib/ha/routing/vip_clients.c lib/ha/routing/vip_clients.h \
+	lib/ha/routing/vip_verdict.c lib/ha/routing/vip_verdict.h \
+	lib/ha/routing/vrrp.h \
+	lib/ha/redis_resource/watch_client.c lib/ha/redis_resource/watch_client.h \
 	agents/redis/crash_report.c \
-	agents/common/redis/data_files.c agents/common/redis/data_files.h \
-	agents/common/redis/file_conflicts.c agents/common/redis/file_conflicts.h \
-	agents/common/redis/dataset.c agents/common/redis/dataset.h \
-	agents/common/redis/differences.c agents/common/redis/differences.h \
-	agents/common/redis/setting_rules.c \
-	agents/common/redis/user_rules.c \
-	agents/common/redis/gate_control.c agents/common/redis/gate_control.h \
-	agents/common/redis/gate_status.c agents/common/redis/gate_status.h \
-	agents/common/redis/inspect.c agents/common/redis/inspect.h \
-	agents/common/redis/login.c agents/common/redis/login.h \
-	agents/common/redis/last_save.c agents/common/redis/last_save.h \
-	agents/common/redis/log_parser.c agents/common/redis/log_parser.h \
-	agents/common/redis/probe.c agents/common/redis/probe.h \
+	lib/ha/redis_resource/data_files.c lib/ha/redis_resource/data_files.h \
+	lib/ha/redis_resource/file_conflicts.c lib/ha/redis_resource/file_conflicts.h \
+	lib/ha/redis_resource/dataset.c lib/ha/redis_resource/dataset.h \
+	lib/ha/redis_resource/differences.c lib/ha/redis_resource/differences.h \
+	lib/ha/redis_resource/setting_rules.c \
+	lib/ha/redis_resource/user_rules.c \
+	lib/ha/redis_resource/gate_control.c lib/ha/redis_resource/gate_control.h \
+	lib/ha/redis_resource/gate_status.c lib/ha/redis_resource/gate_status.h \
+	lib/ha/redis_resource/inspect.c lib/ha/redis_resource/inspect.h \
+	lib/ha/redis_resource/login.c lib/ha/redis_resource/login.h \
+	lib/ha/redis_resource/last_save.c lib/ha/redis_resource/last_save.h \
+	lib/ha/redis_resource/log_parser.c lib/ha/redis_resource/log_parser.h \
+	lib/ha/redis_resource/probe.c lib/ha/redis_resource/probe.h \
 	agents/redis/monitor.c \
 	agents/redis/monitor_result.c \
 	agents/redis/past_failure.c \
-	agents/common/redis/state_files.c agents/common/redis/state_files.h \
-	agents/common/redis/own_clients.c agents/common/redis/own_clients.h \
-	agents/common/redis/params.c agents/common/redis/params.h \
-	agents/common/redis/port.c agents/common/redis/port.h \
+	lib/ha/redis_resource/state_files.c lib/ha/redis_resource/state_files.h \
+	lib/ha/redis_resource/own_clients.c lib/ha/redis_resource/own_clients.h \
+	lib/ha/redis_resource/params.c lib/ha/redis_resource/params.h \
+	lib/ha/redis_resource/port.c lib/ha/redis_resource/port.h \
 	agents/redis/redis.h \
-	agents/common/redis/acl_check.c agents/common/redis/acl_check.h \
-	agents/common/redis/report.c agents/common/redis/report.h \
+	lib/ha/redis_resource/acl_check.c lib/ha/redis_resource/acl_check.h \
+	lib/ha/redis_resource/report.c lib/ha/redis_resource/report.h \
 	agents/redis/role.c \
-	agents/common/redis/selfcheck.c agents/common/redis/selfcheck.h \
-	agents/common/redis/server.c agents/common/redis/server.h \
-	agents/common/redis/set_aside.c agents/common/redis/set_aside.h \
+	lib/ha/redis_resource/selfcheck.c lib/ha/redis_resource/selfcheck.h \
+	lib/ha/redis_resource/server.c lib/ha/redis_resource/server.h \
+	lib/ha/redis_resource/set_aside.c lib/ha/redis_resource/set_aside.h \
 	agents/redis/start.c \
 	agents/redis/status_without_watch.c \
 	agents/redis/stop.c \
-	agents/common/redis/stored.c agents/common/redis/stored.h \
-	agents/common/redis/tls_copies.c agents/common/redis/tls_copies.h \
+	lib/ha/redis_resource/stored.c lib/ha/redis_resource/stored.h \
+	lib/ha/redis_resource/tls_copies.c lib/ha/redis_resource/tls_copies.h \
 	agents/watch/api/agent_socket.c agents/watch/api/agent_socket.h \
 	agents/watch/api/decision_log.c agents/watch/api/decision_log.h \
 	agents/watch/api/explain.c agents/watch/api/explain.h \
@@ -380,7 +380,7 @@ dist_bashcompletion_DATA = agents/cli/completion/redis-ha
 unitdir = $(prefix)/lib/systemd/system
 dist_unit_DATA = agents/cli/systemd/redis-ha-backup.service agents/cli/systemd/redis-ha-backup.timer
 pacemakerunitdir = $(unitdir)/pacemaker.service.d
-dist_pacemakerunit_DATA = agents/common/pacemaker.service.d/redis-ha-agents.conf
+dist_pacemakerunit_DATA = lib/ha/resource/pacemaker.service.d/redis-ha-agents.conf
 
 # The programs print their own man pages, so the pages cannot differ from the code.
 if CAN_RUN
@@ -563,11 +563,7 @@ source_dirs = \
 	agents/cli/rules \
 	agents/cli/support \
 	agents/cli/templates \
-	agents/cli/text \
 	agents/cli/verbs \
-	agents/common \
-	agents/common/redis \
-	agents/findings \
 	agents/gate \
 	agents/gate/core \
 	agents/haproxy \
@@ -575,9 +571,6 @@ source_dirs = \
 	agents/haproxy/server \
 	agents/haproxy/watch \
 	agents/inspect \
-	agents/protocol \
-	agents/protocol/core \
-	agents/protocol/policy \
 	agents/redis \
 	agents/sentinel \
 	agents/vrrp \
@@ -593,6 +586,14 @@ source_dirs = \
 	agents/watch/server \
 	lib/base \
 	lib/corosync \
+	lib/ha/findings \
+	lib/ha/protocol \
+	lib/ha/protocol/core \
+	lib/ha/protocol/policy \
+	lib/ha/redis_resource \
+	lib/ha/resource \
+	lib/ha/routing \
+	lib/ha/text \
 	lib/loop \
 	lib/ocf \
 	lib/pacemaker \

@@ -6,10 +6,10 @@
  */
 #include "agents/cli/selfcheck_gate.h"
 
-#include "agents/cli/text/format.h"
-#include "agents/common/redis/gate_control.h"
-#include "agents/common/redis/own_clients.h"
 #include "lib/base/util.h"
+#include "lib/ha/redis_resource/gate_control.h"
+#include "lib/ha/redis_resource/own_clients.h"
+#include "lib/ha/text/format.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>
 #include <errno.h>

@@ -5,8 +5,8 @@
 #ifndef RHA_CLI_SELFCHECK_GATE_H
 #define RHA_CLI_SELFCHECK_GATE_H
 
-#include "agents/common/redis/report.h"
-#include "agents/common/redis/server.h"
+#include "lib/ha/redis_resource/report.h"
+#include "lib/ha/redis_resource/server.h"
 
 /* Prints the number and addresses of the clients that bypass the gate, if they are known. */
 void report_direct_clients(const struct redis_server *server, struct redis_client *client,

@@ -4,9 +4,9 @@
  */
 #include "agents/cli/selfcheck_settings.h"
 
-#include "agents/common/process.h"
-#include "agents/common/state_file.h"
 #include "config.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/resource/state_file.h"
 #include <glob.h>
 #include <string.h>
 

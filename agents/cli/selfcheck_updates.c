@@ -5,10 +5,10 @@
  */
 #include "agents/cli/selfcheck_updates.h"
 
-#include "agents/cli/text/format.h"
-#include "agents/common/helper.h"
-#include "agents/common/process.h"
 #include "config.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/text/format.h"
 #include <elf.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -7,10 +7,10 @@
  */
 #include "agents/gate/poller.h"
 
-#include "agents/common/redis/gate_control.h"
-#include "agents/common/redis/login.h"
 #include "agents/gate/query.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/gate_control.h"
+#include "lib/ha/redis_resource/login.h"
 #include <errno.h>
 #include <netinet/in.h>
 #include <string.h>

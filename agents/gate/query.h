@@ -5,8 +5,8 @@
 #ifndef RHA_GATE_QUERY_H
 #define RHA_GATE_QUERY_H
 
-#include "agents/common/redis/gate_status.h"
 #include "agents/gate/core/barrier.h"
+#include "lib/ha/redis_resource/gate_status.h"
 #include "lib/redis/wire.h"
 #include <event2/event.h>
 

@@ -6,8 +6,8 @@
 #ifndef RHA_GATE_RELAY_H
 #define RHA_GATE_RELAY_H
 
-#include "agents/common/redis/gate_status.h"
 #include "agents/gate/core/barrier.h"
+#include "lib/ha/redis_resource/gate_status.h"
 #include <event2/event.h>
 
 /* These limit the bytes that are buffered for one direction of one client. */

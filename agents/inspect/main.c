@@ -3,10 +3,10 @@
  * redis-inspect serves the requests of common/redis/inspect.h. They come from root and are trusted,
  * unlike anything that a server sends.
  */
-#include "agents/common/redis/differences.h"
-#include "agents/common/redis/inspect.h"
-#include "agents/common/redis/login.h"
 #include "agents/inspect/sync.h"
+#include "lib/ha/redis_resource/differences.h"
+#include "lib/ha/redis_resource/inspect.h"
+#include "lib/ha/redis_resource/login.h"
 #include "lib/redis/async.h"
 #include <string.h>
 

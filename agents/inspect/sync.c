@@ -7,11 +7,11 @@
  */
 #include "agents/inspect/sync.h"
 
-#include "agents/cli/text/format.h"
-#include "agents/common/redis/acl_check.h"
-#include "agents/common/redis/differences.h"
-#include "agents/common/redis/inspect.h"
-#include "agents/common/redis/server.h"
+#include "lib/ha/redis_resource/acl_check.h"
+#include "lib/ha/redis_resource/differences.h"
+#include "lib/ha/redis_resource/inspect.h"
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/text/format.h"
 #include <errno.h>
 #include <string.h>
 

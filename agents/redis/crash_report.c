@@ -10,8 +10,8 @@
  */
 #include "agents/redis/redis.h"
 
-#include "agents/common/redis/state_files.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/state_files.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>
 

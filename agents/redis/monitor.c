@@ -10,11 +10,11 @@
  */
 #include "agents/redis/redis.h"
 
-#include "agents/common/process.h"
-#include "agents/common/redis/last_save.h"
-#include "agents/common/redis/state_files.h"
-#include "agents/findings/findings.h"
 #include "lib/base/log.h"
+#include "lib/ha/findings/findings.h"
+#include "lib/ha/redis_resource/last_save.h"
+#include "lib/ha/redis_resource/state_files.h"
+#include "lib/ha/resource/process.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/statvfs.h>

@@ -4,8 +4,8 @@
  */
 #include "agents/redis/redis.h"
 
-#include "agents/common/redis/state_files.h"
-#include "agents/findings/findings.h"
+#include "lib/ha/findings/findings.h"
+#include "lib/ha/redis_resource/state_files.h"
 #include <string.h>
 
 static enum ocf_exit running_code(bool is_promoted)

@@ -6,12 +6,12 @@
  */
 #include "agents/redis/redis.h"
 
-#include "agents/common/lost_monitor.h"
-#include "agents/common/process.h"
-#include "agents/common/redis/gate_control.h"
-#include "agents/common/redis/set_aside.h"
-#include "agents/common/redis/state_files.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/gate_control.h"
+#include "lib/ha/redis_resource/set_aside.h"
+#include "lib/ha/redis_resource/state_files.h"
+#include "lib/ha/resource/lost_monitor.h"
+#include "lib/ha/resource/process.h"
 #include <string.h>
 #include <time.h>
 

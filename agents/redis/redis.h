@@ -8,9 +8,9 @@
 #ifndef RHA_REDIS_REDIS_H
 #define RHA_REDIS_REDIS_H
 
-#include "agents/common/redis/log_parser.h"
-#include "agents/common/redis/probe.h"
-#include "agents/common/redis/watch_client.h"
+#include "lib/ha/redis_resource/log_parser.h"
+#include "lib/ha/redis_resource/probe.h"
+#include "lib/ha/redis_resource/watch_client.h"
 
 /* ---- start.c ---- */
 

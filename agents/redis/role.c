@@ -6,9 +6,9 @@
  */
 #include "agents/redis/redis.h"
 
-#include "agents/common/process.h"
-#include "agents/common/redis/state_files.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/state_files.h"
+#include "lib/ha/resource/process.h"
 #include <errno.h>
 #include <string.h>
 

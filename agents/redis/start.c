@@ -6,10 +6,10 @@
  */
 #include "agents/redis/redis.h"
 
-#include "agents/common/process.h"
-#include "agents/common/redis/state_files.h"
-#include "agents/findings/findings.h"
 #include "lib/base/log.h"
+#include "lib/ha/findings/findings.h"
+#include "lib/ha/redis_resource/state_files.h"
+#include "lib/ha/resource/process.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>

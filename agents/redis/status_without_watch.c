@@ -5,7 +5,7 @@
  */
 #include "agents/redis/redis.h"
 
-#include "agents/common/redis/state_files.h"
+#include "lib/ha/redis_resource/state_files.h"
 #include "lib/pacemaker/cib.h"
 
 #define PING_PERIOD_S 10

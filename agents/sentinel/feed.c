@@ -13,14 +13,14 @@
  * Sentinel is polled once a second. The replies provide the node attributes, and show whether a
  * promotion still has to be passed on.
  */
-#include "agents/common/helper.h"
-#include "agents/common/relay.h"
-#include "agents/common/route.h"
 #include "agents/sentinel/sentinel.h"
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/corosync/nodes.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/routing/relay.h"
+#include "lib/ha/routing/route.h"
 #include "lib/loop/loop.h"
 #include "lib/redis/async.h"
 #include <errno.h>

@@ -8,8 +8,8 @@
  */
 #include "agents/sentinel/sentinel.h"
 
-#include "agents/common/address.h"
 #include "config.h"
+#include "lib/ha/resource/address.h"
 #include "lib/redis/tls.h"
 #include <errno.h>
 #include <string.h>

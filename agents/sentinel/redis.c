@@ -6,9 +6,9 @@
  */
 #include "agents/sentinel/sentinel.h"
 
-#include "agents/common/redis/report.h"
 #include "config.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/report.h"
 #include "lib/process/sockets.h"
 #include "lib/redis/tls.h"
 #include <errno.h>

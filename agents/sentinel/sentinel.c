@@ -6,11 +6,11 @@
  */
 #include "agents/sentinel/sentinel.h"
 
-#include "agents/common/helper.h"
-#include "agents/common/lost_monitor.h"
-#include "agents/common/redis/server.h"
 #include "lib/base/log.h"
 #include "lib/corosync/nodes.h"
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/resource/lost_monitor.h"
 #include "lib/redis/tls_check.h"
 #include <errno.h>
 #include <string.h>

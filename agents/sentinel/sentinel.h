@@ -9,8 +9,8 @@
 #ifndef RHA_SENTINEL_SENTINEL_H
 #define RHA_SENTINEL_SENTINEL_H
 
-#include "agents/common/process.h"
-#include "agents/common/state_file.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/resource/state_file.h"
 #include "lib/ocf/ocf.h"
 #include "lib/process/proc.h"
 #include "lib/redis/client.h"

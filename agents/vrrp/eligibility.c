@@ -8,7 +8,7 @@
  */
 #include "agents/vrrp/eligibility.h"
 
-#include "agents/common/vrrp.h"
+#include "lib/ha/routing/vrrp.h"
 
 #define FRESH_MS    (3 * STATE_REPEAT_MS)
 #define TAKEOVER_MS 1000 /* A backup has taken a released address and reported that by then. */

@@ -6,8 +6,8 @@
 #ifndef RHA_VRRP_ELIGIBILITY_H
 #define RHA_VRRP_ELIGIBILITY_H
 
-#include "agents/protocol/core/paths.h"
 #include "lib/corosync/nodes.h"
+#include "lib/ha/protocol/core/paths.h"
 #include <netinet/in.h>
 
 /* While eligibility_is_contested(), every member repeats its state at this interval. */

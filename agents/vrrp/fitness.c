@@ -5,11 +5,11 @@
  */
 #include "agents/vrrp/fitness.h"
 
-#include "agents/common/relay.h"
-#include "agents/common/vrrp.h"
 #include "agents/haproxy/server/server.h"
 #include "config.h"
 #include "lib/corosync/quorum.h"
+#include "lib/ha/routing/relay.h"
+#include "lib/ha/routing/vrrp.h"
 #include "lib/process/sockets.h"
 #include <errno.h>
 #include <glob.h>

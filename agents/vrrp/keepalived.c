@@ -5,9 +5,9 @@
  */
 #include "agents/vrrp/keepalived.h"
 
-#include "agents/common/process.h"
-#include "agents/common/state_file.h"
 #include "lib/base/log.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/resource/state_file.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>

@@ -4,8 +4,8 @@
  */
 #include "agents/vrrp/router.h"
 
-#include "agents/common/state_file.h"
-#include "agents/common/vrrp.h"
+#include "lib/ha/resource/state_file.h"
+#include "lib/ha/routing/vrrp.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <ifaddrs.h>

@@ -5,8 +5,8 @@
  */
 #include "agents/vrrp/supervisor.h"
 
-#include "agents/common/process.h"
 #include "lib/base/log.h"
+#include "lib/ha/resource/process.h"
 #include <errno.h>
 #include <string.h>
 

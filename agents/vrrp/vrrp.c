@@ -4,11 +4,11 @@
  * holds the virtual IP. In a cluster, keepalived starts in the FAULT state, and vrrp-watch decides
  * when it may leave it.
  */
-#include "agents/common/helper.h"
-#include "agents/common/process.h"
-#include "agents/common/vip_clients.h"
 #include "agents/vrrp/keepalived.h"
 #include "lib/corosync/nodes.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/routing/vip_clients.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
 #include <errno.h>

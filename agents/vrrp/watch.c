@@ -7,14 +7,14 @@
  * If the daemon fails, keepalived continues with the last verdict, and the next monitor starts a
  * new daemon. The daemon exits by itself when it leaves the recovery of keepalived to Pacemaker.
  */
-#include "agents/common/helper.h"
-#include "agents/common/vrrp.h"
 #include "agents/vrrp/adverts.h"
 #include "agents/vrrp/fitness.h"
 #include "agents/vrrp/group.h"
 #include "agents/vrrp/supervisor.h"
 #include "agents/vrrp/tickle.h"
 #include "lib/base/log.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/routing/vrrp.h"
 #include <string.h>
 
 /* After a planned move, the previous holder still delivers pending replies for this long. */

@@ -119,7 +119,7 @@ def defects():
 
 def roles():
     """Requires the table of role transitions in the protocol documentation to match the code."""
-    code, page = Path("agents/protocol/core/role.c"), Path("docs/dev/protocol.md")
+    code, page = Path("lib/ha/protocol/core/role.c"), Path("docs/dev/protocol.md")
     rows = re.findall(r"{PROTOCOL_(\w+), PROTOCOL_(\w+),\s*\"([^\"]*)\"}", source.text(code))
     documented = re.findall(r"^\| ([A-Z_]+) \| ([A-Z_]+) \| (.*) \|$", source.text(page), re.M)
     if not rows or rows != documented:

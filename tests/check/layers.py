@@ -148,11 +148,11 @@ def owners():
     state file.
     """
     writers = {}
-    for path in source.c_files("agents"):
+    for path in source.c_files("lib"):
         written = source.code(path) if path.suffix == ".c" and "protocol" in path.parts else ""
         for part in re.findall(r"\bp->(\w+)(?:\.\w+|\[[^]]*\])*\s*(?:=(?!=)|\+\+|[-+]=)", written):
             writers.setdefault(part, set()).add(path.name)
-    return [f"agents/protocol/core/state.h: {part} is written by {', '.join(sorted(files))}"
+    return [f"lib/ha/protocol/core/state.h: {part} is written by {', '.join(sorted(files))}"
             for part, files in writers.items() if part != "record" and len(files - {"protocol.c"}) > 1]
 
 

@@ -5,7 +5,7 @@
  */
 #include "replay.h"
 
-#include "agents/common/redis/state_files.h"
+#include "lib/ha/redis_resource/state_files.h"
 #include <ftw.h>
 #include <sys/stat.h>
 

@@ -8,8 +8,8 @@
  */
 #include "replay.h"
 
-#include "agents/common/redis/differences.c"
-#include "agents/common/redis/inspect.h"
+#include "lib/ha/redis_resource/differences.c"
+#include "lib/ha/redis_resource/inspect.h"
 
 static void split_lines(char *text, struct strlist *reply)
 {

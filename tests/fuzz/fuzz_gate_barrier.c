@@ -6,9 +6,9 @@
  */
 #include "replay.h"
 
-#include "agents/common/redis/gate_status.h"
 #include "agents/gate/core/barrier.h"
 #include "lib/base/util.h"
+#include "lib/ha/redis_resource/gate_status.h"
 
 #define CALLS_MAX 2048
 #define REPLICAS  4

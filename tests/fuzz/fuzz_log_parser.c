@@ -4,8 +4,8 @@
  */
 #include "replay.h"
 
-#include "agents/common/redis/log_parser.h"
 #include "lib/base/util.h"
+#include "lib/ha/redis_resource/log_parser.h"
 
 static bool is_line(const char *reason)
 {

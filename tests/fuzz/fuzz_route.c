@@ -6,7 +6,7 @@
  */
 #include "replay.h"
 
-#include "agents/common/redis/report.h"
+#include "lib/ha/redis_resource/report.h"
 #define main feed_main
 #include "agents/sentinel/feed.c"
 #undef main

@@ -9,7 +9,7 @@
 #define RHA_SIM_H
 
 #include "agents/gate/core/barrier.h"
-#include "agents/protocol/protocol.h"
+#include "lib/ha/protocol/protocol.h"
 #include "sim_fault.h"
 #include "sim_loss.h"
 #include "sim_vip.h"

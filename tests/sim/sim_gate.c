@@ -7,7 +7,7 @@
  */
 #include "sim.h"
 
-#include "agents/protocol/core/core.h"
+#include "lib/ha/protocol/core/core.h"
 #include <string.h>
 #include <sys/param.h>
 

@@ -8,7 +8,7 @@
  */
 #include "sim.h"
 
-#include "agents/protocol/core/core.h"
+#include "lib/ha/protocol/core/core.h"
 #include <sys/param.h>
 
 /* An acknowledged write that the final primary lacks. The masks describe the time of `promotion`.

@@ -5,7 +5,7 @@
  */
 #include "sim.h"
 
-#include "agents/protocol/core/core.h"
+#include "lib/ha/protocol/core/core.h"
 
 /* Returns true if an election is in progress and no node can win it. */
 static bool election_is_blocked(const struct protocol *p)

@@ -12,9 +12,9 @@
 // cmocka requires setjmp.h, stdarg.h and stddef.h to be included first.
 #include <cmocka.h>
 
-#include "agents/cli/text/format.h"
 #include "agents/cli/verbs/haproxy_file.h"
 #include "agents/cli/verbs/template.h"
+#include "lib/ha/text/format.h"
 #include <string.h>
 
 #define FILE_MAX 65536

@@ -2,7 +2,7 @@
 /*
  * Tests the report that redis-ha reads from redis-watch, and how its values are formatted.
  */
-#include "agents/cli/text/format.h"
+#include "lib/ha/text/format.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -13,10 +13,10 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-#include "agents/common/redis/report.h"
-#include "agents/common/redis/state_files.h"
-#include "agents/common/route.h"
 #include "lib/base/dual_file.h"
+#include "lib/ha/redis_resource/report.h"
+#include "lib/ha/redis_resource/state_files.h"
+#include "lib/ha/routing/route.h"
 #include "lib/process/proc.h"
 
 #include <stdlib.h>

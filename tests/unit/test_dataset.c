@@ -2,7 +2,7 @@
 /*
  * Tests which server is suggested for a forced promotion, and whose data that would discard.
  */
-#include "agents/common/redis/report.h"
+#include "lib/ha/redis_resource/report.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

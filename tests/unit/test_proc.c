@@ -10,7 +10,7 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-#include "agents/common/process.h"
+#include "lib/ha/resource/process.h"
 #include <dirent.h>
 #include <linux/filter.h>
 #include <linux/seccomp.h>

@@ -10,7 +10,7 @@
 
 #include <cmocka.h>
 
-#include "agents/protocol/core/quorum.h"
+#include "lib/ha/protocol/core/quorum.h"
 
 #define AT(offset)         ((struct quorum_position){5, offset})
 #define VOTE(node, offset) ((struct quorum_vote){node, 8, AT(offset)})

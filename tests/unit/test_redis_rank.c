@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agents/protocol/core/rank.h"
+#include "lib/ha/protocol/core/rank.h"
 
 #define STATES 200000
 

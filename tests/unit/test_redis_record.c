@@ -10,8 +10,8 @@
 
 #include <cmocka.h>
 
-#include "agents/protocol/protocol.h"
 #include "lib/base/dual_file.h"
+#include "lib/ha/protocol/protocol.h"
 
 #include "lib/base/util.h"
 #include <errno.h>

@@ -2,7 +2,7 @@
 /*
  * Tests how routes are encoded, parsed and ordered.
  */
-#include "agents/common/route.h"
+#include "lib/ha/routing/route.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,8 +3,8 @@
  * Tests the commands that sentinel-feed sends after a promotion, and when it has the previous
  * primary's clients disconnected. Sentinel, the CPG group and redis-watch are simulated.
  */
-#include "agents/common/route.h"
 #include "lib/corosync/cpg_group.h"
+#include "lib/ha/routing/route.h"
 #include "lib/redis/async.h"
 
 #define redis_async_command record_command

@@ -9,8 +9,8 @@
 #define RHA_CLI_FACTS_FACTS_H
 
 #include "agents/cli/facts/fence_race.h"
-#include "agents/cli/text/format.h"
-#include "agents/common/redis/report.h"
+#include "lib/ha/redis_resource/report.h"
+#include "lib/ha/text/format.h"
 #include "lib/pacemaker/cluster_status.h"
 
 #define FACTS_NODES_MAX     REDIS_NODES_MAX

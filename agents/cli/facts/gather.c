@@ -6,11 +6,11 @@
 #include "agents/cli/facts/private.h"
 
 #include "agents/cli/support/cli.h"
-#include "agents/common/helper.h"
-#include "agents/common/state_file.h"
-#include "agents/common/vrrp.h"
 #include "config.h"
 #include "lib/corosync/votes.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/resource/state_file.h"
+#include "lib/ha/routing/vrrp.h"
 #include "lib/process/run.h"
 #include <errno.h>
 #include <signal.h>

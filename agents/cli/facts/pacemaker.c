@@ -5,8 +5,8 @@
  */
 #include "agents/cli/facts/private.h"
 
-#include "agents/common/route.h"
-#include "agents/common/vrrp.h"
+#include "lib/ha/routing/route.h"
+#include "lib/ha/routing/vrrp.h"
 #include "lib/ocf/ocf.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>

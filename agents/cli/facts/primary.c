@@ -5,8 +5,8 @@
  */
 #include "agents/cli/facts/private.h"
 
-#include "agents/common/helper.h"
-#include "agents/common/redis/server.h"
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/resource/helper.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <sys/param.h>

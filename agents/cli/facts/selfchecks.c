@@ -8,8 +8,8 @@
  */
 #include "agents/cli/facts/facts.h"
 
-#include "agents/common/route.h"
 #include "lib/corosync/cpg_group.h"
+#include "lib/ha/routing/route.h"
 #include "lib/loop/loop.h"
 #include "lib/process/run.h"
 #include <inttypes.h>

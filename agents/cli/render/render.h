@@ -7,7 +7,7 @@
 #define RHA_CLI_RENDER_RENDER_H
 
 #include "agents/cli/facts/facts.h"
-#include "agents/findings/list.h"
+#include "lib/ha/findings/list.h"
 
 /* The cluster shell for which remedies are written. */
 enum remedy_tool {

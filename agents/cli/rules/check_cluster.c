@@ -5,7 +5,7 @@
  */
 #include "agents/cli/rules/private.h"
 
-#include "agents/common/risk.h"
+#include "lib/ha/resource/risk.h"
 #include <inttypes.h>
 #include <sys/param.h>
 

@@ -7,7 +7,7 @@
 #include "agents/cli/rules/private.h"
 
 #include "agents/cli/facts/save_fit.h"
-#include "agents/common/versions.h"
+#include "lib/ha/resource/versions.h"
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>

@@ -4,7 +4,7 @@
  */
 #include "agents/cli/rules/private.h"
 
-#include "agents/common/redis/server.h"
+#include "lib/ha/redis_resource/server.h"
 #include <inttypes.h>
 
 const char *list_nodes(const struct facts *facts,

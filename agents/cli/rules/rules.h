@@ -6,7 +6,7 @@
 #define RHA_CLI_RULES_RULES_H
 
 #include "agents/cli/facts/facts.h"
-#include "agents/findings/list.h"
+#include "lib/ha/findings/list.h"
 
 /*
  * Runs every rule and leaves the findings sorted worst first. The caller clears them.

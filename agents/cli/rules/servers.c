@@ -5,7 +5,7 @@
  */
 #include "agents/cli/rules/private.h"
 
-#include "agents/common/redis/server.h"
+#include "lib/ha/redis_resource/server.h"
 #include <string.h>
 
 /* Under ordinary load a replica is milliseconds behind, and a burst of writes stays below this. */

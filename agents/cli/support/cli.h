@@ -6,9 +6,9 @@
 #ifndef RHA_CLI_SUPPORT_CLI_H
 #define RHA_CLI_SUPPORT_CLI_H
 
-#include "agents/cli/text/format.h"
-#include "agents/common/helper.h"
-#include "agents/common/redis/server.h"
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/text/format.h"
 
 /* `status` has exit codes of its own, which follow the conventions of monitoring plugins. */
 enum cli_exit {

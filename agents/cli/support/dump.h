@@ -9,8 +9,8 @@
 #ifndef RHA_CLI_SUPPORT_DUMP_H
 #define RHA_CLI_SUPPORT_DUMP_H
 
-#include "agents/cli/text/format.h"
-#include "agents/common/redis/server.h"
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/text/format.h"
 #include "lib/redis/info.h"
 
 struct dump {

@@ -4,8 +4,8 @@
  */
 #include "agents/cli/support/cli.h"
 
-#include "agents/common/redis/inspect.h"
 #include "lib/base/untrusted.h"
+#include "lib/ha/redis_resource/inspect.h"
 #include <errno.h>
 #include <string.h>
 

@@ -4,7 +4,7 @@
  */
 #include "agents/cli/support/progress.h"
 
-#include "agents/cli/text/format.h"
+#include "lib/ha/text/format.h"
 
 #define EARLY_INTERVAL_MS 2000
 #define LATE_INTERVAL_MS  15000

@@ -5,8 +5,8 @@
 #include "agents/cli/support/scratch.h"
 
 #include "agents/cli/support/progress.h"
-#include "agents/common/redis/log_parser.h"
-#include "agents/common/redis/probe.h"
+#include "lib/ha/redis_resource/log_parser.h"
+#include "lib/ha/redis_resource/probe.h"
 #include "lib/process/memory.h"
 #include "lib/process/run.h"
 #include <errno.h>

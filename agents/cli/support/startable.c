@@ -4,7 +4,7 @@
  */
 #include "agents/cli/support/startable.h"
 
-#include "agents/common/process.h"
+#include "lib/ha/resource/process.h"
 #include "lib/process/sockets.h"
 #include <errno.h>
 #include <libgen.h>

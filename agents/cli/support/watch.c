@@ -5,8 +5,8 @@
  */
 #include "agents/cli/support/cli.h"
 
-#include "agents/common/redis/watch_client.h"
 #include "config.h"
+#include "lib/ha/redis_resource/watch_client.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <glob.h>

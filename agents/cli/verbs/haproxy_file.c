@@ -5,7 +5,7 @@
  */
 #include "agents/cli/verbs/haproxy_file.h"
 
-#include "agents/cli/text/format.h"
+#include "lib/ha/text/format.h"
 #include <fnmatch.h>
 #include <string.h>
 

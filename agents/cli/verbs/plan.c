@@ -5,9 +5,9 @@
 #include "agents/cli/verbs/plan.h"
 
 #include "agents/cli/rules/rules.h"
-#include "agents/cli/text/format.h"
 #include "agents/cli/verbs/template.h"
-#include "agents/common/redis/gate_status.h"
+#include "lib/ha/redis_resource/gate_status.h"
+#include "lib/ha/text/format.h"
 #include "lib/redis/conf.h"
 #include <inttypes.h>
 #include <sys/param.h>

@@ -6,9 +6,9 @@
 #include "agents/cli/verbs/restore.h"
 
 #include "agents/cli/support/progress.h"
-#include "agents/common/redis/set_aside.h"
-#include "agents/common/redis/state_files.h"
 #include "lib/base/untrusted.h"
+#include "lib/ha/redis_resource/set_aside.h"
+#include "lib/ha/redis_resource/state_files.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <ftw.h>

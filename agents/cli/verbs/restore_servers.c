@@ -9,7 +9,7 @@
 #include "agents/cli/verbs/restore.h"
 
 #include "agents/cli/support/progress.h"
-#include "agents/common/redis/set_aside.h"
+#include "lib/ha/redis_resource/set_aside.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <signal.h>

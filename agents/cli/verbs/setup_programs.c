@@ -6,10 +6,10 @@
 #include "agents/cli/verbs/setup_programs.h"
 
 #include "agents/cli/support/cli.h"
-#include "agents/common/process.h"
-#include "agents/common/redis/server.h"
-#include "agents/common/versions.h"
 #include "lib/base/untrusted.h"
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/resource/versions.h"
 #include "lib/process/run.h"
 #include <errno.h>
 #include <string.h>

@@ -8,8 +8,8 @@
 #include "agents/cli/support/cli.h"
 #include "agents/cli/verbs/haproxy_file.h"
 #include "agents/cli/verbs/setup_tls.h"
-#include "agents/common/process.h"
-#include "agents/common/redis/server.h"
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/resource/process.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/redis/conf.h"
 #include <errno.h>

@@ -11,7 +11,7 @@
 #include "agents/cli/support/cli.h"
 #include "agents/cli/support/dump.h"
 #include "agents/cli/verbs/preflight.h"
-#include "agents/common/redis/inspect.h"
+#include "lib/ha/redis_resource/inspect.h"
 
 #include <string.h>
 

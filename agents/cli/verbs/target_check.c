@@ -6,7 +6,7 @@
 
 #include "agents/cli/support/cli.h"
 #include "agents/cli/support/dump.h"
-#include "agents/common/redis/inspect.h"
+#include "lib/ha/redis_resource/inspect.h"
 #include <string.h>
 
 #define READ_MS 3000

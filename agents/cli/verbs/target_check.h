@@ -6,7 +6,7 @@
 #ifndef RHA_CLI_VERBS_TARGET_CHECK_H
 #define RHA_CLI_VERBS_TARGET_CHECK_H
 
-#include "agents/common/redis/report.h"
+#include "lib/ha/redis_resource/report.h"
 
 /* The values are ordered from the best target to the worst. */
 enum target_risk {

@@ -4,7 +4,7 @@
  */
 #include "agents/cli/verbs/template.h"
 
-#include "agents/cli/text/format.h"
+#include "lib/ha/text/format.h"
 #include <string.h>
 
 #define TAG_OPEN  "{{"

@@ -4,9 +4,6 @@
  * reload, monitors HAProxy through its stats socket, and drains sessions before a stop. The monitor
  * also reloads HAProxy when reload_token or a certificate has changed.
  */
-#include "agents/common/helper.h"
-#include "agents/common/lost_monitor.h"
-#include "agents/findings/findings.h"
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/certificates.h"
 #include "agents/haproxy/server/configuration.h"
@@ -14,6 +11,9 @@
 #include "agents/haproxy/server/ports.h"
 #include "agents/haproxy/server/status.h"
 #include "lib/base/log.h"
+#include "lib/ha/findings/findings.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/resource/lost_monitor.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <string.h>

@@ -4,9 +4,9 @@
  */
 #include "agents/haproxy/server/backends.h"
 
-#include "agents/common/state_file.h"
 #include "lib/base/util.h"
 #include "lib/corosync/nodes.h"
+#include "lib/ha/resource/state_file.h"
 #include <ctype.h>
 #include <errno.h>
 #include <fcntl.h>

@@ -10,9 +10,9 @@
 #ifndef RHA_HAPROXY_SERVER_BACKENDS_H
 #define RHA_HAPROXY_SERVER_BACKENDS_H
 
-#include "agents/common/route.h"
 #include "agents/haproxy/server/sections.h"
 #include "lib/base/clock.h"
+#include "lib/ha/routing/route.h"
 
 #define BACKENDS_FILE "backends.cfg" /* In the run directory. */
 #define BACKENDS_MAX  128

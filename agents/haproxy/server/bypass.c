@@ -5,9 +5,9 @@
  */
 #include "agents/haproxy/server/bypass.h"
 
-#include "agents/findings/findings.h"
 #include "agents/haproxy/server/stats.h"
 #include "lib/corosync/nodes.h"
+#include "lib/ha/findings/findings.h"
 #include <string.h>
 #include <strings.h>
 

@@ -8,10 +8,10 @@
 #ifndef RHA_HAPROXY_SERVER_SERVER_H
 #define RHA_HAPROXY_SERVER_SERVER_H
 
-#include "agents/common/process.h"
-#include "agents/common/state_file.h"
-#include "agents/common/vip_verdict.h"
 #include "agents/haproxy/server/params.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/resource/state_file.h"
+#include "lib/ha/routing/vip_verdict.h"
 #include "lib/ocf/ocf.h"
 #include "lib/process/proc.h"
 

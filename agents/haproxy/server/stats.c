@@ -6,7 +6,7 @@
  */
 #include "agents/haproxy/server/stats.h"
 
-#include "agents/findings/findings.h"
+#include "lib/ha/findings/findings.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>
 #include <errno.h>

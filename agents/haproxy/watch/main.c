@@ -7,14 +7,14 @@
  * The agent starts the daemon before HAProxy, and terminates it before it stops HAProxy. The daemon
  * exits by itself when it hands the recovery over to Pacemaker.
  */
-#include "agents/common/helper.h"
-#include "agents/common/vip_clients.h"
 #include "agents/haproxy/server/certificates.h"
 #include "agents/haproxy/server/configuration.h"
 #include "agents/haproxy/server/lifecycle.h"
 #include "agents/haproxy/server/status.h"
 #include "agents/haproxy/watch/receiver.h"
 #include "lib/base/log.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/routing/vip_clients.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
 #include <errno.h>

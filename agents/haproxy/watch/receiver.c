@@ -5,11 +5,11 @@
  */
 #include "agents/haproxy/watch/receiver.h"
 
-#include "agents/common/relay.h"
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/watch/writer.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
+#include "lib/ha/routing/relay.h"
 #include <string.h>
 #include <sys/param.h>
 

@@ -5,8 +5,8 @@
 #ifndef RHA_HAPROXY_WATCH_SESSIONS_H
 #define RHA_HAPROXY_WATCH_SESSIONS_H
 
-#include "agents/common/route.h"
 #include "agents/haproxy/server/server.h"
+#include "lib/ha/routing/route.h"
 
 /* A client's connection to HAProxy. */
 struct session_client {

@@ -7,8 +7,8 @@
 #ifndef RHA_HAPROXY_WATCH_WRITER_H
 #define RHA_HAPROXY_WATCH_WRITER_H
 
-#include "agents/common/route.h"
 #include "agents/haproxy/server/server.h"
+#include "lib/ha/routing/route.h"
 
 /* What the writer knows about one Redis resource. All zero is the initial state. */
 struct writer_resource {

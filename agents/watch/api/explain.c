@@ -4,8 +4,8 @@
  */
 #include "agents/watch/api/explain.h"
 
-#include "agents/findings/findings.h"
 #include "agents/watch/core/node_map.h"
+#include "lib/ha/findings/findings.h"
 
 void explain_member(const struct protocol_member *member, const struct redis_state_message *state,
                     struct report_node *node)

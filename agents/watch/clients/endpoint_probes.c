@@ -11,8 +11,6 @@
  */
 #include "agents/watch/clients/endpoint_probes.h"
 
-#include "agents/common/redis/inspect.h"
-#include "agents/common/state_file.h"
 #include "agents/watch/clients/addresses.h"
 #include "agents/watch/clients/local_vips.h"
 #include "agents/watch/core/node_map.h"
@@ -20,6 +18,8 @@
 #include "config.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/inspect.h"
+#include "lib/ha/resource/state_file.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
 #include <errno.h>

@@ -5,9 +5,9 @@
  */
 #include "agents/watch/clients/endpoints.h"
 
-#include "agents/common/process.h"
-#include "agents/common/state_file.h"
 #include "config.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/resource/state_file.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
 #include <errno.h>

@@ -13,13 +13,13 @@
  */
 #include "agents/watch/clients/lost_nodes.h"
 
-#include "agents/common/redis/gate_control.h"
-#include "agents/common/redis/own_clients.h"
-#include "agents/common/vrrp.h"
 #include "agents/watch/core/node_map.h"
 #include "agents/watch/server/commands.h"
 #include "config.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/gate_control.h"
+#include "lib/ha/redis_resource/own_clients.h"
+#include "lib/ha/routing/vrrp.h"
 #include "lib/process/sockets.h"
 #include <errno.h>
 #include <glob.h>

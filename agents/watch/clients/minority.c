@@ -4,10 +4,10 @@
  */
 #include "agents/watch/clients/minority.h"
 
-#include "agents/common/relay.h"
-#include "agents/common/vrrp.h"
 #include "config.h"
 #include "lib/base/util.h"
+#include "lib/ha/routing/relay.h"
+#include "lib/ha/routing/vrrp.h"
 
 void minority_notify(bool is_in_minority, int64_t *sent_ms)
 {

@@ -4,9 +4,9 @@
  */
 #include "agents/watch/clients/reachability.h"
 
-#include "agents/common/vip_verdict.h"
 #include "agents/watch/clients/path_prober.h"
 #include "lib/base/log.h"
+#include "lib/ha/routing/vip_verdict.h"
 #include <string.h>
 
 struct verdict_publisher {

@@ -9,7 +9,7 @@
 #ifndef RHA_WATCH_CLUSTER_DATAGRAM_H
 #define RHA_WATCH_CLUSTER_DATAGRAM_H
 
-#include "agents/protocol/core/message.h"
+#include "lib/ha/protocol/core/message.h"
 
 #define DATAGRAM_SIZE 1232 /* The largest UDP payload that IPv6 never has to fragment. */
 

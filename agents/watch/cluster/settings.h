@@ -7,9 +7,9 @@
 #ifndef RHA_WATCH_CLUSTER_SETTINGS_H
 #define RHA_WATCH_CLUSTER_SETTINGS_H
 
-#include "agents/common/address.h"
-#include "agents/common/risk.h"
 #include "agents/watch/core/watch.h"
+#include "lib/ha/resource/address.h"
+#include "lib/ha/resource/risk.h"
 
 /* The result of the last check. A zeroed struct is ready for use. */
 struct cluster_settings {

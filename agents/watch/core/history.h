@@ -10,7 +10,7 @@
 #ifndef RHA_WATCH_CORE_HISTORY_H
 #define RHA_WATCH_CORE_HISTORY_H
 
-#include "agents/protocol/protocol.h"
+#include "lib/ha/protocol/protocol.h"
 
 /* A period during which one server process had the same status. */
 struct status_period {

@@ -10,7 +10,7 @@
 #ifndef RHA_WATCH_CORE_LAG_H
 #define RHA_WATCH_CORE_LAG_H
 
-#include "agents/protocol/protocol.h"
+#include "lib/ha/protocol/protocol.h"
 
 #define LAG_SAMPLES_MAX 256
 

@@ -8,9 +8,9 @@
 #ifndef RHA_WATCH_CORE_PAST_NAMES_H
 #define RHA_WATCH_CORE_PAST_NAMES_H
 
-#include "agents/common/redis/report.h"
-#include "agents/protocol/protocol.h"
 #include "lib/corosync/nodes.h"
+#include "lib/ha/protocol/protocol.h"
+#include "lib/ha/redis_resource/report.h"
 
 struct promotion_names {
     uint64_t epoch;

@@ -6,7 +6,7 @@
 #ifndef RHA_WATCH_CORE_STALL_H
 #define RHA_WATCH_CORE_STALL_H
 
-#include "agents/protocol/protocol.h"
+#include "lib/ha/protocol/protocol.h"
 
 /* Returns true if this node's silence has caused a stall, whether or not it has been replaced. */
 bool stall_is_caused_by(const struct protocol *p, const struct protocol_member *m);

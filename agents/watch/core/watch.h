@@ -13,15 +13,15 @@
 #ifndef RHA_WATCH_CORE_WATCH_H
 #define RHA_WATCH_CORE_WATCH_H
 
-#include "agents/common/redis/report.h"
-#include "agents/common/redis/server.h"
-#include "agents/common/redis/state_files.h"
-#include "agents/common/redis/watch_client.h"
-#include "agents/protocol/protocol.h"
 #include "agents/watch/core/history.h"
 #include "agents/watch/core/lag.h"
 #include "agents/watch/core/past_names.h"
 #include "lib/corosync/nodes.h"
+#include "lib/ha/protocol/protocol.h"
+#include "lib/ha/redis_resource/report.h"
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/redis_resource/state_files.h"
+#include "lib/ha/redis_resource/watch_client.h"
 #include "lib/loop/loop.h"
 #include "lib/ocf/ocf.h"
 #include "lib/redis/async.h"

@@ -4,10 +4,10 @@
  */
 #include "agents/watch/gate/settings.h"
 
-#include "agents/common/redis/gate_control.h"
-#include "agents/common/redis/login.h"
 #include "agents/gate/core/barrier.h"
 #include "agents/watch/core/node_map.h"
+#include "lib/ha/redis_resource/gate_control.h"
+#include "lib/ha/redis_resource/login.h"
 #include <inttypes.h>
 
 static void add_setting(struct strlist *settings, const char *name, const char *value)

@@ -5,10 +5,10 @@
  */
 #include "agents/watch/gate/supervisor.h"
 
-#include "agents/common/process.h"
-#include "agents/common/route.h"
-#include "agents/common/state_file.h"
 #include "lib/base/log.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/resource/state_file.h"
+#include "lib/ha/routing/route.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/sockets.h"
 #include <errno.h>

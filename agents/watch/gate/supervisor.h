@@ -5,7 +5,7 @@
 #ifndef RHA_WATCH_GATE_SUPERVISOR_H
 #define RHA_WATCH_GATE_SUPERVISOR_H
 
-#include "agents/common/redis/gate_control.h"
+#include "lib/ha/redis_resource/gate_control.h"
 
 #define GATE_STARTS_MAX 5 /* The number of starts that are allowed within 30 seconds. */
 

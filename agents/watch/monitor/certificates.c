@@ -6,10 +6,10 @@
  */
 #include "agents/watch/monitor/certificates.h"
 
-#include "agents/common/state_file.h"
 #include "agents/watch/pacemaker/attributes.h"
 #include "agents/watch/server/commands.h"
 #include "lib/base/log.h"
+#include "lib/ha/resource/state_file.h"
 #include "lib/redis/tls_check.h"
 #include <string.h>
 

@@ -10,9 +10,9 @@
  */
 #include "agents/watch/monitor/comparison.h"
 
-#include "agents/common/redis/inspect.h"
 #include "agents/watch/core/node_map.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/inspect.h"
 #include <string.h>
 #include <sys/param.h>
 

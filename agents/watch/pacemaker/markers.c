@@ -4,8 +4,8 @@
  */
 #include "agents/watch/pacemaker/markers.h"
 
-#include "agents/common/state_file.h"
 #include "config.h"
+#include "lib/ha/resource/state_file.h"
 #include <glob.h>
 #include <inttypes.h>
 

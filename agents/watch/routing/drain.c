@@ -20,12 +20,12 @@
  */
 #include "agents/watch/routing/drain.h"
 
-#include "agents/common/route.h"
 #include "agents/watch/gate/mode.h"
 #include "agents/watch/monitor/snapshot.h"
 #include "agents/watch/server/commands.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/ha/routing/route.h"
 #include "lib/process/sockets.h"
 #include "lib/redis/info.h"
 #include <errno.h>

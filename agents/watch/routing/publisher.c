@@ -5,8 +5,6 @@
  */
 #include "agents/watch/routing/publisher.h"
 
-#include "agents/common/relay.h"
-#include "agents/common/route.h"
 #include "agents/watch/clients/endpoint_probes.h"
 #include "agents/watch/core/node_map.h"
 #include "agents/watch/gate/mode.h"
@@ -17,6 +15,8 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
+#include "lib/ha/routing/relay.h"
+#include "lib/ha/routing/route.h"
 #include <string.h>
 
 #define LOCAL_REPEAT_MS 1000 /* The repetition serves a helper daemon that has just started. */

@@ -7,11 +7,11 @@
  */
 #include "agents/watch/server/process.h"
 
-#include "agents/common/process.h"
-#include "agents/common/redis/probe.h"
 #include "agents/watch/server/commands.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/probe.h"
+#include "lib/ha/resource/process.h"
 #include "lib/process/child.h"
 #include "lib/process/sockets.h"
 #include <errno.h>

@@ -1,0 +1,116 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Compiles table.def into the array of finding types.
+ */
+#include "lib/ha/findings/findings.h"
+
+#include "config.h"
+#include "lib/base/util.h"
+
+#define FINDING_WITH_TEXTS
+
+static const struct finding_type types[FINDING_ID_COUNT] = {
+#define FINDING(constant, ...) [FINDING_##constant] = {.id = __VA_ARGS__},
+#include "lib/ha/findings/table.def"
+#undef FINDING
+};
+
+const struct finding_type *finding_table = types;
+
+const char *const finding_severity_names[] = {
+    [SEVERITY_NOTE] = "note", [SEVERITY_WARNING] = "warning", [SEVERITY_ERROR] = "error"};
+
+const char *const finding_label_names[] = {
+    [LABEL_CAUSE] = "Cause",         [LABEL_ACTION] = "Action", [LABEL_ALTERNATIVE] = "Alternative",
+    [LABEL_FOLLOW_UP] = "Follow-up", [LABEL_NOTE] = "Note",     [LABEL_LOST] = "Lost",
+};
+
+enum finding_id finding_lookup(const char *id)
+{
+    for (enum finding_id candidate = 0; candidate < FINDING_ID_COUNT; candidate++) {
+        if (str_eq(finding_table[candidate].id, id))
+            return candidate;
+    }
+    return FINDING_ID_COUNT;
+}
+
+/* What it means that an argument in a step's `only` or `unless` is set or empty. */
+static const struct {
+    const char *argument;
+    const char *if_set;
+    const char *if_empty;
+} conditions[] = {
+    {"attribute", "if the constraints test a node attribute", NULL},
+    {"auth_file", "if the auth_file has the wrong owner or mode", NULL},
+    {"backup", "if a backup may contain the lost writes", NULL},
+    {"blocks_failover", "if there is a primary, unless Redis has requires=quorum", NULL},
+    {"absent", "if a dataset is not available", NULL},
+    {"can_colocate", "if a colocation would resolve the conflict", NULL},
+    {"candidate", "if a server can be promoted", "if no server can be promoted yet"},
+    {"command_node", "while the command of --run may be running", "otherwise"},
+    {"device", "if the fence device is disabled", "if no fence device is disabled"},
+    {"failed", "if Pacemaker has recorded a failure", NULL},
+    {"fencing_delay", "if priority-fencing-delay is off or too short", NULL},
+    {"gate_port", "in synchronous mode", "in asynchronous mode"},
+    {"has_command", NULL, "if no command can fix the problem"},
+    {"has_device", "if there is a fence device", "if there is no fence device"},
+    {"has_no_vote", "if it has no vote", NULL},
+    {"holders", "if a replica still has keys", NULL},
+    {"interval", "if the resource is degraded", NULL},
+    {"is_accident", "unless an operator chose the primary", NULL},
+    {"is_disabled", "if the dependency is disabled", "if the dependency is enabled"},
+    {"is_failover", "after a failover", NULL},
+    {"is_incomplete", "if it has rejected a write", NULL},
+    {"is_joining", "while it is catching up", NULL},
+    {"is_local", "on the affected node", "on other nodes"},
+    {"is_loss_known", "if writes were lost", NULL},
+    {"is_loss_unknown", "if the loss cannot be determined", NULL},
+    {"is_lossless", "if no writes were lost", NULL},
+    {"is_unfit", "if another node is free of the fault", "if no other node is"},
+    {"is_managed", "if Redis is managed", "if Redis is unmanaged"},
+    {"is_moving", "during a move", "if no move is pending"},
+    {"is_offline", "if the node is offline", "if the node is online"},
+    {"is_partitioned", "during a network partition", NULL},
+    {"is_permanent", "if an operator has set the standby", NULL},
+    {"is_proven", "after a proven promotion in synchronous mode", NULL},
+    {"is_recent", "if the problem has just begun", "if the problem persists"},
+    {"is_resolved", "if the cluster has recovered", NULL},
+    {"is_server", "for Redis and its helper daemons", "for Sentinel, HAProxy and keepalived"},
+    {"is_starting", "while Pacemaker starts", NULL},
+    {"is_too_short", "if node_down_after is lower than that", NULL},
+    {"is_transient", "if the standby was set until the next reboot", NULL},
+    {"is_unclean", "if the node has not been fenced", NULL},
+    {"is_unresponsive", "if the status is `unreachable`", NULL},
+    {"is_writing_aof", "while it is writing its AOF", NULL},
+    {"lacks_fsync", "if it does not sync every write", NULL},
+    {"lacks_priority", "if Redis has no priority", NULL},
+    {"legacy", "if the cluster uses ocf:heartbeat:redis", "otherwise"},
+    {"line", "if a line in redis.conf would fix the problem", NULL},
+    {"may_keep_quorum", "if half of the nodes can have quorum", NULL},
+    {"no_connection", "if the check cannot connect", "if the check gets a wrong reply"},
+    {"no_interface", "if the agent found no interface", NULL},
+    {"no_persistence", "if persistence is disabled", NULL},
+    {"no_quorum", "if the status is `no-quorum`", NULL},
+    {"no_successor", "if no replica can be promoted", NULL},
+    {"other", "if another node is known", NULL},
+    {"path", "if the path fits into the exit reason", "otherwise"},
+    {"primary", "if there is a primary", "if there is no primary"},
+    {"primary_down", "if Sentinel considers the primary down", NULL},
+    {"probers", "if an endpoint probe failed", NULL},
+    {"reason", "if there is an exit reason", "if there is no exit reason"},
+    {"rival", "if another resource has a priority", NULL},
+    {"rule", "if the missing rules are known", "if the missing rules are not known"},
+    {"standby_failure", "if a failure has caused the standby", NULL},
+    {"successors", "if another replica can be promoted", NULL},
+};
+
+const char *finding_step_condition(const struct finding_step *step)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(conditions); i++) {
+        if (step->only && str_eq(step->only, conditions[i].argument))
+            return conditions[i].if_set;
+        if (step->unless && str_eq(step->unless, conditions[i].argument))
+            return conditions[i].if_empty;
+    }
+    return NULL;
+}

@@ -1,0 +1,339 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The messages that the redis-watch daemons of one resource exchange over CPG, and their encoding.
+ * A state message contains the sender's complete state, so only the latest one matters. The decoder
+ * accepts untrusted input and never reads past its end.
+ *
+ * Different releases run side by side (docs/dev/architecture.md). Fields and message kinds may
+ * therefore only be appended, and the version does not change. A value that is unknown or missing
+ * is decoded as 0.
+ */
+#ifndef RHA_PROTOCOL_MESSAGE_H
+#define RHA_PROTOCOL_MESSAGE_H
+
+#include "lib/ha/protocol/core/paths.h"
+#include "lib/ha/protocol/core/quorum.h"
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+#include <string.h>
+
+#define REDIS_MESSAGE_VERSION 10
+#define REDIS_MEMBERS_MAX     16   /* Servers of one resource */
+#define REDIS_NODES_MAX       128  /* Cluster nodes, including those without a server */
+#define REDIS_MESSAGE_SIZE    1116 /* Size in bytes of the longest message of this build */
+#define REDIS_HEARTBEAT_SIZE  (REDIS_MESSAGE_SIZE + 80) /* Likewise, of the longest heartbeat */
+
+/* A replication ID in binary form. All zero means none. */
+struct redis_replid {
+    uint8_t byte[20];
+};
+
+/* The state of a server process. Replies of -LOADING and -BUSY count as responses. */
+enum member_server {
+    MEMBER_SERVER_UNKNOWN,
+    MEMBER_SERVER_GONE,    /* Exited without being stopped by the agent */
+    MEMBER_SERVER_STOPPED, /* Stopped by the agent; its final position was reported */
+    MEMBER_SERVER_HUNG,    /* Unresponsive; for a primary, confirmed by two witnesses */
+    MEMBER_SERVER_LOADING, /* Its position is not known yet */
+    MEMBER_SERVER_RESPONDING,
+};
+
+enum member_role {
+    MEMBER_ROLE_UNKNOWN,
+    MEMBER_ROLE_REPLICA, /* Includes a sealed replica */
+    MEMBER_ROLE_PRIMARY,
+};
+
+/* The state of a replica's link to its primary. */
+enum member_link {
+    MEMBER_LINK_UNKNOWN,
+    MEMBER_LINK_DOWN,
+    MEMBER_LINK_SYNCING, /* In a full sync, which will discard its data */
+    MEMBER_LINK_UP,
+};
+
+/* Whether a server responded to a witness. UNKNOWN means that the probe was inconclusive. */
+enum member_answer {
+    MEMBER_ANSWER_UNKNOWN,
+    MEMBER_ANSWER_YES,
+    MEMBER_ANSWER_NO,
+};
+
+/* The status of a server as it is displayed to the operator. */
+enum protocol_status {
+    PROTOCOL_STATUS_DOWN,
+    PROTOCOL_STATUS_LOADING,
+    PROTOCOL_STATUS_PRIMARY,
+    PROTOCOL_STATUS_PAUSED,
+    PROTOCOL_STATUS_REPLICA,
+    PROTOCOL_STATUS_SYNCING,
+    PROTOCOL_STATUS_DISCONNECTED,
+    PROTOCOL_STATUS_SEALED,
+};
+
+/* The reason for a promotion. */
+enum redis_cause {
+    REDIS_CAUSE_FIRST,   /* There had never been a primary */
+    REDIS_CAUSE_STARTED, /* All servers had been down */
+    REDIS_CAUSE_MOVED,   /* Planned switchover */
+    REDIS_CAUSE_CRASHED, /* The primary crashed */
+    REDIS_CAUSE_HUNG,
+    REDIS_CAUSE_LOST,         /* The primary's node left the ring */
+    REDIS_CAUSE_FORCED,       /* The operator ran force-promote */
+    REDIS_CAUSE_STAYED,       /* The same primary continues in a new epoch */
+    REDIS_CAUSE_FULL,         /* The primary's disk or memory was full */
+    REDIS_CAUSE_DETACHED,     /* The primary was partitioned, or demoted without a successor */
+    REDIS_CAUSE_UNREACHABLE,  /* Clients could not reach the primary's node */
+    REDIS_CAUSE_KILLED,       /* redis-watch killed a primary that did not pause */
+    REDIS_CAUSE_GATE,         /* The primary's gate had failed */
+    REDIS_CAUSE_RECONFIGURED, /* The same primary continues with another mode or other servers */
+};
+#define REDIS_CAUSE_LAST REDIS_CAUSE_RECONFIGURED
+
+/* Whether a promotion is known to have kept every write that a gate had acknowledged. */
+enum redis_proof {
+    REDIS_PROOF_NOT_NEEDED, /* The mode was off before it, or is off since */
+    REDIS_PROOF_GIVEN,
+    REDIS_PROOF_MISSING,
+};
+
+/* The last write of an epoch. Whatever the next epoch lacks up to this point is lost. */
+struct redis_last_offset {
+    uint64_t offset; /* 0 if unknown */
+    uint64_t keys;   /* Number of keys at that offset */
+    /*
+     * These are Unix times on the primary's clock, or 0 if unknown. All writes up to `shared_s`
+     * were replicated, and there was no write after `last_s`.
+     */
+    uint64_t shared_s, last_s;
+};
+
+/* A completed promotion. The fields from `proof` on are informational. */
+struct redis_timeline {
+    uint64_t epoch;
+    struct redis_replid replid;
+    uint64_t begin;   /* Offset at which the epoch began */
+    uint32_t primary; /* Node ID of its primary */
+    struct quorum_servers servers;
+    uint64_t parent;   /* The epoch whose data a synchronous one has continued, or 0 */
+    uint64_t given_up; /* Without a proof, the latest epoch that other servers were known to have */
+    bool is_durable;   /* Its writes are acknowledged only when they are on disk */
+    enum redis_proof proof;
+    uint32_t from; /* Node ID of the previous primary, or 0 */
+    enum redis_cause cause;
+    uint64_t unix_s;      /* Time of the promotion on the new primary's clock */
+    uint32_t downtime_ms; /* Write downtime; 0 if unknown */
+    uint64_t keys;        /* Number of keys at the start */
+    uint64_t until_s;     /* The data had all writes up to this Unix time; 0 if unknown */
+    struct redis_last_offset last_offset; /* Set by each node after the epoch has ended */
+    uint64_t lost; /* Bytes lost from the previous epoch, as logged by this node */
+};
+
+/* The epoch of the data that a node was last known to have. */
+struct redis_holder {
+    uint32_t node;
+    uint64_t epoch;
+    bool written_off; /* The operator has given up its data up to that epoch */
+};
+
+/* The counters of `redis-ha metrics`. They cover the whole cluster, and never decrease. */
+struct redis_totals {
+    uint64_t epoch; /* The promotions up to this epoch have been counted */
+    uint64_t failovers, switchovers;
+    uint64_t downtime_ms; /* The sum of all write outages that have ended */
+};
+
+/* Informational state for the operator. Times are Unix times, or 0 if unknown. */
+struct redis_display_state {
+    enum protocol_status status;
+    uint64_t since_s;
+    uint64_t served_s; /* When a primary last accepted writes */
+    uint64_t until_s;  /* The data has all writes up to this time; 0 while in service */
+    bool killed;       /* Killed by redis-watch (rule 5); no server here has been live since */
+    struct redis_totals totals;
+};
+
+/* The part of a state message that concerns heartbeats. Release 1.0.0 sends none of it. */
+struct redis_heartbeat_state {
+    uint64_t session;         /* Random number that identifies this run of the daemon */
+    uint64_t sequence;        /* Counts the state messages of the session */
+    uint64_t armed_epoch;     /* The primary of this epoch depends on our grants; 0 if disarmed */
+    bool allows_interim_ring; /* The sender may enter one while it is armed */
+    uint32_t unheard_node;    /* A peer with which heartbeats fail although corosync works, or 0 */
+    uint32_t longest_silence_ms; /* Longest past gap in a peer's heartbeats; 0 if unknown */
+};
+
+/* The part of a state message that concerns the quorum. Release 1.1.0 sends none of it. */
+struct redis_vote {
+    bool is_supported;
+    bool is_valid; /* `ended` and `accepted` are a struct quorum_vote */
+    uint64_t ended;
+    struct quorum_position accepted;
+    bool is_open;     /* It has accepted all of an epoch on disk, and that epoch has not ended */
+    bool is_intact;   /* See struct quorum_memory */
+    uint32_t request; /* A random number while it is recovering, or 0 */
+    uint32_t answers[QUORUM_SERVERS_MAX]; /* Requests that preceded the primary's `offset` */
+    /* The rest describes the sender's server. */
+    bool has_position; /* It really has the data at `epoch` and `offset` */
+    bool had_data;     /* This process has loaded or received some, even if it is empty now */
+    bool has_rejected_writes;
+    bool lacks_fsync;      /* It is known not to sync every write to disk */
+    bool is_on_disk;       /* Its AOF has all of its data, and is synced with every write */
+    uint64_t epoch_in_aof; /* It has all acknowledged writes up to this epoch, or 0 */
+};
+
+enum route_state {
+    ROUTE_NONE,     /* No server may get writing clients */
+    ROUTE_DRAINING, /* The primary keeps its clients, but gets no new ones */
+    ROUTE_OPEN,
+};
+
+#define ROUTE_SERIAL_FINAL UINT64_MAX /* The epoch has ended */
+
+/* How clients reach the primary of an epoch (policy/route.c). Release 1.1.0 sends none of it. */
+struct redis_route {
+    uint64_t serial; /* Orders the routes of one epoch; 0 if its primary has not sent any */
+    enum route_state state;
+    uint16_t gate_port; /* In synchronous mode, the only port for clients; otherwise 0 */
+};
+
+/*
+ * The complete state of one node. `keys` must directly follow `offset`, and `holders` must be last,
+ * because policy/state_message.c compares messages bytewise.
+ */
+struct redis_state_message {
+    uint64_t ring; /* The ring in which the message was sent */
+    enum member_server server;
+    enum member_role role;
+    enum member_link link;
+    enum member_answer suspect_answers; /* Result of probing the server of `suspect` */
+    bool final;                         /* The offset cannot grow: sealed, or confirmed as paused */
+    bool writable;                      /* A primary that is not paused */
+    bool current;                       /* Up to date, and cannot have missed a promotion */
+    bool knows_history;                 /* Its epoch file covers the promotions so far */
+    bool live;                          /* This process has been a primary or a connected replica */
+    bool exact;                         /* The offset is known, which it is not after an AOF load */
+    bool empty;                         /* The server has no keys */
+    bool eligible;                      /* Nothing on its node prevents a promotion */
+    bool full;              /* It could not serve as a primary: full, unfit, or without a gate */
+    bool yields;            /* Has just handed over, so it loses a tie */
+    bool forced;            /* The operator has run force-promote for it */
+    bool early;             /* A primary that Pacemaker has not promoted yet */
+    bool interim;           /* A read-only interim primary */
+    bool switchover_target; /* Target of the operator's switchover, so it wins a tie */
+    bool promote_requested; /* Pacemaker has requested a promotion that has not begun */
+    /* The server loaded less than its files once had; `epoch` and `offset` describe those. */
+    bool files_missing;
+    uint64_t epoch; /* Epoch of the data; 0 if it belongs to none */
+    struct redis_replid replid;
+    uint64_t offset, keys;        /* Reported only periodically */
+    uint32_t priority;            /* The replica-priority; lower is preferred, and 0 means never */
+    uint64_t memory_capacity;     /* Memory limit in bytes; 0 if the disk prevents writes */
+    uint64_t claim;               /* The epoch being claimed, or 0 */
+    uint64_t ended;               /* This epoch and all earlier ones have ended */
+    struct redis_timeline newest; /* Newest timeline in the sender's epoch file */
+    uint32_t suspect;             /* Node whose server is unresponsive, or 0 */
+    uint32_t move_to;             /* Target of an automatic switchover, or 0 */
+    bool moving;                  /* In a handover; replicas must report offsets immediately */
+    struct redis_display_state display;
+    /*
+     * How long clients had not been served when a problem was detected, or 0. This is about the
+     * server if it has failed as a primary, and otherwise about an unfit node.
+     */
+    uint32_t unreachable_ms;
+    uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */
+    struct redis_last_offset last_offset; /* The last write of that epoch */
+    /*
+     * The position of what the server did load if `files_missing` is set, otherwise 0. It is shown
+     * to the operator; no protocol rule depends on it. An epoch of 0 means that it is unknown.
+     */
+    uint64_t loaded_epoch, loaded_offset;
+    struct redis_heartbeat_state heartbeat;
+    struct redis_reachability reachability;
+    struct redis_vote vote;
+    bool has_failed_gate;
+    bool is_last_copy; /* The server is hung, but is spared; informational */
+    bool is_busy;      /* The server is not considered hung, but has not answered INFO in time */
+    struct redis_route route; /* Set only by the primary of `newest` */
+    uint8_t holder_count;
+    struct redis_holder holders[REDIS_MEMBERS_MAX];
+};
+
+/* The address at which other nodes connect to a server. */
+struct redis_address {
+    char host[64]; /* Numeric address; empty if unknown */
+    uint32_t port;
+};
+
+/* The key with which a daemon authenticates its heartbeats. All zero means none. */
+struct redis_heartbeat_key {
+    uint8_t byte[32];
+};
+
+enum redis_message_kind {
+    REDIS_MESSAGE_STATE = 1,
+    REDIS_MESSAGE_TICK = 2,
+    REDIS_MESSAGE_GIVE_UP = 4, /* Kind 3 was used by an older build and is ignored */
+    REDIS_MESSAGE_FORCE = 5,
+    REDIS_MESSAGE_MOVE = 6,
+};
+
+struct redis_message {
+    enum redis_message_kind kind;
+    struct redis_address address;   /* Address of the sender's server, in a state message */
+    struct redis_heartbeat_key key; /* The sender's key, in a state message that CPG carries */
+    union {
+        struct redis_state_message state;
+        /*
+         * The node whose data is written off (GIVE_UP), that is promoted at any cost (FORCE), or
+         * that is the target of a switchover (MOVE).
+         */
+        uint32_t node;
+        uint64_t tick_ms; /* The sender's monotonic clock; meaningless to other nodes */
+    };
+};
+
+/* Encodes a message. Returns the number of bytes written, or -ENOSPC if `size` is too small. */
+int redis_message_encode(const struct redis_message *message, uint8_t *bytes, size_t size);
+/*
+ * Decodes a message, ignoring trailing fields of a newer build. Returns 0 on success,
+ * -EPROTONOSUPPORT for an unknown version or kind, which the caller should ignore, or -EBADMSG if
+ * the message is malformed.
+ */
+int redis_message_decode(const uint8_t *bytes, size_t length, struct redis_message *message);
+
+/* A datagram from one daemon to another. It may be lost, delayed, duplicated or overtaken. */
+struct redis_heartbeat {
+    uint32_t from;                /* Node ID of the sender */
+    uint64_t session, to_session; /* Sessions of the sender and of the receiver */
+    uint64_t number;              /* Counts the heartbeats of the sender's session */
+    uint64_t sent_ms;             /* Send time on the sender's monotonic clock */
+    uint64_t echo_ms;             /* The last `sent_ms` of the receiver, or 0 */
+    uint64_t granted_epoch;       /* The echo renews the receiver's lease for this epoch, or 0 */
+    uint64_t acknowledged;        /* Sequence number of the receiver's last state message */
+    uint64_t interim_ring;        /* ID of the interim ring that is proposed or entered, or 0 */
+    bool wants_reply;
+    bool has_entered;                 /* The sender is in that ring */
+    struct redis_state_message state; /* Valid only if `has_entered` is set */
+};
+
+/* These work like their counterparts for messages. Authentication is left to the caller. */
+int redis_heartbeat_encode(const struct redis_heartbeat *heartbeat, uint8_t *bytes, size_t size);
+int redis_heartbeat_decode(const uint8_t *bytes, size_t length, struct redis_heartbeat *heartbeat);
+
+/* Compares two replication IDs. This is inline because it is on the simulation's hot path. */
+static inline bool redis_replid_equal(const struct redis_replid *a, const struct redis_replid *b)
+{
+    return memcmp(a->byte, b->byte, sizeof(a->byte)) == 0;
+}
+
+#define REDIS_REPLID_DIGITS (2 * sizeof(struct redis_replid))
+
+/* Writes a replication ID as Redis shows it, and returns `text`. */
+char *redis_replid_format(const struct redis_replid *replid, char text[REDIS_REPLID_DIGITS + 1]);
+/* Parses 40 lowercase hexadecimal digits. Returns 0 on success, or -EINVAL. */
+int redis_replid_parse(const char *text, struct redis_replid *replid);
+
+#endif

@@ -1,0 +1,336 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Applies the promotion quorum (quorum.h) to the election and to the local claim. After a
+ * synchronous epoch, a server is promoted if the votes prove its position. Without a proof, all
+ * servers must be sealed and comparable, or the operator must force it.
+ */
+#include "lib/ha/protocol/core/core.h"
+
+#include <sys/param.h>
+
+static bool needs_proof(const struct protocol *p)
+{
+    return p->config.synchronous && newest_servers(p)->count;
+}
+
+/* ---- The proof ---- */
+
+/* Returns the highest position of which a server is certain to have all acknowledged writes. */
+static struct quorum_position offered_position(const struct redis_vote *vote, uint64_t epoch,
+                                               uint64_t offset)
+{
+    if (vote->has_rejected_writes)
+        return (struct quorum_position){0};
+    if (vote->has_position && epoch > vote->epoch_in_aof)
+        return (struct quorum_position){epoch, offset};
+    return (struct quorum_position){vote->epoch_in_aof, QUORUM_ALL};
+}
+
+/* Returns the timeline of `epoch` if it and all later ones are synchronous, or NULL. */
+static const struct redis_timeline *synchronous_since(const struct protocol *p, uint64_t epoch)
+{
+    for (size_t i = p->record.timeline_count; i > 0 && p->record.timelines[i - 1].servers.count;
+         i--)
+        if (p->record.timelines[i - 1].epoch == epoch)
+            return &p->record.timelines[i - 1];
+    return NULL;
+}
+
+/* Only votes from this ring count, because an absent node may have lost its epoch file since. */
+static bool is_proven(const struct protocol *p, uint64_t epoch, struct quorum_position position)
+{
+    const struct redis_timeline *timeline = synchronous_since(p, position.epoch);
+    struct quorum_vote votes[REDIS_NODES_MAX];
+    size_t count = 0;
+
+    if (!timeline)
+        return false;
+    for_each_member (p, m)
+        if (m->fresh && m->last.vote.is_valid)
+            votes[count++] = (struct quorum_vote){m->id, m->last.vote.ended, m->last.vote.accepted};
+    return quorum_is_proven(
+        &(struct quorum_claim){epoch, position, &timeline->servers, timeline->primary}, votes,
+        count);
+}
+
+/* ---- The election ---- */
+
+static bool is_sealed(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->last.server == MEMBER_SERVER_RESPONDING && m->last.final;
+}
+
+/* Returns true if the server is writing the AOF that it would need as a durable primary. */
+bool protocol_awaits_aof(const struct protocol *p, const struct redis_vote *vote)
+{
+    return vote->is_supported && !vote->lacks_fsync && !vote->is_on_disk &&
+           protocol_wants_quorum(p);
+}
+
+static bool can_be_proven(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!m->fresh || !is_sealed(p, m) || !m->last.eligible || protocol_awaits_aof(p, &m->last.vote))
+        return false;
+    return is_proven(p, 0, offered_position(&m->last.vote, m->last.epoch, m->last.offset));
+}
+
+/* A forced epoch needs no promises, so only the CIB may show it. Its return would end ours. */
+static bool has_unknown_epoch(const struct protocol *p, const struct protocol_member *m)
+{
+    return protocol_is_retained(p, m->id) &&
+           protocol_find_holder(p, m->id)->epoch > newest_epoch(p);
+}
+
+/*
+ * Returns the best of the servers with the winner's data that can be proven. Otherwise the last
+ * primary may still be: the ranking does not know that its AOF is complete.
+ */
+static const struct protocol_member *find_provable(const struct protocol *p,
+                                                   const struct rank_input *input,
+                                                   const struct rank_result *rank)
+{
+    const struct protocol_member *last = protocol_last_primary(p), *best = NULL;
+
+    for_each_member (p, m) {
+        if (rank->score[m - p->member] <= RANK_SCORE_NEVER || !can_be_proven(p, m))
+            continue;
+        if (!best ||
+            rank_is_higher(&input->candidate[m - p->member], &input->candidate[best - p->member]))
+            best = m;
+    }
+    if (best || !last || !can_be_proven(p, last))
+        return best;
+    if (find_member(p, m, has_unknown_epoch(p, m)))
+        return NULL;
+    return last->last.vote.epoch_in_aof == newest_epoch(p) || last->last.live ? last : NULL;
+}
+
+/* The scores of the others are withheld, or Pacemaker would keep trying to promote them. */
+static void elect_provable(const struct protocol *p, struct rank_result *rank,
+                           const struct protocol_member *winner)
+{
+    for_each_member (p, m)
+        if (rank->score[m - p->member] > RANK_SCORE_NEVER && !can_be_proven(p, m))
+            rank->score[m - p->member] = RANK_SCORE_NEVER;
+    rank->verdict = RANK_DECIDED;
+    rank->reason = RANK_REASON_NONE;
+    rank->node = 0;
+    rank->winner = (size_t)(winner - p->member);
+    rank->score[rank->winner] = RANK_SCORE_CHOSEN;
+}
+
+static void withhold(const struct protocol *p, struct rank_result *rank, enum rank_verdict verdict,
+                     enum rank_reason reason, uint32_t node)
+{
+    rank->verdict = verdict;
+    rank->reason = reason;
+    rank->node = node;
+    for (size_t i = 0; i < p->member_count; i++)
+        rank->score[i] = RANK_SCORE_NEVER;
+}
+
+/* Returns true if nothing says whether the data of `m` is newer than another server's. */
+static bool is_incomparable(const struct protocol_member *m)
+{
+    if (!m->fresh || m->last.server != MEMBER_SERVER_RESPONDING || m->last.files_missing)
+        return false;
+    /* A failed full sync empties a server, but leaves its files. */
+    return (!m->last.empty || m->last.vote.had_data) && !m->last.vote.has_position;
+}
+
+/* Lets the ranking's winner stand without a proof only if no server can have more. */
+static void require_all_servers(const struct protocol *p, struct rank_result *rank,
+                                bool grace_expired)
+{
+    const struct protocol_member *winner = &p->member[rank->winner];
+    const struct protocol_member *unsealed =
+        find_member(p, m,
+                    m->fresh && m->last.server == MEMBER_SERVER_HUNG &&
+                        quorum_includes(newest_servers(p), m->id));
+    /* A hung server is named first, because it may complete the proof as soon as it resumes. */
+    uint32_t straggler = unsealed ? unsealed->id : protocol_find_straggler(p, is_sealed);
+
+    if (!grace_expired) /* A vote may still be on its way. */
+        withhold(p, rank, RANK_WAIT, RANK_REASON_NOT_FINAL, straggler);
+    else if (protocol_awaits_aof(p, &winner->last.vote))
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_AOF_INCOMPLETE, winner->id);
+    else if (straggler)
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_PROOF, straggler);
+    else if (winner->last.role != MEMBER_ROLE_PRIMARY && find_member(p, m, is_incomparable(m)))
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_POSITION, 0);
+}
+
+/* Returns the latest epoch in which a server other than `except` is known to have taken part. */
+static uint64_t latest_epoch_of_others(const struct protocol *p,
+                                       const struct protocol_member *except)
+{
+    uint64_t latest = 0;
+
+    for_each_member (p, m) {
+        if (m == except)
+            continue;
+        latest = MAX(latest, protocol_find_holder(p, m->id)->epoch);
+        /* An AOF has no epoch, but its node's vote does. The newest is opened without any data. */
+        if (m->fresh && m->last.vote.accepted.epoch < newest_epoch(p))
+            latest = MAX(latest, m->last.vote.accepted.epoch);
+    }
+    for (size_t i = 0; i < p->record.timeline_count; i++)
+        if (p->record.timelines[i].primary != except->id)
+            latest = MAX(latest, p->record.timelines[i].epoch);
+    return latest;
+}
+
+/*
+ * Returns true if no server has followed the last unproven promotion of `winner`, and the others
+ * have an epoch that was unknown then. A forced promotion needs no promises, so they may have begun
+ * that epoch afterwards, and the operator has never given up its writes.
+ */
+static bool has_diverged(const struct protocol *p, const struct protocol_member *winner)
+{
+    uint64_t others = latest_epoch_of_others(p, winner);
+    const struct redis_timeline *theirs = synchronous_since(p, others);
+
+    if (winner->last.role == MEMBER_ROLE_PRIMARY)
+        return false;
+    if (theirs && theirs->primary == winner->id)
+        return false;
+    for (size_t i = p->record.timeline_count; i-- > 0;) {
+        const struct redis_timeline *timeline = &p->record.timelines[i];
+
+        if (timeline->proof == REDIS_PROOF_MISSING && timeline->servers.count)
+            return MAX(timeline->parent, timeline->given_up) < others && others < timeline->epoch;
+    }
+    return false;
+}
+
+/* The first synchronous epoch needs no proof, but would not be durable without a complete AOF. */
+static void require_first_aof(const struct protocol *p, struct rank_result *rank)
+{
+    const struct protocol_member *winner = &p->member[rank->winner];
+
+    if (rank->verdict == RANK_DECIDED && protocol_awaits_aof(p, &winner->last.vote))
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_AOF_INCOMPLETE, winner->id);
+}
+
+/*
+ * Corrects the result of the ranking, so that its winner passes protocol_check_claim(). Returns
+ * true if that winner may be promoted without a proof.
+ */
+bool protocol_require_proof(const struct protocol *p, const struct rank_input *input,
+                            struct rank_result *rank)
+{
+    const struct protocol_member *provable;
+
+    if (!p->config.synchronous || rank->verdict == RANK_WAIT)
+        return false;
+    if (rank->verdict == RANK_DECIDED && p->member[rank->winner].last.forced)
+        return false;
+    if (!needs_proof(p)) {
+        require_first_aof(p, rank);
+        return false;
+    }
+    provable = find_provable(p, input, rank);
+    if (provable)
+        elect_provable(p, rank, provable);
+    else if (rank->verdict == RANK_DECIDED)
+        require_all_servers(p, rank, input->grace_expired);
+    if (rank->verdict == RANK_DECIDED && has_diverged(p, &p->member[rank->winner]))
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_DIVERGED, p->member[rank->winner].id);
+    return !provable && rank->verdict == RANK_DECIDED;
+}
+
+/* ---- The claim ---- */
+
+static bool has_promised(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->last.vote.ended + 1 >= p->claim.epoch;
+}
+
+/* Returns true if no earlier epoch can acknowledge anything after the local claim. */
+static bool is_promised(const struct protocol *p)
+{
+    const struct quorum_servers *servers = newest_servers(p);
+
+    return protocol_count_servers(p, servers, has_promised) >= quorum_majority(servers) ||
+           !protocol_find_straggler(p, has_promised);
+}
+
+/*
+ * Returns true if the quorum lets the local server begin the claimed epoch with the data that it
+ * has now, and sets *proof. This is the only check that the guarantee of synchronous mode rests on.
+ */
+bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof)
+{
+    struct redis_vote own;
+
+    *proof = needs_proof(p) ? REDIS_PROOF_MISSING : REDIS_PROOF_NOT_NEEDED;
+    /* A primary keeps its replication ID, which its gate must not take for the old epoch. */
+    if (p->config.synchronous && protocol_is_primary(p) && p->gate.ended < newest_epoch(p))
+        return false;
+    if (local_member(p)->last.forced)
+        return true;
+    protocol_describe_vote(p, &own);
+    if (protocol_awaits_aof(p, &own))
+        return false;
+    if (!needs_proof(p))
+        return true;
+    /* A restarted daemon must not claim the same epoch again. */
+    if (p->file.on_disk.ended + 1 < p->claim.epoch && !p->file.failed_ms)
+        return false;
+    if (!is_proven(p, p->claim.epoch, offered_position(&own, p->own.epoch, p->own.offset)))
+        return p->election.waives_proof && is_promised(p);
+    *proof = REDIS_PROOF_GIVEN;
+    return true;
+}
+
+/* ---- The new epoch ---- */
+
+/* Returns true if a new epoch of the local server would be synchronous. */
+bool protocol_wants_quorum(const struct protocol *p)
+{
+    struct quorum_servers known;
+
+    if (!p->config.synchronous || needs_proof(p))
+        return needs_proof(p);
+    if (!p->gate.port || protocol_has_old_server(p))
+        return false;
+    known = protocol_known_servers(p);
+    return protocol_count_servers(p, &known, protocol_can_vote) >= quorum_majority(&known);
+}
+
+static bool lacks_fsync(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->last.vote.lacks_fsync;
+}
+
+/* Returns true if the local server, and enough of `servers`, write everything to disk. */
+bool protocol_can_be_durable(const struct protocol *p, const struct quorum_servers *servers)
+{
+    size_t lacking = protocol_count_servers(p, servers, lacks_fsync);
+
+    return p->server.is_on_disk && lacking + quorum_majority(servers) <= servers->count;
+}
+
+/*
+ * Sets the fields of the claimed epoch that concern the quorum. Majorities of consecutive epochs
+ * must intersect, so a proven one keeps the servers of its parent, except for `p->claim.change`.
+ */
+void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *timeline)
+{
+    struct redis_vote own;
+
+    if (!protocol_wants_quorum(p))
+        return;
+    protocol_describe_vote(p, &own);
+    timeline->parent = p->own.epoch;
+    if (timeline->proof == REDIS_PROOF_GIVEN) {
+        timeline->parent = offered_position(&own, p->own.epoch, p->own.offset).epoch;
+        timeline->servers = synchronous_since(p, timeline->parent)->servers;
+        if (p->claim.change && protocol_is_primary(p) && timeline->parent == p->claim.change_after)
+            quorum_toggle(&timeline->servers, p->claim.change);
+    } else {
+        timeline->servers = protocol_known_servers(p);
+        timeline->given_up = latest_epoch_of_others(p, local_member(p));
+    }
+    timeline->is_durable = protocol_can_be_durable(p, &timeline->servers);
+}

@@ -1,0 +1,390 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Makes the local node an acceptor of the promotion quorum (quorum.h), and decides what its gate
+ * may serve. A node votes in synchronous epochs whatever its own parameter says, because a change
+ * of the mode does not reach all nodes at once.
+ */
+#include "lib/ha/protocol/core/core.h"
+
+#include <sys/param.h>
+
+/* ---- The servers ---- */
+
+/* Returns true unless the operator has removed the node from the cluster, or written it off. */
+bool protocol_is_retained(const struct protocol *p, uint32_t node)
+{
+    const struct protocol_member *m = protocol_find_member(p, node);
+
+    if (m && m->in_group)
+        return true;
+    if (!m || (size_t)(m - p->member) >= p->config.node_count)
+        return false;
+    return !protocol_find_holder(p, node)->written_off;
+}
+
+/* Returns the nodes that run Redis or have done so, as far as this one knows. */
+struct quorum_servers protocol_known_servers(const struct protocol *p)
+{
+    struct quorum_servers servers = {0};
+
+    for_each_member (p, m) {
+        bool runs_redis = m->in_group || protocol_find_holder(p, m->id)->node;
+
+        if (runs_redis && protocol_is_retained(p, m->id))
+            quorum_toggle(&servers, m->id);
+    }
+    return servers;
+}
+
+/* Returns how many of `servers` have reported in this ring, and pass the test. */
+size_t protocol_count_servers(const struct protocol *p, const struct quorum_servers *servers,
+                              member_filter *passes)
+{
+    size_t count = 0;
+
+    for_each_member (p, m)
+        count += m->fresh && quorum_includes(servers, m->id) && passes(p, m);
+    return count;
+}
+
+/* Returns a retained server of the newest epoch that has not reported or fails the test, or 0. */
+uint32_t protocol_find_straggler(const struct protocol *p, member_filter *passes)
+{
+    const struct quorum_servers *servers = newest_servers(p);
+
+    for_each_member (p, m) {
+        bool is_needed = quorum_includes(servers, m->id) && protocol_is_retained(p, m->id);
+
+        if (is_needed && !(m->fresh && passes(p, m)))
+            return m->id;
+    }
+    return 0;
+}
+
+bool protocol_can_vote(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->last.vote.is_supported;
+}
+
+/* Returns true if some server was last seen with release 1.1.0 or older. */
+bool protocol_has_old_server(const struct protocol *p)
+{
+    return find_member(p, m,
+                       m->has_state && !protocol_can_vote(p, m) && protocol_is_retained(p, m->id));
+}
+
+/* ---- The local data ---- */
+
+/* Returns the position that the local server really has now, without anything that is assumed. */
+static struct quorum_position real_position(const struct protocol *p)
+{
+    bool is_known = p->server.answered && p->server.snapshot.run != PROTOCOL_RUN_UNKNOWN;
+
+    if (!is_known || p->server.snapshot.loading)
+        return (struct quorum_position){0};
+    if (!p->own.epoch || !p->own.exact || p->own.files_missing)
+        return (struct quorum_position){0};
+    return (struct quorum_position){p->own.epoch, p->own.offset};
+}
+
+/*
+ * Returns the last epoch of which the local AOF has every acknowledged write, or 0. That is true of
+ * the primary of a durable epoch, and remains so when it replicates from a successor.
+ */
+static uint64_t epoch_in_aof(const struct protocol *p)
+{
+    for (size_t i = p->record.timeline_count; i-- > 0;) {
+        const struct redis_timeline *timeline = &p->record.timelines[i];
+
+        if (timeline->is_durable && timeline->primary == p->config.self)
+            return timeline->epoch > p->record.vote.aof_lost ? timeline->epoch : 0;
+    }
+    return 0;
+}
+
+static bool is_primary_of_an_epoch(const struct protocol *p)
+{
+    return protocol_is_primary(p) && protocol_server_epoch(p);
+}
+
+/* Returns true if the AOF was not loaded in full, or is not kept up to date any more. */
+static bool has_lost_aof(const struct protocol *p)
+{
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+
+    if (!p->server.answered || snapshot->run == PROTOCOL_RUN_UNKNOWN || snapshot->loading)
+        return false;
+    if (!snapshot->syncs_every_write)
+        return true;
+    if (is_primary_of_an_epoch(p))
+        return snapshot->rewrite == PROTOCOL_REWRITE_FIRST;
+    /*
+     * What the primary's process had loaded no longer matters, since it has written the AOF. A
+     * first rewrite is harmless only if a full sync from a successor has caused it.
+     */
+    if (snapshot->run && snapshot->run == p->record.vote.primary_run)
+        return snapshot->rewrite == PROTOCOL_REWRITE_FIRST &&
+               protocol_server_epoch(p) == epoch_in_aof(p);
+    if (snapshot->files == PROTOCOL_FILES_TRUNCATED || snapshot->was_aof_abandoned)
+        return true;
+    return !snapshot->from_aof || !snapshot->stored_s;
+}
+
+/* The epoch file names the primary's process, because this daemon may miss its demotion. */
+static void track_primary_run(struct protocol *p)
+{
+    uint64_t run = p->server.snapshot.run;
+
+    if (!epoch_in_aof(p) || !is_primary_of_an_epoch(p))
+        return;
+    if (run == PROTOCOL_RUN_UNKNOWN || run == p->record.vote.primary_run)
+        return;
+    p->record.vote.primary_run = run;
+    protocol_mark_record_dirty(p);
+}
+
+static void track_aof(struct protocol *p)
+{
+    track_primary_run(p);
+    if (!epoch_in_aof(p) || (p->record.vote.is_valid && !has_lost_aof(p)))
+        return;
+    p->record.vote.aof_lost = epoch_in_aof(p);
+    protocol_mark_record_dirty(p);
+}
+
+/* ---- Recovery ---- */
+
+/*
+ * A server that has forgotten sends a random request, and the primary repeats it together with a
+ * later offset, as in the recovery of Viewstamped Replication. That needs no clock.
+ */
+static void track_memory(struct protocol *p)
+{
+    const struct protocol_member *primary = protocol_writable_primary(p);
+    int index = quorum_index_of(newest_servers(p), p->config.self);
+    struct quorum_memory *memory = &p->voting.memory;
+    struct quorum_position position = real_position(p), accepted = p->record.vote.accepted;
+
+    if (p->event.was_reloaded || quorum_is_before(position, memory->position) ||
+        !p->voting.request) {
+        quorum_forget(memory);
+        p->voting.request += (uint32_t)(p->config.session + p->now_ms) | 1;
+    }
+    if (is_primary_of_an_epoch(p))
+        quorum_recover(memory, accepted, position);
+    else if (primary && index >= 0 && primary->last.vote.answers[index] == p->voting.request)
+        quorum_recover(memory, accepted,
+                       (struct quorum_position){primary->last.epoch, primary->last.offset});
+    quorum_observe(memory, accepted, position);
+}
+
+/* A setting is repeated after each request, because that dates the snapshots that follow it. */
+static void answer_recoveries(struct protocol *p)
+{
+    const struct quorum_servers *servers = newest_servers(p);
+
+    for (size_t i = 0; i < servers->count; i++) {
+        const struct protocol_member *m = protocol_find_member(p, servers->node[i]);
+        struct protocol_recovery *recovery = &p->voting.recovery[i];
+        uint32_t request = m ? m->last.vote.request : 0;
+
+        if (request && request != recovery->request && p->replicas.value >= 0) {
+            protocol_set_min_replicas(p, p->replicas.value);
+            recovery->request = request;
+            recovery->sequence = p->replicas.sequence;
+        } else if (p->server.snapshot.order >= recovery->sequence && !p->server.refused_ms) {
+            recovery->answer = recovery->request;
+        }
+    }
+}
+
+/* ---- The vote ---- */
+
+bool protocol_has_vote(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->last.vote.is_valid;
+}
+
+/*
+ * Returns true if a node without a vote in its epoch file has learned every epoch and promise that
+ * it may have had a part in. It cannot distinguish a new cluster from the loss of that file. An
+ * epoch that was claimed after this daemon's start has settled them all, if only as a possible
+ * loss.
+ */
+static bool has_heard_enough(const struct protocol *p)
+{
+    const struct protocol_member *primary = protocol_last_primary(p);
+    const struct quorum_servers *servers = newest_servers(p);
+
+    if (primary && primary->witnessed_claim == newest_epoch(p))
+        return true;
+    return protocol_count_servers(p, servers, protocol_has_vote) >= quorum_majority(servers);
+}
+
+/* Promises an uncontested claim to end all earlier epochs. Rivals would cancel each other. */
+static void promise(struct protocol *p)
+{
+    uint64_t claim = protocol_is_claiming(p) ? p->claim.epoch : 0;
+
+    for_each_member (p, m) {
+        if (is_self(p, m) || !m->fresh || m->last.claim <= newest_epoch(p))
+            continue;
+        if (claim)
+            return;
+        claim = m->last.claim;
+    }
+    if (claim && p->role.state != PROTOCOL_CLAIMING)
+        protocol_end_epoch(p, claim - 1);
+}
+
+/*
+ * Returns true if the local server is to count in the newest epoch. One that is not intact could
+ * not close that epoch again, so it keeps its earlier vote until it has replicated.
+ */
+static bool should_open(const struct protocol *p)
+{
+    if (protocol_newest_timeline(p)->primary == p->config.self)
+        return protocol_is_primary(p);
+    if (!quorum_includes(newest_servers(p), p->config.self))
+        return false;
+    return p->voting.memory.is_intact && !p->server.snapshot.has_rejected_writes;
+}
+
+static void update_accepted(struct protocol *p)
+{
+    struct quorum_vote own = {.ended = p->record.ended, .accepted = p->record.vote.accepted};
+
+    if (protocol_is_sealed(p))
+        own.accepted = quorum_close_epoch(&own, &p->voting.memory);
+    if (p->gate.ended >= p->gate.released.epoch)
+        own.accepted = quorum_close_gate(&own, p->gate.released);
+    if (should_open(p))
+        own.accepted = quorum_open_epoch(&own, newest_epoch(p));
+    if (memcmp(&own.accepted, &p->record.vote.accepted, sizeof(own.accepted)) == 0)
+        return;
+    p->record.vote.accepted = own.accepted;
+    protocol_mark_record_dirty(p);
+}
+
+/* Updates the local vote. This precedes the election, and follows the start of an epoch. */
+void protocol_reconcile_vote(struct protocol *p)
+{
+    if (!newest_servers(p)->count) {
+        quorum_forget(&p->voting.memory);
+        return;
+    }
+    if (!p->record.vote.is_valid && has_heard_enough(p)) {
+        if (p->role.state != PROTOCOL_PERSISTING) /* Its earlier epochs were on another disk. */
+            track_aof(p);
+        p->record.vote.is_valid = true;
+        p->record.vote.accepted = (struct quorum_position){newest_epoch(p), QUORUM_ALL};
+        protocol_mark_record_dirty(p);
+    }
+    track_aof(p);
+    promise(p);
+    if (!p->record.vote.is_valid)
+        return;
+    track_memory(p);
+    update_accepted(p);
+    if (protocol_is_primary(p))
+        answer_recoveries(p);
+}
+
+/* Returns true if the epoch file on disk accepts all of the newest epoch, which has not ended. */
+static bool is_open(const struct protocol *p)
+{
+    struct quorum_position accepted = p->file.on_disk.vote.accepted;
+
+    if (!newest_servers(p)->count || newest_epoch(p) <= p->record.ended)
+        return false;
+    return accepted.epoch == newest_epoch(p) && accepted.offset == QUORUM_ALL;
+}
+
+/* Describes the local vote and data for the other nodes. */
+void protocol_describe_vote(const struct protocol *p, struct redis_vote *vote)
+{
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+
+    memset(vote, 0, sizeof(*vote));
+    vote->is_supported = true;
+    vote->has_rejected_writes = snapshot->has_rejected_writes;
+    vote->lacks_fsync = p->server.answered && !snapshot->syncs_every_write;
+    vote->is_on_disk = p->server.answered && p->server.is_on_disk;
+    vote->has_position = real_position(p).epoch;
+    if (!newest_servers(p)->count)
+        return;
+    vote->had_data = p->server.had_data;
+    vote->is_valid = p->file.on_disk.vote.is_valid;
+    vote->ended = p->file.on_disk.ended;
+    vote->accepted = p->record.vote.accepted;
+    vote->is_open = is_open(p);
+    vote->is_intact = p->voting.memory.is_intact;
+    vote->epoch_in_aof = vote->is_on_disk ? epoch_in_aof(p) : 0;
+    if (vote->is_valid && !vote->is_intact && snapshot->link == MEMBER_LINK_UP)
+        vote->request = p->voting.request;
+    for (size_t i = 0; i < newest_servers(p)->count && protocol_is_primary(p); i++)
+        vote->answers[i] = p->voting.recovery[i].answer;
+}
+
+/* ---- The gate ---- */
+
+bool protocol_may_confirm(const struct protocol *p, const struct protocol_member *m)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    const struct redis_vote *vote = &m->last.vote;
+
+    /* Without its server, any user of that node could take the port and obtain the password. */
+    if (!m->in_ring || !m->has_state || m->left || has_exited(m->last.server))
+        return false;
+    if (m->id == newest->primary || vote->has_rejected_writes)
+        return false;
+    if (!newest->servers.count)
+        return true;
+    if (!quorum_includes(&newest->servers, m->id) || (newest->is_durable && vote->lacks_fsync))
+        return false;
+    return vote->is_open && vote->accepted.epoch == newest->epoch;
+}
+
+/* While a server cannot vote yet, the gate serves the epochs of the old election as it always did.
+ */
+static bool gate_may_serve(const struct protocol *p)
+{
+    if (!p->file.loaded || protocol_newest_timeline(p)->primary != p->config.self)
+        return false;
+    /* After a power failure, the old epoch file would still vouch for the AOF. */
+    if (p->file.on_disk.vote.aof_lost < p->record.vote.aof_lost)
+        return false;
+    return newest_servers(p)->count ? is_open(p) : protocol_has_old_server(p);
+}
+
+void protocol_gate_orders(const struct protocol *p, struct protocol_gate_orders *orders)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    struct quorum_servers servers = newest->servers;
+
+    memset(orders, 0, sizeof(*orders));
+    orders->ended = newest->epoch ? MAX(p->record.ended, newest->epoch - 1) : 0;
+    if (!gate_may_serve(p))
+        return;
+    if (!servers.count)
+        servers = protocol_known_servers(p);
+    orders->epoch = newest->epoch;
+    orders->replid = newest->replid;
+    orders->is_durable = newest->is_durable;
+    orders->required = (uint32_t)quorum_confirmations(&servers, p->config.self);
+    for (size_t i = 0; i < servers.count; i++) {
+        const struct protocol_member *m = protocol_find_member(p, servers.node[i]);
+
+        if (!m || !protocol_may_confirm(p, m))
+            continue;
+        orders->replica[i] = m->id;
+        if (m->last.vote.is_on_disk && redis_replid_equal(&m->last.replid, &newest->replid))
+            orders->on_disk[i] = m->last.offset;
+    }
+}
+
+/* Records what the local gate has reported. */
+void protocol_on_gate(struct protocol *p, const struct protocol_gate *gate)
+{
+    p->gate = *gate;
+}

@@ -1,0 +1,194 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A server counts as hung only if two witnesses agree: its own redis-watch, and either another
+ * redis-watch or a Sentinel on another node. redis-watch allows for loading and slow commands
+ * before it reports any silence.
+ *
+ * A hung server is killed, unless its memory may be the last copy of a confirmed write.
+ */
+#include "lib/ha/protocol/policy/policy.h"
+
+/* Returns true if a Sentinel or another node has probed the local server with this result. */
+static bool witness_reports(const struct protocol *p, enum member_answer answer)
+{
+    if (p->witness.sentinel == answer)
+        return true;
+    for_each_member (p, m) {
+        if (is_self(p, m) || !m->has_reported)
+            continue;
+        if (m->last.suspect == p->config.self && m->last.suspect_answers == answer)
+            return true;
+    }
+    return false;
+}
+
+/* ---- The last copy ---- */
+
+/* Returns true if `m` is another server that responds, and has data of the newest epoch. */
+static bool is_working(const struct protocol *p, const struct protocol_member *m)
+{
+    if (is_self(p, m) || m->last.suspect == m->id || m->last.epoch != newest_epoch(p))
+        return false;
+    return protocol_has_stream(m) || m == protocol_writable_primary(p);
+}
+
+static bool is_intact(const struct protocol *p, const struct protocol_member *m)
+{
+    return is_working(p, m) && m->last.vote.is_intact;
+}
+
+static bool has_needed_offset(const struct protocol *p, const struct protocol_member *m)
+{
+    return is_working(p, m) && m->last.offset >= p->hang.offset;
+}
+
+static size_t count_working(const struct protocol *p)
+{
+    size_t count = 0;
+
+    for_each_member (p, m)
+        count += is_working(p, m);
+    return count;
+}
+
+/*
+ * Returns true if the local server's data survives a restart. Its position does not, which
+ * synchronous mode can spare only for the primary of a durable epoch.
+ */
+static bool survives_restart(const struct protocol *p)
+{
+    if (!newest_servers(p)->count)
+        return p->server.snapshot.aof && !p->server.snapshot.saving;
+    return protocol_is_primary(p) && p->outgoing.vote.epoch_in_aof == newest_epoch(p);
+}
+
+/* A replica that drops out may have been the only one to confirm the primary's writes so far. */
+static void track_replicas(struct protocol *p)
+{
+    size_t replicas = count_working(p);
+
+    if (replicas < p->hang.replicas)
+        p->hang.offset = p->server.snapshot.offset;
+    p->hang.replicas = replicas;
+}
+
+/* Records that the local server is not hung. This follows each snapshot, and its exit. */
+void protocol_track_copies(struct protocol *p)
+{
+    p->hang.is_last_copy = false;
+    if (protocol_is_primary(p))
+        track_replicas(p);
+    else
+        memset(&p->hang, 0, sizeof(p->hang));
+}
+
+/* Returns true if `m` has stopped in order, or never had data, so that it has lost no copy. */
+static bool has_lost_nothing(const struct protocol *p, const struct protocol_member *m)
+{
+    if (is_self(p, m) || (!m->in_group && m->last.server == MEMBER_SERVER_STOPPED))
+        return true;
+    return !protocol_find_holder(p, m->id)->node || !protocol_is_retained(p, m->id);
+}
+
+static bool is_primary_last_copy(struct protocol *p)
+{
+    const struct quorum_servers *servers = newest_servers(p);
+
+    if (protocol_is_deposed(p) || survives_restart(p))
+        return false;
+    if (protocol_count_servers(p, servers, is_intact) >= quorum_majority(servers))
+        return false;
+    track_replicas(p);
+    if (servers->count && p->gate.released.epoch == newest_epoch(p))
+        p->hang.offset = p->gate.released.offset;
+    if (find_member(p, m,
+                    has_needed_offset(p, m) ||
+                        (!p->hang.offset && protocol_has_start_of_epoch(p, m))))
+        return false;
+    return find_member(p, m, !has_lost_nothing(p, m));
+}
+
+/* A replica is needed until a primary works without it. That primary's reports lag by a second. */
+static bool is_replica_last_copy(struct protocol *p)
+{
+    const struct protocol_member *primary = protocol_writable_primary(p);
+    const struct quorum_servers *servers = newest_servers(p);
+
+    if (p->server.answered && (!p->server.live || survives_restart(p)))
+        return false;
+    if (!primary || !protocol_quorate(p) || !is_working(p, primary)) {
+        p->hang.hung_ms = 0;
+        return newest_epoch(p);
+    }
+    if (!servers->count || protocol_newest_timeline(p)->is_durable)
+        return false;
+    if (!p->hang.hung_ms)
+        p->hang.hung_ms = p->now_ms;
+    if (!has_elapsed(p, p->hang.hung_ms, PROTOCOL_STATE_INTERVAL_MS)) {
+        p->hang.offset = primary->last.offset;
+        return true;
+    }
+    return protocol_count_servers(p, servers, has_needed_offset) < quorum_majority(servers);
+}
+
+/* ---- The verdict ---- */
+
+/*
+ * Decides whether a server that has been silent for `silent_ms` is hung. That costs a primary its
+ * role and excludes a replica from the ranking, so a second witness is required: the fault may be
+ * in our own connection. For the same reason, the verdict is revoked when witnesses reach the
+ * server again. A primary that has the last copy is not declared hung, since its demotion kills it.
+ */
+void protocol_detect_hang(struct protocol *p, uint64_t silent_ms)
+{
+    bool confirmed = witness_reports(p, MEMBER_ANSWER_NO);
+
+    if (p->server.state == MEMBER_SERVER_HUNG) {
+        if (!confirmed && witness_reports(p, MEMBER_ANSWER_YES))
+            protocol_set_hung(p, false);
+    } else if (!has_exited(p->server.state) && confirmed && silent_ms >= p->config.down_after_ms) {
+        p->hang.is_last_copy = protocol_is_primary(p) && is_primary_last_copy(p);
+        if (!p->hang.is_last_copy)
+            protocol_set_hung(p, true);
+    }
+    if (!protocol_is_primary(p))
+        p->hang.is_last_copy = p->server.state == MEMBER_SERVER_HUNG && is_replica_last_copy(p);
+}
+
+/* Records our probe of the server on `suspect`, or, if that is 0, Sentinel's view of ours. */
+void protocol_on_witness(struct protocol *p, uint32_t suspect, enum member_answer answer)
+{
+    if (!suspect) {
+        p->witness.sentinel = answer;
+        return;
+    }
+    p->witness.node = suspect;
+    p->witness.answer = answer;
+}
+
+/* Returns the first peer that reports its own server as unresponsive, or 0. */
+static uint32_t find_suspect(const struct protocol *p)
+{
+    for_each_member (p, m) {
+        if (is_self(p, m))
+            continue;
+        if (m->has_reported && m->last.suspect == m->id)
+            return m->id;
+    }
+    return 0;
+}
+
+/* Acts as the second witness by probing a peer's suspect server every PROTOCOL_RETRY_MS. */
+void protocol_reconcile_witness(struct protocol *p)
+{
+    uint32_t suspect = find_suspect(p);
+
+    if (p->witness.node != suspect)
+        p->witness.answer = MEMBER_ANSWER_UNKNOWN;
+    else if (!suspect || !has_elapsed(p, p->witness.probed_ms, PROTOCOL_RETRY_MS))
+        return;
+    p->witness.node = suspect;
+    p->witness.probed_ms = p->now_ms;
+    if (suspect)
+        protocol_add_effect(p, PROTOCOL_EFFECT_PING_SUSPECT)->node = suspect;
+}

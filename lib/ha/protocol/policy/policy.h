@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Policies decide when the local server should be promoted or step down, and what is reported to
+ * Pacemaker and to the other nodes. They act on the core through five functions only:
+ * protocol_start_claim(), protocol_request_renewal(), protocol_step_down(), protocol_set_hung() and
+ * protocol_kill(). The core also reads their verdict on reachability. Each function below is
+ * documented at its definition.
+ */
+#ifndef RHA_PROTOCOL_POLICY_H
+#define RHA_PROTOCOL_POLICY_H
+
+#include "lib/ha/protocol/core/core.h"
+
+/* hang.c decides whether an unresponsive server is hung. */
+void protocol_detect_hang(struct protocol *p, uint64_t silent_ms);
+void protocol_track_copies(struct protocol *p);
+void protocol_on_witness(struct protocol *p, uint32_t suspect, enum member_answer answer);
+void protocol_reconcile_witness(struct protocol *p);
+
+/* reachability.c judges whether the local node can be reached. */
+void protocol_on_connectivity(struct protocol *p, const struct connectivity *connectivity);
+void protocol_judge_reachability(struct protocol *p);
+/* Returns true if any probe of another node has failed in these results. */
+bool protocol_reports_failure(const struct redis_reachability *state);
+
+/* isolation.c lets an unreachable primary give up the writes that it cannot hand over. */
+void protocol_judge_isolation(struct protocol *p);
+bool protocol_receives_writes(const struct protocol *p, const struct protocol_member *m);
+
+/* early_promotion.c promotes the election winner before Pacemaker does. */
+void protocol_prepare_early_promotion(struct protocol *p);
+void protocol_on_scheduler(struct protocol *p, uint64_t query_id, bool promotes, bool barred);
+void protocol_consider_early_promotion(struct protocol *p);
+void protocol_reconcile_early_primary(struct protocol *p);
+
+/* deposed.c demotes a primary that has learned of a later epoch. */
+void protocol_reconcile_deposed(struct protocol *p);
+
+/* auto_switchover.c selects the successor of a primary that cannot accept writes. */
+uint32_t protocol_auto_switchover_target(const struct protocol *p);
+
+/* reconfiguration.c begins a new epoch when the mode or the servers have changed. */
+void protocol_reconcile_configuration(struct protocol *p);
+
+/* rejected_writes.c keeps a replica with an incomplete dataset out of the election. */
+void protocol_yield_to_better_dataset(const struct protocol *p, struct redis_state_message *state);
+
+/* route.c computes where clients are sent. */
+void protocol_on_route(struct protocol *p, uint32_t node, const struct redis_state_message *state);
+void protocol_reconcile_route(struct protocol *p);
+void protocol_describe_route(const struct protocol *p, struct redis_state_message *state);
+
+/* score.c publishes the promotion score. */
+void protocol_reconcile_score(struct protocol *p);
+
+/* state_message.c sends the local state to the other nodes. */
+void protocol_reconcile_state_message(struct protocol *p);
+
+#endif

@@ -1,0 +1,184 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Computes the route: where this node's clients must be sent (docs/dev/routing.md). Only the
+ * primary's daemon opens a route, and says so in its state message. Every node repeats that until
+ * it knows that the epoch has ended, or loses sight of the primary.
+ */
+#include "lib/ha/protocol/policy/policy.h"
+
+#include <sys/param.h>
+
+/* After this, clients are sent to a new primary even if it lacks replicas. No other is writable. */
+#define REPLICA_WAIT_MS 500
+#define REPLICA_POLL_MS 5
+/* A replica may fall behind for this long, as it does while it reconnects, and keep its readers. */
+#define STALE_MS 3000
+/* A daemon that has just joined waits this long for the state messages of the others. */
+#define MEETING_MS 1000
+
+/* Returns false until it is known whether this node's clients have to pass a gate. */
+static bool knows_mode(const struct protocol *p)
+{
+    return !p->config.synchronous || p->gate.is_known;
+}
+
+/*
+ * Returns false until a daemon that has just started knows the other servers. Its route would call
+ * them stale, or have other addresses for them, and so close their readers.
+ */
+static bool knows_servers(const struct protocol *p)
+{
+    const struct protocol_member *self = protocol_find_member(p, p->config.self);
+
+    if (!self || !self->joined_ms)
+        return false;
+    for_each_member (p, m)
+        if (m != self && m->in_group && !m->has_state)
+            return has_elapsed(p, self->joined_ms, MEETING_MS);
+    return true;
+}
+
+/* ---- The route of the local primary ---- */
+
+/* A primary that lacks replicas would reject writes, whereas a paused one only delays them. */
+static bool awaits_replicas(struct protocol *p)
+{
+    bool lacks_replicas = p->server.snapshot.lacks_replicas ||
+                          (p->replicas.value > 0 && !p->server.snapshot.replicas);
+
+    if (p->route.reported_epoch == newest_epoch(p) || !lacks_replicas)
+        return false;
+    if (has_elapsed(p, p->route.epoch_since_ms, REPLICA_WAIT_MS))
+        return false;
+    protocol_keep_polling(p, REPLICA_POLL_MS);
+    return true;
+}
+
+static bool lacks_gate(const struct protocol *p)
+{
+    if (!p->config.synchronous)
+        return false;
+    return p->gate.has_failed || (newest_servers(p)->count && !p->gate.port);
+}
+
+static enum route_state own_state(const struct protocol *p)
+{
+    if (!protocol_is_primary(p) || p->own.epoch != newest_epoch(p))
+        return ROUTE_NONE;
+    if (protocol_is_interim_primary(p))
+        return ROUTE_NONE;
+    if (p->role.state >= PROTOCOL_PAUSING || lacks_gate(p))
+        return ROUTE_DRAINING;
+    return ROUTE_OPEN;
+}
+
+/*
+ * Gives each change a higher serial. The clock supplies it, so that it also grows across a restart
+ * of this daemon. An epoch does not outlive a reboot.
+ */
+static void update_own_route(struct protocol *p)
+{
+    struct redis_route *route = &p->route.reported;
+    enum route_state state = own_state(p);
+    bool is_new_epoch = p->route.reported_epoch != newest_epoch(p);
+
+    if (!knows_mode(p) || (!p->server.answered && !has_exited(p->server.state)))
+        return;
+    if (state == ROUTE_OPEN && awaits_replicas(p))
+        return;
+    if (!is_new_epoch && state == route->state && p->gate.port == route->gate_port)
+        return;
+    p->route.reported_epoch = newest_epoch(p);
+    *route = (struct redis_route){
+        .serial = MAX(route->serial + 1, p->now_ms), .state = state, .gate_port = p->gate.port};
+}
+
+/* ---- The route of another node ---- */
+
+/* Records the route in a state message, which may have come by CPG or in a heartbeat. */
+void protocol_on_route(struct protocol *p, uint32_t node, const struct redis_state_message *state)
+{
+    bool is_same_epoch = state->newest.epoch == p->route.reported_epoch;
+
+    if (node == p->config.self || !state->route.serial || state->newest.epoch != newest_epoch(p))
+        return;
+    if (is_same_epoch && state->route.serial < p->route.reported.serial)
+        return;
+    p->route.reported_epoch = state->newest.epoch;
+    p->route.reported = state->route;
+}
+
+/* Whatever responds at the address of a node that is out of sight need not be its server. */
+static bool is_in_sight(const struct protocol *p, const struct protocol_member *m)
+{
+    return m && (is_self(p, m) || (m->in_ring && !protocol_is_silent(p, m)));
+}
+
+/* ---- Replicas ---- */
+
+static bool is_up_to_date(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!is_in_sight(p, m) || m->left || m->last.server != MEMBER_SERVER_RESPONDING)
+        return false;
+    return m->last.current && !(is_self(p, m) && protocol_is_in_minority(p));
+}
+
+/* A replica that is busy with a slow command falls behind, but serves no stale reads meanwhile. */
+static void track_replicas(struct protocol *p)
+{
+    for_each_member (p, m) {
+        bool is_busy = m->fresh && m->last.is_busy && is_in_sight(p, m);
+
+        if (is_up_to_date(p, m) || (is_busy && !protocol_is_stale(p, m)))
+            p->route.up_to_date_ms[m - p->member] = p->now_ms;
+    }
+}
+
+/* A daemon that has just joined, or that this one has just met, has had no time to report. */
+bool protocol_is_stale(const struct protocol *p, const struct protocol_member *m)
+{
+    uint64_t since_ms = MAX(p->route.up_to_date_ms[m - p->member], m->joined_ms);
+
+    return !m->in_ring || !since_ms || has_elapsed(p, since_ms, STALE_MS);
+}
+
+/* ---- The result ---- */
+
+void protocol_reconcile_route(struct protocol *p)
+{
+    if (p->route.epoch != newest_epoch(p)) {
+        p->route.epoch = newest_epoch(p);
+        p->route.epoch_since_ms = p->now_ms;
+    }
+    if (protocol_newest_timeline(p)->primary == p->config.self)
+        update_own_route(p);
+    track_replicas(p);
+}
+
+/* Describes the local primary's route for the other nodes. It belongs to `state->newest`. */
+void protocol_describe_route(const struct protocol *p, struct redis_state_message *state)
+{
+    bool is_own = state->newest.primary == p->config.self;
+
+    if (is_own && state->newest.epoch == p->route.reported_epoch)
+        state->route = p->route.reported;
+    else
+        state->route = (struct redis_route){0};
+}
+
+bool protocol_route(const struct protocol *p, struct redis_route *route)
+{
+    *route = (struct redis_route){.state = ROUTE_NONE};
+    if (p->route.reported_epoch == newest_epoch(p))
+        *route = p->route.reported;
+    if (newest_epoch(p) <= p->record.ended)
+        *route = (struct redis_route){.serial = ROUTE_SERIAL_FINAL, .state = ROUTE_NONE};
+    if (!is_in_sight(p, protocol_last_primary(p)))
+        route->state = ROUTE_NONE;
+    if (!p->file.loaded || !p->ring.number || !knows_servers(p))
+        return false;
+    if (route->state != ROUTE_NONE)
+        return true;
+    route->gate_port = p->gate.port;
+    return knows_mode(p);
+}

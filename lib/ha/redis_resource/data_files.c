@@ -1,0 +1,446 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Decides whether the server loads the RDB file or the append-only files (AOF), and rejects a start
+ * that would ignore existing data. It compares three sets of settings: those of the running server,
+ * those recorded when it last ran, and those configured in redis.conf.
+ */
+#include "lib/ha/redis_resource/data_files.h"
+
+#include "lib/base/log.h"
+#include "lib/ha/findings/findings.h"
+#include "lib/ha/redis_resource/state_files.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+
+#define CONFIG_GET_MS 500
+
+enum setting_effect {
+    LOCATES_RDB = 1,
+    LOCATES_AOF = 2,
+    SELECTS_FORMAT = 4,
+};
+
+static const struct setting {
+    const char *key;
+    const char *fallback; /* The default of Redis. */
+    unsigned int effects;
+} file_settings[] = {
+    {"dir", NULL, LOCATES_RDB | LOCATES_AOF},
+    {"dbfilename", "dump.rdb", LOCATES_RDB},
+    {"appendonly", "no", SELECTS_FORMAT},
+    {"appendfilename", "appendonly.aof", LOCATES_AOF},
+    {"appenddirname", "appendonlydir", LOCATES_AOF},
+    {"databases", "16", 0},
+};
+
+/* How recent each kind of file is, as defined in stored.h. A missing file has the time 0. */
+struct file_times {
+    uint64_t aof_ms, rdb_ms;
+};
+
+static struct file_times read_file_times(const struct redis_server *server,
+                                         const struct strlist *settings)
+{
+    return (struct file_times){.aof_ms = redis_stored_in_aof(server, settings),
+                               .rdb_ms = redis_stored_in_rdb(server, settings)};
+}
+
+static bool has_any_file(const struct file_times *times)
+{
+    return times->aof_ms || times->rdb_ms;
+}
+
+static bool is_aof_enabled(const struct strlist *settings)
+{
+    return str_eq(strlist_lookup(settings, "appendonly"), "yes");
+}
+
+static void set_newest(struct strlist *settings, bool is_aof)
+{
+    strlist_assign(settings, xasprintf("newest=%s", is_aof ? "aof" : "rdb"));
+}
+
+/* Returns the value that a setting will have at the next start. The caller frees it. */
+static char *configured_value(const struct redis_server *server, const struct setting *setting)
+{
+    const char *value = redis_conf_value(server->conf, setting->key);
+    char *directory;
+
+    if (str_eq(setting->key, "appendonly"))
+        return xstrdup(redis_conf_equals(server->conf, "appendonly", "yes") ? "yes" : "no");
+    if (!str_eq(setting->key, "dir"))
+        return xstrdup(value ? value : setting->fallback);
+    directory = realpath(redis_conf_data_dir(server->conf), NULL);
+    return directory ? directory : xstrdup(redis_conf_data_dir(server->conf));
+}
+
+void redis_data_configured(const struct redis_server *server, struct strlist *settings)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+
+    for (size_t i = 0; i < ARRAY_SIZE(file_settings); i++) {
+        cleanup_free char *value = configured_value(server, &file_settings[i]);
+
+        strlist_assign(settings, xasprintf("%s=%s", file_settings[i].key, value));
+    }
+    redis_add_auxiliary_files(server, settings);
+}
+
+char *redis_data_find_conflict(const struct redis_server *server, bool may_be_shared)
+{
+    cleanup_strlist struct strlist configured = {0};
+
+    if (!server->conf)
+        return NULL;
+    redis_data_configured(server, &configured);
+    return redis_find_file_conflict(server, &configured, may_be_shared);
+}
+
+/*
+ * Updates *running with CONFIG GET. Returns false if that fails, for example if access is denied.
+ */
+static bool query_settings(const struct redis_server *server, const struct redis_view *view,
+                           struct strlist *running)
+{
+    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(CONFIG_GET_MS));
+
+    for (size_t i = 0; i < ARRAY_SIZE(file_settings); i++) {
+        const char *key = file_settings[i].key, *value;
+        cleanup_strlist struct strlist reply = {0};
+
+        if (redis_command_args(view->client, deadline, &reply, "CONFIG", "GET", key))
+            return false;
+        /* Redis 6 does not have appenddirname. */
+        value = redis_field(&reply, key);
+        if (value)
+            strlist_assign(running, xasprintf("%s=%s", key, value));
+    }
+    return true;
+}
+
+/*
+ * Records the extent of the AOF, so that the next start can detect truncation. If the server was
+ * started from a truncated AOF, the earlier extent is kept until it has the cluster's data again,
+ * which is when it is the primary or is linked to the primary.
+ */
+static void record_extent(const struct redis_server *server, const struct redis_view *view,
+                          struct strlist *running)
+{
+    struct redis_stored loaded = redis_stored_load(server->context);
+    bool has_cluster_data = view->info.role == REDIS_ROLE_PRIMARY || view->info.link_up;
+    struct redis_extent extent;
+
+    if (loaded.files == PROTOCOL_FILES_TRUNCATED && !has_cluster_data)
+        return;
+    extent = redis_stored_extent(server, running);
+    strlist_assign(running, xasprintf("extent=%" PRIu64 " %" PRIu64 " %" PRIu64, extent.base,
+                                      extent.last, extent.size));
+}
+
+/*
+ * Records which kind of file has all writes. After a change of `appendonly`, the newly selected
+ * kind only qualifies once it is as recent as the other, which takes a while.
+ */
+static void record_files(const struct redis_server *server, const struct redis_view *view,
+                         struct strlist *running)
+{
+    bool uses_aof = is_aof_enabled(running);
+    struct file_times times = read_file_times(server, running);
+    bool is_current = uses_aof ? times.aof_ms >= times.rdb_ms : times.rdb_ms >= times.aof_ms;
+
+    if (is_current)
+        set_newest(running, uses_aof);
+    if (uses_aof)
+        record_extent(server, view, running);
+}
+
+void redis_data_record(const struct redis_server *server, const struct redis_view *view)
+{
+    cleanup_strlist struct strlist running = {0};
+
+    state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &running);
+    /* An adopted server has no record yet. */
+    if (!running.count && server->conf)
+        redis_data_configured(server, &running);
+    if (!running.count)
+        return;
+    /* Once the server has finished loading, its files may change. */
+    if (view->state != REDIS_LOADING)
+        strlist_assign(&running, xstrdup("ended=no"));
+    if (server->conf && query_settings(server, view, &running))
+        record_files(server, view, &running);
+    state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &running);
+}
+
+void redis_data_record_shutdown(const struct redis_server *server, const struct redis_view *view,
+                                time_t requested)
+{
+    cleanup_strlist struct strlist recorded = {0};
+
+    state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
+    if (is_aof_enabled(&recorded)) {
+        record_files(server, view, &recorded);
+    } else {
+        /* An RDB file from before the request means that the server exited without saving. */
+        if (redis_stored_in_rdb(server, &recorded) / 1000 < (uint64_t)requested)
+            return;
+        set_newest(&recorded, false);
+    }
+    strlist_assign(&recorded, xstrdup("ended=saved"));
+    state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
+}
+
+/*
+ * Finds the first setting with one of `effects` that differs between the two lists. Returns it as
+ * "KEY VALUE" with its recorded value, or NULL if there is none. The caller frees the text.
+ */
+static char *find_change(const struct strlist *recorded, const struct strlist *configured,
+                         unsigned int effects)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(file_settings); i++) {
+        const char *key = file_settings[i].key, *value = strlist_lookup(recorded, key);
+
+        if (!(file_settings[i].effects & effects))
+            continue;
+        if (value && !str_eq(value, strlist_lookup(configured, key)))
+            return xasprintf("%s %s", key, value);
+    }
+    return NULL;
+}
+
+char *redis_data_changes(const struct redis_server *server, const struct redis_view *view)
+{
+    cleanup_strlist struct strlist running = {0}, configured = {0};
+    unsigned int effects = LOCATES_RDB | LOCATES_AOF;
+    const char *source = server->config;
+    cleanup_free char *line = NULL, *key = NULL;
+
+    if (!server->conf)
+        return NULL;
+    /* While the flag is set, `appendonly` differs only because the agent has overridden it. */
+    if (!redis_flag_is_set(server, REDIS_FLAG_APPENDONLY))
+        effects |= SELECTS_FORMAT;
+    redis_data_record(server, view);
+    state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &running);
+    redis_data_configured(server, &configured);
+
+    if (server->port == redis_port_of_start(server)) {
+        line = find_change(&running, &configured, effects);
+    } else {
+        line = xasprintf("%s %d", server->uses_tls ? "tls-port" : "port", server->port);
+        if (server->params->port)
+            source = "the resource parameters";
+    }
+    if (!line)
+        return NULL;
+    key = xasprintf("%.*s", (int)strcspn(line, " "), line);
+    return finding_reason(FINDING_CONFIG_DRIFT, "setting", key, "value", line + strlen(key) + 1,
+                          "place", source);
+}
+
+/*
+ * Returns true if the server should load the AOF rather than the RDB file. With `appendonly yes`,
+ * Redis loads the AOF or nothing at all, and with `appendonly no` it loads only the RDB file. Using
+ * the configured value blindly would therefore lose data after that setting has been changed.
+ */
+static bool should_load_aof(const struct file_times *times, const struct strlist *recorded,
+                            const struct strlist *configured)
+{
+    bool wants_aof = is_aof_enabled(configured);
+    const char *newest = strlist_lookup(recorded, "newest");
+    bool has_changed = newest && str_eq(newest, "aof") != wants_aof;
+
+    if (!has_any_file(times))
+        return wants_aof;
+    /* An RDB file is also loaded if there is no AOF. */
+    if (!has_changed)
+        return wants_aof && times->aof_ms;
+    /* After a clean shutdown, the file that was saved then has all writes, if it still exists. */
+    if (redis_data_had_clean_shutdown(recorded))
+        return wants_aof ? times->rdb_ms == 0 : times->aof_ms != 0;
+    /*
+     * Otherwise the more recent file wins. The time of an RDB file is the start of its save in
+     * whole seconds, so a tie goes to the kind that was in use before.
+     */
+    return wants_aof ? times->aof_ms > times->rdb_ms : times->aof_ms >= times->rdb_ms;
+}
+
+/*
+ * Checks whether the most recent data is still in a previous directory or under a previous name.
+ * Returns the line for redis.conf that would load it, which the caller frees. Returns NULL if the
+ * data is in the configured location, for example because it was moved or copied there.
+ */
+static char *find_abandoned_data(const struct redis_server *server, const struct file_times *times,
+                                 const struct strlist *recorded, const struct strlist *configured)
+{
+    bool is_aof = str_eq(strlist_lookup(recorded, "newest"), "aof");
+    uint64_t previous_ms =
+        is_aof ? redis_stored_in_aof(server, recorded) : redis_stored_in_rdb(server, recorded);
+
+    /* Copying a file may drop the fractional seconds of its modification time. */
+    previous_ms -= previous_ms % 1000;
+    if (previous_ms <= times->aof_ms || previous_ms <= times->rdb_ms)
+        return NULL;
+    return find_change(recorded, configured, is_aof ? LOCATES_AOF : LOCATES_RDB);
+}
+
+/*
+ * Returns true if the append-only file is shorter than recorded. An AOF advances by being
+ * rewritten, by starting another incremental file, or by growing.
+ */
+static bool is_truncated(const struct redis_extent *current, const struct redis_extent *recorded)
+{
+    if (current->base != recorded->base)
+        return current->base < recorded->base;
+    if (current->last != recorded->last)
+        return current->last < recorded->last;
+    return current->size < recorded->size;
+}
+
+static bool parse_extent(const struct strlist *recorded, struct redis_extent *extent)
+{
+    const char *text = strlist_lookup(recorded, "extent");
+
+    return text && sscanf(text, "%" SCNu64 " %" SCNu64 " %" SCNu64, &extent->base, &extent->last,
+                          &extent->size) == 3;
+}
+
+/* Determines the condition of the files that the previous server process left. */
+static enum protocol_files classify_files(const struct redis_server *server,
+                                          const struct strlist *recorded,
+                                          const struct strlist *configured)
+{
+    struct redis_extent expected;
+
+    if (is_aof_enabled(recorded) && parse_extent(recorded, &expected)) {
+        struct redis_extent current = redis_stored_extent(server, configured);
+
+        if (is_truncated(&current, &expected))
+            return PROTOCOL_FILES_TRUNCATED;
+    }
+    return redis_data_had_clean_shutdown(recorded) ? PROTOCOL_FILES_CLEAN : PROTOCOL_FILES_UNCLEAN;
+}
+
+static void copy_pair(const struct strlist *from, const char *key, struct strlist *to)
+{
+    const char *value = strlist_lookup(from, key);
+
+    if (value)
+        strlist_assign(to, xasprintf("%s=%s", key, value));
+}
+
+/*
+ * Prevents a start with fewer databases than the files were written for. Redis would refuse to load
+ * an RDB file, and would replay the AOF entries of the missing databases into the wrong one.
+ */
+static void keep_database_count(const struct strlist *recorded, struct strlist *configured,
+                                struct strlist *options)
+{
+    const char *previous = strlist_lookup(recorded, "databases");
+
+    if (!previous || atoi(previous) <= atoi(strlist_lookup(configured, "databases")))
+        return;
+    log_warning("redis.conf has fewer databases than the data files; starting with `databases %s`",
+                previous);
+    strlist_append(options, "--databases", previous, NULL);
+    copy_pair(recorded, "databases", configured);
+}
+
+static enum ocf_exit check_conflicts(const struct redis_server *server,
+                                     const struct strlist *configured)
+{
+    cleanup_free char *conflict = redis_find_file_conflict(server, configured, false);
+    cleanup_free char *warning = NULL;
+
+    if (conflict)
+        return ocf_fail(OCF_ERR_ARGS, "config: %s", conflict);
+    warning = redis_find_file_conflict(server, configured, true);
+    if (warning)
+        log_warning("%s", warning);
+    return OCF_SUCCESS;
+}
+
+static enum ocf_exit check_data_is_present(const struct redis_server *server,
+                                           const struct file_times *times,
+                                           const struct strlist *recorded,
+                                           const struct strlist *configured)
+{
+    cleanup_free char *line = find_abandoned_data(server, times, recorded, configured);
+
+    if (line)
+        return ocf_fail(
+            OCF_ERR_ARGS,
+            "config: set `%s` in %s, or move the data files, which are still in the old location",
+            line, server->config);
+    /* A clone instance may start empty, because redis-watch prevents its promotion. */
+    if (server->mode == REDIS_MODE_PROMOTABLE)
+        return OCF_SUCCESS;
+    if (has_any_file(times) || !redis_data_had_clean_shutdown(recorded))
+        return OCF_SUCCESS;
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "data files missing: mount %s, or if they are lost, delete %s/data",
+                    strlist_lookup(configured, "dir"), server->context->state_dir);
+}
+
+enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strlist *options)
+{
+    cleanup_strlist struct strlist recorded = {0}, configured = {0};
+    cleanup_close int lock = redis_lock_starts(server->context);
+    struct redis_stored stored;
+    struct file_times times;
+    bool loads_aof, needs_override;
+    uint64_t until_ms;
+    enum ocf_exit rc;
+
+    if (lock < 0)
+        log_warning("cannot lock out concurrent starts of other Redis resources: %s",
+                    strerror(-lock));
+    state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
+    redis_data_configured(server, &configured);
+    rc = check_conflicts(server, &configured);
+    if (rc)
+        return rc;
+    times = read_file_times(server, &configured);
+    rc = check_data_is_present(server, &times, &recorded, &configured);
+    if (rc)
+        return rc;
+
+    loads_aof = should_load_aof(&times, &recorded, &configured);
+    needs_override = loads_aof != is_aof_enabled(&configured);
+    if (needs_override)
+        strlist_append(options, "--appendonly", loads_aof ? "yes" : "no", NULL);
+    redis_flag_set(server, REDIS_FLAG_APPENDONLY, needs_override);
+    keep_database_count(&recorded, &configured, options);
+    set_newest(&configured, loads_aof);
+
+    until_ms = loads_aof ? times.aof_ms : times.rdb_ms;
+    stored = (struct redis_stored){
+        .until_s = until_ms / 1000,
+        .files = classify_files(server, &recorded, &configured),
+        .was_aof_abandoned = redis_stored_aof_is_abandoned(server, &configured, times.aof_ms),
+        .from_aof = loads_aof && until_ms};
+    redis_stored_save(server->context, &stored);
+    copy_pair(&recorded, "extent", &configured);
+    copy_pair(&recorded, "ended", &configured);
+    state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &configured);
+    return OCF_SUCCESS;
+}
+
+void redis_data_apply_appendonly(const struct redis_server *server, const struct redis_view *view)
+{
+    const char *value;
+    int rc;
+
+    if (!redis_state_is_ready(view->state) || !server->conf)
+        return;
+    if (!redis_flag_is_set(server, REDIS_FLAG_APPENDONLY))
+        return;
+    value = redis_conf_equals(server->conf, "appendonly", "yes") ? "yes" : "no";
+    rc = redis_command_args(view->client, server->context->deadline, NULL, "CONFIG", "SET",
+                            "appendonly", value);
+    if (rc)
+        log_warning("cannot apply `appendonly %s` yet: %s", value, redis_view_error(view, rc));
+    else
+        redis_flag_set(server, REDIS_FLAG_APPENDONLY, false);
+}

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The configuration of the local Redis server: its executable, redis.conf, address and credentials.
+ * All of this is known without contacting the server. Its run-time state is in probe.h.
+ */
+#ifndef RHA_COMMON_REDIS_SERVER_H
+#define RHA_COMMON_REDIS_SERVER_H
+
+#include "lib/ha/redis_resource/acl_check.h"
+#include "lib/ha/redis_resource/params.h"
+#include "lib/ha/redis_resource/port.h"
+#include "lib/ha/redis_resource/tls_copies.h"
+#include "lib/ocf/ocf.h"
+#include "lib/process/proc.h"
+#include "lib/redis/client.h"
+#include "lib/redis/conf.h"
+#include "lib/redis/credentials.h"
+#include <stdbool.h>
+#include <stdint.h>
+
+#define REDIS_ADDRESS_SIZE 256
+#define REDIS_PORT         6379 /* The default port of Redis. */
+
+/* The ways in which the resource can be used. */
+enum redis_mode {
+    /*
+     * The agent is run by hand or by ocf-tester. The server is a detached replica until promoted.
+     */
+    REDIS_MODE_STANDALONE,
+    /* The resource is a primitive that is not cloned. The server's role comes from redis.conf. */
+    REDIS_MODE_PLAIN,
+    /* The resource is a promotable clone. The server is a replica until Pacemaker promotes it. */
+    REDIS_MODE_PROMOTABLE,
+};
+
+struct redis_server {
+    const struct ocf_context *context;
+    const struct redis_params *params;
+    enum redis_mode mode;
+    const char *binary;      /* NULL if no server is installed. */
+    const char *config;      /* NULL if no configuration file was found. */
+    struct redis_conf *conf; /* NULL if the file could not be read. */
+    int conf_error;          /* The -errno from reading it, or 0. */
+    char *conf_problem;      /* The message for conf_error, or NULL. */
+    int auth_error;          /* The -errno from reading auth_file, or 0. */
+    char *auth_problem;      /* The message for auth_error, or NULL. */
+    struct credentials credentials;
+    struct privileges privileges; /* Used to open redis.conf and every file that it names. */
+    int port;                     /* 0 if the server has no TCP port. */
+    bool uses_tls;                /* True if `port` is a TLS port. */
+    struct redis_tls_files tls_files;
+    /* The smaller of down_after and a third of the action's timeout. */
+    int64_t response_timeout_ms;
+    int priority;     /* The user's replica-priority. The server itself may run with 0. */
+    int min_replicas; /* The user's min-replicas-to-write. The server may run with more. */
+    char address[REDIS_ADDRESS_SIZE]; /* The address that other nodes connect to. */
+    /*
+     * The address for local connections to the running server, or its Unix socket if `port` is 0.
+     * It is saved at startup because redis.conf may change. It is empty if no server was started.
+     */
+    char local[REDIS_ADDRESS_SIZE];
+    bool has_moved;                 /* Set by redis_server_find_listener(). */
+    struct redis_endpoint endpoint; /* For local connections. Its strings belong to this struct. */
+};
+
+/*
+ * Loads everything that is available without waiting for the cluster. It never fails, because
+ * `stop` has to work with whatever is there; errors are kept in the struct. Until
+ * redis_server_locate() is called, `address` is the saved address or 127.0.0.1.
+ */
+void redis_server_open(struct redis_server *server, const struct ocf_context *context,
+                       const struct redis_params *params);
+void redis_server_close(struct redis_server *server);
+#define cleanup_redis_server __attribute__((cleanup(redis_server_close)))
+
+/* Returns true if `path` is where some distribution installs the configuration file. */
+bool redis_config_is_default_path(const char *path);
+
+/* Returns the file that a resource without `binary` and `config` uses, or NULL if there is none. */
+const char *redis_config_default(void);
+
+/*
+ * Returns true if the file begins with "#!". A wrapper script executes another program, whose
+ * process could not be matched to `binary`.
+ */
+bool redis_binary_is_script(const char *path);
+
+/*
+ * Reads the configuration again. The previous one is kept if a file cannot be read. Returns true if
+ * the user name, the password or the paths of the certificates have changed.
+ */
+bool redis_server_reload(struct redis_server *server);
+
+/*
+ * Determines this node's address, which may involve waiting for the cluster. Returns 0, or -errno
+ * with a message in *problem that the caller frees.
+ */
+int redis_server_locate(struct redis_server *server, char **problem);
+
+/*
+ * Searches for a server whose address or port was changed with CONFIG SET. Returns true if process
+ * `id` responds on one of its listening sockets, which then becomes the endpoint.
+ */
+bool redis_server_find_listener(struct redis_server *server, const struct proc_id *id);
+
+/* Returns OCF_SUCCESS if the server can be started on this node. Otherwise sets the exit reason. */
+enum ocf_exit redis_server_validate(const struct redis_server *server);
+
+/* Returns true if the server has a redis-watch, as every promotable clone in a cluster does. */
+bool redis_server_is_watched(const struct redis_server *server);
+
+#endif

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * An append-only file contains every write up to its modification time. An RDB file contains the
+ * dataset as of the moment when the save began. That can be long before its modification time, so
+ * it is read from the file's header.
+ */
+#include "lib/ha/redis_resource/stored.h"
+
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/resource/state_file.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <inttypes.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define HEADER_SIZE  256
+#define FILES_MAX    10000
+#define MANIFEST_MAX 65536
+
+/* Returns the path of the file that the setting `name` refers to. The caller frees it. */
+static char *path_of(const struct strlist *settings, const char *name)
+{
+    const char *dir = strlist_lookup(settings, "dir"), *file = strlist_lookup(settings, name);
+
+    return xasprintf("%s/%s", dir ? dir : "", file ? file : "");
+}
+
+/*
+ * Returns the modification time in milliseconds, or 0 if the file is missing or empty. A file that
+ * the server's user cannot access is treated as existing, and as older than any other.
+ */
+static uint64_t file_time(const char *path)
+{
+    struct stat status;
+
+    if (stat(path, &status) < 0)
+        return errno == EACCES ? 1000 : 0;
+    if (!S_ISREG(status.st_mode) || status.st_size <= 0)
+        return 0;
+    return (uint64_t)status.st_mtim.tv_sec * 1000 + (uint64_t)status.st_mtim.tv_nsec / 1000000;
+}
+
+/*
+ * Before Redis 7 there is a single append-only file. Later versions have a directory with a
+ * manifest. If the manifest is missing, the server was still writing the first files, and will not
+ * load them.
+ */
+uint64_t redis_stored_in_aof(const struct redis_server *server, const struct strlist *settings)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *directory = path_of(settings, "appenddirname");
+    cleanup_free char *single = path_of(settings, "appendfilename");
+    const char *name = strlist_lookup(settings, "appendfilename");
+    cleanup_free char *manifest = NULL;
+    cleanup_closedir DIR *files = NULL;
+    const struct dirent *entry;
+    uint64_t newest_ms, manifest_ms;
+
+    if (!name)
+        return 0;
+    manifest = xasprintf("%s/%s.manifest", directory, name);
+    newest_ms = file_time(single);
+    manifest_ms = file_time(manifest);
+    if (manifest_ms)
+        files = opendir(directory);
+    if (!files)
+        return newest_ms ? newest_ms : manifest_ms;
+
+    for (int i = 0; i < FILES_MAX && (entry = readdir(files)); i++) {
+        cleanup_free char *path = xasprintf("%s/%s", directory, entry->d_name);
+        uint64_t modified_ms;
+
+        if (!str_starts(entry->d_name, name) || str_eq(path, manifest))
+            continue;
+        modified_ms = file_time(path);
+        if (modified_ms > newest_ms)
+            newest_ms = modified_ms;
+    }
+    return newest_ms;
+}
+
+bool redis_stored_aof_is_abandoned(const struct redis_server *server,
+                                   const struct strlist *settings, uint64_t appended_ms)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *directory = path_of(settings, "appenddirname"), *temporary = NULL;
+
+    if (!appended_ms)
+        return false;
+    temporary =
+        xasprintf("%s/" REDIS_TEMPORARY_AOF, directory, strlist_lookup(settings, "appendfilename"));
+    return file_time(temporary) >= appended_ms;
+}
+
+/* Flushes a regular file to disk and returns its size in bytes, or 0 on any error. */
+static uint64_t synced_size(const char *path)
+{
+    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    struct stat status;
+
+    if (fd < 0 || fstat(fd, &status) < 0)
+        return 0;
+    if (!S_ISREG(status.st_mode) || fdatasync(fd) < 0)
+        return 0;
+    return (uint64_t)status.st_size;
+}
+
+/*
+ * The manifest has one line per file: `file NAME seq NUMBER type b|i|h`. The types are base,
+ * incremental, and history (about to be deleted). Each rewrite creates a base with a higher number.
+ */
+struct redis_extent redis_stored_extent(const struct redis_server *server,
+                                        const struct strlist *settings)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *directory = path_of(settings, "appenddirname");
+    const char *name = strlist_lookup(settings, "appendfilename");
+    cleanup_free char *manifest = xasprintf("%s/%s.manifest", directory, name ? name : "");
+    struct redis_extent extent = {0};
+    cleanup_free char *text = NULL;
+    char *line, *rest;
+
+    if (file_time(manifest) && file_read(manifest, MANIFEST_MAX, &text) < 0)
+        return extent;
+    rest = text;
+    while ((line = strsep(&rest, "\n"))) {
+        char file[256], type;
+        uint64_t number;
+
+        if (sscanf(line, "file %255s seq %" SCNu64 " type %c", file, &number, &type) != 3)
+            continue;
+        if (type == 'h' || strchr(file, '/'))
+            continue;
+
+        cleanup_free char *path = xasprintf("%s/%s", directory, file);
+        if (type == 'b')
+            extent.base = number;
+        extent.last = number;
+        extent.size += synced_size(path);
+    }
+    return extent;
+}
+
+/*
+ * The auxiliary field `ctime` in the RDB header is the start of the save in whole seconds, encoded
+ * as a 32-bit little-endian integer (0xc2). If the save finished within the same second, the more
+ * precise modification time is used.
+ */
+uint64_t redis_stored_in_rdb(const struct redis_server *server, const struct strlist *settings)
+{
+    static const uint8_t field[] = {5, 'c', 't', 'i', 'm', 'e', 0xc2};
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *path = path_of(settings, "dbfilename");
+    uint64_t modified_ms = file_time(path), started_s;
+    cleanup_close int fd = -1;
+    uint8_t header[HEADER_SIZE];
+    const uint8_t *value;
+    ssize_t length;
+
+    if (!modified_ms)
+        return 0;
+    fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    length = fd < 0 ? 0 : read(fd, header, sizeof(header));
+    if (length <= 0)
+        return modified_ms;
+    value = memmem(header, (size_t)length, field, sizeof(field));
+    if (!value || value + sizeof(field) + 4 > header + length)
+        return modified_ms;
+
+    value += sizeof(field);
+    started_s =
+        value[0] | (uint64_t)value[1] << 8 | (uint64_t)value[2] << 16 | (uint64_t)value[3] << 24;
+    return modified_ms / 1000 == started_s ? modified_ms : started_s * 1000;
+}
+
+void redis_stored_save(const struct ocf_context *context, const struct redis_stored *stored)
+{
+    cleanup_free char *text = xasprintf("%" PRIu64 " %d %d %d\n", stored->until_s, stored->files,
+                                        stored->from_aof, stored->was_aof_abandoned);
+
+    (void)state_file_write(context->run_dir, "stored", text);
+}
+
+struct redis_stored redis_stored_load(const struct ocf_context *context)
+{
+    cleanup_free char *text = state_file_read(context->run_dir, "stored");
+    struct redis_stored stored = {0};
+    int files, from_aof, was_abandoned = 0;
+
+    if (!text || sscanf(text, "%" SCNu64 " %d %d %d", &stored.until_s, &files, &from_aof,
+                        &was_abandoned) < 3)
+        return (struct redis_stored){0};
+    if (files < 0 || files > PROTOCOL_FILES_TRUNCATED)
+        return (struct redis_stored){0};
+    stored.is_recorded = true;
+    stored.files = (enum protocol_files)files;
+    stored.from_aof = from_aof;
+    stored.was_aof_abandoned = was_abandoned;
+    return stored;
+}

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Only Redis 6.2 was tried. The other limits are the versions that introduced what we use.
+ */
+#include "lib/ha/resource/versions.h"
+
+#include "lib/ha/resource/process.h"
+#include "lib/process/run.h"
+#include <string.h>
+
+#define QUERY_MS 2000
+
+struct limit {
+    const char *version;     /* The first version without the shortcoming. */
+    const char *shortcoming; /* What fails before it. */
+};
+
+static const struct {
+    const char *name;
+    const char *program, *alternative, *option;
+    const char *prefix;     /* In the program's output, the version follows this. */
+    struct limit limits[2]; /* The newest comes first, and is the minimum. */
+} table[SOFTWARE_COUNT] = {
+    [SOFTWARE_REDIS] = {"Redis",
+                        "redis-server",
+                        "valkey-server",
+                        "--version",
+                        " v=",
+                        {{"7.0", "synchronous mode can miss that the append-only file is "
+                                 "incomplete, and `redis-ha sync` cannot verify that the copied "
+                                 "users allow replication"},
+                         {"6.2", "writes cannot be paused for a switchover, and Sentinel does not "
+                                 "start"}}},
+    [SOFTWARE_HAPROXY] = {"HAProxy",
+                          "haproxy",
+                          NULL,
+                          "-v",
+                          " version ",
+                          {{"2.5", "its Lua interface lacks may_recv(), so new connections are "
+                                   "not held during a failover, and fail instead"},
+                           {"2.4", "it cannot read the generated configuration, and does not "
+                                   "start"}}},
+    [SOFTWARE_KEEPALIVED] = {"keepalived",
+                             "keepalived",
+                             NULL,
+                             "--version",
+                             "Keepalived v",
+                             {{"2.2.7", "it lacks down_timer_adverts, so a delay of 0.2 s makes a "
+                                        "second node take the virtual IP"}}},
+    [SOFTWARE_PACEMAKER] = {"Pacemaker",
+                            "pacemakerd",
+                            NULL,
+                            "--version",
+                            "Pacemaker ",
+                            {{"2.1", "it knows neither the role Promoted nor the action "
+                                     "reload-agent, so it rejects the configuration"}}},
+};
+
+const char *software_name(enum software software)
+{
+    return table[software].name;
+}
+
+char *software_query_version(enum software software, const char *program,
+                             const struct privileges *user)
+{
+    const struct run_options options = {.deadline = deadline_in(QUERY_MS), .user = user};
+    const char *argv[] = {program, table[software].option, NULL}, *version;
+    cleanup_run struct run_result result = {0};
+    int length;
+
+    if (!program)
+        argv[0] = server_find_program(table[software].program, table[software].alternative);
+    if (!argv[0] || run_program_as(&options, argv, &result) || result.exit_code)
+        return NULL;
+    version = strstr(result.output, table[software].prefix);
+    if (!version)
+        return NULL;
+    version += strlen(table[software].prefix);
+    length = (int)strspn(version, "0123456789.");
+    return length ? xasprintf("%.*s", length, version) : NULL;
+}
+
+const char *software_minimum(enum software software)
+{
+    return table[software].limits[0].version;
+}
+
+/* Returns a number that sorts like the version, or 0 if the text is not one. */
+static uint64_t rank_of(const char *version)
+{
+    unsigned major, minor, patch = 0;
+
+    if (!version || sscanf(version, "%4u.%4u.%4u", &major, &minor, &patch) < 2)
+        return 0;
+    return (uint64_t)major << 32 | (uint64_t)minor << 16 | patch;
+}
+
+const char *software_shortcoming(enum software software, const char *version)
+{
+    const struct limit *limits = table[software].limits;
+    const char *shortcoming = NULL;
+    uint64_t rank = rank_of(version);
+
+    for (size_t i = 0; rank && i < ARRAY_SIZE(table[software].limits); i++) {
+        if (rank < rank_of(limits[i].version))
+            shortcoming = limits[i].shortcoming;
+    }
+    return shortcoming;
+}
