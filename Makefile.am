@@ -112,10 +112,10 @@ protocol_sources = \
 	lib/ha/protocol/policy/state_message.c
 
 # The barrier is shared by redis-gate and the simulation.
-barrier_sources = agents/gate/core/barrier.c agents/gate/core/barrier.h
+barrier_sources = agents/redis/gate/core/barrier.c agents/redis/gate/core/barrier.h
 
 # So are the rules of vrrp-watch.
-eligibility_sources = agents/vrrp/eligibility.c agents/vrrp/eligibility.h
+eligibility_sources = agents/vrrp/watch/eligibility.c agents/vrrp/watch/eligibility.h
 
 # Everything except the main programs.
 agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sources) \
@@ -187,7 +187,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/routing/vip_verdict.c lib/ha/routing/vip_verdict.h \
 	lib/ha/routing/vrrp.h \
 	lib/ha/redis_resource/watch_client.c lib/ha/redis_resource/watch_client.h \
-	agents/redis/crash_report.c \
+	agents/redis/agent/crash_report.c \
 	lib/ha/redis_resource/data_files.c lib/ha/redis_resource/data_files.h \
 	lib/ha/redis_resource/file_conflicts.c lib/ha/redis_resource/file_conflicts.h \
 	lib/ha/redis_resource/dataset.c lib/ha/redis_resource/dataset.h \
@@ -201,94 +201,94 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/redis_resource/last_save.c lib/ha/redis_resource/last_save.h \
 	lib/ha/redis_resource/log_parser.c lib/ha/redis_resource/log_parser.h \
 	lib/ha/redis_resource/probe.c lib/ha/redis_resource/probe.h \
-	agents/redis/monitor.c \
-	agents/redis/monitor_result.c \
-	agents/redis/past_failure.c \
+	agents/redis/agent/monitor.c \
+	agents/redis/agent/monitor_result.c \
+	agents/redis/agent/past_failure.c \
 	lib/ha/redis_resource/state_files.c lib/ha/redis_resource/state_files.h \
 	lib/ha/redis_resource/own_clients.c lib/ha/redis_resource/own_clients.h \
 	lib/ha/redis_resource/params.c lib/ha/redis_resource/params.h \
 	lib/ha/redis_resource/port.c lib/ha/redis_resource/port.h \
-	agents/redis/redis.h \
+	agents/redis/agent/redis.h \
 	lib/ha/redis_resource/acl_check.c lib/ha/redis_resource/acl_check.h \
 	lib/ha/redis_resource/report.c lib/ha/redis_resource/report.h \
-	agents/redis/role.c \
+	agents/redis/agent/role.c \
 	lib/ha/redis_resource/selfcheck.c lib/ha/redis_resource/selfcheck.h \
 	lib/ha/redis_resource/server.c lib/ha/redis_resource/server.h \
 	lib/ha/redis_resource/set_aside.c lib/ha/redis_resource/set_aside.h \
-	agents/redis/start.c \
-	agents/redis/status_without_watch.c \
-	agents/redis/stop.c \
+	agents/redis/agent/start.c \
+	agents/redis/agent/status_without_watch.c \
+	agents/redis/agent/stop.c \
 	lib/ha/redis_resource/stored.c lib/ha/redis_resource/stored.h \
 	lib/ha/redis_resource/tls_copies.c lib/ha/redis_resource/tls_copies.h \
-	agents/watch/api/agent_socket.c agents/watch/api/agent_socket.h \
-	agents/watch/api/decision_log.c agents/watch/api/decision_log.h \
-	agents/watch/api/explain.c agents/watch/api/explain.h \
-	agents/watch/api/report_socket.c agents/watch/api/report_socket.h \
-	agents/watch/clients/addresses.c agents/watch/clients/addresses.h \
-	agents/watch/clients/endpoint_probes.c agents/watch/clients/endpoint_probes.h \
-	agents/watch/clients/endpoints.c agents/watch/clients/endpoints.h \
-	agents/watch/clients/local_vips.c agents/watch/clients/local_vips.h \
-	agents/watch/clients/lost_nodes.c agents/watch/clients/lost_nodes.h \
-	agents/watch/clients/minority.c agents/watch/clients/minority.h \
-	agents/watch/clients/path_prober.c agents/watch/clients/path_prober.h \
-	agents/watch/clients/reachability.c agents/watch/clients/reachability.h \
-	agents/watch/clients/vips.c agents/watch/clients/vips.h \
-	agents/watch/cluster/config.c agents/watch/cluster/config.h \
-	agents/watch/cluster/datagram.c agents/watch/cluster/datagram.h \
-	agents/watch/cluster/heartbeats.c agents/watch/cluster/heartbeats.h \
-	agents/watch/cluster/membership.c agents/watch/cluster/membership.h \
-	agents/watch/cluster/ring_probe.c agents/watch/cluster/ring_probe.h \
-	agents/watch/cluster/settings.c agents/watch/cluster/settings.h \
-	agents/watch/cluster/ticks.c agents/watch/cluster/ticks.h \
-	agents/watch/core/history.c agents/watch/core/history.h \
-	agents/watch/core/past_names.c agents/watch/core/past_names.h \
-	agents/watch/core/lag.c agents/watch/core/lag.h \
-	agents/watch/core/node_map.c agents/watch/core/node_map.h \
-	agents/watch/core/stall.c agents/watch/core/stall.h \
-	agents/watch/core/watch.h \
-	agents/watch/gate/mode.c agents/watch/gate/mode.h \
-	agents/watch/gate/settings.c agents/watch/gate/settings.h \
-	agents/watch/gate/supervisor.c agents/watch/gate/supervisor.h \
-	agents/watch/monitor/backlog.c agents/watch/monitor/backlog.h \
-	agents/watch/monitor/write_probe.c agents/watch/monitor/write_probe.h \
-	agents/watch/monitor/certificates.c agents/watch/monitor/certificates.h \
-	agents/watch/monitor/comparison.c agents/watch/monitor/comparison.h \
-	agents/watch/monitor/selfchecks.c agents/watch/monitor/selfchecks.h \
-	agents/watch/monitor/rejected_writes.c agents/watch/monitor/rejected_writes.h \
-	agents/watch/monitor/poller.c agents/watch/monitor/poller.h \
-	agents/watch/monitor/snapshot.c agents/watch/monitor/snapshot.h \
-	agents/watch/pacemaker/attribute_repair.c agents/watch/pacemaker/attribute_repair.h \
-	agents/watch/pacemaker/attributes.c agents/watch/pacemaker/attributes.h \
-	agents/watch/pacemaker/early_promotion.c agents/watch/pacemaker/early_promotion.h \
-	agents/watch/pacemaker/epochs.c agents/watch/pacemaker/epochs.h \
-	agents/watch/pacemaker/failure.c agents/watch/pacemaker/failure.h \
-	agents/watch/pacemaker/fencing.c agents/watch/pacemaker/fencing.h \
-	agents/watch/pacemaker/markers.c agents/watch/pacemaker/markers.h \
-	agents/watch/routing/publisher.c agents/watch/routing/publisher.h \
-	agents/watch/routing/drain.c agents/watch/routing/drain.h \
-	agents/watch/server/commands.c agents/watch/server/commands.h \
-	agents/watch/server/process.c agents/watch/server/process.h \
-	agents/watch/server/witness.c agents/watch/server/witness.h \
-	agents/gate/poller.c agents/gate/poller.h \
-	agents/gate/query.c agents/gate/query.h \
-	agents/gate/relay.c agents/gate/relay.h \
-	agents/vrrp/adverts.c agents/vrrp/adverts.h \
-	agents/vrrp/connections.c agents/vrrp/connections.h \
-	agents/vrrp/fitness.c agents/vrrp/fitness.h \
-	agents/vrrp/group.c agents/vrrp/group.h \
-	agents/vrrp/keepalived.c agents/vrrp/keepalived.h \
-	agents/vrrp/params.c agents/vrrp/params.h \
-	agents/vrrp/router.c agents/vrrp/router.h \
-	agents/vrrp/supervisor.c agents/vrrp/supervisor.h \
-	agents/vrrp/tickle.c agents/vrrp/tickle.h \
-	agents/sentinel/file.c \
-	agents/sentinel/takeover.c \
-	agents/sentinel/params.c \
-	agents/sentinel/redis.c \
-	agents/sentinel/sentinel.h \
-	agents/sentinel/server.c \
-	agents/sentinel/settings.c \
-	agents/sentinel/view.c \
+	agents/redis/watch/api/agent_socket.c agents/redis/watch/api/agent_socket.h \
+	agents/redis/watch/api/decision_log.c agents/redis/watch/api/decision_log.h \
+	agents/redis/watch/api/explain.c agents/redis/watch/api/explain.h \
+	agents/redis/watch/api/report_socket.c agents/redis/watch/api/report_socket.h \
+	agents/redis/watch/clients/addresses.c agents/redis/watch/clients/addresses.h \
+	agents/redis/watch/clients/endpoint_probes.c agents/redis/watch/clients/endpoint_probes.h \
+	agents/redis/watch/clients/endpoints.c agents/redis/watch/clients/endpoints.h \
+	agents/redis/watch/clients/local_vips.c agents/redis/watch/clients/local_vips.h \
+	agents/redis/watch/clients/lost_nodes.c agents/redis/watch/clients/lost_nodes.h \
+	agents/redis/watch/clients/minority.c agents/redis/watch/clients/minority.h \
+	agents/redis/watch/clients/path_prober.c agents/redis/watch/clients/path_prober.h \
+	agents/redis/watch/clients/reachability.c agents/redis/watch/clients/reachability.h \
+	agents/redis/watch/clients/vips.c agents/redis/watch/clients/vips.h \
+	agents/redis/watch/cluster/config.c agents/redis/watch/cluster/config.h \
+	agents/redis/watch/cluster/datagram.c agents/redis/watch/cluster/datagram.h \
+	agents/redis/watch/cluster/heartbeats.c agents/redis/watch/cluster/heartbeats.h \
+	agents/redis/watch/cluster/membership.c agents/redis/watch/cluster/membership.h \
+	agents/redis/watch/cluster/ring_probe.c agents/redis/watch/cluster/ring_probe.h \
+	agents/redis/watch/cluster/settings.c agents/redis/watch/cluster/settings.h \
+	agents/redis/watch/cluster/ticks.c agents/redis/watch/cluster/ticks.h \
+	agents/redis/watch/core/history.c agents/redis/watch/core/history.h \
+	agents/redis/watch/core/past_names.c agents/redis/watch/core/past_names.h \
+	agents/redis/watch/core/lag.c agents/redis/watch/core/lag.h \
+	agents/redis/watch/core/node_map.c agents/redis/watch/core/node_map.h \
+	agents/redis/watch/core/stall.c agents/redis/watch/core/stall.h \
+	agents/redis/watch/core/watch.h \
+	agents/redis/watch/gate/mode.c agents/redis/watch/gate/mode.h \
+	agents/redis/watch/gate/settings.c agents/redis/watch/gate/settings.h \
+	agents/redis/watch/gate/supervisor.c agents/redis/watch/gate/supervisor.h \
+	agents/redis/watch/monitor/backlog.c agents/redis/watch/monitor/backlog.h \
+	agents/redis/watch/monitor/write_probe.c agents/redis/watch/monitor/write_probe.h \
+	agents/redis/watch/monitor/certificates.c agents/redis/watch/monitor/certificates.h \
+	agents/redis/watch/monitor/comparison.c agents/redis/watch/monitor/comparison.h \
+	agents/redis/watch/monitor/selfchecks.c agents/redis/watch/monitor/selfchecks.h \
+	agents/redis/watch/monitor/rejected_writes.c agents/redis/watch/monitor/rejected_writes.h \
+	agents/redis/watch/monitor/poller.c agents/redis/watch/monitor/poller.h \
+	agents/redis/watch/monitor/snapshot.c agents/redis/watch/monitor/snapshot.h \
+	agents/redis/watch/pacemaker/attribute_repair.c agents/redis/watch/pacemaker/attribute_repair.h \
+	agents/redis/watch/pacemaker/attributes.c agents/redis/watch/pacemaker/attributes.h \
+	agents/redis/watch/pacemaker/early_promotion.c agents/redis/watch/pacemaker/early_promotion.h \
+	agents/redis/watch/pacemaker/epochs.c agents/redis/watch/pacemaker/epochs.h \
+	agents/redis/watch/pacemaker/failure.c agents/redis/watch/pacemaker/failure.h \
+	agents/redis/watch/pacemaker/fencing.c agents/redis/watch/pacemaker/fencing.h \
+	agents/redis/watch/pacemaker/markers.c agents/redis/watch/pacemaker/markers.h \
+	agents/redis/watch/routing/publisher.c agents/redis/watch/routing/publisher.h \
+	agents/redis/watch/routing/drain.c agents/redis/watch/routing/drain.h \
+	agents/redis/watch/server/commands.c agents/redis/watch/server/commands.h \
+	agents/redis/watch/server/process.c agents/redis/watch/server/process.h \
+	agents/redis/watch/server/witness.c agents/redis/watch/server/witness.h \
+	agents/redis/gate/poller.c agents/redis/gate/poller.h \
+	agents/redis/gate/query.c agents/redis/gate/query.h \
+	agents/redis/gate/relay.c agents/redis/gate/relay.h \
+	agents/vrrp/watch/adverts.c agents/vrrp/watch/adverts.h \
+	agents/vrrp/watch/connections.c agents/vrrp/watch/connections.h \
+	agents/vrrp/watch/fitness.c agents/vrrp/watch/fitness.h \
+	agents/vrrp/watch/group.c agents/vrrp/watch/group.h \
+	agents/vrrp/server/keepalived.c agents/vrrp/server/keepalived.h \
+	agents/vrrp/server/params.c agents/vrrp/server/params.h \
+	agents/vrrp/server/router.c agents/vrrp/server/router.h \
+	agents/vrrp/watch/supervisor.c agents/vrrp/watch/supervisor.h \
+	agents/vrrp/watch/tickle.c agents/vrrp/watch/tickle.h \
+	agents/sentinel/server/file.c \
+	agents/sentinel/server/takeover.c \
+	agents/sentinel/server/params.c \
+	agents/sentinel/server/redis.c \
+	agents/sentinel/server/sentinel.h \
+	agents/sentinel/server/server.c \
+	agents/sentinel/server/settings.c \
+	agents/sentinel/server/view.c \
 	agents/haproxy/server/backends.c agents/haproxy/server/backends.h \
 	agents/haproxy/server/bypass.c agents/haproxy/server/bypass.h \
 	agents/haproxy/server/certificates.c agents/haproxy/server/certificates.h \
@@ -309,9 +309,9 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 
 ocf_PROGRAMS = agents/haproxy/haproxy agents/redis/redis agents/sentinel/sentinel agents/vrrp/vrrp
 sbin_PROGRAMS = agents/cli/redis-ha
-resident_PROGRAMS = agents/haproxy/haproxy-watch agents/watch/redis-watch agents/sentinel/sentinel-feed \
-	agents/vrrp/vrrp-watch agents/cli/redis-selfcheck agents/gate/redis-gate \
-	agents/inspect/redis-inspect
+resident_PROGRAMS = agents/haproxy/haproxy-watch agents/redis/redis-watch agents/sentinel/sentinel-feed \
+	agents/vrrp/vrrp-watch agents/redis/redis-selfcheck agents/redis/redis-gate \
+	agents/redis/redis-inspect
 agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/help.c agents/cli/help.h \
 	agents/cli/verb_table.c agents/cli/verb_table.h \
@@ -352,19 +352,22 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/verbs/switchover.c \
 	agents/cli/support/watch.c \
 	agents/cli/verbs/write_pause.c agents/cli/verbs/write_pause.h
-agents_cli_redis_selfcheck_SOURCES = agents/cli/redis-selfcheck.c \
-	agents/cli/selfcheck_gate.c agents/cli/selfcheck_gate.h \
-	agents/cli/selfcheck_settings.c agents/cli/selfcheck_settings.h \
-	agents/cli/selfcheck_updates.c agents/cli/selfcheck_updates.h \
+agents_redis_redis_selfcheck_SOURCES = agents/redis/selfcheck/main.c \
+	agents/redis/selfcheck/gate.c agents/redis/selfcheck/gate.h \
+	agents/redis/selfcheck/settings.c agents/redis/selfcheck/settings.h \
+	agents/redis/selfcheck/updates.c agents/redis/selfcheck/updates.h \
 	agents/cli/support/dump.c agents/cli/support/progress.c agents/cli/support/scratch.c \
 	agents/cli/support/startable.c agents/cli/support/watch.c
-agents_gate_redis_gate_SOURCES = agents/gate/main.c
-agents_inspect_redis_inspect_SOURCES = agents/inspect/main.c agents/inspect/sync.c agents/inspect/sync.h
+agents_redis_redis_gate_SOURCES = agents/redis/gate/main.c
+agents_redis_redis_inspect_SOURCES = agents/redis/inspect/main.c agents/redis/inspect/sync.c agents/redis/inspect/sync.h
+agents_redis_redis_SOURCES = agents/redis/agent/main.c
+agents_sentinel_sentinel_SOURCES = agents/sentinel/agent/main.c
+agents_vrrp_vrrp_SOURCES = agents/vrrp/agent/main.c
 agents_haproxy_haproxy_SOURCES = agents/haproxy/agent/main.c
 agents_haproxy_haproxy_watch_SOURCES = agents/haproxy/watch/main.c
-agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/feed.c
-agents_vrrp_vrrp_watch_SOURCES = agents/vrrp/watch.c
-agents_watch_redis_watch_SOURCES = agents/watch/main.c
+agents_sentinel_sentinel_feed_SOURCES = agents/sentinel/watch/main.c
+agents_vrrp_vrrp_watch_SOURCES = agents/vrrp/watch/main.c
+agents_redis_redis_watch_SOURCES = agents/redis/watch/main.c
 
 dist_pkgdata_DATA = lib/ocf/resource-agent.dtd agents/cli/sos/redis_ha.py agents/haproxy/server/hold.lua
 # The templates of `redis-ha setup`.
@@ -564,26 +567,34 @@ source_dirs = \
 	agents/cli/support \
 	agents/cli/templates \
 	agents/cli/verbs \
-	agents/gate \
-	agents/gate/core \
 	agents/haproxy \
 	agents/haproxy/agent \
 	agents/haproxy/server \
 	agents/haproxy/watch \
-	agents/inspect \
 	agents/redis \
+	agents/redis/agent \
+	agents/redis/gate \
+	agents/redis/gate/core \
+	agents/redis/inspect \
+	agents/redis/selfcheck \
+	agents/redis/watch \
+	agents/redis/watch/api \
+	agents/redis/watch/clients \
+	agents/redis/watch/cluster \
+	agents/redis/watch/core \
+	agents/redis/watch/gate \
+	agents/redis/watch/monitor \
+	agents/redis/watch/pacemaker \
+	agents/redis/watch/routing \
+	agents/redis/watch/server \
 	agents/sentinel \
+	agents/sentinel/agent \
+	agents/sentinel/server \
+	agents/sentinel/watch \
 	agents/vrrp \
-	agents/watch \
-	agents/watch/api \
-	agents/watch/clients \
-	agents/watch/cluster \
-	agents/watch/core \
-	agents/watch/gate \
-	agents/watch/monitor \
-	agents/watch/pacemaker \
-	agents/watch/routing \
-	agents/watch/server \
+	agents/vrrp/agent \
+	agents/vrrp/server \
+	agents/vrrp/watch \
 	lib/base \
 	lib/corosync \
 	lib/ha/findings \

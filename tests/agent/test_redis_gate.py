@@ -22,7 +22,7 @@ PLAIN_BUILD = INSTALLED / "usr/libexec/redis-ha/redis-gate"  # Sanitizers keep f
 def deploy(spawn, port, directory):
     deployed = []
 
-    def start(program=resident_path("gate/redis-gate"), **options):
+    def start(program=resident_path("redis/redis-gate"), **options):
         deployed.append(Deployment(spawn, port, directory, program, **options))
         return deployed[-1]
 

@@ -12,8 +12,8 @@ import source
 # (library, pattern of its headers, the only places that may include them)
 HEADERS = (
     ("hiredis", r"(hiredis/.*|hiredis\.h|sds\.h|async\.h)$", ("lib/redis",)),
-    ("OpenSSL", r"openssl/", ("lib/redis", "agents/watch/cluster/datagram")),
-    ("libevent", r"event2/", ("agents/gate",)),
+    ("OpenSSL", r"openssl/", ("lib/redis", "agents/redis/watch/cluster/datagram")),
+    ("libevent", r"event2/", ("agents/redis/gate",)),
     ("libqb", r"qb/", ("lib/base/log",)),
     ("corosync", r"corosync/", ("lib/corosync",)),
     ("Pacemaker", r"(crm/|pacemaker/)", ("lib/pacemaker",)),

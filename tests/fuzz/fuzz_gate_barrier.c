@@ -6,7 +6,7 @@
  */
 #include "replay.h"
 
-#include "agents/gate/core/barrier.h"
+#include "agents/redis/gate/core/barrier.h"
 #include "lib/base/util.h"
 #include "lib/ha/redis_resource/gate_status.h"
 

@@ -6,7 +6,7 @@
  * All bytes must arrive in order, and no client may receive a byte that the server wrote after the
  * last confirmed query had begun.
  */
-#include "agents/gate/relay.h"
+#include "agents/redis/gate/relay.h"
 #include "lib/base/util.h"
 #include "replay.h"
 #include <sys/socket.h>

@@ -6,7 +6,7 @@
 #include "replay.h"
 
 #include "../unit/heartbeat_machine.h"
-#include "agents/watch/cluster/datagram.h"
+#include "agents/redis/watch/cluster/datagram.h"
 
 static void deliver(const struct redis_heartbeat *heartbeat)
 {

@@ -8,7 +8,7 @@
 
 #include "lib/ha/redis_resource/report.h"
 #define main feed_main
-#include "agents/sentinel/feed.c"
+#include "agents/sentinel/watch/main.c"
 #undef main
 
 static void check_peer(const uint8_t *data, size_t size)

@@ -5,7 +5,7 @@
  */
 #include "replay.h"
 
-#include "agents/sentinel/file.c"
+#include "agents/sentinel/server/file.c"
 #include <sys/mman.h>
 
 static const char marker[] = "# Written by ocf:redis-ha:sentinel";

@@ -5,7 +5,7 @@
  */
 #include "replay.h"
 
-#include "agents/sentinel/sentinel.h"
+#include "agents/sentinel/server/sentinel.h"
 #include "lib/redis/async.c"
 #include "lib/redis/wire.c"
 

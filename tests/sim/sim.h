@@ -8,7 +8,7 @@
 #ifndef RHA_SIM_H
 #define RHA_SIM_H
 
-#include "agents/gate/core/barrier.h"
+#include "agents/redis/gate/core/barrier.h"
 #include "lib/ha/protocol/protocol.h"
 #include "sim_fault.h"
 #include "sim_loss.h"

@@ -5,7 +5,7 @@
 #ifndef RHA_SIM_VIP_H
 #define RHA_SIM_VIP_H
 
-#include "agents/vrrp/eligibility.h"
+#include "agents/vrrp/watch/eligibility.h"
 
 /* The kinds of traffic that a filter can distinguish, as bits. Corosync is never filtered. */
 enum sim_service {

@@ -6,7 +6,7 @@
 #ifndef RHA_TEST_PROTOCOL_MACHINE_H
 #define RHA_TEST_PROTOCOL_MACHINE_H
 
-#include "agents/watch/core/history.h"
+#include "agents/redis/watch/core/history.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -3,7 +3,7 @@
  * Tests what happens to connections when their address is removed from the node or returns. The
  * tests need their own network namespace, which only root can create.
  */
-#include "agents/watch/clients/addresses.h"
+#include "agents/redis/watch/clients/addresses.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-#include "agents/gate/core/barrier.h"
+#include "agents/redis/gate/core/barrier.h"
 
 #define PRIMARY(id, at)                                                                            \
     (&(struct barrier_position){.is_primary = true, .has_aof = true, .replid = id, .offset = at})

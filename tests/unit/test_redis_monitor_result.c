@@ -2,7 +2,7 @@
 /*
  * Tests the exit code and the exit reason of a monitor for each state of the server.
  */
-#include "agents/redis/redis.h"
+#include "agents/redis/agent/redis.h"
 
 #include <errno.h>
 #include <setjmp.h>

@@ -3,8 +3,8 @@
  * Tests the switchover through promotion scores, and the cause and downtime that are recorded for a
  * promotion.
  */
-#include "agents/watch/core/lag.h"
-#include "agents/watch/core/past_names.h"
+#include "agents/redis/watch/core/lag.h"
+#include "agents/redis/watch/core/past_names.h"
 #include "lib/base/util.h"
 #include "protocol_machine.h"
 

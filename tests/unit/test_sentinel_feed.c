@@ -13,7 +13,7 @@
 static int record_command(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
                           void *data, const char *const *elements);
 static int record_disconnect(const char *path);
-#include "agents/sentinel/feed.c"
+#include "agents/sentinel/watch/main.c"
 #undef main
 
 #include <setjmp.h>

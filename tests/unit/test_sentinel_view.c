@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Tests the parsing of Sentinel's replies, and the status that is derived from them. */
-#include "agents/sentinel/sentinel.h"
+#include "agents/sentinel/server/sentinel.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -2,8 +2,8 @@
 /*
  * Tests vrrp-watch's rules of eligibility as node 2 of three, and its sets of connections.
  */
-#include "agents/vrrp/connections.h"
-#include "agents/vrrp/eligibility.h"
+#include "agents/vrrp/watch/connections.h"
+#include "agents/vrrp/watch/eligibility.h"
 #include <setjmp.h>
 
 #include <cmocka.h>

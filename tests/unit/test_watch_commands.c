@@ -3,9 +3,9 @@
  * Tests against a real server what redis-watch accepts as the confirmation of a command, and as a
  * response to a witness's PING.
  */
-#include "agents/watch/core/node_map.h"
-#include "agents/watch/server/commands.h"
-#include "agents/watch/server/witness.h"
+#include "agents/redis/watch/core/node_map.h"
+#include "agents/redis/watch/server/commands.h"
+#include "agents/redis/watch/server/witness.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

@@ -4,7 +4,7 @@
  */
 #include "heartbeat_machine.h"
 
-#include "agents/watch/cluster/datagram.h"
+#include "agents/redis/watch/cluster/datagram.h"
 #include <errno.h>
 
 static const struct redis_heartbeat_key key = {{1, 2, 3}};

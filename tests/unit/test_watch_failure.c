@@ -3,8 +3,8 @@
  * Tests which monitor may report a crash of the primary. A cluster test cannot control the order in
  * which monitors run, so this test replaces the module's dependencies with stubs.
  */
-#include "agents/watch/pacemaker/attributes.h"
-#include "agents/watch/server/process.h"
+#include "agents/redis/watch/pacemaker/attributes.h"
+#include "agents/redis/watch/server/process.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,7 +20,7 @@ static int published_score;
 #define attributes_set_score(attributes, score) (published_score = (score))
 #define process_monitor_check(monitor)          ((void)0)
 #define process_monitor_is_draining(monitor)    false
-#include "agents/watch/pacemaker/failure.c" // NOLINT(bugprone-suspicious-include)
+#include "agents/redis/watch/pacemaker/failure.c" // NOLINT(bugprone-suspicious-include)
 
 static void only_the_most_frequent_monitor_reports(void **state)
 {

@@ -15,13 +15,13 @@ FUTURE_EDITS = {
     "configure.ac": [(r"(AC_INIT\(\[redis-ha-agents\], \[)", r"\g<1>9.")],
     "lib/ha/protocol/core/message.c": [(r"(struct field reachability_fields\[\] = [^;]*\})(\};)",
                                         r"\1, {NUMBER(state.ring)}\2")],
-    "agents/watch/cluster/membership.c": [(r"(    int length = redis_message_encode\(message, .*\n)",
+    "agents/redis/watch/cluster/membership.c": [(r"(    int length = redis_message_encode\(message, .*\n)",
                                            r'\1\n    if (message->kind == REDIS_MESSAGE_STATE)\n'
                                            r'        (void)cpg_group_send(group, "RH\\012\\143later", 9);')],
     "lib/ha/protocol/core/record.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
     "lib/ha/redis_resource/report.c": [(r'(PRIu64)( "\\n)', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
     "lib/ha/routing/route.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r"(leads %s %s %d|stale=%d|state=%s)(\\n)", r"\1 later\2")],
-    "agents/sentinel/feed.c": [(r"(redis-ha-sentinel 1 %s %s %d %s %s)", r"\1 later")],
+    "agents/sentinel/watch/main.c": [(r"(redis-ha-sentinel 1 %s %s %d %s %s)", r"\1 later")],
 }
 
 

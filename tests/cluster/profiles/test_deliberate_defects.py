@@ -14,10 +14,10 @@ import builds
 # Each entry has a source file, the text to replace, its replacement, a part of the test's name, and of its failure.
 DEFECTS = {
     "early promotion off": (
-        "agents/watch/pacemaker/early_promotion.c", "if (!early->watch->params.early_promotion)", "if (true)",
+        "agents/redis/watch/pacemaker/early_promotion.c", "if (!early->watch->params.early_promotion)", "if (true)",
         "resume_after_a_crash", "a replica is promoted early"),
     "node_down_after ignored": (
-        "agents/watch/cluster/config.c", "(uint32_t)params->node_down_after_ms", "0",
+        "agents/redis/watch/cluster/config.c", "(uint32_t)params->node_down_after_ms", "0",
         "resume_after_a_lost_node", "the event did not occur"),
     "HAProxy not notified": (
         "agents/haproxy/watch/receiver.c", "if (route_read(bytes, length, &route))",
@@ -25,7 +25,7 @@ DEFECTS = {
         " receiver->routes.route->epoch && *receiver->writer.resource->primary))",
         "resume_after_a_crash", "no write was acknowledged"),
     "redis-gate releases without a replica": (
-        "agents/gate/core/barrier.c", "count_confirmations(barrier, oldest) < barrier->orders.required", "false",
+        "agents/redis/gate/core/barrier.c", "count_confirmations(barrier, oldest) < barrier->orders.required", "false",
         "while_all_replicas_lag", "== ([], [])"),
 }
 

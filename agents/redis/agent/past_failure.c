@@ -1,0 +1,52 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Keeps Pacemaker from restarting the server a second time for the same failure.
+ *
+ * The history of an instance consists of its last failure, its last action and its active monitors.
+ * The scheduler regards a failure as recovered only while that history has a later start, promotion
+ * or success of the same monitor. After a promotion and a demotion, only the monitor is left, and
+ * every change of role cancels it. If the scheduler runs then, the old failure counts again.
+ *
+ * A degraded result takes the place of the last failure, and causes no recovery. A monitor
+ * therefore returns one after the first promotion that follows a start. The fail count is not
+ * affected. Deleting the entry from the CIB would not last, because the controller reports its own
+ * copy to each new DC.
+ */
+#include "agents/redis/agent/redis.h"
+
+#include "lib/ha/redis_resource/state_files.h"
+#include "lib/pacemaker/cib.h"
+
+#define QUERY_MS 2000
+
+void redis_past_failure_on_start(const struct redis_server *server)
+{
+    redis_flag_set(server, REDIS_FLAG_STARTED, redis_server_is_watched(server));
+    redis_flag_set(server, REDIS_FLAG_CHECK_HISTORY, false);
+}
+
+void redis_past_failure_on_promote(const struct redis_server *server)
+{
+    if (!redis_flag_is_set(server, REDIS_FLAG_STARTED))
+        return;
+    redis_flag_set(server, REDIS_FLAG_CHECK_HISTORY, true);
+    redis_flag_set(server, REDIS_FLAG_STARTED, false);
+}
+
+char *redis_past_failure_reason(const struct redis_server *server)
+{
+    const struct ocf_context *context = server->context;
+    cleanup_free char *cause = NULL;
+    int rc;
+
+    if (!redis_flag_is_set(server, REDIS_FLAG_CHECK_HISTORY))
+        return NULL;
+    rc = cib_last_failure(context->node, context->instance,
+                          deadline_min(context->deadline, deadline_in(QUERY_MS)), &cause);
+    /* The flag stays until the CIB has changed, because a canceled monitor's result is dropped. */
+    if (cause)
+        return xasprintf("recovered from: %s", cause);
+    if (!rc)
+        redis_flag_set(server, REDIS_FLAG_CHECK_HISTORY, false);
+    return NULL;
+}

@@ -1,0 +1,325 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Builds the server's command line, starts it, and waits until it responds. Settings that the
+ * cluster needs are passed on the command line, so that redis.conf is never modified. If the server
+ * exits, the exit reason is taken from its log.
+ */
+#include "agents/redis/agent/redis.h"
+
+#include "lib/base/log.h"
+#include "lib/ha/findings/findings.h"
+#include "lib/ha/redis_resource/state_files.h"
+#include "lib/ha/resource/process.h"
+#include <errno.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define START_POLL_MS 3
+#define LOG_TAIL      16384 /* Bytes at the end of the log that are searched for errors. */
+#define REASON_SIZE   128   /* Pacemaker keeps this many bytes of an exit reason. */
+#define NOFILE        10032 /* The default maxclients, plus 32 for Redis itself. */
+
+/* Adds the part of the command line that precedes the options of redis_data_prepare(). */
+static void add_base_options(const struct redis_server *server, struct strlist *command)
+{
+    strlist_append(command, server->binary, server->config, NULL);
+    redis_port_options(server, command);
+    strlist_append(command, "--daemonize", "no", "--supervised", "no", NULL);
+    /* By default, the primary would report the replica's source address to Sentinel. */
+    if (server->mode == REDIS_MODE_PROMOTABLE &&
+        str_is_empty(redis_conf_value(server->conf, "replica-announce-ip")))
+        strlist_append(command, "--replica-announce-ip", server->address, NULL);
+}
+
+static void add_role_options(const struct redis_server *server, struct strlist *command)
+{
+    if (server->mode != REDIS_MODE_PLAIN)
+        strlist_append(command, "--replicaof", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT, NULL);
+    /* These are the values that redis-watch maintains at run time. */
+    if (server->mode == REDIS_MODE_PROMOTABLE)
+        strlist_append(command, "--replica-priority", "0", "--repl-backlog-ttl", "0", NULL);
+}
+
+/* Returns the current size of the server's log file, or 0 if it logs to its standard output. */
+static off_t find_log_end(const struct redis_server *server)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *log = redis_conf_path(server->conf, "logfile");
+
+    return log ? server_log_end(log) : 0;
+}
+
+/*
+ * Returns why the server exited, according to its log from offset `from`. A server that rejects its
+ * configuration has not opened the log yet, so its output is searched next. The caller frees the
+ * text.
+ */
+static char *find_exit_cause(const struct redis_server *server, off_t from, bool *in_config)
+{
+    cleanup_free char *output_path = redis_output_path(server);
+    cleanup_free char *log_path = redis_conf_path(server->conf, "logfile");
+    cleanup_free char *output = NULL, *log = NULL;
+    char *cause = NULL;
+
+    (void)file_read(output_path, 1 << 20, &output);
+    if (log_path) {
+        cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+
+        log = server_log_since(log_path, from);
+    }
+    if (log)
+        cause = redis_log_exit_reason(log, server->config, &server->privileges, in_config);
+    if (cause || !output)
+        return cause;
+    return redis_log_exit_reason(output, server->config, &server->privileges, in_config);
+}
+
+/* Returns the file or directory that the server has failed to load. The caller frees the path. */
+static char *find_damaged_path(const struct redis_server *server, const char *cause)
+{
+    cleanup_strlist struct strlist settings = {0};
+    bool is_aof = redis_stored_load(server->context).from_aof || strstr(cause, "AOF");
+    struct stat status;
+    const char *dir;
+    char *path;
+
+    redis_data_configured(server, &settings);
+    dir = strlist_lookup(&settings, "dir");
+    if (!is_aof)
+        return xasprintf("%s/%s", dir, strlist_lookup(&settings, "dbfilename"));
+    path = xasprintf("%s/%s", dir, strlist_lookup(&settings, "appenddirname"));
+
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+
+    if (stat(path, &status) == 0)
+        return path;
+    free(path); /* Redis 6 has a single file. */
+    return xasprintf("%s/%s", dir, strlist_lookup(&settings, "appendfilename"));
+}
+
+/*
+ * Returns the exit reason if `cause` shows that the data files are damaged, or NULL. It applies
+ * only to a clone, where another node may still have the data. The caller frees the text.
+ */
+static char *format_corruption_advice(const struct redis_server *server, const char *cause)
+{
+    cleanup_free char *error = cause ? redis_log_describe_damage(cause) : NULL;
+    cleanup_free char *path = NULL;
+    const char *user;
+    char *reason;
+
+    if (server->mode != REDIS_MODE_PROMOTABLE || !error)
+        return NULL;
+    user = server_user(server->params->user, server->binary);
+    path = find_damaged_path(server, cause);
+    reason = finding_reason(FINDING_DATA_FILES_DAMAGED, "user", user, "path", path, "error", error);
+    if (strcspn(reason, "]") < REASON_SIZE - 1)
+        return reason;
+    free(reason);
+    return finding_reason(FINDING_DATA_FILES_DAMAGED, "user", user, "error", error);
+}
+
+char *redis_log_tail(const struct redis_server *server)
+{
+    cleanup_free char *log = redis_conf_path(server->conf, "logfile");
+    cleanup_free char *output = redis_output_path(server);
+    cleanup_privileges struct privileges before =
+        privileges_assume(log ? &server->privileges : NULL);
+    const char *path = log ? log : output;
+    off_t end = server_log_end(path), from = end > LOG_TAIL ? end - LOG_TAIL : 0;
+
+    return server_log_since(path, from);
+}
+
+char *redis_corruption_advice(const struct redis_server *server)
+{
+    cleanup_free char *log = redis_log_tail(server), *cause = NULL;
+    bool in_config;
+
+    cause = redis_log_exit_reason(log, server->config, &server->privileges, &in_config);
+    return format_corruption_advice(server, cause);
+}
+
+/* Sets the exit reason for a server that exited at startup. Pacemaker shows its first 128 bytes. */
+static enum ocf_exit report_startup_exit(const struct redis_server *server, off_t log_end)
+{
+    bool in_config = false;
+    cleanup_free char *cause = find_exit_cause(server, log_end, &in_config);
+    cleanup_free char *advice = format_corruption_advice(server, cause);
+    cleanup_free char *log = redis_conf_path(server->conf, "logfile");
+
+    server_remove_record(server->context);
+    if (in_config)
+        return ocf_fail(OCF_ERR_ARGS, "config: %s", cause);
+    if (advice)
+        return ocf_fail(OCF_ERR_GENERIC, "%s", advice);
+    return ocf_fail(OCF_ERR_GENERIC, "the server exited: %s%s%s", cause ? cause : "no output",
+                    log ? "; see " : "", log ? log : "");
+}
+
+/*
+ * Stops a new server that is unusable, or that lacks permissions needed for a promotion or for
+ * replication. If it cannot be stopped, its process stays recorded.
+ */
+static enum ocf_exit check_started(const struct redis_server *server, const struct proc_id *id,
+                                   const struct redis_view *view, struct deadline deadline)
+{
+    bool is_alive = redis_state_is_alive(view->state);
+    bool is_candidate = is_alive && redis_server_is_watched(server);
+    cleanup_free char *missing = NULL;
+    int rc;
+
+    if (is_candidate || view->state == REDIS_ACCESS_DENIED)
+        missing = redis_missing_permission(server, deadline);
+    if (is_candidate && !missing)
+        missing = redis_missing_replication_permission(server, deadline);
+    if (is_alive && !missing)
+        return OCF_SUCCESS;
+    rc = proc_terminate(id, SIGTERM, 500, deadline_in(1000));
+    if (!rc)
+        server_remove_record(server->context);
+    if (missing) {
+        /* The tag of a finding is only recognized at the start of the reason. */
+        bool is_tagged = finding_reason_is(missing, FINDING_ACL_PERMISSION_MISSING);
+
+        return ocf_fail(OCF_ERR_ARGS, "%s%s", is_tagged ? "" : "config: ", missing);
+    }
+    return ocf_fail(OCF_ERR_GENERIC, "the server started but is unusable%s: %s",
+                    rc ? " and cannot be stopped" : "",
+                    view->problem ? view->problem : "timed out waiting for a response");
+}
+
+/* Returns true if the server has responded in any way, even if only to reject the agent. */
+static bool has_responded(const struct redis_view *view)
+{
+    if (redis_state_is_alive(view->state) || redis_state_hides_role(view->state))
+        return true;
+    /* This happens if INFO has been renamed. */
+    return redis_client_error(view->client) == REDIS_ERROR_OTHER;
+}
+
+static enum ocf_exit wait_for_response(const struct redis_server *server, const struct proc_id *id,
+                                       off_t log_end, struct deadline deadline,
+                                       struct redis_view *view)
+{
+    do {
+        redis_view_close(view);
+        redis_probe(server, deadline_min(deadline, deadline_in(server->params->down_after_ms)),
+                    view);
+        if (has_responded(view))
+            break;
+        if (proc_check(id) == PROC_GONE)
+            return report_startup_exit(server, log_end);
+    } while (deadline_sleep(deadline, START_POLL_MS));
+    return check_started(server, id, view, deadline);
+}
+
+char *redis_output_path(const struct redis_server *server)
+{
+    return xasprintf("%s/start.log", server->context->run_dir);
+}
+
+static void record_users(const struct redis_server *server)
+{
+    cleanup_free char *hashes =
+        strlist_join((const char *const *)redis_conf_users(server->conf)->item, "\n", "\n");
+
+    (void)state_file_write(server->context->run_dir, REDIS_USERS_FILE, *hashes ? hashes : NULL);
+}
+
+enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id)
+{
+    const char *user = server_user(server->params->user, server->binary);
+    cleanup_free char *output = redis_output_path(server);
+    cleanup_strlist struct strlist command = {0};
+    off_t log_end = find_log_end(server);
+    enum ocf_exit outcome;
+    int rc;
+
+    add_base_options(server, &command);
+    outcome = redis_data_prepare(server, &command);
+    if (outcome)
+        return outcome;
+    add_role_options(server, &command);
+    /*
+     * Only the distribution's directory is created, since users other than root can edit
+     * redis.conf.
+     */
+    server_make_run_dir(server_is_valkey(server->binary) ? "/run/valkey" : "/run/redis", user);
+    (void)file_remove(output);
+    rc = proc_start(&(struct proc_spec){.argv = (const char *const *)command.item,
+                                        .user = user,
+                                        .log_path = output,
+                                        .nofile = NOFILE},
+                    id);
+    /* The server has exited already. */
+    if (rc == -ESRCH)
+        return report_startup_exit(server, log_end);
+    if (rc)
+        return ocf_fail(OCF_ERR_GENERIC, "cannot start %s as user %s: %s", server->binary, user,
+                        strerror(-rc));
+    redis_flag_set(server, REDIS_FLAG_RESTART, false);
+    record_users(server);
+    rc = server_record(server->context, id);
+    if (rc)
+        log_warning("cannot record the server's process in %s: %s", server->context->run_dir,
+                    strerror(-rc));
+    return OCF_SUCCESS;
+}
+
+/* Waits until the previous process, if it is still dying, has released the port. */
+static enum ocf_exit wait_for_port(const struct redis_server *server, struct deadline deadline)
+{
+    struct proc_id previous;
+    int rc = server_is_dying(server->context, &previous) ? proc_wait_gone(&previous, deadline) : 0;
+
+    if (!rc)
+        return OCF_SUCCESS;
+    return ocf_fail(OCF_ERR_GENERIC,
+                    "port %d is still in use by the previous server (pid %d), which has not "
+                    "finished exiting: %s",
+                    server->port, (int)previous.pid,
+                    rc == -EBUSY ? proc_terminate_error(rc)
+                                 : "the kernel is writing its core dump or freeing its memory");
+}
+
+enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct deadline deadline,
+                                    struct redis_view *view)
+{
+    off_t log_end = find_log_end(server);
+    struct proc_id id;
+    enum ocf_exit rc;
+
+    rc = wait_for_port(server, deadline);
+    if (rc)
+        return rc;
+    rc = redis_launch(server, &id);
+    if (rc)
+        return rc;
+    rc = wait_for_response(server, &id, log_end, deadline, view);
+    if (rc)
+        return rc;
+    redis_set_replication_credentials(server, view, deadline);
+    redis_data_apply_appendonly(server, view);
+    return OCF_SUCCESS;
+}
+
+void redis_set_replication_credentials(const struct redis_server *server, struct redis_view *view,
+                                       struct deadline deadline)
+{
+    const struct credentials *credentials = &server->credentials;
+    int rc = 0;
+
+    if (!server->params->auth_file)
+        return;
+    if (credentials->replication_username)
+        rc = redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "masteruser",
+                                credentials->replication_username);
+    if (!rc && credentials->replication_password)
+        rc = redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "masterauth",
+                                credentials->replication_password);
+    if (rc)
+        log_warning("auth_file: cannot set the replication credentials: %s",
+                    redis_view_error(view, rc));
+}

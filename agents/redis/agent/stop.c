@@ -1,0 +1,168 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Shuts the server down. It gets as much time as possible to save its data, while enough of the
+ * action's timeout is reserved to kill it.
+ */
+#include "agents/redis/agent/redis.h"
+
+#include "lib/base/log.h"
+#include <errno.h>
+#include <signal.h>
+
+#define RETRY_MS        1000 /* The interval between shutdown requests. */
+#define TERM_GRACE_MS   2000
+#define KILL_RESERVE_MS 1500
+#define WORKING_MS      30000 /* redis-watch tolerates a slow command for the same time. */
+
+static bool refresh_info(struct redis_view *view)
+{
+    return view->client && redis_view_refresh(view, deadline_in(RETRY_MS)) == 0;
+}
+
+/*
+ * Returns true if the process to be stopped is responding. The existing connection may have been
+ * closed, because redis-watch and Sentinel disconnect all clients of a server whose role changes.
+ */
+static bool is_connected(const struct redis_server *server, struct redis_view *view)
+{
+    cleanup_free char *problem = NULL;
+
+    if (!refresh_info(view)) {
+        redis_client_close(&view->client);
+        (void)redis_client_open(&server->endpoint, deadline_in(RETRY_MS), &view->client, &problem);
+        if (!refresh_info(view))
+            return false;
+    }
+    return view->info.process_id == view->process.pid;
+}
+
+/*
+ * Returns true if the shutdown must request a save. A plain SHUTDOWN saves only if the running
+ * settings call for it. `save` or `appendonly` may have been changed since the start, at run time
+ * or in redis.conf, so SHUTDOWN SAVE is used if redis.conf expects persistent data and there is no
+ * AOF.
+ */
+static bool needs_explicit_save(const struct redis_server *server, const struct redis_view *view)
+{
+    if (view->info.aof_enabled)
+        return false;
+    return server->conf && redis_conf_is_persistent(server->conf);
+}
+
+/*
+ * Sends SHUTDOWN. Returns 0 if the server closed the connection, which is the only sign of success,
+ * or if the request should be repeated. Returns -EIO if the server cannot save, in which case
+ * SIGTERM will not stop it either, or another -errno if the command was rejected or could not be
+ * sent.
+ */
+static int send_shutdown(const struct redis_server *server, struct redis_view *view,
+                         struct deadline deadline)
+{
+    const char *error;
+    int rc;
+
+    /* While its first AOF is only scheduled, Redis would exit without writing it. */
+    if (view->info.aof_rewrite_scheduled && !str_eq(view->info.aof_rewrite_status, "err"))
+        return 0;
+    rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN",
+                            needs_explicit_save(server, view) ? "SAVE" : NULL);
+    if (rc == -ECONNRESET || rc == -EPROTO)
+        return 0;
+    if (rc != -EREMOTEIO)
+        return rc;
+
+    error = redis_client_error_text(view->client);
+    log_warning("SHUTDOWN failed: %s", error);
+    if (!str_starts(error, "ERR Errors trying to SHUTDOWN"))
+        return rc;
+    /* Redis also rejects SHUTDOWN for as long as it is writing its first AOF. */
+    return view->info.aof_rewriting ? 0 : -EIO;
+}
+
+/*
+ * Requests a shutdown repeatedly, because a request may be rejected or lost. A server that is
+ * running a script accepts no commands but does react to SIGTERM, which saves just like SHUTDOWN.
+ * Returns 0 if the server has exited, -EIO if it cannot save, -ETIMEDOUT, or another -errno.
+ */
+static int shut_down_gracefully(const struct redis_server *server, struct redis_view *view,
+                                struct deadline deadline)
+{
+    bool has_warned = false;
+    int rc;
+
+    do {
+        rc = is_connected(server, view) ? send_shutdown(server, view, deadline) : -ENOTCONN;
+        if (rc == -EIO)
+            return rc;
+        if (rc) {
+            if (!has_warned)
+                log_warning("pid %d does not accept SHUTDOWN; sending SIGTERM",
+                            (int)view->process.pid);
+            has_warned = true;
+            (void)proc_signal(&view->process, SIGTERM);
+        }
+        rc = proc_wait_gone(&view->process, deadline_min(deadline, deadline_in(RETRY_MS)));
+    } while (rc == -ETIMEDOUT && !deadline_passed(deadline));
+    return rc;
+}
+
+/* Returns how much of the remaining time may pass before the server has to be killed. */
+static int64_t time_until_kill_ms(struct deadline deadline)
+{
+    int64_t left = deadline_left_ms(deadline);
+
+    return left - KILL_RESERVE_MS > left / 2 ? left - KILL_RESERVE_MS : left / 2;
+}
+
+/*
+ * Returns the time between SIGTERM and SIGKILL. It is short for a server that is hung or cannot
+ * save. A process that is dumping core gets all the time available, because SIGKILL would truncate
+ * the dump.
+ */
+static int64_t term_grace_ms(const struct redis_view *view, struct deadline deadline)
+{
+    int64_t grace = TERM_GRACE_MS, limit;
+
+    /* An unresponsive server that is busy with a slow command will save its data afterwards. */
+    if (redis_view_has_timed_out(view) && proc_sample_busy(&view->process))
+        grace = WORKING_MS;
+    limit = time_until_kill_ms(deadline);
+    return view->dying || limit < grace ? limit : grace;
+}
+
+/* Stops the process by whatever means are necessary. Returns 0 or -errno. */
+static int stop_process(const struct redis_server *server, struct redis_view *view)
+{
+    struct deadline deadline = server->context->deadline;
+    bool is_hung = redis_view_has_timed_out(view);
+
+    view->saved = false;
+    if (redis_view_is_stuck(server, view))
+        return -EBUSY;
+    if (!is_hung && !view->dying) {
+        int rc = shut_down_gracefully(server, view, deadline_in(time_until_kill_ms(deadline)));
+
+        view->saved = rc == 0;
+        if (rc == 0 || rc == -EBUSY)
+            return rc;
+        if (rc == -ETIMEDOUT)
+            log_error("pid %d has not exited within the stop timeout. Writes that it has not saved "
+                      "are lost on this node; raise the timeout (see redis-ha check)",
+                      (int)view->process.pid);
+    }
+    if (!view->dying)
+        log_warning("pid %d %s; sending SIGTERM, then SIGKILL", (int)view->process.pid,
+                    is_hung ? "does not respond" : "did not exit");
+    return proc_terminate(&view->process, SIGTERM, term_grace_ms(view, deadline), deadline);
+}
+
+enum ocf_exit redis_shutdown(const struct redis_server *server, struct redis_view *view)
+{
+    int rc = stop_process(server, view);
+
+    if (rc)
+        return ocf_fail(OCF_ERR_GENERIC, "stop: cannot terminate pid %d (%s): %s",
+                        (int)view->process.pid, server->binary ? server->binary : "the server",
+                        proc_terminate_error(rc));
+    return OCF_SUCCESS;
+}

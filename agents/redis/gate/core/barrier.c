@@ -1,0 +1,187 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Each reply of the primary closes a batch of tickets, which then waits for the replicas. They are
+ * asked again even if the offset is unchanged, as in Raft's ReadIndex: that they are still linked
+ * shows that no successor had been promoted when the reply was read.
+ */
+#include "agents/redis/gate/core/barrier.h"
+
+#include <string.h>
+#include <sys/param.h>
+
+/* ---- Sessions ---- */
+
+static bool has_epoch(const struct barrier *barrier)
+{
+    return barrier->orders.epoch > barrier->orders.ended;
+}
+
+static bool is_of_epoch(const struct barrier *barrier, const struct barrier_position *position)
+{
+    if (!position || !has_epoch(barrier) || (barrier->orders.is_durable && !position->has_aof))
+        return false;
+    return position->offset >= 0 && strcmp(position->replid, barrier->orders.replid) == 0;
+}
+
+static void begin_session(struct barrier *barrier, int64_t offset)
+{
+    barrier->has_session = true;
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++)
+        barrier->replica[i] = (struct barrier_replica){.offset = BARRIER_NO_OFFSET};
+    if (barrier->released_epoch == barrier->orders.epoch)
+        return;
+    /* An earlier gate may have released anything that the server has by now. */
+    barrier->released_epoch = barrier->orders.epoch;
+    barrier->released_offset = offset;
+}
+
+static bool end_session(struct barrier *barrier)
+{
+    bool had_session = barrier->has_session;
+
+    barrier->has_session = false;
+    barrier->is_stalled = false;
+    barrier->count = 0;
+    return had_session;
+}
+
+bool barrier_configure(struct barrier *barrier, const struct barrier_orders *orders)
+{
+    uint64_t ended = MAX(barrier->orders.ended, orders->ended);
+    bool is_new_epoch = orders->epoch > barrier->orders.epoch;
+
+    if (orders->epoch >= barrier->orders.epoch)
+        barrier->orders = *orders;
+    else
+        barrier->orders.required = 0;
+    barrier->orders.ended = ended;
+    if (is_new_epoch) /* An outstanding query may show an offset from before the epoch. */
+        barrier->asked = 0;
+    return (is_new_epoch || !has_epoch(barrier)) && end_session(barrier);
+}
+
+/* ---- Queries ---- */
+
+uint64_t barrier_hold(struct barrier *barrier)
+{
+    /* An outstanding query may have been executed before the command that caused this reply. */
+    barrier->issued = barrier->queries + 1;
+    return barrier->issued;
+}
+
+bool barrier_needs_primary(const struct barrier *barrier)
+{
+    if (!barrier->has_session)
+        return has_epoch(barrier) && !barrier->asked;
+    return barrier->issued > barrier->stamped;
+}
+
+static size_t newest_index(const struct barrier *barrier)
+{
+    return (barrier->first + barrier->count - 1) % BARRIER_BATCHES_MAX;
+}
+
+static bool confirms(const struct barrier_replica *replica, const struct barrier_batch *batch)
+{
+    return replica->answered >= batch->ticket && replica->offset >= batch->offset;
+}
+
+bool barrier_needs_replica(const struct barrier *barrier, size_t replica)
+{
+    if (!barrier->count)
+        return false;
+    return !confirms(&barrier->replica[replica], &barrier->batch[newest_index(barrier)]);
+}
+
+void barrier_ask_primary(struct barrier *barrier)
+{
+    barrier->asked = ++barrier->queries;
+}
+
+void barrier_ask_replica(struct barrier *barrier, size_t replica)
+{
+    barrier->replica[replica].asked = ++barrier->queries;
+}
+
+/* ---- Replies ---- */
+
+static size_t count_confirmations(const struct barrier *barrier, const struct barrier_batch *batch)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++)
+        count += confirms(&barrier->replica[i], batch);
+    return count;
+}
+
+size_t barrier_linked_replicas(const struct barrier *barrier)
+{
+    return barrier->has_session ? count_confirmations(barrier, &(struct barrier_batch){0}) : 0;
+}
+
+static void release(struct barrier *barrier)
+{
+    while (barrier->count && barrier->orders.required) {
+        const struct barrier_batch *oldest = &barrier->batch[barrier->first];
+
+        if (count_confirmations(barrier, oldest) < barrier->orders.required)
+            return;
+        barrier->released = oldest->ticket;
+        barrier->released_offset = MAX(barrier->released_offset, oldest->offset);
+        barrier->first = (barrier->first + 1) % BARRIER_BATCHES_MAX;
+        barrier->count--;
+    }
+}
+
+/* Closes a batch. If the buffer is full, the newest one grows, which can only delay it. */
+static void stamp(struct barrier *barrier, int64_t offset, int64_t now_us)
+{
+    if (barrier->count < BARRIER_BATCHES_MAX) {
+        barrier->count++;
+        barrier->batch[newest_index(barrier)].since_us = now_us;
+    }
+    barrier->batch[newest_index(barrier)].ticket = barrier->asked;
+    barrier->batch[newest_index(barrier)].offset = offset;
+    barrier->stamped = barrier->asked;
+}
+
+bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *position,
+                        int64_t now_us)
+{
+    if (!is_of_epoch(barrier, position) || !position->is_primary || !barrier->asked)
+        return end_session(barrier);
+    if (!barrier->has_session)
+        begin_session(barrier, position->offset);
+    stamp(barrier, position->offset, now_us);
+    release(barrier);
+    /* Only the replicas have a time limit. A primary that is busy with a script is waited for. */
+    barrier->is_stalled =
+        barrier->count && now_us - barrier->batch[barrier->first].since_us >= BARRIER_LIMIT_US;
+    return false;
+}
+
+/*
+ * Returns true if the replica's AOF has its offset. The first rewrite after a full sync looks like
+ * any other, but a full sync also begins a new backlog.
+ */
+static bool is_on_disk(const struct barrier_position *position, int64_t known_offset)
+{
+    return !position->is_rewriting || (known_offset && position->backlog_start <= known_offset);
+}
+
+void barrier_on_replica(struct barrier *barrier, size_t replica,
+                        const struct barrier_position *position)
+{
+    struct barrier_replica *state = &barrier->replica[replica];
+    int64_t known_offset = MAX(state->on_disk, barrier->orders.on_disk[replica]);
+
+    state->offset = BARRIER_NO_OFFSET;
+    state->on_disk = 0;
+    if (!is_of_epoch(barrier, position) || !position->is_linked)
+        return;
+    if (barrier->orders.is_durable && !is_on_disk(position, known_offset))
+        return;
+    state->answered = state->asked;
+    state->offset = state->on_disk = position->offset;
+    release(barrier);
+}

@@ -1,0 +1,355 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A server is queried as soon as the barrier needs it, and otherwise a few times per second. A
+ * query that achieves nothing counts as a miss, and repeated misses slow the
+ * next one down. That covers a lagging replica, a busy script, and a MONITOR client, for which each
+ * query would produce another reply to hold.
+ */
+#include "agents/redis/gate/poller.h"
+
+#include "agents/redis/gate/query.h"
+#include "lib/base/log.h"
+#include "lib/ha/redis_resource/gate_control.h"
+#include "lib/ha/redis_resource/login.h"
+#include <errno.h>
+#include <netinet/in.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define IDLE_US            200000
+#define FREE_MISSES        4   /* This many misses cause no delay. */
+#define MISS_US            250 /* Each further one adds this to the delay of a query. */
+#define DELAY_MAX_US       10000
+#define FAILURE_US         5000 /* Each failure in a row adds this to the delay of a connection. */
+#define REPLICA_TIMEOUT_US 1500000 /* redis-watch detects a hang of the local server. */
+#define REFUSED_US         3000000 /* redis-watch has this long to supply new credentials. */
+
+struct server {
+    struct gate_poller *poller;
+    struct query query;
+    char host[INET6_ADDRSTRLEN];
+    int port; /* 0 if there is no such server. */
+    int64_t offset;
+    int64_t misses, failures;
+};
+
+struct gate_poller {
+    struct barrier *barrier;
+    struct gate_relay *relay;
+    struct event *timer;
+    struct strlist settings;
+    struct privileges owner; /* Only the user ID is used. */
+    struct server local, replica[BARRIER_REPLICAS_MAX];
+    uint64_t activity;        /* The relay's activity at the last update. */
+    int64_t refused_since_us; /* When the local server began to refuse us, or 0. */
+    bool is_server_down;
+};
+
+/* ---- Results ---- */
+
+static void record_result(struct server *server, const struct barrier_position *position)
+{
+    server->failures = server->query.state == QUERY_CLOSED ? server->failures + 1 : 0;
+    if (position && position->offset != server->offset) {
+        server->offset = position->offset;
+        server->misses = 0;
+    } else {
+        server->misses++;
+    }
+}
+
+/* Returns false for a success, and for the results that a busy or stopped server causes. */
+static bool is_refusal(int rc)
+{
+    return rc && rc != -EBUSY && rc != -ECONNREFUSED;
+}
+
+static void on_local_result(void *data, int rc, const struct barrier_position *position)
+{
+    struct server *server = data;
+    struct gate_poller *poller = server->poller;
+    bool was_stalled = poller->barrier->is_stalled;
+
+    record_result(server, position);
+    poller->is_server_down = rc == -ECONNREFUSED;
+    if (!is_refusal(rc))
+        poller->refused_since_us = 0;
+    else if (!poller->refused_since_us)
+        poller->refused_since_us = clock_us();
+    if (rc == -EBUSY)
+        return;
+
+    if (barrier_on_primary(poller->barrier, position, clock_us())) {
+        log_notice("closing all clients: %s",
+                   rc ? server->query.problem : "the server's role or replication ID has changed");
+        gate_relay_update(poller->relay);
+        gate_relay_disconnect_all(poller->relay);
+    } else if (poller->barrier->is_stalled && !was_stalled) {
+        log_error("closing all clients: too few replicas have confirmed writes in time");
+    } else if (was_stalled && !poller->barrier->is_stalled) {
+        log_notice("accepting clients again: the replicas have caught up");
+    }
+    gate_relay_update(poller->relay);
+}
+
+static void on_replica_result(void *data, int rc, const struct barrier_position *position)
+{
+    struct server *server = data;
+    struct gate_poller *poller = server->poller;
+    size_t index = (size_t)(server - poller->replica);
+
+    record_result(server, position);
+    barrier_on_replica(poller->barrier, index, position);
+    if (poller->barrier->replica[index].offset >= poller->local.offset) /* It may confirm reads. */
+        server->misses = 0;
+}
+
+/* ---- Connections ---- */
+
+static const char *setting(const struct gate_poller *poller, const char *name)
+{
+    return strlist_lookup(&poller->settings, name);
+}
+
+static void connect_to(struct server *server)
+{
+    const struct gate_poller *poller = server->poller;
+    cleanup_login struct login login = {0};
+    struct redis_endpoint endpoint;
+
+    login_open(&login, &poller->settings);
+    endpoint = login_endpoint(&login, server->host, server->port, false);
+    /* The connection keeps this pointer, so it cannot refer to the login. */
+    if (server == &poller->local)
+        endpoint.user = &poller->owner;
+    query_connect(&server->query, &endpoint);
+}
+
+static void disconnect_from(struct server *server)
+{
+    query_close(&server->query, -ECANCELED);
+    server->query.problem[0] = '\0';
+    server->failures = 0;
+    server->misses = 0;
+}
+
+/* ---- Timing ---- */
+
+/* Returns the time of the server's next connection attempt, query or timeout. */
+static int64_t due_time(const struct server *server, bool is_needed)
+{
+    int64_t started_us = server->query.started_us;
+
+    switch (server->query.state) {
+    case QUERY_CLOSED:
+        return started_us + MIN((server->failures - 1) * FAILURE_US, IDLE_US);
+    case QUERY_IDLE:
+        return started_us +
+               (is_needed ? MIN((server->misses - FREE_MISSES) * MISS_US, DELAY_MAX_US) : IDLE_US);
+    default:
+        return server == &server->poller->local ? INT64_MAX : started_us + REPLICA_TIMEOUT_US;
+    }
+}
+
+static void send_query(struct server *server)
+{
+    struct gate_poller *poller = server->poller;
+
+    if (server == &poller->local)
+        barrier_ask_primary(poller->barrier);
+    else
+        barrier_ask_replica(poller->barrier, (size_t)(server - poller->replica));
+    query_send(&server->query, poller->barrier->orders.is_durable);
+}
+
+/* Takes the server's next step if it is due. Returns the time of the next check. */
+static int64_t advance(struct server *server, bool is_needed, int64_t now_us)
+{
+    if (now_us < due_time(server, is_needed))
+        return due_time(server, is_needed);
+    if (server->query.state == QUERY_CLOSED) {
+        connect_to(server);
+    } else if (server->query.state != QUERY_IDLE) {
+        query_close(&server->query, -ETIMEDOUT);
+    } else {
+        if (!is_needed)
+            server->misses = 0;
+        send_query(server);
+    }
+    /* A result that has arrived already may have changed what is needed of any server. */
+    return server->query.state == QUERY_PENDING ? due_time(server, is_needed) : now_us;
+}
+
+static int64_t advance_local(struct gate_poller *poller, int64_t now_us)
+{
+    uint64_t activity = gate_relay_activity(poller->relay);
+    bool is_needed =
+        barrier_needs_primary(poller->barrier) || gate_relay_has_waiting_clients(poller->relay);
+
+    if (activity != poller->activity)
+        poller->local.misses = 0;
+    poller->activity = activity;
+    return poller->local.port ? advance(&poller->local, is_needed, now_us) : INT64_MAX;
+}
+
+static int64_t advance_replica(struct gate_poller *poller, size_t index, int64_t now_us)
+{
+    struct server *server = &poller->replica[index];
+
+    if (server->port && poller->barrier->has_session)
+        return advance(server, barrier_needs_replica(poller->barrier, index), now_us);
+    disconnect_from(server);
+    return INT64_MAX;
+}
+
+void gate_poller_update(struct gate_poller *poller)
+{
+    int64_t now_us = clock_us(), next_us = advance_local(poller, now_us);
+
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
+        int64_t due_us = advance_replica(poller, i, now_us);
+
+        next_us = MIN(next_us, due_us);
+    }
+    (void)evtimer_add(poller->timer, &(struct timeval){.tv_usec = MIN(next_us - now_us, IDLE_US)});
+}
+
+/* The timer only ends the wait for events. */
+static void on_timer(evutil_socket_t fd, short what, void *data)
+{
+}
+
+/* ---- Settings and status ---- */
+
+/* Applies "HOST PORT". Anything else removes the server. */
+static void set_address(struct server *server, const char *address)
+{
+    char host[sizeof(server->host)] = "";
+    int port = 0;
+
+    if (address)
+        (void)sscanf(address, "%45s %5d", host, &port);
+    if (port == server->port && str_eq(host, server->host))
+        return;
+    disconnect_from(server);
+    memcpy(server->host, host, sizeof(host));
+    server->port = port;
+}
+
+/* Returns a numeric setting, or 0 if it is missing or invalid. */
+static uint64_t number_setting(const struct gate_poller *poller, const char *name)
+{
+    const char *text = setting(poller, name);
+    int64_t value;
+
+    return text && parse_int64(text, 0, INT64_MAX, &value) == 0 ? (uint64_t)value : 0;
+}
+
+static void apply_orders(struct gate_poller *poller)
+{
+    const char *replid = setting(poller, GATE_SETTING_REPLID);
+    struct barrier_orders orders = {
+        .ended = number_setting(poller, GATE_SETTING_ENDED),
+        .epoch = number_setting(poller, GATE_SETTING_EPOCH),
+        .is_durable = number_setting(poller, GATE_SETTING_DURABLE),
+        .required = number_setting(poller, GATE_SETTING_REQUIRED),
+    };
+
+    snprintf(orders.replid, sizeof(orders.replid), "%s", replid ? replid : "");
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
+        cleanup_free char *name = xasprintf(GATE_SETTING_ON_DISK "%zu", i);
+
+        orders.on_disk[i] = (int64_t)number_setting(poller, name);
+    }
+    if (orders.epoch > poller->barrier->orders.epoch)
+        poller->local.misses = 0;
+    if (barrier_configure(poller->barrier, &orders)) {
+        log_notice("closing all clients: the epoch has ended");
+        gate_relay_update(poller->relay);
+        gate_relay_disconnect_all(poller->relay);
+    }
+}
+
+void gate_poller_configure(struct gate_poller *poller, struct strlist *settings)
+{
+    strlist_clear(&poller->settings);
+    poller->settings = *settings;
+    *settings = (struct strlist){0};
+
+    apply_orders(poller);
+    poller->owner.uid = (uid_t)number_setting(poller, LOGIN_OWNER);
+    set_address(&poller->local, setting(poller, GATE_SETTING_SERVER));
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
+        cleanup_free char *name = xasprintf(GATE_SETTING_REPLICA "%zu", i);
+
+        set_address(&poller->replica[i], setting(poller, name));
+    }
+}
+
+int gate_poller_server_port(const struct gate_poller *poller)
+{
+    return poller->local.port;
+}
+
+bool gate_poller_is_server_down(const struct gate_poller *poller)
+{
+    return poller->is_server_down;
+}
+
+static enum gate_state current_state(const struct gate_poller *poller)
+{
+    int64_t refused_us = poller->local.query.started_us - poller->refused_since_us;
+
+    if (poller->refused_since_us && refused_us >= REFUSED_US)
+        return GATE_FAILED;
+    if (!poller->barrier->has_session)
+        return GATE_STANDBY;
+    return poller->barrier->is_stalled ? GATE_STALLED : GATE_OPEN;
+}
+
+void gate_poller_describe(const struct gate_poller *poller, struct gate_status *status)
+{
+    const struct server *server = &poller->local;
+
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX && !*server->query.problem; i++)
+        server = &poller->replica[i];
+    if (*server->query.problem)
+        snprintf(status->problem, sizeof(status->problem), "cannot query %s: %.98s", server->host,
+                 server->query.problem);
+    status->state = current_state(poller);
+    status->required = (uint32_t)poller->barrier->orders.required;
+    status->ended = poller->barrier->orders.ended;
+    status->released_epoch = poller->barrier->released_epoch;
+    status->released_offset = (uint64_t)poller->barrier->released_offset;
+    status->linked = (uint32_t)barrier_linked_replicas(poller->barrier);
+}
+
+static void server_init(struct server *server, struct gate_poller *poller, struct event_base *base,
+                        query_fn done)
+{
+    *server =
+        (struct server){.poller = poller, .query = {.base = base, .done = done, .data = server}};
+}
+
+struct gate_poller *gate_poller_open(struct event_base *base, struct barrier *barrier,
+                                     struct gate_relay *relay)
+{
+    struct gate_poller *poller = xcalloc(1, sizeof(*poller));
+
+    poller->barrier = barrier;
+    poller->relay = relay;
+    poller->timer = evtimer_new(base, on_timer, NULL);
+    if (!poller->timer)
+        abort();
+    server_init(&poller->local, poller, base, on_local_result);
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++)
+        server_init(&poller->replica[i], poller, base, on_replica_result);
+    return poller;
+}
+
+void gate_poller_close(struct gate_poller *poller)
+{
+    gate_poller_configure(poller, &(struct strlist){0});
+    event_free(poller->timer);
+    free(poller);
+}

@@ -1,0 +1,37 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Queries the local server and the replicas for the barrier. The timing of queries affects only
+ * latency and load, never whether a release is safe.
+ */
+#ifndef RHA_GATE_POLLER_H
+#define RHA_GATE_POLLER_H
+
+#include "agents/redis/gate/relay.h"
+#include "lib/base/strlist.h"
+
+struct gate_poller;
+
+/* The arguments must outlive the poller, which does nothing until it is configured. */
+struct gate_poller *gate_poller_open(struct event_base *base, struct barrier *barrier,
+                                     struct gate_relay *relay);
+void gate_poller_close(struct gate_poller *poller);
+
+/*
+ * Applies the settings of common/redis/gate_control.h, and takes over the list's contents. Only
+ * connections to servers whose address has changed are closed.
+ */
+void gate_poller_configure(struct gate_poller *poller, struct strlist *settings);
+
+/* Sends the queries that are due. This must be called after each batch of events. */
+void gate_poller_update(struct gate_poller *poller);
+
+/* Returns the port of the local server. */
+int gate_poller_server_port(const struct gate_poller *poller);
+
+/* Returns true if the last attempt has found nothing listening on that port. */
+bool gate_poller_is_server_down(const struct gate_poller *poller);
+
+/* Sets the state, the numbers of replicas and the problem in *status. */
+void gate_poller_describe(const struct gate_poller *poller, struct gate_status *status);
+
+#endif

@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Drives a struct redis_wire, which handles TLS and the protocol, with libevent.
+ */
+#include "agents/redis/gate/query.h"
+
+#include "lib/redis/info.h"
+#include <errno.h>
+#include <string.h>
+
+static void fail(struct query *query, int rc, const char *problem)
+{
+    snprintf(query->problem, sizeof(query->problem), "%s", problem);
+    if (query->readable) {
+        event_free(steal_pointer(&query->readable));
+        event_free(steal_pointer(&query->writable));
+    }
+    free(steal_pointer(&query->replication));
+    redis_wire_close(&query->wire);
+    query->state = QUERY_CLOSED;
+    query->done(query->data, rc, NULL);
+}
+
+void query_close(struct query *query, int rc)
+{
+    if (query->state != QUERY_CLOSED)
+        fail(query, rc, redis_wire_problem(&query->wire, rc));
+}
+
+static void handle_info(struct query *query, const char *text)
+{
+    struct barrier_position position;
+    struct redis_info info;
+
+    if (redis_info_parse(text, &info) < 0 || !*info.replid) {
+        query_close(query, -EPROTO);
+        return;
+    }
+    position.is_primary = info.role == REDIS_ROLE_PRIMARY;
+    position.is_linked = info.role == REDIS_ROLE_REPLICA && info.link_up;
+    position.offset = redis_info_offset(&info);
+    position.has_aof = info.aof_enabled;
+    position.is_rewriting = info.aof_rewriting || info.aof_rewrite_scheduled;
+    position.backlog_start = info.has_backlog ? info.backlog_start : INT64_MAX;
+    memcpy(position.replid, info.replid, sizeof(position.replid));
+    query->problem[0] = '\0';
+    query->done(query->data, 0, &position);
+}
+
+static void handle_reply(struct query *query, bool is_error, const char *text)
+{
+    enum query_state state = query->state;
+    cleanup_free char *replication = steal_pointer(&query->replication);
+
+    if (state == QUERY_PENDING && query->wants_persistence && !replication) {
+        query->replication = xstrdup(text ? text : "");
+        return;
+    }
+    query->state = QUERY_IDLE;
+    if (state == QUERY_IDLE) {
+        query_close(query, -EPROTO);
+    } else if (state == QUERY_CONNECTING) {
+        int rc = redis_wire_check_greeting(query->has_password, is_error ? text : NULL);
+
+        if (rc)
+            fail(query, rc, text);
+    } else if (!is_error) {
+        cleanup_free char *both = replication && text ? xasprintf("%s%s", replication, text) : NULL;
+
+        handle_info(query, both ? both : text);
+    } else if (redis_error_of(text) == REDIS_ERROR_BUSY) {
+        query->done(query->data, -EBUSY, NULL);
+    } else {
+        fail(query, -EACCES, text);
+    }
+}
+
+/* Handles the next reply. Returns true if it was the first of two. */
+static bool receive(struct query *query)
+{
+    cleanup_strlist struct strlist reply = {0};
+    int rc = redis_wire_reply(&query->wire, &reply);
+
+    if (reply.count)
+        handle_reply(query, rc == -EREMOTEIO, reply.item[0]);
+    else if (rc)
+        query_close(query, rc);
+    return reply.count && query->replication;
+}
+
+static void on_ready(evutil_socket_t fd, short what, void *data)
+{
+    struct query *query = data;
+    int rc = redis_wire_pump(&query->wire);
+
+    if (query->wire.wants_write)
+        (void)event_add(query->writable, NULL);
+    if (rc)
+        query_close(query, rc);
+    else if (receive(query))
+        (void)receive(query);
+}
+
+void query_connect(struct query *query, const struct redis_endpoint *endpoint)
+{
+    int rc = redis_wire_open(&query->wire, endpoint, false);
+
+    query->state = QUERY_CONNECTING;
+    query->started_us = clock_us();
+    query->has_password = endpoint->password;
+    if (rc) {
+        query_close(query, rc);
+        return;
+    }
+    query->readable = event_new(query->base, query->wire.fd, EV_READ | EV_PERSIST, on_ready, query);
+    query->writable = event_new(query->base, query->wire.fd, EV_WRITE, on_ready, query);
+    if (!query->readable || !query->writable)
+        abort();
+    if (event_add(query->readable, NULL) || event_add(query->writable, NULL))
+        query_close(query, -ENOMEM);
+}
+
+/* Before Redis 7, INFO takes only one section. */
+void query_send(struct query *query, bool wants_persistence)
+{
+    query->wants_persistence = wants_persistence;
+    query->state = QUERY_PENDING;
+    query->started_us = clock_us();
+    redis_wire_queue(&query->wire, (const char *const[]){"INFO", "replication", NULL});
+    if (wants_persistence)
+        redis_wire_queue(&query->wire, (const char *const[]){"INFO", "persistence", NULL});
+    on_ready(query->wire.fd, EV_WRITE, query);
+}

@@ -1,0 +1,49 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The gate's own connection to a server, on which it has one query for its position at a time.
+ */
+#ifndef RHA_GATE_QUERY_H
+#define RHA_GATE_QUERY_H
+
+#include "agents/redis/gate/core/barrier.h"
+#include "lib/ha/redis_resource/gate_status.h"
+#include "lib/redis/wire.h"
+#include <event2/event.h>
+
+enum query_state {
+    QUERY_CLOSED,
+    QUERY_CONNECTING,
+    QUERY_IDLE,
+    QUERY_PENDING,
+};
+
+/*
+ * Receives the result of a query, or the loss of the connection. `rc` is 0 if there is a position,
+ * -EBUSY if the server is running a script, or else the error that has closed the connection.
+ */
+typedef void (*query_fn)(void *data, int rc, const struct barrier_position *position);
+
+/* The owner sets the first three fields of a zeroed struct, which must then not be moved. */
+struct query {
+    struct event_base *base;
+    query_fn done;
+    void *data;
+    enum query_state state;
+    int64_t started_us; /* The time of the latest connection attempt or query. */
+    char
+        problem[GATE_PROBLEM_SIZE]; /* The latest error, or empty if a query has succeeded since. */
+    struct redis_wire wire;
+    struct event *readable, *writable;
+    bool has_password;
+    bool wants_persistence;
+    char *replication; /* That section of INFO, while the one about persistence is outstanding. */
+};
+
+/* Starts connecting. This and the next two functions may call `done` before they return. */
+void query_connect(struct query *query, const struct redis_endpoint *endpoint);
+/* Sends a query, optionally for the state of the AOF too. The state must be QUERY_IDLE. */
+void query_send(struct query *query, bool wants_persistence);
+/* Closes the connection if it is open, and passes the negative errno value `rc` to `done`. */
+void query_close(struct query *query, int rc);
+
+#endif

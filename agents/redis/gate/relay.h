@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Relays each client over a connection of its own to the local server. Requests pass at once, and
+ * replies when the barrier has released them. No byte is ever inspected.
+ */
+#ifndef RHA_GATE_RELAY_H
+#define RHA_GATE_RELAY_H
+
+#include "agents/redis/gate/core/barrier.h"
+#include "lib/ha/redis_resource/gate_status.h"
+#include <event2/event.h>
+
+/* These limit the bytes that are buffered for one direction of one client. */
+#define RELAY_BUFFER_MAX (256 << 10)
+#define RELAY_BUFFER_MIN (8 << 10) /* This applies while all buffers exceed RELAY_BUDGET. */
+#define RELAY_BUDGET     (32 << 20)
+
+struct gate_relay;
+
+/* Starts a connection to the server for a client. Returns a non-blocking socket or -errno. */
+typedef int (*gate_connect_fn)(void *data, int client_fd);
+
+/* `base` and `barrier` must outlive the relay. Further clients beyond `clients_max` are closed. */
+struct gate_relay *gate_relay_open(struct event_base *base, struct barrier *barrier,
+                                   size_t clients_max, gate_connect_fn connect, void *data);
+void gate_relay_close(struct gate_relay *relay);
+
+/*
+ * Takes ownership of a client's non-blocking socket. The client waits up to BARRIER_LIMIT_US for a
+ * session, because a promotion may not have been noticed yet.
+ */
+void gate_relay_add(struct gate_relay *relay, int client_fd);
+bool gate_relay_has_waiting_clients(const struct gate_relay *relay);
+
+/* Sends the replies that have been released, and admits or closes waiting clients. */
+void gate_relay_update(struct gate_relay *relay);
+
+/*
+ * Discards all held replies and closes all connections to the server. Each client is closed once it
+ * has received what had been released.
+ */
+void gate_relay_disconnect_all(struct gate_relay *relay);
+
+/* Returns a number that changes whenever a request or a large reply is read. */
+uint64_t gate_relay_activity(const struct gate_relay *relay);
+
+/* Sets the fields of *status that are about clients and their replies. */
+void gate_relay_describe(const struct gate_relay *relay, struct gate_status *status);
+
+#endif

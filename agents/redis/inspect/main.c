@@ -1,0 +1,204 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * redis-inspect serves the requests of common/redis/inspect.h. They come from root and are trusted,
+ * unlike anything that a server sends.
+ */
+#include "agents/redis/inspect/sync.h"
+#include "lib/ha/redis_resource/differences.h"
+#include "lib/ha/redis_resource/inspect.h"
+#include "lib/ha/redis_resource/login.h"
+#include "lib/redis/async.h"
+#include <string.h>
+
+struct address {
+    char host[256];
+    int port, transport;
+};
+
+/* A malformed address has no port, so a connection to it fails with -EINVAL. */
+static struct address parse_address(const char *text)
+{
+    struct address address = {0};
+
+    if (text)
+        (void)sscanf(text, "%255s %d %d", address.host, &address.port, &address.transport);
+    return address;
+}
+
+static int64_t timeout_of(const struct strlist *request)
+{
+    const char *text = strlist_lookup(request, INSPECT_TIMEOUT);
+
+    return text ? atoll(text) : 0;
+}
+
+/* ---- Comparing ---- */
+
+static int read_server(const struct login *login, const char *server, bool is_local,
+                       struct deadline deadline, struct running_config *config)
+{
+    struct address address = parse_address(server);
+    struct redis_endpoint endpoint = login_endpoint(login, address.host, address.port, is_local);
+
+    return running_config_read(&endpoint, deadline, config);
+}
+
+static uint32_t checksum_of(const struct strlist *list)
+{
+    uint64_t hash = STR_HASH_START;
+
+    for (size_t i = 0; i < list->count; i++)
+        hash = str_hash(hash, list->item[i]);
+    return (uint32_t)(hash >> 32);
+}
+
+static void compare(const struct strlist *request, const struct login *login, struct strlist *reply)
+{
+    struct deadline deadline = deadline_in(timeout_of(request));
+    cleanup_running_config struct running_config replica = {0}, primary = {0};
+    cleanup_differences struct differences list = {0};
+    struct inspect_comparison result = {0};
+
+    result.error =
+        read_server(login, strlist_lookup(request, INSPECT_PRIMARY), false, deadline, &primary);
+    if (!result.error)
+        result.error = read_server(login, strlist_lookup(request, INSPECT_REPLICA),
+                                   strlist_lookup(request, LOGIN_OWNER), deadline, &replica);
+    if (!result.error) {
+        differences_find(&replica, &primary, login->endpoint.username, &list);
+        differences_summarize(&list, &result.summary);
+        result.users_checksum = checksum_of(&replica.users);
+        result.can_load_dataset = !result.summary.groups[REPORT_GROUP_MODULES].count &&
+                                  !differences_have_harmful_setting(&list, "databases");
+        result.is_too_small =
+            differences_have_harmful_setting(&list, "maxmemory") &&
+            atoll(strlist_lookup(&replica.settings, "maxmemory")) < primary.memory_used;
+    }
+    inspect_write_comparison(&result, reply);
+}
+
+static void copy(const struct strlist *request, const struct login *login, struct strlist *reply)
+{
+    struct address from = parse_address(strlist_lookup(request, INSPECT_PRIMARY));
+    struct address to = parse_address(strlist_lookup(request, INSPECT_REPLICA));
+    struct redis_endpoint source = login_endpoint(login, from.host, from.port, false);
+    struct redis_endpoint target = login_endpoint(login, to.host, to.port, false);
+
+    sync_serve(request, &source, &target, reply);
+}
+
+/* ---- Finding users ---- */
+
+static void find_users(const struct strlist *request, const struct login *login,
+                       struct strlist *reply)
+{
+    cleanup_running_config struct running_config config = {0};
+    cleanup_strlist struct strlist known = {0};
+    cleanup_free char *names = NULL;
+    int rc = read_server(login, strlist_lookup(request, INSPECT_SERVER),
+                         strlist_lookup(request, LOGIN_OWNER), deadline_in(timeout_of(request)),
+                         &config);
+
+    strlist_add(reply, xasprintf(INSPECT_ERROR "=%d", -rc));
+    if (rc || (config.unknown & REPORT_UNKNOWN_USERS))
+        return;
+    for (size_t i = 0; i < request->count; i++) {
+        if (str_starts(request->item[i], INSPECT_KNOWN_USER "="))
+            strlist_append(&known, request->item[i] + strlen(INSPECT_KNOWN_USER "="), NULL);
+    }
+    names = running_config_other_users(&config, &known, INSPECT_USERS_MAX);
+    strlist_add(reply, xasprintf(INSPECT_USERS "=%s", names));
+}
+
+/* ---- Probing ---- */
+
+struct round {
+    struct loop *loop;
+    size_t running;
+};
+
+struct probe {
+    struct round *round;
+    struct redis_async *connection;
+    int rc;
+};
+
+static void on_probe_done(void *data, int rc, const char *error)
+{
+    struct probe *probe = data;
+
+    redis_async_free(steal_pointer(&probe->connection));
+    probe->rc = rc;
+    if (--probe->round->running == 0)
+        loop_stop(probe->round->loop);
+}
+
+static void start_probe(struct probe *probe, const struct login *login, const char *target,
+                        int64_t timeout_ms)
+{
+    static const struct redis_tls_files no_certificates = {.trusts_no_ca = true};
+    static const struct redis_async_events events = {.down = on_probe_done};
+    struct address address = parse_address(target);
+    struct redis_endpoint endpoint = {.host = address.host, .port = address.port};
+
+    if (address.transport == INSPECT_TLS)
+        endpoint.tls = &login->tls;
+    if (address.transport == INSPECT_ANONYMOUS_TLS)
+        endpoint.tls = &no_certificates;
+    probe->rc = redis_async_open(probe->round->loop, &endpoint, timeout_ms, &events, probe,
+                                 &probe->connection);
+    if (!probe->rc)
+        probe->round->running++;
+}
+
+static void probe_all(const struct strlist *request, const struct login *login,
+                      struct strlist *reply)
+{
+    static struct round round; /* A loop lives until the process exits. */
+    struct probe probes[INSPECT_TARGETS_MAX];
+    size_t count;
+
+    if (!round.loop)
+        round.loop = loop_new();
+    for (count = 0; count < INSPECT_TARGETS_MAX; count++) {
+        cleanup_free char *name = xasprintf(INSPECT_TARGET "%zu", count);
+        const char *target = strlist_lookup(request, name);
+
+        if (!target)
+            break;
+        probes[count] = (struct probe){.round = &round};
+        start_probe(&probes[count], login, target, timeout_of(request));
+    }
+    while (round.running)
+        (void)loop_run(round.loop);
+    for (size_t i = 0; i < count; i++)
+        strlist_add(reply, xasprintf(INSPECT_ERROR "%zu=%d", i, -probes[i].rc));
+}
+
+/* ---- Requests ---- */
+
+static void handle(const struct strlist *request, struct strlist *reply)
+{
+    const char *task = strlist_lookup(request, INSPECT_TASK);
+    cleanup_login struct login login = {0};
+
+    login_open(&login, request);
+    if (str_eq(task, INSPECT_TASK_COMPARE))
+        compare(request, &login, reply);
+    else if (str_eq(task, INSPECT_TASK_SYNC))
+        copy(request, &login, reply);
+    else if (str_eq(task, INSPECT_TASK_USERS))
+        find_users(request, &login, reply);
+    else if (str_eq(task, INSPECT_TASK_PROBE))
+        probe_all(request, &login, reply);
+}
+
+int main(int argc, char **argv)
+{
+    if (argc != 1 || isatty(STDIN_FILENO)) {
+        fputs("usage: redis-inspect\nThis program is started by redis-watch and redis-ha.\n",
+              stderr);
+        return 2;
+    }
+    unprivileged_serve(handle);
+}

@@ -1,0 +1,713 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * redis-selfcheck RESOURCE NODE prints what only this node can find out about itself, as one line
+ * NAME=VALUE per fact. The rules in cli/rules/check_*.c evaluate these lines, possibly on a node
+ * with another release, so names and values must stay compatible. Steps that may hang come last,
+ * because the program is killed after SELFCHECK_MS.
+ */
+#include "agents/cli/support/scratch.h"
+#include "agents/cli/support/startable.h"
+#include "agents/redis/selfcheck/gate.h"
+#include "agents/redis/selfcheck/settings.h"
+#include "agents/redis/selfcheck/updates.h"
+#include "config.h"
+#include "lib/corosync/nodes.h"
+#include "lib/corosync/votes.h"
+#include "lib/ha/redis_resource/inspect.h"
+#include "lib/ha/redis_resource/last_save.h"
+#include "lib/ha/redis_resource/probe.h"
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/redis_resource/state_files.h"
+#include "lib/ha/redis_resource/watch_client.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/resource/state_file.h"
+#include "lib/ha/resource/versions.h"
+#include "lib/pacemaker/cib.h"
+#include "lib/process/run.h"
+#include "lib/redis/tls_check.h"
+#include <errno.h>
+#include <glob.h>
+#include <inttypes.h>
+#include <signal.h>
+#include <string.h>
+#include <sys/param.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+#include <time.h>
+
+#define RESPONSE_MS 500
+#define PEER_MS     1200 /* A lost SYN is retransmitted after a second. */
+#define CONFIG_MAX  (1024 * 1024)
+#define TOOL_MS     2000
+
+/* Prints one fact and frees `value`. NULL prints an empty value, which means "no problem". */
+static void print_owned(const char *name, char *value)
+{
+    if (value)
+        str_one_line(value);
+    printf("%s=%s\n", name, value ? value : "");
+    free(value);
+}
+#define print_fact(name, ...) print_owned(name, xasprintf(__VA_ARGS__))
+
+/* ---- The machine ---- */
+
+static void report_machine(void)
+{
+    cleanup_free char *overcommit = NULL;
+    cleanup_free char *cpuinfo = NULL;
+
+    print_fact("clock", "%" PRId64, (int64_t)time(NULL));
+    print_fact("memory", "%" PRId64, (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE));
+    if (file_read("/proc/sys/vm/overcommit_memory", 16, &overcommit) == 0)
+        print_fact("overcommit", "%d", atoi(overcommit));
+    if (file_read("/proc/cpuinfo", 1 << 24, &cpuinfo) == 0 && strstr(cpuinfo, " hypervisor"))
+        print_fact("virtual", "1");
+}
+
+/* Reports a unit if it is enabled or active. `block` has one line per property. */
+static void report_unit(const char *block)
+{
+    cleanup_strlist struct strlist unit = {0};
+    const char *id, *state, *file;
+
+    strlist_split(block, &unit);
+    id = strlist_lookup(&unit, "Id");
+    state = strlist_lookup(&unit, "ActiveState");
+    file = strlist_lookup(&unit, "UnitFileState");
+    if (!id || !state || !file || str_eq(file, "masked"))
+        return;
+    if (str_starts(file, "enabled") || str_eq(state, "active"))
+        printf("unit.%.*s=%s\n", (int)strcspn(id, "."), id, state);
+}
+
+/* Returns true if systemctl is missing or has refused because this machine has another init. */
+static bool lacks_systemd(int rc, const struct run_result *result)
+{
+    if (access("/run/systemd/system", F_OK) == 0) /* This is the test of sd_booted(3). */
+        return false;
+    return rc == -ENOENT || (!rc && strstr(result->output, "booted with systemd"));
+}
+
+/* These are the units of services that Pacemaker may manage. check_units() has the same list. */
+static void report_units(void)
+{
+    static const char *const argv[] = {"systemctl",
+                                       "show",
+                                       "--property=Id,ActiveState,UnitFileState",
+                                       "redis-server.service",
+                                       "redis.service",
+                                       "valkey-server.service",
+                                       "valkey.service",
+                                       "redis-sentinel.service",
+                                       "valkey-sentinel.service",
+                                       "haproxy.service",
+                                       NULL};
+    cleanup_run struct run_result result = {0};
+    int rc = run_program(argv, deadline_in(TOOL_MS), &result);
+    char *block;
+
+    if (!rc && !result.exit_code && strstr(result.output, "ActiveState=")) {
+        for (const char *rest = result.output; (block = str_paragraph(&rest)); free(block))
+            report_unit(block);
+        return;
+    }
+    if (lacks_systemd(rc, &result))
+        return;
+    if (rc || result.exit_code)
+        print_owned("units-failed", run_describe_failure(argv[0], rc, &result));
+    else
+        print_fact("units-failed", "%s printed output that cannot be parsed", argv[0]);
+}
+
+/* ---- The installed programs ---- */
+
+static void report_program(enum software software, const char *program,
+                           const struct privileges *user)
+{
+    char *version = software_query_version(software, program, user);
+
+    if (version)
+        print_owned(text_format("version.%s", software_name(software)), version);
+}
+
+/* Returns the parameter `binary` of a resource whose run directory matches, or NULL if none. */
+static const char *configured_binary(const char *pattern)
+{
+    const char *binary = NULL;
+    glob_t files = {0};
+
+    (void)glob(text_format("%s/watch.params", pattern), 0, NULL, &files);
+    for (size_t i = 0; !binary && i < files.gl_pathc; i++)
+        binary = text_own(helper_params_value(files.gl_pathv[i], "binary"));
+    globfree(&files);
+    return binary;
+}
+
+/* `haproxy` is the ID of that resource, or empty. Only the VRRP agent creates its directory. */
+static void report_programs(const struct redis_server *server, const char *haproxy)
+{
+    report_program(SOFTWARE_REDIS, server->binary, &server->privileges);
+    report_program(SOFTWARE_PACEMAKER, NULL, NULL);
+    report_program(SOFTWARE_HAPROXY,
+                   configured_binary(text_format(HAPROXY_RUN_DIRS "%s", *haproxy ? haproxy : "*")),
+                   NULL);
+    if (access(RHA_RUN_DIR "/vrrp", F_OK) == 0)
+        report_program(SOFTWARE_KEEPALIVED, configured_binary(RHA_RUN_DIR "/vrrp/*"), NULL);
+}
+
+/* ---- The running server ---- */
+
+static void report_version(const char *info)
+{
+    static const char *const names[] = {"\nvalkey_version:", "\nredis_version:"};
+    const char *found = NULL;
+
+    for (size_t i = 0; !found && i < ARRAY_SIZE(names); i++) {
+        found = strstr(info, names[i]);
+        if (found)
+            print_fact("same.version", "%.*s", (int)strcspn(found + strlen(names[i]), "\r\n"),
+                       found + strlen(names[i]));
+    }
+}
+
+static void report_persistence(struct redis_client *client, const struct redis_info *info)
+{
+    cleanup_strlist struct strlist reply = {0};
+
+    if (redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "CONFIG", "GET", "save") == 0)
+        print_fact("saves", "%d", info->aof_enabled || !str_is_empty(redis_field(&reply, "save")));
+}
+
+/* ---- The save at the next stop (cli/facts/save_fit.c evaluates these facts) ---- */
+
+/* Returns the running server's value of a setting, or NULL if the server does not report it. */
+static const char *running_setting(struct redis_client *client, const char *name)
+{
+    cleanup_strlist struct strlist reply = {0};
+
+    if (redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "CONFIG", "GET", name) < 0)
+        return NULL;
+    return text_own(xstrdup(redis_field(&reply, name)));
+}
+
+static bool aof_has_failed(const struct redis_info *info)
+{
+    return str_eq(info->aof_write_status, "err") || str_eq(info->aof_rewrite_status, "err");
+}
+
+/*
+ * Returns true if the append-only file may be incomplete. After a full sync or `appendonly yes`,
+ * the append-only file lacks data until it has been rewritten. INFO does not distinguish that from
+ * a routine rewrite, but since Redis 7 only this rewrite collects new writes in a temporary file.
+ * With older servers every rewrite counts.
+ */
+static bool aof_is_incomplete(const struct redis_server *server, struct redis_client *client,
+                              const struct redis_info *info)
+{
+    const char *dir = running_setting(client, "dir");
+    const char *subdir = running_setting(client, "appenddirname");
+    const char *name = running_setting(client, "appendfilename");
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    struct stat file;
+
+    if (!info->aof_rewriting)
+        return info->aof_rewrite_scheduled;
+    if (!dir || !subdir || !name)
+        return true;
+    return stat(text_format("%s/%s/temp-%s.incr", dir, subdir, name), &file) == 0 ||
+           errno != ENOENT;
+}
+
+/* Returns true if a stop has to write the whole dataset. This mirrors send_shutdown() in stop.c. */
+static bool stop_needs_save(const struct redis_server *server, struct redis_client *client,
+                            const struct redis_info *info)
+{
+    if (info->aof_enabled)
+        return aof_has_failed(info) || aof_is_incomplete(server, client, info);
+    return !str_eq(running_setting(client, "save"), "") ||
+           (server->conf && redis_conf_is_persistent(server->conf));
+}
+
+/*
+ * Returns true if the disk has no space for a save. Redis writes the new RDB file before it removes
+ * the old one, so it needs that space again.
+ */
+static bool lacks_space_for_save(const struct redis_server *server, struct redis_client *client)
+{
+    const char *dir = running_setting(client, "dir");
+    const char *name = running_setting(client, "dbfilename");
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    struct statvfs disk;
+    struct stat file;
+
+    if (!dir || !name || statvfs(dir, &disk) < 0)
+        return false;
+    if (stat(text_format("%s/%s", dir, name), &file) < 0)
+        file.st_size = 0;
+    return (uint64_t)disk.f_bavail * disk.f_frsize <= (uint64_t)file.st_size;
+}
+
+static bool save_would_fail(const struct redis_server *server, struct redis_client *client,
+                            const struct redis_info *info)
+{
+    if (info->aof_enabled)
+        return aof_has_failed(info);
+    return str_eq(info->rdb_save_status, "err") || lacks_space_for_save(server, client);
+}
+
+/* Returns a lower bound: the age of a save in progress, or the configured delay for all keys. */
+static int64_t least_save_ms(struct redis_client *client, const struct redis_info *info)
+{
+    const char *delay = running_setting(client, "rdb-key-save-delay");
+    int64_t delay_us = delay ? atoi(delay) : 0;
+
+    return MAX(MAX(info->rdb_current_duration_s, 0) * 1000, delay_us * info->keys / 1000);
+}
+
+static void report_last_save(const struct redis_server *server, const struct redis_info *info)
+{
+    struct last_save last = last_save_update(server->context, info);
+
+    if (last.duration_s < 0)
+        return;
+    print_fact("save.last-s", "%" PRId64, last.duration_s);
+    print_fact("save.last-bytes", "%" PRId64, last.bytes);
+}
+
+static void report_save(const struct redis_server *server, struct redis_client *client,
+                        const struct redis_info *info)
+{
+    print_fact("save.needed", "%d", stop_needs_save(server, client, info));
+    print_fact("save.fails", "%d", save_would_fail(server, client, info));
+    print_fact("save.least-ms", "%" PRId64, least_save_ms(client, info));
+    report_last_save(server, info);
+    print_fact("save.bytes", "%" PRId64, info->memory_used);
+}
+
+/*
+ * Reports the facts about saving for a server that cannot be queried. A server may refuse us, for
+ * example because redis.conf already has a new password. A restart is the remedy for that, so the
+ * size of its process stands in for the size of the dataset.
+ */
+static void report_save_without_login(const struct redis_server *server)
+{
+    cleanup_free char *statm = NULL;
+    struct proc_id process;
+    int64_t pages;
+
+    if (server_recorded(server->context, &process) != PROC_ALIVE ||
+        file_read(text_format("/proc/%d/statm", (int)process.pid), 256, &statm) < 0 ||
+        sscanf(statm, "%*s %" SCNd64, &pages) != 1)
+        return;
+    print_fact("save.needed", "1");
+    report_last_save(server, NULL);
+    print_fact("save.bytes", "%" PRId64, pages * sysconf(_SC_PAGESIZE));
+}
+
+static void report_running_bind(struct redis_client *client)
+{
+    cleanup_strlist struct strlist reply = {0};
+
+    if (redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "CONFIG", "GET", "bind") == 0)
+        print_owned("running-bind", xstrdup(redis_field(&reply, "bind")));
+}
+
+static bool has_include(char *config)
+{
+    char *state = NULL;
+
+    for (char *line = strtok_r(config, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
+        if (strncasecmp(line + strspn(line, " \t"), "include", strlen("include")) == 0)
+            return true;
+    }
+    return false;
+}
+
+/* Returns when redis.conf last changed, or -1 if that is unknown, as it is with included files. */
+static int64_t config_changed_s(const struct redis_server *server)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *text = NULL;
+    struct stat file;
+
+    if (!server->conf || stat(server->config, &file) < 0 || !S_ISREG(file.st_mode))
+        return -1;
+    if (file_read(server->config, CONFIG_MAX, &text) < 0 || has_include(text))
+        return -1;
+    return file.st_ctime;
+}
+
+/* Returns false only if redis.conf is certainly as it was when the server started. */
+static bool may_config_be_modified(const struct redis_server *server)
+{
+    int64_t changed_s = config_changed_s(server);
+    struct proc_id process;
+
+    if (changed_s < 0 || server_recorded(server->context, &process) != PROC_ALIVE)
+        return true;
+    /* Both times are in whole seconds, hence the margin. */
+    return changed_s + 1 >= (int64_t)time(NULL) - (int64_t)proc_age_ms(&process) / 1000;
+}
+
+static void report_drift(const struct redis_server *server, struct redis_client *client,
+                         const struct redis_info *info)
+{
+    const struct redis_view view = {
+        .client = client, .state = info->loading ? REDIS_LOADING : REDIS_REPLICA, .info = *info};
+
+    print_owned("restart", redis_data_changes(server, &view));
+    print_fact("config-modified", "%d", may_config_be_modified(server));
+}
+
+/*
+ * Reports the users that were created at run time and would not survive a restart. A user that the
+ * files had when the server started was removed from them on purpose, and is left out.
+ */
+static void report_unsaved_users(const struct redis_server *server)
+{
+    const struct strlist *saved = redis_conf_users(server->conf);
+    cleanup_unprivileged struct unprivileged inspector = {.program = INSPECT_PROGRAM};
+    cleanup_free char *at_start = state_file_read(server->context->run_dir, REDIS_USERS_FILE);
+    cleanup_strlist struct strlist known = {0};
+    char *names;
+    int rc;
+
+    for (char *rest = at_start, *hash; (hash = strsep(&rest, "\n"));)
+        strlist_append(&known, hash, NULL);
+    for (size_t i = 0; i < saved->count; i++)
+        strlist_append(&known, saved->item[i], NULL);
+    rc = inspect_find_users(&inspector, &server->endpoint, &known, RESPONSE_MS, &names);
+    if (!rc)
+        print_owned("unsaved-users", names);
+    else if (rc != -ENODATA)
+        print_fact("users-failed", "the query has failed: %s", strerror(-rc));
+}
+
+static void report_running_server(const struct redis_server *server, bool is_background)
+{
+    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_free char *problem = NULL;
+    cleanup_strlist struct strlist reply = {0};
+    struct redis_info info;
+
+    if (redis_client_open(&server->endpoint, deadline_in(RESPONSE_MS), &client, &problem) < 0 ||
+        redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "INFO") < 0 ||
+        redis_info_parse(reply.item[0], &info) < 0) {
+        report_save_without_login(server);
+        return;
+    }
+    report_version(reply.item[0]);
+    print_fact("data", "%" PRId64, info.memory_used);
+    print_fact("limit", "%" PRId64, info.memory_limit);
+    report_persistence(client, &info);
+    report_save(server, client, &info);
+    report_running_bind(client);
+    report_running_settings(client, deadline_in(RESPONSE_MS));
+    report_drift(server, client, &info);
+    print_owned("right", redis_missing_permission(server, deadline_in(RESPONSE_MS)));
+    /* Listing thousands of users or clients delays all clients, and can only lead to a warning. */
+    if (is_background)
+        return;
+    if (server->conf)
+        report_unsaved_users(server);
+    if (server->params->synchronous && info.role != REDIS_ROLE_REPLICA)
+        report_direct_clients(server, client, deadline_in(RESPONSE_MS));
+}
+
+/* ---- redis.conf ---- */
+
+static void report_disk(const struct redis_server *server)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    const char *dir = redis_conf_value(server->conf, "dir");
+    struct statvfs disk;
+
+    if (dir && *dir == '/' && statvfs(dir, &disk) == 0)
+        print_fact("disk", "%" PRIu64 " %" PRIu64 " %s", (uint64_t)disk.f_bavail * disk.f_frsize,
+                   (uint64_t)disk.f_blocks * disk.f_frsize, dir);
+}
+
+static void report_settings(const struct redis_server *server)
+{
+    /* Clients would notice if these differed between nodes. Each is listed with its default. */
+    static const char *const settings[][2] = {
+        {"maxmemory", "0"}, {"maxmemory-policy", "noeviction"}, {"databases", "16"}};
+
+    print_fact("config", "%s", server->config);
+    print_fact("cli", "%s-cli%s", server_is_valkey(server->binary) ? "valkey" : "redis",
+               server->uses_tls ? " --tls" : "");
+    print_fact("port", "%d", server->port);
+    print_fact("priority", "%d", server->priority);
+    print_fact("min-replicas", "%d", server->min_replicas);
+    for (size_t i = 0; i < ARRAY_SIZE(settings); i++) {
+        const char *value = redis_conf_value(server->conf, settings[i][0]);
+
+        print_fact(text_format("same.%s", settings[i][0]), "%s", value ? value : settings[i][1]);
+    }
+    report_disk(server);
+}
+
+/* ---- The other servers, and HAProxy ---- */
+
+/* Converts the result of a connection attempt to its keyword in the self-check format. */
+static const char *peer_result(int rc)
+{
+    if (rc == -EACCES)
+        return "refuses";
+    if (rc == -ECONNREFUSED)
+        return "closed";
+    return rc == 0 || redis_client_was_refused(rc) ? "open" : "silent";
+}
+
+/*
+ * Connects to every other server with the credentials that a replica would use. A server that its
+ * own node does not confirm is skipped, because another program could be waiting for the password.
+ */
+static void report_peers(const struct redis_server *server, const struct report *report)
+{
+    for_each_node (peer, report) {
+        const struct redis_endpoint endpoint = {
+            .host = peer->host,
+            .port = peer->port,
+            .username = server->credentials.replication_username,
+            .password = server->credentials.replication_password,
+            .tls = server->uses_tls ? &server->tls_files : NULL,
+        };
+        cleanup_free char *problem = NULL;
+        cleanup_redis_client struct redis_client *client = NULL;
+        int rc;
+
+        if (!*peer->host || str_eq(peer->name, report->node) || !report_has_dataset(peer))
+            continue;
+        rc = redis_client_open(&endpoint, deadline_in(PEER_MS), &client, &problem);
+        print_fact(text_format("way.%s", peer->name), "%s %s %d", peer_result(rc), peer->host,
+                   peer->port);
+    }
+}
+
+/* Reports "RESOURCE BACKEND" for each HAProxy resource that names a backend in this state file. */
+static void report_haproxy_backends(const char *file)
+{
+    glob_t files = {0};
+
+    (void)glob(text_format(HAPROXY_RUN_DIRS "*/%s", file), 0, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        const char *path = files.gl_pathv[i], *name = path + strlen(HAPROXY_RUN_DIRS);
+        cleanup_free char *backend = NULL;
+
+        if (file_read(path, 256, &backend) == 0)
+            print_fact(file, "%.*s %s", (int)strcspn(name, "/"), name, backend);
+    }
+    globfree(&files);
+}
+
+/* ---- The next start ---- */
+
+/* Reports what the remedy needs if the agent's validation has failed for a known reason. */
+static void report_remedy(const struct redis_server *server)
+{
+    if (server->auth_error == -EPERM) {
+        /* The remedy is chown and chmod, which another user must not be able to redirect. */
+        if (path_is_root_controlled(server->params->auth_file))
+            print_owned("auth-file", NULL);
+    } else if (server->conf &&
+               redis_conf_bind(server->conf, server->address) == REDIS_BIND_MISSING) {
+        print_fact("bind", "%s %s", text_own(redis_conf_bind_text(server->conf)), server->address);
+    }
+}
+
+/* The rules evaluate "start-unverified" only if "start" is present and empty. */
+static void report_start_unverified(const char *reason)
+{
+    print_fact("start-unverified", "%s", reason);
+    print_owned("start", NULL);
+}
+
+/* Returns false, and reports why, if the address that the server would announce is not known. */
+static bool locate_server(struct redis_server *server)
+{
+    cleanup_free char *problem = NULL;
+    int rc = str_eq(server->address, "127.0.0.1") ? redis_server_locate(server, &problem) : 0;
+
+    /* A query of Pacemaker has failed. The agent would have more time for it than we have. */
+    if (rc == -EIO)
+        report_start_unverified(problem);
+    else if (rc < 0)
+        print_fact("start", "%s", problem);
+    return rc == 0;
+}
+
+/* Tests redis.conf with a scratch server, because only redis-server knows all directives. */
+static void report_scratch_start(const struct dump *dump)
+{
+    struct scratch_result result = scratch_test_config(dump);
+
+    if (result.outcome == SCRATCH_NOT_VERIFIED)
+        report_start_unverified(result.reason);
+    else
+        print_fact("start", "%s", result.outcome == SCRATCH_FAILED ? result.reason : "");
+}
+
+static void report_start(struct dump *dump)
+{
+    struct redis_server *server = &dump->server;
+    struct proc_id process;
+    const char *obstacle;
+
+    if (!locate_server(server))
+        return;
+    /* This prints its exit reason, which selfcheck_read() takes as the value of "start". */
+    if (redis_server_validate(server) != OCF_SUCCESS) {
+        report_remedy(server);
+        return;
+    }
+    print_owned("shared", redis_data_find_conflict(server, true));
+    obstacle = text_own(redis_data_find_conflict(server, false));
+    if (!obstacle)
+        obstacle = startable_check_system(server,
+                                          server_recorded(server->context, &process) == PROC_ALIVE);
+    if (obstacle)
+        print_fact("start", "%s", obstacle);
+    else
+        report_scratch_start(dump);
+}
+
+/* ---- Certificates ---- */
+
+/* Returns why the files on disk are faulty, or NULL. The caller frees the text. */
+static char *test_certificates(const struct redis_server *server, const struct proc_id *process)
+{
+    cleanup_tls_renewal struct tls_renewal renewal = {0};
+    struct tls_test test = {.server = &renewal.server, .client = &renewal.client};
+    char *problem = NULL;
+
+    tls_renewal_open(&renewal, server->conf, &server->privileges, server->endpoint.host,
+                     server->endpoint.port);
+    renewal.loaded_ca_file = redis_tls_ca_copy(server->context, &renewal.client);
+    test.verifies_client = renewal.verifies_client;
+    /* A restart would not wait for the files to settle. */
+    if (tls_renewal_check(&renewal, (int64_t)proc_age_ms(process), &problem) == TLS_SETTLING)
+        (void)tls_test_locally(&test, &problem);
+    return problem;
+}
+
+static void report_refused_certificates(const struct redis_server *server)
+{
+    char *refusal = certificate_refusals(server->context->run_dir);
+    struct proc_id process;
+
+    /* redis-watch may not be running, or may not have tested the files yet. */
+    if (!refusal && server->uses_tls && server_recorded(server->context, &process) == PROC_ALIVE)
+        refusal = test_certificates(server, &process);
+    print_owned("certificate-unfit", refusal);
+}
+
+/* ---- The whole self-check ---- */
+
+static void report_from_watch(const struct report *report)
+{
+    if (report->certificate_s)
+        print_fact("certificate-end", "%" PRIu64 " %s", report->certificate_s, report->certificate);
+    if (report->ticks_since_s)
+        print_fact("ticks", "%" PRId64 " %" PRId64,
+                   (int64_t)time(NULL) - (int64_t)report->ticks_since_s, report->late_ms);
+    if (*report->obstacle)
+        print_fact("obstacle", "%s", report->obstacle);
+}
+
+/* Also reads the node list, which is left empty if that fails. */
+static void report_corosync(struct nodes *nodes)
+{
+    bool is_connected[NODES_MAX];
+    struct votes votes;
+    int rc = nodes_read(nodes);
+
+    if (!rc)
+        rc = votes_read(nodes, &votes);
+    if (rc) {
+        print_fact("corosync-failed", "the query of Corosync failed: %s", strerror(-rc));
+        nodes->count = 0;
+        return;
+    }
+    print_fact("ring-change", "%" PRIu32 " %" PRIu32, nodes->ring_change_ms, nodes->token_ms);
+    print_owned("split-brain-setting", xstrdup(votes_split_brain_setting(&votes)));
+    rc = nodes_connected(nodes, is_connected);
+    if (rc == 0 || rc == -ENOTSUP)
+        print_fact("link-state", "%d", rc == 0);
+}
+
+/* Reports how many devices the local fencer has for each other node. It may have to ask them. */
+static void report_fence_devices(const struct nodes *nodes, const char *here,
+                                 struct deadline deadline)
+{
+    for (size_t i = 0; i < nodes->count; i++) {
+        const char *name = nodes->node[i].name;
+        int count;
+
+        if (!*name || str_eq(name, here))
+            continue;
+        if (fencing_count_devices(name, deadline, &count)) {
+            print_fact("fence-failed", "%s", tool_failure());
+            return;
+        }
+        print_fact(text_format("fence.%s", name), "%d", count);
+    }
+}
+
+static void report_redis(struct dump *dump, bool is_background)
+{
+    const struct redis_server *server = &dump->server;
+    struct report report = {0};
+    struct nodes nodes;
+
+    if (server->conf)
+        report_settings(server);
+    report_running_server(server, is_background);
+    if (report_query(dump->context.instance, REPORT_NOW, deadline_in(RESPONSE_MS), &report) < 0)
+        report.node_count = 0;
+    report_refused_certificates(server);
+    report_from_watch(&report);
+    report_haproxy_limits(report.haproxy);
+    report_haproxy_backends("mixed");
+    report_haproxy_backends(NOT_HOLDING_FILE);
+    report_start(dump);
+    report_corosync(&nodes);
+    report_units();
+    report_peers(server, &report);
+    report_gate_ports(&report, PEER_MS);
+    report_fence_devices(&nodes, dump->context.node, deadline_in(TOOL_MS));
+    /* This comes last, because it runs several programs and can only lead to a warning. */
+    report_programs(server, report.haproxy);
+}
+
+int main(int argc, char **argv)
+{
+    bool is_background = argc == 4 && str_eq(argv[3], SELFCHECK_BACKGROUND_OPTION);
+    struct dump dump = {0};
+
+    if (argc != 3 && !is_background) {
+        fputs("Usage: redis-selfcheck RESOURCE NODE [" SELFCHECK_BACKGROUND_OPTION "]\n"
+              "This program is run by redis-watch and `redis-ha check`.\n",
+              stderr);
+        return 2;
+    }
+    signal(SIGPIPE, SIG_IGN);
+    ocf_complete_path();
+    (void)setvbuf(stdout, NULL, _IOLBF, 0);
+    dump.context = helper_context("redis", argv[1], argv[2]);
+    dump.context.deadline = deadline_in(SELFCHECK_MS);
+    print_fact("same.redis-ha", "%s", PACKAGE_VERSION);
+    report_machine();
+    report_outdated_programs(argv[1]);
+    if (helper_params_read(&dump.context, redis_param_table, &dump.params) == 0) {
+        redis_server_open(&dump.server, &dump.context, &dump.params);
+        report_redis(&dump, is_background);
+        redis_server_close(&dump.server);
+    } else {
+        report_start_unverified("the parameters of the resource cannot be read");
+    }
+    print_owned("end", NULL);
+    return 0;
+}

@@ -1,0 +1,14 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Serves the status report (common/redis/report.h) to redis-ha. This socket is read-only, so the
+ * group haclient may use it as well as root.
+ */
+#ifndef RHA_WATCH_API_REPORT_SOCKET_H
+#define RHA_WATCH_API_REPORT_SOCKET_H
+
+#include "agents/redis/watch/core/watch.h"
+
+/* Starts listening. A failure is only logged, because failover does not depend on this socket. */
+struct report_socket *report_socket_open(struct watch *watch);
+
+#endif

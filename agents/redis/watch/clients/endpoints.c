@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Finds the client endpoints. Their addresses come only from the CIB, which is trusted, and never
+ * from messages of other nodes.
+ */
+#include "agents/redis/watch/clients/endpoints.h"
+
+#include "config.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/resource/state_file.h"
+#include "lib/pacemaker/cib.h"
+#include "lib/process/sockets.h"
+#include <errno.h>
+#include <glob.h>
+#include <string.h>
+
+#define DISCOVERY_TIMEOUT_MS 10000
+
+/* How well an HAProxy resource matches this Redis resource, in ascending order. */
+enum haproxy_match {
+    HAPROXY_UNRELATED,
+    HAPROXY_RUNNING_UNASSIGNED, /* It is running and has not identified any Redis resource. */
+    HAPROXY_STOPPED_ASSIGNED,   /* haproxy-watch has recorded that it serves only this resource. */
+    HAPROXY_RUNNING_ASSIGNED,
+};
+
+bool endpoint_is_other_service(const struct endpoint *endpoint)
+{
+    return endpoint->probe.error == EPROTO && !endpoint->probe.last_success_s;
+}
+
+static void endpoint_list_add(struct endpoint_list *list, const char *host, int port,
+                              bool is_direct)
+{
+    struct endpoint *endpoint = &list->endpoint[list->count++];
+
+    *endpoint = (struct endpoint){.is_direct = is_direct, .probe.port = port};
+    snprintf(endpoint->probe.host, sizeof(endpoint->probe.host), "%.63s", host);
+}
+
+const struct endpoint *endpoint_list_find(const struct endpoint_list *list,
+                                          const struct report_endpoint_probe *probe)
+{
+    for (size_t i = 0; i < list->count; i++) {
+        const struct endpoint *endpoint = &list->endpoint[i];
+
+        if (str_eq(endpoint->probe.host, probe->host) && endpoint->probe.port == probe->port)
+            return endpoint;
+    }
+    return NULL;
+}
+
+static void add_client_endpoints(struct endpoint_list *list, const struct strlist *addresses,
+                                 int port, bool is_direct)
+{
+    for (size_t i = 0; i < addresses->count && list->count < CLIENT_ENDPOINTS_MAX; i++)
+        endpoint_list_add(list, addresses->item[i], port, is_direct);
+}
+
+static enum haproxy_match match_haproxy(const char *served, const char *resource, bool is_running)
+{
+    if (str_eq(served, resource))
+        return is_running ? HAPROXY_RUNNING_ASSIGNED : HAPROXY_STOPPED_ASSIGNED;
+    if (!served && is_running)
+        return HAPROXY_RUNNING_UNASSIGNED;
+    return HAPROXY_UNRELATED;
+}
+
+/* Finds the best matching HAProxy on this node. The pid of *master is 0 unless it is running. */
+static void find_haproxy(const char *resource, char id[REPORT_NAME_SIZE], struct proc_id *master)
+{
+    enum haproxy_match best = HAPROXY_UNRELATED;
+    glob_t directories = {0};
+
+    (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &directories);
+    for (size_t i = 0; i < directories.gl_pathc; i++) {
+        const struct ocf_context haproxy = {.run_dir = directories.gl_pathv[i]};
+        cleanup_free char *served = state_file_read(haproxy.run_dir, SERVED_RESOURCES_FILE);
+        struct proc_id process;
+        bool is_running = server_recorded(&haproxy, &process) == PROC_ALIVE;
+        enum haproxy_match match = match_haproxy(served, resource, is_running);
+
+        if (match <= best)
+            continue;
+        best = match;
+        *master = is_running ? process : (struct proc_id){0};
+        snprintf(id, REPORT_NAME_SIZE, "%s", haproxy.run_dir + strlen(HAPROXY_RUN_DIRS));
+    }
+    globfree(&directories);
+}
+
+/* Adds each port on which HAProxy's newest worker listens. The ports are the same on all nodes. */
+static void add_haproxy_endpoints(struct endpoint_list *list, const struct strlist *addresses,
+                                  pid_t master)
+{
+    cleanup_listeners struct listeners listeners = {0};
+    pid_t workers[HAPROXY_WORKERS_MAX];
+    size_t count = proc_children(master, workers, ARRAY_SIZE(workers));
+
+    if (!count || listeners_read(&listeners))
+        return;
+    listeners_keep(&listeners, workers[count - 1]);
+    for (size_t i = 0; i < listeners.count; i++)
+        add_client_endpoints(list, addresses, listeners.listener[i].port, false);
+}
+
+void endpoint_discovery_prepare(struct endpoint_discovery *discovery, const struct watch *watch)
+{
+    discovery->redis_port = watch->server.port;
+    discovery->vips.config = watch->server.config;
+    discovery->vips.privileges = watch->server.privileges;
+    discovery->vips.server = watch->local.process.pid;
+}
+
+int endpoint_discovery_run(struct endpoint_discovery *discovery, const struct watch *watch)
+{
+    struct deadline deadline = deadline_in(DISCOVERY_TIMEOUT_MS);
+    struct endpoint_list *found = &discovery->found;
+    struct proc_id master = {0};
+    char haproxy[REPORT_NAME_SIZE] = "";
+    int64_t cib_stamp = cib_change_stamp();
+    int rc = 0;
+
+    find_haproxy(watch->context.instance, haproxy, &master);
+    if (cib_stamp != found->cib_stamp || !str_eq(haproxy, found->haproxy)) {
+        int settings_rc = cluster_settings_read(&discovery->settings, watch, deadline);
+
+        strlist_clear(&discovery->haproxy_vips);
+        rc = vip_list_query(&discovery->vips, watch->context.instance, deadline);
+        if (!rc && *haproxy)
+            rc = cib_addresses_of(haproxy, false, deadline, &discovery->haproxy_vips);
+        found->cib_stamp = rc || settings_rc ? -1 : cib_stamp;
+        memcpy(found->haproxy, haproxy, sizeof(haproxy));
+    }
+
+    found->count = 0;
+    vip_list_classify(&discovery->vips);
+    add_client_endpoints(found, &discovery->vips.configured, discovery->redis_port, true);
+    for (size_t i = 0; i < found->count; i++)
+        found->endpoint[i].may_bind = true;
+    add_client_endpoints(found, &discovery->vips.covered, discovery->redis_port, true);
+    if (discovery->haproxy_vips.count && master.pid)
+        add_haproxy_endpoints(found, &discovery->haproxy_vips, master.pid);
+    return rc;
+}

@@ -1,0 +1,87 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Configures the protocol at startup and on a reload.
+ */
+#include "agents/redis/watch/cluster/config.h"
+
+#include "agents/redis/watch/cluster/membership.h"
+#include "lib/base/log.h"
+#include "lib/corosync/votes.h"
+#include "lib/pacemaker/cib.h"
+#include <errno.h>
+
+#define CIB_TIMEOUT_MS 2000 /* The CIB supplies node names that corosync.conf lacks. */
+
+static void apply_reloadable_params(struct protocol_config *config,
+                                    const struct redis_params *params)
+{
+    config->down_after_ms = (uint32_t)params->down_after_ms;
+    /* Without early promotion, an interim ring could depose a primary but never replace it. */
+    config->node_down_after_ms = params->early_promotion ? (uint32_t)params->node_down_after_ms : 0;
+    config->synchronous = params->synchronous;
+    config->max_lag = (uint64_t)params->max_lag_bytes;
+}
+
+static int load_nodes(struct watch *watch, struct protocol_config *config)
+{
+    struct votes votes;
+    int rc = nodes_read(&watch->nodes);
+
+    if (rc)
+        return rc;
+    rc = votes_read(&watch->nodes, &votes);
+    if (rc)
+        return rc;
+    rc = cib_name_nodes(&watch->nodes, deadline_in(CIB_TIMEOUT_MS));
+    if (rc)
+        return rc;
+    if (watch->nodes.local >= watch->nodes.count)
+        return -ENOENT;
+    watch->smallest_quorum = votes_smallest_quorum(&votes);
+    config->has_equal_votes = votes_are_equal(&votes);
+    log_info("a quorum needs at least %u of %zu nodes", watch->smallest_quorum, watch->nodes.count);
+    return 0;
+}
+
+int watch_config_load(struct watch *watch)
+{
+    struct protocol_config config = {.was_primary = redis_process_was_primary(&watch->server),
+                                     .was_promoted_early = redis_was_promoted_early(&watch->server),
+                                     .priority = (uint32_t)watch->server.priority,
+                                     .current_ring = membership_read_persisted_ring(watch)};
+    const struct nodes *nodes = &watch->nodes;
+    int rc = load_nodes(watch, &config);
+
+    if (rc)
+        return rc;
+    apply_reloadable_params(&config, &watch->params);
+    config.self = nodes->node[nodes->local].id;
+    config.ring_change_ms = nodes->ring_change_ms;
+    config.node_count = nodes->count;
+    for (size_t i = 0; i < nodes->count; i++) {
+        config.nodes[i].id = nodes->node[i].id;
+        snprintf(config.nodes[i].name, sizeof(config.nodes[i].name), "%.63s", nodes->node[i].name);
+    }
+    protocol_init(&watch->protocol, &config);
+    return 0;
+}
+
+int watch_config_reload(struct watch *watch)
+{
+    struct redis_params params = {0};
+    int rc = helper_params_read(&watch->context, redis_param_table, &params);
+
+    if (rc)
+        return rc;
+    apply_reloadable_params(&watch->protocol.config, &params);
+    watch->params.early_promotion = params.early_promotion;
+    watch->params.node_down_after_ms = params.node_down_after_ms;
+    watch->params.synchronous = params.synchronous;
+    (void)redis_server_reload(&watch->server);
+    log_notice("reloaded parameters: down_after is %lld ms, max_lag %lld bytes, early_promotion "
+               "%s, node_down_after %lld ms",
+               (long long)params.down_after_ms, (long long)params.max_lag_bytes,
+               params.early_promotion ? "true" : "false", (long long)params.node_down_after_ms);
+    watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
+    return 0;
+}

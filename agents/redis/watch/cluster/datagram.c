@@ -1,0 +1,75 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Signs and verifies heartbeats with libcrypto.
+ */
+#include "agents/redis/watch/cluster/datagram.h"
+
+#include <endian.h>
+#include <errno.h>
+#include <openssl/crypto.h>
+#include <openssl/hmac.h>
+#include <openssl/sha.h>
+
+#define SENDER_SIZE sizeof(uint32_t)
+#define CODE_SIZE   SHA256_DIGEST_LENGTH
+
+_Static_assert(SENDER_SIZE + REDIS_HEARTBEAT_SIZE + CODE_SIZE <= DATAGRAM_SIZE,
+               "A heartbeat must fit into one datagram.");
+
+static bool compute_code(const struct redis_heartbeat_key *key, const uint8_t *bytes, size_t length,
+                         uint8_t code[CODE_SIZE])
+{
+    return HMAC(EVP_sha256(), key->byte, sizeof(key->byte), bytes, length, code, NULL) != NULL;
+}
+
+int datagram_write(const struct redis_heartbeat *heartbeat, const struct redis_heartbeat_key *key,
+                   uint8_t bytes[DATAGRAM_SIZE])
+{
+    uint32_t sender = htole32(heartbeat->from);
+    int length = redis_heartbeat_encode(heartbeat, bytes + SENDER_SIZE, REDIS_HEARTBEAT_SIZE);
+    size_t signed_length;
+
+    if (length < 0)
+        return length;
+    memcpy(bytes, &sender, SENDER_SIZE);
+    signed_length = SENDER_SIZE + (size_t)length;
+    if (!compute_code(key, bytes, signed_length, bytes + signed_length))
+        return -EIO;
+    return (int)(signed_length + CODE_SIZE);
+}
+
+uint32_t datagram_sender(const uint8_t *bytes, size_t length)
+{
+    uint32_t sender;
+
+    if (length < SENDER_SIZE + CODE_SIZE)
+        return 0;
+    memcpy(&sender, bytes, SENDER_SIZE);
+    return le32toh(sender);
+}
+
+static bool is_authentic(const uint8_t *bytes, size_t length, const struct redis_heartbeat_key *key)
+{
+    static const struct redis_heartbeat_key no_key;
+    uint8_t code[CODE_SIZE];
+
+    if (CRYPTO_memcmp(key, &no_key, sizeof(no_key)) == 0)
+        return false;
+    if (!compute_code(key, bytes, length - CODE_SIZE, code))
+        return false;
+    return CRYPTO_memcmp(code, bytes + length - CODE_SIZE, CODE_SIZE) == 0;
+}
+
+int datagram_read(const uint8_t *bytes, size_t length, const struct redis_heartbeat_key *key,
+                  struct redis_heartbeat *heartbeat)
+{
+    uint32_t sender = datagram_sender(bytes, length);
+    int rc;
+
+    if (!sender || !is_authentic(bytes, length, key))
+        return -EACCES;
+    rc = redis_heartbeat_decode(bytes + SENDER_SIZE, length - SENDER_SIZE - CODE_SIZE, heartbeat);
+    if (rc)
+        return rc;
+    return heartbeat->from == sender ? 0 : -EBADMSG;
+}

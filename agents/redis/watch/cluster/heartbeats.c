@@ -1,0 +1,198 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Owns the UDP socket of the heartbeats, and the keys of all watches.
+ */
+#include "agents/redis/watch/cluster/heartbeats.h"
+
+#include "agents/redis/watch/cluster/datagram.h"
+#include "agents/redis/watch/core/node_map.h"
+#include "lib/base/log.h"
+#include <errno.h>
+#include <netdb.h>
+#include <netinet/in.h>
+#include <sys/random.h>
+
+/* This limits the datagrams read at a time, so that a flood cannot delay the loop's timers. */
+#define READ_BATCH 32
+
+struct udp_address {
+    struct sockaddr_storage storage;
+    socklen_t length;
+};
+
+struct heartbeats {
+    struct watch *watch;
+    int fd; /* -1 while the port cannot be bound. */
+    struct loop_watch *reader;
+    struct udp_address bound;
+    int logged_rc; /* The result of the last attempt to bind. */
+    struct redis_heartbeat_key key;
+    struct redis_heartbeat_key peer_keys[NODES_MAX]; /* In the order of watch->nodes. */
+};
+
+/* Returns 0, or -EINVAL if the host is not a numeric address. This never queries DNS. */
+static int parse_address(const char *host, int port, struct udp_address *address)
+{
+    const struct addrinfo hints = {.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV,
+                                   .ai_socktype = SOCK_DGRAM};
+    struct addrinfo *found;
+    char service[16];
+
+    snprintf(service, sizeof(service), "%d", port);
+    if (getaddrinfo(host, service, &hints, &found) != 0)
+        return -EINVAL;
+    memcpy(&address->storage, found->ai_addr, found->ai_addrlen);
+    address->length = found->ai_addrlen;
+    freeaddrinfo(found);
+    return 0;
+}
+
+/* Returns NULL if the node is not in the node list. */
+static struct redis_heartbeat_key *find_peer_key(struct heartbeats *heartbeats, uint32_t id)
+{
+    const struct watch *watch = heartbeats->watch;
+    const struct node *node = node_map_find(watch->node_map, id);
+
+    return node ? &heartbeats->peer_keys[node - watch->nodes.node] : NULL;
+}
+
+const struct redis_heartbeat_key *heartbeats_key(const struct heartbeats *heartbeats)
+{
+    return &heartbeats->key;
+}
+
+void heartbeats_set_peer_key(struct heartbeats *heartbeats, uint32_t node,
+                             const struct redis_heartbeat_key *key)
+{
+    struct redis_heartbeat_key *known = find_peer_key(heartbeats, node);
+
+    if (known)
+        *known = *key;
+}
+
+/* Invalid datagrams are not logged, because anyone on the network can send them. */
+static void on_readable(void *data)
+{
+    struct heartbeats *heartbeats = data;
+
+    for (int i = 0; i < READ_BATCH; i++) {
+        struct protocol_event event = {.kind = PROTOCOL_EVENT_HEARTBEAT};
+        uint8_t bytes[DATAGRAM_SIZE];
+        ssize_t length = recv(heartbeats->fd, bytes, sizeof(bytes), 0);
+        const struct redis_heartbeat_key *key;
+
+        if (length < 0)
+            return;
+        key = find_peer_key(heartbeats, datagram_sender(bytes, (size_t)length));
+        if (key && datagram_read(bytes, (size_t)length, key, &event.heartbeat) == 0)
+            watch_event(heartbeats->watch, &event);
+    }
+}
+
+static void close_socket(struct heartbeats *heartbeats)
+{
+    loop_watch_free(steal_pointer(&heartbeats->reader));
+    if (heartbeats->fd >= 0)
+        close(heartbeats->fd);
+    heartbeats->fd = -1;
+}
+
+static int open_socket(struct heartbeats *heartbeats, const struct udp_address *address)
+{
+    heartbeats->fd =
+        socket(address->storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
+    if (heartbeats->fd < 0)
+        return -errno;
+    if (bind(heartbeats->fd, (const struct sockaddr *)&address->storage, address->length) < 0)
+        return -errno;
+    heartbeats->bound = *address;
+    return loop_watch_new(heartbeats->watch->loop, heartbeats->fd, POLLIN, on_readable, heartbeats,
+                          &heartbeats->reader);
+}
+
+/* Keeps the socket at the server's address and port, both of which can change at run time. */
+static int update_socket(struct heartbeats *heartbeats)
+{
+    const struct redis_server *server = &heartbeats->watch->server;
+    struct udp_address address;
+    int rc = parse_address(server->address, server->port, &address);
+
+    if (rc)
+        return rc;
+    if (heartbeats->fd >= 0 &&
+        memcmp(&address.storage, &heartbeats->bound.storage, address.length) == 0)
+        return 0;
+    close_socket(heartbeats);
+    rc = open_socket(heartbeats, &address);
+    if (rc)
+        close_socket(heartbeats);
+    return rc;
+}
+
+/*
+ * Sends a datagram. An error counts as its loss, which the protocol detects by the missing echo.
+ *
+ * Datagrams for a lost node wait for ARP, and can fill the send buffer, so that no other node would
+ * get any. A new socket has an empty buffer, and unlike a larger one it needs no capability.
+ */
+static void transmit(struct heartbeats *heartbeats, const uint8_t *bytes, size_t length,
+                     const struct udp_address *to)
+{
+    const struct sockaddr *address = (const struct sockaddr *)&to->storage;
+
+    if (sendto(heartbeats->fd, bytes, length, 0, address, to->length) >= 0 || errno != EAGAIN)
+        return;
+    log_debug("the send buffer for heartbeats is full; opening another socket");
+    close_socket(heartbeats);
+    if (update_socket(heartbeats) == 0)
+        (void)sendto(heartbeats->fd, bytes, length, 0, address, to->length);
+}
+
+static void send_to(struct heartbeats *heartbeats, const struct protocol_member *member)
+{
+    const struct watch *watch = heartbeats->watch;
+    struct redis_heartbeat heartbeat;
+    struct udp_address address;
+    uint8_t bytes[DATAGRAM_SIZE];
+    char host[REDIS_HOST_SIZE];
+    int port, length;
+
+    if (!protocol_make_heartbeat(&watch->protocol, member, &heartbeat))
+        return;
+    if (node_map_get_address(watch->node_map, member->id, host, &port) < 0)
+        return;
+    length = datagram_write(&heartbeat, &heartbeats->key, bytes);
+    if (length < 0 || parse_address(host, port, &address) < 0)
+        return;
+    transmit(heartbeats, bytes, (size_t)length, &address);
+}
+
+void heartbeats_send(struct heartbeats *heartbeats)
+{
+    const struct watch *watch = heartbeats->watch;
+    int rc = update_socket(heartbeats);
+
+    if (rc && rc != heartbeats->logged_rc)
+        log_warning("cannot use UDP port %d of %s for heartbeats: %s", watch->server.port,
+                    watch->server.address, strerror(-rc));
+    heartbeats->logged_rc = rc;
+    if (rc)
+        return;
+    for_each_member (&watch->protocol, member)
+        send_to(heartbeats, member);
+}
+
+struct heartbeats *heartbeats_open(struct watch *watch)
+{
+    struct heartbeats *heartbeats = xcalloc(1, sizeof(*heartbeats));
+    uint64_t session;
+
+    heartbeats->watch = watch;
+    heartbeats->fd = -1;
+    if (getentropy(&heartbeats->key, sizeof(heartbeats->key)) < 0 ||
+        getentropy(&session, sizeof(session)) < 0)
+        log_warning("heartbeats are disabled: could not generate a key: %s", strerror(errno));
+    else
+        watch->protocol.config.session = session;
+    return heartbeats;
+}

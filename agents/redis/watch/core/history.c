@@ -1,0 +1,670 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Derives the cause, the data loss and the write downtime of each promotion from the protocol's
+ * state. It also derives the local server's status, which pacemaker/attributes.c publishes.
+ */
+#include "agents/redis/watch/core/history.h"
+
+#include <sys/param.h>
+
+/* Write availability is persisted this often, since nothing else records it for a full outage. */
+#define PERSIST_INTERVAL_S 10
+/* A shorter interruption does not reset a status's age. Every failover interrupts each replica. */
+#define TRANSIENT_S 10
+/* The offset in a state message is at most this old: one poll, plus PROTOCOL_STATE_INTERVAL_MS. */
+#define OFFSET_AGE_S 2
+/* Redis adds a PING to the replication stream periodically. Any write is longer than a PING. */
+#define PING_BYTES      14
+#define PING_INTERVAL_S 10
+
+static struct redis_timeline *find_timeline(struct protocol *p, uint64_t epoch)
+{
+    for (size_t i = 0; i < p->record.timeline_count; i++) {
+        if (p->record.timelines[i].epoch == epoch)
+            return &p->record.timelines[i];
+    }
+    return NULL;
+}
+
+/* ---- Totals ---- */
+
+/* Returns true if a promotion was the cluster's or the operator's response to a failure. */
+static bool is_failover(const struct redis_timeline *timeline)
+{
+    switch (timeline->cause) {
+    case REDIS_CAUSE_STARTED:
+    case REDIS_CAUSE_MOVED:
+    case REDIS_CAUSE_STAYED:
+    case REDIS_CAUSE_RECONFIGURED:
+        return false;
+    default:
+        /* REDIS_CAUSE_FIRST with a previous primary is a cause that only a newer release knows. */
+        return timeline->from != 0;
+    }
+}
+
+/*
+ * Counts the promotions that are new to this node. The record is not marked dirty: the timelines
+ * are persisted anyway, and a restarted watch continues from the epoch in its totals.
+ */
+static void count_promotions(struct protocol_record *record)
+{
+    struct redis_totals *totals = &record->totals;
+
+    for (size_t i = 0; i < record->timeline_count; i++) {
+        const struct redis_timeline *timeline = &record->timelines[i];
+
+        if (timeline->epoch <= totals->epoch)
+            continue;
+        totals->epoch = timeline->epoch;
+        if (is_failover(timeline))
+            totals->failovers++;
+        else if (timeline->cause == REDIS_CAUSE_MOVED && timeline->from != timeline->primary)
+            totals->switchovers++;
+    }
+}
+
+/*
+ * Adopts what another node has counted while this one was absent. Both have counted a subset of the
+ * same events, so the maximum counts none of them twice.
+ */
+static void merge_totals(struct protocol *p, const struct redis_totals *reported)
+{
+    struct redis_totals *totals = &p->record.totals;
+
+    totals->epoch = MAX(totals->epoch, reported->epoch);
+    totals->failovers = MAX(totals->failovers, reported->failovers);
+    totals->switchovers = MAX(totals->switchovers, reported->switchovers);
+    if (reported->downtime_ms <= totals->downtime_ms)
+        return;
+    totals->downtime_ms = reported->downtime_ms;
+    protocol_mark_record_dirty(p);
+}
+
+void history_count_outage(struct history *h, struct protocol *p, uint64_t duration_ms,
+                          uint64_t end_ms)
+{
+    if (h->counted_until_ms)
+        duration_ms = MIN(duration_ms, end_ms - h->counted_until_ms);
+    h->counted_until_ms = end_ms;
+    p->record.totals.downtime_ms += duration_ms;
+    protocol_mark_record_dirty(p);
+}
+
+/* ---- Write availability ---- */
+
+/* Returns the member that accepts writes according to its last state message, or NULL. */
+static const struct protocol_member *find_writable_member(const struct protocol *p)
+{
+    const struct protocol_member *m = protocol_writable_primary(p);
+
+    if (!m || m->last.display.status != PROTOCOL_STATUS_PRIMARY)
+        return NULL;
+    return m;
+}
+
+uint64_t history_last_writable_s(const struct protocol *p)
+{
+    uint64_t latest_s = p->record.served_s;
+
+    for_each_member (p, m) {
+        if (m->last.display.served_s > latest_s)
+            latest_s = m->last.display.served_s;
+    }
+    return latest_s;
+}
+
+/*
+ * Returns how long the server was unresponsive. A hang lasts at least down_after. Release 1.0.0
+ * does not report the actual duration.
+ */
+static uint64_t hang_duration_ms(const struct protocol *p, const struct protocol_member *m)
+{
+    if (m->last.unreachable_ms > p->config.down_after_ms)
+        return m->last.unreachable_ms;
+    return p->config.down_after_ms;
+}
+
+/*
+ * Returns how long the last primary had been failing, at least, before that was detected. Corosync,
+ * for example, reports a lost node only after its timeouts have expired. Heartbeats date the
+ * loss more exactly.
+ */
+static uint64_t detection_delay_ms(const struct history *h, const struct protocol *p)
+{
+    const struct protocol_member *m = protocol_find_member(p, h->last_writable_node);
+    uint64_t delay_ms = 0;
+
+    if (!m)
+        return 0;
+    if (!m->in_ring && h->silent_since_ms)
+        delay_ms = p->now_ms - h->silent_since_ms;
+    else if (!m->in_ring)
+        delay_ms = p->config.ring_change_ms;
+    else if (m->last.server == MEMBER_SERVER_HUNG)
+        delay_ms = hang_duration_ms(p, m);
+    else if (m->last.server == MEMBER_SERVER_GONE)
+        delay_ms = m->last.unreachable_ms;
+    else if (m->last.unreachable_ms)
+        delay_ms = m->last.unreachable_ms + PROTOCOL_WAIT_MS;
+    return delay_ms < p->now_ms ? delay_ms : 0;
+}
+
+/* Returns the duration of the current outage, or 0 if it is unknown. */
+static uint64_t outage_duration_ms(const struct history *h, const struct protocol *p)
+{
+    uint64_t writable_s = history_last_writable_s(p);
+
+    if (h->outage_start_ms)
+        return p->now_ms - h->outage_start_ms;
+    /* After an outage of the whole cluster, only the persisted wall-clock time is left. */
+    if (!writable_s || writable_s >= p->unix_s)
+        return 0;
+    return (p->unix_s - writable_s) * 1000;
+}
+
+/*
+ * Returns true if an outage certainly took place. A watch that has just started sees no primary at
+ * first, which proves an outage only if a server has been promoted since.
+ */
+static bool was_outage(const struct history *h, const struct protocol *p)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+
+    if (!h->writes_unavailable)
+        return false;
+    if (h->outage_start_ms)
+        return true;
+    return !newest->downtime_ms && newest->unix_s >= history_last_writable_s(p);
+}
+
+/*
+ * Records the outage after which the local server accepts writes, in the totals and as the downtime
+ * of its promotion. The outage lasts until clients can reach the server, so this waits for the
+ * virtual IP.
+ */
+static void record_downtime(struct history *h, struct protocol *p)
+{
+    struct redis_timeline *newest = (struct redis_timeline *)protocol_newest_timeline(p);
+    uint64_t duration_ms = was_outage(h, p) ? outage_duration_ms(h, p) : 0;
+
+    if (duration_ms)
+        h->pending_outage_ms = p->now_ms - duration_ms;
+    /* A later pause in the same epoch, as in a canceled switchover, is not the promotion's. */
+    if (duration_ms && newest->epoch != h->last_writable_epoch)
+        h->promoted_epoch = newest->epoch;
+    if (!h->pending_outage_ms || h->awaits_vip)
+        return;
+    duration_ms = p->now_ms - h->pending_outage_ms;
+    h->pending_outage_ms = 0;
+    history_count_outage(h, p, duration_ms, p->now_ms);
+    if (newest->primary != p->config.self || newest->downtime_ms)
+        return;
+    if (newest->epoch != h->promoted_epoch)
+        return;
+    newest->downtime_ms = duration_ms < UINT32_MAX ? (uint32_t)duration_ms : UINT32_MAX;
+    protocol_mark_record_dirty(p);
+}
+
+/* Tracks a remote primary's offset, so that it is known even if all nodes lose power. */
+static void track_remote_offset(struct protocol *p, const struct protocol_member *primary)
+{
+    struct redis_timeline *timeline = find_timeline(p, primary->last.epoch);
+
+    if (!timeline || primary->last.offset <= timeline->last_offset.offset)
+        return;
+    timeline->last_offset = (struct redis_last_offset){.offset = primary->last.offset,
+                                                       .keys = primary->last.keys,
+                                                       .shared_s = timeline->last_offset.shared_s,
+                                                       .last_s = p->unix_s};
+}
+
+static void record_available(struct history *h, struct protocol *p,
+                             const struct protocol_member *primary)
+{
+    uint64_t rounded_s = p->unix_s - p->unix_s % PERSIST_INTERVAL_S;
+
+    if (primary->id == p->config.self)
+        record_downtime(h, p);
+    else
+        track_remote_offset(p, primary);
+    h->writes_unavailable = false;
+    h->outage_start_ms = 0;
+    h->silent_since_ms = 0;
+    if (protocol_is_silent(p, primary))
+        h->silent_since_ms = protocol_unheard_since(p, primary);
+    h->last_writable_node = primary->id;
+    h->last_writable_epoch = primary->last.epoch;
+    if (rounded_s <= p->record.served_s)
+        return;
+    p->record.served_s = rounded_s;
+    protocol_mark_record_dirty(p);
+}
+
+/*
+ * Records the start of an outage. The start can move to an earlier time, because a lost node's
+ * watch leaves the CPG group just before the node leaves the ring.
+ *
+ * The record is not marked dirty. An extra write would delay the one that persists the end of the
+ * epoch, which saves this time as well.
+ */
+static void record_unavailable(struct history *h, struct protocol *p)
+{
+    uint64_t delay_ms = detection_delay_ms(h, p);
+    uint64_t start_ms = p->now_ms - delay_ms;
+
+    h->writes_unavailable = true;
+    if (!h->last_writable_node)
+        return;
+    if (h->outage_start_ms && h->outage_start_ms <= start_ms)
+        return;
+    h->outage_start_ms = start_ms;
+    p->record.served_s = p->unix_s - delay_ms / 1000;
+}
+
+/* ---- The status of the local server ---- */
+
+static enum protocol_status primary_status(const struct protocol *p)
+{
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+
+    if (snapshot->lacks_replicas || protocol_cannot_serve(p))
+        return PROTOCOL_STATUS_PAUSED;
+    return protocol_accepts_writes(p) ? PROTOCOL_STATUS_PRIMARY : PROTOCOL_STATUS_PAUSED;
+}
+
+static enum protocol_status local_status(const struct protocol *p)
+{
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+
+    if (!p->server.answered)
+        return PROTOCOL_STATUS_DOWN;
+    if (p->server.state == MEMBER_SERVER_LOADING)
+        return PROTOCOL_STATUS_LOADING;
+    if (protocol_is_primary(p))
+        return primary_status(p);
+    if (snapshot->upstream == 0)
+        return PROTOCOL_STATUS_SEALED;
+    if (snapshot->link == MEMBER_LINK_SYNCING || snapshot->awaits_full_sync)
+        return PROTOCOL_STATUS_SYNCING;
+    if (snapshot->link == MEMBER_LINK_UP)
+        return PROTOCOL_STATUS_REPLICA;
+    return PROTOCOL_STATUS_DISCONNECTED;
+}
+
+static bool is_same_status(const struct status_period *a, const struct status_period *b)
+{
+    return a->status == b->status && a->run == b->run;
+}
+
+/*
+ * Tracks the status and its age. Primary and replica are stable at once, and any other status after
+ * TRANSIENT_S. A server that returns to its stable status keeps the original start time.
+ */
+static void track_status(struct history *h, const struct protocol *p)
+{
+    struct status_period now = {
+        .status = local_status(p), .run = p->server.snapshot.run, .since_s = p->unix_s};
+    bool is_stable = now.status == PROTOCOL_STATUS_PRIMARY || now.status == PROTOCOL_STATUS_REPLICA;
+    bool predates_watch = is_stable && !h->current.run;
+
+    if (predates_watch)
+        now.since_s = 0;
+    else if (is_same_status(&now, &h->stable))
+        now.since_s = h->stable.since_s;
+    if (!is_same_status(&now, &h->current))
+        h->current = now;
+    if (is_stable || p->unix_s >= h->current.since_s + TRANSIENT_S)
+        h->stable = h->current;
+}
+
+/*
+ * Advances the time up to which the local replica is known to have every write. A link that is up
+ * proves nothing, because the replica may lag or be partitioned. So it samples the offset that the
+ * primary reports, and takes the time of that sample once it has replicated that far.
+ */
+static void track_replication(struct history *h, const struct protocol *p)
+{
+    const struct protocol_member *primary = find_writable_member(p);
+    struct primary_sample *sample = &h->sample;
+
+    if (sample->epoch != p->own.epoch)
+        *sample = (struct primary_sample){0};
+    if (sample->taken_s && p->own.offset >= sample->offset) {
+        h->complete_s = sample->taken_s;
+        *sample = (struct primary_sample){0};
+    }
+    if (!primary || primary->last.offset == h->primary_offset)
+        return;
+    h->primary_offset = primary->last.offset;
+    if (!sample->taken_s)
+        *sample = (struct primary_sample){.epoch = primary->last.epoch,
+                                          .offset = primary->last.offset,
+                                          .taken_s = p->unix_s - OFFSET_AGE_S};
+}
+
+/*
+ * Returns the time up to which the local server's data has every write. Returns 0 if that is
+ * unknown, or if the server is the primary or replicates from it.
+ */
+static uint64_t update_recovery_point(struct history *h, const struct protocol *p)
+{
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+
+    if (!p->server.answered)
+        return 0;
+    if (protocol_is_primary(p)) {
+        h->complete_s = p->unix_s;
+        return 0;
+    }
+    if (!p->server.live) {
+        h->complete_s = snapshot->stored_s;
+        return h->complete_s;
+    }
+    track_replication(h, p);
+    return snapshot->link == MEMBER_LINK_UP ? 0 : h->complete_s;
+}
+
+/* ---- Data loss ---- */
+
+/*
+ * Returns true if this timeline continues an older one than its predecessor. That happens when the
+ * winner of a split-brain starts a new epoch in place; it then has none of the loser's epoch.
+ */
+static bool bypasses_previous_timeline(const struct protocol_record *record, size_t index)
+{
+    for (size_t i = index; i-- > 0;) {
+        if (redis_replid_equal(&record->timelines[i].replid, &record->timelines[index].replid))
+            return i + 1 < index;
+    }
+    return false;
+}
+
+uint64_t history_lost_bytes(const struct protocol_record *record, size_t index)
+{
+    const struct redis_timeline *timeline = &record->timelines[index];
+    const struct redis_timeline *previous;
+    const struct redis_last_offset *last;
+    uint64_t retained_offset = timeline->begin;
+    uint64_t pings = 1;
+
+    /* A server that was started from an AOF counts from 0, so its offset cannot be compared. */
+    if (!index || !timeline->begin)
+        return 0;
+    previous = &record->timelines[index - 1];
+    last = &previous->last_offset;
+    if (bypasses_previous_timeline(record, index))
+        retained_offset = previous->begin;
+    if (timeline->until_s && last->last_s > timeline->until_s)
+        pings += (last->last_s - timeline->until_s) / PING_INTERVAL_S + 1;
+    if (last->offset <= retained_offset + pings * PING_BYTES)
+        return 0;
+    return last->offset - retained_offset;
+}
+
+static bool is_further(const struct redis_last_offset *a, const struct redis_last_offset *b)
+{
+    if (a->offset != b->offset)
+        return a->offset > b->offset;
+    return a->last_s > b->last_s;
+}
+
+/* Keeps the highest last offset that any node has reported for an epoch. */
+static void merge_last_offset(struct protocol *p, uint64_t epoch,
+                              const struct redis_last_offset *reported)
+{
+    struct redis_timeline *known = find_timeline(p, epoch);
+
+    if (!known || !is_further(reported, &known->last_offset))
+        return;
+    known->last_offset = *reported;
+    protocol_mark_record_dirty(p);
+}
+
+static void merge_downtime(struct protocol *p, const struct redis_timeline *reported)
+{
+    struct redis_timeline *known;
+
+    if (!reported->downtime_ms)
+        return;
+    known = find_timeline(p, reported->epoch);
+    if (!known || known->downtime_ms)
+        return;
+    known->downtime_ms = reported->downtime_ms;
+    protocol_mark_record_dirty(p);
+}
+
+static void merge_member_reports(struct protocol *p)
+{
+    for_each_member (p, m) {
+        merge_downtime(p, &m->last.newest);
+        merge_totals(p, &m->last.display.totals);
+        if (m->last.primary_epoch)
+            merge_last_offset(p, m->last.primary_epoch, &m->last.last_offset);
+    }
+}
+
+static bool is_checkpoint_replicated(const struct history *h, const struct protocol *p)
+{
+    for_each_member (p, m) {
+        if (m->id == p->config.self || !m->has_state)
+            continue;
+        if (m->last.epoch == p->own.epoch && m->last.offset >= h->checkpoint_offset)
+            return true;
+    }
+    return false;
+}
+
+/* Tracks the writes of the local primary, which can accept them until a pause is confirmed. */
+static void track_local_writes(struct history *h, struct protocol *p,
+                               struct redis_timeline *timeline)
+{
+    struct redis_last_offset *last = &timeline->last_offset;
+    bool is_paused = p->outgoing.final;
+
+    if (h->primary_epoch != timeline->epoch) {
+        h->primary_epoch = timeline->epoch;
+        h->was_paused = false;
+        h->checkpoint_offset = 0;
+        h->checkpoint_s = timeline->unix_s;
+        last->shared_s = timeline->unix_s;
+    }
+    if (!is_paused || !h->was_paused) {
+        last->offset = p->own.offset;
+        last->keys = p->server.snapshot.keys;
+        last->last_s = p->unix_s;
+    }
+    h->was_paused = is_paused;
+    if (is_checkpoint_replicated(h, p)) {
+        last->shared_s = h->checkpoint_s;
+        h->checkpoint_offset = p->own.offset;
+        h->checkpoint_s = p->unix_s - 1; /* The INFO snapshot is up to a second old. */
+    }
+}
+
+/* Tracks the last offset of an epoch in which the local server is or was the primary. */
+static void track_local_epoch(struct history *h, struct protocol *p)
+{
+    struct redis_timeline *timeline = find_timeline(p, p->own.epoch);
+
+    if (!timeline || timeline->primary != p->config.self || !p->server.answered)
+        return;
+    if (protocol_is_primary(p)) {
+        track_local_writes(h, p, timeline);
+    } else if (p->own.exact && !timeline->last_offset.offset) {
+        /* The server was restarted, so the data that it has loaded are the only evidence. */
+        merge_last_offset(p, timeline->epoch, &(struct redis_last_offset){.offset = p->own.offset});
+    }
+}
+
+/* Flags each loss for the log once, and again if it turns out to be larger. */
+static void detect_data_loss(struct history *h, struct protocol *p)
+{
+    for (size_t i = 1; i < p->record.timeline_count; i++) {
+        struct redis_timeline *timeline = &p->record.timelines[i];
+        uint64_t lost = history_lost_bytes(&p->record, i);
+        bool may_still_grow = protocol_is_primary(p) && timeline[-1].epoch == p->own.epoch;
+
+        if (may_still_grow || lost <= timeline->lost)
+            continue;
+        timeline->lost = lost;
+        if (h->started_ms)
+            h->data_loss_index = i;
+    }
+}
+
+/* ---- The cause of the next promotion ---- */
+
+/*
+ * Returns true if the last primary gave up its role voluntarily. A restart makes the last primary
+ * forget its handover, so that is remembered for the election.
+ */
+static bool has_primary_handed_over(const struct history *h, const struct protocol *p)
+{
+    const struct protocol_member *m = protocol_find_member(p, protocol_newest_timeline(p)->primary);
+
+    if (!m)
+        return false;
+    if (m->last.yields)
+        return true;
+    return h->primary_handed_over && p->election.in_progress && !m->last.live;
+}
+
+/*
+ * Remembers why the primary has requested an automatic switchover. Its state after the demotion
+ * does not show that: a server may be full without that being the reason for its demotion.
+ */
+static void track_switchover_request(struct history *h, const struct protocol *p)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    const struct protocol_member *m = protocol_find_member(p, newest->primary);
+
+    if (!m || m->last.role != MEMBER_ROLE_PRIMARY)
+        return;
+    if (!m->last.move_to || !m->last.full) {
+        /* A request also ends when the handover begins, which does not withdraw it. */
+        if (m->last.writable && !m->last.moving)
+            h->requesting_epoch = 0;
+        return;
+    }
+    h->requesting_epoch = newest->epoch;
+    if (m->last.has_failed_gate)
+        h->requested_cause = REDIS_CAUSE_GATE;
+    else if (m->last.unreachable_ms || m->last.reachability.is_unfit_as_primary)
+        h->requested_cause = REDIS_CAUSE_UNREACHABLE;
+    else
+        h->requested_cause = REDIS_CAUSE_FULL;
+}
+
+static void track_primary_failure(struct history *h, const struct protocol *p)
+{
+    bool has_recovered = p->server.answered && p->server.live;
+
+    if (p->pause.must_kill && protocol_is_primary(p))
+        h->was_killed = true;
+    else if (has_recovered)
+        h->was_killed = false;
+
+    if (!p->election.in_progress) {
+        h->primary_hung = false;
+        h->primary_crashed = false;
+    }
+    if (protocol_primary_is(p, MEMBER_SERVER_HUNG))
+        h->primary_hung = true;
+    if (protocol_primary_is(p, MEMBER_SERVER_GONE))
+        h->primary_crashed = true;
+    h->primary_handed_over = has_primary_handed_over(h, p);
+}
+
+/* Returns the cause to record if the local server were promoted now. */
+static enum redis_cause promotion_cause(const struct history *h, const struct protocol *p)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    const struct protocol_member *previous = protocol_find_member(p, newest->primary);
+
+    if (p->outgoing.forced)
+        return REDIS_CAUSE_FORCED;
+    if (newest->epoch && protocol_find_holder(p, newest->primary)->written_off)
+        return REDIS_CAUSE_FORCED;
+    if (!previous)
+        return newest->epoch ? REDIS_CAUSE_LOST : REDIS_CAUSE_FIRST;
+    if (protocol_is_primary(p))
+        return p->claim.change_after == newest->epoch ? REDIS_CAUSE_RECONFIGURED
+                                                      : REDIS_CAUSE_STAYED;
+
+    bool left_during_outage = h->outage_start_ms && previous->left_s > p->record.served_s;
+    bool outage_was_unobserved = !h->outage_start_ms && !previous->last.live;
+    bool was_stopped = previous->last.server == MEMBER_SERVER_STOPPED && !h->primary_crashed;
+
+    if (!previous->in_ring || left_during_outage)
+        return REDIS_CAUSE_LOST;
+    if (outage_was_unobserved)
+        return REDIS_CAUSE_STARTED;
+    if (h->primary_hung)
+        return REDIS_CAUSE_HUNG;
+    if (previous->last.display.killed)
+        return REDIS_CAUSE_KILLED;
+    if (h->primary_handed_over && h->requesting_epoch == newest->epoch)
+        return h->requested_cause;
+    if (h->primary_handed_over || was_stopped)
+        return REDIS_CAUSE_MOVED;
+    return previous->last.live ? REDIS_CAUSE_DETACHED : REDIS_CAUSE_CRASHED;
+}
+
+/* ---- The outgoing state message ---- */
+
+/* Publishes the last offset of the latest finished epoch in which the local server was primary. */
+static void publish_last_offset(struct protocol *p)
+{
+    p->outgoing.primary_epoch = 0;
+    p->outgoing.last_offset = (struct redis_last_offset){0};
+    for (size_t i = 0; i < p->record.timeline_count; i++) {
+        const struct redis_timeline *timeline = &p->record.timelines[i];
+        bool is_ongoing = protocol_is_primary(p) && timeline->epoch == p->own.epoch;
+
+        if (is_ongoing || timeline->primary != p->config.self || !timeline->last_offset.offset)
+            continue;
+        p->outgoing.primary_epoch = timeline->epoch;
+        p->outgoing.last_offset = timeline->last_offset;
+    }
+}
+
+static void publish(const struct history *h, struct protocol *p, uint64_t recovery_point_s)
+{
+    p->outgoing.display = (struct redis_display_state){.status = h->current.status,
+                                                       .since_s = h->current.since_s,
+                                                       .served_s = p->record.served_s,
+                                                       .until_s = recovery_point_s,
+                                                       .killed = h->was_killed,
+                                                       .totals = p->record.totals};
+    publish_last_offset(p);
+    if (p->role.state <= PROTOCOL_CLAIMING)
+        p->next = (struct redis_timeline){.from = protocol_newest_timeline(p)->primary,
+                                          .cause = promotion_cause(h, p),
+                                          .keys = p->server.snapshot.keys,
+                                          .until_s = recovery_point_s,
+                                          .unix_s = p->unix_s};
+}
+
+void history_update(struct history *h, struct protocol *p)
+{
+    const struct protocol_member *writable = find_writable_member(p);
+
+    h->data_loss_index = 0;
+    if (!p->file.loaded)
+        return;
+    count_promotions(&p->record);
+    merge_member_reports(p);
+    track_local_epoch(h, p);
+    track_switchover_request(h, p);
+    track_primary_failure(h, p);
+    if (writable)
+        record_available(h, p, writable);
+    else if (h->last_writable_node || p->election.in_progress)
+        record_unavailable(h, p);
+    detect_data_loss(h, p);
+    if (!h->started_ms)
+        h->started_ms = p->now_ms;
+    track_status(h, p);
+    publish(h, p, update_recovery_point(h, p));
+}

@@ -1,0 +1,326 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The status changes from GATE_OFF only when the supervisor has a result, so HAProxy is not sent to
+ * a gate that has yet to start. In the other direction, the status changes first, and the gate is
+ * stopped after HAProxy has had time to leave it.
+ */
+#include "agents/redis/watch/gate/mode.h"
+
+#include "agents/redis/watch/core/node_map.h"
+#include "agents/redis/watch/gate/settings.h"
+#include "agents/redis/watch/gate/supervisor.h"
+#include "lib/base/log.h"
+#include <errno.h>
+#include <string.h>
+
+#define POLL_MS       100
+#define REPEAT_MS     1000 /* The interval for sending an unchanged state, and for new credentials. */
+#define STOP_DELAY_MS 1500
+#define MISSED_MS     1200 /* At least two path probes fail in this time. */
+#define FLUSH_MS      100
+
+#define STATUS_PREFIX "redis-ha-gate 1 %s " /* The resource's ID is followed by the status. */
+
+struct known_status {
+    struct gate_status status;
+    int64_t received_ms; /* 0 if nothing is known. */
+};
+
+struct gate_mode {
+    struct watch *watch;
+    struct cpg_group *group;
+    struct loop_timer *timer;
+    char *prefix;
+    struct known_status known[REDIS_NODES_MAX]; /* In the order of the node list. */
+    bool needs_stop;                            /* A gate may be running. */
+    int64_t stop_ms;                            /* When it is stopped if the mode is off. */
+    bool needs_sending;                         /* Other nodes may have an outdated state. */
+    int64_t sent_ms, reloaded_ms;
+    int64_t missed_ms; /* Since when the probes of the primary's gate have failed, or 0. */
+
+    struct redis_async *flush;
+    loop_fn on_flushed;
+    void *flush_data;
+
+    /* The worker owns these while it runs. */
+    struct worker *worker;
+    struct gate_supervisor supervisor;
+    struct gate_task task;
+    struct protocol_gate_orders orders; /* Those in the task. */
+};
+
+/* ---- The status of all gates ---- */
+
+static struct known_status *local_status(struct gate_mode *mode)
+{
+    return &mode->known[mode->watch->nodes.local];
+}
+
+struct gate_status gate_mode_status(const struct gate_mode *mode, uint32_t node)
+{
+    int index = node_map_index(mode->watch->node_map, node);
+    struct gate_status status = {.state = GATE_OFF};
+
+    if (index < 0)
+        return status;
+    status = mode->known[index].status;
+    status.age_ms = (uint64_t)(clock_ms() - mode->known[index].received_ms);
+    return status;
+}
+
+/* Returns the port that clients must use, even if the gate has failed, or 0 if the mode is off. */
+static uint16_t client_port(const struct gate_status *status)
+{
+    if (status->state == GATE_OFF || status->state == GATE_REFUSED)
+        return 0;
+    return (uint16_t)status->port;
+}
+
+static bool is_in_use(const struct gate_mode *mode)
+{
+    for (size_t i = 0; i < mode->watch->nodes.count; i++) {
+        bool is_recent = clock_ms() < mode->known[i].received_ms + 2 * REPEAT_MS;
+
+        if (is_recent && client_port(&mode->known[i].status))
+            return true;
+    }
+    return false;
+}
+
+static void send_status_if_due(struct gate_mode *mode)
+{
+    const struct gate_status *status = &local_status(mode)->status;
+    bool is_undecided = mode->watch->params.synchronous && !local_status(mode)->received_ms;
+    bool is_repetition_due = status->state != GATE_OFF && clock_ms() >= mode->sent_ms + REPEAT_MS;
+    cleanup_free char *line = NULL, *text = NULL;
+
+    if (is_undecided || (!mode->needs_sending && !is_repetition_due))
+        return;
+    line = gate_status_write(status);
+    text = xasprintf("%s%s", mode->prefix, line);
+    mode->needs_sending = cpg_group_send(mode->group, text, strlen(text)) != 0;
+    mode->sent_ms = clock_ms();
+}
+
+static bool has_changed(const struct protocol_gate *a, const struct protocol_gate *b)
+{
+    if (a->is_known != b->is_known || a->port != b->port || a->has_failed != b->has_failed)
+        return true;
+    return a->ended != b->ended || memcmp(&a->released, &b->released, sizeof(a->released)) != 0;
+}
+
+static void set_local_status(struct gate_mode *mode, const struct gate_status *status)
+{
+    struct known_status *local = local_status(mode);
+    struct redis_probe_targets *targets = &mode->watch->connectivity.targets;
+    struct protocol_event event = {
+        .kind = PROTOCOL_EVENT_GATE,
+        .gate = {.is_known = true,
+                 .port = client_port(status),
+                 .has_failed = status->state == GATE_FAILED,
+                 .ended = status->ended,
+                 .released = {status->released_epoch, status->released_offset}},
+    };
+
+    if (status->state != local->status.state)
+        log_notice("synchronous mode: %s%s%s", gate_state_names[status->state],
+                   *status->problem ? "; " : "", status->problem);
+    if (status->state != local->status.state || status->linked != local->status.linked)
+        mode->needs_sending = true;
+    *local = (struct known_status){.status = *status, .received_ms = clock_ms()};
+    targets->port[PATH_GATE] = client_port(status);
+    targets->has_open_gate = status->state == GATE_OPEN;
+    send_status_if_due(mode);
+    if (has_changed(&event.gate, &mode->watch->protocol.gate))
+        watch_event(mode->watch, &event);
+}
+
+void gate_mode_on_message(struct gate_mode *mode, uint32_t node, const char *text)
+{
+    int index = node_map_index(mode->watch->node_map, node);
+
+    if (index < 0 || node == mode->watch->protocol.config.self || !str_starts(text, mode->prefix))
+        return;
+    if (gate_status_read(text + strlen(mode->prefix), &mode->known[index].status))
+        mode->known[index].received_ms = clock_ms();
+}
+
+/* Even GATE_OFF is sent, because a node that was partitioned may remember another state. */
+void gate_mode_on_group_changed(struct gate_mode *mode)
+{
+    mode->needs_sending = true;
+    if (!loop_timer_is_running(mode->timer))
+        loop_timer_start(mode->timer, POLL_MS);
+}
+
+/* ---- The local gate ---- */
+
+static int run_check(void *data)
+{
+    struct gate_mode *mode = data;
+    struct gate_status *status = &mode->supervisor.status;
+    struct proc_id process;
+
+    gate_supervisor_check(&mode->supervisor, &mode->task);
+    /* A gate that is gone releases nothing more, but cannot report what it has released. */
+    if (status->ended < mode->orders.ended && !gate_find(mode->supervisor.context, &process)) {
+        status->ended = mode->orders.ended;
+        status->released_epoch = 0;
+    }
+    return 0;
+}
+
+/* Returns true if another node's gate is open, but accepts no connection from this node. */
+static bool misses_primary_gate(struct gate_mode *mode)
+{
+    const struct connectivity *connectivity = &mode->watch->connectivity;
+    const struct protocol_member *primary = protocol_writable_primary(&mode->watch->protocol);
+    unsigned missed = 0;
+
+    for (size_t i = 0; primary && i < connectivity->peer_count; i++) {
+        const struct path_probes *probes = &connectivity->peers[i];
+
+        if (probes->node == primary->id && gate_mode_status(mode, primary->id).state == GATE_OPEN)
+            missed = probes->refused | probes->unanswered;
+    }
+    if (!(missed & PATH_BIT(PATH_GATE)))
+        mode->missed_ms = 0;
+    else if (!mode->missed_ms)
+        mode->missed_ms = clock_ms();
+    return mode->missed_ms && clock_ms() >= mode->missed_ms + MISSED_MS;
+}
+
+static void on_checked(void *data, int rc)
+{
+    struct gate_mode *mode = data;
+    struct gate_status *status = &mode->supervisor.status;
+
+    strlist_clear(&mode->task.settings);
+    if (rc || !mode->watch->params.synchronous)
+        return;
+    /* Our own connection outlives a change of the password, so the gate may notice that first. */
+    if (*status->problem && status->state != GATE_REFUSED &&
+        clock_ms() >= mode->reloaded_ms + REPEAT_MS) {
+        mode->reloaded_ms = clock_ms();
+        (void)redis_server_reload(&mode->watch->server);
+    }
+    status->misses_primary = misses_primary_gate(mode);
+    set_local_status(mode, status);
+    gate_mode_update(mode);
+}
+
+static void start_check(struct gate_mode *mode)
+{
+    const struct watch *watch = mode->watch;
+    const struct privileges *user = &watch->server.privileges;
+
+    mode->task = (struct gate_task){
+        .port = gate_port_of(&watch->server),
+        .server_port = watch->server.port,
+        .server_pid = watch->local.is_connected ? watch->local.process.pid : 0,
+        .uid = gate_user_of(user),
+        .gid = user->uid ? user->gid : NOBODY_ID,
+        .nodes = watch->nodes.count,
+        .is_in_use = is_in_use(mode),
+    };
+    protocol_gate_orders(&watch->protocol, &mode->orders);
+    gate_settings_collect(watch, &mode->orders, &mode->task.settings);
+    mode->needs_stop = true;
+    (void)worker_start(mode->worker, run_check, on_checked);
+}
+
+static int run_stop(void *data)
+{
+    struct gate_mode *mode = data;
+
+    return gate_supervisor_stop(&mode->supervisor);
+}
+
+static void on_stopped(void *data, int rc)
+{
+    struct gate_mode *mode = data;
+
+    if (rc)
+        log_warning("cannot stop redis-gate: %s", proc_terminate_error(rc));
+    mode->needs_stop = rc != 0;
+    mode->stop_ms = clock_ms() + STOP_DELAY_MS;
+}
+
+static void on_timer(void *data)
+{
+    struct gate_mode *mode = data;
+    bool is_on = mode->watch->params.synchronous;
+
+    send_status_if_due(mode);
+    if (is_on || mode->needs_stop || mode->needs_sending)
+        loop_timer_start(mode->timer, POLL_MS);
+    if (worker_busy(mode->worker))
+        return;
+    if (is_on)
+        start_check(mode);
+    else if (mode->needs_stop && clock_ms() >= mode->stop_ms)
+        (void)worker_start(mode->worker, run_stop, on_stopped);
+}
+
+/* The offsets change all the time, and can wait for the next poll. */
+void gate_mode_update(struct gate_mode *mode)
+{
+    struct protocol_gate_orders orders;
+
+    if (!mode->watch->params.synchronous || worker_busy(mode->worker))
+        return;
+    protocol_gate_orders(&mode->watch->protocol, &orders);
+    if (memcmp(&orders, &mode->orders, offsetof(struct protocol_gate_orders, on_disk)) != 0)
+        start_check(mode);
+}
+
+void gate_mode_reload(struct gate_mode *mode)
+{
+    mode->stop_ms = clock_ms() + STOP_DELAY_MS;
+    loop_timer_start(mode->timer, 0);
+    if (!mode->watch->params.synchronous)
+        set_local_status(mode, &(struct gate_status){.state = GATE_OFF});
+}
+
+static void on_flushed(void *data, int rc, const char *error)
+{
+    struct gate_mode *mode = data;
+
+    if (rc)
+        log_info("redis-gate may still be holding replies: %s", strerror(-rc));
+    redis_async_free(steal_pointer(&mode->flush));
+    mode->on_flushed(mode->flush_data);
+}
+
+/* The gate releases replies in order, so the reply to one more command follows all held ones. */
+void gate_mode_flush(struct gate_mode *mode, loop_fn done, void *data)
+{
+    static const struct redis_async_events events = {.down = on_flushed};
+    const struct gate_status *status = &local_status(mode)->status;
+    struct redis_endpoint gate = mode->watch->server.endpoint;
+
+    redis_async_free(steal_pointer(&mode->flush));
+    mode->on_flushed = done;
+    mode->flush_data = data;
+    gate.port = status->port;
+    if (status->state == GATE_OPEN)
+        (void)redis_async_open(mode->watch->loop, &gate, FLUSH_MS, &events, mode, &mode->flush);
+    if (!mode->flush)
+        done(data);
+}
+
+struct gate_mode *gate_mode_open(struct watch *watch, struct cpg_group *group)
+{
+    struct gate_mode *mode = xcalloc(1, sizeof(*mode));
+
+    mode->watch = watch;
+    mode->group = group;
+    mode->prefix = xasprintf(STATUS_PREFIX, watch->context.instance);
+    mode->needs_stop = true;
+    mode->stop_ms = clock_ms() + STOP_DELAY_MS;
+    mode->worker = worker_new(watch->loop, mode);
+    mode->timer = loop_timer_new(watch->loop, on_timer, mode);
+    gate_supervisor_open(&mode->supervisor, &watch->context);
+    loop_timer_start(mode->timer, 0);
+    return mode;
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Redis creates a backlog only for a replica, so this module sends PSYNC as if it were one, and
+ * disconnects as soon as the backlog exists.
+ */
+#include "agents/redis/watch/monitor/backlog.h"
+
+#include "lib/base/clock.h"
+#include "lib/base/log.h"
+#include <errno.h>
+#include <string.h>
+
+#define TIMEOUT_MS 2000
+
+struct backlog {
+    struct watch *watch;
+    struct redis_async *connection;
+    char run_id[REDIS_REPLID_SIZE]; /* The server process that needs a backlog, or empty. */
+    int64_t started_ms;
+    bool has_failed;
+};
+
+static void disconnect(struct backlog *backlog)
+{
+    redis_async_free(steal_pointer(&backlog->connection));
+}
+
+static void give_up(struct backlog *backlog, const char *error)
+{
+    log_error("could not create a replication backlog (%s); check that the ACL allows PSYNC and "
+              "REPLCONF. The data has no replication position until a replica connects",
+              error);
+    backlog->has_failed = true;
+    disconnect(backlog);
+}
+
+static void check_for_error(void *data, const struct redis_reply *reply)
+{
+    struct backlog *backlog = data;
+
+    if (reply->rc == -EREMOTEIO && backlog->connection)
+        give_up(backlog, reply->text);
+}
+
+/* Sends PSYNC. Redis accepts PSYNC only from a client that has read all earlier replies. */
+static void on_replconf_reply(void *data, const struct redis_reply *reply)
+{
+    struct backlog *backlog = data;
+
+    if (reply->rc) {
+        check_for_error(backlog, reply);
+        return;
+    }
+    (void)redis_async_command_args(backlog->connection, TIMEOUT_MS, check_for_error, backlog,
+                                   "PSYNC", "?", "-1", NULL);
+}
+
+/*
+ * Sends REPLCONF. With `capa eof`, Redis delays the full sync for long enough that the daemon has
+ * disconnected.
+ */
+static void on_connected(void *data)
+{
+    struct backlog *backlog = data;
+
+    (void)redis_async_command_args(backlog->connection, TIMEOUT_MS, on_replconf_reply, backlog,
+                                   "REPLCONF", "capa", "eof", NULL);
+}
+
+static void on_disconnected(void *backlog, int rc, const char *error)
+{
+    log_debug("the backlog connection was closed: %s %s", strerror(-rc), error);
+    disconnect(backlog);
+}
+
+bool backlog_ensure(struct backlog *backlog, const struct redis_info *info)
+{
+    static const struct redis_async_events events = {.up = on_connected, .down = on_disconnected};
+    struct watch *watch = backlog->watch;
+
+    if (info->role != REDIS_ROLE_PRIMARY || info->loading || info->has_backlog) {
+        disconnect(backlog);
+        backlog->run_id[0] = '\0';
+        return false;
+    }
+    if (!str_eq(backlog->run_id, info->run_id)) {
+        snprintf(backlog->run_id, sizeof(backlog->run_id), "%s", info->run_id);
+        backlog->has_failed = false;
+        backlog->started_ms = clock_ms();
+        log_info("the server has no replication backlog; creating one");
+    }
+    if (backlog->has_failed)
+        return false;
+    if (!backlog->connection)
+        (void)redis_async_open(watch->loop, &watch->server.endpoint, TIMEOUT_MS, &events, backlog,
+                               &backlog->connection);
+    if (clock_ms() - backlog->started_ms <= TIMEOUT_MS)
+        return true;
+    give_up(backlog, "no response");
+    return false;
+}
+
+struct backlog *backlog_open(struct watch *watch)
+{
+    struct backlog *backlog = xcalloc(1, sizeof(*backlog));
+
+    backlog->watch = watch;
+    return backlog;
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Runs the local node's self-check periodically and on request, and keeps the last result of every
+ * node for `redis-ha status`. The messages are described in common/redis/selfcheck.h.
+ */
+#ifndef RHA_WATCH_MONITOR_SELFCHECKS_H
+#define RHA_WATCH_MONITOR_SELFCHECKS_H
+
+#include "agents/redis/watch/core/watch.h"
+#include "lib/corosync/cpg_group.h"
+
+struct selfchecks *selfchecks_open(struct watch *watch, struct cpg_group *group);
+
+/* Handles a request, or the result of the node with this ID. Other messages are ignored. */
+void selfchecks_on_message(struct selfchecks *selfchecks, uint32_t node, const char *text);
+
+/* Returns the reply to SELFCHECK_STORED, which the caller frees. */
+char *selfchecks_format(const struct selfchecks *selfchecks);
+
+#endif

@@ -1,0 +1,334 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Converts the local server's replies into a struct info_snapshot. This is where it is determined
+ * whether the server is full or cannot save, and how many of its replicas count as connected.
+ */
+#include "agents/redis/watch/monitor/snapshot.h"
+
+#include "agents/redis/watch/core/node_map.h"
+#include "agents/redis/watch/monitor/backlog.h"
+#include "agents/redis/watch/monitor/rejected_writes.h"
+#include "agents/redis/watch/server/commands.h"
+#include "agents/redis/watch/server/process.h"
+#include "lib/base/clock.h"
+#include "lib/base/log.h"
+#include "lib/redis/info.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+
+#define BACKLOG_POLL_MS 5 /* The polling interval while a backlog is being created. */
+
+struct snapshots {
+    struct watch *watch;
+    struct backlog *backlog;
+    struct rejected_writes *rejected_writes;
+    struct loop_timer *backlog_timer;
+    bool is_pending;      /* INFO has been sent, and its reply is outstanding. */
+    bool is_in_handshake; /* The handshake with the primary lasts until a full sync begins. */
+    bool cannot_save;     /* The disk is full or faulty, so a primary would reject writes. */
+    bool saves_rdb;       /* The server writes an RDB file when it is stopped. */
+    bool syncs_every_write;
+    char *temporary_aof; /* The path of that file if it matters, or NULL. */
+    pid_t loading_pid;   /* The server that was loading or syncing at its last reply, or 0. */
+};
+
+/* ---- Conversion ---- */
+
+/* Returns the node that the server replicates from, or 0 if there is none. */
+static uint32_t upstream_node(const struct watch *watch, const struct redis_info *info)
+{
+    if (info->role != REDIS_ROLE_REPLICA || redis_is_detached(info))
+        return 0;
+    return node_map_lookup(watch->node_map, info->primary_host, info->primary_port);
+}
+
+static enum member_link link_state(const struct redis_info *info)
+{
+    if (info->role != REDIS_ROLE_REPLICA)
+        return MEMBER_LINK_UNKNOWN;
+    if (info->link_up)
+        return MEMBER_LINK_UP;
+    return info->sync_in_progress ? MEMBER_LINK_SYNCING : MEMBER_LINK_DOWN;
+}
+
+/*
+ * Counts the replicas that have acknowledged within `max_lag_s`, as min-replicas-to-write does. The
+ * online flag is not enough, because it stays set for a minute after a replica's node is lost.
+ */
+static uint32_t count_replicas(const struct redis_info *info, int64_t max_lag_s)
+{
+    uint32_t count = 0;
+
+    for (size_t i = 0; i < info->replica_count; i++) {
+        if (info->replicas[i].online && info->replicas[i].lag_s <= max_lag_s)
+            count++;
+    }
+    return count;
+}
+
+/*
+ * Returns true if the data files may lack the current dataset. After a full sync, the AOF lacks the
+ * new dataset until a rewrite has succeeded.
+ */
+static bool is_save_incomplete(const struct redis_info *info)
+{
+    if (!info->aof_enabled)
+        return info->rdb_saving;
+    if (info->aof_rewriting || info->aof_rewrite_scheduled)
+        return true;
+    return str_eq(info->aof_rewrite_status, "err") || str_eq(info->aof_write_status, "err");
+}
+
+/*
+ * From Redis 7 on, the files reveal a first rewrite: the server appends to a temporary one, or to
+ * none while the rewrite is only scheduled. That is the only trace if `appendonly` was turned off
+ * and on between two polls.
+ */
+static enum protocol_rewrite rewrite_state(const struct snapshots *snapshots,
+                                           const struct redis_info *info)
+{
+    bool is_first;
+
+    if (!info->aof_rewriting && !info->aof_rewrite_scheduled)
+        return PROTOCOL_REWRITE_NONE;
+    if (!snapshots->temporary_aof)
+        return PROTOCOL_REWRITE_ANY;
+    if (info->aof_rewriting)
+        is_first = access(snapshots->temporary_aof, F_OK) == 0;
+    else
+        is_first = !proc_has_open_file(snapshots->watch->local.process.pid, "*.incr.aof");
+    return is_first ? PROTOCOL_REWRITE_FIRST : PROTOCOL_REWRITE_ANY;
+}
+
+/* Returns how many bytes the server could store as a primary, which is 0 if it cannot save. */
+static uint64_t memory_capacity(const struct snapshots *snapshots, const struct redis_info *info)
+{
+    bool has_disk_error =
+        str_eq(info->rdb_save_status, "err") || str_eq(info->aof_write_status, "err");
+
+    if (snapshots->cannot_save)
+        return 0;
+    /* Before Redis 7.0, a replica does not report a disk error in its reply to PING. */
+    if (info->role == REDIS_ROLE_REPLICA && has_disk_error)
+        return 0;
+    return info->memory_limit > 0 ? (uint64_t)info->memory_limit : UINT64_MAX;
+}
+
+static void copy_position(const struct redis_info *info, struct info_snapshot *snapshot)
+{
+    snapshot->offset = (uint64_t)(redis_info_offset(info) > 0 ? redis_info_offset(info) : 0);
+    if (redis_replid_parse(info->replid, &snapshot->replid) < 0)
+        memset(&snapshot->replid, 0, sizeof(snapshot->replid));
+    if (info->replid2_offset > 0 && redis_replid_parse(info->replid2, &snapshot->replid2) == 0)
+        snapshot->replid2_offset = (uint64_t)info->replid2_offset - 1;
+}
+
+static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
+                                          const struct redis_info *info)
+{
+    static const enum member_role roles[] = {
+        [REDIS_ROLE_PRIMARY] = MEMBER_ROLE_PRIMARY, [REDIS_ROLE_REPLICA] = MEMBER_ROLE_REPLICA};
+    const struct watch *watch = snapshots->watch;
+    const struct redis_stored *stored = &watch->local.stored;
+    int max_lag_s = commands_max_lag_s(watch->commands);
+    struct info_snapshot snapshot = {
+        .order = watch->local.completed_order,
+        .loading = info->loading,
+        .empty = info->keys == 0,
+        .keys = (uint64_t)info->keys,
+        .is_persistent = info->aof_enabled || snapshots->saves_rdb,
+        .aof = info->aof_enabled,
+        .saving = is_save_incomplete(info),
+        .rewrite = rewrite_state(snapshots, info),
+        .syncs_every_write = snapshots->syncs_every_write,
+        .is_backlog_full = info->has_backlog && info->backlog_length >= info->backlog_size,
+        .saved_s = (uint64_t)info->rdb_saved_s,
+        .eligible = commands_server_is_eligible(watch->commands) && !watch->awaits_fencing,
+        .rejects_commands = commands_role_change_is_blocked(watch->commands),
+        .role = roles[info->role],
+        .link = link_state(info),
+        .awaits_full_sync = snapshots->is_in_handshake,
+        .upstream = upstream_node(watch, info),
+        .priority = (uint32_t)watch->server.priority,
+        .replicas = count_replicas(info, max_lag_s),
+        .replicas_late = count_replicas(info, INT64_MAX) && !count_replicas(info, max_lag_s - 1),
+        .stored_s = stored->until_s,
+        .files = stored->files,
+        .was_aof_abandoned = stored->was_aof_abandoned,
+        .from_aof = stored->is_recorded ? stored->from_aof : info->aof_enabled,
+        .changes = info->changes,
+        .memory_capacity = memory_capacity(snapshots, info),
+    };
+
+    snapshot.full = snapshot.memory_capacity == 0 || redis_info_is_out_of_memory(info);
+    snapshot.lacks_replicas =
+        snapshot.role == MEMBER_ROLE_PRIMARY && (int)snapshot.replicas < watch->server.min_replicas;
+
+    if (sscanf(info->run_id, "%16" SCNx64, &snapshot.run) != 1)
+        snapshot.run = 0;
+    if (!redis_info_has_no_data(info))
+        copy_position(info, &snapshot);
+    /* A partial resynchronization creates a missing backlog at the next byte. */
+    snapshot.backlog_start =
+        info->has_backlog ? (uint64_t)info->backlog_start : snapshot.offset + 1;
+    return snapshot;
+}
+
+/* ---- Queries ---- */
+
+static void on_role_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+
+    snapshots->is_in_handshake =
+        reply->elements->count > 3 && str_eq(reply->elements->item[3], "handshake");
+}
+
+/*
+ * Sends ROLE if the replication link is down. INFO does not distinguish a replica that awaits a
+ * full sync from one that cannot connect.
+ */
+static void query_handshake(struct snapshots *snapshots, const struct redis_info *info)
+{
+    if (link_state(info) != MEMBER_LINK_DOWN || redis_is_detached(info))
+        snapshots->is_in_handshake = false;
+    else
+        (void)commands_send(snapshots->watch->commands, on_role_reply, snapshots, COMMAND("ROLE"));
+}
+
+/*
+ * Records whether `save` is set, which can change at any time. Without it or an AOF, the data
+ * exists only in memory.
+ */
+static void on_save_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+    const char *value = reply->rc ? NULL : redis_field(reply->elements, "save");
+
+    if (value)
+        snapshots->saves_rdb = *value != '\0';
+}
+
+static void on_aof_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+    const struct redis_conf *conf = snapshots->watch->server.conf;
+    const char *directory, *name;
+
+    if (reply->rc)
+        return;
+    snapshots->syncs_every_write =
+        str_eq(redis_field(reply->elements, "appendonly"), "yes") &&
+        str_eq(redis_field(reply->elements, "appendfsync"), "always") &&
+        str_eq(redis_field(reply->elements, "no-appendfsync-on-rewrite"), "no");
+    directory = redis_field(reply->elements, "appenddirname");
+    name = redis_field(reply->elements, "appendfilename");
+    free(steal_pointer(&snapshots->temporary_aof));
+    if (snapshots->syncs_every_write && conf && directory && name)
+        snapshots->temporary_aof =
+            xasprintf("%s/%s/" REDIS_TEMPORARY_AOF, redis_conf_data_dir(conf), directory, name);
+}
+
+/*
+ * Adopts a lowered min-replicas-to-write. An operator may lower it at run time. The daemon never
+ * sets it below the value in redis.conf, so a lower value must be the operator's, and becomes the
+ * new minimum.
+ */
+static void on_min_replicas_reply(void *data, const struct redis_reply *reply)
+{
+    struct redis_server *server = data;
+    const char *value = reply->rc ? NULL : redis_field(reply->elements, "min-replicas-to-write");
+
+    if (!value || atoi(value) >= server->min_replicas)
+        return;
+    server->min_replicas = atoi(value);
+    log_notice("min-replicas-to-write was lowered to %d at run time", server->min_replicas);
+}
+
+/*
+ * Records whether a disk error blocks writes. Redis rejects PING whenever it rejects writes because
+ * of a disk error. INFO shows the error, but not whether the configuration blocks writes in that
+ * case.
+ */
+static void on_ping_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+    bool has_disk_error = reply->rc == -EREMOTEIO && str_starts(reply->text, "MISCONF ");
+
+    if (has_disk_error && !snapshots->cannot_save)
+        log_error("Redis rejects writes because it cannot save its data: %s", reply->text);
+    if (has_disk_error || !reply->rc)
+        snapshots->cannot_save = has_disk_error;
+}
+
+static void on_info_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+    struct watch *watch = snapshots->watch;
+    struct protocol_event event = {.kind = PROTOCOL_EVENT_SNAPSHOT};
+    bool is_error_reply = reply->rc == -EREMOTEIO;
+    struct redis_info info;
+
+    snapshots->is_pending = false;
+    if (reply->rc == 0 || is_error_reply) /* BUSY and LOADING show that the server is alive. */
+        watch->local.last_response_ms = clock_ms();
+    if (is_error_reply && !watch->protocol.server.answered)
+        watch_signal_event(watch, PROTOCOL_EVENT_SERVER_REFUSES);
+    if (reply->rc || redis_info_parse(reply->text, &info) < 0)
+        return;
+    snapshots->loading_pid = info.loading || info.sync_in_progress ? watch->local.process.pid : 0;
+    query_handshake(snapshots, &info);
+    if (backlog_ensure(snapshots->backlog, &info)) {
+        loop_timer_start(snapshots->backlog_timer, BACKLOG_POLL_MS);
+        return;
+    }
+    event.snapshot = make_snapshot(snapshots, &info);
+    rejected_writes_update(snapshots->rejected_writes, &info, &event.snapshot);
+    watch_event(watch, &event);
+    process_monitor_set_memory(watch->process_monitor, info.memory);
+}
+
+bool snapshots_request(struct snapshots *snapshots)
+{
+    struct watch *watch = snapshots->watch;
+    struct commands *commands = watch->commands;
+
+    if (snapshots->is_pending)
+        return false;
+    (void)commands_send(commands, on_ping_reply, snapshots, COMMAND("PING"));
+    (void)commands_send(commands, on_save_reply, snapshots, COMMAND("CONFIG", "GET", "save"));
+    (void)commands_send(commands, on_aof_reply, snapshots, COMMAND("CONFIG", "GET", "*append*"));
+    if (watch->server.min_replicas)
+        (void)commands_send(commands, on_min_replicas_reply, &watch->server,
+                            COMMAND("CONFIG", "GET", "min-replicas-to-write"));
+    snapshots->is_pending = commands_send(commands, on_info_reply, snapshots, COMMAND("INFO")) == 0;
+    return snapshots->is_pending;
+}
+
+void snapshots_refresh(struct snapshots *snapshots)
+{
+    snapshots->is_pending = false;
+    (void)snapshots_request(snapshots);
+}
+
+bool snapshots_server_was_loading(const struct snapshots *snapshots)
+{
+    return snapshots->loading_pid && snapshots->loading_pid == snapshots->watch->local.process.pid;
+}
+
+static void on_backlog_timer(void *snapshots)
+{
+    (void)snapshots_request(snapshots);
+}
+
+struct snapshots *snapshots_open(struct watch *watch)
+{
+    struct snapshots *snapshots = xcalloc(1, sizeof(*snapshots));
+
+    snapshots->watch = watch;
+    snapshots->backlog = backlog_open(watch);
+    snapshots->rejected_writes = rejected_writes_open(watch);
+    snapshots->backlog_timer = loop_timer_new(watch->loop, on_backlog_timer, snapshots);
+    return snapshots;
+}

@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The CIB is read frequently after an event that puts attributes at risk. It is also read in
+ * between, to learn which attributes exist, and because such an event can go unnoticed.
+ *
+ * This daemon's own values are corrected by attrd's elected writer, which keeps them in order. The
+ * attributes of other programs can only be restored by a refresh, which can overwrite a score that
+ * changes at the same moment. A refresh therefore requires a proven loss, and waits while the role
+ * is moving.
+ */
+#include "agents/redis/watch/pacemaker/attribute_repair.h"
+
+#include "agents/redis/watch/pacemaker/markers.h"
+#include "lib/base/log.h"
+#include "lib/pacemaker/attr_readback.h"
+
+/* Pacemaker deletes attributes for up to 2 s after a membership change. */
+#define AT_RISK_MS          10000
+#define AT_RISK_INTERVAL_MS 500
+#define QUIET_INTERVAL_MS   10000
+#define SHARED_REFRESH_MS   400
+
+struct attribute_repair {
+    struct watch *watch;
+    struct attr_manager *manager;
+    struct loop_timer *timer;
+    struct worker *worker;
+    struct deadline at_risk;       /* The CIB is read frequently until this time. */
+    bool has_loss;                 /* The previous read found a lost attribute. */
+    struct attr_readback readback; /* This belongs to the thread while it runs. */
+};
+
+/* A refresh writes every attribute of the cluster, so one serves all resources of this node. */
+static void refresh(const struct attribute_repair *repair)
+{
+    const struct ocf_context *context = &repair->watch->context;
+
+    if (protocol_role_is_moving(&repair->watch->protocol))
+        return;
+    if (marker_is_set_by_another(context, MARKER_FAILOVER, SHARED_REFRESH_MS) ||
+        marker_is_set_by_another(context, MARKER_REFRESH, SHARED_REFRESH_MS))
+        return;
+    marker_set(context, MARKER_REFRESH);
+    attr_manager_refresh(repair->manager);
+}
+
+static void apply_readback(struct attribute_repair *repair)
+{
+    const char *lost = repair->readback.lost;
+
+    if (lost && !repair->has_loss) {
+        log_notice("the CIB has lost the attribute %s; restoring this node's attributes", lost);
+        repair->at_risk = deadline_in(AT_RISK_MS);
+    }
+    repair->has_loss = lost != NULL;
+    if (lost)
+        refresh(repair);
+    attr_manager_correct(repair->manager, &repair->readback.values);
+}
+
+static int read_run(void *data)
+{
+    struct attribute_repair *repair = data;
+
+    return attr_readback_update(&repair->readback);
+}
+
+static void read_done(void *data, int rc)
+{
+    struct attribute_repair *repair = data;
+
+    if (!rc)
+        apply_readback(repair);
+    loop_timer_start(repair->timer,
+                     deadline_passed(repair->at_risk) ? QUIET_INTERVAL_MS : AT_RISK_INTERVAL_MS);
+}
+
+static void on_timer(void *data)
+{
+    struct attribute_repair *repair = data;
+
+    (void)worker_start(repair->worker, read_run, read_done);
+}
+
+void attribute_repair_expect_loss(struct attribute_repair *repair)
+{
+    repair->at_risk = deadline_in(AT_RISK_MS);
+    loop_timer_start(repair->timer, AT_RISK_INTERVAL_MS);
+}
+
+static void on_controller_reconnected(void *repair)
+{
+    log_info("reconnected to the Pacemaker controller");
+    attribute_repair_expect_loss(repair);
+}
+
+struct attribute_repair *attribute_repair_open(struct watch *watch, struct attr_manager *manager)
+{
+    struct attribute_repair *repair = xcalloc(1, sizeof(*repair));
+
+    repair->watch = watch;
+    repair->manager = manager;
+    repair->readback.node = watch->context.node;
+    repair->timer = loop_timer_new(watch->loop, on_timer, repair);
+    repair->worker = worker_new(watch->loop, repair);
+    controller_open(watch->loop, on_controller_reconnected, repair);
+    loop_timer_start(repair->timer, AT_RISK_INTERVAL_MS);
+    return repair;
+}

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Every node passes its route to its own helper daemons, which works while Corosync is stalled. One
+ * node also sends it to the CPG group, for the nodes on which no redis-watch runs.
+ */
+#include "agents/redis/watch/routing/publisher.h"
+
+#include "agents/redis/watch/clients/endpoint_probes.h"
+#include "agents/redis/watch/core/node_map.h"
+#include "agents/redis/watch/gate/mode.h"
+#include "agents/redis/watch/monitor/comparison.h"
+#include "agents/redis/watch/monitor/selfchecks.h"
+#include "agents/redis/watch/routing/drain.h"
+#include "agents/redis/watch/server/witness.h"
+#include "lib/base/clock.h"
+#include "lib/base/log.h"
+#include "lib/corosync/cpg_group.h"
+#include "lib/ha/routing/relay.h"
+#include "lib/ha/routing/route.h"
+#include <string.h>
+
+#define LOCAL_REPEAT_MS 1000 /* The repetition serves a helper daemon that has just started. */
+
+struct route_publisher {
+    struct watch *watch;
+    struct cpg_group *group;
+    char *message;                      /* The current route, or NULL. */
+    int64_t local_due_ms, group_due_ms; /* When it is next sent to each kind of receiver. */
+    uint64_t open_epoch;                /* The last epoch in which the route was open. */
+};
+
+/* ---- Sending ---- */
+
+/* The server that was last promoted is no replica, even if the route does not name it now. */
+static void add_server(const struct watch *watch, const struct protocol_member *m,
+                       struct route *route)
+{
+    const struct protocol *p = &watch->protocol;
+    struct route_server *server = &route->server[route->count];
+
+    if (route->count == ROUTE_SERVERS_MAX ||
+        node_map_get_address(watch->node_map, m->id, server->host, &server->port))
+        return;
+    snprintf(server->node, sizeof(server->node), "%s", node_map_name(watch->node_map, m->id));
+    server->is_stale = protocol_is_stale(p, m) || m->id == protocol_newest_timeline(p)->primary;
+    server->is_previous = m->id == protocol_newest_timeline(p)->from;
+    route->count++;
+}
+
+/* Returns the message, which the caller frees, or NULL if the primary's address is unknown. */
+static char *format_route(const struct watch *watch, const struct redis_route *current)
+{
+    const struct protocol *p = &watch->protocol;
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    const struct protocol_member *primary =
+        current->state == ROUTE_NONE ? NULL : protocol_find_member(p, newest->primary);
+    struct route route = {.epoch = newest->epoch,
+                          .serial = current->serial,
+                          .state = current->state,
+                          .gate_port = current->gate_port};
+
+    snprintf(route.resource, sizeof(route.resource), "%s", watch->context.instance);
+    if (primary)
+        add_server(watch, primary, &route);
+    if (primary && !route.count)
+        return NULL;
+    for_each_member (p, m)
+        if (m != primary && node_map_runs_redis(watch->node_map, m))
+            add_server(watch, m, &route);
+    return route.count ? route_write(&route) : NULL;
+}
+
+/* The primary's daemon speaks for the cluster. Another does while that one is missing. */
+static bool speaks_for_cluster(const struct protocol *p)
+{
+    const struct protocol_member *primary =
+        protocol_find_member(p, protocol_newest_timeline(p)->primary);
+
+    if (primary && primary->in_group)
+        return primary->id == p->config.self;
+    return protocol_is_coordinator(p);
+}
+
+/* Heartbeats and polls cause enough events to need no timer here. */
+void route_publisher_update(struct route_publisher *publisher)
+{
+    const struct watch *watch = publisher->watch;
+    uint64_t epoch = protocol_newest_timeline(&watch->protocol)->epoch;
+    struct redis_route route;
+    char *message = protocol_route(&watch->protocol, &route) ? format_route(watch, &route) : NULL;
+    int64_t now_ms = clock_ms();
+
+    if (!str_eq(message, publisher->message))
+        publisher->local_due_ms = publisher->group_due_ms = 0;
+    free(publisher->message);
+    publisher->message = message;
+    if (!message)
+        return;
+    if (now_ms >= publisher->local_due_ms) {
+        relay_send(message, strlen(message));
+        publisher->local_due_ms = now_ms + LOCAL_REPEAT_MS;
+    }
+    if (now_ms >= publisher->group_due_ms && speaks_for_cluster(&watch->protocol) &&
+        cpg_group_send(publisher->group, message, strlen(message)) == 0)
+        publisher->group_due_ms = now_ms + ROUTE_REPEAT_MS;
+    if (route.state == ROUTE_OPEN && epoch != publisher->open_epoch) {
+        publisher->open_epoch = epoch;
+        endpoint_probes_on_new_primary(watch->endpoint_probes);
+    }
+}
+
+/* ---- Receiving ---- */
+
+static void on_group_changed(void *data, const uint32_t *nodes, size_t count)
+{
+    struct route_publisher *publisher = data;
+
+    drain_on_group_changed(publisher->watch->drain);
+    publisher->local_due_ms = publisher->group_due_ms = 0;
+    route_publisher_update(publisher);
+    gate_mode_on_group_changed(publisher->watch->gate_mode);
+    comparison_on_group_changed(publisher->watch->comparison);
+}
+
+/* Handles a sentinel-feed's report that its Sentinel gets no response from a server. */
+static void handle_witness_report(struct watch *watch, const char *text)
+{
+    char host[REDIS_HOST_SIZE];
+    int port;
+
+    if (sscanf(text, WITNESS_MESSAGE_SCAN, host, &port) != 2)
+        return;
+    if (port == watch->server.port && str_eq(host, watch->server.address))
+        witness_report_unresponsive(watch->witness);
+}
+
+static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
+{
+    struct route_publisher *publisher = data;
+    struct watch *watch = publisher->watch;
+    cleanup_free char *text = strndup(bytes, length);
+
+    if (from.node != watch->protocol.config.self)
+        handle_witness_report(watch, text);
+    endpoint_probes_on_message(watch->endpoint_probes, text);
+    drain_on_message(watch->drain, from, text);
+    gate_mode_on_message(watch->gate_mode, from.node, text);
+    comparison_on_message(watch->comparison, from.node, text);
+    selfchecks_on_message(watch->selfchecks, from.node, text);
+}
+
+struct route_publisher *route_publisher_open(struct watch *watch)
+{
+    static const struct cpg_group_events events = {.message = on_message,
+                                                   .members = on_group_changed};
+    struct route_publisher *publisher = xcalloc(1, sizeof(*publisher));
+
+    publisher->watch = watch;
+    publisher->group = cpg_group_open(watch->loop, HELPER_CPG_GROUP, &events, publisher);
+    watch->endpoint_probes = endpoint_probes_open(watch, publisher->group);
+    watch->gate_mode = gate_mode_open(watch, publisher->group);
+    watch->drain = drain_open(watch);
+    watch->comparison = comparison_open(watch, publisher->group);
+    watch->selfchecks = selfchecks_open(watch, publisher->group);
+    return publisher;
+}

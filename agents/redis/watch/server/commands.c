@@ -1,0 +1,244 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Translates the protocol's orders into Redis commands.
+ *
+ * A server can reject an order permanently, because its ACL was changed or because it was adopted
+ * with renamed commands. The protocol would repeat such an order five times a second, so this
+ * module remembers rejections and limits the retries.
+ */
+#include "agents/redis/watch/server/commands.h"
+
+#include "agents/redis/watch/core/node_map.h"
+#include "lib/base/clock.h"
+#include "lib/base/log.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+
+#define REPLY_TIMEOUT_MS    60000
+#define REJECTION_RETRY_MS  10000          /* The delay before a rejected order is sent again. */
+#define REJECTION_EXPIRY_MS 60000          /* The server is not promoted for this long. */
+#define MAX_LAG_S           2              /* A replica acknowledges once a second. */
+#define TEN_YEARS_MS        "315360000000" /* Only CLIENT UNPAUSE ends a pause of this length. */
+
+struct commands {
+    struct watch *watch;
+    int64_t rejected_ms[PROTOCOL_EFFECT_DROP_CLIENTS + 1]; /* By kind of order; 0 if never. */
+    char rejection[256];                                   /* The latest error message. */
+};
+
+/* An order whose reply is outstanding. */
+struct pending_order {
+    struct commands *commands;
+    enum protocol_effect_kind kind;
+    uint64_t number; /* 0 if sentinel-feed requested it, rather than the protocol. */
+};
+
+int commands_send(struct commands *commands, redis_reply_fn on_reply, void *data,
+                  const char *const *argv)
+{
+    const struct local_server *local = &commands->watch->local;
+
+    if (!local->is_connected)
+        return -ENOTCONN;
+    return redis_async_command(local->connection, REPLY_TIMEOUT_MS, on_reply, data, argv);
+}
+
+void commands_config_set(struct commands *commands, const char *name, const char *value)
+{
+    (void)commands_send(commands, NULL, NULL, COMMAND("CONFIG", "SET", name, value));
+}
+
+int commands_max_lag_s(const struct commands *commands)
+{
+    return redis_conf_number(commands->watch->server.conf, "min-replicas-max-lag", 1, MAX_LAG_S,
+                             MAX_LAG_S);
+}
+
+void commands_disconnect(struct commands *commands)
+{
+    struct local_server *local = &commands->watch->local;
+
+    redis_async_free(local->connection);
+    local->connection = NULL;
+    local->is_connected = false;
+    memset(commands->rejected_ms, 0, sizeof(commands->rejected_ms));
+    commands->rejection[0] = '\0';
+}
+
+/* ---- Rejected orders ---- */
+
+static void record_rejection(struct commands *commands, enum protocol_effect_kind kind,
+                             const char *error)
+{
+    if (!str_eq(commands->rejection, error))
+        log_error("Redis rejects a required command; check its ACL and rename-command: %s", error);
+    commands->rejected_ms[kind] = clock_ms();
+    snprintf(commands->rejection, sizeof(commands->rejection), "%s", error);
+}
+
+static bool was_rejected(const struct commands *commands, enum protocol_effect_kind kind,
+                         int64_t within_ms)
+{
+    return commands->rejected_ms[kind] && clock_ms() < commands->rejected_ms[kind] + within_ms;
+}
+
+/* Checks every kind of order up to `last`. A role change needs those up to RESUME. */
+static bool was_any_rejected(const struct commands *commands, enum protocol_effect_kind last,
+                             int64_t within_ms)
+{
+    for (enum protocol_effect_kind kind = PROTOCOL_EFFECT_SEAL; kind <= last; kind++) {
+        if (was_rejected(commands, kind, within_ms))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Returns true if the command was rejected too recently to be retried. PROMOTE is never suppressed.
+ * The protocol issues it only once per promotion, and kills a server that does not respond to it.
+ */
+static bool is_retry_too_soon(const struct commands *commands, enum protocol_effect_kind kind)
+{
+    return kind != PROTOCOL_EFFECT_PROMOTE && was_rejected(commands, kind, REJECTION_RETRY_MS);
+}
+
+bool commands_role_change_is_blocked(const struct commands *commands)
+{
+    return was_any_rejected(commands, PROTOCOL_EFFECT_RESUME, REJECTION_RETRY_MS);
+}
+
+bool commands_server_is_eligible(const struct commands *commands)
+{
+    return !was_any_rejected(commands, PROTOCOL_EFFECT_RESUME, REJECTION_EXPIRY_MS);
+}
+
+const char *commands_last_rejection(const struct commands *commands)
+{
+    if (!was_any_rejected(commands, PROTOCOL_EFFECT_DROP_CLIENTS, REJECTION_EXPIRY_MS))
+        return NULL;
+    return commands->rejection;
+}
+
+/* ---- Orders ---- */
+
+static bool needs_confirmation(enum protocol_effect_kind kind)
+{
+    return kind >= PROTOCOL_EFFECT_PAUSE && kind <= PROTOCOL_EFFECT_MIN_REPLICAS;
+}
+
+static void on_order_reply(void *data, const struct redis_reply *reply)
+{
+    struct pending_order order = *(struct pending_order *)data;
+    struct watch *watch = order.commands->watch;
+    bool is_error_reply = reply->rc == -EREMOTEIO;
+
+    free(data);
+    if (reply->rc == 0 || is_error_reply) {
+        watch->local.last_response_ms = clock_ms();
+        if (order.number)
+            watch->local.completed_order = order.number;
+    }
+    if (reply->rc == 0) {
+        if (needs_confirmation(order.kind))
+            watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_CONFIRMED,
+                                                        .number = order.number});
+    } else if (is_error_reply && redis_error_is_permanent(reply->text)) {
+        record_rejection(order.commands, order.kind, reply->text);
+    } else if (reply->rc != -ECONNRESET) { /* The poller logs a lost connection. */
+        log_warning("command %" PRIu64 " failed: %s", order.number,
+                    is_error_reply ? reply->text : strerror(-reply->rc));
+    }
+}
+
+/* Sends the command whose reply completes the order. */
+static void send_order(struct commands *commands, const struct protocol_effect *effect,
+                       const char *const *argv)
+{
+    struct pending_order *order = xcalloc(1, sizeof(*order));
+    int rc;
+
+    order->commands = commands;
+    order->kind = effect->kind;
+    order->number = effect->order;
+    rc = commands_send(commands, on_order_reply, order, argv);
+    if (rc) {
+        log_warning("could not send command %" PRIu64 ": %s", order->number, strerror(-rc));
+        free(order);
+    }
+}
+
+static void send_replicaof(struct commands *commands, const struct protocol_effect *effect)
+{
+    struct node_map *map = commands->watch->node_map;
+    const char *node = node_map_name(map, effect->node);
+    char host[REDIS_HOST_SIZE], port_text[16];
+    int port;
+
+    if (node_map_get_address(map, effect->node, host, &port) < 0) {
+        log_error("cannot replicate from %s: the address of its server is unknown", node);
+        return;
+    }
+    snprintf(port_text, sizeof(port_text), "%d", port);
+    log_notice("replicating from %s (%s:%s)", node, host, port_text);
+    send_order(commands, effect, COMMAND("REPLICAOF", host, port_text));
+}
+
+/* Sets min-replicas-to-write and its maximum lag, never less strictly than redis.conf does. */
+static void send_min_replicas(struct commands *commands, const struct protocol_effect *effect)
+{
+    int configured = commands->watch->server.min_replicas;
+    int requested = (int)effect->number;
+    char replicas[16], max_lag[16];
+
+    snprintf(replicas, sizeof(replicas), "%d", requested > configured ? requested : configured);
+    snprintf(max_lag, sizeof(max_lag), "%d", commands_max_lag_s(commands));
+    commands_config_set(commands, "min-replicas-max-lag", max_lag);
+    send_order(commands, effect, COMMAND("CONFIG", "SET", "min-replicas-to-write", replicas));
+}
+
+void commands_execute(struct commands *commands, const struct protocol_effect *effect)
+{
+    static const struct {
+        const char *log_message;
+        const char *argv[8];
+    } fixed_orders[] = {
+        [PROTOCOL_EFFECT_SEAL] = {"sealing the server: detaching it from its primary",
+                                  {"REPLICAOF", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT}},
+        [PROTOCOL_EFFECT_PROMOTE] = {"promoting the server to primary", {"REPLICAOF", "NO", "ONE"}},
+        [PROTOCOL_EFFECT_PAUSE] = {"pausing writes", {"CLIENT", "PAUSE", TEN_YEARS_MS, "WRITE"}},
+        [PROTOCOL_EFFECT_RESUME] = {"resuming writes", {"CLIENT", "UNPAUSE"}},
+        [PROTOCOL_EFFECT_DROP_CLIENTS] = {"disconnecting clients so that they reconnect",
+                                          {"CLIENT", "KILL", "TYPE", "normal", "SKIPME", "yes"}},
+    };
+
+    if (!commands->watch->local.is_connected || is_retry_too_soon(commands, effect->kind))
+        return;
+    if (effect->kind == PROTOCOL_EFFECT_REPLICATE) {
+        send_replicaof(commands, effect);
+    } else if (effect->kind == PROTOCOL_EFFECT_MIN_REPLICAS) {
+        send_min_replicas(commands, effect);
+    } else {
+        log_notice("%s", fixed_orders[effect->kind].log_message);
+        send_order(commands, effect, fixed_orders[effect->kind].argv);
+    }
+}
+
+void commands_close_clients(struct commands *commands, enum protocol_effect_kind kind,
+                            bool includes_subscribers)
+{
+    if (was_rejected(commands, kind, REJECTION_EXPIRY_MS))
+        return;
+    (void)commands_send(commands, NULL, NULL, COMMAND("CLIENT", "KILL", "TYPE", "normal"));
+    /* With RESP3, a subscriber can also write and block. */
+    if (includes_subscribers)
+        (void)commands_send(commands, NULL, NULL, COMMAND("CLIENT", "KILL", "TYPE", "pubsub"));
+}
+
+struct commands *commands_open(struct watch *watch)
+{
+    struct commands *commands = xcalloc(1, sizeof(*commands));
+
+    commands->watch = watch;
+    return commands;
+}

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Pings the servers that other watches suspect of hanging, and collects reports about the local
+ * server from witnesses that are not watches.
+ */
+#include "agents/redis/watch/server/witness.h"
+
+#include "agents/redis/watch/core/node_map.h"
+#include "lib/base/log.h"
+#include <errno.h>
+
+#define PING_TIMEOUT_MS  300
+#define REPORT_EXPIRY_MS 3000 /* A sentinel-feed would have repeated its report three times. */
+#define LOCAL_SERVER     0    /* Replaces the node ID in a report about the local server. */
+
+struct witness {
+    struct watch *watch;
+    struct loop_timer *expiry_timer;
+    struct redis_async *connection; /* NULL unless a PING is outstanding. */
+    uint32_t target;                /* The node of that PING. */
+};
+
+static void send_result(struct witness *witness, uint32_t node, enum member_answer result)
+{
+    watch_event(witness->watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_WITNESS,
+                                                         .suspect = node,
+                                                         .answer = result});
+}
+
+static void set_local_result(struct witness *witness, enum member_answer result)
+{
+    if (result == witness->watch->protocol.witness.sentinel)
+        return;
+    if (result == MEMBER_ANSWER_NO)
+        log_notice("a second witness reports that the local server does not respond");
+    else
+        log_notice("the second witness no longer reports the local server as unresponsive");
+    send_result(witness, LOCAL_SERVER, result);
+}
+
+static void on_report_expired(void *witness)
+{
+    set_local_result(witness, MEMBER_ANSWER_UNKNOWN);
+}
+
+void witness_report_unresponsive(struct witness *witness)
+{
+    loop_timer_start(witness->expiry_timer, REPORT_EXPIRY_MS);
+    set_local_result(witness, MEMBER_ANSWER_NO);
+}
+
+static enum member_answer classify_ping(int rc)
+{
+    switch (rc) {
+    case 0:
+        return MEMBER_ANSWER_YES;
+    /* This node is short of resources, or has only a host name for the target. */
+    case -EAGAIN:
+    case -EMFILE:
+    case -ENFILE:
+    case -ENOMEM:
+    case -EINVAL:
+        return MEMBER_ANSWER_UNKNOWN;
+    default:
+        return redis_client_was_refused(rc) ? MEMBER_ANSWER_YES : MEMBER_ANSWER_NO;
+    }
+}
+
+static void on_ping_done(void *data, int rc, const char *error)
+{
+    struct witness *witness = data;
+    enum member_answer result = classify_ping(rc);
+
+    redis_async_free(steal_pointer(&witness->connection));
+    if (witness->target != witness->watch->protocol.config.self)
+        send_result(witness, witness->target, result);
+    else if (result == MEMBER_ANSWER_NO)
+        witness_report_unresponsive(witness);
+}
+
+void witness_ping(struct witness *witness, uint32_t node)
+{
+    static const struct redis_async_events events = {.down = on_ping_done};
+    static const struct redis_tls_files no_certificates = {.trusts_no_ca = true};
+    const struct watch *watch = witness->watch;
+    char host[REDIS_HOST_SIZE];
+    struct redis_endpoint endpoint = {.host = host,
+                                      .tls = watch->server.uses_tls ? &no_certificates : NULL};
+    int rc;
+
+    if (witness->connection)
+        return;
+    if (node_map_get_address(watch->node_map, node, host, &endpoint.port) < 0)
+        return;
+    witness->target = node;
+    rc = redis_async_open(watch->loop, &endpoint, PING_TIMEOUT_MS, &events, witness,
+                          &witness->connection);
+    if (rc)
+        on_ping_done(witness, rc, "");
+}
+
+void witness_ping_local_if_needed(struct witness *witness)
+{
+    const struct protocol *p = &witness->watch->protocol;
+
+    if (!find_member(p, m, m->in_group && m->id != p->config.self))
+        witness_ping(witness, p->config.self);
+}
+
+struct witness *witness_open(struct watch *watch)
+{
+    struct witness *witness = xcalloc(1, sizeof(*witness));
+
+    witness->watch = watch;
+    witness->expiry_timer = loop_timer_new(watch->loop, on_report_expired, witness);
+    return witness;
+}

@@ -1,0 +1,162 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Collects what Sentinel needs from the Redis resource: its credentials, TLS settings and primary,
+ * and the default for down_after. redis.conf belongs to the Redis user, so it is read with that
+ * user's privileges.
+ */
+#include "agents/sentinel/server/sentinel.h"
+
+#include "config.h"
+#include "lib/base/log.h"
+#include "lib/ha/redis_resource/report.h"
+#include "lib/process/sockets.h"
+#include "lib/redis/tls.h"
+#include <errno.h>
+#include <string.h>
+
+#define REDIS_PORT    6379
+#define DOWN_AFTER_MS 1000
+#define WATCH_MS      200 /* This is enough because redis-watch never blocks. */
+#define CONNECT_MS    500
+
+static char *read_redis_state(const struct sentinel_server *server, const char *name)
+{
+    cleanup_free char *directory = xasprintf(RHA_RUN_DIR "/redis/%s", server->redis);
+
+    return state_file_read(directory, name);
+}
+
+/*
+ * Records a file's inode, modification time and size. Call this before reading the file, so that a
+ * concurrent change is detected the next time.
+ */
+static void add_file_stamp(struct sentinel_redis *redis, const char *path)
+{
+    cleanup_free char *before = redis->file_stamps, *stamp = file_stamp(path);
+
+    redis->file_stamps = xasprintf("%s%s", before ? before : "", stamp);
+}
+
+/* Returns the Redis user's privileges, which its agent saves in the state file `rights`. */
+static struct privileges redis_privileges(const struct sentinel_server *server)
+{
+    cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/rights", server->redis);
+    struct privileges privileges;
+
+    return privileges_load(path, &privileges) == 0 ? privileges : server->privileges;
+}
+
+static void read_conf(const struct sentinel_server *server, const char *path,
+                      struct sentinel_redis *redis)
+{
+    const struct privileges privileges = redis_privileges(server);
+    cleanup_free char *problem = NULL;
+
+    add_file_stamp(redis, path);
+    if (redis_conf_read(path, &privileges, &redis->conf, &problem) < 0)
+        log_debug("Could not read the Redis resource's configuration: %s", problem);
+}
+
+/*
+ * Reads the configuration and credentials of the Redis resource. The Redis agent's state file
+ * `auth` has two lines: the path of its auth_file, which may be empty, and the path of its
+ * redis.conf.
+ */
+static void read_resource(const struct sentinel_server *server, struct sentinel_redis *redis)
+{
+    cleanup_free char *paths = read_redis_state(server, "auth");
+    cleanup_free char *problem = NULL;
+    struct credentials *own = &redis->credentials, inherited = {0};
+    char *rest = paths;
+    const char *auth_file = strsep(&rest, "\n"), *config = strsep(&rest, "\n");
+
+    if (!str_is_empty(config))
+        read_conf(server, config, redis);
+    if (own->username || own->password)
+        return;
+    if (!str_is_empty(auth_file)) {
+        add_file_stamp(redis, auth_file);
+        if (credentials_read(auth_file, &inherited, &problem) < 0)
+            log_debug("Could not read the Redis resource's credentials: %s", problem);
+    }
+    if (!inherited.password)
+        credentials_complete(&inherited, redis->conf);
+    own->username = steal_pointer(&inherited.username);
+    own->password = steal_pointer(&inherited.password);
+    credentials_clear(&inherited);
+}
+
+void sentinel_redis_read(const struct sentinel_server *server, struct sentinel_redis *redis)
+{
+    const char *auth_file = server->params->auth_file;
+    cleanup_free char *tls = read_redis_state(server, "tls");
+
+    *redis = (struct sentinel_redis){.uses_tls = tls};
+    if (auth_file) {
+        add_file_stamp(redis, auth_file);
+        redis->error = credentials_read(auth_file, &redis->credentials, &redis->problem);
+    }
+    read_resource(server, redis);
+}
+
+void sentinel_redis_clear(struct sentinel_redis *redis)
+{
+    credentials_clear(&redis->credentials);
+    redis_conf_free(&redis->conf);
+    free(redis->problem);
+    free(redis->file_stamps);
+}
+
+int64_t sentinel_derived_down_after_ms(const struct sentinel_server *server)
+{
+    cleanup_free char *params = read_redis_state(server, "watch.params");
+    const char *line = params ? strstr(params, "down_after ") : NULL;
+    int ms;
+
+    if (!line || sscanf(line, "down_after %d", &ms) != 1)
+        return DOWN_AFTER_MS;
+    return ms > 1 ? ms / 2 : DOWN_AFTER_MS;
+}
+
+void sentinel_find_primary(const struct sentinel_server *server, const char *address,
+                           char node[256], char host[256], int *port)
+{
+    cleanup_free char *endpoint = read_redis_state(server, "endpoint");
+    const struct report_node *primary = NULL;
+    struct report report;
+
+    if (report_query(server->redis, REPORT_NOW, deadline_in(WATCH_MS), &report) == 0)
+        primary = report_find(&report, report.primary);
+    if (primary && *primary->host) {
+        snprintf(node, 256, "%s", primary->name);
+        snprintf(host, 256, "%s", primary->host);
+        *port = primary->port;
+        return;
+    }
+    snprintf(node, 256, "%s", server->context->node ? server->context->node : "");
+    if (endpoint && sscanf(endpoint, "%255s %d", host, port) == 2)
+        return;
+    snprintf(host, 256, "%s", address);
+    *port = REDIS_PORT;
+}
+
+bool sentinel_is_password_rejected(const struct sentinel_server *server,
+                                   const struct sentinel_redis *redis, const char *host, int port)
+{
+    cleanup_tls_files struct redis_tls_files files = {0};
+    const struct privileges privileges = redis_privileges(server);
+    const struct redis_endpoint endpoint = {
+        .host = host,
+        .port = port,
+        .username = redis->credentials.username,
+        .password = redis->credentials.password,
+        .tls = redis->uses_tls ? &files : NULL,
+        .user = address_is_local(host) ? &privileges : NULL,
+    };
+    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(CONNECT_MS));
+    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_free char *problem = NULL;
+
+    redis_tls_files_find(redis->conf, &privileges, NULL, NULL, NULL, false, &files);
+    return redis_client_open(&endpoint, deadline, &client, &problem) == -EACCES;
+}

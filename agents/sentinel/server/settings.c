@@ -1,0 +1,133 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Applies the settings that can change while Sentinel runs: the quorum, down-after-milliseconds,
+ * failover-timeout and the passwords. Sentinel does not reveal passwords, so changes are detected
+ * from the time stamps of the files that they came from.
+ */
+#include "agents/sentinel/server/sentinel.h"
+
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+
+/* This state file describes the settings that were last applied. Release 1.0.0 chose its name. */
+#define APPLIED_FILE "told"
+
+#define COMMAND_MS 2000 /* The timeout of each command. */
+
+/*
+ * Sentinel does not start a failover until twice the failover-timeout has passed since the previous
+ * one, which is dated 1970 if there was none. This value therefore prevents all failovers by
+ * Sentinel and leaves promotions to Pacemaker.
+ */
+#define FAILOVER_TIMEOUT "17592186224416" /* This is 2^44 ms plus three minutes. */
+
+/*
+ * Clients may query and subscribe, but not change anything. That excludes is-master-down-by-addr,
+ * which can request a vote.
+ */
+#define CLIENT_ACL                                                                                 \
+    "ACL SETUSER default reset on &* +@connection +@pubsub -@dangerous -publish +info +role "
+#define DEFAULT_USER_ACL                                                                           \
+    CLIENT_ACL                                                                                     \
+    "+sentinel -sentinel|config -sentinel|debug -sentinel|failover -sentinel|flushconfig "         \
+    "-sentinel|is-master-down-by-addr -sentinel|monitor -sentinel|remove -sentinel|reset "         \
+    "-sentinel|set -sentinel|simulate-failure"
+/* Redis 6.2 cannot deny a subcommand. Later versions have more queries than these. */
+#define DEFAULT_USER_ACL_6_2                                                                       \
+    CLIENT_ACL                                                                                     \
+    "+client|id +client|getname +client|setname +sentinel|ckquorum "                               \
+    "+sentinel|get-master-addr-by-name +sentinel|help +sentinel|info-cache +sentinel|master "      \
+    "+sentinel|masters +sentinel|myid +sentinel|pending-scripts +sentinel|replicas "               \
+    "+sentinel|sentinels +sentinel|slaves"
+
+/* Returns 0, or -errno with *problem set. */
+static int send_command(struct redis_client *client, const struct strlist *command, char **problem)
+{
+    int rc =
+        redis_command(client, deadline_in(COMMAND_MS), NULL, (const char *const *)command->item);
+
+    if (rc)
+        *problem = xasprintf("%s %s failed: %s", command->item[0], command->item[1],
+                             rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc));
+    return rc;
+}
+
+static int set_user(struct redis_client *client, const char *acl, const char *password,
+                    char **problem)
+{
+    cleanup_secrets struct strlist command = {0};
+
+    strlist_split(acl, &command);
+    strlist_add(&command, password ? xasprintf(">%s", password) : xstrdup("nopass"));
+    return send_command(client, &command, problem);
+}
+
+/* Sets up the ACL user for clients. A user that sentinel_username names has all permissions. */
+static int configure_clients(const struct credentials *credentials, struct redis_client *client,
+                             char **problem)
+{
+    const char *password = credentials->sentinel_password;
+    const char *name = password ? credentials->sentinel_username : NULL;
+    cleanup_free char *named_user_acl =
+        name ? xasprintf("ACL SETUSER %s reset on +@all &*", name) : NULL;
+    int rc = set_user(client, name ? named_user_acl : DEFAULT_USER_ACL, password, problem);
+
+    if (rc != -EREMOTEIO || !strstr(redis_client_error_text(client), "'-sentinel|"))
+        return rc;
+    free(steal_pointer(problem));
+    return set_user(client, DEFAULT_USER_ACL_6_2, password, problem);
+}
+
+/*
+ * Has Sentinel write its file from scratch. It writes auth-pass without quotes, and keeps any line
+ * that it cannot parse as a comment, so a retired password could otherwise stay there.
+ */
+static int renew_file(const struct sentinel_server *server, struct redis_client *client,
+                      char **problem)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_strlist struct strlist command = {0};
+    int rc = file_remove(server->conf_path);
+
+    if (rc) {
+        *problem = xasprintf("cannot remove %s: %s", server->conf_path, strerror(-rc));
+        return rc;
+    }
+    strlist_append(&command, "SENTINEL", "FLUSHCONFIG", NULL);
+    return send_command(client, &command, problem);
+}
+
+int sentinel_configure(const struct sentinel_server *server, const struct sentinel_redis *redis,
+                       struct redis_client *client, int other_sentinels, char **problem)
+{
+    const struct sentinel_params *params = server->params;
+    /* The minimum is 2, so that a Sentinel that has not found its peers yet cannot decide alone. */
+    int64_t majority = other_sentinels > 2 ? (other_sentinels + 1) / 2 + 1 : 2;
+    int64_t quorum = params->quorum ? params->quorum : majority;
+    int64_t down_after_ms =
+        params->down_after_ms ? params->down_after_ms : sentinel_derived_down_after_ms(server);
+    cleanup_free char *values =
+        xasprintf("quorum %" PRId64 " down-after-milliseconds %" PRId64, quorum, down_after_ms);
+    cleanup_free char *state =
+        xasprintf("%s\n%s", values, redis->file_stamps ? redis->file_stamps : "");
+    cleanup_free char *set = xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT " %s",
+                                       params->master_name, values);
+    cleanup_strlist struct strlist settings = {0};
+    cleanup_free char *applied = state_file_read(server->context->run_dir, APPLIED_FILE);
+    int rc;
+
+    if (other_sentinels >= 0 && str_eq(applied, state))
+        return 0;
+    strlist_split(set, &settings);
+    strlist_add_pair(&settings, "auth-user", redis->credentials.username);
+    strlist_add_pair(&settings, "auth-pass", redis->credentials.password);
+    rc = configure_clients(&redis->credentials, client, problem);
+    if (!rc)
+        rc = send_command(client, &settings, problem);
+    if (!rc && other_sentinels >= 0)
+        rc = renew_file(server, client, problem);
+    if (!rc)
+        (void)state_file_write(server->context->run_dir, APPLIED_FILE, state);
+    return rc;
+}

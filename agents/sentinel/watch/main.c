@@ -1,0 +1,703 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * sentinel-feed INSTANCE NODE is the helper daemon of ocf:redis-ha:sentinel. It informs the local
+ * Sentinel of the primary and of the other Sentinels, and maintains the node attributes. It also
+ * has the previous primary's clients disconnected, and notifies redis-watch when Sentinel considers
+ * the primary down.
+ *
+ * Promotions arrive as routes (common/route.h). They are passed on in a hello
+ * message, the way Sentinels inform each other. Sentinel adopts the address in a hello if its epoch
+ * is higher than its own. Every node uses the epoch of the promotion, so an older message can never
+ * undo a newer one.
+ *
+ * Sentinel is polled once a second. The replies provide the node attributes, and show whether a
+ * promotion still has to be passed on.
+ */
+#include "agents/sentinel/server/sentinel.h"
+#include "config.h"
+#include "lib/base/log.h"
+#include "lib/corosync/cpg_group.h"
+#include "lib/corosync/nodes.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/routing/relay.h"
+#include "lib/ha/routing/route.h"
+#include "lib/loop/loop.h"
+#include "lib/redis/async.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+#include <sys/socket.h>
+
+#define RESPONSE_MS       1000 /* A Sentinel that takes longer to respond is unreachable. */
+#define POLL_MS           1000
+#define RECONNECT_MS      200
+#define NODES_MS          5000 /* The minimum interval between reads of Corosync's node list. */
+#define PEER_READY_MS     500  /* The time for a new peer to learn our key and authorize it. */
+#define DISCONNECT_ROUNDS 2    /* Once immediately, and once when all Sentinels have switched. */
+#define PROBE_MS          5000 /* The interval between runs of probe_sentinel(). */
+#define PROBE_FAILURES    3    /* Sentinel is out of sync after this many failures in a row. */
+
+/*
+ * The attribute manager collects changes for this long before it writes them to the CIB. Most
+ * changes occur during a failover, when every CIB update makes Pacemaker restart its transition,
+ * sometimes after a delay of one second.
+ */
+#define DAMPEN_MS 2000
+
+/* Another Sentinel of this resource. */
+struct peer {
+    uint32_t node; /* The Corosync node ID. */
+    int64_t since_ms;
+    char host[256];
+    int port;
+    char id[SENTINEL_SECRET_SIZE], key[SENTINEL_SECRET_SIZE];
+};
+
+/* The progress of applying the latest promotion of one Redis resource. */
+struct task {
+    int64_t notified_ms;  /* When Sentinel was last notified, or 0. */
+    int disconnects_left; /* Remaining rounds of disconnecting the local server's clients. */
+};
+
+struct feed {
+    struct ocf_context context;
+    struct sentinel_params params;
+    struct sentinel_server server;
+    struct loop *loop;
+    struct loop_timer *poll_timer;
+    struct attr_manager *manager;
+    struct cpg_group *group;
+    struct redis_async *sentinel; /* NULL between connection attempts. */
+    bool is_connected, is_unreachable;
+    struct sentinel_view view;
+    struct route_table known;
+    struct task tasks[ROUTE_RESOURCES_MAX]; /* Indexed like `known`. */
+
+    size_t peer_count;
+    struct peer peers[NODES_MAX]; /* One for each other node in the CPG group. */
+    bool is_introduced;           /* Our introduction has been sent. */
+
+    int64_t probe_ms; /* When the last probe began. */
+    int failed_probes;
+
+    struct worker *worker; /* Queries Corosync, which may block. */
+    struct nodes nodes;    /* Owned by the worker while it runs. */
+    int64_t nodes_ms;
+};
+
+static void poll_sentinel(void *data);
+
+/* ---- addresses ---- */
+
+/* Finds a server by its address or its node's name, since Sentinel may use either. */
+static const struct route_server *find_server(const struct route *route, const char *host, int port)
+{
+    for (const struct route_server *s = route->server; s < route->server + route->count; s++)
+        if (s->port == port && (str_eq(s->host, host) || address_is_name_of(host, s->node)))
+            return s;
+    return NULL;
+}
+
+static const char *address_of(const struct feed *feed, const struct sentinel_entry *primary)
+{
+    for (size_t i = 0; i < feed->known.count; i++) {
+        const struct route_server *server =
+            find_server(&feed->known.route[i], primary->host, primary->port);
+
+        if (server)
+            return server->host;
+    }
+    return primary->host;
+}
+
+/* ---- node attributes ---- */
+
+static void publish(struct feed *feed, const char *suffix, const char *value)
+{
+    cleanup_free char *name = xasprintf("%s-%s", feed->context.instance, suffix);
+
+    attr_manager_set(feed->manager, name, value, DAMPEN_MS);
+}
+
+static void publish_unreachable(struct feed *feed, const char *reason)
+{
+    if (!feed->is_unreachable)
+        log_info("Sentinel does not respond: %s", reason);
+    feed->is_unreachable = true;
+    publish(feed, "status", "unreachable");
+}
+
+static void publish_view(struct feed *feed)
+{
+    const struct sentinel_view *view = &feed->view;
+    bool is_known = *view->primary.host && view->primary.port;
+    const char *host = address_of(feed, &view->primary);
+    cleanup_free char *primary = is_known ? xasprintf("%s:%d", host, view->primary.port) : NULL;
+    cleanup_free char *usable = view->usable ? xasprintf("%d", view->usable) : NULL;
+
+    feed->is_unreachable = false;
+    publish(feed, "status", sentinel_status(view));
+    publish(feed, "master", primary);
+    publish(feed, "sentinels", usable);
+    publish(feed, "out-of-sync", view->is_out_of_sync ? "true" : NULL);
+    if (is_known && view->primary.is_sdown && !view->is_tilt) {
+        cleanup_free char *text = xasprintf(WITNESS_MESSAGE, host, view->primary.port);
+
+        (void)cpg_group_send(feed->group, text, strlen(text));
+    }
+}
+
+/* ---- passing promotions to Sentinel ---- */
+
+static void on_command_reply(void *data, const struct redis_reply *reply)
+{
+    if (reply->rc)
+        log_warning("Could not send the peers or the primary to Sentinel: %s",
+                    reply->text ? reply->text : strerror(-reply->rc));
+}
+
+static bool is_peer_ready(const struct peer *peer)
+{
+    return clock_ms() >= peer->since_ms + PEER_READY_MS;
+}
+
+/* Returns a peer in whose name a hello can be sent, or NULL if there is none. */
+static const struct peer *find_sender(const struct feed *feed)
+{
+    for (size_t i = feed->peer_count; i > 0; i--)
+        if (is_peer_ready(&feed->peers[i - 1]))
+            return &feed->peers[i - 1];
+    return NULL;
+}
+
+/*
+ * Sends a hello in the name of `sender`. Sentinel also connects to a sender that it does not know.
+ */
+static void publish_hello(struct feed *feed, const struct peer *sender, uint64_t current_epoch,
+                          const struct sentinel_entry *primary)
+{
+    cleanup_free char *hello =
+        xasprintf("%s,%d,%s,%" PRIu64 ",%s,%s,%d,%" PRIu64, sender->host, sender->port, sender->id,
+                  current_epoch, primary->name, primary->host, primary->port, primary->epoch);
+
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_command_reply, feed, "PUBLISH",
+                                   "__sentinel__:hello", hello);
+}
+
+static void reset_sentinel(struct feed *feed, const struct sentinel_entry *primary)
+{
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_command_reply, feed, "SENTINEL",
+                                   "RESET", primary->name);
+}
+
+/*
+ * Informs Sentinel of the new primary. Sentinel only accepts a new primary from another Sentinel.
+ * If there is no peer, a placeholder is used and then removed again.
+ *
+ * When Sentinel sees a higher current epoch, it writes its configuration to disk before it
+ * processes the primary. To keep the disk out of the failover, that epoch is sent in a second
+ * hello.
+ */
+static void announce_primary(struct feed *feed, const struct sentinel_entry *before,
+                             const struct route *route)
+{
+    static const struct peer placeholder = {
+        .host = "127.0.0.1", .port = 1, .id = "ffffffffffffffffffffffffffffffffffffffff"};
+    const struct peer *sender = find_sender(feed);
+    const struct route_server *promoted = route_primary(route);
+    struct sentinel_entry primary = *before;
+
+    if (!sender)
+        sender = &placeholder;
+    primary.epoch = route->epoch;
+    primary.port = promoted->port;
+    snprintf(primary.host, sizeof(primary.host), "%s",
+             address_is_numeric(before->host) ? promoted->host : promoted->node);
+    publish_hello(feed, sender, 0, &primary);
+    publish_hello(feed, sender, primary.epoch, &primary);
+    if (sender == &placeholder)
+        reset_sentinel(feed, &primary);
+    log_notice("Notified Sentinel that %s is at %s:%d, epoch %" PRIu64, primary.name, primary.host,
+               primary.port, primary.epoch);
+}
+
+/*
+ * Disconnects the clients of the local server. Clients that reconnected to the previous primary
+ * while Sentinel still reported it may stay there forever, although it rejects their writes. So
+ * redis-watch is asked to disconnect them once Sentinel reports the new primary. Sentinel does the
+ * same after a failover of its own.
+ */
+static void disconnect_clients(const struct route *route)
+{
+    static const char request[] = "drop\n";
+    cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/watch.sock", route->resource);
+    cleanup_close int fd = fd_unix_connect(path);
+
+    if (fd < 0 || send(fd, request, strlen(request), MSG_NOSIGNAL | MSG_DONTWAIT) < 0)
+        log_warning("Could not disconnect the clients of the local server: %s", strerror(errno));
+}
+
+/* Returns the latest promotion that applies to a monitored primary, or NULL if none is known. */
+static const struct route *find_route(const struct feed *feed, const struct sentinel_entry *primary)
+{
+    bool is_ours = str_eq(primary->name, feed->params.master_name);
+
+    for (size_t i = 0; i < feed->known.count; i++) {
+        const struct route *route = &feed->known.route[i];
+
+        if (is_ours && str_eq(route->resource, feed->server.redis))
+            return route;
+        if (!is_ours && find_server(route, primary->host, primary->port))
+            return route;
+    }
+    return NULL;
+}
+
+/*
+ * Takes the next step in applying a promotion to one monitored primary. Returns true if Sentinel
+ * was notified and should be polled again. `now_ms` is the same for all entries of one reply, so
+ * that several names for the same resource are all updated.
+ */
+static bool apply_promotion(struct feed *feed, const struct sentinel_entry *primary, int64_t now_ms)
+{
+    const struct route *route = find_route(feed, primary);
+    struct task *task;
+    bool was_just_notified, is_first_round;
+
+    if (!route)
+        return false;
+    task = &feed->tasks[route - feed->known.route];
+    was_just_notified = task->notified_ms < now_ms && now_ms < task->notified_ms + POLL_MS;
+    if (primary->epoch < route->epoch) {
+        if (was_just_notified)
+            return false;
+        announce_primary(feed, primary, route);
+        task->notified_ms = now_ms;
+        return true;
+    }
+    if (!task->disconnects_left)
+        return false;
+    is_first_round = task->disconnects_left == DISCONNECT_ROUNDS;
+    if (is_first_round || !was_just_notified) {
+        disconnect_clients(route);
+        task->disconnects_left--;
+    }
+    return false;
+}
+
+/* ---- the other Sentinels ---- */
+
+static void introduce_peers(struct feed *feed, const struct sentinel_entry *primary)
+{
+    for (size_t i = 0; i < feed->peer_count; i++)
+        if (is_peer_ready(&feed->peers[i]))
+            publish_hello(feed, &feed->peers[i], 0, primary);
+}
+
+static void authorize_peers(struct feed *feed)
+{
+    cleanup_free char *command =
+        xasprintf("ACL SETUSER " SENTINEL_PEERS "%s", feed->server.self.peer_keys);
+    cleanup_strlist struct strlist arguments = {0};
+
+    strlist_split(command, &arguments);
+    if (feed->is_connected)
+        (void)redis_async_command(feed->sentinel, RESPONSE_MS, on_command_reply, feed,
+                                  (const char *const *)arguments.item);
+}
+
+/* Saves the keys for Sentinel's next start, when peers connect before this daemon is running. */
+static void save_peer_keys(struct feed *feed)
+{
+    char *keys = feed->server.self.peer_keys;
+    size_t length = 0, size = sizeof(feed->server.self.peer_keys);
+    int rc;
+
+    for (size_t i = 0; i < feed->peer_count && length < size; i++)
+        length += (size_t)snprintf(keys + length, size - length, " >%s", feed->peers[i].key);
+    rc = sentinel_identity_write(&feed->server);
+    if (rc)
+        log_warning("Could not save the keys of the other Sentinels: %s", strerror(-rc));
+    authorize_peers(feed);
+}
+
+/*
+ * Announces the local Sentinel to the other nodes. Our Sentinels ignore hello messages on the
+ * monitored servers (see file.c), so they cannot discover each other. Instead, each daemon sends
+ * "redis-ha-sentinel 1 RESOURCE HOST PORT ID KEY" to the CPG group. Later versions may append
+ * fields.
+ */
+static void introduce_self(struct feed *feed)
+{
+    const struct sentinel_identity *self = &feed->server.self;
+    cleanup_free char *text =
+        xasprintf("redis-ha-sentinel 1 %s %s %d %s %s", feed->context.instance, self->address,
+                  (int)feed->params.port, self->id, self->key);
+
+    feed->is_introduced = *self->address && !cpg_group_send(feed->group, text, strlen(text));
+}
+
+static bool is_hex(const char *text)
+{
+    return strlen(text) == SENTINEL_SECRET_SIZE - 1 &&
+           strspn(text, "0123456789abcdef") == SENTINEL_SECRET_SIZE - 1;
+}
+
+/* Parses untrusted input. Returns true if it introduces another Sentinel of this resource. */
+static bool read_peer(const struct feed *feed, const void *bytes, size_t length, struct peer *peer)
+{
+    cleanup_free char *text = strndup(bytes, length);
+    char resource[256], port[8];
+    int64_t number;
+
+    if (!text || sscanf(text, "redis-ha-sentinel 1 %255s %255[0-9a-fA-F.:] %7s %40s %40s", resource,
+                        peer->host, port, peer->id, peer->key) != 5)
+        return false;
+    if (parse_int64(port, 1, 65535, &number))
+        return false;
+    peer->port = (int)number;
+    if (!is_hex(peer->id) || !is_hex(peer->key))
+        return false;
+    return str_eq(resource, feed->context.instance) && !str_eq(peer->id, feed->server.self.id);
+}
+
+static struct peer *find_peer(struct feed *feed, uint32_t node)
+{
+    for (size_t i = 0; i < feed->peer_count; i++)
+        if (feed->peers[i].node == node)
+            return &feed->peers[i];
+    return NULL;
+}
+
+/* Records a peer's introduction. Returns false if the message is something else. */
+static bool receive_peer(struct feed *feed, uint32_t node, const void *bytes, size_t length)
+{
+    struct peer received = {.node = node, .since_ms = clock_ms()};
+    struct peer *peer = find_peer(feed, node);
+
+    if (!read_peer(feed, bytes, length, &received))
+        return false;
+    if (peer && str_eq(peer->key, received.key)) {
+        received.since_ms = peer->since_ms;
+        *peer = received;
+        return true;
+    }
+    if (!peer) {
+        if (feed->peer_count == NODES_MAX)
+            return true;
+        peer = &feed->peers[feed->peer_count++];
+    }
+    *peer = received;
+    save_peer_keys(feed);
+    return true;
+}
+
+static void on_membership(void *data, const uint32_t *nodes, size_t count)
+{
+    struct feed *feed = data;
+    size_t kept = 0;
+
+    for (size_t i = 0; i < feed->peer_count; i++) {
+        size_t k = 0;
+
+        while (k < count && nodes[k] != feed->peers[i].node)
+            k++;
+        if (k < count)
+            feed->peers[kept++] = feed->peers[i];
+    }
+    feed->peer_count = kept;
+    introduce_self(feed);
+}
+
+/* ---- Sentinels of removed nodes ---- */
+
+static int count_nodes(void *data)
+{
+    struct feed *feed = data;
+
+    return nodes_read(&feed->nodes);
+}
+
+/*
+ * Resets Sentinel if it has more peers than there are nodes. Each node has at most one Sentinel, so
+ * any surplus belongs to removed nodes. SENTINEL RESET drops all peers, and the live ones are
+ * reintroduced immediately.
+ */
+static void on_nodes_counted(void *data, int rc)
+{
+    struct feed *feed = data;
+    const struct sentinel_entry *primary = &feed->view.primary;
+
+    if (rc || !feed->is_connected)
+        return;
+    if (primary->other_sentinels < (int)feed->nodes.count || primary->is_sdown)
+        return;
+    log_notice("Resetting Sentinel to drop the Sentinels of removed nodes");
+    reset_sentinel(feed, primary);
+    introduce_peers(feed, primary);
+}
+
+/*
+ * Starts counting the nodes if a peer is unreachable. Sentinel never removes a peer by itself, and
+ * dead peers count towards the required majority.
+ */
+static void check_for_removed_nodes(struct feed *feed)
+{
+    int64_t now = clock_ms();
+
+    if (feed->view.primary.other_sentinels < feed->view.usable || now < feed->nodes_ms + NODES_MS)
+        return;
+    feed->nodes_ms = now;
+    (void)worker_start(feed->worker, count_nodes, on_nodes_counted);
+}
+
+/* ---- detecting a Sentinel that is out of sync ---- */
+
+/* Records the result of a probe. `problem` is NULL if it succeeded. */
+static void finish_probe(struct feed *feed, const char *problem)
+{
+    feed->failed_probes = problem ? feed->failed_probes + 1 : 0;
+    feed->view.is_out_of_sync = feed->failed_probes >= PROBE_FAILURES;
+    if (problem && feed->failed_probes == PROBE_FAILURES)
+        log_warning("Sentinel is out of sync: %s", problem);
+}
+
+/* Sentinel replies to a hello even if it discards it, but then does not record its time. */
+static void on_probe_reply(void *data, const struct redis_reply *reply)
+{
+    struct feed *feed = data;
+    struct sentinel_entry peers[SENTINEL_ENTRIES_MAX];
+    int64_t probe_age_ms = clock_ms() - feed->probe_ms + 1; /* Both clocks are rounded. */
+    bool was_accepted = false;
+    size_t count;
+
+    if (reply->rc)
+        return;
+    count = sentinel_entries_read(reply->elements, peers, ARRAY_SIZE(peers));
+    for (size_t i = 0; i < count; i++)
+        was_accepted |= peers[i].hello_age_ms <= probe_age_ms;
+    finish_probe(feed, was_accepted ? NULL : "it ignores our hello messages");
+}
+
+/*
+ * Tests whether Sentinel would accept the next promotion. If its epoch is lower than the cluster's,
+ * it has ignored the last one, and if it is higher, it may treat the next one as outdated. The
+ * right epoch may also have come from a peer, so a hello that changes nothing is sent as well.
+ */
+static void probe_sentinel(struct feed *feed)
+{
+    const struct sentinel_entry *primary = &feed->view.primary;
+    const struct route *route = find_route(feed, primary);
+    const struct peer *sender = find_sender(feed);
+
+    if (!route || clock_ms() < feed->probe_ms + PROBE_MS)
+        return;
+    feed->probe_ms = clock_ms();
+    if (primary->epoch != route->epoch) {
+        finish_probe(feed, primary->epoch < route->epoch
+                               ? "it has not accepted the last promotion"
+                               : "its epoch is higher than that of the last promotion");
+        return;
+    }
+    if (!sender) {
+        finish_probe(feed, NULL);
+        return;
+    }
+    publish_hello(feed, sender, 0, primary);
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_probe_reply, feed, "SENTINEL",
+                                   "SENTINELS", primary->name);
+}
+
+/* ---- polling Sentinel ---- */
+
+static void on_masters_reply(void *data, const struct redis_reply *reply)
+{
+    struct feed *feed = data;
+    struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
+    size_t count =
+        reply->rc ? 0 : sentinel_entries_read(reply->elements, entries, ARRAY_SIZE(entries));
+    int64_t now_ms = clock_ms();
+    bool was_notified = false;
+
+    feed->view.primary = (struct sentinel_entry){.port = 0};
+    for (size_t i = 0; i < count; i++) {
+        if (str_eq(entries[i].name, feed->params.master_name))
+            feed->view.primary = entries[i];
+        was_notified |= apply_promotion(feed, &entries[i], now_ms);
+        if (entries[i].other_sentinels < (int)feed->peer_count)
+            introduce_peers(feed, &entries[i]);
+    }
+    if (was_notified)
+        poll_sentinel(feed);
+}
+
+/*
+ * Resets Sentinel if it lists the primary as a replica. After the primary's node changes its
+ * address, Sentinel lists the primary as a replica too, and would reconfigure it to replicate from
+ * itself. A reset removes that entry.
+ */
+static void on_replicas_reply(void *data, const struct redis_reply *reply)
+{
+    struct feed *feed = data;
+    const struct sentinel_entry *primary = &feed->view.primary;
+    struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
+    size_t count =
+        reply->rc ? 0 : sentinel_entries_read(reply->elements, entries, ARRAY_SIZE(entries));
+
+    for (size_t i = 0; i < count; i++) {
+        if (!*entries[i].run_id || !str_eq(entries[i].run_id, primary->run_id))
+            continue;
+        log_notice("Resetting Sentinel to drop the primary's previous address %s", entries[i].host);
+        reset_sentinel(feed, primary);
+        introduce_peers(feed, primary);
+        return;
+    }
+}
+
+static void on_quorum_reply(void *data, const struct redis_reply *reply)
+{
+    struct feed *feed = data;
+
+    sentinel_quorum_read(reply->text ? reply->text : "", &feed->view);
+}
+
+/* Replies arrive in order, so this one completes a poll. */
+static void on_info_reply(void *data, const struct redis_reply *reply)
+{
+    struct feed *feed = data;
+
+    if (reply->rc) {
+        publish_unreachable(feed, strerror(-reply->rc));
+        return;
+    }
+    feed->view.is_tilt = reply->text && strstr(reply->text, "sentinel_tilt:1");
+    publish_view(feed);
+    check_for_removed_nodes(feed);
+    probe_sentinel(feed);
+}
+
+static void on_connected(void *data)
+{
+    struct feed *feed = data;
+
+    feed->is_connected = true;
+    authorize_peers(feed);
+    poll_sentinel(feed);
+}
+
+/* Schedules a reconnection. All outstanding commands have already failed when this is called. */
+static void on_disconnected(void *data, int rc, const char *text)
+{
+    struct feed *feed = data;
+
+    redis_async_free(feed->sentinel);
+    feed->sentinel = NULL;
+    feed->is_connected = false;
+    publish_unreachable(feed, *text ? text : strerror(-rc));
+    (void)loop_timer_start(feed->poll_timer, RECONNECT_MS);
+}
+
+static void connect_sentinel(struct feed *feed)
+{
+    static const struct redis_async_events events = {.up = on_connected, .down = on_disconnected};
+    const struct redis_endpoint endpoint = sentinel_endpoint(&feed->server);
+    cleanup_privileges struct privileges before = privileges_assume(&feed->server.privileges);
+    int rc = redis_async_open(feed->loop, &endpoint, RESPONSE_MS, &events, feed, &feed->sentinel);
+
+    if (rc)
+        publish_unreachable(feed, strerror(-rc));
+}
+
+static void poll_sentinel(void *data)
+{
+    struct feed *feed = data;
+
+    (void)loop_timer_start(feed->poll_timer, POLL_MS);
+    if (!feed->is_introduced)
+        introduce_self(feed);
+    if (!feed->sentinel)
+        connect_sentinel(feed);
+    if (!feed->is_connected)
+        return;
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_masters_reply, feed, "SENTINEL",
+                                   "MASTERS");
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_replicas_reply, feed, "SENTINEL",
+                                   "REPLICAS", feed->params.master_name);
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_quorum_reply, feed, "SENTINEL",
+                                   "CKQUORUM", feed->params.master_name);
+    (void)redis_async_command_args(feed->sentinel, RESPONSE_MS, on_info_reply, feed, "INFO",
+                                   "sentinel");
+}
+
+/* ---- messages from the CPG group and the local redis-watch ---- */
+
+static bool is_local_primary(const struct feed *feed, const struct route *route)
+{
+    return str_eq(route_primary(route)->node, feed->context.node);
+}
+
+/* Sentinel keeps naming the last primary while there is none, so only a promotion is of interest.
+ */
+static void handle_route(void *data, const void *bytes, size_t length)
+{
+    struct feed *feed = data;
+    const struct route *known;
+    struct route route;
+    bool is_promotion, was_primary;
+
+    if (route_read(bytes, length, &route) || !route_primary(&route))
+        return;
+    known = route_table_find(&feed->known, route.resource);
+    is_promotion = !known || known->epoch != route.epoch;
+    was_primary = known && is_local_primary(feed, known) && !is_local_primary(feed, &route);
+    known = route_table_update(&feed->known, &route, clock_ms());
+    if (!known || !is_promotion)
+        return;
+    log_info("%s is the primary of %s since epoch %" PRIu64, route_primary(known)->node,
+             known->resource, known->epoch);
+    feed->tasks[known - feed->known.route] =
+        (struct task){.disconnects_left = was_primary ? DISCONNECT_ROUNDS : 0};
+    poll_sentinel(feed);
+}
+
+static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
+{
+    struct feed *feed = data;
+
+    if (!receive_peer(feed, from.node, bytes, length))
+        handle_route(feed, bytes, length);
+}
+
+/* ---- startup and exit ---- */
+
+static int feed_open(void *data)
+{
+    static const struct cpg_group_events events = {.message = on_message, .members = on_membership};
+    struct feed *feed = data;
+    int rc = helper_serve_pings(feed->loop, &feed->context);
+
+    if (rc)
+        return rc;
+    feed->poll_timer = loop_timer_new(feed->loop, poll_sentinel, feed);
+    feed->manager = helper_attributes_open(feed->loop, "Sentinel's state");
+    feed->worker = worker_new(feed->loop, feed);
+    feed->group = cpg_group_open(feed->loop, HELPER_CPG_GROUP, &events, feed);
+    relay_listen(feed->loop, feed->context.run_dir, handle_route, feed);
+    loop_timer_start(feed->poll_timer, 0);
+    return 0;
+}
+
+int main(int argc, char **argv)
+{
+    static struct feed feed;
+    int rc;
+
+    if (!helper_init(argc, argv, "sentinel", &feed.context))
+        return 2;
+    if (helper_params_read(&feed.context, sentinel_param_table, &feed.params) < 0)
+        return 1;
+    sentinel_server_open(&feed.server, &feed.context, &feed.params);
+    rc = helper_run(&feed.loop, feed_open, &feed);
+    sentinel_server_close(&feed.server);
+    return rc ? 1 : 0;
+}
