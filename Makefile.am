@@ -120,9 +120,9 @@ eligibility_sources = agents/vrrp/watch/eligibility.c agents/vrrp/watch/eligibil
 # Everything except the main programs.
 agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sources) \
 	lib/ha/protocol/core/record.c \
-	agents/cli/verbs/haproxy_file.c agents/cli/verbs/haproxy_file.h \
-	agents/cli/verbs/plan.c agents/cli/verbs/plan.h \
-	agents/cli/verbs/template.c agents/cli/verbs/template.h \
+	agents/cli/verbs/setup/haproxy_file.c agents/cli/verbs/setup/haproxy_file.h \
+	agents/cli/verbs/setup/plan.c agents/cli/verbs/setup/plan.h \
+	agents/cli/verbs/setup/template.c agents/cli/verbs/setup/template.h \
 	agents/cli/facts/config.c \
 	agents/cli/facts/fencing.c \
 	agents/cli/facts/facts.c \
@@ -318,40 +318,40 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/facts/gather.c \
 	agents/cli/facts/primary.c \
 	agents/cli/facts/selfchecks.c \
-	agents/cli/verbs/catch_up.c agents/cli/verbs/catch_up.h \
-	agents/cli/verbs/check.c \
-	agents/cli/verbs/findings.c \
-	agents/cli/verbs/status.c \
-	agents/cli/verbs/append_config.c \
-	agents/cli/verbs/backup.c \
-	agents/cli/verbs/backup_dir.c agents/cli/verbs/backup_dir.h \
+	agents/cli/verbs/promotion/catch_up.c agents/cli/verbs/promotion/catch_up.h \
+	agents/cli/verbs/status/check.c \
+	agents/cli/verbs/status/findings.c \
+	agents/cli/verbs/status/status.c \
+	agents/cli/verbs/maintenance/append_config.c \
+	agents/cli/verbs/backup/backup.c \
+	agents/cli/verbs/backup/backup_dir.c agents/cli/verbs/backup/backup_dir.h \
 	agents/cli/support/dump.c agents/cli/support/dump.h \
-	agents/cli/verbs/dump_cluster.c agents/cli/verbs/dump_cluster.h \
-	agents/cli/verbs/force_promote.c \
-	agents/cli/verbs/history.c \
-	agents/cli/verbs/maintenance_lock.c agents/cli/verbs/maintenance_lock.h \
+	agents/cli/verbs/backup/dump_cluster.c agents/cli/verbs/backup/dump_cluster.h \
+	agents/cli/verbs/promotion/force_promote.c \
+	agents/cli/verbs/status/history.c \
+	agents/cli/verbs/safeguards/maintenance_lock.c agents/cli/verbs/safeguards/maintenance_lock.h \
 	agents/cli/support/paths.c \
 	agents/cli/support/progress.c agents/cli/support/progress.h \
-	agents/cli/verbs/replica_lag.c agents/cli/verbs/replica_lag.h \
-	agents/cli/verbs/node_command.c agents/cli/verbs/node_command.h \
-	agents/cli/verbs/preflight.c agents/cli/verbs/preflight.h \
-	agents/cli/verbs/restart.c \
-	agents/cli/verbs/restore.c agents/cli/verbs/restore.h \
-	agents/cli/verbs/restore_files.c \
-	agents/cli/verbs/restore_memory.c \
-	agents/cli/verbs/restore_servers.c \
+	agents/cli/verbs/promotion/replica_lag.c agents/cli/verbs/promotion/replica_lag.h \
+	agents/cli/verbs/maintenance/node_command.c agents/cli/verbs/maintenance/node_command.h \
+	agents/cli/verbs/safeguards/preflight.c agents/cli/verbs/safeguards/preflight.h \
+	agents/cli/verbs/maintenance/restart.c \
+	agents/cli/verbs/backup/restore.c agents/cli/verbs/backup/restore.h \
+	agents/cli/verbs/backup/restore_files.c \
+	agents/cli/verbs/backup/restore_memory.c \
+	agents/cli/verbs/backup/restore_servers.c \
 	agents/cli/support/scratch.c agents/cli/support/scratch.h \
 	agents/cli/support/startable.c agents/cli/support/startable.h \
-	agents/cli/verbs/setup.c \
-	agents/cli/verbs/setup_programs.c agents/cli/verbs/setup_programs.h \
-	agents/cli/verbs/setup_second.c agents/cli/verbs/setup_second.h \
-	agents/cli/verbs/setup_survey.c agents/cli/verbs/setup_survey.h \
-	agents/cli/verbs/setup_tls.c agents/cli/verbs/setup_tls.h \
-	agents/cli/verbs/sync.c \
-	agents/cli/verbs/target_check.c agents/cli/verbs/target_check.h \
-	agents/cli/verbs/switchover.c \
+	agents/cli/verbs/setup/setup.c \
+	agents/cli/verbs/setup/setup_programs.c agents/cli/verbs/setup/setup_programs.h \
+	agents/cli/verbs/setup/setup_second.c agents/cli/verbs/setup/setup_second.h \
+	agents/cli/verbs/setup/setup_survey.c agents/cli/verbs/setup/setup_survey.h \
+	agents/cli/verbs/setup/setup_tls.c agents/cli/verbs/setup/setup_tls.h \
+	agents/cli/verbs/maintenance/sync.c \
+	agents/cli/verbs/promotion/target_check.c agents/cli/verbs/promotion/target_check.h \
+	agents/cli/verbs/promotion/switchover.c \
 	agents/cli/support/watch.c \
-	agents/cli/verbs/write_pause.c agents/cli/verbs/write_pause.h
+	agents/cli/verbs/backup/write_pause.c agents/cli/verbs/backup/write_pause.h
 agents_redis_redis_selfcheck_SOURCES = agents/redis/selfcheck/main.c \
 	agents/redis/selfcheck/gate.c agents/redis/selfcheck/gate.h \
 	agents/redis/selfcheck/settings.c agents/redis/selfcheck/settings.h \
@@ -567,6 +567,12 @@ source_dirs = \
 	agents/cli/support \
 	agents/cli/templates \
 	agents/cli/verbs \
+	agents/cli/verbs/backup \
+	agents/cli/verbs/maintenance \
+	agents/cli/verbs/promotion \
+	agents/cli/verbs/safeguards \
+	agents/cli/verbs/setup \
+	agents/cli/verbs/status \
 	agents/haproxy \
 	agents/haproxy/agent \
 	agents/haproxy/server \

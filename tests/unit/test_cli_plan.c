@@ -4,7 +4,7 @@
  * files in crm-examples/ must equal what setup generates for their nodes. If one does not, the
  * failure names a file that contains the generated text.
  */
-#include "agents/cli/verbs/plan.h"
+#include "agents/cli/verbs/setup/plan.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,8 +12,8 @@
 // cmocka requires setjmp.h, stdarg.h and stddef.h to be included first.
 #include <cmocka.h>
 
-#include "agents/cli/verbs/haproxy_file.h"
-#include "agents/cli/verbs/template.h"
+#include "agents/cli/verbs/setup/haproxy_file.h"
+#include "agents/cli/verbs/setup/template.h"
 #include "lib/ha/text/format.h"
 #include <string.h>
 

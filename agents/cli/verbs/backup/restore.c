@@ -1,0 +1,582 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * redis-ha restore FILE: replaces the dataset on all nodes.
+ *
+ *   1. Check the cluster, copy the file, and prove that it loads. Ask the operator.
+ *   2. Pause writes, and take a verified backup from the primary.
+ *   3. Stop all servers, start the local one from the file, and promote it.
+ *   4. Start the replicas, and confirm that they have the dataset.
+ *
+ * A failure in step 1 or 2 changes nothing. After a failure in step 3 or 4, the same two steps are
+ * repeated with the backup from step 2. See "Backup and restore" in docs/dev/architecture.md.
+ */
+#include "agents/cli/verbs/backup/restore.h"
+
+#include "agents/cli/render/render.h"
+#include "agents/cli/support/startable.h"
+#include "agents/cli/verbs/backup/dump_cluster.h"
+#include "agents/cli/verbs/backup/write_pause.h"
+#include "agents/cli/verbs/safeguards/preflight.h"
+#include "lib/pacemaker/cib.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <string.h>
+#include <sys/file.h>
+#include <sys/param.h>
+
+#define PACEMAKER_MS 10000
+#define SCHEDULER_MS 30000
+#define POLL_MS      200
+#define SETTLE_MS    10000
+
+#define refuse_unchanged(...) cli_refuse("%s. Nothing was changed.", text_format(__VA_ARGS__))
+
+static const char *join_names(const struct strlist *names)
+{
+    return text_own(strlist_join((const char *const *)names->item, ", ", " and "));
+}
+
+/* ---- The cluster ---- */
+
+/*
+ * Returns the ID of a constraint that bans Redis from the node, or NULL. `role` is an XPath
+ * condition on the constraint.
+ */
+static const char *find_ban(const struct restore *run, const char *node, const char *role)
+{
+    return text_own(
+        cluster_status_text(run->gathered.cluster,
+                            "/all/configuration/constraints/rsc_location[@rsc='%s' or @rsc='%s']"
+                            "[@node='%s' and @score='-INFINITY'][%s]/@id",
+                            run->facts->resource, run->facts->clone, node, role));
+}
+
+static bool cannot_start(const struct restore *run, const struct facts_node *node)
+{
+    return node->redis.status == PROTOCOL_STATUS_DOWN &&
+           cluster_status_has(
+               run->gathered.cluster,
+               "/all/pacemaker-result/failures/failure[@node='%s'][@op_key='%s_start_0']",
+               node->name, run->facts->resource);
+}
+
+/*
+ * Returns true if the restore waits for this node. While there is a primary, a server that is
+ * stopped or cannot start is not waited for.
+ */
+static bool must_receive_dataset(const struct restore *run, const struct facts_node *node)
+{
+    if (str_eq(node->name, run->facts->here) || !node->online || node->standby)
+        return false;
+    if (run->primary)
+        return node->runs && !cannot_start(run, node);
+    return node->has_redis && !find_ban(run, node->name, "not(@role) or @role='Started'");
+}
+
+static void read_cluster(struct restore *run, const char *resource)
+{
+    gathered_clear(&run->gathered);
+    gather(resource, GATHER_WATCH_MS, PACEMAKER_MS, &run->gathered);
+    run->facts = run->gathered.facts[0];
+    run->primary = facts_primary(run->facts);
+}
+
+/* Returns why Pacemaker would not start and promote Redis on this node, or NULL. */
+static const char *find_local_obstacle(const struct restore *run)
+{
+    const struct facts *facts = run->facts;
+    const struct facts_node *here = facts_find(run->gathered.facts[0], facts->here);
+    const struct simulate_goal goal = {
+        .resource = facts->resource, .node = facts->here, .promotes = true};
+    const char *ban = find_ban(run, facts->here, "true()");
+    cleanup_strlist struct strlist constraints = {0};
+    bool will_start = false;
+
+    if (!here || !here->online)
+        return "it is not online";
+    if (here->standby)
+        return "it is in standby";
+    if (ban)
+        return text_format("constraint %s forbids it", ban);
+    if (simulate_find_constraints(&goal, deadline_in(SCHEDULER_MS), &will_start, &constraints))
+        fprintf(stderr, "Warning: it is not known whether constraints let %s be promoted. %s\n",
+                facts->here, tool_failure());
+    for (size_t i = 0; i < constraints.count; i++) {
+        /* lock_acquire() deals with the constraint of another restore or restart. */
+        if (!str_eq(constraints.item[i], text_format("%s-restart", facts->resource)))
+            return text_format("constraint %s forbids it", constraints.item[i]);
+    }
+    return NULL;
+}
+
+static bool is_replicating(const struct restore *run, const struct facts_node *node)
+{
+    struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
+    struct redis_info info = {0};
+
+    return !dump_query_info(&endpoint, &info) &&
+           (info.link_up || info.sync_in_progress || info.loading);
+}
+
+/*
+ * Refuses to continue if a replica cannot receive the dataset. A replica that cannot synchronize
+ * would cause a rollback after clients have written to the restored dataset. A link that is only
+ * being reestablished gets some time.
+ */
+static int check_replicas(struct restore *run)
+{
+    struct redis_endpoint endpoint = dump_endpoint(&run->dump, &run->primary->redis);
+    struct deadline deadline = deadline_in(SETTLE_MS);
+    struct redis_info info = {0};
+
+    if (dump_query_info(&endpoint, &info))
+        return refuse_unchanged("the primary %s does not respond to this node", run->primary->name);
+    for_each_node (node, run->facts) {
+        if (node == run->primary || !strlist_contains(&run->replicas, node->name))
+            continue;
+        while (!is_replicating(run, node)) {
+            if (!deadline_sleep(deadline, POLL_MS))
+                return cli_refuse("replica %s is unreachable or its replication link is down, so "
+                                  "it would not receive the backup. Nothing was changed.\n"
+                                  "Fix that, or leave the node out and run the restore again:\n"
+                                  "%s node standby %s",
+                                  node->name, for_default_tool("pcs", "crm"),
+                                  shell_quoted(node->name));
+        }
+    }
+    return CLI_DONE;
+}
+
+/* Verifies that the restore can finish, and determines the replicas. Returns an exit code. */
+static int check_cluster(struct restore *run, unsigned preflight_flags)
+{
+    const struct change change = {.restarted = CHANGE_ANY_NODE, .promoted = run->facts->here};
+    const struct facts *facts = run->facts;
+    const char *obstacle;
+
+    if (!run->gathered.cluster)
+        return refuse_unchanged("%s", facts_pacemaker_problem(facts));
+    if (!facts->quorate)
+        return refuse_unchanged("this node has no quorum");
+    if (!facts->managed)
+        return refuse_unchanged("Redis is currently not managed by Pacemaker; see redis-ha status");
+    strlist_clear(&run->replicas);
+    for_each_node (node, facts) {
+        if (node->unclean)
+            return refuse_unchanged("%s has not been fenced; see redis-ha status", node->name);
+        if (must_receive_dataset(run, node))
+            strlist_add(&run->replicas, xstrdup(node->name));
+    }
+    obstacle = find_local_obstacle(run);
+    if (obstacle)
+        return refuse_unchanged("%s cannot become primary, because %s. Change that, or run the "
+                                "restore on another node",
+                                facts->here, obstacle);
+    obstacle = startable_find_obstacle(&run->dump, facts->here,
+                                       facts_find(run->gathered.facts[0], facts->here)->runs);
+    if (obstacle)
+        return refuse_unchanged("Redis would not start on %s: %s. Fix that, or run the restore on "
+                                "another node",
+                                facts->here, obstacle);
+    dump_locate_servers(&run->dump, run->gathered.facts[0]);
+    if (run->primary && check_replicas(run) != CLI_DONE)
+        return CLI_NOT_DONE;
+    if (run->is_forced)
+        preflight_flags |= PREFLIGHT_FORCED;
+    if (!preflight_allows(facts->resource, &change, preflight_flags))
+        return cli_refuse("a restore would make the problem above worse. No server was stopped, "
+                          "and nothing was changed.\nWith --force the file is restored anyway.");
+    return CLI_DONE;
+}
+
+/*
+ * Removes the resource's target-role. The constraint keeps the servers stopped while the resource
+ * is being enabled.
+ */
+static const char *enable_resource(const struct restore *run)
+{
+    const char *path = text_format("//resources/*[.//primitive[@id='%s']]//meta_attributes"
+                                   "/nvpair[@name='target-role']",
+                                   run->facts->resource);
+
+    if (run_pacemaker_tool(
+            (const char *const[]){"cibadmin", "--delete-all", "--force", "--xpath", path, NULL}))
+        return text_format("%s cannot be enabled: %s", run->facts->clone, tool_failure());
+    return NULL;
+}
+
+static void disable_resource(const struct restore *run)
+{
+    if (run_pacemaker_tool((const char *const[]){"crm_resource", "--resource", run->facts->clone,
+                                                 "--meta", "--set-parameter", "target-role",
+                                                 "--parameter-value", "Stopped", NULL}))
+        fprintf(stderr, "Warning: %s could not be disabled again: %s.\n", run->facts->clone,
+                tool_failure());
+}
+
+/* ---- Step 1: the file and the confirmation ---- */
+
+static int prove_file_loads(struct restore *run)
+{
+    const char *problem = restore_stage_backup(run);
+
+    if (problem)
+        return refuse_unchanged("%s cannot be restored: %s", run->source, problem);
+    run->scratch = scratch_load(&run->dump, run->staging_dir, &run->backup.summary);
+    if (!lock_keep_alive(&run->lock))
+        return refuse_unchanged(DUMP_INTERRUPTED);
+    if (run->scratch.outcome == SCRATCH_FAILED)
+        return cli_refuse("Redis cannot load %s with the settings in %s. Nothing was changed.\n"
+                          "Redis reported: %s",
+                          run->source, run->dump.server.config, run->scratch.reason);
+    if (run->scratch.outcome == SCRATCH_LOADED)
+        run->backup.min_keys = MIN(run->backup.min_keys, run->scratch.keys);
+    return CLI_DONE;
+}
+
+static void describe_backup(const struct restore *run)
+{
+    const struct rdb_summary *summary = &run->backup.summary;
+    const struct scratch_result *scratch = &run->scratch;
+
+    printf("Backup:   %s as of %s\n", format_keys((uint64_t)summary->keys),
+           summary->saved_s ? format_utc((uint64_t)summary->saved_s) : "an unknown time");
+    if (scratch->outcome != SCRATCH_LOADED) {
+        printf("Warning:  It is not verified that Redis can load the file: %s.\n", scratch->reason);
+        return;
+    }
+    if (scratch->keys < summary->keys)
+        printf("Note:     %s will remain, because the others have expired.\n",
+               format_keys((uint64_t)scratch->keys));
+}
+
+static void describe_cluster(const struct restore *run)
+{
+    const struct facts_node *here = facts_find(run->gathered.facts[0], run->facts->here);
+    bool has_primary = run->primary;
+
+    if (!has_primary)
+        puts(
+            "Current:  There is no primary. The existing data files will be kept, except on nodes\n"
+            "          that still have release 1.0.0 of the agents.");
+    for_each_node (node, run->facts) {
+        struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
+        bool is_shown = has_primary ? node == run->primary : node->runs;
+        struct redis_info info = {0};
+
+        if (is_shown && dump_query_info(&endpoint, &info) == 0 && !info.loading)
+            printf("Current:  %s on %s\n", format_keys((uint64_t)info.keys), node->name);
+        else if (is_shown)
+            printf("Current:  an unknown number of keys on %s\n", node->name);
+        if (node->has_redis && !restore_includes(run, node))
+            printf("Note:     Redis is down on %s. Its data will be overwritten when it rejoins.\n",
+                   node->name);
+    }
+    if (has_primary && cannot_start(run, here))
+        printf("Warning:  Redis failed to start on this node: %s\n"
+               "          Unless its data files are the cause, run the restore on another node.\n",
+               here->redis_failure.reason);
+    if (run->facts->disabled)
+        printf("Note:     %s is disabled. The restore will enable it.\n", run->facts->clone);
+}
+
+static int ask_for_confirmation(const struct restore *run)
+{
+    char line[32];
+
+    putchar('\n');
+    describe_backup(run);
+    if (restore_check_memory(run) != CLI_DONE)
+        return CLI_NOT_DONE;
+    describe_cluster(run);
+    printf("This replaces the dataset of %s on all nodes. All writes since the backup are lost.\n"
+           "Type \"restore\" to continue: ",
+           run->facts->resource);
+    fflush(stdout);
+    if (!fgets(line, sizeof(line), stdin) || !str_eq(strtok(line, "\r\n"), "restore"))
+        return cli_refuse("Confirmation did not match. Aborted; nothing was changed.");
+    if (!isatty(STDIN_FILENO))
+        putchar('\n');
+    return CLI_DONE;
+}
+
+/* ---- Step 2: the backup for a rollback ---- */
+
+/*
+ * Backs up the primary's current dataset. The backup is complete if the same primary has had its
+ * writes paused all the time.
+ */
+static const char *back_up_primary(struct restore *run, struct write_pause **pause)
+{
+    struct redis_endpoint endpoint = dump_endpoint(&run->dump, &run->primary->redis);
+    struct redis_info before = {0}, after = {0};
+    const char *name = run->primary->name, *problem;
+
+    printf("Pausing writes on %s to back up the current dataset.\n", name);
+    *pause = write_pause_open(&endpoint);
+    if (!*pause || dump_query_info(&endpoint, &before))
+        return text_format("%s does not respond, or refuses to pause writes", name);
+    problem = restore_download_previous(run);
+    if (problem)
+        return problem;
+    /* These saves only let the cluster recover by itself if this command is killed. */
+    problem = restore_save_volatile_servers(run);
+    if (problem)
+        printf("Warning: %s.\n", problem);
+    if (dump_query_info(&endpoint, &after) || after.role != REDIS_ROLE_PRIMARY ||
+        !str_eq(after.replid, before.replid))
+        return text_format("%s failed or was demoted during the backup", name);
+    if (!write_pause_is_intact(*pause) || after.keys != run->previous.summary.keys)
+        return text_format("writes on %s did not stay paused, so the backup may be incomplete",
+                           name);
+    return NULL;
+}
+
+static const char *secure_current_data(struct restore *run, struct write_pause **pause)
+{
+    const char *problem = restore_make_kept_dir(run);
+
+    if (problem)
+        return problem;
+    problem = run->primary ? back_up_primary(run, pause) : restore_save_volatile_servers(run);
+    if (problem)
+        return problem;
+    return lock_keep_alive(&run->lock) ? NULL : DUMP_INTERRUPTED;
+}
+
+/* ---- Steps 3 and 4, and their rollback ---- */
+
+static void report_kept_files(struct restore *run, FILE *out)
+{
+    const char *here = run->facts->here;
+
+    if (run->previous.path)
+        fprintf(out, "The previous dataset (%s) was saved to %s on %s.\n",
+                format_keys((uint64_t)run->previous.summary.keys), run->previous.path, here);
+    if (run->may_lack_writes)
+        fprintf(out,
+                "Warning: that file may lack the last writes, because it is not confirmed that "
+                "they stayed paused.\nIf persistence is on, the data files of %s have them.\n",
+                run->primary->name);
+    if (!run->previous.path || run->may_lack_writes)
+        fprintf(out, "Any previous data files of %s are in %s.\n", here, run->kept_dir);
+    restore_report_replica_files(run, out);
+}
+
+static void stop_pausing(struct restore *run, struct write_pause **pause)
+{
+    if (write_pause_close(pause))
+        run->may_lack_writes = true;
+}
+
+/*
+ * Prints the command that promotes another node. No new epoch has begun, so the other nodes can
+ * continue with the files that they saved. They wait for this node, however, and only a running
+ * redis-watch can make them stop waiting.
+ */
+static void advise_promoting_another_node(const struct restore *run)
+{
+    const char *here = run->facts->here, *other = run->primary->name;
+
+    if (str_eq(other, here))
+        other = run->replicas.item[0];
+    fprintf(stderr,
+            "The other nodes start from their own files, which were not replaced, but they wait "
+            "for %s.\nTo serve the previous dataset without it, run this on %s:\n"
+            "redis-ha force-promote %s --resource %s\n",
+            here, other, shell_quoted(other), shell_quoted(run->facts->resource));
+}
+
+static void roll_back_to_previous(struct restore *run, struct write_pause **pause)
+{
+    bool accepted_writes = run->was_promoted;
+    const char *problem = restore_stop_servers(run);
+
+    stop_pausing(run, pause);
+    run->was_promoted = false;
+    if (!problem)
+        problem = restore_install_previous(run);
+    if (!problem)
+        problem = restore_start_servers(run, &run->previous);
+    fflush(stdout);
+    if (!problem)
+        fputs("Rolled back: the cluster serves the previous dataset.\n", stderr);
+    else if (run->was_promoted)
+        fprintf(stderr, "Rolled back: %s was promoted with the previous dataset, but %s.\n",
+                run->facts->here, problem);
+    else
+        fprintf(stderr, "The rollback failed: %s.\n", problem);
+    if (accepted_writes)
+        fprintf(stderr, "Writes that were made to the restored dataset were discarded.\n");
+    report_kept_files(run, stderr);
+    if (problem && !run->was_promotion_requested && run->replicas.count)
+        advise_promoting_another_node(run);
+    else if (problem)
+        fprintf(stderr,
+                "Check redis-ha status. If the previous dataset is not served, run:\n"
+                "redis-ha restore %s\n",
+                shell_quoted(run->previous.path));
+}
+
+/*
+ * Puts the previous data files back, if that is safe. Without a backup of a primary, the old files
+ * can go back only until a new epoch may have begun. After that a full sync would overwrite them,
+ * so they are safer where they are.
+ */
+static void roll_back_to_old_files(struct restore *run)
+{
+    const char *problem;
+
+    if (run->was_promoted) {
+        fprintf(stderr,
+                "%s was promoted with the restored dataset, but replication is not confirmed.\n"
+                "There was no primary before, so there is no dataset to roll back to.\n",
+                run->facts->here);
+        report_kept_files(run, stderr);
+        return;
+    }
+    problem = restore_stop_servers(run);
+    if (!problem && run->was_promotion_requested)
+        problem = "the promotion had already been requested";
+    if (!problem)
+        problem = restore_reinstall_old_files(run);
+    if (run->facts->disabled)
+        disable_resource(run);
+    fflush(stdout);
+    if (!problem) {
+        fputs("Rolled back: the previous data files are in place again.\n", stderr);
+        return;
+    }
+    fprintf(stderr, "The previous data files were not put back: %s.\n", problem);
+    report_kept_files(run, stderr);
+}
+
+static const char *activate_backup(struct restore *run, struct write_pause **pause)
+{
+    const char *problem = restore_stop_servers(run);
+
+    if (problem)
+        return problem;
+    stop_pausing(run, pause);
+    problem = restore_install_backup(run);
+    if (!problem && run->facts->disabled)
+        problem = enable_resource(run);
+    if (problem)
+        return problem;
+    return restore_start_servers(run, &run->backup);
+}
+
+static void report_success(struct restore *run)
+{
+    const char *here = run->facts->here;
+
+    if (run->replicas.count)
+        printf("Restore complete: %s serves the backup, and it is replicated to %s.\n", here,
+               join_names(&run->replicas));
+    else
+        printf("Restore complete: %s serves the backup. No replica is running.\n", here);
+    restore_report_memory(run);
+    report_kept_files(run, stdout);
+}
+
+static int replace_dataset(struct restore *run)
+{
+    struct write_pause *pause = NULL;
+    const char *problem = secure_current_data(run, &pause);
+
+    if (problem) {
+        (void)write_pause_close(&pause);
+        restore_discard_previous(run);
+        return refuse_unchanged("the current dataset cannot be backed up: %s", problem);
+    }
+    /* This is printed now, because the operator needs it if the command is killed. */
+    if (run->previous.path)
+        report_kept_files(run, stdout);
+    else
+        printf("The data files of %s will be moved to %s.\n", run->facts->here, run->kept_dir);
+    problem = activate_backup(run, &pause);
+    if (!problem) {
+        report_success(run);
+        return CLI_DONE;
+    }
+    fflush(stdout);
+    fprintf(stderr, "Restore failed: %s.\n", problem);
+    run->lock.ignores_signals = true;
+    if (run->previous.path)
+        roll_back_to_previous(run, &pause);
+    else
+        roll_back_to_old_files(run);
+    return CLI_FAILED;
+}
+
+/* ---- The command ---- */
+
+/* Performs the restore. The cluster is read again, because the confirmation can take minutes. */
+static int run_confirmed(struct restore *run)
+{
+    const char *resource = text_format("%s", run->facts->resource);
+    bool had_primary = run->primary, was_disabled = run->facts->disabled;
+    int rc;
+
+    read_cluster(run, resource);
+    rc = check_cluster(run, PREFLIGHT_REPEATED);
+    if (rc)
+        return rc;
+    if (had_primary != (run->primary != NULL) || was_disabled != run->facts->disabled)
+        return refuse_unchanged("the state of the cluster has changed; run the command again");
+    rc = lock_acquire(&run->lock, run->facts);
+    if (rc)
+        return rc;
+    rc = replace_dataset(run);
+    lock_release(&run->lock);
+    if (rc != CLI_NOT_DONE)
+        (void)cli_print_state(resource, SETTLE_MS);
+    return rc;
+}
+
+static int run_restore(struct restore *run)
+{
+    const struct redis_server *server = &run->dump.server;
+    const char *lock_path = text_format("%s/restore.lock", run->dump.context.state_dir);
+    cleanup_close int lock_fd = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    int rc;
+
+    if (lock_fd < 0 || flock(lock_fd, LOCK_EX | LOCK_NB) < 0)
+        return errno == EWOULDBLOCK ? cli_refuse("another restore is running on this node.")
+                                    : cli_refuse("%s: %s", lock_path, strerror(errno));
+    if (!server->conf || server->auth_problem)
+        return refuse_unchanged("%s", server->conf ? server->auth_problem : server->conf_problem);
+    rc = check_cluster(run, 0);
+    if (rc)
+        return rc;
+    catch_interrupts();
+    rc = prove_file_loads(run);
+    if (!rc)
+        rc = ask_for_confirmation(run);
+    if (!rc)
+        rc = run_confirmed(run);
+    restore_remove_temporary_files(run);
+    return rc;
+}
+
+int cli_restore(const struct cli_args *args)
+{
+    struct restore run = {.source = args->operand,
+                          .is_forced = strlist_lookup(&args->options, "force")};
+    int rc;
+
+    if (!args->operand)
+        return cli_refuse("specify the file to restore.");
+    if (geteuid() != 0)
+        return cli_refuse("run this command as root.");
+    run.dump.should_continue = lock_keep_alive_callback;
+    run.dump.data = &run.lock;
+    read_cluster(&run, args->resource);
+    rc = dump_open_gathered(&run.dump, &run.gathered);
+    if (!rc)
+        rc = run_restore(&run);
+    redis_server_close(&run.dump.server);
+    strlist_clear(&run.replicas);
+    gathered_clear(&run.gathered);
+    return rc;
+}

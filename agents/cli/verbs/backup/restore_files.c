@@ -1,0 +1,267 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The files of `redis-ha restore`. The operator's file is opened once, and every later step uses a
+ * private copy. The data directory is only accessed with the privileges of Redis's user.
+ */
+#include "agents/cli/verbs/backup/restore.h"
+
+#include "agents/cli/support/progress.h"
+#include "lib/base/untrusted.h"
+#include "lib/ha/redis_resource/set_aside.h"
+#include "lib/ha/redis_resource/state_files.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <ftw.h>
+#include <string.h>
+#include <sys/sendfile.h>
+#include <sys/stat.h>
+#include <sys/statvfs.h>
+
+#define COPY_CHUNK   (16 << 20)
+#define PREVIOUS_RDB "previous-primary.rdb"
+#define UNFINISHED   PREVIOUS_RDB ".part"
+
+static const char *describe_error(const char *path, int error)
+{
+    return text_format("%s: %s", path, strerror(error));
+}
+
+static const char *in_kept_dir(const struct restore *run, const char *name)
+{
+    return text_format("%s/%s", run->kept_dir, name);
+}
+
+/* Returns a descriptor or -errno. */
+static int create_file(const struct restore *run, const char *path)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
+    int fd = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+
+    return fd < 0 ? -errno : fd;
+}
+
+/* Renames a file durably. Returns 0 or -errno. */
+static int rename_into(const struct restore *run, const char *path, const char *directory,
+                       const char *name)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
+    cleanup_close int fd = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+
+    if (fd < 0 || renameat(AT_FDCWD, path, fd, name) < 0)
+        return -errno;
+    return fsync(fd) < 0 ? -errno : 0;
+}
+
+static const char *verify_dataset(const struct restore *run, int fd, struct dataset *dataset)
+{
+    const char *problem = dump_verify(&run->dump, fd, &dataset->summary);
+
+    dataset->min_keys = dataset->summary.keys - dataset->summary.volatile_keys;
+    return problem;
+}
+
+/* ---- The operator's file ---- */
+
+static int remove_entry(const char *path, const struct stat *status, int type, struct FTW *walk)
+{
+    (void)remove(path);
+    return 0;
+}
+
+/* Removes the staging directory recursively, because a module may have created files there. */
+static void remove_staging_dir(const struct restore *run)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
+
+    (void)nftw(run->staging_dir, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
+}
+
+/*
+ * Creates the staging directory. The free space is checked first, because a full disk would disturb
+ * the running server.
+ */
+static const char *make_staging_dir(struct restore *run, int64_t size)
+{
+    const char *data = redis_conf_data_dir(run->dump.server.conf);
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
+    struct statvfs disk;
+    int64_t free_bytes;
+
+    run->staging_dir = text_format("%s/restore-%s.tmp", data, run->dump.context.instance);
+    remove_staging_dir(run); /* A restore that was killed leaves it behind. */
+    if (statvfs(data, &disk) < 0)
+        return describe_error(data, errno);
+    free_bytes = (int64_t)(disk.f_bavail * disk.f_frsize);
+    if (disk.f_blocks && free_bytes < size)
+        return text_format("not enough disk space in %s: the file needs %s, and %s is free", data,
+                           format_bytes(size), format_bytes(free_bytes));
+    return mkdir(run->staging_dir, 0700) < 0 ? describe_error(run->staging_dir, errno) : NULL;
+}
+
+/*
+ * Returns true if the file begins like an RDB file. Redis's user can read the copy, so it must not
+ * be made of an arbitrary file of root's.
+ */
+static bool has_rdb_signature(int fd)
+{
+    char signature[sizeof("VALKEY")] = "";
+
+    if (pread(fd, signature, sizeof(signature) - 1, 0) < 0)
+        return false;
+    return str_starts(signature, "REDIS0") || str_eq(signature, "VALKEY");
+}
+
+static const char *copy_file(struct restore *run, int from, int to, int64_t size)
+{
+    struct progress progress = progress_begin(text_format("Copying %s", run->source));
+    int64_t copied = 0;
+
+    while (copied < size) {
+        ssize_t count = sendfile(to, from, NULL, COPY_CHUNK);
+
+        if (!lock_keep_alive(&run->lock))
+            return DUMP_INTERRUPTED;
+        if (count < 0)
+            return text_format("it cannot be copied to %s",
+                               describe_error(run->staging_dir, errno));
+        if (!count)
+            break;
+        copied += count;
+        progress_update(&progress, copied, size);
+    }
+    return fsync(to) < 0 ? describe_error(run->backup.path, errno) : NULL;
+}
+
+const char *restore_stage_backup(struct restore *run)
+{
+    cleanup_close int from = untrusted_open_file(run->source);
+    cleanup_close int to = -1;
+    const char *problem;
+    struct stat status;
+
+    if (from < 0)
+        return from == -EINVAL ? "it is not a regular file" : strerror(-from);
+    if (fstat(from, &status) < 0 || !has_rdb_signature(from))
+        return "it is not an RDB file";
+    problem = make_staging_dir(run, status.st_size);
+    if (problem)
+        return problem;
+    run->backup.path = text_format("%s/" SCRATCH_RDB, run->staging_dir);
+    to = create_file(run, run->backup.path);
+    if (to < 0)
+        return describe_error(run->backup.path, -to);
+    problem = copy_file(run, from, to, status.st_size);
+    if (problem)
+        return problem;
+    return verify_dataset(run, to, &run->backup);
+}
+
+/* ---- The previous dataset ---- */
+
+/* The subdirectory is created now, so that a rollback needs no free disk space. */
+const char *restore_make_kept_dir(struct restore *run)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
+    char *path = NULL;
+    int rc = set_aside_make_directory(&run->dump.server, &path);
+
+    if (rc)
+        return describe_error(text_own(path), -rc);
+    run->kept_dir = text_own(path);
+    if (mkdir(in_kept_dir(run, RESTORE_FAILED_DIR), 0700) < 0)
+        return describe_error(run->kept_dir, errno);
+    return NULL;
+}
+
+const char *restore_download_previous(struct restore *run)
+{
+    const char *unfinished = in_kept_dir(run, UNFINISHED);
+    cleanup_close int fd = create_file(run, unfinished);
+    bool write_failed = false;
+    const char *problem;
+    int rc;
+
+    if (fd < 0)
+        return describe_error(unfinished, -fd);
+    problem = dump_download(&run->dump, &run->primary->redis, fd, &write_failed);
+    if (write_failed)
+        return text_format("%s: %s", run->kept_dir, problem);
+    if (!problem)
+        problem = verify_dataset(run, fd, &run->previous);
+    if (problem)
+        return problem;
+    rc = rename_into(run, unfinished, run->kept_dir, PREVIOUS_RDB);
+    if (rc)
+        return describe_error(run->kept_dir, -rc);
+    run->previous.path = in_kept_dir(run, PREVIOUS_RDB);
+    return NULL;
+}
+
+void restore_discard_previous(struct restore *run)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
+
+    if (!run->kept_dir)
+        return;
+    (void)unlink(in_kept_dir(run, UNFINISHED));
+    (void)unlink(in_kept_dir(run, PREVIOUS_RDB));
+    run->previous.path = NULL;
+}
+
+/* ---- The server's files ---- */
+
+static const char *install(const struct restore *run, const char *path, const char *old_files_dir)
+{
+    const char *data = redis_conf_data_dir(run->dump.server.conf);
+    cleanup_strlist struct strlist settings = {0};
+    int rc = set_aside_files(&run->dump.server, old_files_dir);
+
+    if (rc)
+        return text_format("the data files cannot be moved to %s",
+                           describe_error(old_files_dir, -rc));
+    redis_data_configured(&run->dump.server, &settings);
+    rc = rename_into(run, path, data, strlist_lookup(&settings, "dbfilename"));
+    return rc ? text_format("the file cannot be moved to %s", describe_error(data, -rc)) : NULL;
+}
+
+const char *restore_install_backup(const struct restore *run)
+{
+    return install(run, run->backup.path, run->kept_dir);
+}
+
+/* A hard link needs no space. Redis replaces its RDB file and never writes into it. */
+const char *restore_install_previous(const struct restore *run)
+{
+    const char *link_path = in_kept_dir(run, UNFINISHED);
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
+
+    if (link(run->previous.path, link_path) < 0)
+        return describe_error(run->previous.path, errno);
+    return install(run, link_path, in_kept_dir(run, RESTORE_FAILED_DIR));
+}
+
+const char *restore_reinstall_old_files(const struct restore *run)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
+    struct stat status;
+    bool was_installed = lstat(run->backup.path, &status) < 0 && errno == ENOENT;
+    int rc = 0;
+
+    if (was_installed)
+        rc = set_aside_files(&run->dump.server, in_kept_dir(run, RESTORE_FAILED_DIR));
+    if (!rc)
+        rc = set_aside_undo(&run->dump.server, run->kept_dir);
+    return rc ? describe_error(run->kept_dir, -rc) : NULL;
+}
+
+void restore_remove_temporary_files(const struct restore *run)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
+
+    if (run->staging_dir)
+        remove_staging_dir(run);
+    if (!run->kept_dir)
+        return;
+    (void)rmdir(in_kept_dir(run, RESTORE_FAILED_DIR));
+    (void)rmdir(run->kept_dir);
+}

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Compares a switchover target with the primary, and explains why it is refused.
+ */
+#include "agents/cli/verbs/promotion/target_check.h"
+
+#include "agents/cli/support/cli.h"
+#include "agents/cli/support/dump.h"
+#include "lib/ha/redis_resource/inspect.h"
+#include <string.h>
+
+#define READ_MS 3000
+
+/* Updates `result` and `is_too_small`, unless a server cannot be queried. */
+static void compare_now(const struct dump *dump, const struct report_node *replica_node,
+                        const struct report_node *primary_node, struct report_comparison *result,
+                        bool *is_too_small)
+{
+    struct redis_endpoint replica = dump_endpoint(dump, replica_node);
+    cleanup_unprivileged struct unprivileged inspector = {.program = cli_inspect_program()};
+    cleanup_secrets struct strlist request = {0};
+    struct inspect_comparison found;
+
+    inspect_request_comparison(&replica, primary_node->host, primary_node->port, READ_MS, &request);
+    if (inspect_compare(&inspector, &request, &found) < 0 || found.error)
+        return;
+    result->unknown = found.summary.unknown;
+    memcpy(result->groups, found.summary.groups, sizeof(result->groups));
+    *is_too_small = found.is_too_small;
+}
+
+struct target_check target_check(const struct report *report, const struct report_node *replica)
+{
+    const struct report_node *primary = report_find(report, report->primary);
+    struct report_comparison result = replica->comparison;
+    struct target_check check = {.differences = ""};
+    bool is_too_small = false;
+    struct dump dump = {0};
+
+    if (!*result.primary)
+        result.unknown = REPORT_UNKNOWN_ALL;
+    if (primary && report_has_dataset(primary) && dump_open_quietly(&dump, report->resource) == 0) {
+        compare_now(&dump, replica, primary, &result, &is_too_small);
+        redis_server_close(&dump.server);
+    }
+    for (enum report_group group = 0; group < REPORT_GROUP_HARMLESS; group++) {
+        if (result.groups[group].count)
+            check.differences =
+                text_format("%s%s%s", check.differences, *check.differences ? "; " : "",
+                            result.groups[group].text);
+    }
+    check.harmless = text_format("%s", result.groups[REPORT_GROUP_HARMLESS].text);
+    check.unknown = result.unknown;
+    if (result.has_rejected_writes)
+        check.risk = TARGET_INCOMPLETE;
+    else if (*check.differences)
+        check.risk = is_too_small ? TARGET_TOO_SMALL : TARGET_DIFFERS;
+    return check;
+}
+
+const char *target_all_differences(const struct target_check *check)
+{
+    bool has_both = *check->differences && *check->harmless;
+
+    return text_format("%s%s%s", check->differences, has_both ? "; " : "", check->harmless);
+}
+
+int target_accept(const struct target_check *check, const char *node, enum target_risk accepted)
+{
+    const char *consequence =
+        check->risk == TARGET_TOO_SMALL
+            ? "cannot hold the dataset, so it would evict keys or reject writes"
+            : "differs from the primary, and may lose data or lock clients out";
+
+    if (check->risk == TARGET_INCOMPLETE)
+        return cli_refuse("%s has rejected writes from the primary, so its dataset is incomplete. "
+                          "See redis-ha status.",
+                          node);
+    if (check->risk > accepted)
+        return cli_refuse("%s %s: %s.\nTo copy the primary's users and settings, run:\nredis-ha "
+                          "sync\nTo accept the difference, run:\nredis-ha switchover %s --force",
+                          node, consequence, check->differences, shell_quoted(node));
+    if (check->risk != TARGET_SAFE)
+        printf("Warning: %s %s: %s.\n", node, consequence, check->differences);
+    if (*check->harmless)
+        printf("Warning: %s differs from the primary, which clients may notice: %s.\n", node,
+               check->harmless);
+    if (check->unknown)
+        printf("Note: it is unknown whether %s has the same %s as the primary.\n", node,
+               format_unknown_parts(check->unknown));
+    return CLI_DONE;
+}

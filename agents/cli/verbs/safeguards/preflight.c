@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The facts are gathered again for each call, because a verb may run for hours.
+ */
+#include "agents/cli/verbs/safeguards/preflight.h"
+
+#include "agents/cli/facts/save_fit.h"
+#include "agents/cli/render/render.h"
+
+#define PACEMAKER_MS 10000
+
+/* Returns "n2: text [id]". */
+static const char *describe(const struct finding *finding)
+{
+    const struct finding_type *type = &finding_table[finding->id];
+    const char *node = finding_arg(finding, "node");
+
+    return text_format("%s%s%s [%s]", node, *node ? ": " : "", fill_text(finding, type->text),
+                       type->id);
+}
+
+static void print_with_remedy(const struct finding *finding)
+{
+    enum remedy_tool tool = select_remedy_tool(&(struct strlist){0});
+
+    fprintf(stderr, "%s\n", describe(finding));
+    for_each_step (step, finding) {
+        const char *commands = step_commands(finding, step, tool);
+
+        if (step->text)
+            fprintf(stderr, "  %s\n", fill_text(finding, step->text));
+        if (*commands)
+            fprintf(stderr, "  Run on %s:\n    %s\n", finding_arg(finding, "node"), commands);
+    }
+}
+
+static void evaluate(const struct change *change, struct facts *facts, struct findings *findings)
+{
+    /* A change that can worsen nothing does not wait for a node that may be hung. */
+    if (geteuid() == 0 && (change->restarted || change->promoted))
+        gather_selfchecks(facts);
+    else
+        gather_stored_selfchecks(facts);
+    rules_evaluate(facts, findings);
+    /* A server that could not be asked is not assumed to be able to save. */
+    for_each_node (node, facts) {
+        if (save_fit_applies(node) && !facts_selfcheck(node, "end"))
+            rules_evaluate_save(facts, node, findings);
+    }
+}
+
+bool preflight_allows(const char *resource, const struct change *change, unsigned flags)
+{
+    cleanup_gathered struct gathered gathered = {0};
+    cleanup_findings struct findings findings = {0};
+    bool is_allowed = true;
+
+    if ((flags & PREFLIGHT_FORCED) && (flags & PREFLIGHT_REPEATED))
+        return true;
+    fflush(stdout);
+    gather_for_rules(resource, PACEMAKER_MS, &gathered);
+    if (!gathered.cluster && change->restarted && !(flags & PREFLIGHT_FORCED)) {
+        fprintf(stderr, "The stop timeout is not known: %s.\n",
+                facts_pacemaker_problem(gathered.facts[0]));
+        return false;
+    }
+    evaluate(change, gathered.facts[0], &findings);
+    for_each_finding (finding, &findings) {
+        enum change_effect effect = change_effect_on(change, gathered.facts[0], finding);
+
+        if (effect == CHANGE_WORSENS && !(flags & PREFLIGHT_FORCED)) {
+            print_with_remedy(finding);
+            is_allowed = false;
+        } else if (effect != CHANGE_IGNORES && !(flags & PREFLIGHT_REPEATED)) {
+            fprintf(stderr, "Warning: %s\n", describe(finding));
+            if (effect == CHANGE_REVERTS)
+                fputs("  A restarted server keeps only the users and settings in its files.\n",
+                      stderr);
+        }
+    }
+    return is_allowed;
+}
+
+const char *preflight_explain_blocked_promotion(const char *resource, const char *node)
+{
+    cleanup_gathered struct gathered gathered = {0};
+    cleanup_findings struct findings findings = {0};
+    const struct finding *blocker;
+
+    gather_for_rules(resource, PACEMAKER_MS, &gathered);
+    rules_evaluate(gathered.facts[0], &findings);
+    blocker = change_find_blocker(&findings, node);
+    return blocker ? describe(blocker) : NULL;
+}

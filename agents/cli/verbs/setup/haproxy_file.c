@@ -1,0 +1,197 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Lines are compared as text, and never interpreted. Whatever is not recognized counts as lost, so
+ * that the operator is told.
+ */
+#include "agents/cli/verbs/setup/haproxy_file.h"
+
+#include "lib/ha/text/format.h"
+#include <fnmatch.h>
+#include <string.h>
+
+#define BLANKS         " \t\r"
+#define DEFAULT_SERVER "default-server "
+#define AUTH_LINE      "tcp-check send-lf *AUTH*"
+#define PASSWORD_LINE  "set-var proc.password *"
+
+static struct strlist split_lines(const char *text)
+{
+    struct strlist lines = {0};
+
+    while (*text) {
+        size_t length = strcspn(text, "\n");
+
+        strlist_add(&lines, xasprintf("%.*s", (int)length, text));
+        text += length + (text[length] == '\n');
+    }
+    return lines;
+}
+
+/* Returns the lines without indentation. A comment becomes an empty line. */
+static struct strlist split_directives(const char *text)
+{
+    struct strlist lines = split_lines(text);
+
+    for (size_t i = 0; i < lines.count; i++) {
+        char *line = lines.item[i];
+        const char *start = line + strspn(line, BLANKS);
+
+        memmove(line, start, strlen(start) + 1);
+        if (*line == '#')
+            *line = '\0';
+    }
+    return lines;
+}
+
+static bool matches(const char *line, const char *pattern)
+{
+    return fnmatch(pattern, line, 0) == 0;
+}
+
+/* Returns the first line that matches the pattern, or NULL. */
+static const char *find_line(const struct strlist *lines, const char *pattern)
+{
+    for (size_t i = 0; i < lines->count; i++) {
+        if (matches(lines->item[i], pattern))
+            return lines->item[i];
+    }
+    return NULL;
+}
+
+bool haproxy_file_has_generated_backends(const char *text)
+{
+    cleanup_strlist struct strlist lines = split_directives(text);
+
+    return find_line(&lines, "defaults[ \t]*:primary-of:*");
+}
+
+/* ---- Merging ---- */
+
+/* Returns the bind lines between this header and the next proxy, or "" if there are none. */
+static const char *bind_lines(const struct strlist *previous, const char *header)
+{
+    const char *result = "";
+    bool is_inside = false;
+
+    for (size_t i = 0; i < previous->count; i++) {
+        const char *line = previous->item[i];
+
+        if (str_starts(line, "listen") || str_starts(line, "frontend"))
+            is_inside = str_eq(line, header);
+        else if (is_inside && str_starts(line, "bind "))
+            result = text_format("%s    %s\n", result, line);
+    }
+    return result;
+}
+
+/* Returns the options that docs/how-to/tls.md puts at the start of `default-server`, or "". */
+static const char *tls_options(const struct strlist *previous)
+{
+    const char *line = find_line(previous, DEFAULT_SERVER "check-ssl * inter *");
+
+    if (!line)
+        return "";
+    line += strlen(DEFAULT_SERVER);
+    return text_format("%.*s ", (int)(strstr(line, " inter ") - line), line);
+}
+
+/* Returns what takes the place of a directive of the generated file, or NULL to omit it. */
+static const char *merge_directive(const char *directive, const struct strlist *previous)
+{
+    static const char *const copied[] = {"stats socket *", "tcp-check connect*", PASSWORD_LINE,
+                                         AUTH_LINE};
+    /* Any other kind of check may have worked without the password that ours needs. */
+    bool has_no_password = find_line(previous, "tcp-check send *") &&
+                           !find_line(previous, "*[Aa][Uu][Tt][Hh][\\\\ ]*");
+
+    if (has_no_password && (matches(directive, AUTH_LINE) || matches(directive, PASSWORD_LINE)))
+        return find_line(previous, matches(directive, AUTH_LINE) ? AUTH_LINE : PASSWORD_LINE);
+    for (size_t i = 0; i < ARRAY_SIZE(copied); i++) {
+        if (matches(directive, copied[i]) && find_line(previous, copied[i]))
+            return find_line(previous, copied[i]);
+    }
+    if (str_starts(directive, DEFAULT_SERVER))
+        return text_format(DEFAULT_SERVER "%s%s", tls_options(previous),
+                           directive + strlen(DEFAULT_SERVER));
+    return directive;
+}
+
+const char *haproxy_file_merge(const char *generated, const char *previous)
+{
+    cleanup_strlist struct strlist lines = split_lines(generated), old = split_directives(previous);
+    const char *result = "", *binds = "";
+
+    for (size_t i = 0; i < lines.count; i++) {
+        const char *line = lines.item[i];
+        int indent = (int)strspn(line, BLANKS);
+        const char *directive = merge_directive(line + indent, &old);
+        bool is_bind = str_starts(directive, "bind ") || str_starts(directive, "#bind ");
+
+        if (directive && !(is_bind && *binds))
+            result = text_format("%s%.*s%s\n", result, indent, line, directive);
+        if (str_starts(line, "frontend ")) {
+            bool is_for_writes = str_eq(line, "frontend write-port");
+
+            binds = bind_lines(&old, is_for_writes ? "listen writes" : "listen reads");
+            result = text_format("%s%s", result, binds);
+        }
+    }
+    return result;
+}
+
+/* ---- What is lost ---- */
+
+/* Returns true for a line of the file of release 1.1.0 that the generated backends replace. */
+static bool is_superseded(const char *line, const struct strlist *merged)
+{
+    static const char *const patterns[] = {
+        "defaults",
+        "timeout check 1s",
+        "listen writes",
+        "listen reads",
+        "backend primary-in-sight",
+        ".if defined(REDIS_HA_HOLD)",
+        ".else",
+        ".endif",
+        "tcp-request inspect-delay *",
+        "tcp-request content lua.redis-ha-hold",
+        "tcp-request content accept if WAIT_END",
+        "tcp-request content accept if { nbsrv(*) l[et] [0-9] }"};
+    int end = 0;
+
+    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++) {
+        if (matches(line, patterns[i]))
+            return true;
+    }
+    for (size_t i = 0; i < merged->count; i++) {
+        if (str_starts(line, merged->item[i]) &&
+            str_eq(line + strlen(merged->item[i]), " on-marked-down shutdown-sessions"))
+            return true;
+    }
+    return sscanf(line, "server %*s %*s check%n", &end) == 0 && end && !line[end];
+}
+
+static bool is_lost(const char *line, const struct strlist *merged)
+{
+    return *line && !strlist_contains(merged, line) && !is_superseded(line, merged);
+}
+
+const char *haproxy_file_lost_lines(const char *merged, const char *previous)
+{
+    cleanup_strlist struct strlist kept = split_directives(merged),
+                                   old = split_directives(previous);
+    const char *result = "";
+
+    for (size_t i = 0; i < old.count; i++) {
+        size_t first = i;
+
+        if (!is_lost(old.item[i], &kept))
+            continue;
+        while (i + 1 < old.count && is_lost(old.item[i + 1], &kept))
+            i++;
+        result = text_format("%s%s%zu", result, *result ? ", " : "", first + 1);
+        if (i > first)
+            result = text_format("%s-%zu", result, i + 1);
+    }
+    return result;
+}

@@ -1,0 +1,789 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * redis-ha setup: generates the configuration for a new cluster, or for what an existing one lacks.
+ *
+ * The Pacemaker configuration goes to standard output, the files for the nodes to ./files, and the
+ * instructions to standard error. The cluster itself is not changed.
+ */
+#include "agents/cli/support/cli.h"
+
+#include "agents/cli/verbs/setup/haproxy_file.h"
+#include "agents/cli/verbs/setup/plan.h"
+#include "agents/cli/verbs/setup/setup_programs.h"
+#include "agents/cli/verbs/setup/setup_second.h"
+#include "agents/cli/verbs/setup/setup_survey.h"
+#include "agents/cli/verbs/setup/setup_tls.h"
+#include "config.h"
+#include "lib/base/untrusted.h"
+#include "lib/corosync/votes.h"
+#include "lib/ha/redis_resource/gate_control.h"
+#include "lib/ha/resource/process.h"
+#include "lib/pacemaker/cib.h"
+#include "lib/process/sockets.h"
+#include "lib/redis/credentials.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <libgen.h>
+#include <limits.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define OUTPUT_DIR      "files"
+#define TEMPLATE_DIR    RHA_DATA_DIR "/templates"
+#define OWN_TEMPLATES   "/../share/" PACKAGE_TARNAME "/templates" /* Seen from our directory. */
+#define INSTALLED_AUTH  "/etc/redis-ha/auth"
+#define TEMPLATE_MAX    65536
+#define PACEMAKER_MS    10000
+#define PASSWORD_SIZE   33 /* This includes the terminating NUL. */
+#define SECOND_NAME_MAX 55 /* This leaves room for the suffixes of the resource IDs. */
+
+/* ---- The operator's request ---- */
+
+static int read_nodes(struct nodes *nodes)
+{
+    int rc = nodes_read(nodes);
+
+    if (!rc && cib_name_nodes(nodes, deadline_in(PACEMAKER_MS)))
+        return cli_refuse("the names of the nodes cannot be determined: %s", tool_failure());
+    if (rc)
+        return cli_refuse("the nodes of the cluster cannot be determined: %s",
+                          rc == -ENOTCONN ? "Corosync is not running on this node" : strerror(-rc));
+    nodes_resolve(nodes);
+    return CLI_DONE;
+}
+
+static bool is_valid_address(const struct plan_address *address)
+{
+    int64_t max_length = strchr(address->ip, ':') ? 128 : 32, length;
+
+    if (!address_is_numeric(address->ip))
+        return false;
+    return !address->prefix_length ||
+           parse_int64(address->prefix_length, 1, max_length, &length) == 0;
+}
+
+/* Parses the value IP or IP/BITS of `option`, if that was given. Returns an exit code. */
+static int parse_address(const struct plan *plan, const struct cli_args *args, const char *option,
+                         struct plan_address *address)
+{
+    const char *value = strlist_lookup(&args->options, option), *slash;
+
+    if (!value)
+        return CLI_DONE;
+    slash = strchr(value, '/');
+    address->ip = text_format("%.*s", (int)strcspn(value, "/"), value);
+    address->prefix_length = slash ? slash + 1 : NULL;
+    if (!is_valid_address(address))
+        return cli_refuse("--%s: expected an unused address, such as 192.0.2.10/24.", option);
+    for (size_t i = 0; i < plan->nodes.count; i++) {
+        const struct node *node = &plan->nodes.node[i];
+
+        if (str_eq(node->address, address->ip))
+            return cli_refuse("--%s: %s belongs to node %s; expected an unused address.", option,
+                              address->ip, node->name);
+    }
+    return CLI_DONE;
+}
+
+/* Parses the value NAME:PORT of --second, if that was given. Returns an exit code. */
+static int parse_second(struct plan *plan, const struct cli_args *args)
+{
+    const char *value = strlist_lookup(&args->options, "second");
+    bool has_valid_name;
+    size_t length;
+    int64_t port;
+
+    if (!value)
+        return CLI_DONE;
+    length = strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789-");
+    has_valid_name = length > 0 && length <= SECOND_NAME_MAX && value[length] == ':';
+    if (!has_valid_name || parse_int64(value + length + 1, 1, 65535, &port))
+        return cli_refuse("--second: expected a name and an unused port, such as cache:6390.");
+    plan->second = text_format("%.*s", (int)length, value);
+    plan->second_port = (int)port;
+    return CLI_DONE;
+}
+
+static int mark_voter(struct plan *plan, const char *name)
+{
+    for (size_t i = 0; i < plan->nodes.count; i++) {
+        if (str_eq(plan->nodes.node[i].name, name)) {
+            plan->is_voter[i] = true;
+            return CLI_DONE;
+        }
+    }
+    return cli_refuse("--voter: Corosync has no node named %s.", name);
+}
+
+static int parse_voters(struct plan *plan, const struct cli_args *args)
+{
+    for (size_t i = 0; i < args->options.count; i++) {
+        const char *option = args->options.item[i];
+
+        if (str_starts(option, "voter=") && mark_voter(plan, option + strlen("voter=")))
+            return CLI_NOT_DONE;
+    }
+    return CLI_DONE;
+}
+
+/*
+ * Returns true if the plan should include HAProxy. HAProxy is the default behind the virtual IP of
+ * a new cluster.
+ */
+static bool wants_haproxy(const struct plan *plan, const struct cli_args *args)
+{
+    bool is_new_cluster = !plan->second && !plan->has.redis;
+
+    if (strlist_lookup(&args->options, "haproxy"))
+        return true;
+    if (strlist_lookup(&args->options, "no-haproxy"))
+        return false;
+    if (plan->wants_vrrp)
+        return true;
+    return is_new_cluster && plan->vip.ip;
+}
+
+static int validate_readers(const struct plan *plan)
+{
+    /* Behind HAProxy, Redis may be bound to its node's own address only. See plan.c. */
+    bool is_behind_haproxy = plan->wants_haproxy || (plan->has.haproxy && !plan->second);
+
+    if (!plan->readers.ip)
+        return CLI_DONE;
+    if (str_eq(plan->readers.ip, plan->vip.ip))
+        return cli_refuse("--readers: expected a different address from that of --address.");
+    if (is_behind_haproxy)
+        return cli_refuse("--readers cannot be combined with HAProxy. Send reads to port 6381, "
+                          "which falls back to the primary.");
+    return CLI_DONE;
+}
+
+/* Names an option in an error, with the profile if the operator may not have typed the option. */
+static const char *option_label(const struct plan *plan, const char *option, bool is_in_profile)
+{
+    if (!is_in_profile)
+        return option;
+    return text_format("%s (part of --profile %s)", option, plan->profile.name);
+}
+
+/* Refuses --fast-failover unless at most one side of a network partition can run resources. */
+static int validate_fast_failover(const struct plan *plan)
+{
+    const char *option = option_label(plan, "--fast-failover", plan->profile.fast_failover);
+    const char *split;
+    struct votes votes;
+    int rc;
+
+    if (!plan->wants_fast_failover)
+        return CLI_DONE;
+    if (plan->nodes.count < 3)
+        return cli_refuse("%s needs at least three nodes, one of which may be a "
+                          "--voter. With two nodes, only fencing prevents split-brain.",
+                          option);
+    if (plan->has.quorum_ignored)
+        return cli_refuse("%s cannot be combined with no-quorum-policy=ignore, "
+                          "because a partitioned node would keep its resources. Set "
+                          "no-quorum-policy=demote first.",
+                          option);
+    rc = votes_read(&plan->nodes, &votes);
+    if (rc)
+        return cli_refuse("Corosync's quorum settings cannot be read: %s", strerror(-rc));
+    split = votes_split_brain_setting(&votes);
+    if (split)
+        return cli_refuse("%s cannot be combined with %s, because both sides of a "
+                          "network partition could have quorum.",
+                          option, split);
+    if (2 * (size_t)votes_smallest_quorum(&votes) <= plan->nodes.count)
+        return cli_refuse("%s needs every quorum to include more than half of the "
+                          "nodes. A quorum device, auto_tie_breaker or quorum_votes allows fewer "
+                          "in this cluster.",
+                          option);
+    return CLI_DONE;
+}
+
+static int validate_vrrp(const struct plan *plan)
+{
+    const char *option = option_label(plan, "--vrrp", plan->profile.vrrp);
+
+    if (!plan->wants_vrrp)
+        return CLI_DONE;
+    if (plan->second || !plan->wants_haproxy)
+        return cli_refuse("%s cannot be combined with %s, because only HAProxy lets any node "
+                          "hold the virtual IP.",
+                          option, plan->second ? "--second" : "--no-haproxy");
+    if (!server_find_program("keepalived", NULL))
+        return cli_refuse("%s needs keepalived. Install that package on every node.", option);
+    if (plan->has.vip && !plan->has.vrrp)
+        return cli_refuse(
+            "%s: the cluster already has the virtual IP %s, which uses IPaddr2. To replace it, "
+            "see \"Change from IPaddr2 to VRRP\" in the documentation.",
+            option, plan->vip_id);
+    if (!plan->vip.ip && !plan->has.vrrp)
+        return cli_refuse("%s needs a virtual IP, such as --address 192.0.2.10/24.", option);
+    return CLI_DONE;
+}
+
+/* A gate does not count, because it keeps running for a moment after the mode was turned off. */
+static bool is_port_in_use(int port)
+{
+    struct proc_id owner;
+    int rc = listener_owner(NULL, NULL, port, NULL, &owner);
+
+    if (rc)
+        return rc == -ESRCH;
+    return !proc_runs_binary(&owner, GATE_PROGRAM);
+}
+
+static int validate_synchronous(const struct plan *plan)
+{
+    const char *option = option_label(plan, "--synchronous", plan->profile.synchronous);
+    const char *obstacle = plan_synchronous_obstacle(plan);
+
+    if (!plan->wants_synchronous)
+        return CLI_DONE;
+    if (obstacle)
+        return cli_refuse("%s %s.", option, obstacle);
+    if (plan->gate_port > UINT16_MAX)
+        return cli_refuse("%s: the default port of redis-gate would be %d. Set the "
+                          "parameter gate_port of %s to an unused port first.",
+                          option, plan->gate_port, plan->redis.primitive);
+    if (plan_sets_synchronous(plan) && is_port_in_use(plan->gate_port))
+        return cli_refuse("%s: redis-gate needs port %d, which is in use on this node. "
+                          "Free it, or set the parameter gate_port of the Redis resource before "
+                          "you use this option.",
+                          option, plan->gate_port);
+    return CLI_DONE;
+}
+
+/* Returns true if both sides of a network partition can be quorate. */
+static bool can_split(const struct nodes *nodes)
+{
+    struct votes votes;
+
+    return votes_read(nodes, &votes) == 0 && votes_split_brain_setting(&votes);
+}
+
+/* Builds the plan from the options and the state of the cluster. Returns an exit code. */
+static int make_plan(struct plan *plan, const struct cli_args *args)
+{
+    const char *profile = strlist_lookup(&args->options, "profile");
+
+    if (read_nodes(&plan->nodes))
+        return CLI_NOT_DONE;
+    if (parse_second(plan, args) || parse_voters(plan, args))
+        return CLI_NOT_DONE;
+    if (parse_address(plan, args, "address", &plan->vip) ||
+        parse_address(plan, args, "readers", &plan->readers))
+        return CLI_NOT_DONE;
+    plan->has_fence_race = plan->nodes.count == 2 && can_split(&plan->nodes);
+    if (setup_survey_cluster(plan))
+        return CLI_NOT_DONE;
+
+    plan->uses_crmsh = strlist_lookup(&args->options, "crmsh");
+    plan->wants_sentinel = strlist_lookup(&args->options, "sentinel");
+    plan->wants_vrrp = strlist_lookup(&args->options, "vrrp");
+    plan->wants_haproxy = wants_haproxy(plan, args);
+    plan->requests_haproxy = strlist_lookup(&args->options, "haproxy");
+    plan->declines_haproxy = strlist_lookup(&args->options, "no-haproxy");
+    plan->wants_fast_failover = strlist_lookup(&args->options, "fast-failover");
+    plan->wants_synchronous = strlist_lookup(&args->options, "synchronous");
+    if (profile && !plan_apply_profile(plan, profile))
+        return cli_refuse("--profile: \"%s\"; expected standard, fast or durable.", profile);
+    if (setup_choose_programs(plan, strlist_lookup(&args->options, "binary")))
+        return CLI_NOT_DONE;
+    if (setup_validate_second(plan))
+        return CLI_NOT_DONE;
+    setup_survey_node(plan);
+    if (plan_profile_obstacle(plan))
+        return cli_refuse("--profile %s %s.", profile, plan_profile_obstacle(plan));
+    if (validate_fast_failover(plan) || validate_vrrp(plan) || validate_synchronous(plan))
+        return CLI_NOT_DONE;
+    return validate_readers(plan);
+}
+
+/* ---- The generated files ---- */
+
+/*
+ * Before an upgrade, this program runs from an unpacked package. Returns that package's directory
+ * of templates, or NULL if the program is installed.
+ */
+static const char *unpacked_templates(void)
+{
+    char program[PATH_MAX] = "";
+    const char *path;
+
+    if (readlink("/proc/self/exe", program, sizeof(program) - 1) < 0)
+        return NULL;
+    path = text_format("%s" OWN_TEMPLATES, dirname(program));
+    return access(path, F_OK) == 0 && !file_is_same(path, TEMPLATE_DIR) ? path : NULL;
+}
+
+/* Fills in the template `name`. Returns an exit code. The caller frees *text in any case. */
+static int render(const struct plan *plan, const char *name, const char *password, char **text)
+{
+    const char *unpacked = unpacked_templates(), *problem;
+    const char *path = text_format("%s/%s.tmpl", unpacked ? unpacked : TEMPLATE_DIR, name);
+    cleanup_free char *template = NULL;
+    int rc = file_read(path, TEMPLATE_MAX, &template);
+    size_t size;
+    FILE *out;
+
+    if (rc)
+        return cli_refuse("%s: %s", path, strerror(-rc));
+    out = open_memstream(text, &size);
+    if (!out)
+        abort();
+    problem = plan_render(plan, template, password, out);
+    if (fclose(out))
+        abort();
+    return problem ? cli_refuse("%s: %s.", path, problem) : CLI_DONE;
+}
+
+static int write_file(const struct plan *plan, const char *name, const char *password)
+{
+    const char *path = text_format(OUTPUT_DIR "/%s", name);
+    cleanup_secret char *text = NULL;
+    int rc = render(plan, name, password, &text);
+
+    if (rc)
+        return rc;
+    rc = file_write_atomic(path, text, 0600);
+    return rc ? cli_refuse("%s: %s", path, strerror(-rc)) : CLI_DONE;
+}
+
+/*
+ * Reuses the password of an earlier run, so that files which are already installed stay valid, and
+ * otherwise generates one. Returns an exit code. The caller frees *password in any case.
+ */
+static int choose_password(char **password)
+{
+    const char *path = access(OUTPUT_DIR "/auth", F_OK) == 0 ? OUTPUT_DIR "/auth" : INSTALLED_AUTH;
+    struct credentials credentials = {0};
+    cleanup_free char *problem = NULL;
+    int rc = credentials_read(path, &credentials, &problem);
+
+    *password = steal_pointer(&credentials.password);
+    credentials_clear(&credentials);
+    if (*password)
+        return CLI_DONE;
+    if (rc && rc != -ENOENT)
+        return cli_refuse("the existing password cannot be read: %s", problem);
+    *password = xcalloc(PASSWORD_SIZE, 1);
+    rc = random_hex(*password, PASSWORD_SIZE);
+    return rc ? cli_refuse("a password cannot be generated: %s", strerror(-rc)) : CLI_DONE;
+}
+
+static bool is_writable_by_others(const struct stat *status)
+{
+    return status->st_mode & (S_IWGRP | S_IWOTH);
+}
+
+/* Returns true if only root can replace the working directory, or what root creates in it. */
+static bool is_working_directory_safe(void)
+{
+    cleanup_free char *working_directory = getcwd(NULL, 0), *component = NULL;
+
+    return working_directory && untrusted_find_component(working_directory, &component) == 0;
+}
+
+/*
+ * Creates the output directory and checks its permissions. Root will run a script from this
+ * directory, so no other user may modify or replace it.
+ */
+static int make_output_directory(void)
+{
+    struct stat status;
+    int rc;
+
+    if (!is_working_directory_safe())
+        return cli_refuse(
+            "other users can write to the current directory or one of its parents. "
+            "Run this command in a directory that only root controls, such as /root.");
+    rc = dir_make(OUTPUT_DIR, 0700);
+    if (rc)
+        return cli_refuse("./" OUTPUT_DIR ": %s", strerror(-rc));
+    if (lstat(OUTPUT_DIR, &status) < 0)
+        return cli_refuse("./" OUTPUT_DIR ": %s", strerror(errno));
+    if (!S_ISDIR(status.st_mode) || status.st_uid != 0 || is_writable_by_others(&status))
+        return cli_refuse("./" OUTPUT_DIR " is not a directory that only root can modify. Delete "
+                          "it, or run this command in another directory.");
+    return CLI_DONE;
+}
+
+static int write_redis_files(const struct plan *plan)
+{
+    cleanup_secret char *password = NULL;
+
+    if (choose_password(&password))
+        return CLI_NOT_DONE;
+    /* A second Redis shares the password file of the first. */
+    if (!plan->second && write_file(plan, "auth", password))
+        return CLI_NOT_DONE;
+    return write_file(plan, "redis.conf", password);
+}
+
+static bool needs_files(const struct plan *plan)
+{
+    return !plan->has.redis || plan_adds_haproxy(plan);
+}
+
+/* Writes the successor of this node's haproxy.cfg, and sets *lost_lines. Returns an exit code. */
+static int write_haproxy_replacement(const struct plan *plan, const char **lost_lines)
+{
+    cleanup_free char *generated = NULL;
+    const char *merged;
+    int rc;
+
+    if (render(plan, "haproxy.cfg", NULL, &generated))
+        return CLI_NOT_DONE;
+    merged = haproxy_file_merge(generated, plan->outdated_config);
+    *lost_lines = haproxy_file_lost_lines(merged, plan->outdated_config);
+    rc = file_write_atomic(OUTPUT_DIR "/haproxy.cfg", merged, 0600);
+    return rc ? cli_refuse(OUTPUT_DIR "/haproxy.cfg: %s", strerror(-rc)) : CLI_DONE;
+}
+
+static int write_certificates(const struct setup_tls *tls)
+{
+    for (int file = 0; file < SETUP_TLS_FILES; file++) {
+        const char *path = text_format(OUTPUT_DIR "/%s", setup_tls_name(file));
+        int rc = file_write_atomic(path, tls->pem[file], 0600);
+
+        if (rc)
+            return cli_refuse("%s: %s", path, strerror(-rc));
+    }
+    return CLI_DONE;
+}
+
+static int write_files(const struct plan *plan, const struct setup_tls *tls,
+                       const char **lost_lines)
+{
+    if (make_output_directory())
+        return CLI_NOT_DONE;
+    if (plan_installs_certificates(plan) && write_certificates(tls))
+        return CLI_NOT_DONE;
+    if (plan_replaces_haproxy_config(plan) && write_haproxy_replacement(plan, lost_lines))
+        return CLI_NOT_DONE;
+    if (!plan->has.redis && write_redis_files(plan))
+        return CLI_NOT_DONE;
+    if (plan_adds_haproxy(plan) && write_file(plan, "haproxy.cfg", NULL))
+        return CLI_NOT_DONE;
+    return write_file(plan, "install.sh", NULL);
+}
+
+/* ---- The instructions ---- */
+
+/* Returns the shell-quoted name of the file that standard output goes to, or a suggested name. */
+static const char *output_file_name(const struct plan *plan)
+{
+    char path[PATH_MAX] = "";
+    struct stat status;
+    bool is_file = fstat(STDOUT_FILENO, &status) == 0 && S_ISREG(status.st_mode);
+
+    if (is_file && readlink("/proc/self/fd/1", path, sizeof(path) - 1) > 0)
+        return shell_quoted(basename(path));
+    return plan->uses_crmsh ? "redis.crm" : "redis.sh";
+}
+
+static void print_step(int *number, const char *text)
+{
+    fprintf(stderr, "%d. %s\n", ++*number, text);
+}
+
+/*
+ * A file for `crm configure load update` can only replace a resource, not add an attribute. Without
+ * --force, and with `crm resource meta`, the attribute would be set on the clone.
+ */
+static void print_crmsh_requires(const struct plan *plan, int *step)
+{
+    for (size_t i = 0; plan->waits_for_fencing[i]; i++)
+        print_step(step, text_format("On one node, run: crm_resource --force --meta -r %s "
+                                     "-p requires -v quorum",
+                                     shell_quoted(plan->waits_for_fencing[i])));
+}
+
+/*
+ * Prints the steps that load the configuration. Pacemaker 2.1.5 restarts a resource instead of
+ * reloading it while the result of a probe that found it running is on record.
+ */
+static void print_load_steps(const struct plan *plan, const char *file, int *step)
+{
+    const char *command = plan->uses_crmsh ? "crm configure load update" : "sh";
+    const char *redis = plan->redis.primitive;
+    bool updates_timeout = plan->has.redis && plan_sets_node_down_after(plan);
+    bool updates_mode = plan->has.redis && plan_sets_synchronous(plan);
+
+    if (updates_timeout || updates_mode)
+        print_step(
+            step, text_format(
+                      "So that Pacemaker 2.1 does not restart Redis, run on one node: cibadmin "
+                      "--delete-all --force --xpath "
+                      "\"//lrm_rsc_op[@id='%s_last_failure_0'][@operation='monitor'][@interval='0']"
+                      "[@rc-code='0' or @rc-code='8']\"",
+                      redis));
+    print_step(step, text_format("On one node, run: %s %s", command, file));
+    if (!plan->uses_crmsh)
+        return;
+    if (plan_changes_requires(plan))
+        print_crmsh_requires(plan, step);
+    if (plan->has.redis && plan_sets_priority(plan))
+        print_step(step, text_format("On one node, run: crm_resource --meta -r %s -p priority -v 1",
+                                     shell_quoted(plan->redis.clone)));
+    if (updates_timeout)
+        print_step(
+            step,
+            text_format(
+                "On one node, run: crm_resource -r %s -p node_down_after -v " PLAN_NODE_DOWN_AFTER,
+                shell_quoted(redis)));
+    if (updates_mode)
+        print_step(step, text_format("On one node, run: crm_resource -r %s -p synchronous -v true",
+                                     shell_quoted(redis)));
+}
+
+#define CHECKS_NOTE                                                                                \
+    "   Its health checks fail unless they have the credentials and TLS options that Redis needs."
+
+static void print_review_steps(const struct plan *plan, const char *lost_lines, int *step)
+{
+    const char *path = plan_haproxy_config(plan), *backend = plan->haproxy_backend;
+    bool has_backend = !backend || str_eq(backend, "primary-in-sight") ||
+                       str_eq(backend, "writes") || str_eq(backend, "reads");
+
+    if (plan->has_config_directory)
+        print_step(step, text_format("Put the sections of " OUTPUT_DIR "/haproxy.cfg into the "
+                                     "directory %s, in place of those for Redis.\n" CHECKS_NOTE,
+                                     path));
+    else if (*lost_lines)
+        print_step(step,
+                   text_format("Edit " OUTPUT_DIR "/haproxy.cfg, which lacks these lines of %s: "
+                               "%s.\n   Copy those that you still need, including your ports and "
+                               "other services, but no servers of Redis.\n" CHECKS_NOTE,
+                               path, lost_lines));
+    if (!has_backend)
+        print_step(step, text_format("In that file, rename primary-in-sight to %s, which the "
+                                     "parameter backend of %s names.",
+                                     backend, plan->haproxy.primitive));
+}
+
+/* The file is made from that of this node, and another node may still run release 1.1.0. */
+static void print_replacement_steps(const struct plan *plan, const char *lost_lines, int *step)
+{
+    print_review_steps(plan, lost_lines, step);
+    if (unpacked_templates()) {
+        print_step(step, "The installed release cannot load " OUTPUT_DIR "/haproxy.cfg. Continue "
+                         "with \"Upgrade from 1.1.0\" in the documentation.");
+        return;
+    }
+    if (!plan->has_config_directory)
+        print_step(step, "On this node, run: sh " OUTPUT_DIR "/install.sh");
+    print_step(step, text_format("Restart HAProxy on this node, which disconnects its clients: "
+                                 "crm_resource --restart -r %s -N \"$(crm_node -n)\"",
+                                 shell_quoted(plan->haproxy.clone)));
+    print_step(step, "Repeat `redis-ha setup --haproxy` and these steps on each other node.");
+}
+
+static void print_node_down_after_note(const struct plan *plan)
+{
+    if (plan_sets_node_down_after(plan))
+        fputs(
+            "With node_down_after=" PLAN_NODE_DOWN_AFTER
+            ", the failover does not wait for Corosync either. What you give up:\n"
+            "- A pause of the primary's node or network of more than 0.7 s can cause a failover.\n"
+            "Allow UDP between the nodes on the port number of Redis. To turn this off, set it to "
+            "0.\n",
+            stderr);
+    else if (!plan->has.node_down_after)
+        fprintf(stderr,
+                "The failover still waits for Corosync to detect the loss. node_down_after stays "
+                "off, because\n%s.\n",
+                plan_node_down_after_obstacle(plan));
+}
+
+static void print_fast_failover_note(const struct plan *plan)
+{
+    const char *safe_writes =
+        plan->wants_synchronous
+            ? "Writes through HAProxy are\n  safe without WAIT, because of --synchronous."
+            : "Writes confirmed with WAIT 1 are\n  safe with up to three servers; with more, WAIT "
+              "for half of them.";
+
+    fprintf(
+        stderr,
+        "With --fast-failover, a lost node is still fenced, but the failover does not wait for "
+        "that.\nWhat you give up:\n"
+        "- A frozen node, such as a paused virtual machine, that resumes before it is fenced may "
+        "briefly\n  serve stale reads and acknowledge writes that are lost. %s\n"
+        "- Until it is fenced, a node may keep the virtual IP although another has taken it over."
+        "\nTo turn this off, set requires=fencing on the same resources.\n",
+        safe_writes);
+    print_node_down_after_note(plan);
+    if (plan->has.quorum_freezes)
+        fputs("With no-quorum-policy=freeze, a partitioned node keeps the virtual IP until it is "
+              "fenced.\nPrefer no-quorum-policy=demote if your other services allow it.\n",
+              stderr);
+    if (plan_sets_load_threshold(plan))
+        fputs("The configuration also sets the cluster property load-threshold=1000%.\n", stderr);
+    else
+        fputs("On a busy node, the virtual IP still waits for fencing, unless the cluster property"
+              "\nload-threshold is 1000%. It affects all resources, so setup has not changed it.\n",
+              stderr);
+}
+
+static void print_vrrp_note(const struct plan *plan)
+{
+    fputs("With --vrrp, every node needs keepalived, and firewalls must pass IP protocol 112 "
+          "between them.\n",
+          stderr);
+    if (plan->has_fence_race)
+        fputs("With two nodes, both sides of a network partition hold the virtual IP until one is "
+              "fenced.\n",
+              stderr);
+    else if (plan_count_servers(plan) < 3)
+        fputs("With two servers, both sides of a network partition hold the virtual IP until "
+              "Corosync's timeout.\n",
+              stderr);
+}
+
+static void print_synchronous_note(const struct plan *plan)
+{
+    fprintf(stderr,
+            "With --synchronous, HAProxy sends writes through redis-gate. Firewalls must allow TCP "
+            "port %d\nbetween the nodes. What you give up:\n"
+            "- Replies wait for a replica, which adds latency and lowers throughput.\n"
+            "- Unless a majority of the servers are replicating, clients cannot write.\n"
+            "Clients that connect directly to Redis or through Sentinel bypass the gate, and can "
+            "still lose\nwrites. To turn this off, set synchronous=false.\n",
+            plan->gate_port);
+}
+
+static void print_fence_race_note(const struct plan *plan)
+{
+    int64_t delay_s = fence_race_suggested_delay_s(&plan->fence_race);
+
+    if (plan_sets_fencing_delay(plan))
+        fprintf(stderr,
+                "In a network partition, the primary gets a head start of %" PRId64
+                " s to fence the other node.\n"
+                "The failover of a lost primary takes that much longer.\n",
+                delay_s);
+    else if (plan->fence_race.rival)
+        fprintf(stderr,
+                "The resource %s has a priority, so it decides which node survives a network "
+                "partition.\n"
+                "If that is not the primary's node, its latest writes are lost.\n",
+                plan->fence_race.rival);
+    else if (!plan->fence_race.delay_s)
+        fprintf(stderr,
+                "In a network partition, the primary may be fenced and lose its latest writes, "
+                "unless the cluster\n"
+                "property priority-fencing-delay is %" PRId64
+                "s. It affects all resources, so setup has not changed it.\n",
+                delay_s);
+}
+
+static void print_profile_note(const struct plan *plan)
+{
+    const struct plan_profile *profile = &plan->profile;
+
+    fprintf(stderr, "--profile %s includes --haproxy%s%s%s%s.\n", profile->name,
+            profile->sentinel ? " --sentinel" : "",
+            profile->fast_failover ? " --fast-failover" : "", profile->vrrp ? " --vrrp" : "",
+            profile->synchronous ? " --synchronous" : "");
+    if (!profile->fsync_always)
+        return;
+    if (plan->has.redis)
+        fputs("It also needs `appendonly yes` and `appendfsync always` on every running server. "
+              "Verify that\nwith CONFIG GET, because setup has read only this node's default "
+              "redis.conf.\n",
+              stderr);
+    else
+        fputs("It also sets `appendonly yes` and `appendfsync always`.\n", stderr);
+}
+
+static void print_instructions(const struct plan *plan, const char *lost_lines)
+{
+    const char *file = output_file_name(plan);
+    int step = 0;
+
+    fputs("Corosync nodes:", stderr);
+    for (size_t i = 0; i < plan->nodes.count; i++)
+        fprintf(stderr, "%s %s %s", i ? "," : "", plan->nodes.node[i].name,
+                plan->nodes.node[i].address);
+    fputc('\n', stderr);
+
+    if (plan_replaces_haproxy_config(plan))
+        print_replacement_steps(plan, lost_lines, &step);
+    if (!plan_is_needed(plan))
+        return;
+    if (needs_files(plan))
+        print_step(&step, "Copy the directory ./" OUTPUT_DIR " to /root on every node, and run "
+                          "there: sh " OUTPUT_DIR "/install.sh");
+    if (plan_adds_fencing(plan))
+        print_step(&step, text_format("Review %s, and replace each " PLAN_DEVICE
+                                      " with your fence device.",
+                                      file));
+    if (plan_adds_readers(plan) && plan->has.redis)
+        print_step(&step, text_format("Make sure that redis.conf contains `bind * -::*` on every "
+                                      "node, so that Redis listens on %s.",
+                                      plan->readers.ip));
+    print_load_steps(plan, file, &step);
+    if (plan_adds_haproxy(plan) && plan->has.vip_on_primary)
+        print_step(&step, "Switch your clients to ports 6380 and 6381 of the virtual IP. Port 6379 "
+                          "keeps working until you run\n   this setup command again, which lets "
+                          "the virtual IP run on other nodes than the primary.");
+    if (plan_installs_certificates(plan))
+        print_step(&step, "On every node, delete the copies of the secrets: rm -r " OUTPUT_DIR);
+    else if (!plan->has.redis)
+        print_step(&step, "On every node, delete the copies of the password: rm -r " OUTPUT_DIR);
+    if (plan_uses_tls(plan))
+        fputs("Clients must use TLS, and present a certificate from the CA in " PLAN_TLS_DIR
+              "/ca.crt.\n",
+              stderr);
+    if (plan->second)
+        fputs("The second instance does not inherit the options of the first. From now on, most "
+              "commands need\n--resource. Add it to OPTIONS of redis-ha-backup.service, or "
+              "scheduled backups fail.\n",
+              stderr);
+    if (plan->profile.name)
+        print_profile_note(plan);
+    if (plan->wants_fast_failover)
+        print_fast_failover_note(plan);
+    if (plan->wants_vrrp)
+        print_vrrp_note(plan);
+    if (plan->wants_synchronous)
+        print_synchronous_note(plan);
+    if (can_split(&plan->nodes))
+        fputs("Two nodes need fencing. Without it, a network partition can cause split-brain: both "
+              "nodes\naccept writes, and the writes of one are lost.\n",
+              stderr);
+    if (plan->has_fence_race)
+        print_fence_race_note(plan);
+}
+
+int cli_setup(const struct cli_args *args)
+{
+    struct plan plan = {0};
+    cleanup_setup_tls struct setup_tls tls = {0};
+    cleanup_free char *configuration = NULL;
+    const char *lost_lines = "";
+    bool has_files;
+
+    if (make_plan(&plan, args))
+        return CLI_NOT_DONE;
+    if (setup_tls_choose(&plan, strlist_lookup(&args->options, "tls"), &tls) ||
+        setup_require_tls_support(&plan))
+        return CLI_NOT_DONE;
+    has_files = needs_files(&plan) || plan_replaces_haproxy_config(&plan);
+    if (!plan_is_needed(&plan) && !has_files)
+        return cli_refuse("nothing to add; the cluster already has everything that was requested.");
+    if (plan_is_needed(&plan) &&
+        render(&plan, plan.uses_crmsh ? "cluster.crm" : "cluster.pcs", NULL, &configuration))
+        return CLI_NOT_DONE;
+    if (has_files && write_files(&plan, &tls, &lost_lines))
+        return CLI_NOT_DONE;
+    fputs(configuration ? configuration : "", stdout);
+    if (fflush(stdout) || ferror(stdout))
+        return cli_refuse("cannot write to standard output: %s", strerror(errno));
+    print_instructions(&plan, lost_lines);
+    setup_warn_of_old_programs(&plan);
+    return CLI_DONE;
+}

@@ -1,0 +1,163 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The option --binary changes only the programs. The user and the directories stay those that the
+ * node would have without it, so that `append-config` and the distribution's log rotation apply.
+ */
+#include "agents/cli/verbs/setup/setup_programs.h"
+
+#include "agents/cli/support/cli.h"
+#include "lib/base/untrusted.h"
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/resource/versions.h"
+#include "lib/process/run.h"
+#include <errno.h>
+#include <string.h>
+
+#define VERSION_MS 10000
+/* These characters need no quoting in a shell script or in input for crmsh. */
+#define PATH_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/._+-@"
+
+/* Returns the path of a server's Sentinel, or NULL if `binary` does not have a server's name. */
+static const char *sentinel_path(const char *binary)
+{
+    const char *name;
+
+    if (!binary)
+        return NULL;
+    name = strrchr(binary, '/');
+    if (!str_eq(name, "/redis-server") && !str_eq(name, "/valkey-server"))
+        return NULL;
+    return text_format("%.*ssentinel", (int)(strlen(binary) - strlen("server")), binary);
+}
+
+/* Whoever can replace a program gets the data and the password of Redis. A missing one passes. */
+static int validate_owner(const char *option, const char *program)
+{
+    cleanup_free char *component = NULL;
+    int rc = untrusted_find_component(program, &component);
+
+    if (rc == -EPERM)
+        return cli_refuse(
+            "%s: a user other than root can replace %s, through %s; expected a program "
+            "and directories that root owns, and that nobody else can write.",
+            option, program, component);
+    if (rc && rc != -ENOENT)
+        return cli_refuse("%s: %s: %s", option, program, strerror(-rc));
+    return CLI_DONE;
+}
+
+/* Runs the program as the server's user, or as nobody if that user does not exist yet. */
+static int validate_version(const char *binary, const char *user)
+{
+    const struct privileges privileges = privileges_of_user(user);
+    const struct run_options options = {.deadline = deadline_in(VERSION_MS), .user = &privileges};
+    const char *const argv[] = {binary, "--version", NULL};
+    cleanup_run struct run_result result = {0};
+    int rc = run_program_as(&options, argv, &result);
+
+    if (rc || result.exit_code)
+        return cli_refuse("--binary: the user %s cannot run `%s --version`: %s", user, binary,
+                          rc ? strerror(-rc) : run_last_line(&result));
+    if (!strstr(result.output, " v=") || !strstr(result.output, " malloc="))
+        return cli_refuse("--binary: %s does not report the version of a Redis or Valkey server.",
+                          binary);
+    return CLI_DONE;
+}
+
+static int validate_binary(const struct plan *plan, const char *binary)
+{
+    if (binary[strspn(binary, PATH_CHARACTERS)])
+        return cli_refuse("--binary: expected a path with only letters, digits and /._+-@ in it.");
+    if (*binary != '/' || !sentinel_path(binary))
+        return cli_refuse("--binary: \"%s\"; expected the absolute path of redis-server or "
+                          "valkey-server.",
+                          binary);
+    if (!file_is_program(binary))
+        return cli_refuse("--binary: %s is not an executable on this node.", binary);
+    if (validate_owner("--binary", binary) ||
+        validate_owner("--binary", text_format("%.*scheck-rdb",
+                                               (int)(strlen(binary) - strlen("server")), binary)))
+        return CLI_NOT_DONE;
+    if (redis_binary_is_script(binary))
+        return cli_refuse("--binary: %s is a script; expected the server itself.", binary);
+    if (plan->has.redis && !str_eq(binary, plan->existing_binary))
+        return cli_refuse("--binary: the resource %s already runs %s, and setup does not change "
+                          "that. Omit this option.",
+                          plan->redis.primitive,
+                          plan->existing_binary ? plan->existing_binary : "the default server");
+    return validate_version(binary, plan_server_name(plan));
+}
+
+int setup_choose_programs(struct plan *plan, const char *requested)
+{
+    bool adds_sentinel = plan->wants_sentinel && !plan->has.sentinel;
+
+    plan->uses_valkey = server_is_valkey(server_find_program("redis-server", "valkey-server"));
+    if (requested && validate_binary(plan, requested))
+        return CLI_NOT_DONE;
+    plan->binary = requested ? requested : plan->existing_binary;
+    plan->sentinel_binary = adds_sentinel ? sentinel_path(plan->binary) : NULL;
+    if (plan->sentinel_binary && !file_is_program(plan->sentinel_binary))
+        return cli_refuse(
+            "--sentinel: %s is missing. On every node, install it or run: ln -s %s %s",
+            plan->sentinel_binary, plan->binary, plan->sentinel_binary);
+    return plan->sentinel_binary ? validate_owner("--sentinel", plan->sentinel_binary) : CLI_DONE;
+}
+
+/* Refuses a program unless its output contains `proof`. One that is not installed passes. */
+static int require_tls(const char *const *argv, const char *user, const char *proof)
+{
+    const struct privileges privileges = privileges_of_user(user);
+    const struct run_options options = {.deadline = deadline_in(VERSION_MS), .user = &privileges};
+    cleanup_run struct run_result result = {0};
+    int rc;
+
+    if (!argv[0])
+        return CLI_DONE;
+    rc = run_program_as(&options, argv, &result);
+    if (rc)
+        return cli_refuse("--tls: the user %s cannot run %s: %s", user, argv[0], strerror(-rc));
+    if (!strstr(result.output, proof))
+        return cli_refuse("--tls: %s was built without TLS; expected a build that supports it.",
+                          argv[0]);
+    return CLI_DONE;
+}
+
+int setup_require_tls_support(const struct plan *plan)
+{
+    const char *installed = server_find_program("redis-server", "valkey-server");
+    /* A server with TLS misses its certificate, and exits before it opens a port or any data. */
+    const char *const server[] = {
+        plan->binary ? plan->binary : installed, "--port", "0", "--tls-replication", "yes", NULL};
+    const char *const haproxy[] = {server_find_program("haproxy", NULL), "-vv", NULL};
+
+    if (!plan_uses_tls(plan))
+        return CLI_DONE;
+    if (!plan->has.redis && require_tls(server, plan_server_name(plan), "tls-cert-file"))
+        return CLI_NOT_DONE;
+    return plan_adds_haproxy(plan) ? require_tls(haproxy, "nobody", "+OPENSSL") : CLI_DONE;
+}
+
+static void warn_if_too_old(enum software software, const char *program,
+                            const struct privileges *user)
+{
+    cleanup_free char *version = software_query_version(software, program, user);
+    const char *shortcoming = software_shortcoming(software, version);
+
+    if (shortcoming)
+        fprintf(stderr, "Warning: %s %s on this node is too old: %s. Install %s or later.\n",
+                software_name(software), version, shortcoming, software_minimum(software));
+}
+
+void setup_warn_of_old_programs(const struct plan *plan)
+{
+    const struct privileges user = privileges_of_user(plan_server_name(plan));
+
+    warn_if_too_old(SOFTWARE_REDIS, plan->binary, geteuid() == 0 ? &user : NULL);
+    warn_if_too_old(SOFTWARE_PACEMAKER, NULL, NULL);
+    if (plan_adds_haproxy(plan))
+        warn_if_too_old(SOFTWARE_HAPROXY, NULL, NULL);
+    if (plan->wants_vrrp && !plan->has.vrrp)
+        warn_if_too_old(SOFTWARE_KEEPALIVED, NULL, NULL);
+}

@@ -1,0 +1,391 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The CIB is queried with XPath. An expression that contains %s is a printf format.
+ */
+#include "agents/cli/verbs/setup/setup_survey.h"
+
+#include "agents/cli/facts/facts.h"
+#include "agents/cli/support/cli.h"
+#include "agents/cli/verbs/setup/haproxy_file.h"
+#include "agents/cli/verbs/setup/setup_tls.h"
+#include "lib/ha/redis_resource/server.h"
+#include "lib/ha/resource/process.h"
+#include "lib/pacemaker/cib.h"
+#include "lib/redis/conf.h"
+#include <errno.h>
+#include <glob.h>
+#include <string.h>
+
+#define PACEMAKER_MS 10000
+#define CONFIG_MAX   (1024 * 1024)
+
+#define CONFIGURATION "/all/configuration"
+#define PROPERTY      CONFIGURATION "/crm_config//nvpair"
+
+/* A resource of one of our agents. The argument is the agent's name. */
+#define OUR_RESOURCE CONFIGURATION "//primitive[@provider='redis-ha' and @type='%s']"
+
+/* A colocation with such a resource, or with the clone or group that contains it. */
+#define OUR_COLOCATION "//rsc_colocation[@with-rsc = " OUR_RESOURCE "/ancestor-or-self::*/@id]"
+
+#define IS_VIP "[starts-with(@type, 'IPaddr') or (@provider='redis-ha' and @type='vrrp')]"
+
+/* The ID of a virtual IP that is colocated with a resource of either of two agents. */
+#define OUR_VIP_ID                                                                                 \
+    CONFIGURATION "//primitive" IS_VIP "[ancestor-or-self::*/@id = (" OUR_COLOCATION               \
+                  " | " OUR_COLOCATION ")/@rsc]/@id"
+
+/* These two recognize constraints by the IDs that the templates give them. */
+#define VIP_COLOCATION OUR_COLOCATION "[@id = concat(@rsc, '-place')]"
+#define READERS_VIP_ID "//rsc_location[@id = concat(@rsc, '-on-servers')]/@rsc"
+
+/* A resource that manages the IP address in the argument. */
+#define RESOURCE_WITH_IP                                                                           \
+    CONFIGURATION "//primitive[instance_attributes/nvpair[@name='ip' and @value='%s']]"
+
+/* Any of these three settles the question of fencing. A watchdog needs no fence device. */
+#define FENCE_DEVICE CONFIGURATION "//primitive[@class='stonith']"
+#define FENCING_DISABLED                                                                           \
+    PROPERTY "[@name='stonith-enabled' or @name='fencing-enabled']" CIB_IS_FALSE
+#define WATCHDOG_FENCING PROPERTY "[contains(@name, '-watchdog-timeout') and @value!='0']"
+
+#define QUORUM_POLICY  PROPERTY "[@name='no-quorum-policy' and @value='%s']"
+#define LOAD_THRESHOLD PROPERTY "[@name='load-threshold']"
+
+#define OPT_IN_CLUSTER PROPERTY "[@name='symmetric-cluster']" CIB_IS_FALSE
+
+/* A property that setup would set, and for which an administrator has already chosen a value. */
+#define CUSTOM_PROPERTY                                                                            \
+    CONFIGURATION "/crm_config//nvpair[@name='no-quorum-policy' or "                               \
+                  "@name='start-failure-is-fatal' or @name='transition-delay']"
+
+/* A default that keeps a resource from running unless it is overridden. Db2's db2cm sets these. */
+#define BLOCKING_DEFAULT                                                                           \
+    CONFIGURATION "/rsc_defaults//nvpair[@name='is-managed' or @name='maintenance' or "            \
+                  "@name='target-role']"
+
+/* Any resource other than fence devices, our agents and our virtual IPs. */
+#define OTHER_SERVICE                                                                              \
+    CONFIGURATION "//primitive[@class!='stonith' and not(@provider='redis-ha')]"                   \
+                  "[not(@id = (" OUR_VIP_ID " | " READERS_VIP_ID "))]"
+
+/* Returns `preferred`, with a number appended if that ID or the ID of its clone is in use. */
+static const char *unused_id(const struct cluster_status *cib, const char *preferred)
+{
+    const char *id = preferred;
+    int number = 2;
+
+    while (cluster_status_has(cib, CONFIGURATION "//*[@id='%s' or @id='%s-clone']", id, id))
+        id = text_format("%s-%d", preferred, number++);
+    return id;
+}
+
+static struct plan_ids new_ids(const char *primitive)
+{
+    return (struct plan_ids){primitive, text_format("%s-clone", primitive)};
+}
+
+/*
+ * Looks for a resource of `agent` that also matches the XPath `predicate`, which may be "". Sets
+ * *ids to its IDs and returns true, or sets *ids to unused ones and returns false.
+ */
+static bool find_resource(const struct cluster_status *cib, const char *agent,
+                          const char *predicate, struct plan_ids *ids)
+{
+    const char *id = text_own(cluster_status_text(cib, OUR_RESOURCE "%s/@id", agent, predicate));
+
+    if (!id) {
+        *ids = new_ids(unused_id(cib, agent));
+        return false;
+    }
+    *ids = (struct plan_ids){id, text_format("%s", pacemaker_clone(cib, id))};
+    return true;
+}
+
+static void survey_settings(struct plan *plan, const struct cluster_status *cib)
+{
+    plan->has.fencing =
+        cluster_status_has(cib, FENCE_DEVICE " | " FENCING_DISABLED " | " WATCHDOG_FENCING);
+    plan->has.quorum_ignored = cluster_status_has(cib, QUORUM_POLICY, "ignore");
+    plan->has.quorum_freezes = cluster_status_has(cib, QUORUM_POLICY, "freeze");
+    plan->has.load_threshold = cluster_status_has(cib, LOAD_THRESHOLD);
+    plan->has.opt_in = cluster_status_has(cib, OPT_IN_CLUSTER);
+    plan->has.other_services = cluster_status_has(cib, OTHER_SERVICE, "redis", "haproxy");
+    plan->has.custom_properties = cluster_status_has(cib, CUSTOM_PROPERTY);
+    plan->has.blocking_defaults = cluster_status_has(cib, BLOCKING_DEFAULT);
+}
+
+static void survey_first_redis(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *vip_id = text_own(cluster_status_text(cib, OUR_VIP_ID, "redis", "haproxy"));
+
+    plan->has.sentinel = find_resource(cib, "sentinel", "", &plan->sentinel);
+    plan->has.vip = vip_id != NULL;
+    plan->has.vrrp = vip_id && cluster_status_has(cib, OUR_RESOURCE "[@id='%s']", "vrrp", vip_id);
+    plan->has.vip_on_primary = cluster_status_has(cib, VIP_COLOCATION, "redis");
+    plan->vip_id = vip_id ? vip_id : unused_id(cib, "floating-ip");
+}
+
+/*
+ * Finds the existing resources of a second Redis. A second Redis has its own Sentinel and virtual
+ * IP, whatever the first one has.
+ */
+static void survey_second_redis(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *monitors_it =
+        text_format("[.//nvpair[@name='redis' and @value='%s']]", plan->second);
+
+    plan->has.redis = cluster_status_has(cib, OUR_RESOURCE "[@id='%s']", "redis", plan->second);
+    plan->redis = new_ids(plan->second);
+    plan->has.sentinel = find_resource(cib, "sentinel", monitors_it, &plan->sentinel);
+    plan->vip_id = text_format("%s-ip", plan->second);
+}
+
+/* crmsh would replace whatever else has one of the IDs of a second Redis. */
+static int validate_second_ids(const struct plan *plan, const struct cluster_status *cib)
+{
+    const char *taken;
+
+    if (!plan->second || plan->has.redis)
+        return CLI_DONE;
+    taken = text_own(cluster_status_text(cib, CONFIGURATION "//@id[.='%s' or .='%s' or .='%s']",
+                                         plan->second, plan->redis.clone,
+                                         plan->vip.ip ? plan->vip_id : ""));
+    if (taken)
+        return cli_refuse("--second: the name %s needs the ID %s, which the cluster uses already; "
+                          "expected another name.",
+                          plan->second, taken);
+    return CLI_DONE;
+}
+
+static int survey_readers(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *ip = plan->readers.ip;
+    const char *id = plan->second ? text_format("%s-readers-ip", plan->second) : "readers-ip";
+
+    plan->readers_id = unused_id(cib, id);
+    plan->has.readers = cluster_status_has(cib, RESOURCE_WITH_IP "[@id = " READERS_VIP_ID "]", ip);
+    if (!plan->has.readers && cluster_status_has(cib, RESOURCE_WITH_IP, ip))
+        return cli_refuse("--readers: another resource uses %s; expected an unused address.", ip);
+    return CLI_DONE;
+}
+
+/* Adds those of the primitives that `path` selects to the plan that lack requires=quorum. */
+static void add_waiting_primitives(struct plan *plan, const struct cluster_status *cib,
+                                   const char *path)
+{
+    cleanup_strlist struct strlist ids =
+        cluster_status_all(cib, "(%s)[not(self::*" CIB_REQUIRES_QUORUM ")]/@id", path);
+
+    for (size_t i = 0; i < ids.count && i < PLAN_PRIMITIVES_MAX; i++)
+        plan->waits_for_fencing[i] = text_format("%s", ids.item[i]);
+}
+
+/* Finds the existing primitives that serve this Redis and still wait for fencing. */
+static void survey_requires(struct plan *plan, const struct cluster_status *cib)
+{
+    /* HAProxy serves the first Redis. An ID that is not in use selects nothing. */
+    const char *haproxy = plan->second ? "" : plan->haproxy.primitive;
+    const char *redis = plan->redis.primitive;
+    const char *services =
+        text_format(CONFIGURATION "//primitive[@id='%s' or @id='%s' or @id='%s']", redis,
+                    plan->sentinel.primitive, haproxy);
+    const char *readers = text_format(
+        CONFIGURATION "//primitive[@id = //rsc_location[@id = concat(@rsc, '-on-servers')]"
+                      "[.//expression/@attribute='%s-status']/@rsc]",
+        redis);
+    const char *endpoints = text_format("%s | %s", text_own(cib_endpoints_xpath(redis, true)),
+                                        text_own(cib_endpoints_xpath(haproxy, false)));
+
+    /* Another service that is colocated with Redis may well need fencing. */
+    add_waiting_primitives(plan, cib,
+                           text_format("%s | %s | (%s)" IS_VIP, services, readers, endpoints));
+}
+
+/* Finds what decides whether an existing Redis gets node_down_after. */
+static void survey_node_down_after(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *redis = plan->redis.primitive;
+
+    plan->has.node_down_after = cluster_status_has(
+        cib,
+        CONFIGURATION "//primitive[@id='%s']/instance_attributes/nvpair[@name='node_down_after' "
+                      "and @value!='0' and @value!='']",
+        redis);
+    plan->has.endpoint_on_primary =
+        cluster_status_has(cib, "(%s)[instance_attributes/nvpair/@name='ip']",
+                           text_own(cib_endpoints_xpath(redis, true)));
+    for (size_t i = 0; i < plan->nodes.count; i++)
+        plan->has.ban[i] = cluster_status_has(
+            cib,
+            CONFIGURATION
+            "//rsc_location[@rsc='%s' and @node='%s' and @score='-INFINITY'][not(@role)]"
+            "[not(starts-with(@id, 'cli-ban-'))]",
+            plan->redis.clone, plan->nodes.node[i].name);
+}
+
+/* Returns a parameter of a resource that is a port number, or `fallback` if it is not set. */
+static int port_param(const struct cluster_status *cib, const char *resource, const char *name,
+                      int fallback)
+{
+    const char *text = pacemaker_param(cib, resource, name);
+    int64_t port;
+
+    return text && parse_int64(text, 1, UINT16_MAX, &port) == 0 ? (int)port : fallback;
+}
+
+static void survey_synchronous(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *redis = plan->redis.primitive;
+    int port = port_param(cib, redis, "port", PLAN_REDIS_PORT);
+
+    plan->has.synchronous = pacemaker_is_synchronous(cib, redis);
+    plan->gate_port = port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET);
+}
+
+static bool names_installed_file(const struct redis_conf *conf, const char *key,
+                                 enum setup_tls_file file)
+{
+    return str_eq(redis_conf_value(conf, key),
+                  text_format(PLAN_TLS_DIR "/%s", setup_tls_name(file)));
+}
+
+/* Finds out whether an existing Redis uses TLS, by the rules of common/redis/port.c. */
+static enum plan_tls survey_tls(const struct plan *plan, const struct cluster_status *cib,
+                                const char *redis)
+{
+    const char *path = pacemaker_param(cib, redis, "config");
+    struct privileges user =
+        privileges_of_user(server_user(plan->existing_user, plan->existing_binary));
+    cleanup_redis_conf struct redis_conf *conf = NULL;
+    cleanup_free char *problem = NULL;
+    int plain_port, tls_port;
+    bool is_forced, uses_tls_port;
+
+    path = path ? path : redis_config_default();
+    if (!path || redis_conf_read(path, &user, &conf, &problem) < 0)
+        return PLAN_TLS_UNKNOWN;
+    plain_port = redis_conf_number(conf, "port", 0, UINT16_MAX, PLAN_REDIS_PORT);
+    tls_port = redis_conf_number(conf, "tls-port", 0, UINT16_MAX, 0);
+    uses_tls_port = tls_port && (!plain_port || port_param(cib, redis, "port", 0) == tls_port);
+    is_forced = cluster_status_has(
+        cib,
+        CONFIGURATION "//primitive[@id='%s']/instance_attributes/nvpair[@name='tls']" CIB_IS_TRUE,
+        redis);
+    if (!uses_tls_port && !is_forced)
+        return PLAN_TLS_OFF;
+    if (names_installed_file(conf, "tls-ca-cert-file", SETUP_TLS_CA) &&
+        names_installed_file(conf, "tls-cert-file", SETUP_TLS_CERTIFICATE) &&
+        names_installed_file(conf, "tls-key-file", SETUP_TLS_KEY))
+        return PLAN_TLS_ON;
+    return PLAN_TLS_OTHER_FILES;
+}
+
+static void survey_program(struct plan *plan, const struct cluster_status *cib)
+{
+    struct plan_ids redis = plan->redis;
+
+    if (!plan->has.redis && !find_resource(cib, "redis", "", &redis))
+        return;
+    plan->existing_binary = pacemaker_param(cib, redis.primitive, "binary");
+    plan->existing_user = pacemaker_param(cib, redis.primitive, "user");
+    plan->existing_tls = survey_tls(plan, cib, redis.primitive);
+}
+
+/* Appends a file, or the *.cfg files of a directory, to *text. Returns 0 or -errno. */
+static int read_haproxy_files(const char *path, const char **text, bool *is_directory)
+{
+    glob_t files = {0};
+    int rc = 0;
+
+    *is_directory = glob(text_format("%s/*.cfg", path), 0, NULL, &files) == 0;
+    for (size_t i = 0; !rc && i < (*is_directory ? files.gl_pathc : 1); i++) {
+        cleanup_free char *part = NULL;
+
+        rc = file_read(*is_directory ? files.gl_pathv[i] : path, CONFIG_MAX, &part);
+        if (!rc)
+            *text = text_format("%s%s\n", *text, part);
+    }
+    globfree(&files);
+    return rc;
+}
+
+/* Reads this node's configuration of the existing HAProxy. Returns an exit code. */
+static int survey_haproxy(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *id = plan->haproxy.primitive, *text = "", *extra_text = "";
+    const char *extra = pacemaker_param(cib, id, "extra_config");
+    bool is_directory;
+    int rc;
+
+    plan->haproxy_config = pacemaker_param(cib, id, "config");
+    plan->haproxy_backend = pacemaker_param(cib, id, "backend");
+    rc = read_haproxy_files(plan_haproxy_config(plan), &text, &plan->has_config_directory);
+    if (rc == -ENOENT) /* HAProxy does not run on this node. */
+        return CLI_DONE;
+    if (rc)
+        return cli_refuse("%s: %s", plan_haproxy_config(plan), strerror(-rc));
+    if (extra)
+        (void)read_haproxy_files(extra, &extra_text, &is_directory);
+    if (!haproxy_file_has_generated_backends(text_format("%s%s", text, extra_text)))
+        plan->outdated_config = text;
+    return CLI_DONE;
+}
+
+int setup_survey_cluster(struct plan *plan)
+{
+    cleanup_cluster_status struct cluster_status *cib = NULL;
+    int rc = cluster_status_query(deadline_in(PACEMAKER_MS), &cib);
+
+    if (rc)
+        return cli_refuse("Pacemaker's configuration cannot be read: %s", tool_failure());
+    plan->has.redis = find_resource(cib, "redis", "", &plan->redis);
+    plan->has.haproxy = find_resource(cib, "haproxy", "", &plan->haproxy);
+    if (!plan->has.redis && cluster_status_has(cib, PACEMAKER_HEARTBEAT))
+        return cli_refuse(
+            "this cluster runs Redis with ocf:heartbeat:redis. To move it to these agents while "
+            "clients keep writing, see \"Migrate from ocf:heartbeat:redis\" in the documentation.");
+    if (!plan->has.redis && plan->second)
+        return cli_refuse("--second: the cluster has no Redis resource yet. Omit this option.");
+
+    survey_settings(plan, cib);
+    if (plan->second)
+        survey_second_redis(plan, cib);
+    else
+        survey_first_redis(plan, cib);
+    if (validate_second_ids(plan, cib))
+        return CLI_NOT_DONE;
+    survey_program(plan, cib);
+    survey_requires(plan, cib);
+    survey_node_down_after(plan, cib);
+    survey_synchronous(plan, cib);
+    plan->fence_race = pacemaker_fence_race(cib, plan->redis.primitive);
+    if (plan->has.haproxy && plan->has.redis && !plan->second && survey_haproxy(plan, cib))
+        return CLI_NOT_DONE;
+    return plan->readers.ip ? survey_readers(plan, cib) : CLI_DONE;
+}
+
+void setup_survey_node(struct plan *plan)
+{
+    static const char *const policies[] = {"noeviction",      "allkeys-lru",  "allkeys-lfu",
+                                           "allkeys-random",  "volatile-lru", "volatile-lfu",
+                                           "volatile-random", "volatile-ttl"};
+    const char *server = plan_server_name(plan);
+    const char *path = plan->second ? text_format("/etc/%s/%s.conf", server, plan->second)
+                                    : redis_config_default();
+    /* Redis's user may control the file, so nothing is copied from it as text. */
+    struct privileges user = privileges_of_user(server);
+    cleanup_redis_conf struct redis_conf *conf = NULL;
+    cleanup_free char *problem = NULL;
+
+    plan->memory = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
+    if (!path || redis_conf_read(path, &user, &conf, &problem) < 0)
+        return;
+    plan->fsyncs_always = redis_conf_equals(conf, "appendonly", "yes") &&
+                          redis_conf_equals(conf, "appendfsync", "always");
+    plan->maxmemory = redis_conf_parse_size(redis_conf_value(conf, "maxmemory"));
+    for (size_t i = 0; i < ARRAY_SIZE(policies); i++) {
+        if (redis_conf_equals(conf, "maxmemory-policy", policies[i]))
+            plan->maxmemory_policy = policies[i];
+    }
+}
