@@ -560,6 +560,7 @@ AM_DISTCHECK_CONFIGURE_FLAGS = --with-ocf-root='$$dc_install_base/lib/ocf'
 
 # Releases include all tests, examples and documents, but no Python or build artifacts.
 source_dirs = \
+	agents \
 	agents/cli \
 	agents/cli/facts \
 	agents/cli/render \
@@ -601,6 +602,7 @@ source_dirs = \
 	agents/vrrp/agent \
 	agents/vrrp/server \
 	agents/vrrp/watch \
+	lib \
 	lib/base \
 	lib/corosync \
 	lib/ha/findings \

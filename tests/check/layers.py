@@ -86,6 +86,16 @@ def directories():
             yield f"{directory}: its README.md lists {unused} under Uses, but nothing includes it"
 
 
+def level(directory):
+    """Returns 0 for a general library, 1 for a library that knows the agents, and 2 for a program."""
+    return 2 if directory.startswith("agents") else 1 if directory.startswith("lib/ha/") else 0
+
+
+def upward_uses():
+    return [f"{directory} must not use {used}; see lib/README.md" for directory, named in declared_uses().items()
+            for used in sorted(named) if level(used) > level(directory)]
+
+
 def in_cycles(uses):
     """Returns the items that are part of a dependency cycle or depend on one."""
     while leaves := {item for item, used in uses.items() if not used & uses.keys()}:
@@ -157,5 +167,6 @@ def owners():
 
 
 CHECKS = {
-    "layers": lambda: [*foreign_headers(), *forbidden_calls(), *directories(), *cycles(), *file_cycles(), *owners()],
+    "layers": lambda: [*foreign_headers(), *forbidden_calls(), *directories(), *upward_uses(), *cycles(),
+                       *file_cycles(), *owners()],
 }

@@ -52,8 +52,8 @@ char *haproxy_log_path(const struct ocf_context *context);
 int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const char *last);
 
 /*
- * The following state files are in the run directory, in addition to those of common/state_file.h
- * and backends.h. Their names must stay compatible with release 1.0.0.
+ * The following state files are in the run directory, in addition to those of
+ * lib/ha/resource/state_file.h and backends.h. Their names must stay compatible with release 1.0.0.
  */
 
 /* The last reload_token that was tried. reload-agent does not say which parameter has changed. */

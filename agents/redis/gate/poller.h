@@ -17,8 +17,8 @@ struct gate_poller *gate_poller_open(struct event_base *base, struct barrier *ba
 void gate_poller_close(struct gate_poller *poller);
 
 /*
- * Applies the settings of common/redis/gate_control.h, and takes over the list's contents. Only
- * connections to servers whose address has changed are closed.
+ * Applies the settings of lib/ha/redis_resource/gate_control.h, and takes over the list's contents.
+ * Only connections to servers whose address has changed are closed.
  */
 void gate_poller_configure(struct gate_poller *poller, struct strlist *settings);
 

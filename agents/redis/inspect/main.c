@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-inspect serves the requests of common/redis/inspect.h. They come from root and are trusted,
- * unlike anything that a server sends.
+ * redis-inspect serves the requests of lib/ha/redis_resource/inspect.h. They come from root and are
+ * trusted, unlike anything that a server sends.
  */
 #include "agents/redis/inspect/sync.h"
 #include "lib/ha/redis_resource/differences.h"

@@ -5,7 +5,7 @@
  * has the previous primary's clients disconnected, and notifies redis-watch when Sentinel considers
  * the primary down.
  *
- * Promotions arrive as routes (common/route.h). They are passed on in a hello
+ * Promotions arrive as routes (lib/ha/routing/route.h). They are passed on in a hello
  * message, the way Sentinels inform each other. Sentinel adopts the address in a hello if its epoch
  * is higher than its own. Every node uses the epoch of the promotion, so an older message can never
  * undo a newer one.

@@ -14,7 +14,7 @@ struct redis_params {
     const char *config; /* NULL selects the distribution's redis.conf. */
     const char *user;
     int64_t port;        /* 0 selects the port in redis.conf. */
-    const char *address; /* NULL selects this node's address (common/address.h). */
+    const char *address; /* NULL selects this node's address (lib/ha/resource/address.h). */
     const char *auth_file;
     int64_t down_after_ms;
     int64_t node_down_after_ms; /* 0 leaves the detection of a lost node to Corosync. */

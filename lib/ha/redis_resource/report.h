@@ -73,7 +73,7 @@ struct report_differences {
     char text[200]; /* Describes the first few, without any secret. */
 };
 
-/* How a running replica differs from the primary. See common/redis/differences.h. */
+/* How a running replica differs from the primary. See lib/ha/redis_resource/differences.h. */
 struct report_comparison {
     bool has_rejected_writes;       /* Its dataset lacks writes that it has acknowledged. */
     char primary[REPORT_NAME_SIZE]; /* The node that it was compared with, or empty. */

@@ -2,7 +2,7 @@
 /*
  * `redis-ha` runs on one node, but needs facts that each node can only determine for itself. Every
  * redis-watch runs redis-selfcheck periodically and on request, and sends the result to the CPG
- * group of the helper daemons (common/route.h):
+ * group of the helper daemons (lib/ha/routing/route.h):
  *
  *     redis-ha-checked 1 RESOURCE NODE
  *     NAME=VALUE

@@ -14,7 +14,7 @@
  *   last-save       the duration of the last background save (last_save.h)
  *   users           a hash of each ACL user that the files defined when the server started
  *   watch.params    the parameters of redis-watch; the Sentinel agent reads down_after from it
- *   process         the server's process (common/process.h)
+ *   process         the server's process (lib/ha/resource/process.h)
  *
  * The state directory survives a reboot. It has:
  *   priority        the user's replica-priority

@@ -250,7 +250,7 @@ static bool names_installed_file(const struct redis_conf *conf, const char *key,
                   text_format(PLAN_TLS_DIR "/%s", setup_tls_name(file)));
 }
 
-/* Finds out whether an existing Redis uses TLS, by the rules of common/redis/port.c. */
+/* Finds out whether an existing Redis uses TLS, by the rules of lib/ha/redis_resource/port.c. */
 static enum plan_tls survey_tls(const struct plan *plan, const struct cluster_status *cib,
                                 const char *redis)
 {

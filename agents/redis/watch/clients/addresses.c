@@ -5,8 +5,8 @@
  * An idle or subscribed client would not notice the move, because it sends nothing that the new
  * node could reject. The reset is delayed until another node responds at the address: a client that
  * reconnects while the address is unassigned retries only after a second. Meanwhile, duplicates of
- * the server's sockets keep the connections open even if the server exits. common/vip_clients.c
- * deals with the clients of HAProxy.
+ * the server's sockets keep the connections open even if the server exits.
+ * lib/ha/routing/vip_clients.c deals with the clients of HAProxy.
  */
 #include "agents/redis/watch/clients/addresses.h"
 

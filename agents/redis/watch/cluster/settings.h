@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Checks the cluster settings that an operator can change at run time: those that put writes at
- * risk (common/risk.c), whether a failover waits for fencing, and the replication address of this
- * node.
+ * risk (lib/ha/resource/risk.c), whether a failover waits for fencing, and the replication address
+ * of this node.
  */
 #ifndef RHA_WATCH_CLUSTER_SETTINGS_H
 #define RHA_WATCH_CLUSTER_SETTINGS_H

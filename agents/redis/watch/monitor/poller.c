@@ -70,7 +70,7 @@ static void apply_settings(struct poller *poller)
     /*
      * A server whose backlog has expired has no replication position. This setting is also a
      * marker: if CONFIG REWRITE saves it, the agent knows that the replica-priority below is not
-     * the user's (common/redis/state_files.c).
+     * the user's (lib/ha/redis_resource/state_files.c).
      */
     commands_config_set(watch->commands, "repl-backlog-ttl", "0");
 

@@ -16,7 +16,7 @@ struct drain *drain_open(struct watch *watch);
 /* Executes an order (server/commands.h), and requests a snapshot that shows its result. */
 void drain_execute(struct drain *drain, const struct protocol_effect *order);
 
-/* Handles a message of the group. Any but a receipt (common/route.h) is ignored. */
+/* Handles a message of the group. Any but a receipt (lib/ha/routing/route.h) is ignored. */
 void drain_on_message(struct drain *drain, struct cpg_group_member from, const char *text);
 
 /* Forgets the known haproxy-watch daemons, which introduce themselves again. */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Sends the protocol's route to the helper daemons (common/route.h), so that HAProxy and Sentinel
- * direct clients to the primary.
+ * Sends the protocol's route to the helper daemons (lib/ha/routing/route.h), so that HAProxy and
+ * Sentinel direct clients to the primary.
  *
  * This module owns the connection to the helper daemons' CPG group, and dispatches its messages.
  */
