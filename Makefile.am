@@ -27,6 +27,7 @@ noinst_LIBRARIES = lib/librha.a agents/libagents.a
 lib_librha_a_SOURCES = \
 	lib/base/clock.c lib/base/clock.h \
 	lib/base/dual_file.c lib/base/dual_file.h \
+	lib/base/fields.c lib/base/fields.h \
 	lib/base/library.c lib/base/library.h \
 	lib/base/log.c lib/base/log.h \
 	lib/base/privileges.c lib/base/privileges.h \
