@@ -400,9 +400,12 @@ CLEANFILES = $(nodist_man7_MANS) $(nodist_man8_MANS)
 
 # Each unit test program is built from tests/unit/NAME.c. They print TAP, so automake counts every
 # test case. To run one program: make check TESTS=tests/unit/test_param
+# The tests run programs from sbin, which only root has in its PATH.
 AM_TESTS_ENVIRONMENT = CMOCKA_MESSAGE_OUTPUT=TAP; export CMOCKA_MESSAGE_OUTPUT; \
+	PATH="$$PATH:/usr/local/sbin:/usr/sbin:/sbin"; \
 	SIM_COMPILE='$(COMPILE) $(SIM_CFLAGS)'; export SIM_COMPILE;
-LOG_DRIVER = env AM_TAP_AWK='$(AWK)' $(SHELL) $(top_srcdir)/build-aux/tap-driver.sh
+LOG_DRIVER = env AM_TAP_AWK='$(top_srcdir)/tests/unit/tap-awk $(AWK)' \
+	$(SHELL) $(top_srcdir)/build-aux/tap-driver.sh
 unit_tests = \
 	tests/unit/test_addresses \
 	tests/unit/test_attr \
@@ -620,7 +623,7 @@ source_dirs = \
 	lib/process \
 	lib/redis
 EXTRA_DIST = $(unit_headers) $(source_dirs:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
-	.github mkdocs.yml tests/docs_site tests/driver \
+	.github mkdocs.yml tests/docs_site tests/driver tests/unit/tap-awk \
 	tests/agent tests/apps tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/compat tests/fuzz tests/lab tests/lua.py tests/model tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py
 dist-hook:
 	find '$(distdir)' -depth \( -name __pycache__ -o -name .pytest_cache -o -name .deps -o -name .dirstamp \

@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Builds the project and runs the unit tests. The cluster tests need privileges that a container does
-# not have; run them with `sudo ./quickstart test`.
+# Builds the project and runs the unit tests, as root and as an ordinary user. The cluster tests need
+# privileges that this container does not have; run them with `sudo .ci/run`.
 name: check
 
 on:
@@ -32,7 +32,7 @@ jobs:
           apt-get install --yes --no-install-recommends ca-certificates git \
             gcc libc6-dev make autoconf automake pkgconf libqb-dev libcpg-dev libquorum-dev \
             libcmap-dev libvotequorum-dev pacemaker-dev libxml2-dev libhiredis-dev libevent-dev libssl-dev \
-            libcmocka-dev
+            libcmocka-dev redis-server redis-sentinel haproxy openssl pacemaker-cli-utils python3
       - uses: actions/checkout@v4
       - name: Build
         run: |
@@ -41,3 +41,8 @@ jobs:
           make -j"$(nproc)"
       - name: Test
         run: make -j"$(nproc)" check VERBOSE=1
+      - name: Test as an ordinary user
+        run: |
+          cp -a . /tmp/tree
+          chown -R nobody: /tmp/tree
+          runuser -u nobody -- make -C /tmp/tree -j"$(nproc)" check VERBOSE=1

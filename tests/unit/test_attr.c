@@ -160,8 +160,8 @@ static void other_nodes_are_counted(void **state)
 
 static void failure_is_distinguished_from_absence(void **state)
 {
-    install_fake_tool("cibadmin", "", 4);
-    assert_attribute(-EREMOTEIO, NULL);
+    install_fake_tool("cibadmin", "", 4); /* Access is denied. */
+    assert_attribute(geteuid() == 0 ? -EREMOTEIO : -EACCES, NULL);
     install_fake_tool("cibadmin", "", 124);
     assert_attribute(-ETIMEDOUT, NULL);
     install_fake_tool("attrd_updater", "", 1);

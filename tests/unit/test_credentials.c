@@ -144,11 +144,12 @@ static void file_accessible_to_others_is_rejected(void **state)
 
 static void file_of_another_user_is_rejected(void **state)
 {
-    cleanup_free char *path = file_of("password hunter2\n", 0600);
+    cleanup_free char *path = NULL;
     cleanup_free char *problem = NULL;
     struct credentials credentials;
 
     needs_root();
+    path = file_of("password hunter2\n", 0600);
     assert_int_equal(chown(path, 1, 1), 0);
     assert_int_equal(credentials_read(path, &credentials, &problem), -EPERM);
     assert_non_null(strstr(problem, "uid 1 "));
@@ -157,11 +158,12 @@ static void file_of_another_user_is_rejected(void **state)
 
 static void stricter_mode_is_accepted(void **state)
 {
-    cleanup_free char *path = file_of("password hunter2\n", 0400);
+    cleanup_free char *path = NULL;
     cleanup_free char *problem = NULL;
     struct credentials credentials;
 
     needs_root();
+    path = file_of("password hunter2\n", 0400);
     assert_int_equal(credentials_read(path, &credentials, &problem), 0);
     credentials_clear(&credentials);
 }

@@ -245,14 +245,20 @@ static int freezer_remove(void **state)
     return 0;
 }
 
+/* The freezer requires root and cgroup v1. Call this first, because skip() cleans up nothing. */
+static void needs_freezer(void)
+{
+    if (access(FREEZER, W_OK))
+        skip();
+}
+
 /* A frozen process or thread cannot die until it is thawed. */
 static void freeze(pid_t tid)
 {
     cleanup_free char *directory = xasprintf("%s/test-proc-%d", FREEZER, getpid());
     cleanup_free char *number = xasprintf("%d", tid);
 
-    if (mkdir(directory, 0700) < 0 && errno != EEXIST)
-        skip(); /* This requires root and cgroup v1. */
+    assert_true(mkdir(directory, 0700) == 0 || errno == EEXIST);
     assert_true(freezer_write("tasks", number));
     assert_true(freezer_write("freezer.state", "FROZEN"));
 }
@@ -260,8 +266,10 @@ static void freeze(pid_t tid)
 static void unkillable_process_is_not_waited_for(void **state)
 {
     struct proc_id id;
-    pid_t pid = spawn_sleep(&id);
+    pid_t pid;
 
+    needs_freezer();
+    pid = spawn_sleep(&id);
     freeze(pid);
     assert_false(proc_is_dying(&id));
     assert_false(proc_is_stuck(&id));
@@ -297,6 +305,7 @@ static void process_with_an_unkillable_thread_is_stuck(void **state)
     int pipe_fds[2];
     pid_t pid, tid;
 
+    needs_freezer();
     assert_int_equal(pipe(pipe_fds), 0);
     pid = fork();
     if (pid == 0) {

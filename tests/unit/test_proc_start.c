@@ -10,6 +10,7 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
+#include <linux/capability.h>
 #include <pwd.h>
 #include <sys/resource.h>
 
@@ -209,7 +210,8 @@ static void user_switch_includes_all_groups(void **state)
     const struct passwd *nobody = getpwnam("nobody");
     struct proc_id id;
 
-    if (geteuid() != 0 || !nobody)
+    /* In a container, even root may not inspect the process of another user. */
+    if (geteuid() != 0 || !nobody || !prctl(PR_CAPBSET_READ, CAP_SYS_PTRACE))
         skip();
     uids = xasprintf("Uid:\t%d\t%d\t%d\t%d\n", nobody->pw_uid, nobody->pw_uid, nobody->pw_uid,
                      nobody->pw_uid);

@@ -57,6 +57,8 @@ static void failed_exec_is_an_error(void **state)
     const char *const directory[] = {"/tmp", NULL};
     struct run_result result;
 
+    /* A directory in PATH that this user cannot search would make the error EACCES. */
+    setenv("PATH", "/usr/bin:/bin", 1);
     assert_int_equal(run_program(absent, test_deadline(), &result), -ENOENT);
     run_clear(&result);
     assert_int_equal(run_program(directory, test_deadline(), &result), -EACCES);
