@@ -18,7 +18,7 @@ PATHS = ("./", "../", "tests/")
 
 def paths():
     """Returns the paths of all documents, relative to the top of the source tree."""
-    patterns = ("README.md", "CONTRIBUTING.md", "docs/**/*.md", "crm-examples/**/*.md", "tests/lab/*.md")
+    patterns = ("README.md", "CONTRIBUTING.md", "docs/**/*.md", "crm-examples/**/*.md", "tests/*.md", "tests/lab/*.md")
     return sorted(path.relative_to(TOP) for pattern in patterns for path in TOP.glob(pattern))
 
 

@@ -27,9 +27,10 @@ def agent_path(name):
 
 
 def resident_path(name):
-    """Returns the path of a helper daemon, preferring a build with sanitizers."""
-    sanitized = TOP / "build/sanitized/agents" / name
-    return sanitized if sanitized.is_file() else INSTALLED / "usr/libexec/redis-ha" / sanitized.name
+    """Returns the path of a helper daemon. RHA_SANITIZED_BUILD selects the one in that build directory."""
+    if build := os.environ.get("RHA_SANITIZED_BUILD"):
+        return Path(build, "agents", name)
+    return INSTALLED / "usr/libexec/redis-ha" / Path(name).name
 
 
 def open_copy(name, directory):

@@ -87,18 +87,18 @@ def stale_entries():
 
 
 def packages():
-    """Compares two documented package lists with quickstart's. Test-only packages may be listed too."""
+    """Compares two documented package lists with quickstart's."""
     script = source.text(source.TOP / "quickstart")
     lists = {name: set(names.split())
              for name, names in re.findall(r"^(\w+_packages)=\(([^)]*)\)", script, re.M)}
-    for document, heading, name in (
+    for document, heading, *names in (
             ("docs/tutorial.md", "1. Install the cluster stack and Redis", "cluster_packages"),
-            ("docs/dev/building.md", "Dependencies", "build_packages")):
+            ("docs/dev/building.md", "Dependencies", "build_packages", "unit_packages")):
         documented = {arg for command in documents.commands(document, heading)
                   if command.startswith("apt-get install ") for arg in command.split()[2:] if arg[0] != "-"}
-        for package in sorted((documented - lists["test_packages"]) ^ lists[name]):
+        for package in sorted(documented ^ {package for name in names for package in lists[name]}):
             where = document if package in documented else "quickstart"
-            yield f"{where}: {package} is only listed here; '{heading}' and {name} must match"
+            yield f"{where}: {package} is only listed here; '{heading}' must match {' and '.join(names)}"
 
 
 CHECKS = {"commands": lambda: [*unknown_commands(), *stale_entries(), *packages()]}

@@ -1,16 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Prints "PASSED FAILED SKIPPED EXPECTED" for a test suite, and then a line for each test that did not pass.
-
-    count.py FILE CODE
-
-FILE is pytest's JUnit XML (.xml), automake's test-suite.log, or the output of tests/check/run or of
-tests/bench/bench. CODE is the exit code of the run. A run that failed without reporting a failed test, or that had no
-tests, counts as one failure. EXPECTED is the number of known defects that failed as expected. One
-that passes counts as a failure.
-"""
+"""Reads the results and the progress of a test suite from what it has written."""
 
 import re
-import sys
 import xml.etree.ElementTree as ElementTree
 
 OUTCOMES = ("passed", "failed", "skipped", "expected failure")
@@ -49,6 +40,12 @@ def parse_check(text):
 
 
 def count(path, code):
+    """Returns the number of tests for each of OUTCOMES, and a text for each test that did not pass.
+
+    `path` is pytest's JUnit XML (.xml), automake's test-suite.log, or the output of tests/check/run or
+    of tests/bench/bench. `code` is the exit code of the run. A run that failed without reporting a
+    failed test, or that had no tests, counts as one failure. So does an expected failure that passes.
+    """
     try:
         if path.endswith(".xml"):
             numbers, details = parse_junit(path)
@@ -64,7 +61,14 @@ def count(path, code):
     return [passed, failed, skipped, expected], details
 
 
-if __name__ == "__main__":
-    found, lines = count(sys.argv[1], int(sys.argv[2]))
-    print(*found)
-    print("\n".join(lines))
+def progress(output):
+    """Returns a few words on how far pytest, tests/check/run or make has come."""
+    failures = len(re.findall(r"^(?:FAIL: |ERROR: |XPASS: |failed  |\S+::.* (?:FAILED|ERROR) )", output, re.M))
+    failed = f", {failures} failed" if failures else ""
+    if counts := re.findall(r"\[ *(\d+)/(\d+)\]$", output, re.M):
+        return "{} of {} tests".format(*counts[-1]) + failed
+    if tests := re.findall(r"^(?:X?PASS: |X?FAIL: |SKIP: |passed  |failed  )", output, re.M):
+        return f"{len(tests)} done{failed}"
+    if files := re.findall(r"^  CC ", output, re.M):
+        return f"{len(files)} compiled"
+    return "running"

@@ -1,0 +1,160 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""What each test command of quickstart runs, and what runs at the same time.
+
+Only one job at a time has a lab, and the compilers and the simulation beside it are idle jobs, so
+that they cannot cause a failover. The unit tests and the agent tests both take ports of the host,
+so they do not overlap. Nothing runs beside the long suites, some of which measure time.
+"""
+
+import os
+import sys
+from dataclasses import replace
+from pathlib import Path
+
+from .runner import Job, Parallel
+
+TOP = Path(__file__).resolve().parents[2]
+BUILD = TOP / "build"
+LOG, TEMPORARY = BUILD / "log", BUILD / "tmp"
+ENVIRONMENT = {"RHA_INSTALL_DIR": str(BUILD / "root"), "NODE_PATH": str(BUILD / "npm/node_modules"),
+               "PYTHONDONTWRITEBYTECODE": "1", "PYTHONUNBUFFERED": "1"}
+
+
+def prepare(name, *arguments):
+    return Job(name, ["tests/prepare", *arguments])
+
+
+def make(name, build, *arguments):
+    return Job(name, ["tests/prepare", "make", build, *arguments], BUILD / build / "test-suite.log")
+
+
+def pytest(name, *arguments):
+    results = LOG / f"{name}.xml"
+    return Job(name, [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", f"--basetemp={TEMPORARY / name}", "-ra",
+                      "--verbose", "-o", "console_output_style=count", f"--junit-xml={results}", *arguments], results)
+
+
+def script(name, *command):
+    """Returns a job that prints its own totals."""
+    return Job(name, list(command), LOG / f"{name}.log")
+
+
+def idle(job):
+    return replace(job, is_idle=True)
+
+
+def with_sanitized_helpers(job):
+    return replace(job, command=["env", f"RHA_SANITIZED_BUILD={BUILD / 'sanitized'}", *job.command])
+
+
+def simulation(name, *settings):
+    return make(name, "plain", "check", "check_PROGRAMS=tests/sim/sim", "TESTS=tests/sim/sample",
+                f"SIM_JOBS={len(os.sched_getaffinity(0))}", *settings)
+
+
+def conda(name):
+    return prepare(f"conda-{name}", "conda", name)
+
+
+def cluster_modules(*names):
+    paths = {path.stem: path.relative_to(TOP) for path in TOP.glob("tests/cluster/*/test_*.py")}
+    return [paths[f"test_{name}"] for name in names]
+
+
+def helper_modules():
+    """Returns the modules of the agent tests that start a helper daemon."""
+    return [path.relative_to(TOP) for path in sorted(TOP.glob("tests/agent/test_*.py")) if "resident_path(" in path.read_text()]
+
+
+GATE = ("-m", "gate and not other_profile")
+GUARANTEES = "tests/cluster/profiles/test_guarantees.py"
+SERVER_VERSIONS = "tests/cluster/deployment/test_server_versions.py"
+
+INSTALL = prepare("build", "install", "plain")
+BUILD_TESTS = prepare("build-tests", "make", "plain", "check", "TESTS=")
+BUILD_SANITIZED = prepare("build-sanitized", "make", "sanitized")
+NPM = prepare("npm", "npm")
+SOURCE = script("source", "tests/check/run", "--gate")
+UNIT_SANITIZED = make("unit-sanitized", "sanitized", "check")
+UNPRIVILEGED = [BUILD_TESTS, pytest("unprivileged", "tests/driver/test_make_check.py")]
+DRIVER = pytest("driver", "tests/driver", "--ignore=tests/driver/test_make_check.py")
+
+# The parts of `quickstart test --all`
+PARTS = {
+    "source": [script("source", "tests/check/run"), pytest("site", "tests/docs_site")],
+    "unit": [UNIT_SANITIZED, UNPRIVILEGED, make("valgrind", "plain", "check-valgrind"),
+             make("fuzz", "sanitized", "check", "TESTS=tests/fuzz/sample", "FUZZ_SECONDS=180")],
+    "protocol": [simulation("protocol", "SIM_TIMES=10", "SIM_RULES=1"), pytest("model", "tests/model")],
+    "agent": [BUILD_SANITIZED, with_sanitized_helpers(pytest("agent", "tests/agent"))],
+    "lab": [DRIVER, prepare("build-probe", "make", "plain", "tests/probe/connection_probe"),
+            pytest("lab", "tests/lab", "tests/observer", "tests/probe", "tests/demo", "tests/bench")],
+    "cluster": pytest("cluster", "tests/cluster", "--ignore=tests/cluster/judges", f"--ignore={SERVER_VERSIONS}"),
+    "judges": [NPM, pytest("judges", "tests/cluster/judges")],
+    "apps": [NPM, pytest("apps", "tests/apps")],
+    "speed": script("speed", sys.executable, "tests/bench/bench", "--install-dir", BUILD / "root",
+                    "--out", BUILD / "speed-results", "--systems", "readme",
+                    "--faults", "crash", "switchover", "power-off-both", "--token", "3", "--fence-delay", "5"),
+    "versions": [
+        [conda("redis-8"), conda("valkey-9"),
+         pytest("versions", SERVER_VERSIONS, f"--server={BUILD}/conda/redis-8/bin/redis-server",
+                f"--server={BUILD}/conda/valkey-9/bin/valkey-server")],
+        [NPM, conda("clients"),
+         pytest("client-versions", "tests/apps", "-k", "test_retries or loss_of_the_holder",
+                f"--python={BUILD}/conda/clients/bin/python")]],
+    # The system is installed from scratch, so that it has the current packages.
+    "debian-testing": [Job("remove-debian-testing", ["rm", "-rf", "--one-file-system", BUILD / "debian/testing"]),
+                       Job("debian-testing", ["tests/on-debian", "testing", "./quickstart", "test-stack"],
+                           BUILD / "debian/testing/build/log/stack.xml")],
+}
+
+
+def quick():
+    """quickstart test: the unit tests, the simulation, the agents with ocf-tester, and real failovers"""
+    programs = "check_PROGRAMS=$(unit_tests)"
+    build_unit = prepare("build-unit", "make", "plain", "check", programs, "TESTS=")
+    without_lab = [Parallel([pytest("agent", "tests/agent", *GATE), [idle(build_unit), idle(simulation("simulation"))]]),
+                   make("unit", "plain", "check", programs, "TESTS=$(unit_tests)")]
+    return [INSTALL, Parallel([pytest("cluster", GUARANTEES, *GATE), without_lab])]
+
+
+def extra():
+    """quickstart test --extra: the rest of what every change must pass"""
+    cluster = pytest("cluster-extra", "tests/cluster", f"--ignore={GUARANTEES}", *GATE)
+    build = prepare("build-sanitized", "make", "sanitized", "check", "TESTS=")
+    helpers = with_sanitized_helpers(pytest("agent-sanitized", *helper_modules(), *GATE))
+    return [INSTALL, Parallel([cluster, idle(build)]), Parallel([[UNIT_SANITIZED, helpers, UNPRIVILEGED], [SOURCE, DRIVER]])]
+
+
+def release():
+    """quickstart test --release: what every release must pass"""
+    agent = with_sanitized_helpers(pytest("agent", "tests/agent", *GATE))
+    return [INSTALL, Parallel([[UNIT_SANITIZED, agent, UNPRIVILEGED], [SOURCE, DRIVER]]),
+            simulation("simulation", "SIM_TIMES=10"), pytest("model", "tests/model", "-m", "release"), PARTS["speed"],
+            [NPM, pytest("apps", "tests/apps", "-m", "release")],
+            pytest("cluster", "tests/cluster", "-m", "gate or release", "--moves=100", "--join-crashes=30")]
+
+
+def parts(*names):
+    """quickstart test --all: every test of the named parts"""
+    return [INSTALL, *(PARTS[name] for name in names)]
+
+
+def stack():
+    """quickstart test-stack: whether this system's cluster stack works with the agents"""
+    return [prepare("build", "install", "strict"),
+            pytest("stack", *cluster_modules("guarantees", "synchronous_routing", "racing_routes"), "-m", "not other_profile",
+                   "-k", "test_guarantees or haproxy or backend or reload or bypass or racing")]
+
+
+def campaign(times):
+    """quickstart campaign: each cluster fault test, several times"""
+    modules = cluster_modules("guarantees", "faults", "partitions", "full_outage", "addresses")
+    return [INSTALL, pytest("campaign", *modules, f"--count={times}")]
+
+
+def soak(events):
+    """quickstart soak: random failures while two Sentinel clients write"""
+    return [INSTALL, pytest("soak", *cluster_modules("soak"), f"--events={events}")]
+
+
+PLANS = {plan.__name__: plan for plan in (quick, extra, release, parts, stack, campaign, soak)}
