@@ -118,7 +118,6 @@ static void durable_session_ends_without_an_aof(void **state)
     assert_true(query(primary));
 }
 
-/* D5. */
 static void first_aof_after_a_full_sync_confirms_nothing(void **state)
 {
     struct barrier_position *replica = REPLICA("a", 10);

@@ -382,7 +382,7 @@ static void hang(void)
     assert_int_equal(machine.outgoing.server, MEMBER_SERVER_HUNG);
 }
 
-/* D3. The old primary has crashed, and the other replica has not caught up yet. */
+/* The old primary has crashed, and the other replica has not caught up yet. */
 static void hung_primary_with_the_last_copy_is_spared(void **unused)
 {
     promote_early();

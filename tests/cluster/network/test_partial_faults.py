@@ -59,7 +59,6 @@ def nothing_moves(cluster):
 
 @pytest.mark.gate
 def test_clients_do_not_notice_a_firewall_reload_on_an_idle_node(cluster):
-    """G1."""
     arrange(cluster, "neither")
     with nothing_moves(cluster), broken(cluster, "no-new"):
         for _ in range(20):  # These writes span the verdict.
@@ -76,7 +75,6 @@ def test_clients_do_not_notice_a_firewall_reload_on_an_idle_node(cluster):
 
 @pytest.mark.parametrize("interface", [pytest.param("eth0", marks=pytest.mark.release), None], ids=["network", "loopback too"])
 def test_primary_that_accepts_no_connections_hands_over(cluster, interface):
-    """G3."""
     outcome = assert_survives(cluster, "primary", "redis-port", interface)
     assert outcome.verdict.lost_acknowledged == [] and outcome.during[2] == outcome.before[2]
 
@@ -152,7 +150,6 @@ def test_primary_at_maxclients_is_not_unreachable(cluster):
 
 @pytest.mark.release
 def test_faults_in_a_separate_client_network(pytestconfig):
-    """G2, and then G4."""
     with new_lab(pytestconfig, "partial", token=TOKEN) as lab:
         cluster = deploy(lab, "fast", has_client_network=True)
         outcome = assert_survives(cluster, "both", "no-receive", "eth1", moves=["holder"])
@@ -165,7 +162,7 @@ def test_faults_in_a_separate_client_network(pytestconfig):
 
 
 def test_heartbeats_for_a_lost_node_do_not_block_the_others(pytestconfig):
-    """G7. ARP keeps the datagrams for as long as Corosync waits, so they fill the send buffer."""
+    """ARP keeps the datagrams for as long as Corosync waits, so they fill the send buffer."""
     with new_lab(pytestconfig, "send-buffer", token=40) as lab:
         cluster = deploy(lab, "fast")
         primary, lost = cluster.node(cluster.promoted()), next(iter(set(cluster.replicas()) - {cluster.vip_node()}))

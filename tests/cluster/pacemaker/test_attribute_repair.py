@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""redis-watch restores attributes that the CIB has lost, without overwriting newer values (case X3)."""
+"""redis-watch restores attributes that the CIB has lost, without overwriting newer values."""
 
 import time
 

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Pacemaker does not restart a server again for a failure from which it has recovered (case X4)."""
+"""Pacemaker does not restart a server again for a failure from which it has recovered."""
 
 import pytest
 

@@ -53,7 +53,7 @@ def first_findings_during(cluster, script):
 
 
 def test_a_slow_command_closes_no_connection(cluster):
-    """R4: the replicas lose their links meanwhile, but their readers have missed nothing."""
+    """The replicas lose their links meanwhile, but their readers have missed nothing."""
     primary = cluster.promoted()
     wait_reading_from_replicas(cluster)
     with Clients(cluster) as clients:
@@ -104,7 +104,6 @@ def test_a_slow_command_on_a_replica_closes_no_reader(cluster):
 
 @pytest.mark.parametrize("crowded, other", [(READS, WRITES), (WRITES, READS)], ids=["read port", "write port"])
 def test_idle_clients_of_one_port_do_not_lock_out_the_other(cluster, crowded, other):
-    """R5"""
     with cluster.lab.client.popen([sys.executable, "-c", CROWD, cluster.address, str(crowded)], text=True,
                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE) as crowd:
         assert crowd.stdout.readline() == "connected\n"

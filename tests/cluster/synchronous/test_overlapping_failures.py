@@ -30,7 +30,6 @@ def assert_only_an_operator_recovers(cluster, primary):
 
 
 def test_the_election_waits_for_the_paused_replica_that_has_a_write(cluster):
-    """D1, D3 and D6."""
     primary, (confirming, behind) = wait_counted(cluster), cluster.replicas()
     paused = cluster.pid(confirming)
     cluster.lab.set_fencing(delay=30)
@@ -51,7 +50,7 @@ def test_the_election_waits_for_the_paused_replica_that_has_a_write(cluster):
 
 
 def test_a_write_survives_the_crash_of_both_servers_that_have_it(cluster):
-    """D2. The primary's AOF still counts after a restart of its daemon."""
+    """The primary's AOF still counts after a restart of its daemon."""
     primary, (confirming, behind) = wait_counted(cluster), cluster.replicas()
     cluster.signal(primary, "redis-watch")
     cluster.wait(lambda: report(cluster, primary).get("synchronous"), 60, "another redis-watch runs")
@@ -92,7 +91,7 @@ def test_the_return_of_a_forced_server_discards_no_later_write(cluster):
 
 @pytest.mark.profiles("fast")
 def test_three_hung_servers_are_not_killed(cluster):
-    """D3, in asynchronous mode. A demotion, as after a failed promotion, and a frozen daemon change nothing."""
+    """In asynchronous mode, a demotion, as after a failed promotion, and a frozen daemon change nothing."""
     primary = cluster.wait_healthy()
     pids = {name: cluster.pid(name) for name in (*cluster.replicas(), primary)}
     for name, pid in pids.items():
@@ -121,7 +120,7 @@ def assert_not_counted(cluster, primary, uncounted, other):
 
 
 def test_a_replica_confirms_nothing_while_it_writes_its_first_aof(cluster):
-    """D5. An ordinary rewrite, on the other replica, is no obstacle."""
+    """An ordinary rewrite, on the other replica, is no obstacle."""
     primary, (syncing, other) = wait_counted(cluster), cluster.replicas()
     for name in (syncing, other):
         cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
@@ -134,7 +133,7 @@ def test_a_replica_confirms_nothing_while_it_writes_its_first_aof(cluster):
 
 
 def test_a_replica_that_has_rejected_a_write_confirms_nothing(cluster):
-    """D4. The key has another type on that replica."""
+    """The key has another type on that replica."""
     primary, (incomplete, other) = wait_counted(cluster), cluster.replicas()
     cluster.discard_after_test()
     cluster.redis(incomplete, "CONFIG", "SET", "replica-read-only", "no")

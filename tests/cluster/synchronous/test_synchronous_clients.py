@@ -111,7 +111,6 @@ def encrypted(pytestconfig):
 
 
 def test_probes_of_the_gate_cause_no_tls_errors(encrypted):
-    """D6."""
     def errors():
         return encrypted.log_lines_by_node("/var/log/redis/redis-server.log", "Error accepting")
 

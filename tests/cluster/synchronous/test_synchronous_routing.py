@@ -134,7 +134,7 @@ def test_an_haproxy_that_was_stopped_when_the_mode_began_sends_no_write_around_t
 
 
 def test_the_first_start_of_haproxy_on_a_node_sends_no_write_around_the_gate(synchronous):
-    """R6: the node has no state from an earlier run, and its haproxy-watch is late."""
+    """The node has no state from an earlier run, and its haproxy-watch is late."""
     name = synchronous.replicas()[0]
     node = synchronous.node(name)
     synchronous.pcs("resource", "ban", "haproxy-clone", name, "--wait")
@@ -152,7 +152,7 @@ def test_the_first_start_of_haproxy_on_a_node_sends_no_write_around_the_gate(syn
 
 
 def test_a_stopped_haproxy_no_longer_claims_to_use_the_gate(synchronous):
-    """R6: the attribute would outlast the mode if that ended meanwhile."""
+    """The attribute would outlast the mode if that ended meanwhile."""
     name = synchronous.replicas()[0]
     synchronous.pcs("resource", "ban", "haproxy-clone", name, "--wait")
     try:
@@ -201,7 +201,7 @@ def test_the_role_moves_if_the_gate_cannot_be_restarted(synchronous):
         synchronous.signal(primary, "redis-gate")
         synchronous.wait_promoted_elsewhere(primary, 60)
         assert synchronous.via_vip_retrying("SET", "key", "value") == "OK"
-        assert last_promotion(synchronous)["why"] == "gate"  # D6
+        assert last_promotion(synchronous)["why"] == "gate"
     finally:
         synchronous.node(primary).run(f"umount --lazy {GATE_PROGRAM}")
     synchronous.wait(lambda: all(gates(synchronous).values()), 60, "the gate runs again")

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""G5: with the documented constraint, the virtual IP leaves a node that has lost its default route."""
+"""With the documented constraint, the virtual IP leaves a node that has lost its default route."""
 
 import pytest
 

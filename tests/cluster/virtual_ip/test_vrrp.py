@@ -240,7 +240,7 @@ def test_lost_holder_is_replaced_and_its_idle_clients_are_reset(vrrp, report_fig
 
 
 def test_advertisements_from_beyond_a_router_are_ignored(vrrp):
-    """G6. The same packets with a TTL of 255 show that they are valid otherwise."""
+    """The same packets with a TTL of 255 show that they are valid otherwise."""
     holder = vrrp.vip_node()
     forge = ["python3", "-c", FORGE, vrrp.host_of(others(vrrp, holder)[0]), vrrp.host_of(holder), vrrp.address]
     with address_stays(vrrp):
