@@ -46,12 +46,6 @@ def test_unresolvable_name_is_a_soft_error(proxy, listen):
         assert str(proxy.file) in proxy.agent.must(action, ocf.ERR_GENERIC).reason
 
 
-def test_removed_stats_socket_parameter_is_ignored(proxy):
-    """Release 1.0.0 accepted this parameter without using it, so a cluster may still set it."""
-    for action in ("validate-all", "start", "monitor", "reload-agent", "stop"):
-        proxy.agent.must(action, stats_socket="/run/haproxy/admin.sock")
-
-
 def test_a_config_needs_no_stats_socket(proxy):
     proxy.file.write_text(LISTEN.format(name="main", port=proxy.port, server=1, check=""))
     proxy.agent.must("start")

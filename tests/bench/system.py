@@ -2,7 +2,7 @@
 """The interface that the faults use for each system under comparison.
 
 All systems start from the redis.conf and haproxy.cfg of crm-examples/three-nodes. Those that cannot
-generate backends get the haproxy.cfg of release 1.1.0, or one that is tuned for them.
+generate backends get an haproxy.cfg that lists the servers, or one that is tuned for them.
 """
 
 import os

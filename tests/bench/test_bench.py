@@ -12,7 +12,7 @@ sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 from bench import limits, table  # noqa: E402 - the path must be known first
 from bench.conditions import PlainChecks  # noqa: E402
 from bench.with_pacemaker import Heartbeat, HeartbeatMoving, HeartbeatTuned, Suite, SystemdHaproxy  # noqa: E402
-from cluster.helpers.example import EXAMPLE_DIR, OLD_HAPROXY_CFG  # noqa: E402
+from cluster.helpers.example import EXAMPLE_DIR, OWN_BACKENDS_CFG  # noqa: E402
 
 
 @pytest.mark.parametrize("kind, has, has_not", [
@@ -27,7 +27,7 @@ def test_system_can_be_substituted_into_the_example(kind, has, has_not):
 
 
 def test_plain_checks_remove_the_tuning_of_the_example():
-    text = PlainChecks(0).haproxy_cfg("", OLD_HAPROXY_CFG.read_text())
+    text = PlainChecks(0).haproxy_cfg("", OWN_BACKENDS_CFG.read_text())
     assert text.count(" check inter 1s\n") == text.count("    server ") > 0 and "role:master" in text
     assert not [word for word in ("retries", "inspect-delay", "default-server", "on-marked-down") if f" {word} " in text]
 

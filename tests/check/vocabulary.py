@@ -43,7 +43,6 @@ ALLOWED = (
     ("", r"https?://\S+"),
     # A promotion cause in the epoch file and in `redis-ha --json`, and a state file of HAProxy's agent
     ("", r"[\"`]unreached[\"`]"),
-    ("tests/lab/api.py", r"self\.folder\b"),  # Attribute of the Lab class in 1.0.0
 )
 
 SEPARATOR = r"(?:[ _-]|[ \"]*\n[\s*#/\"]*)"

@@ -37,8 +37,7 @@ from lab import LabError  # noqa: E402
 # The distribution upgrade test must start on Debian 12.
 collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() else ["deployment/test_upgrade.py"]
 
-PREVIOUS_RELEASE = "30158a6c"  # Commit or tag of the previous release, 1.0.0
-RELEASE_1_1 = "ffc00f6d"
+RELEASE_2_0 = "cae8927a"  # The commit of release 2.0.0
 
 FIGURES = pytest.StashKey()
 READ_AGES = pytest.StashKey()  # Age of the stalest read in each observed test, in seconds
@@ -49,8 +48,7 @@ def pytest_addoption(parser):
     parser.addoption("--install-dir", default=os.environ.get("RHA_INSTALL_DIR", TESTS.parent / "build/root"),
                      help="DESTDIR of `make install` (default: $RHA_INSTALL_DIR, or build/root)")
     parser.addoption("--package", type=Path, help="prebuilt package to test (default: build one in a fresh clone)")
-    parser.addoption("--previous-package", type=Path, help="package of the previous release (default: build it)")
-    parser.addoption("--package-1-1", type=Path, help="package of release 1.1.0 (default: build it)")
+    parser.addoption("--package-2-0", type=Path, help="package of release 2.0.0 (default: build it)")
     parser.addoption("--next-package", type=Path, help="package of a simulated future release (default: build it)")
     parser.addoption("--events", type=int, default=3, help="number of events in tests with random faults (default: 3)")
     parser.addoption("--moves", type=int, default=3, help="number of consecutive moves by pcs (default: 3)")
@@ -108,21 +106,14 @@ def package(pytestconfig):
         yield result
 
 
-def build_commit(commit, directory):
-    subprocess.run(f"git archive {commit} | tar --extract --directory {directory}", shell=True, cwd=TESTS.parent, check=True)
-    return build(directory)
-
-
-@pytest.fixture
-def previous_package(pytestconfig, tmp_path):
-    """The package of the previous release."""
-    return pytestconfig.getoption("--previous-package") or build_commit(PREVIOUS_RELEASE, tmp_path)
-
-
 @pytest.fixture(scope="session")
-def package_1_1(pytestconfig, tmp_path_factory):
-    """The package of release 1.1.0, whose synchronous mode has no promotion quorum."""
-    return pytestconfig.getoption("--package-1-1") or build_commit(RELEASE_1_1, tmp_path_factory.mktemp("release"))
+def package_2_0(pytestconfig, tmp_path_factory):
+    """The package of release 2.0.0, which cannot run beside this one."""
+    if prebuilt := pytestconfig.getoption("--package-2-0"):
+        return prebuilt.resolve()
+    directory = tmp_path_factory.mktemp("release")
+    subprocess.run(f"git archive {RELEASE_2_0} | tar --extract --directory {directory}", shell=True, cwd=TESTS.parent, check=True)
+    return build(directory)
 
 
 @pytest.fixture

@@ -55,7 +55,6 @@ class Lab:
         if transport not in TRANSPORTS:
             raise LabError(f"transport '{transport}': expected {' or '.join(TRANSPORTS)}")
         self.state_dir = StateDir(name)
-        self.folder = self.state_dir  # The name in 1.0.0, kept for external scripts
         self.name = name
         self.settings = {
             "count": nodes, "bare": bare, "ipv6": ipv6, "named": named, "install_dir": _install_dir(install_dir), "hidden": HIDDEN,

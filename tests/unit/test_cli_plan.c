@@ -234,7 +234,7 @@ static const char *replace_all(const char *text, const char *from, const char *t
 /* Makes the same edit in the file of 1.1.0 and in ours. The merged file must then equal ours. */
 static void assert_edit_is_kept(const char *from, const char *to)
 {
-    const char *unedited = read_source("tests/compat/haproxy.cfg");
+    const char *unedited = read_source("tests/cluster/helpers/own-backends.cfg");
     const char *previous = replace_all(unedited, from, to);
     const char *generated = render_with_comments("haproxy.cfg", NULL);
     const char *merged = haproxy_file_merge(generated, previous);

@@ -9,7 +9,6 @@ import pytest
 
 from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.playbook import RUN_TIMEOUT, SECRET, Playbook
-from cluster.helpers.upgrade_kit import DIRECTORY, cluster_of_1_1, generate_file
 
 
 class Machines:
@@ -54,21 +53,6 @@ def hosts(pytestconfig, package, tmp_path_factory):
 def playbook(hosts):
     """The playbook, after it has created the cluster of the example inventory."""
     return hosts.deployed()
-
-
-def test_a_synchronous_cluster_of_1_1_is_not_upgraded_until_every_node_has_the_new_file(
-        hosts, pytestconfig, package_1_1, package, tmp_path):
-    hosts.close()
-    with cluster_of_1_1(pytestconfig, package_1_1, "--synchronous") as cluster:
-        playbook = Playbook(cluster.lab, tmp_path, package)
-        playbook.variables.update(redis_ha_password="", redis_ha_profile="", redis_ha_synchronous=True)
-        for node in cluster.lab.nodes[:2]:
-            generate_file(node, package)
-            node.run(f"sh {DIRECTORY}/files/install.sh")
-        before = playbook.snapshot(), cluster.server_processes()
-        assert playbook.run(failure="first stage the new haproxy.cfg") == 0
-        assert set(re.findall(r"^fatal: \[(\w+)\]", playbook.output, re.M)) == {"n3"}
-        assert (playbook.snapshot(), cluster.server_processes()) == before
 
 
 def test_a_stopped_cluster_is_left_alone(hosts):

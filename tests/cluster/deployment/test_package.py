@@ -16,10 +16,8 @@ import pytest
 
 import builds
 from cluster.helpers.example import EPOCHS
-from cluster.helpers.heartbeats import count_in_logs, keep_writing, others, powered_off
 from cluster.helpers.labs import new_lab, undeployed_cluster
 from cluster.helpers.package import install, with_higher_version
-from cluster.helpers.upgrade_kit import use_haproxy_cfg_of
 from documents import commands
 
 HELPER_DAEMONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
@@ -127,8 +125,7 @@ def verify_failover(cluster):
     for node in cluster.lab.nodes:
         cluster.wait(lambda node=node: reports_all_servers(node), 10, f"redis-ha on {node.name} reports all servers")
     output = " ".join(cluster.node(new).run(["redis-ha", "check"], check=False, timeout=60).stdout.split())
-    # The previous release has no finding IDs, and words this differently.
-    assert not re.search("no answer|(did|does) not respond", output), output
+    assert not re.search("(did|does) not respond", output), output
     # A server that crashes three times within ten minutes would stay stopped. The monitor that records
     # the latest crash may run after this cleanup.
     cluster.node(new).run(["crm_resource", "--cleanup"])
@@ -162,60 +159,23 @@ def replace_package(cluster, name, package, command=None):
     assert not any(path.endswith(" (deleted)") for path in paths.values()), paths
 
 
-def test_rolling_upgrade_and_downgrade(pytestconfig, previous_package, next_package):
-    """Goes from the previous release to a build with additional message fields and back, while clients write."""
+def test_rolling_upgrade_and_downgrade(pytestconfig, package, next_package):
+    """Goes from this build to one with additional message fields and back, while clients write."""
     [downgrade] = commands("docs/how-to/upgrade.md", "Upgrade or downgrade the agents")
-    with undeployed_cluster(pytestconfig, "previous", install_dir=None) as cluster:
+    with undeployed_cluster(pytestconfig, "rolling", install_dir=None) as cluster:
         for node in cluster.lab.nodes:
-            install(node, previous_package)
-        use_haproxy_cfg_of(cluster, previous_package)
+            install(node, package)
         cluster.example.deploy("pcs")
         cluster.wait_healthy()
         cluster.via_vip_retrying("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
         with cluster.observer() as observer:
             observer.wait_writes_after(0, 30)
-            for package, command in ((next_package, None), (previous_package, downgrade)):
+            for package, command in ((next_package, None), (package, downgrade)):
                 for node in cluster.lab.nodes:
                     replace_package(cluster, node.name, package, command)
             verdict = observer.finish()
         assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
         assert int(cluster.via_vip_retrying("DBSIZE")) >= 2000
-
-
-def test_power_failures_during_an_upgrade(pytestconfig, previous_package, package, report_figure):
-    """The primary's node loses power after each node's upgrade, with node_down_after set throughout.
-
-    The previous release sends no heartbeats, so only the last failover may come before corosync's timeout.
-    """
-    with undeployed_cluster(pytestconfig, "halfway", install_dir=None, token=3) as cluster:
-        for node in cluster.lab.nodes:
-            install(node, previous_package)
-        use_haproxy_cfg_of(cluster, previous_package)
-        cluster.example.deploy("pcs")
-        cluster.wait_healthy()
-        cluster.pcs("resource", "meta", "redis", "requires=quorum")
-        cluster.pcs("resource", "update", "redis", "node_down_after=1000", "--force")
-        cluster.settle()
-        for upgraded, node in enumerate(cluster.lab.nodes, 1):
-            with cluster.observer() as observer:
-                keep_writing(observer, 0)
-                node.run("pcs cluster stop", timeout=240)
-                install(node, package)
-                node.run("pcs cluster start")
-                cluster.lab.wait_online()
-                primary = cluster.wait_healthy()
-                cluster.move_vip_to(others(cluster, primary)[0])
-                cluster.settle()
-                keep_writing(observer, 1)
-                with powered_off(cluster, primary):
-                    keep_writing(observer, 0.5)
-                    was_fast = count_in_logs(cluster, others(cluster, primary), "interim ring") > 0
-                    cluster.wait(lambda primary=primary: cluster.node(primary).is_on, 90, f"{primary} was fenced")
-                cluster.wait_healthy()
-                verdict = observer.finish()
-            report_figure(f"power-off of {primary} with {upgraded} of 3 nodes upgraded: {verdict.longest_gap('plain'):.1f} s")
-            assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
-            assert was_fast == (upgraded == 3)
 
 
 def test_sos_report_is_complete_and_has_no_password(packaged):

@@ -18,7 +18,7 @@ import documents  # noqa: E402 - the path must be known first
 from valkey import SERVER  # noqa: E402
 
 EXAMPLE_DIR = documents.TOP / "crm-examples" / "three-nodes"
-OLD_HAPROXY_CFG = documents.TOP / "tests/compat/haproxy.cfg"  # The example of release 1.1.0, which lists the servers
+OWN_BACKENDS_CFG = documents.TOP / "tests/cluster/helpers/own-backends.cfg"
 GUIDE = "crm-examples/three-nodes/README.md"
 NODE_COPY = "/tmp/three-nodes"  # Copy of the example on the node that configures the cluster
 PRIORITIES = {"n1": 100, "n2": 150, "n3": 200}
@@ -47,8 +47,8 @@ def with_fencing(text, name):
 
 
 def own_backends_config(lab, vip=None):
-    """Returns the haproxy.cfg of release 1.1.0 for a lab. With `vip`, it also serves the port of Redis at that address."""
-    text = re.sub(r"192\.0\.2\.1([123])", lambda found: lab.node(f"n{found[1]}").address, OLD_HAPROXY_CFG.read_text())
+    """Returns an haproxy.cfg that lists a lab's servers. With `vip`, it also serves the port of Redis at that address."""
+    text = re.sub(r"192\.0\.2\.1([123])", lambda found: lab.node(f"n{found[1]}").address, OWN_BACKENDS_CFG.read_text())
     return text.replace("#bind 192.0.2.10:", f"bind {vip}:") if vip else text
 
 

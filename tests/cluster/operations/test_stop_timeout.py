@@ -127,7 +127,7 @@ def test_force_restarts_a_server_that_cannot_save_in_time_and_the_stop_does_not_
 
 
 def test_the_documented_restart_keeps_a_dataset_that_is_only_in_memory(tutorial):
-    """The servers have `save ""`. The procedure of 1.0.0 stopped all servers at once."""
+    """The servers have `save ""`, so they must not all stop at once."""
     tutorial.configure('save ""')
     tutorial.set_everywhere("save", "")
     tutorial.write("unsaved", KEYS)

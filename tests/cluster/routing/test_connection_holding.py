@@ -156,7 +156,7 @@ def test_writes_that_wait_for_a_script_of_three_seconds_succeed(holding):
     assert NOREPLICAS not in replies
 
 
-@pytest.mark.parametrize("backends", ["generated", "of release 1.1.0"])
+@pytest.mark.parametrize("backends", ["generated", "own"])
 def test_reloads_close_no_connection(holding, report_figure, backends):
     """A new worker must not send clients to a replica, whose first check would disconnect them."""
     text = holding.example.text("haproxy.cfg") if backends == "generated" else own_backends_config(holding.lab, holding.address)

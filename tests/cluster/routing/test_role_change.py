@@ -98,7 +98,7 @@ def test_job_that_a_slow_client_has_not_read_is_delivered(cluster, clients):
 
 @pytest.mark.parametrize("commands", [("exec",), ("exec", "client|list")], ids=["listed", "without-client-list"])
 def test_large_reply_is_delivered_before_the_client_is_closed(cluster, clients, commands):
-    """The reply exceeds all socket buffers. The ACL user of release 1.0.0 has neither EXEC nor CLIENT LIST."""
+    """The reply exceeds all socket buffers. The cluster's ACL user may lack EXEC and CLIENT LIST."""
     size = 20 * MEGABYTE
     cluster.wait_healthy()
     with denied(cluster, *commands):

@@ -5,14 +5,16 @@ import time
 
 import pytest
 
+from cluster.helpers.example import own_backends_config
 from cluster.helpers.findings import remedy_commands, report, wait_finding
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.outages import power_cycle_all
+from cluster.helpers.setup_steps import STEP_COMMAND
 from cluster.helpers.synchronous_kit import gates, turn_off, wait_counted
-from cluster.helpers.upgrade_kit import haproxy_cfg_of_1_1, replace_file_as_advised
 
 pytestmark = pytest.mark.profiles("durable")
 
+DIRECTORY = "/tmp/replacement"
 BYPASS_PORT = 6390
 BYPASSES = "haproxy-bypasses-gate"
 
@@ -28,11 +30,22 @@ def has_bypass(node):
     return bool(node.output(f"ss -Hltn sport = :{BYPASS_PORT}"))
 
 
-def use_file_of_1_1(cluster):
-    """Writes that file on every node, with the ports of the current one."""
-    text = haproxy_cfg_of_1_1(cluster).replace(f"#bind {cluster.address}:", f"bind {cluster.address}:")
+def use_own_backends(cluster):
+    """Writes such a file on every node, with the ports of the current one."""
+    text = own_backends_config(cluster.lab, cluster.address)
     for node in cluster.lab.nodes:
         node.write(HAPROXY_CFG, text)
+
+
+def replace_file_as_advised(node, finding, restart=True):
+    """Runs the remedy of a finding, and then the steps that it prints."""
+    (remedy,) = remedy_commands(finding)
+    node.run(["mkdir", "-p", DIRECTORY])
+    install_step, restart_step = STEP_COMMAND.findall(node.run(f"cd {DIRECTORY} && {remedy}").stderr)
+    node.run(f"cd {DIRECTORY} && {install_step}")
+    assert ":primary-of:redis" in node.read(HAPROXY_CFG)
+    if restart:
+        node.run(restart_step, timeout=180)
 
 
 def run_remedy(node, finding, label):
@@ -52,7 +65,7 @@ def test_the_mode_does_not_take_effect_until_the_file_is_replaced(cluster):
     wait_counted(cluster)
     cluster.discard_after_test()
     turn_off(cluster)
-    use_file_of_1_1(cluster)
+    use_own_backends(cluster)
     cluster.reload_haproxy("own")
     cluster.wait_attributes("haproxy-own-backends", dict.fromkeys(cluster.names, "redis:writes"), 60)
     refusal = cluster.node("n1").run("cd /tmp && redis-ha setup --synchronous", check=False)
@@ -99,7 +112,7 @@ def test_a_configuration_that_would_bypass_the_gate_is_not_loaded(cluster):
     assert not has_bypass(node)
 
     # After a reboot, no HAProxy has a route from which it could know the mode.
-    use_file_of_1_1(cluster)
+    use_own_backends(cluster)
     power_cycle_all(cluster)
     findings = {name: wait_finding(cluster, "n1", BYPASSES, on=name, state="down", deadline=180) for name in cluster.names}
     cluster.wait(lambda: not any(cluster.processes(name, "haproxy") for name in cluster.names), 60, "no HAProxy runs")

@@ -11,7 +11,6 @@ from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
 from cluster.helpers.synchronous_kit import last_promotion, turn_off, wait_counted
-from cluster.helpers.upgrade_kit import cluster_of_1_1, generate_file, upgrade
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 
@@ -77,21 +76,6 @@ def test_five_servers_shrink_to_three_and_grow_again(pytestconfig):
             crash()
             add(cluster, "n5", five)
             wait_required(cluster, 2)
-
-
-def test_the_upgrade_from_1_1_begins_the_quorum(pytestconfig, package_1_1, package):
-    with cluster_of_1_1(pytestconfig, package_1_1, "--fast-failover --vrrp --synchronous") as cluster:
-        lab = cluster.lab
-        wait_counted(cluster)
-        with writers(cluster) as crash:
-            for node in lab.nodes:
-                generate_file(node, package)
-                upgrade(node, package)
-                wait_counted(cluster)
-                crash()
-                wait_counted(cluster)
-                assert ("synchronous-upgrading" in finding_ids(cluster, "n1")) == (node is not lab.nodes[-1])
-        assert last_promotion(cluster)["proven"]
 
 
 @pytest.mark.profiles("durable")

@@ -71,7 +71,7 @@ def test_another_services_address_is_never_bound_and_is_no_client_endpoint(deplo
         deployment.pcs("resource", "disable", "web", "--wait")
         wait_for_status(deployment, "OK Clients can write")
 
-        # Release 1.0.0 has left the address in the running server.
+        # An address that was once configured for Redis stays in the running server.
         own = " ".join(running_bind(deployment, "n2"))
         deployment.redis("n2", "CONFIG", "SET", "bind", f"{own} -{address}")
         report = deployment.node("n1").run("redis-ha check", check=False, timeout=60).stdout
