@@ -584,8 +584,6 @@ static void report_reason(const char *name, char *reason)
       n2->redis.is_hung = true; n2->redis.is_last_copy = true) \
     X(replica_writes_aof, DEGRADED, "replica-not-counted is_writing_aof=yes", \
       enable_gates(); n3->redis.vote = REPORT_VOTE_WRITING_AOF) \
-    X(mixed_releases, DEGRADED, "synchronous-upgrading", \
-      enable_gates(); facts.report.quorum_servers = 0) \
     X(link_down, DEGRADED, "replica-link-down address=192.0.2.12:6379", \
       n3->redis.status = PROTOCOL_STATUS_DISCONNECTED) \
     X(local_link_down, DEGRADED, "replica-link-down node=n1", \

@@ -137,8 +137,6 @@ void rule_synchronous(const struct facts *facts, struct findings *findings)
         return;
     switch (facts_synchronous(facts)) {
     case SYNCHRONOUS_ON:
-        if (!facts->report.quorum_servers)
-            findings_add(findings, FINDING_SYNCHRONOUS_UPGRADING, NULL);
         report_blocked_ports(facts, findings);
         report_unqueried_replica(facts, findings);
         break;

@@ -40,7 +40,7 @@ bool gate_status_read(const char *line, struct gate_status *status)
                         &parsed.age_ms, &misses_primary, &parsed.ended, &parsed.released_epoch,
                         &parsed.released_offset);
 
-    if (fields < 10 || !problem)
+    if (fields != 14 || !problem)
         return false;
     while (parsed.state < GATE_STATES && !str_eq(state, gate_state_names[parsed.state]))
         parsed.state++;
@@ -50,7 +50,6 @@ bool gate_status_read(const char *line, struct gate_status *status)
     /* The text reaches root's terminal, so it ends at the first unprintable character. */
     (void)sscanf(problem, ":%159[ -~]", parsed.problem);
     parsed.misses_primary = misses_primary;
-    parsed.knows_epochs = fields == 14;
     *status = parsed;
     return true;
 }

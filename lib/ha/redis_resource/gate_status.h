@@ -39,8 +39,7 @@ struct gate_status {
     /* The age of this status on the reporting node. Nodes send it every second. */
     uint64_t age_ms;
     bool misses_primary; /* The primary's gate is open, but this node cannot connect to it. */
-    /* These are as in struct protocol_gate. The gate of release 1.1.0 does not know them. */
-    bool knows_epochs;
+    /* These are as in struct protocol_gate. */
     uint64_t ended, released_epoch, released_offset;
     /* Why the gate has failed, or why it cannot query a replica. This may be empty. */
     char problem[GATE_PROBLEM_SIZE];

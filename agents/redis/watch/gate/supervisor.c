@@ -235,7 +235,7 @@ static bool poll_gate(struct gate_supervisor *supervisor, const struct gate_task
 
     if (!rc) {
         supervisor->failed_polls = 0;
-        return supervisor->status.port == task->port && supervisor->status.knows_epochs;
+        return supervisor->status.port == task->port;
     }
     /* Polls are counted instead of time, so that a pause of the machine is not taken for a hang. */
     supervisor->failed_polls++;

@@ -173,9 +173,7 @@ struct quorum_servers protocol_known_servers(const struct protocol *p);
 size_t protocol_count_servers(const struct protocol *p, const struct quorum_servers *servers,
                               member_filter *passes);
 uint32_t protocol_find_straggler(const struct protocol *p, member_filter *passes);
-bool protocol_can_vote(const struct protocol *p, const struct protocol_member *m);
 bool protocol_has_vote(const struct protocol *p, const struct protocol_member *m);
-bool protocol_has_old_server(const struct protocol *p);
 void protocol_on_gate(struct protocol *p, const struct protocol_gate *gate);
 void protocol_describe_vote(const struct protocol *p, struct redis_vote *vote);
 void protocol_reconcile_vote(struct protocol *p);

@@ -279,14 +279,8 @@ void protocol_timeline_add(struct protocol *p, const struct redis_timeline *time
         return;
     while (at > 0 && timelines[at - 1].epoch > timeline->epoch)
         at--;
-    if (at > 0 && timelines[at - 1].epoch == timeline->epoch) {
-        /* Release 1.1.0 passes a timeline on without its servers. */
-        if (timeline->servers.count && !timelines[at - 1].servers.count) {
-            timelines[at - 1] = *timeline;
-            protocol_mark_record_dirty(p);
-        }
+    if (at > 0 && timelines[at - 1].epoch == timeline->epoch)
         return;
-    }
     if (record->timeline_count == PROTOCOL_TIMELINES) {
         if (at == 0)
             return;

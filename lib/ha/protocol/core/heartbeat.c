@@ -27,7 +27,7 @@
 
 /* ---- Peers ---- */
 
-/* Returns true if heartbeats are exchanged with `m`. Release 1.0.0 has no session. */
+/* Returns true if heartbeats are exchanged with `m`. A daemon without a key has no session. */
 static bool is_peer(const struct protocol *p, const struct protocol_member *m)
 {
     if (is_self(p, m) || !m->last.heartbeat.session || !p->config.session)

@@ -120,7 +120,6 @@ static const struct field reachability_fields[] = {
 static const struct field quorum_fields[] = {{NUMBER(state.newest.parent)},
                                              {FLAG(newest.is_durable)},
                                              {ENUM(newest.proof, REDIS_PROOF_MISSING)},
-                                             {FLAG(vote.is_supported)},
                                              {FLAG(vote.is_valid)},
                                              {NUMBER(state.vote.ended)},
                                              {NUMBER(state.vote.accepted.epoch)},

@@ -165,9 +165,8 @@ struct redis_heartbeat_state {
     uint32_t longest_silence_ms; /* Longest past gap in a peer's heartbeats; 0 if unknown */
 };
 
-/* The part of a state message that concerns the quorum. Release 1.1.0 sends none of it. */
+/* The part of a state message that concerns the quorum. */
 struct redis_vote {
-    bool is_supported;
     bool is_valid; /* `ended` and `accepted` are a struct quorum_vote */
     uint64_t ended;
     struct quorum_position accepted;
@@ -192,7 +191,7 @@ enum route_state {
 
 #define ROUTE_SERIAL_FINAL UINT64_MAX /* The epoch has ended */
 
-/* How clients reach the primary of an epoch (policy/route.c). Release 1.1.0 sends none of it. */
+/* How clients reach the primary of an epoch (policy/route.c). */
 struct redis_route {
     uint64_t serial; /* Orders the routes of one epoch; 0 if its primary has not sent any */
     enum route_state state;

@@ -47,7 +47,7 @@ struct redis_probe_result {
     uint16_t reached, failed;
 };
 
-/* All of this is zero in the messages of release 1.1.0. */
+/* The part of a state message that concerns the probes of these paths. */
 struct redis_reachability {
     struct redis_probe_targets targets;
     uint8_t excused;          /* The paths that fail for a reason outside the network */

@@ -63,8 +63,7 @@ static bool is_sealed(const struct protocol *p, const struct protocol_member *m)
 /* Returns true if the server is writing the AOF that it would need as a durable primary. */
 bool protocol_awaits_aof(const struct protocol *p, const struct redis_vote *vote)
 {
-    return vote->is_supported && !vote->lacks_fsync && !vote->is_on_disk &&
-           protocol_wants_quorum(p);
+    return !vote->lacks_fsync && !vote->is_on_disk && protocol_wants_quorum(p);
 }
 
 static bool can_be_proven(const struct protocol *p, const struct protocol_member *m)
@@ -285,6 +284,11 @@ bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof)
 
 /* ---- The new epoch ---- */
 
+static bool has_state(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->has_state;
+}
+
 /* Returns true if a new epoch of the local server would be synchronous. */
 bool protocol_wants_quorum(const struct protocol *p)
 {
@@ -292,10 +296,10 @@ bool protocol_wants_quorum(const struct protocol *p)
 
     if (!p->config.synchronous || needs_proof(p))
         return needs_proof(p);
-    if (!p->gate.port || protocol_has_old_server(p))
+    if (!p->gate.port)
         return false;
     known = protocol_known_servers(p);
-    return protocol_count_servers(p, &known, protocol_can_vote) >= quorum_majority(&known);
+    return protocol_count_servers(p, &known, has_state) >= quorum_majority(&known);
 }
 
 static bool lacks_fsync(const struct protocol *p, const struct protocol_member *m)

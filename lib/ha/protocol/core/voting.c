@@ -61,18 +61,6 @@ uint32_t protocol_find_straggler(const struct protocol *p, member_filter *passes
     return 0;
 }
 
-bool protocol_can_vote(const struct protocol *p, const struct protocol_member *m)
-{
-    return m->last.vote.is_supported;
-}
-
-/* Returns true if some server was last seen with release 1.1.0 or older. */
-bool protocol_has_old_server(const struct protocol *p)
-{
-    return find_member(p, m,
-                       m->has_state && !protocol_can_vote(p, m) && protocol_is_retained(p, m->id));
-}
-
 /* ---- The local data ---- */
 
 /* Returns the position that the local server really has now, without anything that is assumed. */
@@ -306,7 +294,6 @@ void protocol_describe_vote(const struct protocol *p, struct redis_vote *vote)
     const struct info_snapshot *snapshot = &p->server.snapshot;
 
     memset(vote, 0, sizeof(*vote));
-    vote->is_supported = true;
     vote->has_rejected_writes = snapshot->has_rejected_writes;
     vote->lacks_fsync = p->server.answered && !snapshot->syncs_every_write;
     vote->is_on_disk = p->server.answered && p->server.is_on_disk;
@@ -338,15 +325,11 @@ bool protocol_may_confirm(const struct protocol *p, const struct protocol_member
         return false;
     if (m->id == newest->primary || vote->has_rejected_writes)
         return false;
-    if (!newest->servers.count)
-        return true;
     if (!quorum_includes(&newest->servers, m->id) || (newest->is_durable && vote->lacks_fsync))
         return false;
     return vote->is_open && vote->accepted.epoch == newest->epoch;
 }
 
-/* While a server cannot vote yet, the gate serves the epochs of the old election as it always did.
- */
 static bool gate_may_serve(const struct protocol *p)
 {
     if (!p->file.loaded || protocol_newest_timeline(p)->primary != p->config.self)
@@ -354,26 +337,24 @@ static bool gate_may_serve(const struct protocol *p)
     /* After a power failure, the old epoch file would still vouch for the AOF. */
     if (p->file.on_disk.vote.aof_lost < p->record.vote.aof_lost)
         return false;
-    return newest_servers(p)->count ? is_open(p) : protocol_has_old_server(p);
+    return is_open(p);
 }
 
 void protocol_gate_orders(const struct protocol *p, struct protocol_gate_orders *orders)
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
-    struct quorum_servers servers = newest->servers;
+    const struct quorum_servers *servers = &newest->servers;
 
     memset(orders, 0, sizeof(*orders));
     orders->ended = newest->epoch ? MAX(p->record.ended, newest->epoch - 1) : 0;
     if (!gate_may_serve(p))
         return;
-    if (!servers.count)
-        servers = protocol_known_servers(p);
     orders->epoch = newest->epoch;
     orders->replid = newest->replid;
     orders->is_durable = newest->is_durable;
-    orders->required = (uint32_t)quorum_confirmations(&servers, p->config.self);
-    for (size_t i = 0; i < servers.count; i++) {
-        const struct protocol_member *m = protocol_find_member(p, servers.node[i]);
+    orders->required = (uint32_t)quorum_confirmations(servers, p->config.self);
+    for (size_t i = 0; i < servers->count; i++) {
+        const struct protocol_member *m = protocol_find_member(p, servers->node[i]);
 
         if (!m || !protocol_may_confirm(p, m))
             continue;

@@ -65,7 +65,7 @@ static bool has_dropped_out(const struct protocol *p, const struct protocol_memb
 
 static bool knows_epoch(const struct protocol *p, const struct protocol_member *m)
 {
-    if (!protocol_can_vote(p, m) || m->last.server != MEMBER_SERVER_RESPONDING)
+    if (m->last.server != MEMBER_SERVER_RESPONDING)
         return false;
     /* A claimant announces its epoch before that is on disk, together with its vote. */
     return m->last.newest.epoch == newest_epoch(p) && !m->last.claim;

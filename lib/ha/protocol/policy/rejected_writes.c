@@ -40,7 +40,7 @@ void protocol_yield_to_better_dataset(const struct protocol *p, struct redis_sta
     if (!best)
         return;
     state->eligible = false;
-    /* The ranking of every release waits for an ineligible server that is ahead. */
+    /* The ranking waits for an ineligible server that is ahead. */
     if (p->election.in_progress && p->server.live)
         state->offset =
             MIN(state->offset, MAX(best->last.offset, p->server.snapshot.complete_offset));

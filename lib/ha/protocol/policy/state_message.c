@@ -24,10 +24,7 @@ static enum member_server reported_server_state(const struct protocol *p)
     return p->server.state;
 }
 
-/*
- * Returns true if the server may be promoted. Missing files are covered here too, because older
- * builds do not know the files_missing flag.
- */
+/* Returns true if the server may be promoted. */
 static bool is_eligible(const struct protocol *p)
 {
     if (p->server.stopping || p->own.files_missing)
