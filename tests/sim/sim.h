@@ -414,7 +414,7 @@ struct sim {
     bool keeps_primary;       /* A scenario requires that its faults move no role */
     bool checks_vip;          /* The guarantees for half-broken nodes apply to this cluster */
     struct sim_vip vip;
-    unsigned old_release; /* Mask of nodes whose daemons lack heartbeat support */
+    unsigned no_heartbeats; /* Mask of nodes whose daemons send neither heartbeats nor probes */
     enum sim_persistence persistence;
     bool syncs_every_write;
     uint64_t aof_delay, score_delay; /* A scenario adds these to the random delays */

@@ -668,7 +668,7 @@ static void check_clients_served(struct sim *sim, const struct sim_fault *fault)
     if (!n->clients_blocked || sim->now < sim->last_fault_at + time_limit)
         return;
     /* The probes need two other daemons, which must have seen the network work. */
-    if (sim->old_release || (!n->filter.no_carrier && sim_servers(sim) < 3))
+    if (sim->no_heartbeats || (!n->filter.no_carrier && sim_servers(sim) < 3))
         return;
     if (sim->last_fault_at < sim->settled_at + 2 * PROTOCOL_PROBE_INTERVAL_MS * MS)
         return;

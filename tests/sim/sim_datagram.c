@@ -70,7 +70,8 @@ void datagram_arrives(struct sim *sim, const struct sim_event *event)
 /* Returns true if all replicas send heartbeats, and are a majority without the primary. */
 bool layout_binds(const struct sim *sim)
 {
-    return !sim->old_release && sim->quorum == sim_majority(sim) && sim_servers(sim) > sim->quorum;
+    return !sim->no_heartbeats && sim->quorum == sim_majority(sim) &&
+           sim_servers(sim) > sim->quorum;
 }
 
 /* Returns the only fault so far if the cluster had been healthy for a second before, or NULL. */

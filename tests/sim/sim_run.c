@@ -107,7 +107,7 @@ static void draw_timing(struct sim *sim)
     }
     sim->udpu = sim_chance(sim, 25);
     if (sim_chance(sim, 15))
-        sim->old_release = sim_chance(sim, 50) ? ~0U : (unsigned)sim_below(sim, 1U << sim->nodes);
+        sim->no_heartbeats = sim_chance(sim, 50) ? ~0U : (unsigned)sim_below(sim, 1U << sim->nodes);
     if (sim->requires_quorum)
         sim->node_down_after = node_down_after[sim_below(sim, 8)] * MS;
 }
@@ -120,7 +120,7 @@ static void draw_layout(struct sim *sim)
     sim->has_client_network = sim_chance(sim, 50);
     sim->checks_vip = sim_servers(sim) >= 3;
     sim->vip.uses_gate = sim->checks_vip && sim->vip.layout != LAYOUT_DIRECT && sim_chance(sim, 40);
-    sim->old_release = 0;
+    sim->no_heartbeats = 0;
     sim->demote_without_quorum = true; /* `setup` configures that. */
 }
 
@@ -135,7 +135,7 @@ static void draw_schedule(struct sim *sim)
         draw_layout(sim);
     if (sim->options.profile != PROFILE_ASYNCHRONOUS) {
         sim->vip.uses_gate = true;
-        sim->old_release = 0;
+        sim->no_heartbeats = 0;
     }
     if (sim->options.profile == PROFILE_DURABLE) {
         sim->persistence = SIM_AOF;

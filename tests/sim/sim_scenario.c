@@ -125,8 +125,8 @@ static void read_server(struct sim *sim, struct fields *fields)
     server->priority = (uint32_t)take_int(fields, "priority", SIM_PRIORITY, 0, 1000);
     server->maxmemory = (uint64_t)take_int(fields, "maxmemory", SIM_MAXMEMORY, 1, 1000);
     sim->node[node].wall_clock_ahead = take_time(fields, "clock_ahead", 0);
-    if (take_flag(fields, "old_release"))
-        sim->old_release |= 1U << node;
+    if (take_flag(fields, "no_heartbeats"))
+        sim->no_heartbeats |= 1U << node;
     if (take_flag(fields, "external_replica")) {
         sim->external_replica = true;
         sim->external_replica_of = node;
@@ -253,7 +253,7 @@ void scenario_print(const struct sim *sim)
         printf("server: node=%d priority=%u", i + 1, sim->node[i].server.priority);
         print_field("maxmemory", (double)sim->node[i].server.maxmemory, SIM_MAXMEMORY);
         print_field("clock_ahead", (int)(sim->node[i].wall_clock_ahead / SECOND), 0);
-        print_field("old_release", sim->old_release >> i & 1, 0);
+        print_field("no_heartbeats", sim->no_heartbeats >> i & 1, 0);
         print_field("external_replica", sim->external_replica && sim->external_replica_of == i, 0);
         putchar('\n');
     }

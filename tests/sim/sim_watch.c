@@ -130,7 +130,8 @@ void watch_start(struct sim *sim, int node)
     struct protocol_config config = {.self = (uint32_t)node + 1,
                                      .down_after_ms = 1000,
                                      .node_down_after_ms = (uint32_t)(sim->node_down_after / MS),
-                                     .session = sim->old_release >> node & 1 ? 0 : sim_random(sim),
+                                     .session =
+                                         sim->no_heartbeats >> node & 1 ? 0 : sim_random(sim),
                                      .synchronous = sim->vip.uses_gate,
                                      .has_equal_votes = !sim->device,
                                      .priority = n->server.priority,
@@ -166,7 +167,7 @@ void watch_start(struct sim *sim, int node)
     struct protocol_event event;
     sim_at(sim, sim->now + sim_delay(sim, MS, 100 * MS), EV_WATCH_LOAD, node)->a = generation;
     sim_at(sim, sim->now + MS, EV_WATCH_POLL, node)->a = generation;
-    if (config.session) /* An old release does not probe. */
+    if (config.session) /* The session also sets the phase of the probes. */
         sim_at(sim, sim->now + config.session % SECOND, EV_PROBE, node)->a = generation;
     if (!n->corosync || !n->ring)
         return;
