@@ -130,7 +130,7 @@ def test_the_certificate_of_a_health_check_is_tested(proxy, directory, authority
         proxy.write(check=f"check port {server} {options}")
     proxy.agent.must("start")
     if kind == "generated":
-        route = f"redis-ha-leader 1 redis 0 1\troute serial=1 state=open\tleads n1 127.0.0.1 {server}\t"
+        route = f"redis-ha-route 1 resource=redis epoch=1 serial=1 state=open\tprimary node=n1 host=127.0.0.1 port={server}\t"
         (proxy.agent.run_dir / "backends.cfg").write_text(f"# route: {route}\n")
         proxy.agent.must("reload-agent", reload_token="1")
     worker = proxy.worker

@@ -84,7 +84,7 @@ static const char *const replay_hostile[] = {
     "\x1b[2J",
     "*3\r\n$12\r\npunsubscribe\r\n$-1\r\n:0\r\n",
     "*4\r\n$8\r\npmessage\r\n$1\r\n*\r\n$-1\r\n$-1\r\n",
-    "leads ",
+    "primary ",
 };
 
 /* Draws a random number with splitmix64. */

@@ -121,7 +121,7 @@ static const struct subject {
 } subjects[] = {
     {"told", roundtrip_message, BYTES},    {"tick", roundtrip_message, BYTES},
     {"give-up", roundtrip_message, BYTES}, {"force", roundtrip_message, BYTES},
-    {"move", roundtrip_message, BYTES},    {"leader", roundtrip_route, WORDS},
+    {"move", roundtrip_message, BYTES},    {"route", roundtrip_route, WORDS},
     {"report", roundtrip_report, WORDS},   {"epochs", roundtrip_record, WORDS},
     {"process", roundtrip_process, LINES}, {"stored", roundtrip_stored, WORDS},
 };

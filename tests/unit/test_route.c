@@ -23,7 +23,7 @@ static const struct route sample = {
     .count = 3,
     .server = {{.node = "n2", .host = "192.0.2.12", .port = 6379},
                {.node = "n3", .host = "2001:db8::3", .port = 1, .is_stale = true},
-               {.node = "n1", .host = "n1.example", .port = 65535, .is_previous = true}}};
+               {.node = "n1", .host = "n1.example", .port = 65535}}};
 
 static int read_text(const char *text, struct route *read)
 {
@@ -48,7 +48,7 @@ static void a_route_survives_a_round_trip_in_every_state(void **state)
 
 static void invalid_names_and_long_routes_are_not_written(void **state)
 {
-    static const char *const names[] = {"", "n 3", "n3\nleads", "n\t3"};
+    static const char *const names[] = {"", "n 3", "n3\nprimary", "n\t3"};
     struct route route = sample;
 
     for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
@@ -61,54 +61,25 @@ static void invalid_names_and_long_routes_are_not_written(void **state)
     assert_null(route_write(&route));
 }
 
-#define HEADER "redis-ha-leader 1 redis 0 7\n"
-
-static const struct route_server *find_server(const struct route *route, const char *node)
-{
-    for (size_t i = 0; i < route->count; i++)
-        if (str_eq(route->server[i].node, node))
-            return &route->server[i];
-    return NULL;
-}
-
-static void an_announcement_of_release_1_1_is_an_open_route(void **state)
-{
-    struct route read;
-
-    assert_int_equal(
-        read_text(HEADER "leads n2 192.0.2.12 6379\nled n1 192.0.2.11 6380\ngate 16379\n", &read),
-        0);
-    assert_int_equal(read.state, ROUTE_OPEN);
-    assert_string_equal(route_primary(&read)->node, "n2");
-    assert_int_equal(find_server(&read, "n1")->port, 6380);
-    assert_int_equal(read.gate_port, 16379);
-}
-
-static void release_1_1_finds_no_primary_in_a_closed_route(void **state)
-{
-    struct route route = sample;
-    cleanup_free char *text = NULL;
-
-    route.state = ROUTE_NONE;
-    text = route_write(&route);
-    assert_null(strstr(text, "leads"));
-    assert_null(route_primary(&route));
-}
+#define START   "redis-ha-route 1 resource=redis "
+#define HEADER  START "epoch=7 serial=1 state=open\n"
+#define PRIMARY "primary node=n2 host=h port=1\n"
+#define REPLICA "replica node=n1 host=h port=1 stale=0\n"
 
 static void unknown_fields_and_lines_are_ignored(void **state)
 {
     struct route read;
 
-    assert_int_equal(
-        read_text(
-            "redis-ha-leader 1 redis 0 7 more\nroute serial=9 state=draining more\n"
-            "leads n2 192.0.2.12 6379 more\nother n1 192.0.2.11 6379 stale=1 more\nwitness n9\n",
-            &read),
-        0);
+    assert_int_equal(read_text(START "epoch=7 serial=9 state=draining more=1\n"
+                                     "primary node=n2 host=h port=1 more=1\n"
+                                     "replica node=n1 host=h port=1 stale=1 more=1\n"
+                                     "witness node=n9\n",
+                               &read),
+                     0);
     assert_int_equal(read.count, 2);
     assert_int_equal(read.state, ROUTE_DRAINING);
     assert_true(read.server[1].is_stale);
-    assert_int_equal(read_text("redis-ha-leader 2 redis\n", &read), -EPROTONOSUPPORT);
+    assert_int_equal(read_text("redis-ha-route 2\n", &read), -EPROTONOSUPPORT);
 }
 
 static void malformed_messages_are_rejected(void **state)
@@ -117,22 +88,21 @@ static void malformed_messages_are_rejected(void **state)
                                       "\n",
                                       "RH",
                                       HEADER,
-                                      "redis-ha-leader 1 redis 0\nleads n2 h 1\n",
-                                      "redis-ha-leader 1 redis x 7\nleads n2 h 1\n",
-                                      "redis-ha-leader 1 redis 0 1125899906842625\nleads n2 h 1\n",
-                                      "redis-ha-leader 1 redis 0 -1\nleads n2 h 1\n",
-                                      HEADER "led n1 h 1\nleads n2 h 1\n",
-                                      HEADER "leads n2 h 1\nleads n3 h 1\n",
-                                      HEADER "route serial=1 state=none\nleads n2 h 1\n",
-                                      HEADER "route serial=1 state=open\nother n2 h 1\n",
-                                      HEADER "route serial=1 state=ajar\nleads n2 h 1\n",
-                                      HEADER "leads n2 h 1\nroute serial=1 state=none\n",
-                                      HEADER "leads n2 h 1\ngate 0\n",
-                                      HEADER "leads n2 h\n",
-                                      HEADER "leads n2 h 0\n",
-                                      HEADER "leads n2 h 65536\n",
-                                      HEADER "leads n2 h 1x\n",
-                                      HEADER "leads n\033[2J h 1\n"};
+                                      START "epoch=7\n" PRIMARY,
+                                      START "epoch=x serial=1 state=open\n" PRIMARY,
+                                      START "epoch=1125899906842625 serial=1 state=open\n" PRIMARY,
+                                      START "epoch=-1 serial=1 state=open\n" PRIMARY,
+                                      START "epoch=7 serial=1 state=none\n" PRIMARY,
+                                      START "epoch=7 serial=1 state=ajar\n" PRIMARY,
+                                      HEADER REPLICA,
+                                      HEADER REPLICA PRIMARY,
+                                      HEADER PRIMARY PRIMARY,
+                                      HEADER PRIMARY "gate port=0\n",
+                                      HEADER "primary node=n2 host=h\n",
+                                      HEADER "primary node=n2 host=h port=0\n",
+                                      HEADER "primary node=n2 host=h port=65536\n",
+                                      HEADER "primary node=n2 host=h port=1x\n",
+                                      HEADER "primary node=n\033[2J host=h port=1\n"};
     struct route read;
 
     for (size_t i = 0; i < ARRAY_SIZE(bad); i++)
@@ -195,16 +165,6 @@ static void the_later_of_two_equal_serials_counts(void **state)
     assert_true(is_accepted(7, 100, ROUTE_OPEN, 0));
 }
 
-static void a_node_without_news_does_not_undo_an_announcement(void **state)
-{
-    struct route announced;
-
-    assert_int_equal(read_text(HEADER "leads n2 192.0.2.12 6379\n", &announced), 0);
-    assert_true(is_accepted(7, 0, ROUTE_NONE, 0));
-    assert_non_null(route_table_update(&table, &announced, 0));
-    assert_false(is_accepted(7, 0, ROUTE_NONE, 0));
-}
-
 static void an_epoch_is_forgotten_only_if_nobody_repeats_it(void **state)
 {
     assert_true(is_accepted(8, 100, ROUTE_OPEN, 0));
@@ -233,14 +193,11 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_route_survives_a_round_trip_in_every_state, setup),
         cmocka_unit_test_setup(invalid_names_and_long_routes_are_not_written, setup),
-        cmocka_unit_test_setup(an_announcement_of_release_1_1_is_an_open_route, setup),
-        cmocka_unit_test_setup(release_1_1_finds_no_primary_in_a_closed_route, setup),
         cmocka_unit_test_setup(unknown_fields_and_lines_are_ignored, setup),
         cmocka_unit_test_setup(malformed_messages_are_rejected, setup),
         cmocka_unit_test_setup(a_receipt_survives_a_round_trip, setup),
         cmocka_unit_test_setup(routes_are_ordered_by_epoch_and_then_by_serial, setup),
         cmocka_unit_test_setup(the_later_of_two_equal_serials_counts, setup),
-        cmocka_unit_test_setup(a_node_without_news_does_not_undo_an_announcement, setup),
         cmocka_unit_test_setup(an_epoch_is_forgotten_only_if_nobody_repeats_it, setup),
         cmocka_unit_test_setup(resources_keep_their_entries_in_a_full_table, setup),
     };

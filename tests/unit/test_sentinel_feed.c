@@ -81,7 +81,10 @@ static int setup(void **state)
     return 0;
 }
 
-#define PROMOTION "redis-ha-leader 1 redis 0 7\nleads n2 192.0.2.12 6379\nled n1 192.0.2.11 6379\n"
+#define PROMOTION                                                                                  \
+    "redis-ha-route 1 resource=redis epoch=7 serial=1 state=open\n"                                \
+    "primary node=n2 host=192.0.2.12 port=6379\n"                                                  \
+    "replica node=n1 host=192.0.2.11 port=6379 stale=0\n"
 
 static void a_promotion_is_sent_in_the_name_of_a_peer(void **state)
 {
@@ -110,7 +113,8 @@ static void a_placeholder_is_used_without_peers(void **state)
 
 static void clients_are_disconnected_twice(void **state)
 {
-    deliver("redis-ha-leader 1 redis 0 3\nleads n1 192.0.2.11 6379\n");
+    deliver("redis-ha-route 1 resource=redis epoch=3 serial=1 state=open\n"
+            "primary node=n1 host=192.0.2.11 port=6379\n");
     deliver(PROMOTION);
     sentinel_reports("192.0.2.11", "3");
     feed.tasks[0].notified_ms--;
@@ -129,7 +133,8 @@ static void clients_are_disconnected_twice(void **state)
 static void sentinel_keeps_its_primary_while_the_route_is_closed(void **state)
 {
     deliver(PROMOTION);
-    deliver("redis-ha-leader 1 redis 0 8\nroute serial=0 state=none\nother n1 192.0.2.11 6379\n");
+    deliver("redis-ha-route 1 resource=redis epoch=8 serial=0 state=none\n"
+            "replica node=n1 host=192.0.2.11 port=6379 stale=0\n");
     sentinel_reports("192.0.2.12", "7");
     assert_string_equal(sent, "");
     assert_int_equal(disconnects, 0);

@@ -2,7 +2,7 @@
 /*
  * Carries routes (route.h) from redis-watch to the other helper daemons of its own node, even
  * while Corosync delivers nothing. Each receiver has a Unix datagram socket in its run
- * directory, which only root can access. Release 1.0.0 has no such socket.
+ * directory, which only root can access.
  */
 #ifndef RHA_COMMON_RELAY_H
 #define RHA_COMMON_RELAY_H

@@ -2,16 +2,13 @@
 /*
  * A route is text, with a header and one line per server:
  *
- *     redis-ha-leader 1 RESOURCE 0 EPOCH
- *     route serial=NUMBER state=open|draining|none
- *     leads NODE HOST PORT
- *     led NODE HOST PORT stale=0|1
- *     other NODE HOST PORT stale=0|1
- *     gate PORT
+ *     redis-ha-route 1 resource=ID epoch=NUMBER serial=NUMBER state=open|draining|none
+ *     primary node=NAME host=HOST port=PORT
+ *     replica node=NAME host=HOST port=PORT stale=0|1
+ *     gate port=PORT
  *
- * The last line is present only in synchronous mode. Unknown lines and extra fields are ignored, so
- * that a later release can add them. Releases up to 1.1.0 thus read this as their announcement of a
- * primary. They reject it in the state `none`, which has no line `leads`.
+ * The state `none` has no primary, and only synchronous mode has a gate. Unknown lines, and extra
+ * fields at the end of a line, are ignored, so that a later release can add them.
  */
 #include "lib/ha/routing/route.h"
 
@@ -60,49 +57,30 @@ char *route_write(const struct route *route)
 
     if (!is_valid_name(route->resource))
         return NULL;
-    strlist_add(&lines, xasprintf("redis-ha-leader %d %s 0 %" PRIu64 "\n", VERSION, route->resource,
-                                  route->epoch));
-    strlist_add(&lines, xasprintf("route serial=%" PRIu64 " state=%s\n", route->serial,
+    strlist_add(&lines, xasprintf("redis-ha-route %d resource=%s epoch=%" PRIu64 " serial=%" PRIu64
+                                  " state=%s\n",
+                                  VERSION, route->resource, route->epoch, route->serial,
                                   route_state_names[route->state]));
     for (const struct route_server *s = route->server; s < route->server + route->count; s++) {
         if (!is_valid_name(s->node) || !is_valid_name(s->host))
             return NULL;
         if (s == route_primary(route))
-            strlist_add(&lines, xasprintf("leads %s %s %d\n", s->node, s->host, s->port));
-        else
             strlist_add(&lines,
-                        xasprintf("%s %s %s %d stale=%d\n", s->is_previous ? "led" : "other",
-                                  s->node, s->host, s->port, s->is_stale));
+                        xasprintf("primary node=%s host=%s port=%d\n", s->node, s->host, s->port));
+        else
+            strlist_add(&lines, xasprintf("replica node=%s host=%s port=%d stale=%d\n", s->node,
+                                          s->host, s->port, s->is_stale));
     }
     if (route->gate_port)
-        strlist_add(&lines, xasprintf("gate %d\n", route->gate_port));
+        strlist_add(&lines, xasprintf("gate port=%d\n", route->gate_port));
     text = strlist_join((const char *const *)lines.item, "", "");
     return strlen(text) < ROUTE_MESSAGE_MAX ? steal_pointer(&text) : NULL;
 }
 
 /* ---- Decoding ---- */
 
-static int parse_header(const char *line, struct route *route)
+static int parse_state(const char *name, struct route *route)
 {
-    int version;
-
-    if (!line || sscanf(line, "redis-ha-leader %d", &version) != 1)
-        return -EBADMSG;
-    if (version != VERSION)
-        return -EPROTONOSUPPORT;
-    if (sscanf(line, "%*s %*s %255s %*u %" SCNu64, route->resource, &route->epoch) != 2)
-        return -EBADMSG;
-    return route->epoch <= ROUTE_EPOCH_MAX ? 0 : -EBADMSG;
-}
-
-/* The state decides whether the first server is the primary, so it has to precede the servers. */
-static int parse_state(const char *line, struct route *route)
-{
-    char name[16];
-
-    if (route->count ||
-        sscanf(line, "route serial=%" SCNu64 " state=%15s", &route->serial, name) != 2)
-        return -EBADMSG;
     for (size_t i = 0; i < ARRAY_SIZE(route_state_names); i++) {
         if (str_eq(name, route_state_names[i])) {
             route->state = (enum route_state)i;
@@ -110,6 +88,21 @@ static int parse_state(const char *line, struct route *route)
         }
     }
     return -EBADMSG;
+}
+
+static int parse_header(const char *line, struct route *route)
+{
+    char state[16];
+    int version;
+
+    if (!line || sscanf(line, "redis-ha-route %d", &version) != 1)
+        return -EBADMSG;
+    if (version != VERSION)
+        return -EPROTONOSUPPORT;
+    if (sscanf(line, "%*s %*s resource=%255s epoch=%" SCNu64 " serial=%" SCNu64 " state=%15s",
+               route->resource, &route->epoch, &route->serial, state) != 4)
+        return -EBADMSG;
+    return route->epoch <= ROUTE_EPOCH_MAX ? parse_state(state, route) : -EBADMSG;
 }
 
 static int parse_port(const char *text, int *port)
@@ -125,15 +118,15 @@ static int parse_port(const char *text, int *port)
 static int parse_server(const char *line, struct route *route)
 {
     struct route_server *server = &route->server[route->count];
-    bool is_primary = str_starts(line, "leads ");
+    bool is_primary = str_starts(line, "primary ");
     char port[8], flag[16] = "";
 
     if (route->count == ROUTE_SERVERS_MAX || is_primary != (server == route_primary(route)))
         return -EBADMSG;
-    if (sscanf(line, "%*s %255s %255s %7s %15s", server->node, server->host, port, flag) < 3)
+    if (sscanf(line, "%*s node=%255s host=%255s port=%7s %15s", server->node, server->host, port,
+               flag) < 3)
         return -EBADMSG;
     server->is_stale = !is_primary && str_eq(flag, "stale=1");
-    server->is_previous = str_starts(line, "led ");
     route->count++;
     return parse_port(port, &server->port);
 }
@@ -142,13 +135,11 @@ static int parse_line(const char *line, struct route *route)
 {
     char port[8] = "";
 
-    if (str_starts(line, "route "))
-        return parse_state(line, route);
-    if (str_starts(line, "leads ") || str_starts(line, "led ") || str_starts(line, "other "))
+    if (str_starts(line, "primary ") || str_starts(line, "replica "))
         return parse_server(line, route);
     if (!str_starts(line, "gate "))
         return 0;
-    (void)sscanf(line, "gate %7s", port);
+    (void)sscanf(line, "gate port=%7s", port);
     return parse_port(port, &route->gate_port);
 }
 
@@ -169,9 +160,6 @@ int route_read(const void *bytes, size_t length, struct route *route)
 
     /* The padding is cleared too, so that routes can be compared bytewise. */
     memset(route, 0, sizeof(*route));
-    /* An announcement supersedes the route of a node that has yet to hear from its primary. */
-    route->serial = 1;
-    route->state = ROUTE_OPEN;
     if (length > ROUTE_MESSAGE_MAX || !is_text(bytes, length))
         return -EBADMSG;
     memcpy(text, bytes, length);

@@ -45,8 +45,7 @@ struct route_server {
     char node[ROUTE_NAME_SIZE];
     char host[ROUTE_NAME_SIZE]; /* IP address or host name. */
     int port;
-    bool is_stale;    /* It must not serve reads as a replica. */
-    bool is_previous; /* It was the primary before this epoch. Only release 1.1.0 needs that. */
+    bool is_stale; /* It must not serve reads as a replica. */
 };
 
 /* The fields from `serial` to `gate_port` are those of struct redis_route. */
@@ -76,7 +75,7 @@ char *route_write(const struct route *route);
 /*
  * Parses untrusted bytes. Returns 0 on success, -EPROTONOSUPPORT for another version of the format,
  * or -EBADMSG. On success all names are printable and free of spaces, and the epoch does not exceed
- * ROUTE_EPOCH_MAX. The announcement of release 1.1.0 is read as an open route.
+ * ROUTE_EPOCH_MAX.
  */
 int route_read(const void *bytes, size_t length, struct route *route);
 

@@ -110,9 +110,10 @@ class Race:
     def change_route(self, epoch):
         primary = "ab"[epoch % 2]
         port = (REDIS, GATE)[epoch // SWITCH_MODE_EVERY % 2]
-        lines = [f"redis-ha-leader 1 redis 0 {epoch}", "route serial=1 state=open", f"leads {primary} {HOSTS[primary]} {REDIS}",
-                 *(f"other {name} {host} {REDIS} stale=0" for name, host in HOSTS.items() if name != primary),
-                 *([f"gate {GATE}"] if port == GATE else [])]
+        lines = [f"redis-ha-route 1 resource=redis epoch={epoch} serial=1 state=open",
+                 f"primary node={primary} host={HOSTS[primary]} port={REDIS}",
+                 *(f"replica node={name} host={host} port={REDIS} stale=0" for name, host in HOSTS.items() if name != primary),
+                 *([f"gate port={GATE}"] if port == GATE else [])]
 
         def send_and_check():
             with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as relay, suppress(OSError):

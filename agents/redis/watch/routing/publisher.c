@@ -43,7 +43,6 @@ static void add_server(const struct watch *watch, const struct protocol_member *
         return;
     snprintf(server->node, sizeof(server->node), "%s", node_map_name(watch->node_map, m->id));
     server->is_stale = protocol_is_stale(p, m) || m->id == protocol_newest_timeline(p)->primary;
-    server->is_previous = m->id == protocol_newest_timeline(p)->from;
     route->count++;
 }
 
