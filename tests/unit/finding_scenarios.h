@@ -238,11 +238,11 @@ static void add_check_facts(void)
                                          .device_count = 1};
     report_everywhere(
         "config=/etc/redis/redis.conf\ncli=redis-cli\nport=6379\nstart=\nrestart=\n"
-        "shared=\nright=\nmin-replicas=0\nsaves=1\nsave.needed=1\nsave.bytes=1000000000\n"
+        "shared=\npermission=\nmin-replicas=0\nsaves=1\nsave.needed=1\nsave.bytes=1000000000\n"
         "overcommit=1\nmemory=8000000000\ndata=1000000000\nlimit=0\nconfig-modified=1\n"
         "disk=9000000000 50000000000 /var/lib/redis\nclock-off=0\npriority=100\n"
         "ring-change=6600 3000\nvirtual=1\nsame.version=7.0.15\nsame.redis-ha=1.0.0\n"
-        "same.maxmemory=0\nway.n1=open 192.0.2.11 6379\nway.n2=open 192.0.2.12 6379\nend=\n");
+        "same.maxmemory=0\npeer.n1=open 192.0.2.11 6379\npeer.n2=open 192.0.2.12 6379\nend=\n");
 }
 
 static void list_own_servers(struct facts_node *node)
@@ -781,16 +781,16 @@ static void report_reason(const char *name, char *reason)
       degrade(&n3->redis_failure, DRIFT("dir", "/data")); facts.has_fresh_selfchecks = false) \
     X(shared_pid_file, OK, "file-shared", report(n3, "shared=pidfile")) \
     X(acl_rule_missing, DEGRADED, "acl-missing user=ha rule=~redis-ha:* second_rule=+setrange", \
-      report_reason("right", NO_ACL("ha", "~redis-ha:* +setrange"))) \
-    X(command_renamed, DEGRADED, "command-rejected", report(n3, "right=rename-command")) \
+      report_reason("permission", NO_ACL("ha", "~redis-ha:* +setrange"))) \
+    X(command_renamed, DEGRADED, "command-rejected", report(n3, "permission=rename-command")) \
     X(peer_silent, DEGRADED, "peer-unreachable peer=n1 is_silent=yes", \
-      report(n3, "way.n1=silent 192.0.2.11 6379")) \
+      report(n3, "peer.n1=silent 192.0.2.11 6379")) \
     X(all_peers_silent, DEGRADED, "peer-unreachable peer=n2", \
-      report(n3, "way.n1=silent h 6379\nway.n2=silent h 6379")) \
-    X(peer_closed, DEGRADED, "peer-unreachable is_refused=yes", report(n3, "way.n1=closed h 6379")) \
+      report(n3, "peer.n1=silent h 6379\npeer.n2=silent h 6379")) \
+    X(peer_closed, DEGRADED, "peer-unreachable is_refused=yes", report(n3, "peer.n1=closed h 6379")) \
     X(password_rejected_by_all, DEGRADED, "peer-auth-failed peer=n2", \
-      report(n3, "way.n1=refuses h 6379\nway.n2=refuses h 6379")) \
-    X(peer_password, DEGRADED, "peer-auth-failed peer=n2", report(n3, "way.n2=refuses h 6379")) \
+      report(n3, "peer.n1=auth-failed h 6379\npeer.n2=auth-failed h 6379")) \
+    X(peer_password, DEGRADED, "peer-auth-failed peer=n2", report(n3, "peer.n2=auth-failed h 6379")) \
     X(min_replicas, OK, "min-replicas-too-high value=1", report(n3, "min-replicas=2")) \
     X(no_persistence, OK, "persistence-disabled 'cli=redis-cli --tls -p 6380'", \
       report(n3, "saves=0\nport=6380\ncli=redis-cli --tls")) \
@@ -959,7 +959,7 @@ static void report_reason(const char *name, char *reason)
       report_reason("restart", DRIFT("loadmodule", "/x.so")); report(n3, "config-modified=0")) \
     X(hostile_tag, DEGRADED, "config-drift node=n3 resource=redis", \
       report(n3, "restart=[config-drift setting=dir value=/$(id) node=n1 resource=x] y")) \
-    X(hostile_acl, DEGRADED, "acl-missing rule=", report_reason("right", NO_ACL("x", "+@all"))) \
+    X(hostile_acl, DEGRADED, "acl-missing rule=", report_reason("permission", NO_ACL("x", "+@all"))) \
     X(hostile_cli, OK, "persistence-disabled cli=redis-cli", report(n3, "saves=0\ncli=id;")) \
     X(hostile_names, OK, "", report(n3, "unit.ssh;id=active\nrisk=id\nfix=id"))
 // clang-format on

@@ -15,7 +15,7 @@ static bool includes(const char *selection, const char *node)
 /* A finding names only one of the peers that a node cannot reach. `peer` may be NULL. */
 static bool cannot_reach(const struct facts_node *node, const char *peer)
 {
-    const char *result = peer ? facts_selfcheck(node, text_format("way.%s", peer)) : NULL;
+    const char *result = peer ? facts_selfcheck(node, text_format("peer.%s", peer)) : NULL;
 
     return result && (str_starts(result, "silent ") || str_starts(result, "closed "));
 }

@@ -105,7 +105,7 @@ static void check_shared_files(const struct facts *facts, const struct facts_nod
 static bool report_peer(const struct facts_node *node, const struct facts_node *peer,
                         struct findings *findings)
 {
-    const char *line = facts_selfcheck(node, text_format("way.%s", peer->name));
+    const char *line = facts_selfcheck(node, text_format("peer.%s", peer->name));
     const char *cli = redis_cli_command(peer);
     char result[16], host[256], port[8];
 
@@ -113,7 +113,7 @@ static bool report_peer(const struct facts_node *node, const struct facts_node *
         return false;
     if (sscanf(line, "%15s %255s %7s", result, host, port) != 3 || str_eq(result, "open"))
         return false;
-    if (str_eq(result, "refuses"))
+    if (str_eq(result, "auth-failed"))
         findings_add(findings, FINDING_PEER_AUTH_FAILED, node->name, "peer", peer->name);
     else
         findings_add(findings, FINDING_PEER_UNREACHABLE, node->name, "peer", peer->name, "program",

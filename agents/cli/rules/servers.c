@@ -203,7 +203,7 @@ static const char *current_reason(const struct facts *facts, const struct facts_
 
 void rule_acl(const struct facts *facts, const struct facts_node *node, struct findings *findings)
 {
-    const char *reason = current_reason(facts, node, "right", FINDING_ACL_PERMISSION_MISSING);
+    const char *reason = current_reason(facts, node, "permission", FINDING_ACL_PERMISSION_MISSING);
     cleanup_strlist struct strlist rules = {0};
     struct finding *finding;
 

@@ -406,7 +406,7 @@ static void report_running_server(const struct redis_server *server, bool is_bac
     report_running_bind(client);
     report_running_settings(client, deadline_in(RESPONSE_MS));
     report_drift(server, client, &info);
-    print_owned("right", redis_missing_permission(server, deadline_in(RESPONSE_MS)));
+    print_owned("permission", redis_missing_permission(server, deadline_in(RESPONSE_MS)));
     /* Listing thousands of users or clients delays all clients, and can only lead to a warning. */
     if (is_background)
         return;
@@ -455,7 +455,7 @@ static void report_settings(const struct redis_server *server)
 static const char *peer_result(int rc)
 {
     if (rc == -EACCES)
-        return "refuses";
+        return "auth-failed";
     if (rc == -ECONNREFUSED)
         return "closed";
     return rc == 0 || redis_client_was_refused(rc) ? "open" : "silent";
@@ -482,7 +482,7 @@ static void report_peers(const struct redis_server *server, const struct report 
         if (!*peer->host || str_eq(peer->name, report->node) || !report_has_dataset(peer))
             continue;
         rc = redis_client_open(&endpoint, deadline_in(PEER_MS), &client, &problem);
-        print_fact(text_format("way.%s", peer->name), "%s %s %d", peer_result(rc), peer->host,
+        print_fact(text_format("peer.%s", peer->name), "%s %s %d", peer_result(rc), peer->host,
                    peer->port);
     }
 }

@@ -43,15 +43,15 @@ static enum redis_watch_reply send_request(const struct redis_server *server, co
 
 const char *const redis_watch_state_names[REDIS_WATCH_STATES] = {
     [REDIS_WATCH_NONE] = "",
-    [REDIS_WATCH_OK] = "fine",
+    [REDIS_WATCH_OK] = "ok",
     [REDIS_WATCH_MOVING] = "moving",
     [REDIS_WATCH_PAUSED] = "paused",
-    [REDIS_WATCH_NO_PRIMARY] = "leaderless",
-    [REDIS_WATCH_ELECTED] = "chosen",
+    [REDIS_WATCH_NO_PRIMARY] = "no-primary",
+    [REDIS_WATCH_ELECTED] = "elected",
     [REDIS_WATCH_HUNG] = "hung",
     [REDIS_WATCH_DEPOSED] = "deposed",
-    [REDIS_WATCH_REJECTING] = "barred",
-    [REDIS_WATCH_EARLY] = "follows",
+    [REDIS_WATCH_REJECTING] = "rejecting",
+    [REDIS_WATCH_EARLY] = "early",
 };
 
 void redis_watch_query(const struct redis_server *server, struct redis_watch_status *status)

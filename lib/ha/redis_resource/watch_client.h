@@ -42,7 +42,7 @@ enum redis_watch_state {
     REDIS_WATCH_STATES
 };
 
-/* The keywords for these states in the reply to `ping`. They are fixed by release 1.0.0. */
+/* The keywords for these states in the reply to `ping`. */
 extern const char *const redis_watch_state_names[REDIS_WATCH_STATES];
 
 struct redis_watch_status {
