@@ -67,21 +67,25 @@ bool haproxy_file_has_generated_backends(const char *text)
 
 /* ---- Merging ---- */
 
-/* Returns the bind lines between this header and the next proxy, or "" if there are none. */
-static const char *bind_lines(const struct strlist *previous, const char *header)
+/* Returns all bind lines of the first proxy that listens on `port`, or "" if there is none. */
+static const char *bind_lines(const struct strlist *previous, const char *port)
 {
-    const char *result = "";
-    bool is_inside = false;
+    const char *pattern = text_format("bind *:%s[ \t]*", port), *result = "";
+    bool has_port = false;
 
     for (size_t i = 0; i < previous->count; i++) {
         const char *line = previous->item[i];
 
-        if (str_starts(line, "listen") || str_starts(line, "frontend"))
-            is_inside = str_eq(line, header);
-        else if (is_inside && str_starts(line, "bind "))
+        if (str_starts(line, "listen") || str_starts(line, "frontend")) {
+            if (has_port)
+                break;
+            result = "";
+        } else if (str_starts(line, "bind ")) {
             result = text_format("%s    %s\n", result, line);
+            has_port |= matches(text_format("%s ", line), pattern);
+        }
     }
-    return result;
+    return has_port ? result : "";
 }
 
 /* Returns the options that docs/how-to/tls.md puts at the start of `default-server`, or "". */
@@ -132,7 +136,7 @@ const char *haproxy_file_merge(const char *generated, const char *previous)
         if (str_starts(line, "frontend ")) {
             bool is_for_writes = str_eq(line, "frontend write-port");
 
-            binds = bind_lines(&old, is_for_writes ? "listen writes" : "listen reads");
+            binds = bind_lines(&old, is_for_writes ? "6380" : "6381");
             result = text_format("%s%s", result, binds);
         }
     }
@@ -141,39 +145,17 @@ const char *haproxy_file_merge(const char *generated, const char *previous)
 
 /* ---- What is lost ---- */
 
-/* Returns true for a line of the file of release 1.1.0 that the generated backends replace. */
-static bool is_superseded(const char *line, const struct strlist *merged)
+/* Returns true for a server without options of its own, which a generated backend replaces. */
+static bool is_plain_server(const char *line)
 {
-    static const char *const patterns[] = {
-        "defaults",
-        "timeout check 1s",
-        "listen writes",
-        "listen reads",
-        "backend primary-in-sight",
-        ".if defined(REDIS_HA_HOLD)",
-        ".else",
-        ".endif",
-        "tcp-request inspect-delay *",
-        "tcp-request content lua.redis-ha-hold",
-        "tcp-request content accept if WAIT_END",
-        "tcp-request content accept if { nbsrv(*) l[et] [0-9] }"};
     int end = 0;
 
-    for (size_t i = 0; i < ARRAY_SIZE(patterns); i++) {
-        if (matches(line, patterns[i]))
-            return true;
-    }
-    for (size_t i = 0; i < merged->count; i++) {
-        if (str_starts(line, merged->item[i]) &&
-            str_eq(line + strlen(merged->item[i]), " on-marked-down shutdown-sessions"))
-            return true;
-    }
     return sscanf(line, "server %*s %*s check%n", &end) == 0 && end && !line[end];
 }
 
 static bool is_lost(const char *line, const struct strlist *merged)
 {
-    return *line && !strlist_contains(merged, line) && !is_superseded(line, merged);
+    return *line && !strlist_contains(merged, line) && !is_plain_server(line);
 }
 
 const char *haproxy_file_lost_lines(const char *merged, const char *previous)

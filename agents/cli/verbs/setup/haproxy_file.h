@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Carries an operator's settings over from an haproxy.cfg with its own servers, such as that of
- * release 1.1.0, to the file that `redis-ha setup` generates. These functions are pure, and their
- * results are in the string pool.
+ * Carries an operator's settings over from an haproxy.cfg with its own servers to the file that
+ * `redis-ha setup` generates. These functions are pure, and their results are in the string pool.
  */
 #ifndef RHA_CLI_VERBS_HAPROXY_FILE_H
 #define RHA_CLI_VERBS_HAPROXY_FILE_H
@@ -14,7 +13,8 @@ bool haproxy_file_has_generated_backends(const char *text);
 
 /*
  * Returns `generated` with the settings of `previous` that the guides tell an operator to edit: the
- * bind lines, the stats socket, and the credentials and TLS options of the health checks.
+ * bind lines of the proxies on our two ports, the stats socket, and the credentials and TLS
+ * options of the health checks.
  */
 const char *haproxy_file_merge(const char *generated, const char *previous);
 

@@ -23,14 +23,12 @@
 #include "lib/redis/credentials.h"
 #include <errno.h>
 #include <inttypes.h>
-#include <libgen.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/stat.h>
 
 #define OUTPUT_DIR      "files"
 #define TEMPLATE_DIR    RHA_DATA_DIR "/templates"
-#define OWN_TEMPLATES   "/../share/" PACKAGE_TARNAME "/templates" /* Seen from our directory. */
 #define INSTALLED_AUTH  "/etc/redis-ha/auth"
 #define TEMPLATE_MAX    65536
 #define PACEMAKER_MS    10000
@@ -303,26 +301,10 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
 
 /* ---- The generated files ---- */
 
-/*
- * Before an upgrade, this program runs from an unpacked package. Returns that package's directory
- * of templates, or NULL if the program is installed.
- */
-static const char *unpacked_templates(void)
-{
-    char program[PATH_MAX] = "";
-    const char *path;
-
-    if (readlink("/proc/self/exe", program, sizeof(program) - 1) < 0)
-        return NULL;
-    path = text_format("%s" OWN_TEMPLATES, dirname(program));
-    return access(path, F_OK) == 0 && !file_is_same(path, TEMPLATE_DIR) ? path : NULL;
-}
-
 /* Fills in the template `name`. Returns an exit code. The caller frees *text in any case. */
 static int render(const struct plan *plan, const char *name, const char *password, char **text)
 {
-    const char *unpacked = unpacked_templates(), *problem;
-    const char *path = text_format("%s/%s.tmpl", unpacked ? unpacked : TEMPLATE_DIR, name);
+    const char *path = text_format(TEMPLATE_DIR "/%s.tmpl", name), *problem;
     cleanup_free char *template = NULL;
     int rc = file_read(path, TEMPLATE_MAX, &template);
     size_t size;
@@ -564,15 +546,10 @@ static void print_review_steps(const struct plan *plan, const char *lost_lines, 
                                      backend, plan->haproxy.primitive));
 }
 
-/* The file is made from that of this node, and another node may still run release 1.1.0. */
+/* The file is made from that of this node, so each node needs its own run. */
 static void print_replacement_steps(const struct plan *plan, const char *lost_lines, int *step)
 {
     print_review_steps(plan, lost_lines, step);
-    if (unpacked_templates()) {
-        print_step(step, "The installed release cannot load " OUTPUT_DIR "/haproxy.cfg. Continue "
-                         "with \"Upgrade from 1.1.0\" in the documentation.");
-        return;
-    }
     if (!plan->has_config_directory)
         print_step(step, "On this node, run: sh " OUTPUT_DIR "/install.sh");
     print_step(step, text_format("Restart HAProxy on this node, which disconnects its clients: "
