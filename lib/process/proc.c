@@ -350,7 +350,6 @@ int proc_load(const char *path, struct proc_id *id)
     if (length >= PATH_MAX || text[offset + 1 + length] != '\n')
         return -EINVAL;
     memcpy(id->exe, text + offset + 1, length);
-    strip_deleted_suffix(id->exe); /* Earlier builds saved the suffix. */
     return 0;
 }
 

@@ -241,7 +241,7 @@ static void add_check_facts(void)
         "shared=\npermission=\nmin-replicas=0\nsaves=1\nsave.needed=1\nsave.bytes=1000000000\n"
         "overcommit=1\nmemory=8000000000\ndata=1000000000\nlimit=0\nconfig-modified=1\n"
         "disk=9000000000 50000000000 /var/lib/redis\nclock-off=0\npriority=100\n"
-        "ring-change=6600 3000\nvirtual=1\nsame.version=7.0.15\nsame.redis-ha=1.0.0\n"
+        "ring-change=6600 3000\nvirtual=1\nsame.version=7.0.15\nsame.redis-ha=3.0.0\n"
         "same.maxmemory=0\npeer.n1=open 192.0.2.11 6379\npeer.n2=open 192.0.2.12 6379\nend=\n");
 }
 
@@ -762,7 +762,7 @@ static void report_reason(const char *name, char *reason)
       n1->haproxy = n3->haproxy = (struct facts_service){.failure.reason = "bind"}) \
     X(no_reply, OK, "node-not-checked node=n3", strlist_clear(&n3->selfcheck)) \
     X(partial_reply, OK, "node-check-incomplete", \
-      strlist_clear(&n3->selfcheck); report(n3, "same.redis-ha=1.0.0")) \
+      strlist_clear(&n3->selfcheck); report(n3, "same.redis-ha=3.0.0")) \
     X(voter_in_standby, OK, "spare-node-standby", n3->standby = true; n3->has_redis = false) \
     X(failure_on_record, OK, "past-failure", n3->has_past_failure = true) \
     X(address_not_bound, DEGRADED, "start-would-fail 'line=bind 127.0.0.1 192.0.2.13'", \
@@ -910,7 +910,7 @@ static void report_reason(const char *name, char *reason)
     X(udp_port_closed, OK, "heartbeats-blocked port=6379 | node-down-after-ineffective | " \
       "lease-depends-on-corosync window=1.5 pause=", \
       enable_heartbeats(1000); strcpy(n1->redis.peer.unheard, "n3")) \
-    X(older_release_on_udpu, OK, "lease-depends-on-corosync window= pause=6.6", \
+    X(no_heartbeats_on_udpu, OK, "lease-depends-on-corosync window= pause=6.6", \
       enable_heartbeats(0); n3->redis.peer.sends_heartbeats = false; \
       report_everywhere("link-state=0")) \
     X(half_is_a_quorum, OK, "lease-depends-on-corosync window= may_keep_quorum=yes", \

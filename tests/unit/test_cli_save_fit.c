@@ -39,10 +39,6 @@ static void verdicts(void **unused)
         {NEED "100" MB " save.last-s=40 save.last-bytes=10" MB, SAVE_TOO_SLOW},
         {NEED "500" MB " save.last-s=1 save.last-bytes=1" MB, SAVE_FITS},
         {NEED "5" GB " save.last-s=0 save.last-bytes=1" MB, SAVE_UNMEASURED},
-        /* The node runs release 1.0.0. */
-        {"saves=1 data=500" MB, SAVE_FITS},
-        {"saves=1 data=5" GB, SAVE_UNMEASURED},
-        {"saves=0 data=5" GB, SAVE_NOT_NEEDED},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {

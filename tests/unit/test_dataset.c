@@ -99,25 +99,6 @@ static void a_loss_is_ruled_out_only_where_that_is_certain(void **unused)
     assert_true(may_lose(other, target));
 }
 
-/*
- * A redis-watch of release 1.0.0 keeps running after a package upgrade. It suggests the empty n1,
- * reports the position of n1's missing file, and reports a crash as lossless.
- */
-static void report_of_release_1_0_0_is_corrected(void **unused)
-{
-    static struct report report;
-
-    assert_int_equal(report_read("redis-ha-report 1 redis n1\nstate 2 8 0 0 - n1 0\n"
-                                 "node n1 2 7 5 0 7 9000 100 0 1 - 192.0.2.1 6379 0 0\n"
-                                 "node n2 2 7 5 0 7 500 100 0 0 - 192.0.2.2 6379 200 0\n"
-                                 "promotion 1 3 60 0 n2 n1 200 200 1 1\nend",
-                                 &report),
-                     0);
-    assert_ptr_equal(report_find_most_data(&report), &report.nodes[1]);
-    assert_true(report_may_lose_data(&report.nodes[1], &report.nodes[0]));
-    assert_int_equal(report.promotions[0].lost, -1);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -126,7 +107,6 @@ int main(void)
         cmocka_unit_test(priority_only_decides_between_equal_data),
         cmocka_unit_test(nothing_is_suggested_while_a_server_is_loading),
         cmocka_unit_test(a_loss_is_ruled_out_only_where_that_is_certain),
-        cmocka_unit_test(report_of_release_1_0_0_is_corrected),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

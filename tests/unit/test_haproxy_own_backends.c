@@ -12,7 +12,7 @@
 #define N2(backend, status) ROW(backend, "n2", "192.0.2.12", status, "L7OK")
 #define N3(backend, status) ROW(backend, "n3", "192.0.2.13", status, "L7OK")
 
-#define MARK_UP(server)   "enable health " server ";set server " server " health up;"
+#define MARK_UP(server)   "set server " server " health up;"
 #define MARK_DOWN(server) "set server " server " health down;"
 #define SWITCH_W          MARK_DOWN("w/n1") MARK_UP("w/n2") "disconnect w/n1;"
 

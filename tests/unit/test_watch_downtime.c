@@ -59,7 +59,7 @@ static void downtime_of_a_responsive_primary_starts_at_its_crash(void **unused)
     assert_int_equal(outage_start_on_replica(1200), 1200);
 }
 
-/* Release 1.0.0 does not report how long its server was unresponsive. */
+/* A server that has locked its redis-watch out is reported as hung, without a duration. */
 static void a_hang_without_a_duration_counts_as_down_after(void **unused)
 {
     start_as_replica();

@@ -616,10 +616,7 @@ static void read_maintenance_lock(const struct cluster_status *cluster, struct f
                id);
 }
 
-/*
- * Reads the time of the most recent backup. A node that was added later has no attribute, and
- * earlier releases set it only on the node that took the backup.
- */
+/* Reads the time of the most recent backup. A node that was added later has no attribute. */
 static void read_last_backup(const struct cluster_status *cluster, struct facts *facts)
 {
     cleanup_strlist struct strlist times = cluster_status_all(

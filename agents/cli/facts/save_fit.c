@@ -66,14 +66,8 @@ struct save_fit save_fit_evaluate(const struct facts_node *node, int64_t timeout
     struct save_fit fit = {.verdict = SAVE_UNKNOWN,
                            .timeout_ms = timeout_ms,
                            .bytes = facts_selfcheck_number(node, "save.bytes")};
-    int64_t is_needed = facts_selfcheck_number(node, "save.needed");
 
-    /* A node with release 1.0.0 reports only whether persistence is on, and the size. */
-    if (is_needed < 0) {
-        is_needed = facts_selfcheck_number(node, "saves");
-        fit.bytes = facts_selfcheck_number(node, "data");
-    }
-    if (is_needed == 0)
+    if (facts_selfcheck_number(node, "save.needed") == 0)
         fit.verdict = SAVE_NOT_NEEDED;
     else if (facts_selfcheck_number(node, "save.fails") > 0)
         fit.verdict = SAVE_FAILS;

@@ -56,7 +56,7 @@ static void check_port(const struct facts *facts, struct findings *findings)
 /* Returns why heartbeats do not bound the primary's lease, or NULL if they do. */
 static const char *lease_obstacle(const struct facts *facts, const struct findings *findings)
 {
-    const char *outdated = list_nodes(facts, sends_no_heartbeats);
+    const char *silent = list_nodes(facts, sends_no_heartbeats);
 
     if (facts_count_replicas(facts) < 2)
         return "there are fewer than three Redis servers";
@@ -64,8 +64,8 @@ static const char *lease_obstacle(const struct facts *facts, const struct findin
         return "half of the nodes can have quorum";
     if (!facts->report.heartbeats.can_bind)
         return "the nodes of the running replicas alone are not a quorum";
-    if (*outdated)
-        return text_format("an older release of redis-watch runs on %s", outdated);
+    if (*silent)
+        return text_format("redis-watch on %s sends no heartbeats", silent);
     if (findings_find(findings, FINDING_HEARTBEATS_BLOCKED, NULL))
         return "heartbeats are blocked";
     return NULL;

@@ -163,11 +163,10 @@ static int write_global_config(const struct haproxy_server *server, const char *
 
 /*
  * Writes the two generated files for the configuration on disk, unless it would bypass a gate. The
- * caller must hold the lock of backends.h until HAProxy has loaded them. `has_backends_file` is
- * false if the running master does not load the second. Returns 0, or -errno with *problem set.
+ * caller must hold the lock of backends.h until HAProxy has loaded them. Returns 0, or -errno
+ * with *problem set.
  */
-static int generate_files(const struct haproxy_server *server, bool has_backends_file,
-                          char **problem)
+static int generate_files(const struct haproxy_server *server, char **problem)
 {
     cleanup_haproxy_sections struct haproxy_sections sections = {0};
     cleanup_free struct backends *backends = backends_load(server->context->run_dir);
@@ -179,10 +178,6 @@ static int generate_files(const struct haproxy_server *server, bool has_backends
     if (*problem)
         return -EINVAL;
     backends_declare(backends, &sections);
-    if (backends->count && !has_backends_file) {
-        *problem = xstrdup("HAProxy was started before the upgrade; restart it to load this file");
-        return -EINVAL;
-    }
     hold = hold_directives(&sections, backends);
     rc = write_global_config(server, hold);
     if (!rc)
@@ -239,7 +234,7 @@ static enum ocf_exit start_master(struct haproxy_server *server, const struct li
     cleanup_close int lock = backends_lock(server->context->run_dir, server->context->deadline);
     off_t log_offset = server_log_end(server->log_path);
     struct proc_spec spec = {.log_path = server->log_path, .environment = &server->environment};
-    int rc = lock < 0 ? lock : generate_files(server, true, &problem);
+    int rc = lock < 0 ? lock : generate_files(server, &problem);
 
     if (problem)
         return ocf_fail(OCF_ERR_GENERIC, "%s", problem);
@@ -333,15 +328,6 @@ static int reload_and_wait(struct haproxy_server *server, pid_t old_worker, char
     return rc;
 }
 
-/* Releases up to 1.1.0 start HAProxy without that file, and a reload keeps the command line. */
-static bool loads_backends_file(const struct haproxy_server *server)
-{
-    cleanup_strlist struct strlist arguments = {0};
-
-    return proc_arguments(server->process.pid, &arguments) ||
-           strlist_contains(&arguments, server->backends_config);
-}
-
 /* The caller must hold the lock of backends.h. */
 static int replace_worker(struct haproxy_server *server, char **problem)
 {
@@ -356,7 +342,7 @@ static int replace_worker(struct haproxy_server *server, char **problem)
         return -ENOTSUP;
     }
     if (!rc)
-        rc = generate_files(server, loads_backends_file(server), problem);
+        rc = generate_files(server, problem);
     if (!rc)
         rc = reload_and_wait(server, old_worker, problem);
     if (rc == -EINVAL) /* The previous configuration keeps running. */

@@ -85,14 +85,12 @@ static bool selects_primary(struct summary summary)
     return !summary.is_primary_up || summary.has_replica_down;
 }
 
-/* Release 1.1.0 has disabled the checks of all other servers, and may have left them so. */
 static void plan_primary(struct plan *plan, const struct haproxy_row *row)
 {
     cleanup_free char *name = haproxy_row_name(row);
 
     if (haproxy_row_has_status(row, "DOWN"))
-        strlist_add(&plan->enable,
-                    xasprintf("enable health %s;set server %s health up;", name, name));
+        strlist_add(&plan->enable, xasprintf("set server %s health up;", name));
 }
 
 static void plan_previous(struct plan *plan, const struct haproxy_row *row, bool is_switched)

@@ -132,11 +132,11 @@ static void on_state(struct vrrp_group *group, struct vrrp_member *peer, const c
     cleanup_free char *text = xasprintf("%.*s", (int)size, body);
     struct vrrp_member state = *peer;
     struct in6_addr address;
-    unsigned fitness, holds, verdict = VIP_UNJUDGED; /* Release 1.1.0 sends no verdict. */
+    unsigned fitness, holds, verdict;
     int rc;
 
     if (sscanf(text, "%63s %45s %1u %1u %10" SCNu32 " verdict=%1u", state.name, state.source,
-               &fitness, &holds, &state.hears, &verdict) < 5)
+               &fitness, &holds, &state.hears, &verdict) != 6)
         return;
     /* The address goes into keepalived's configuration, so it must be a valid address. */
     if (inet_pton(group->keepalived->router.family, state.source, &address) != 1)

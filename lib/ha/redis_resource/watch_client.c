@@ -169,8 +169,7 @@ void redis_watch_update_password(const struct redis_server *server)
 
     if (!server->context->params_valid || str_eq(previous, stamps))
         return;
-    /* The daemon of an older release refuses. It rereads the files once its password fails. */
-    if (send_request(server, "password", server->context->deadline, &reason) != REDIS_WATCH_ABSENT)
+    if (send_request(server, "password", server->context->deadline, &reason) == REDIS_WATCH_DONE)
         (void)state_file_write(run_dir, "credentials", stamps);
 }
 

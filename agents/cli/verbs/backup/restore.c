@@ -256,9 +256,7 @@ static void describe_cluster(const struct restore *run)
     bool has_primary = run->primary;
 
     if (!has_primary)
-        puts(
-            "Current:  There is no primary. The existing data files will be kept, except on nodes\n"
-            "          that still have release 1.0.0 of the agents.");
+        puts("Current:  There is no primary. The existing data files will be kept.");
     for_each_node (node, run->facts) {
         struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
         bool is_shown = has_primary ? node == run->primary : node->runs;

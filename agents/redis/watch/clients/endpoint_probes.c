@@ -13,7 +13,6 @@
 
 #include "agents/redis/watch/clients/addresses.h"
 #include "agents/redis/watch/clients/local_vips.h"
-#include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/core/stall.h"
 #include "config.h"
 #include "lib/base/clock.h"
@@ -342,24 +341,18 @@ static void finish_round(void *data)
         on_done(probes->watch);
 }
 
-/* Replaces a node's earlier results. Those of release 1.1.0 also cover the servers. */
+/* Replaces a node's earlier results. */
 static void on_results(struct endpoint_probes *probes, const struct report *results)
 {
-    struct watch *watch = probes->watch;
-    struct report *stored = &watch->diagnostics;
+    struct report *stored = &probes->watch->diagnostics;
     size_t count = 0;
 
     for (size_t i = 0; i < stored->endpoint_count; i++) {
         if (!str_eq(stored->endpoints[i].node, results->node))
             stored->endpoints[count++] = stored->endpoints[i];
     }
-    for (size_t i = 0; i < results->endpoint_count && count < ARRAY_SIZE(stored->endpoints); i++) {
-        const struct report_endpoint_probe *probe = &results->endpoints[i];
-        uint32_t target = node_map_lookup(watch->node_map, probe->host, probe->port);
-
-        if (target == NODE_ID_FOREIGN)
-            stored->endpoints[count++] = *probe;
-    }
+    for (size_t i = 0; i < results->endpoint_count && count < ARRAY_SIZE(stored->endpoints); i++)
+        stored->endpoints[count++] = results->endpoints[i];
     stored->endpoint_count = count;
     if (--probes->awaited_nodes == 0)
         finish_round(probes);

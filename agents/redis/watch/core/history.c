@@ -114,10 +114,7 @@ uint64_t history_last_writable_s(const struct protocol *p)
     return latest_s;
 }
 
-/*
- * Returns how long the server was unresponsive. A hang lasts at least down_after. Release 1.0.0
- * does not report the actual duration.
- */
+/* Returns how long the server was unresponsive. A hang lasts at least down_after. */
 static uint64_t hang_duration_ms(const struct protocol *p, const struct protocol_member *m)
 {
     if (m->last.unreachable_ms > p->config.down_after_ms)

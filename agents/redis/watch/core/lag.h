@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Measures replication lag in seconds: the age of the oldest write that a replica lacks. Every node
- * derives it from the offsets in the state messages, so it needs no synchronized clocks, and covers
- * replicas that run release 1.0.0.
+ * derives it from the offsets in the state messages, so it needs no synchronized clocks.
  *
  * No decision of the protocol depends on it. The module does no I/O, and a zeroed struct lag_log is
  * ready for use.
