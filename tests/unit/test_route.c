@@ -95,6 +95,7 @@ static void malformed_messages_are_rejected(void **state)
                                       START "epoch=7 serial=1 state=none\n" PRIMARY,
                                       START "epoch=7 serial=1 state=ajar\n" PRIMARY,
                                       HEADER REPLICA,
+                                      HEADER "primary node=\"n 2\" host=h port=1\n",
                                       HEADER REPLICA PRIMARY,
                                       HEADER PRIMARY PRIMARY,
                                       HEADER PRIMARY "gate port=0\n",

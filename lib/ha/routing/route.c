@@ -3,16 +3,16 @@
  * A route is text, with a header and one line per server:
  *
  *     redis-ha-route 1 resource=ID epoch=NUMBER serial=NUMBER state=open|draining|none
- *     primary node=NAME host=HOST port=PORT
- *     replica node=NAME host=HOST port=PORT stale=0|1
+ *     primary|replica node=NAME host=HOST port=PORT stale=0|1
  *     gate port=PORT
  *
- * The state `none` has no primary, and only synchronous mode has a gate. Unknown lines, and extra
- * fields at the end of a line, are ignored, so that a later release can add them.
+ * The primary comes first, and its `stale` is ignored. The state `none` has no primary, and only
+ * synchronous mode has a gate. Unknown lines and fields are skipped, so that a later release can
+ * add them.
  */
 #include "lib/ha/routing/route.h"
 
-#include "lib/base/strlist.h"
+#include "lib/base/fields.h"
 #include "lib/base/util.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -28,6 +28,27 @@
 
 const char *const route_state_names[] = {
     [ROUTE_NONE] = "none", [ROUTE_DRAINING] = "draining", [ROUTE_OPEN] = "open"};
+
+static const struct field header_fields[] = {
+    FIELD("resource", struct route, resource, .is_required = true),
+    FIELD("epoch", struct route, epoch, .is_required = true, .max = ROUTE_EPOCH_MAX),
+    FIELD("serial", struct route, serial, .is_required = true),
+    FIELD("state", struct route, state, .is_required = true, FIELD_KEYWORDS(route_state_names)),
+    {0},
+};
+
+static const struct field server_fields[] = {
+    FIELD("node", struct route_server, node, .is_required = true),
+    FIELD("host", struct route_server, host, .is_required = true),
+    FIELD("port", struct route_server, port, .is_required = true, .max = UINT16_MAX),
+    FIELD("stale", struct route_server, is_stale),
+    {0},
+};
+
+static const struct field gate_fields[] = {
+    FIELD("port", struct route, gate_port, .is_required = true, .max = UINT16_MAX),
+    {0},
+};
 
 const struct route_server *route_primary(const struct route *route)
 {
@@ -50,97 +71,66 @@ static bool is_valid_name(const char *text)
     return *text != '\0';
 }
 
+static bool has_valid_names(const struct route *route)
+{
+    for (size_t i = 0; i < route->count; i++) {
+        if (!is_valid_name(route->server[i].node) || !is_valid_name(route->server[i].host))
+            return false;
+    }
+    return is_valid_name(route->resource);
+}
+
 char *route_write(const struct route *route)
 {
-    cleanup_strlist struct strlist lines = {0};
-    cleanup_free char *text = NULL;
+    cleanup_free char *header = xasprintf("redis-ha-route %d", VERSION), *text = NULL;
+    size_t size;
+    FILE *out = open_memstream(&text, &size);
 
-    if (!is_valid_name(route->resource))
-        return NULL;
-    strlist_add(&lines, xasprintf("redis-ha-route %d resource=%s epoch=%" PRIu64 " serial=%" PRIu64
-                                  " state=%s\n",
-                                  VERSION, route->resource, route->epoch, route->serial,
-                                  route_state_names[route->state]));
-    for (const struct route_server *s = route->server; s < route->server + route->count; s++) {
-        if (!is_valid_name(s->node) || !is_valid_name(s->host))
-            return NULL;
-        if (s == route_primary(route))
-            strlist_add(&lines,
-                        xasprintf("primary node=%s host=%s port=%d\n", s->node, s->host, s->port));
-        else
-            strlist_add(&lines, xasprintf("replica node=%s host=%s port=%d stale=%d\n", s->node,
-                                          s->host, s->port, s->is_stale));
-    }
+    if (!out)
+        abort();
+    fields_print(out, header, header_fields, route);
+    for (const struct route_server *s = route->server; s < route->server + route->count; s++)
+        fields_print(out, s == route_primary(route) ? "primary" : "replica", server_fields, s);
     if (route->gate_port)
-        strlist_add(&lines, xasprintf("gate port=%d\n", route->gate_port));
-    text = strlist_join((const char *const *)lines.item, "", "");
-    return strlen(text) < ROUTE_MESSAGE_MAX ? steal_pointer(&text) : NULL;
+        fields_print(out, "gate", gate_fields, route);
+    if (fclose(out))
+        abort();
+    return has_valid_names(route) && size < ROUTE_MESSAGE_MAX ? steal_pointer(&text) : NULL;
 }
 
 /* ---- Decoding ---- */
 
-static int parse_state(const char *name, struct route *route)
-{
-    for (size_t i = 0; i < ARRAY_SIZE(route_state_names); i++) {
-        if (str_eq(name, route_state_names[i])) {
-            route->state = (enum route_state)i;
-            return 0;
-        }
-    }
-    return -EBADMSG;
-}
-
 static int parse_header(const char *line, struct route *route)
 {
-    char state[16];
     int version;
 
     if (!line || sscanf(line, "redis-ha-route %d", &version) != 1)
         return -EBADMSG;
-    if (version != VERSION)
-        return -EPROTONOSUPPORT;
-    if (sscanf(line, "%*s %*s resource=%255s epoch=%" SCNu64 " serial=%" SCNu64 " state=%15s",
-               route->resource, &route->epoch, &route->serial, state) != 4)
-        return -EBADMSG;
-    return route->epoch <= ROUTE_EPOCH_MAX ? parse_state(state, route) : -EBADMSG;
-}
-
-static int parse_port(const char *text, int *port)
-{
-    int64_t number;
-
-    if (parse_int64(text, 1, 65535, &number))
-        return -EBADMSG;
-    *port = (int)number;
-    return 0;
+    return version == VERSION ? fields_parse(line, header_fields, route) : -EPROTONOSUPPORT;
 }
 
 static int parse_server(const char *line, struct route *route)
 {
     struct route_server *server = &route->server[route->count];
     bool is_primary = str_starts(line, "primary ");
-    char port[8], flag[16] = "";
 
     if (route->count == ROUTE_SERVERS_MAX || is_primary != (server == route_primary(route)))
         return -EBADMSG;
-    if (sscanf(line, "%*s node=%255s host=%255s port=%7s %15s", server->node, server->host, port,
-               flag) < 3)
+    if (fields_parse(line, server_fields, server) || !server->port)
         return -EBADMSG;
-    server->is_stale = !is_primary && str_eq(flag, "stale=1");
+    if (is_primary)
+        server->is_stale = false;
     route->count++;
-    return parse_port(port, &server->port);
+    return 0;
 }
 
 static int parse_line(const char *line, struct route *route)
 {
-    char port[8] = "";
-
     if (str_starts(line, "primary ") || str_starts(line, "replica "))
         return parse_server(line, route);
     if (!str_starts(line, "gate "))
         return 0;
-    (void)sscanf(line, "gate port=%7s", port);
-    return parse_port(port, &route->gate_port);
+    return fields_parse(line, gate_fields, route) || !route->gate_port ? -EBADMSG : 0;
 }
 
 static bool is_text(const char *bytes, size_t length)
@@ -168,7 +158,9 @@ int route_read(const void *bytes, size_t length, struct route *route)
     rc = parse_header(strsep(&rest, "\n"), route);
     while (!rc && (line = strsep(&rest, "\n")))
         rc = parse_line(line, route);
-    return rc || route->count ? rc : -EBADMSG;
+    if (rc)
+        return rc;
+    return route->count && has_valid_names(route) ? 0 : -EBADMSG;
 }
 
 /* ---- Ordering ---- */

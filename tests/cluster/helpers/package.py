@@ -20,7 +20,7 @@ FUTURE_EDITS = {
                                            r'        (void)cpg_group_send(group, "RH\\012\\143later", 9);')],
     "lib/ha/protocol/core/record.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
     "lib/ha/redis_resource/report.c": [(r'(PRIu64)( "\\n)', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
-    "lib/ha/routing/route.c": [(r"(port=%d|stale=%d|state=%s)(\\n)", r"\1 later=9\2")],
+    "lib/ha/routing/route.c": [(r'( +FIELD\(")(?:serial|stale)(", struct \w+, \w+)', r'\1later\2),\n\g<0>')],
     "agents/sentinel/watch/main.c": [(r"(redis-ha-sentinel 1 %s %s %d %s %s)", r"\1 later")],
 }
 
