@@ -116,7 +116,6 @@ bool protocol_is_before(const struct protocol_position *a, const struct protocol
  */
 static bool loaded_less_than_stored(const struct protocol *p, const struct protocol_position *own)
 {
-    static const struct redis_replid none;
     const struct protocol_position *stored = &p->record.stored;
     const struct info_snapshot *snapshot = &p->server.snapshot;
 
@@ -128,8 +127,7 @@ static bool loaded_less_than_stored(const struct protocol *p, const struct proto
     /* An append-only file has no position, so only its length can reveal a loss. */
     if (snapshot->from_aof && snapshot->files != PROTOCOL_FILES_TRUNCATED)
         return false;
-    /* Older builds stored a position without an ID for data that was only in memory. */
-    if (!stored->epoch || redis_replid_equal(&stored->replid, &none))
+    if (!stored->epoch)
         return false;
     /* The timeline of this ID may have been dropped from the record, so compare offsets only. */
     if (redis_replid_equal(&own->replid, &stored->replid))
