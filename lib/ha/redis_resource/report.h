@@ -229,7 +229,7 @@ void report_read_comparison(const char *line, struct report_comparison *result);
 /* This request returns the current report immediately. */
 #define REPORT_NOW "report"
 /* This request first lets every node probe the client endpoints, for at most REPORT_PROBE_MS. */
-#define REPORT_PROBE    "try"
+#define REPORT_PROBE    "probe"
 #define REPORT_PROBE_MS 2000
 
 /*

@@ -75,7 +75,7 @@ extern const char *const redis_failure_advice_names[REDIS_FAILURE_ADVICES];
 
 /*
  * Requests advice for the running monitor. Returns REDIS_FAILURE_MOVING if redis-watch does not
- * respond by the deadline, or belongs to a release that does not know the request.
+ * respond by the deadline.
  */
 enum redis_failure_advice redis_watch_query_failure(const struct redis_server *server,
                                                     struct deadline deadline);

@@ -10,11 +10,11 @@ DROP_ADDRESS = """table ip shut {{
     chain entry {{ type filter hook input priority 0; ip daddr {} drop; }}
 }}
 """
-# On the status socket, `try` requests new probes. The report has their results in `way` lines.
+# On the status socket, `probe` requests new probes. The report has their results in `way` lines.
 REQUEST_PROBES = """import socket
 watch = socket.socket(socket.AF_UNIX)
 watch.connect("/run/redis-ha/status/redis.sock")
-watch.sendall(b"try\\n")
+watch.sendall(b"probe\\n")
 print(watch.makefile().read())"""
 
 

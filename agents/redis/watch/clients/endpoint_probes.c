@@ -26,7 +26,7 @@
 #include <time.h>
 
 /* The wire format of the request for a probe round. */
-#define ROUND_REQUEST_KEYWORD "redis-ha-try"
+#define ROUND_REQUEST_KEYWORD "redis-ha-probe"
 #define ROUND_REQUEST_FORMAT  ROUND_REQUEST_KEYWORD " 1 %s"
 
 #define PERIODIC_PROBE_MS     60000
