@@ -10,7 +10,7 @@ import pytest
 from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
-from cluster.helpers.synchronous_kit import last_promotion, turn_off, wait_counted
+from cluster.helpers.synchronous_kit import turn_off, wait_counted
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
 
