@@ -349,6 +349,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/verbs/setup/setup_survey.c agents/cli/verbs/setup/setup_survey.h \
 	agents/cli/verbs/setup/setup_tls.c agents/cli/verbs/setup/setup_tls.h \
 	agents/cli/verbs/maintenance/sync.c \
+	agents/cli/verbs/maintenance/updates.c agents/cli/verbs/maintenance/updates.h \
 	agents/cli/verbs/promotion/target_check.c agents/cli/verbs/promotion/target_check.h \
 	agents/cli/verbs/promotion/switchover.c \
 	agents/cli/support/watch.c \

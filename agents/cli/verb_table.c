@@ -170,6 +170,9 @@ const struct verb verb_table[] = {
             "Restarts the replicas one at a time, switches over, and then restarts the previous "
             "primary. Clients can write throughout, except during the switchover. With NODE, only "
             "that server is restarted.\n"
+            "It then restarts each Sentinel, HAProxy and keepalived on those nodes whose "
+            "executable, libraries or helper daemon an update has replaced, one at a time and only "
+            "while another node can take over. Their clients have to reconnect.\n"
             "The command refuses to start if a server could not save its dataset within "
             "Pacemaker's stop timeout, would not start or replicate again, or if synchronous mode "
             "would be left with too few replicas. "
@@ -187,12 +190,22 @@ const struct verb verb_table[] = {
                          "batch mode "
                          "with your keys. If COMMAND fails, Redis is started again and the restart "
                          "stops."},
+                {.name = "updated",
+                 .help =
+                     "Also skip the servers that no update has affected. A node that only votes "
+                     "is covered only if you run this there, with `--resource`."},
+                {.name = "dry-run",
+                 .help =
+                     "With `--updated`, only print a line `NODE RESOURCE` for each restart that "
+                     "is needed, and nothing else on standard output."},
+                {.name = "no-resume",
+                 .help = "Include the servers that an interrupted run has already restarted."},
                 {.name = "force",
                  .help = "Restart servers even if that would make a finding worse, or if the "
                          "dataset exceeds the `maxmemory` of the restarted servers."},
                 RESOURCE_OPTION,
             },
-        .exit_codes = {"The servers were restarted.", "No server was stopped.",
+        .exit_codes = {"The restart is complete, or none was needed.", "Nothing was stopped.",
                        "The restart stopped early, or clients cannot write afterwards."},
         .example = "redis-ha restart --run 'apt-get install -y redis-server'",
     },

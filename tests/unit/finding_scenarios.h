@@ -854,9 +854,9 @@ static void report_reason(const char *name, char *reason)
     X(haproxy_has_own_backends, OK, "haproxy-own-backends node=n3 backend=writes haproxy=lb", \
       list_own_servers(n3)) \
     X(systemctl_fails, OK, "node-check-failed node=n3", report(n3, "units-failed=killed")) \
-    X(redis_was_updated, OK, "update-needs-restart program=redis is_server=yes", \
+    X(redis_was_updated, OK, "update-needs-restart program=redis is_cloned=yes", \
       report(n3, "outdated.redis.redis=/lib/libssl.so\noutdated.redis-watch.redis=/lib/libssl.so")) \
-    X(haproxy_was_updated, OK, "update-needs-restart target=haproxy-clone is_server=", \
+    X(haproxy_was_updated, OK, "update-needs-restart target=haproxy-clone is_cloned=yes", \
       report(n3, "outdated.redis.redis=\noutdated.haproxy.haproxy=/usr/sbin/haproxy")) \
     X(update_is_not_known, OK, "node-check-failed node=n3", \
       report(n3, "outdated.redis.redis=cannot read")) \

@@ -338,6 +338,11 @@ void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms,
 void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathered *gathered);
 void gathered_clear(struct gathered *gathered);
 #define cleanup_gathered __attribute__((cleanup(gathered_clear)))
+/*
+ * Returns this node, or NULL with a tool_failure(). Without a redis-watch, `here` is only the host
+ * name, so this asks Pacemaker and corrects it.
+ */
+struct facts_node *gather_local_node(struct facts *facts);
 
 /* ---- primary.c: contacts the primary directly ---- */
 
@@ -362,6 +367,8 @@ void gather_test_write(struct facts *facts);
 
 /* Has every node check itself now, and waits that long at most. This requires root. */
 void gather_selfchecks(struct facts *facts);
+/* Checks only `node`, which is this one. It needs no redis-watch, but requires root. */
+void gather_local_selfcheck(const struct facts *facts, struct facts_node *node);
 /* Fills in the last results that the local redis-watch has seen, which are minutes old at most. */
 void gather_stored_selfchecks(struct facts *facts);
 /*
@@ -396,6 +403,16 @@ const char *pacemaker_clone(const struct cluster_status *cluster, const char *id
 /* Returns a parameter of a resource, or NULL if it is not set. The result need not be freed. */
 const char *pacemaker_param(const struct cluster_status *cluster, const char *resource,
                             const char *name);
+
+/* These take the ID of a primitive. An instance that is starting or stopping counts as active. */
+bool pacemaker_is_active_on(const struct cluster_status *cluster, const char *id, const char *node);
+bool pacemaker_is_unmanaged_on(const struct cluster_status *cluster, const char *id,
+                               const char *node);
+/* Returns false if `id` is empty, or if a permanent constraint keeps the resource off the node. */
+bool pacemaker_may_run_on(const struct cluster_status *cluster, const char *id, const char *node);
+/* Returns <id>-status if the instance is started, and has no failure or pending action, or NULL. */
+const char *pacemaker_settled_status(const struct cluster_status *cluster, const char *id,
+                                     const char *node);
 
 /* This XPath selects the IDs of all resources of ocf:heartbeat:redis. */
 #define PACEMAKER_HEARTBEAT                                                                        \

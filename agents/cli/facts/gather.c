@@ -11,6 +11,7 @@
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/ha/routing/vrrp.h"
+#include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
 #include <errno.h>
 #include <signal.h>
@@ -23,6 +24,7 @@
 /* After a demotion, the local watch may take this long to learn of the next primary. */
 #define SUCCESSOR_MS      500
 #define SUCCESSOR_POLL_MS 25
+#define NODE_NAME_MS      10000
 #define VOTES_MS          500
 #define COROSYNC_CONF     "/etc/corosync/corosync.conf"
 #define COROSYNC_PID      "/run/corosync.pid"
@@ -195,6 +197,21 @@ static void add_local_name(struct facts *facts)
     /* Clusters usually name their nodes without the domain. */
     if (!facts_find(facts, facts->here))
         facts->here[strcspn(facts->here, ".")] = '\0';
+}
+
+struct facts_node *gather_local_node(struct facts *facts)
+{
+    const struct run_options options = {.deadline = deadline_in(NODE_NAME_MS)};
+    cleanup_run struct run_result result = {0};
+
+    if (facts->watch != FACTS_RESPONDED) {
+        if (run_tool_program(&options, (const char *const[]){"crm_node", "--name", NULL},
+                             &result) ||
+            result.exit_code)
+            return NULL;
+        COPY_TEXT(facts->here, run_last_line(&result));
+    }
+    return facts_find(facts, facts->here);
 }
 
 /* The local vrrp-watch knows the holder even while the node attributes are stale. */

@@ -67,7 +67,7 @@ static int64_t clone_max(const struct cluster_status *cluster, const char *clone
     return value ? strtoll(value, NULL, 10) : FACTS_NODES_MAX;
 }
 
-static bool is_active_on(const struct cluster_status *cluster, const char *id, const char *node)
+bool pacemaker_is_active_on(const struct cluster_status *cluster, const char *id, const char *node)
 {
     return cluster_status_has(cluster, ACTIVE_INSTANCES "/node[@name='%s']", id, id, node);
 }
@@ -77,6 +77,34 @@ static bool is_excluded_from(const struct cluster_status *cluster, const char *i
 {
     return cluster_status_has(cluster, LOCATIONS IS_PERMANENT "[@node='%s' and @score='-INFINITY']",
                               id, clone, node);
+}
+
+bool pacemaker_may_run_on(const struct cluster_status *cluster, const char *id, const char *node)
+{
+    if (!*id)
+        return false;
+    if (pacemaker_is_active_on(cluster, id, node))
+        return true;
+    return !is_excluded_from(cluster, id, pacemaker_clone(cluster, id), node);
+}
+
+bool pacemaker_is_unmanaged_on(const struct cluster_status *cluster, const char *id,
+                               const char *node)
+{
+    return cluster_status_has(cluster, ACTIVE_INSTANCES "[@managed='false']/node[@name='%s']", id,
+                              id, node);
+}
+
+const char *pacemaker_settled_status(const struct cluster_status *cluster, const char *id,
+                                     const char *node)
+{
+    if (!cluster_status_has(cluster,
+                            ACTIVE_INSTANCES
+                            "[@role='Started' and @failed='false' and not(@pending)]"
+                            "/node[@name='%s' and not(@name = " UNCLEAN_NODES ")]",
+                            id, id, node))
+        return NULL;
+    return xpath_text(cluster, ATTRIBUTE, node, id, "-status");
 }
 
 /*
@@ -219,7 +247,7 @@ static void read_node(const struct reader *reader, const char *name)
         COPY_TEXT(node->name, name);
     }
     read_membership(reader, node);
-    node->runs = is_active_on(cluster, id, name);
+    node->runs = pacemaker_is_active_on(cluster, id, name);
     node->promoted = cluster_status_has(
         cluster, ACTIVE_INSTANCES "[@role='Promoted' or @role='Master']/node[@name='%s']", id, id,
         name);
@@ -264,7 +292,7 @@ static bool is_instance_missing(const struct reader *reader, const struct facts_
     const char *id = resource->id;
     bool is_cloned = !str_eq(id, resource->clone);
 
-    if (!is_cloned || !node->has_redis || is_active_on(cluster, id, node->name))
+    if (!is_cloned || !node->has_redis || pacemaker_is_active_on(cluster, id, node->name))
         return false;
     if (is_reprobing(cluster) || is_excluded_from(cluster, id, resource->clone, node->name))
         return false;
@@ -313,7 +341,7 @@ static void read_gate_routing(const struct reader *reader, const char *haproxy)
         /* The attribute covers the time in which Pacemaker probes its resources again. */
         const char *status = xpath_text(reader->cluster, ATTRIBUTE, node->name, haproxy, "-status");
         bool is_running =
-            str_eq(status, "up") || is_active_on(reader->cluster, haproxy, node->name);
+            str_eq(status, "up") || pacemaker_is_active_on(reader->cluster, haproxy, node->name);
 
         if (!node->online || !is_running)
             continue;
@@ -390,7 +418,7 @@ static void read_vrrp(const struct reader *reader, struct facts_endpoint *endpoi
             continue;
         if (is_unready && str_eq(node->haproxy.status, "up"))
             COPY_TEXT(endpoint->vrrp.unready_node, node->name);
-        if (!is_active_on(cluster, endpoint->id, node->name))
+        if (!pacemaker_is_active_on(cluster, endpoint->id, node->name))
             continue;
         if (str_eq(status, VRRP_HOLDER) || str_eq(status, VRRP_DUPLICATE))
             COPY_TEXT(endpoint->node, node->name);

@@ -160,16 +160,12 @@ void gather_recent_selfchecks(struct facts *facts, int max_age_ms, int64_t wait_
         add_results(facts, text);
 }
 
-/* The local node may have no redis-watch, for example because its server does not start. */
-static void check_local_node(struct facts *facts)
+void gather_local_selfcheck(const struct facts *facts, struct facts_node *node)
 {
-    struct facts_node *node = facts_find(facts, facts->here);
     cleanup_free char *result = NULL;
     char name[SELFCHECK_NODE_SIZE];
     time_t started = time(NULL);
 
-    if (!node || !node->has_redis || node->selfcheck.count)
-        return;
     result = selfcheck_run(facts->resource, facts->here, false);
     (void)selfcheck_read(result, strlen(result), facts->resource, name, &node->selfcheck);
     add_clock_skew(started, &node->selfcheck);
@@ -192,8 +188,12 @@ static void refresh_comparisons(struct facts *facts)
 
 void gather_selfchecks(struct facts *facts)
 {
+    struct facts_node *self = facts_find(facts, facts->here);
+
     gather_recent_selfchecks(facts, 0, GATHER_SELFCHECKS_MS);
-    check_local_node(facts);
+    /* The local node may have no redis-watch, for example because its server does not start. */
+    if (self && self->has_redis && !self->selfcheck.count)
+        gather_local_selfcheck(facts, self);
     refresh_comparisons(facts);
     facts->has_fresh_selfchecks = true;
 }

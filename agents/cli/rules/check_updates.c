@@ -27,7 +27,7 @@ void check_updates(const struct facts *facts, const struct facts_node *node,
         else if (program.is_outdated && !is_reported(findings, node->name, program.clone))
             findings_add(findings, FINDING_UPDATE_NEEDS_RESTART, node->name, "program",
                          program.name, "file", shell_quoted(program.detail), "target",
-                         program.clone, "is_server",
-                         finding_flag(str_eq(program.resource, facts->resource)));
+                         program.clone, "is_cloned",
+                         finding_flag(!str_eq(program.resource, program.clone)));
     }
 }

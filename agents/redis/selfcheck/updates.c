@@ -131,4 +131,5 @@ void report_outdated_programs(const char *redis_resource)
             report_program(each, run_dirs.gl_pathv[i]);
         globfree(&run_dirs);
     }
+    puts("outdated-end=");
 }

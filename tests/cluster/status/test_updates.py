@@ -34,10 +34,12 @@ def test_replaced_executables_are_reported_until_the_remedies_have_run(cluster, 
     assert {("n2", "redis"), ("n1", "redis-watch"), ("n1", "keepalived")} <= samples(cluster, 0)
     assert report(cluster, "n2")["state"] == "ok"
 
+    untouched = [cluster.run_id(name) for name in ("n2", "n3")]
     for finding in found:
         cluster.node(finding["node"]).run("\n".join(remedy_commands(finding)), timeout=300)
         cluster.wait_healthy()
     assert warnings(cluster) == []
+    assert [cluster.run_id(name) for name in ("n2", "n3")] == untouched
     assert not any(map(outdated_processes, cluster.lab.nodes))
     cluster.wait(lambda: samples(cluster, 0) >= expected, 300, "the metric is 0 again")
     assert observed.finish().lost_acknowledged == []
@@ -54,3 +56,13 @@ def test_replaced_library_and_daemons_are_restarted_as_the_guide_says(cluster, o
     cluster.wait_healthy()
     assert (warnings(cluster), outdated_processes(node)) == ([], set())
     assert observed.finish().lost_acknowledged == []
+
+
+def test_a_rolling_restart_includes_only_the_services_that_were_updated(cluster, observed):
+    name = cluster.replicas()[0]
+    node, sentinel = cluster.node(name), cluster.processes(name, "redis-sentinel")
+    replace(node, "/usr/sbin/haproxy")
+    assert node.run("redis-ha restart --updated --dry-run").stdout == f"{name} haproxy\n"
+    node.run(["redis-ha", "restart", name], timeout=300)
+    assert (outdated_processes(node), cluster.processes(name, "redis-sentinel")) == (set(), sentinel)
+    assert node.run("redis-ha restart --updated --dry-run").stdout == ""

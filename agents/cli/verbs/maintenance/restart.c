@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * redis-ha restart: a rolling restart. The replicas go first, then a switchover, then the previous
- * primary. Pacemaker stops and starts each server, under the maintenance lock.
+ * primary. Pacemaker stops and starts each server, under the maintenance lock. The other resources
+ * follow if an update has replaced their programs; see updates.c.
  *
  * A server is stopped only while it is a replica of a primary that has just responded, so the
  * dataset always stays in memory on another node. Each step is verified, and anything unexpected
@@ -11,6 +12,7 @@
 
 #include "agents/cli/render/render.h"
 #include "agents/cli/verbs/maintenance/node_command.h"
+#include "agents/cli/verbs/maintenance/updates.h"
 #include "agents/cli/verbs/safeguards/preflight.h"
 #include "config.h"
 #include "lib/pacemaker/cib.h"
@@ -31,6 +33,9 @@ struct restart {
     const char *command;       /* The value of --run, or "". */
     const char *only;          /* The node that was named, or NULL for all nodes. */
     bool is_forced;            /* --force */
+    bool only_updated;         /* --updated */
+    bool starts_over;          /* --no-resume */
+    struct updates updates;    /* With --updated, what needed a restart at the start. */
     bool is_repair;            /* The primary refuses writes, and `only` cannot connect to it. */
     const char *progress_path; /* This file has the command, then one line per node of `done`. */
     struct strlist done;       /* The nodes that this run, or the one that it resumes, completed. */
@@ -39,6 +44,7 @@ struct restart {
     uint64_t last_promotion_s; /* The time of the last promotion before this run. */
     int switchovers;           /* The number of attempts so far. */
     bool changed;              /* A server may have been stopped, or the primary moved. */
+    bool has_reached_services; /* All servers are done. */
     const char *failure;       /* Why the run stopped early, or NULL. */
 };
 
@@ -51,13 +57,22 @@ static bool fail(struct restart *run, const char *reason)
 
 /* ---- Resuming an earlier run ---- */
 
+static bool records_progress(const struct restart *run)
+{
+    return !run->only && !run->only_updated;
+}
+
 static void read_progress(struct restart *run)
 {
     const char *first_line = text_format("%s\n", run->command);
     cleanup_free char *text = NULL;
 
-    if (run->only || file_age_ms(run->progress_path) > RESUME_MS)
+    if (!records_progress(run) || file_age_ms(run->progress_path) > RESUME_MS)
         return;
+    if (run->starts_over) {
+        (void)file_remove(run->progress_path);
+        return;
+    }
     if (file_read(run->progress_path, PROGRESS_MAX, &text) < 0 || !str_starts(text, first_line))
         return;
     strlist_split(text + strlen(first_line), &run->done);
@@ -72,7 +87,7 @@ static void record_done(struct restart *run, const char *node)
 
     strlist_add(&run->done, xstrdup(node));
     run->unfinished = NULL;
-    if (run->only)
+    if (!records_progress(run))
         return;
     nodes = text_own(strlist_join((const char *const *)run->done.item, "\n", "\n"));
     rc = file_write_atomic(run->progress_path, text_format("%s\n%s\n", run->command, nodes), 0600);
@@ -85,6 +100,8 @@ static void record_done(struct restart *run, const char *node)
 
 static bool is_pending(const struct restart *run, const struct report_node *node)
 {
+    if (run->only_updated && !updates_include(&run->updates, node->name, run->lock.report.resource))
+        return false;
     return !strlist_contains(&run->done, node->name) &&
            (!run->only || str_eq(run->only, node->name));
 }
@@ -520,6 +537,8 @@ static int prepare(struct restart *run)
 /* Runs the preflight, and checks that --run can reach the nodes. Returns an exit code. */
 static int require_restartable(struct restart *run)
 {
+    if (!any_pending(run))
+        return CLI_DONE;
     if (!passes_preflight(run, run->only ? run->only : CHANGE_ANY_NODE, 0))
         return cli_refuse("a restart would make the problem above worse. No server was stopped.\n"
                           "With --force the servers are restarted anyway.");
@@ -543,6 +562,24 @@ static bool account_for_offline_nodes(struct restart *run)
     return true;
 }
 
+/* This comes after all servers, because the command of --run may have updated these programs. */
+static bool restart_services(struct restart *run)
+{
+    cleanup_updates struct updates left = {0};
+    const char *problem =
+        updates_restart_services(&run->lock, run->only, run->is_forced, &left, &run->changed);
+
+    if (problem)
+        return fail(run, problem);
+    for (size_t i = 0; run->only_updated && i < left.nodes.count; i++) {
+        if (strlist_contains(&run->done, left.nodes.item[i]))
+            return fail(run,
+                        text_format("Redis on %s still runs a replaced file after its restart.",
+                                    left.nodes.item[i]));
+    }
+    return true;
+}
+
 static void print_nodes(const char *label, const struct strlist *nodes)
 {
     if (nodes->count)
@@ -557,11 +594,13 @@ static void print_nodes(const char *label, const struct strlist *nodes)
 static void print_action(const struct restart *run)
 {
     const struct report *report = &run->lock.report;
+    const char *otherwise =
+        run->has_reached_services ? ", fix the cause, and run `redis-ha restart --updated`" : "";
     struct report current;
 
     if (report_query(report->resource, REPORT_NOW, deadline_in(PROBE_MS), &current) == 0) {
         fprintf(stderr, "  %-15sSee `redis-ha status`%s.\n", "Action",
-                any_pending(run) ? ", fix the cause, and run this command again" : "");
+                any_pending(run) ? ", fix the cause, and run this command again" : otherwise);
         return;
     }
     fprintf(stderr, "  %-15sFix the cause, and let Pacemaker start Redis on this node:\n",
@@ -617,25 +656,79 @@ static int run_with_lock(struct restart *run)
             return rc;
         is_complete = restart_all(run) && account_for_offline_nodes(run);
     }
+    run->has_reached_services = is_complete && !run->is_repair;
+    if (run->has_reached_services)
+        is_complete = restart_services(run);
     lock_release(&run->lock);
-    if (!run->only && (is_complete || !any_pending(run)))
+    if (records_progress(run) && (is_complete || !any_pending(run)))
         (void)file_remove(run->progress_path);
     if (!is_complete)
         return report_failure(run);
     return cli_print_state(run->lock.report.resource, SETTLE_MS);
 }
 
+static int run_on_server(struct restart *run, const char *resource)
+{
+    int rc = lock_begin(&run->lock, resource);
+
+    return rc ? rc : run_with_lock(run);
+}
+
+static int run_on_voter(struct restart *run)
+{
+    int rc = lock_acquire(&run->lock, run->updates.gathered.facts[0]);
+
+    if (rc)
+        return rc;
+    catch_interrupts();
+    if (!restart_services(run))
+        return cli_fail(run->changed, "%s", run->failure);
+    lock_release(&run->lock);
+    return cli_print_state(run->lock.report.resource, SETTLE_MS);
+}
+
+/* The lock changes the CIB, so it is taken only if there is something to restart. */
+static int run_for_updates(struct restart *run, const char *resource, bool is_dry_run)
+{
+    const struct updates *updates = &run->updates;
+    const char *problem;
+
+    if (*run->command)
+        return cli_refuse("--updated cannot be combined with --run.");
+    if (geteuid() != 0)
+        return cli_refuse("run this command as root.");
+    problem = updates_find(resource, run->only, &run->updates);
+    if (problem)
+        return cli_refuse("%s", problem);
+    if (updates->nodes.count && !is_dry_run)
+        return updates->is_voter ? run_on_voter(run) : run_on_server(run, resource);
+    for (size_t i = 0; i < updates->nodes.count; i++)
+        printf("%s %s\n", updates->nodes.item[i], updates->resources.item[i]);
+    if (!is_dry_run)
+        puts("Nothing to restart.");
+    updates_print_notes(updates);
+    return CLI_DONE;
+}
+
 int cli_restart(const struct cli_args *args)
 {
     const char *command = strlist_lookup(&args->options, "run");
+    bool is_dry_run = strlist_lookup(&args->options, "dry-run");
     struct restart run = {.command = command ? command : "",
                           .only = args->operand,
-                          .is_forced = strlist_lookup(&args->options, "force")};
-    int rc = lock_begin(&run.lock, args->resource);
+                          .is_forced = strlist_lookup(&args->options, "force"),
+                          .only_updated = strlist_lookup(&args->options, "updated"),
+                          .starts_over = strlist_lookup(&args->options, "no-resume")};
+    int rc;
 
-    if (rc == CLI_DONE)
-        rc = run_with_lock(&run);
+    if (run.only_updated)
+        rc = run_for_updates(&run, args->resource, is_dry_run);
+    else if (is_dry_run)
+        rc = cli_refuse("--dry-run requires --updated.");
+    else
+        rc = run_on_server(&run, args->resource);
     lock_release(&run.lock);
+    updates_clear(&run.updates);
     strlist_clear(&run.done);
     strlist_clear(&run.offline);
     return rc;

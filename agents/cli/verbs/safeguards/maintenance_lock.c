@@ -76,8 +76,8 @@ static const char *constraint_xml(const struct maintenance_lock *lock)
                        "<expression id=\"%s\" attribute=\"#uname\" operation=\"%s\" value=\"%s\"/>"
                        "<date_expression id=\"" LOCK_OWNER_ID "%s\" %s/>"
                        "</rule></rsc_location>",
-                       id, lock->clone, id, role, expression,
-                       lock->scope == LOCK_BAN_ALL_EXCEPT ? "ne" : "eq",
+                       id, lock->service.id ? lock->service.clone : lock->clone, id, role,
+                       expression, lock->scope == LOCK_BAN_ALL_EXCEPT ? "ne" : "eq",
                        lock->node ? lock->node : NO_NODE, id, lock->report.node, period);
 }
 
@@ -161,10 +161,15 @@ bool lock_keep_alive_callback(void *lock)
 
 /* ---- The servers ---- */
 
-/* Returns true if Redis still runs on a banned node, or if Pacemaker does not respond. */
+static const char *banned_resource(const struct maintenance_lock *lock)
+{
+    return lock->service.id ? lock->service.id : lock->report.resource;
+}
+
+/* Returns true if it still runs on a banned node, or if Pacemaker does not respond. */
 static bool is_banned_server_running(const struct maintenance_lock *lock)
 {
-    const char *id = lock->report.resource;
+    const char *id = banned_resource(lock);
     cleanup_cluster_status struct cluster_status *monitor = NULL;
 
     if (cluster_status_query(deadline_in(PACEMAKER_MS), &monitor))
@@ -186,7 +191,7 @@ static struct deadline stop_deadline(const struct maintenance_lock *lock)
 
     if (cluster_status_query(deadline_in(PACEMAKER_MS), &monitor) < 0)
         return deadline_in(STOP_MS);
-    return deadline_in(STOP_MS + pacemaker_stop_timeout_ms(monitor, lock->report.resource));
+    return deadline_in(STOP_MS + pacemaker_stop_timeout_ms(monitor, banned_resource(lock)));
 }
 
 bool lock_stop_servers(struct maintenance_lock *lock, enum lock_scope scope, const char *node)
@@ -276,6 +281,8 @@ int lock_acquire(struct maintenance_lock *lock, const struct facts *facts)
     memcpy(lock->report.resource, facts->resource, sizeof(lock->report.resource));
     memcpy(lock->report.node, facts->here, sizeof(lock->report.node));
     memcpy(lock->clone, facts->clone, sizeof(lock->clone));
+    /* A node that only votes may lack the directory of the lock file. */
+    (void)dir_make(text_format(RHA_STATE_DIR "/redis/%s", facts->resource), 0700);
     rc = create_constraint(lock);
     if (rc == CIBADMIN_EXISTS)
         return refuse_locked(facts);

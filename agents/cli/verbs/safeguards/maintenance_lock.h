@@ -20,9 +20,12 @@ enum lock_scope {
 struct maintenance_lock {
     struct report report; /* The most recent report of the local redis-watch. */
 
-    /* These two take effect at the next lock_ban(). */
+    /* These three take effect at the next lock_ban(). */
     bool bans_promotion_only;  /* Redis may run on the banned nodes, but not be promoted there. */
     const char *expression_id; /* An ID in the constraint for agents to find, or NULL. */
+    struct lock_service {
+        const char *id, *clone;
+    } service; /* If this is set, that resource is banned instead of Redis. */
 
     bool ignores_signals;          /* If set, lock_keep_alive() is true even after a signal. */
     bool tolerates_paused_primary; /* If set, lock_wait_replicating() does not wait for writes. */
