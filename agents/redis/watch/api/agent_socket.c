@@ -73,17 +73,31 @@ static void handle_ping(struct watch *watch, struct request *request)
     request_reply(request, reply);
 }
 
-/* Other edits of redis.conf are meant for the next start, so they alone cause no reload. */
+static bool has_passwords_of(const struct watch *watch, const struct credentials *files)
+{
+    const struct credentials *own = &watch->server.credentials;
+
+    return str_eq(own->password, files->password) &&
+           str_eq(own->replication_password, files->replication_password);
+}
+
+/*
+ * Replies "done" only if this daemon and the gate have the password that is in the files. Other
+ * edits of redis.conf are meant for the next start, so they alone cause no reload.
+ */
 static void handle_password(struct watch *watch, struct request *request)
 {
-    struct redis_server files;
+    cleanup_redis_server struct redis_server files = {0};
 
     redis_server_open(&files, &watch->context, &watch->params);
-    if (!str_eq(files.credentials.password, watch->server.credentials.password) &&
-        redis_server_reload(&watch->server))
+    if (!has_passwords_of(watch, &files.credentials) && redis_server_reload(&watch->server))
         log_notice("the server's password has changed; reloaded it");
-    redis_server_close(&files);
-    request_reply(request, "done");
+    if (files.conf_error || files.auth_error || !has_passwords_of(watch, &files.credentials))
+        request_reply(request, "refused because it cannot read the password");
+    else if (!gate_mode_has_password(watch->gate_mode))
+        request_reply(request, "refused because redis-gate has not confirmed the password");
+    else
+        request_reply(request, "done");
 }
 
 static void handle_reload(struct watch *watch, struct request *request)

@@ -10,6 +10,7 @@
 #include "agents/redis/watch/gate/settings.h"
 #include "agents/redis/watch/gate/supervisor.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/login.h"
 #include <errno.h>
 #include <string.h>
 
@@ -37,6 +38,7 @@ struct gate_mode {
     bool needs_sending;                         /* Other nodes may have an outdated state. */
     int64_t sent_ms, reloaded_ms;
     int64_t missed_ms; /* Since when the probes of the primary's gate have failed, or 0. */
+    char *password;    /* The one that the gate has last acknowledged, or NULL. */
 
     struct redis_async *flush;
     loop_fn on_flushed;
@@ -190,11 +192,31 @@ static bool misses_primary_gate(struct gate_mode *mode)
     return mode->missed_ms && clock_ms() >= mode->missed_ms + MISSED_MS;
 }
 
+/* A gate that is not running gets the password when it starts. */
+static void record_password(struct gate_mode *mode)
+{
+    const char *sent = strlist_lookup(&mode->task.settings, LOGIN_PASSWORD);
+
+    if (mode->supervisor.failed_polls || str_eq(sent, mode->password))
+        return;
+    secret_free(mode->password);
+    mode->password = xstrdup(sent);
+}
+
+bool gate_mode_has_password(const struct gate_mode *mode)
+{
+    const struct watch *watch = mode->watch;
+
+    return !watch->params.synchronous || str_eq(mode->password, watch->server.endpoint.password);
+}
+
 static void on_checked(void *data, int rc)
 {
     struct gate_mode *mode = data;
     struct gate_status *status = &mode->supervisor.status;
 
+    if (!rc)
+        record_password(mode);
     strlist_clear(&mode->task.settings);
     if (rc || !mode->watch->params.synchronous)
         return;

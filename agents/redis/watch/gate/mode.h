@@ -18,6 +18,9 @@ void gate_mode_update(struct gate_mode *mode);
 /* Applies a change of the parameter. */
 void gate_mode_reload(struct gate_mode *mode);
 
+/* Returns false if a gate may be running with another password than this daemon has now. */
+bool gate_mode_has_password(const struct gate_mode *mode);
+
 /* These must be called for every message of the group, and for every change of its membership. */
 void gate_mode_on_message(struct gate_mode *mode, uint32_t node, const char *text);
 void gate_mode_on_group_changed(struct gate_mode *mode);
