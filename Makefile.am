@@ -68,6 +68,7 @@ lib_librha_a_SOURCES = \
 	lib/redis/client.c lib/redis/client.h \
 	lib/redis/wire.c lib/redis/wire.h \
 	lib/redis/conf.c lib/redis/conf.h \
+	lib/redis/conf_password.c lib/redis/conf_password.h \
 	lib/redis/credentials.c lib/redis/credentials.h \
 	lib/redis/info.c lib/redis/info.h \
 	lib/redis/snapshot.c lib/redis/snapshot.h \
@@ -350,6 +351,12 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/verbs/setup/setup_tls.c agents/cli/verbs/setup/setup_tls.h \
 	agents/cli/verbs/maintenance/sync.c \
 	agents/cli/verbs/maintenance/updates.c agents/cli/verbs/maintenance/updates.h \
+	agents/cli/verbs/node/local_node.c agents/cli/verbs/node/local_node.h \
+	agents/cli/verbs/node/node_info.c \
+	agents/cli/verbs/node/password.c agents/cli/verbs/node/password.h \
+	agents/cli/verbs/node/password_files.c \
+	agents/cli/verbs/node/password_order.c \
+	agents/cli/verbs/node/password_programs.c \
 	agents/cli/verbs/promotion/target_check.c agents/cli/verbs/promotion/target_check.h \
 	agents/cli/verbs/promotion/switchover.c \
 	agents/cli/support/watch.c \

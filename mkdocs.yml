@@ -133,6 +133,7 @@ nav:
       - dev/synchronous.md
       - dev/quorum.md
       - dev/membership.md
+      - dev/password.md
       - dev/bench.md
       - dev/applications.md
       - dev/field.md

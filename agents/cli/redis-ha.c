@@ -83,6 +83,10 @@ static enum parse_result parse_arguments(const struct verb *verb, int argc, char
         }
         store_option(args, &verb->options[code - OPTION_BASE], optarg);
     }
+    if (argc - optind > operands_max && verb->reads_secret) {
+        print_usage_error(verb, "too many arguments; the password is read from standard input");
+        return PARSE_ERROR;
+    }
     if (argc - optind > operands_max) {
         print_usage_error(verb,
                           text_format("unexpected argument '%s'", argv[optind + operands_max]));

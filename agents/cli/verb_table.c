@@ -210,6 +210,37 @@ const struct verb verb_table[] = {
         .example = "redis-ha restart --run 'apt-get install -y redis-server'",
     },
     {
+        .name = "password",
+        .run = cli_password,
+        .needs_ring = true,
+        .reads_secret = true,
+        .operand = "STEP",
+        .requires_operand = true,
+        .summary = "Take one step of a password change on this node",
+        .description =
+            "Changes the password of the default user without a restart. Every step reads the new "
+            "password from standard input, or asks for it on a terminal. Run each step as root on "
+            "every node, including those that only vote, before you begin the next.\n"
+            "`add` makes this node accept the password in addition to the current one.\n"
+            "`use` makes its replication, agents, helper daemons, Sentinel and HAProxy log in with "
+            "the password. Afterwards, give it to your clients.\n"
+            "`finish` removes every other password. Existing connections stay open.\n"
+            "`check` changes nothing. It says whether this node's files use the password, and "
+            "fails if they do not and this command could not change them.\n"
+            "A step edits redis.conf and the auth files, updates the running programs, and reads "
+            "the result back. It is refused if it could lock another node out, and can be repeated "
+            "after any interruption. To cancel a change, run `use` and `finish` with the old "
+            "password.",
+        .options = {{.name = "json", .help = "Print the result as JSON."},
+                    {.name = "resource",
+                     .value = "ID",
+                     .help = "Select the Redis resource for `check`. The other steps refuse a "
+                             "cluster that has several."}},
+        .exit_codes = {"The step is complete on this node.", "Nothing was changed.",
+                       "The step is incomplete. Fix the cause, and repeat it."},
+        .example = "redis-ha password add </root/new-password",
+    },
+    {
         .name = "force-promote",
         .run = cli_force_promote,
         .needs_ring = true,
@@ -395,6 +426,18 @@ const struct verb verb_table[] = {
         .exit_codes = {"The lines were appended.", "Nothing was changed.",
                        "The write failed, and the file may end with an incomplete line."},
         .example = "redis-ha append-config 'maxmemory 4gb'",
+    },
+    {
+        .name = "node-info",
+        .run = cli_node_info,
+        .summary = "Describe the files of this node as JSON",
+        .description =
+            "Prints what a configuration management tool needs to know about this node: the "
+            "outline of redis.conf, whether the certificates on disk have been loaded, and where "
+            "the agents keep their state. The output has no secrets. Requires root.",
+        .options = {RESOURCE_OPTION},
+        .exit_codes = {"The description was printed.", "The resource could not be examined."},
+        .example = "redis-ha node-info",
     },
     {0},
 };

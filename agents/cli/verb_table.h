@@ -27,6 +27,7 @@ struct verb {
     bool requires_operand;  /* The verb itself reports a missing operand, with advice. */
     bool needs_local_watch; /* --resource defaults to the resource of the only local redis-watch. */
     bool needs_ring;        /* It is refused while Corosync delivers no messages. */
+    bool reads_secret;      /* A surplus argument may be that secret, and is not repeated. */
     bool is_plugin;         /* A usage error exits with CLI_UNKNOWN, as in a monitoring plugin. */
     const char *summary;    /* One line in the imperative, without a full stop. */
     const char *description;

@@ -458,7 +458,7 @@ int attr_set_permanent(const char *node, const char *name, const char *value,
 {
     cleanup_free char *node_option = xasprintf("--node=%s", node);
     cleanup_free char *name_option = xasprintf("--name=%s", name);
-    cleanup_free char *update = xasprintf("--update=%s", value);
+    cleanup_free char *update = value ? xasprintf("--update=%s", value) : xstrdup("--delete");
     const char *const argv[] = {"crm_attribute",      node_option, name_option,
                                 "--lifetime=forever", update,      NULL};
     cleanup_free char *output = NULL;

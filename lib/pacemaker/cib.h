@@ -164,8 +164,8 @@ int attr_is_anywhere(const char *name, const char *value, struct deadline deadli
  */
 int attr_add_failure(const char *resource, int64_t interval_ms, struct deadline deadline);
 /*
- * Sets a permanent attribute of any node. This changes the configuration, which triggers a
- * scheduler run.
+ * Sets a permanent attribute of any node, or deletes it if `value` is NULL. This changes the
+ * configuration, which triggers a scheduler run.
  */
 int attr_set_permanent(const char *node, const char *name, const char *value,
                        struct deadline deadline);

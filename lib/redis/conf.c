@@ -33,6 +33,7 @@ struct setting {
     char *key; /* Normalized by canonical_key(). */
     sds *tokens;
     int count; /* Number of tokens, including the key. */
+    bool is_included;
 };
 
 struct redis_conf {
@@ -41,6 +42,7 @@ struct redis_conf {
     struct strlist monitored; /* The names of all `sentinel monitor` lines. */
     struct strlist modules;   /* The paths of all `loadmodule` lines. */
     struct strlist users;     /* A hash for each `user` line but that of `default`. */
+    struct strlist outline;   /* See redis_conf_outline(). */
     char *directory; /* The server's working directory, which is the base of relative paths. */
 };
 
@@ -94,21 +96,41 @@ void redis_conf_free(struct redis_conf **conf)
     strlist_clear(&(*conf)->monitored);
     strlist_clear(&(*conf)->modules);
     strlist_clear(&(*conf)->users);
+    strlist_clear(&(*conf)->outline);
     free((*conf)->directory);
     free(steal_pointer(conf));
 }
 
-const char *redis_conf_argument(const struct redis_conf *conf, const char *key, size_t index)
+static const struct setting *find_setting(const struct redis_conf *conf, const char *key)
 {
     cleanup_free char *canonical = canonical_key(key);
     struct setting *const *found =
         conf ? tfind(&(struct setting){.key = canonical}, &conf->settings, compare_keys) : NULL;
 
-    if (!found)
+    return found ? *found : NULL;
+}
+
+const char *redis_conf_argument(const struct redis_conf *conf, const char *key, size_t index)
+{
+    const struct setting *setting = find_setting(conf, key);
+
+    if (!setting)
         return NULL;
-    if (index + 1 < (size_t)(*found)->count)
-        return (*found)->tokens[index + 1];
+    if (index + 1 < (size_t)setting->count)
+        return setting->tokens[index + 1];
     return index == 0 ? "" : NULL;
+}
+
+bool redis_conf_is_included(const struct redis_conf *conf, const char *key)
+{
+    const struct setting *setting = find_setting(conf, key);
+
+    return setting && setting->is_included;
+}
+
+const struct strlist *redis_conf_outline(const struct redis_conf *conf)
+{
+    return &conf->outline;
 }
 
 const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf)
@@ -283,6 +305,7 @@ static int reader_add(struct reader *reader, const struct source *source, sds *t
         strlist_add(&conf->modules, xstrdup(tokens[1]));
     setting = xcalloc(1, sizeof(*setting));
     *setting = (struct setting){.key = canonical_key(tokens[0]), .tokens = tokens, .count = count};
+    setting->is_included = source->depth > 0;
     slot = tsearch(setting, &conf->settings, compare_keys);
     if (!slot)
         abort();
@@ -405,6 +428,16 @@ static sds *split_quoted_list(sds *tokens, int *count)
     return split;
 }
 
+static void add_to_outline(struct redis_conf *conf, const sds *tokens, int count)
+{
+    if (conf->outline.count == SETTINGS_MAX)
+        return;
+    if (count == 2 && token_is(tokens[0], "include"))
+        strlist_add(&conf->outline, xasprintf("include %s", tokens[1]));
+    else if (count > 1 && !token_is(tokens[0], "user"))
+        strlist_add(&conf->outline, xstrdup(tokens[0]));
+}
+
 /*
  * Parses one line. An aclfile contains only `user` lines, which are split at spaces without quoting
  * (ACLLoadFromFile()).
@@ -427,6 +460,8 @@ static int read_line(struct reader *reader, const char *line, const struct sourc
         token_is(tokens[0], reader->wanted_directive))
         reader->place = xasprintf("%s line %d", source->path, source->line);
     tokens = split_quoted_list(tokens, &count);
+    if (count > 0 && source->depth == 0)
+        add_to_outline(reader->conf, tokens, count);
     if (count == 2 && token_is(tokens[0], "include")) {
         rc = include(reader, tokens[1], source);
         free_tokens(tokens, count);

@@ -74,6 +74,13 @@ bool redis_conf_equals(const struct redis_conf *conf, const char *key, const cha
  * is no such argument or `conf` is NULL. A key without arguments yields "" at index 0.
  */
 const char *redis_conf_argument(const struct redis_conf *conf, const char *key, size_t index);
+/* Returns true if the last line with this key is in an included file or in the ACL file. */
+bool redis_conf_is_included(const struct redis_conf *conf, const char *key);
+/*
+ * Returns the names of the first 10000 directives of the main file, in order and except for `user`.
+ * Only `include` is followed by its argument, so the list has no secrets. `conf` owns it.
+ */
+const struct strlist *redis_conf_outline(const struct redis_conf *conf);
 
 /*
  * Returns the names from all `sentinel monitor` lines. `conf` owns them and may be NULL. Other

@@ -126,6 +126,26 @@ int credentials_read(const char *path, struct credentials *out, char **problem)
     return rc;
 }
 
+char *credentials_with_password(const char *text, const char *password)
+{
+    cleanup_secrets struct strlist lines = {0};
+
+    for (const char *line = text, *end; line; line = *end ? end + 1 : NULL) {
+        struct credentials parsed = {0};
+
+        end = strchrnul(line, '\n');
+        (void)parse_line(line, &parsed);
+        if (parsed.password)
+            strlist_add(&lines, xasprintf("password %s", password));
+        else if (parsed.replication_password)
+            strlist_add(&lines, xasprintf("replication_password %s", password));
+        else
+            strlist_add(&lines, xasprintf("%.*s", (int)(end - line), line));
+        credentials_clear(&parsed);
+    }
+    return strlist_join((const char *const *)lines.item, "\n", "\n");
+}
+
 static void set_if_absent(char **field, const char *value)
 {
     if (!*field)

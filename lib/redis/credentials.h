@@ -22,6 +22,12 @@ struct credentials { /* Fields that are not set are NULL. */
 int credentials_read(const char *path, struct credentials *out, char **problem);
 void credentials_clear(struct credentials *credentials);
 
+/*
+ * Returns the text of an auth_file with another value in its lines `password` and
+ * `replication_password`. The caller frees it with secret_free().
+ */
+char *credentials_with_password(const char *text, const char *password);
+
 struct redis_conf;
 /* Fills in credentials that the auth_file omits from redis.conf. `conf` may be NULL. */
 void credentials_complete(struct credentials *credentials, const struct redis_conf *conf);

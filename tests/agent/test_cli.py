@@ -61,6 +61,7 @@ def test_every_verb_has_help(options_by_verb):
     ("backup /tmp --keep", 1, "redis-ha backup: option '--keep' requires a value (N)"),
     ("history --json=yes", 1, "redis-ha history: option '--json' does not take a value"),
     ("restart n1 n2", 1, "redis-ha restart: unexpected argument 'n2'"),
+    ("password add secret", 1, "redis-ha password: too many arguments; the password is read from standard input"),
     ("status n1", 3, "redis-ha status: unexpected argument 'n1'"),
     ("--fast", 3, "redis-ha status: unknown option '--fast'"),
     ("failover", 1, "redis-ha: unknown verb 'failover'"),
@@ -70,6 +71,16 @@ def test_usage_error_is_one_line(arguments, code, message):
     result = run_as_nobody(*arguments.split())
     command = message.partition(":")[0]
     assert (result.returncode, result.stdout, result.stderr) == (code, "", f"{message}. See '{command} --help'.\n")
+
+
+@pytest.mark.parametrize("step, text, reason", [
+    ("secret", "", "expected the step"), ("add", "\n", "1 to 512 bytes"), ("add", "secret" * 100, "1 to 512 bytes"),
+    ("add", "secret\nport 1\n", "control character"), ("add", "secret\0x", "control character"), ("use", "secret \n", "space"),
+], ids=lambda text: repr(text[:16]))
+def test_a_bad_password_is_refused_and_not_shown(step, text, reason):
+    result = subprocess.run([PROGRAM, "password", step], input=text, capture_output=True, text=True, timeout=60)
+    assert (result.returncode, result.stdout) == (1, "")
+    assert reason in result.stderr and "secret" not in result.stderr
 
 
 def test_man_page_and_reference_describe_every_option(options_by_verb):

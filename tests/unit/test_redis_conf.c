@@ -4,6 +4,7 @@
  * a real server.
  */
 #include "lib/redis/conf.h"
+#include "lib/redis/conf_password.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -543,6 +544,30 @@ static void invalid_acl_file_is_rejected(void **state)
     assert_null(strstr(problem, "secret"));
 }
 
+static void only_the_passwords_are_rewritten(void **state)
+{
+    static const char *const cases[][3] = {
+        {"# requirepass a\n REQUIREPASS a\nhz 5\n'primaryauth' a", "#1 #2",
+         "# requirepass a\nhz 5\nrequirepass \"n\\\"\"\nmasterauth \"n\\\"\"\n"
+         "user default on ~* &* +@all #1 #2"},
+        {"requirepass a\nuser default on #0 ~* &* +@all\nuser app on >a\n", "#1",
+         "requirepass \"n\\\"\"\nuser app on >a\n"},
+        {"user default on >a ~* +@all -flushall\n", "#1",
+         "requirepass \"n\\\"\"\nuser default on ~* +@all -flushall #1\n"},
+        {"user default on #0 ~* &* +@all\n", "#1", "user default on ~* &* +@all #1\n"},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_redis_conf struct redis_conf *conf = conf_of(cases[i][0]);
+        cleanup_strlist struct strlist rules = {0};
+        cleanup_free char *text = NULL;
+
+        strlist_split(cases[i][1], &rules);
+        text = redis_conf_with_passwords(cases[i][0], conf, "n\"", &rules);
+        assert_string_equal(text, cases[i][2]);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -570,6 +595,7 @@ int main(void)
         cmocka_unit_test_setup(no_password_stays_in_memory, scratch_empty),
         cmocka_unit_test_setup(relative_paths_start_at_dir, scratch_empty),
         cmocka_unit_test_setup(values_are_compared_ignoring_case, scratch_empty),
+        cmocka_unit_test_setup(only_the_passwords_are_rewritten, scratch_empty),
         cmocka_unit_test_setup(acl_file_has_no_quoting, scratch_empty),
         cmocka_unit_test_setup(invalid_acl_file_is_rejected, scratch_empty),
     };

@@ -38,6 +38,8 @@ int cli_sync(const struct cli_args *args);
 int cli_backup(const struct cli_args *args);
 int cli_restore(const struct cli_args *args);
 int cli_setup(const struct cli_args *args);
+int cli_password(const struct cli_args *args);
+int cli_node_info(const struct cli_args *args);
 int cli_append_config(const struct cli_args *args);
 
 /* ---- Parts of one verb that other verbs use ---- */

@@ -165,6 +165,9 @@ enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
  */
 int sentinel_configure(const struct sentinel_server *server, const struct sentinel_redis *redis,
                        struct redis_client *client, int other_sentinels, char **problem);
+/* Returns true if sentinel_configure() is known to have applied these credentials. */
+bool sentinel_has_credentials(const struct sentinel_server *server,
+                              const struct sentinel_redis *redis);
 
 /* ---- view.c: parsing Sentinel's replies, without I/O ---- */
 

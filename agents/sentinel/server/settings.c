@@ -131,3 +131,12 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
         (void)state_file_write(server->context->run_dir, APPLIED_FILE, state);
     return rc;
 }
+
+bool sentinel_has_credentials(const struct sentinel_server *server,
+                              const struct sentinel_redis *redis)
+{
+    cleanup_free char *applied = state_file_read(server->context->run_dir, APPLIED_FILE);
+    const char *stamps = applied ? strchr(applied, '\n') : NULL;
+
+    return stamps && str_eq(stamps + 1, redis->file_stamps);
+}

@@ -91,6 +91,19 @@ void redis_tls_ensure_copies(const struct ocf_context *context, const struct red
     redis_tls_copies_clear(&copies);
 }
 
+bool redis_tls_copies_are_current(const struct ocf_context *context,
+                                  const struct redis_tls_files *files)
+{
+    cleanup_free char *authorities = state_file_read(context->run_dir, CA_COPY);
+    cleanup_secret char *identity = state_file_read(context->run_dir, IDENTITY_COPY);
+    __attribute__((cleanup(redis_tls_copies_clear))) struct redis_tls_copies on_disk = {0};
+
+    redis_tls_copies_read(context, files, &on_disk);
+    if (!on_disk.origin || !redis_tls_has_copies(context, files))
+        return false;
+    return str_eq(on_disk.authorities, authorities) && str_eq(on_disk.identity, identity);
+}
+
 void redis_tls_use_copies(struct redis_server *server)
 {
     struct redis_tls_files *files = &server->tls_files;

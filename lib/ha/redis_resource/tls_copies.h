@@ -34,6 +34,10 @@ void redis_tls_copies_clear(struct redis_tls_copies *copies);
 void redis_tls_ensure_copies(const struct ocf_context *context,
                              const struct redis_tls_files *files);
 
+/* Returns true if the running server is known to have loaded what these files contain now. */
+bool redis_tls_copies_are_current(const struct ocf_context *context,
+                                  const struct redis_tls_files *files);
+
 /* Points server->tls_files to the copies of those files, if there are any. */
 void redis_tls_use_copies(struct redis_server *server);
 

@@ -14,7 +14,7 @@ import time
 import pytest
 
 from cluster.helpers.example import WATCH_LOG
-from cluster.helpers.passwords import NEW_PASSWORD, NODES, add_new_password, remove_old_password
+from cluster.helpers.passwords import NEW_PASSWORD, NODES, accepting, add_new_password, remove_old_password
 
 
 def test_down_after_is_reloaded_without_a_restart(cluster):
@@ -82,6 +82,7 @@ def test_switchover_does_not_wait_for_a_stalled_pacemaker(cluster):
 
 
 @pytest.mark.release
+@pytest.mark.profiles("fast", "durable")
 def test_password_rotation_loses_no_write_and_survives_restarts(cluster, observed):
     cluster.discard_after_test()
     primary = cluster.wait_healthy()
@@ -91,16 +92,22 @@ def test_password_rotation_loses_no_write_and_survives_restarts(cluster, observe
     verdict = observed.finish()  # The observer reads its keys back with the old password.
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
 
+    old = cluster.example.password
     cluster.example.change_password(NEW_PASSWORD)
-    remove_old_password(cluster)
+    with cluster.observer() as observer:
+        observer.wait_writes_after(0, 30)
+        remove_old_password(cluster)
+        observer.wait_writes_after(time.monotonic(), 30)
+        assert observer.finish().lost_acknowledged == []
+    assert accepting(cluster, old) == []
     assert cluster.wait_healthy() == primary
-    servers = {(node, program): pids for (node, program), pids in before.items() if program != "haproxy"}
-    assert servers.items() <= cluster.server_processes().items(), "a server was restarted"
+    assert cluster.server_processes() == before, "a server was restarted"
 
     cluster.kill_redis(cluster.replicas()[0])
     cluster.wait_healthy()
     cluster.kill_redis(primary)
     new = cluster.wait_promoted_elsewhere(primary)
     cluster.wait_healthy()
-    cluster.wait_sentinels_report(new)
-    cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"), 60)
+    if "sentinel-clone" in cluster.clones:
+        cluster.wait_sentinels_report(new)
+        cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"), 60)

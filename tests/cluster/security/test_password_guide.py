@@ -2,13 +2,8 @@
 """Restarts servers in the middle of docs/how-to/passwords.md."""
 
 from cluster.helpers.findings import wait_finding
-from cluster.helpers.passwords import NEW_PASSWORD, NODES, add_new_password, remove_old_password
+from cluster.helpers.passwords import NEW_PASSWORD, NODES, accepting, add_new_password, remove_old_password
 from cluster.helpers.setup_cluster import tutorial_cluster
-
-
-def accepting(cluster, password):
-    return [name for name in NODES
-            if "PONG" in cluster.node(name).run("redis-cli PING", env={"REDISCLI_AUTH": password}, check=False).stdout]
 
 
 def test_servers_restart_between_the_steps(pytestconfig):

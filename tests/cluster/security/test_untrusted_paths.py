@@ -6,11 +6,9 @@ import re
 
 import pytest
 
-from cluster.helpers.passwords import run_guide_step
 from cluster.helpers.setup_cluster import CONF, tutorial_cluster
 from cluster.helpers.setup_steps import SETUP_DIR
 from documents import commands
-from lab import LabError
 
 ROOT_ONLY_DIR = "/etc/only-for-root"
 SECRET = f"{ROOT_ONLY_DIR}/secret"
@@ -90,11 +88,11 @@ def test_documented_edits_of_redis_conf_follow_no_link(tutorial, document, headi
     assert_untouched(tutorial)
 
 
-def test_the_password_guide_follows_no_link(tutorial):
-    """All steps of that guide edit redis.conf with the same function."""
+@pytest.mark.parametrize("step", ["check", "add", "use", "finish"])
+def test_a_password_change_follows_no_link(tutorial, step):
     link_as_redis(tutorial, CONF, SECRET)
-    with pytest.raises(LabError, match="Permission denied"):
-        run_guide_step(tutorial, ["n1"], "6. Remove the old password", which=slice(1))
+    result = tutorial.shell("n1", f"echo new | redis-ha password {step}", check=False)
+    assert result.returncode == 1 and "Permission denied" in result.stderr
     assert_untouched(tutorial)
 
 
@@ -106,7 +104,7 @@ def test_no_verb_reads_what_redis_conf_names(tutorial, setting):
     if setting:
         tutorial.node("n1").write(CONF, f"{tutorial.conf}\n{setting} {path}\n", 0o640, "root:redis")
     for verb in ("status --all", "status --json", "check --all", "history", "metrics", "switchover --dry-run",
-                 "restart n1 --run true", "setup --second other:6391"):
+                 "node-info", "restart n1 --run true", "setup --second other:6391"):
         result = tutorial.shell("n1", f"cd {SETUP_DIR} && redis-ha {verb}", check=False)
         assert "of-root" not in result.stdout + result.stderr
     assert_untouched(tutorial)

@@ -65,6 +65,8 @@ def test_every_verb_works_without_the_usual_environment(cluster, environment):
     assert not {"tool-failed", "node-check-failed", "start-not-verified"} & {each["id"] for each in findings}
     verb("findings")
     verb("history")
+    verb("node-info")
+    verb("password", "finish", answer=cluster.password)
     verb("sync", "--dry-run")
     assert "nothing to add" in verb("setup", "--profile", "fast", code=None)
     node.write("/tmp/appended.conf", "")

@@ -1,0 +1,92 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * redis-ha node-info: prints what configuration management would otherwise have to parse from
+ * redis.conf and from the agents' private files. The keys are in docs/reference/json.md.
+ */
+#include "agents/cli/verbs/node/local_node.h"
+
+#include "agents/cli/render/render.h"
+#include "config.h"
+#include "lib/redis/tls.h"
+
+static void print_list(const char *key, const struct strlist *list)
+{
+    printf(", \"%s\": [", key);
+    for (size_t i = 0; i < list->count; i++)
+        print_json_text(stdout, i ? ", " : "", list->item[i]);
+    putchar(']');
+}
+
+static void print_config(const struct redis_server *server)
+{
+    cleanup_strlist struct strlist addresses = {0};
+
+    if (!server->conf) {
+        fputs("null", stdout);
+        return;
+    }
+    strlist_split(text_own(redis_conf_bind_text(server->conf)), &addresses);
+    print_json_text(stdout, "{\"path\": ", server->config);
+    print_list("directives", redis_conf_outline(server->conf));
+    print_list("bind", &addresses);
+    print_json_text(
+        stdout, ", \"tls_cert_file\": ", text_own(redis_conf_path(server->conf, "tls-cert-file")));
+    putchar('}');
+}
+
+static bool has_loaded(const struct ocf_context *context, const struct redis_conf *conf,
+                       const struct privileges *user)
+{
+    cleanup_tls_files struct redis_tls_files files = {0};
+
+    redis_tls_files_find(conf, user, NULL, NULL, NULL, false, &files);
+    return redis_tls_copies_are_current(context, &files);
+}
+
+/* Sentinel uses the certificates of Redis, unless its own configuration enables TLS. */
+static bool has_sentinel_loaded(const struct sentinel_server *sentinel)
+{
+    const char *path = sentinel->params->config;
+    cleanup_sentinel_redis struct sentinel_redis redis = {0};
+    cleanup_redis_conf struct redis_conf *own = NULL;
+    cleanup_free char *problem = NULL;
+
+    if (path && redis_conf_read(path, &sentinel->privileges, &own, &problem) < 0)
+        return false;
+    if (redis_conf_value(own, "tls-port"))
+        return has_loaded(sentinel->context, own, &sentinel->privileges);
+    sentinel_redis_read(sentinel, &redis);
+    return !redis.uses_tls || has_loaded(sentinel->context, redis.conf, &sentinel->privileges);
+}
+
+static bool are_certificates_loaded(const struct local_node *node)
+{
+    const struct redis_server *server = &node->server;
+
+    if (local_node_runs(node, &node->sentinel_context) && !has_sentinel_loaded(&node->sentinel))
+        return false;
+    if (!local_node_runs(node, &node->redis_context))
+        return true;
+    if (!server->conf)
+        return false;
+    return !server->uses_tls || has_loaded(server->context, server->conf, &server->privileges);
+}
+
+int cli_node_info(const struct cli_args *args)
+{
+    cleanup_local_node struct local_node node = {0};
+    const char *problem, *loaded = "null";
+
+    if (geteuid() != 0)
+        return cli_refuse("run this command as root.");
+    problem = local_node_open(&node, args->resource);
+    if (problem && node.facts->pacemaker != FACTS_ABSENT)
+        return cli_refuse("%s.", problem);
+    if (!problem)
+        loaded = are_certificates_loaded(&node) ? "true" : "false";
+    print_json_text(stdout, "{\"state_directory\": ", RHA_STATE_DIR);
+    printf(", \"certificates_loaded\": %s, \"config\": ", loaded);
+    print_config(&node.server);
+    puts("}");
+    return CLI_DONE;
+}

@@ -1,0 +1,303 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * redis-ha password: one step of a password change on this node. See docs/dev/password.md.
+ *
+ * A step first checks everything, and then changes the files before the running programs. A program
+ * that restarts at any moment therefore comes back in the same state or in the next one. Each part
+ * compares before it changes, so repeating a step completes it.
+ */
+#include "agents/cli/verbs/node/password.h"
+
+#include "lib/base/untrusted.h"
+#include "lib/redis/conf_password.h"
+#include <errno.h>
+#include <string.h>
+#include <sys/file.h>
+
+#define PASSWORD_MAX 512 /* In bytes. */
+
+/* ---- What the files say ---- */
+
+/* Returns the stage in which a node uses this password, or NULL if it is not part of the change. */
+static const char *stage_for(const struct password_run *run, const char *password)
+{
+    if (str_eq(password, run->change.old))
+        return STAGE_OLD;
+    return str_eq(password, run->change.new) ? STAGE_NEW : NULL;
+}
+
+static bool uses_only(const struct password_run *run, const char *password)
+{
+    return run->in_use.count == 1 && str_eq(run->in_use.item[0], password);
+}
+
+static bool needs_no_password(const struct password_run *run)
+{
+    return !run->in_use.count && !run->node.self->has_redis;
+}
+
+static const char *find_obstacle(const struct password_run *run)
+{
+    if (run->node.facts->is_one_of_several)
+        return "the cluster has several Redis resources, which may share the files with the "
+               "password. See \"Change a user's password\" in docs/how-to/acl-users.md";
+    if (run->obstacle)
+        return run->obstacle;
+    if (!run->in_use.count && !needs_no_password(run))
+        return "no file on this node has the current password";
+    for (size_t i = 0; i < run->in_use.count; i++) {
+        bool is_expected = run->change.old ? stage_for(run, run->in_use.item[i]) != NULL : i == 0;
+
+        if (!is_expected)
+            return "the files on this node have different passwords; expected the same in "
+                   "requirepass, masterauth and each auth file";
+    }
+    return password_check_haproxy(run);
+}
+
+/* Clients may depend on a password that somebody has added by hand. */
+static const char *find_third_password(const struct password_run *run)
+{
+    cleanup_secrets struct strlist rules = {0}, known = {0};
+    const char *problem = password_query_server(run, &rules);
+
+    if (problem)
+        return problem;
+    if (run->has_config)
+        redis_conf_password_rules(run->node.server.conf, &rules);
+    strlist_add(&known, redis_password_rule(run->given));
+    strlist_add(&known, redis_password_rule(run->in_use.item[0]));
+    if (run->change.old) {
+        strlist_add(&known, redis_password_rule(run->change.old));
+        strlist_add(&known, redis_password_rule(run->change.new));
+    }
+    for (size_t i = 0; i < rules.count; i++) {
+        if (!strlist_contains(&known, rules.item[i]))
+            return "the default user has a further password. To remove it, run `redis-ha password "
+                   "finish` with the current one";
+    }
+    return NULL;
+}
+
+/* ---- The steps ---- */
+
+/* The server then logs in with `own`, and accepts either that alone, or both of the change. */
+static const char *configure_server(struct password_run *run, const char *own, bool accepts_both)
+{
+    cleanup_secrets struct strlist rules = {0};
+    const char *problem;
+
+    strlist_add(&rules, redis_password_rule(accepts_both ? run->change.old : own));
+    if (accepts_both)
+        strlist_add(&rules, redis_password_rule(run->change.new));
+    problem = run->has_config ? password_write_config(run, own, &rules) : NULL;
+    if (problem || !run->node.self->has_redis)
+        return problem;
+    return password_update_server(run, own, &rules);
+}
+
+static const char *begin_change(struct password_run *run)
+{
+    const char *problem;
+
+    if (run->change.old && !uses_only(run, run->change.old))
+        return "another change is in progress on this node. Finish that first";
+    problem = password_may_add(run);
+    return problem ? problem : password_write_change(run, run->in_use.item[0], run->given);
+}
+
+static const char *step_add(struct password_run *run)
+{
+    const char *own = run->in_use.item[0], *problem = find_third_password(run);
+    bool is_unfinished = run->change.old && str_eq(run->stage, STAGE_SWITCHING);
+
+    if (problem || (!run->change.old && uses_only(run, run->given)))
+        return problem;
+    if (!stage_for(run, run->given))
+        problem = begin_change(run);
+    if (!problem)
+        problem = configure_server(run, own, true);
+    if (problem || is_unfinished)
+        return problem;
+    return password_publish_stage(run, uses_only(run, own) ? stage_for(run, own) : STAGE_SWITCHING);
+}
+
+static const char *step_use(struct password_run *run)
+{
+    const char *stage = stage_for(run, run->given), *problem;
+    bool is_switch = !uses_only(run, run->given);
+
+    if (!stage && is_switch)
+        return "this node does not have that password. Run `redis-ha password add` on every node";
+    if (!stage)
+        return password_update_daemons(run);
+    problem = find_third_password(run);
+    if (!problem && is_switch)
+        problem = password_may_use(run);
+    if (!problem && is_switch)
+        problem = password_publish_stage(run, STAGE_SWITCHING);
+    if (!problem)
+        problem = configure_server(run, run->given, true);
+    if (!problem)
+        problem = password_write_auth_files(run);
+    if (!problem)
+        problem = password_update_daemons(run);
+    return problem ? problem : password_publish_stage(run, stage);
+}
+
+/* The attribute goes first, so that no node returns to a password which is being removed here. */
+static const char *step_finish(struct password_run *run)
+{
+    const char *problem;
+
+    if (!uses_only(run, run->given))
+        return "this node does not use that password. Run `redis-ha password use` on every node";
+    problem = password_may_finish(run, stage_for(run, run->given));
+    if (!problem)
+        problem = password_update_daemons(run);
+    if (!problem)
+        problem = password_publish_stage(run, NULL);
+    if (!problem)
+        problem = configure_server(run, run->given, false);
+    if (problem || !run->change.old)
+        return problem;
+    return password_write_change(run, NULL, NULL);
+}
+
+static const struct step {
+    const char *name;
+    const char *(*take)(struct password_run *run); /* NULL if the step changes nothing. */
+    const char *result;
+} steps[] = {
+    {"check", NULL, NULL},
+    {"add", step_add, "accepts this password. When all nodes do, run `redis-ha password use`"},
+    {"use", step_use,
+     "uses this password. When all nodes and clients do, run `redis-ha password finish`"},
+    {"finish", step_finish, "has no other password than this one"},
+};
+
+/* ---- The command ---- */
+
+static const char *read_password(struct password_run *run)
+{
+    const size_t size = PASSWORD_MAX + 3;
+    char *text = run->given = xcalloc(size, 1);
+    size_t length;
+
+    if (isatty(STDIN_FILENO)) {
+        char *typed = getpass("Password: ");
+
+        if (!typed)
+            return "the password cannot be read from the terminal";
+        snprintf(text, size, "%s", typed);
+        explicit_bzero(typed, strlen(typed));
+        length = strlen(text);
+    } else {
+        length = fread(text, 1, size - 1, stdin);
+    }
+    if (length && text[length - 1] == '\n')
+        text[--length] = '\0';
+    if (!length || length > PASSWORD_MAX)
+        return text_format("expected a password of 1 to %d bytes on standard input", PASSWORD_MAX);
+    for (size_t i = 0; i < length; i++) {
+        if ((unsigned char)text[i] < ' ' || text[i] == '\x7f')
+            return "the password has a control character; expected one line of text";
+    }
+    if (text[0] == ' ' || text[length - 1] == ' ')
+        return "the password begins or ends with a space, which an auth file cannot represent";
+    return NULL;
+}
+
+/* The lock lasts until the process exits. */
+static const char *lock_directory(void)
+{
+    cleanup_free char *component = NULL;
+    int fd = untrusted_open_directory(PASSWORD_DIRECTORY);
+
+    if (fd < 0)
+        return text_format("cannot open " PASSWORD_DIRECTORY ": %s", strerror(-fd));
+    if (untrusted_find_component(PASSWORD_DIRECTORY, &component))
+        return "a user other than root can change " PASSWORD_DIRECTORY;
+    if (flock(fd, LOCK_EX | LOCK_NB) == 0)
+        return NULL;
+    if (errno == EWOULDBLOCK)
+        return "another `redis-ha password` is running on this node";
+    return text_format("cannot lock " PASSWORD_DIRECTORY ": %s", strerror(errno));
+}
+
+static const char *run_step(struct password_run *run, const struct step *step, const char *resource)
+{
+    const char *problem = read_password(run);
+
+    if (!problem && geteuid() != 0)
+        problem = "run this command as root";
+    if (!problem && step->take)
+        problem = lock_directory();
+    if (!problem)
+        problem = local_node_open(&run->node, resource);
+    if (!problem)
+        problem = password_read_files(run);
+    if (problem)
+        return problem;
+    /* A password that is to stay as it is need not be changeable. */
+    if (!step->take && !run->change.old && strlist_contains(&run->in_use, run->given))
+        return NULL;
+    problem = find_obstacle(run);
+    if (problem || !step->take)
+        return problem;
+    if (!run->node.facts->quorate)
+        return "this node has no quorum, so the state of the others is not known";
+    run->stage = password_stage_of(run, run->node.self);
+    if (needs_no_password(run))
+        return password_publish_stage(run, step->take == step_finish ? NULL : STAGE_NONE);
+    return step->take(run);
+}
+
+static void print_result(const struct password_run *run, const struct step *step, bool is_json)
+{
+    bool has_switched = step->take == step_use && !needs_no_password(run);
+    bool is_in_use = has_switched || strlist_contains(&run->in_use, run->given);
+    const char *name = run->node.self->name;
+
+    if (is_json)
+        printf("{\"changed\": %s, \"in_use\": %s, \"in_progress\": %s}\n",
+               run->has_changed ? "true" : "false", is_in_use ? "true" : "false",
+               run->change.old ? "true" : "false");
+    else if (needs_no_password(run))
+        printf("%s has neither a server nor a file with the password.\n", name);
+    else if (step->take)
+        printf("%s %s %s.\n", run->has_changed ? "Done." : "Nothing to do.", name, step->result);
+    else
+        printf("The files of %s %s this password. %s change is in progress there.\n", name,
+               is_in_use ? "use" : "do not use", run->change.old ? "A" : "No");
+}
+
+int cli_password(const struct cli_args *args)
+{
+    const struct step *step = NULL;
+    struct password_run run = {0};
+    const char *problem;
+    int rc = CLI_DONE;
+
+    for (size_t i = 0; i < ARRAY_SIZE(steps); i++) {
+        if (str_eq(args->operand, steps[i].name))
+            step = &steps[i];
+    }
+    if (!step) /* The operand is not repeated, since it could be a password. */
+        return cli_refuse("expected the step add, use, finish or check, and the password on "
+                          "standard input.");
+    problem = run_step(&run, step, args->resource);
+    if (problem)
+        rc = cli_fail(run.has_changed, "%s.\n%s", problem,
+                      run.has_changed ? "Fix that, and repeat this command."
+                                      : "Nothing was changed.");
+    else
+        print_result(&run, step, strlist_lookup(&args->options, "json"));
+    secret_free(run.given);
+    secret_free(run.change.old);
+    secret_free(run.change.new);
+    strlist_wipe(&run.in_use);
+    strlist_clear(&run.auth_files);
+    local_node_close(&run.node);
+    return rc;
+}

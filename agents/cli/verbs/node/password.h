@@ -1,0 +1,78 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The parts of `redis-ha password`. Unless noted otherwise, a function that returns a string
+ * returns NULL on success, and otherwise the problem: a clause without any secret, which need not
+ * be freed.
+ */
+#ifndef RHA_CLI_VERBS_NODE_PASSWORD_H
+#define RHA_CLI_VERBS_NODE_PASSWORD_H
+
+#include "agents/cli/verbs/node/local_node.h"
+
+#define PASSWORD_DIRECTORY "/etc/redis-ha"
+#define PASSWORD_REPLY_MS  5000
+
+/* The values of the node attribute <redis>-password, which exists only during a change. */
+#define STAGE_OLD       "old"
+#define STAGE_SWITCHING "switching"
+#define STAGE_NEW       "new"
+#define STAGE_NONE      "none" /* The node has neither a server nor a password. */
+
+/* Both passwords are NULL unless a change is in progress on this node. */
+struct password_change {
+    char *old, *new;
+};
+
+struct password_run {
+    struct local_node node;
+    char *given; /* The password from standard input. */
+    struct password_change change;
+    bool has_config;           /* redis.conf has the password. A voter may have no such file. */
+    struct strlist auth_files; /* The paths of the other files that have it. */
+    /* The distinct passwords that these files had for logging in. That of redis.conf is first. */
+    struct strlist in_use;
+    const char *obstacle; /* Why the password in these files cannot be changed, or NULL. */
+    const char *stage;    /* This node's attribute, or NULL. */
+    bool has_changed;     /* Something was changed, or may have been. */
+};
+
+/* ---- password_files.c ---- */
+
+/* Sets the fields from `change` to `obstacle`. */
+const char *password_read_files(struct password_run *run);
+/* Records a change durably, or deletes the record if both passwords are NULL. */
+const char *password_write_change(struct password_run *run, const char *old, const char *new);
+/* Makes redis.conf log in with `own`, and accept exactly the passwords of these "#HASH" rules. */
+const char *password_write_config(struct password_run *run, const char *own,
+                                  const struct strlist *rules);
+/* Puts the given password into all other files. */
+const char *password_write_auth_files(struct password_run *run);
+
+/* ---- password_order.c ---- */
+
+/* Returns the attribute of a node as it was when the command began, or NULL if it had none. */
+const char *password_stage_of(const struct password_run *run, const struct facts_node *node);
+/* Sets this node's attribute, or deletes it if `stage` is NULL. */
+const char *password_publish_stage(struct password_run *run, const char *stage);
+
+/* These decide whether the cluster is ready for a step with the given password on this node. */
+const char *password_may_add(const struct password_run *run);
+const char *password_may_use(const struct password_run *run);
+/* `stage` is the one in which a node uses that password, or NULL if no change is in progress. */
+const char *password_may_finish(const struct password_run *run, const char *stage);
+
+/* ---- password_programs.c ---- */
+
+/* Returns true if the server confirms that a setting has this value. */
+bool password_is_setting(struct redis_client *client, const char *name, const char *value);
+/* Appends a "#HASH" rule for each password of the local server. A voter has none. */
+const char *password_query_server(const struct password_run *run, struct strlist *rules);
+/* Does to the running server what password_write_config() does to its file. */
+const char *password_update_server(struct password_run *run, const char *own,
+                                   const struct strlist *rules);
+/* Checks that HAProxy's health checks, if they log in, take the password from `auth_files`. */
+const char *password_check_haproxy(const struct password_run *run);
+/* Waits until redis-watch, redis-gate, Sentinel and HAProxy have the given password. */
+const char *password_update_daemons(struct password_run *run);
+
+#endif
