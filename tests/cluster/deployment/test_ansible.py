@@ -84,7 +84,7 @@ def test_one_run_creates_the_cluster_and_a_second_changes_nothing(playbook):
     assert playbook.run() == 0
     assert playbook.preview() == 0
     assert playbook.snapshot() == before
-    assert playbook.on_all(f"grep -rls {SECRET} /var/log /var/lib/pacemaker /tmp /run/redis-ha-ansible") == [""] * 3
+    assert playbook.on_all(f"grep -rls {SECRET} /var/log /var/lib/pacemaker /tmp /run/ansible-redis-ha") == [""] * 3
 
 
 @pytest.mark.parametrize("failure, arguments", [

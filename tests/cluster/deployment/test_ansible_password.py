@@ -14,7 +14,6 @@ from observer.handle import Visits
 NEW = SECRET + r"""-2 &$HOME 'it' \x41 %[x];#,)+ "é"""
 USE = "Use the new password for replication, Sentinel, HAProxy and the helper daemons"
 RETIRE = "Remove the passwords that the inventory no longer has"
-VERIFY = "Verify which passwords the servers, the Sentinels and the virtual IP accept"
 
 
 class Rotation:
@@ -118,7 +117,8 @@ def test_an_interrupted_change_is_completed_although_servers_restart(deploy):
     assert playbook.run() == 0
 
     rotation.remove_old()
-    playbook.interrupt(VERIFY)
+    playbook.interrupt(RETIRE)
+    playbook.first.run("redis-ha password finish", input=NEW)  # The run has reached only one node.
     rotation.crash(rotation.replica())
     assert playbook.run() > 0
     rotation.assert_old_is_gone()

@@ -17,9 +17,6 @@ from documents import commands
 
 BACKUP_GUIDE = "docs/how-to/backup.md"
 TIMER, SERVICE = "redis-ha-backup.timer", "redis-ha-backup.service"
-VISIT = "Restart the updated programs of a node"
-# A run leaves this behind if it is killed while HAProxy is stopped.
-BAN = "<rsc_location id='redis-ha-ansible-restart' rsc='haproxy-clone' node='n2' score='-INFINITY'/>"
 
 
 class RoleCluster(Cluster):
@@ -54,19 +51,22 @@ def test_updated_programs_are_restarted_one_node_at_a_time(pytestconfig, package
         for node in nodes:
             replace(node, f"{LIBCRYPTO} {DAEMONS}")
         before = cluster.server_processes()
-        assert playbook.preview() == len(nodes)
+        assert playbook.preview() == 1
+        assert all(f"{node.name} haproxy" in playbook.output for node in nodes)
         assert cluster.server_processes() == before
 
-        playbook.interrupt(VISIT, occurrence=2)
-        (first,) = [node.name for node in nodes if not outdated_processes(node)]
-        assert first != primary == cluster.promoted()
+        # An earlier run was killed while a Sentinel or HAProxy was stopped, and has left its constraint.
+        first = cluster.replicas()[0]
+        banned = "cibadmin -Q --xpath \"//rsc_location[@id='redis-restart'][@rsc!='redis-clone']\""
+        playbook.first.run(f"redis-ha restart --updated {first} & until {banned}; do kill -0 $! || exit; done; kill -KILL $!",
+                           timeout=300)
+        assert primary == cluster.promoted()
         restarted = cluster.run_id(first)
-        playbook.first.run(["cibadmin", "--create", "--scope", "constraints", "--xml-text", BAN])
 
         assert playbook.run() > 0
         assert not any(map(outdated_processes, nodes))
         assert cluster.run_id(first) == restarted
-        assert "ansible" not in cluster.configuration()["constraints"]
+        assert "restart" not in cluster.configuration()["constraints"]
         counters = re.findall(r"^redis_ha_(failovers|switchovers)_total\S+ (\d+)", playbook.first.output("redis-ha metrics"), re.M)
         assert counters == [("failovers", "0"), ("switchovers", "1")]
         verdict = observer.finish()
@@ -82,7 +82,7 @@ def test_users_that_are_in_no_file_stop_a_run_before_any_restart(pytestconfig, p
         playbook.run(failure="users-not-saved", redis_ha_settings=["hz 20"])
         for node in cluster.lab.nodes:
             replace(node, LIBCRYPTO)
-        playbook.run(failure="a restart would delete these ACL users: app.")
+        playbook.run(failure="users-not-saved")
         assert cluster.server_processes() == before
 
 

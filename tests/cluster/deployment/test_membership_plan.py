@@ -168,9 +168,10 @@ def test_no_device_is_pointed_at_another_machine_than_the_running_one(devices, r
 
 
 @pytest.mark.parametrize("before, after", [
-    ("bind * -::*", "bind * -::*"),
-    ("bind 127.0.0.1 -192.0.2.1", "bind 127.0.0.1 -192.0.2.1 -192.0.2.4"),
-    ("bind 192.0.2.1 -192.0.2.4", "bind -192.0.2.4"),
+    ("", ""),
+    ("* -::*", "* -::*"),
+    ("127.0.0.1 -192.0.2.1", "127.0.0.1 -192.0.2.1 -192.0.2.4"),
+    ("192.0.2.1 -192.0.2.4", "-192.0.2.4"),
 ])
 def test_the_copy_of_redis_conf_listens_once_on_the_new_address(before, after):
-    assert members()["with_bind_address"](before, "192.0.2.4", "192.0.2.1") == after
+    assert members()["with_bind_address"](before.split(), "192.0.2.4", "192.0.2.1") == after.split()

@@ -19,7 +19,7 @@ COROSYNC_CONF = "/etc/corosync/corosync.conf"
 SECRET = "not-for-any-log"
 PASSWORD = f'{SECRET} "$HOME\\'
 RUN_TIMEOUT = 900
-FILES = "/etc/redis /etc/redis-ha /etc/haproxy /etc/corosync /var/lib/dpkg/status /var/lib/redis-ha-ansible.sha256"
+FILES = "/etc/redis /etc/redis-ha /etc/haproxy /etc/corosync /var/lib/dpkg/status /var/lib/ansible-redis-ha.sha256"
 
 SSH = r"""#!/bin/sh
 shift $(($# - 2))

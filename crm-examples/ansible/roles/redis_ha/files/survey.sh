@@ -128,15 +128,8 @@ missing_packages() {
     done
 }
 
-# Prints the names of the directives that follow the role's include line. Their values may be secret.
-later_directives() {
-    timeout 30 runuser -u "$user" -- head -c 1M "$config" 2>/dev/null |
-        sed "0,\\|^include $SETTINGS_FILE\$|d" |
-        sed -n 's/^[[:space:]]*\([[:alnum:]._-]\+\).*/\L\1/p' | sort -u | paste -sd ' '
-}
-
-uses_tls() {
-    timeout 30 runuser -u "$user" -- grep -qs '^tls-cert-file "\?/etc/redis-tls/redis.crt"\?$' "$config" 2>/dev/null
+node_info() {
+    [ -n "$resource" ] && redis-ha node-info --resource "$resource" || echo '{}'
 }
 
 resource=$(cib_values "$redis" id)
@@ -164,8 +157,9 @@ cat <<END
   "group": "$(id -gn "$user" 2>/dev/null || echo "$user")",
   "config": "$config",
   "has_secret_settings": $(grep -qsiE "$SECRET_PATTERN" "$SETTINGS_FILE" && echo true || echo false),
-  "uses_tls": $(uses_tls && echo true || echo false),
-  "later_directives": "$(later_directives)",
+  "has_agents": $(command -v redis-ha >/dev/null && echo true || echo false),
+  "info": $(node_info),
+  "password_stages": "$(cib_values "//nodes//nvpair[@name='$resource-password']" value)",
   "conflict": "$([ -n "$resource$(untrusted_program)" ] || conflict)",
   "untrusted_program": "$(untrusted_program)",
   "has_own_haproxy": $(has_own_haproxy && echo true || echo false),

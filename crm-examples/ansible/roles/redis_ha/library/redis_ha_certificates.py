@@ -8,6 +8,7 @@ In check mode it only tests them. That must work before any package is installed
 
 import base64
 import grp
+import json
 import os
 import ssl
 import tempfile
@@ -18,7 +19,6 @@ from ansible.module_utils.basic import AnsibleModule
 
 DIRECTORY = Path("/etc/redis-tls")
 NAMES = {"ca": "ca.crt", "certificate": "redis.crt", "key": "redis.crt.key"}
-RUN_DIR = Path("/run/redis-ha")
 LOAD_SECONDS = 180
 HANDSHAKE_STEPS = 10
 
@@ -70,34 +70,28 @@ def handshake_problem(files):
     return "a handshake does not finish" if sides else None
 
 
-def loaded_files():
-    """Yields the files that each running Redis and Sentinel has loaded from DIRECTORY.
+def is_loaded(module):
+    """Returns true if no Redis or Sentinel runs here with other files than the installed ones."""
+    if not module.params["resource"]:
+        return True
+    code, output, _ = module.run_command(["redis-ha", "node-info", "--resource", module.params["resource"]])
+    return code == 0 and json.loads(output)["certificates_loaded"] is True
 
-    The agents keep these copies. Their "certificate" is followed by the key.
+
+def renewal_problem(module, files):
+    """The nodes load new files one after another, so the old and the new must trust each other.
+
+    If the servers have not loaded the installed files, only their own test of the new ones can tell.
     """
-    for origin in RUN_DIR.glob("*/*/tls-origin"):
-        try:
-            process, _, *paths = origin.read_text().split()
-            if str(DIRECTORY / NAMES["certificate"]) in paths and Path("/proc", process).exists():
-                yield {"ca": origin.with_name("tls-ca.pem").read_bytes(),
-                       "certificate": origin.with_name("tls-client.pem").read_bytes(), "key": b""}
-        except FileNotFoundError:
-            continue  # That server has just stopped.
-
-
-def renewal_problem(files):
-    """The nodes load new files one after another, so the old and the new must trust each other."""
-    for old in loaded_files():
-        if handshake_problem(old):
-            continue  # There is nothing to lose, for example because the certificate has expired.
-        if handshake_problem({**files, "ca": old["ca"]}) or handshake_problem({**old, "ca": files["ca"]}):
-            return 'the CA and the certificate cannot change in one run; see "Change the CA" in docs/how-to/tls.md'
+    if not module.params["resource"] or not all((DIRECTORY / name).is_file() for name in NAMES.values()):
+        return None
+    old = {role: (DIRECTORY / name).read_bytes() for role, name in NAMES.items()}
+    if handshake_problem(old):
+        return None  # There is nothing to lose, for example because the certificate has expired.
+    is_distrusted = handshake_problem({**files, "ca": old["ca"]}) or handshake_problem({**old, "ca": files["ca"]})
+    if is_distrusted and is_loaded(module):
+        return 'the CA and the certificate cannot change in one run; see "Change the CA" in docs/how-to/tls.md'
     return None
-
-
-def is_loaded(files):
-    words = files["ca"].split(), files["certificate"].split() + files["key"].split()
-    return all((old["ca"].split(), old["certificate"].split()) == words for old in loaded_files())
 
 
 def is_installed(path, text, mode, group):
@@ -121,9 +115,9 @@ def install(path, text, mode, group):
 
 def main():
     contents = {role: {"required": True, "no_log": True} for role in NAMES}
-    module = AnsibleModule({**contents, "group": {"required": True}}, supports_check_mode=True)
+    module = AnsibleModule({**contents, "group": {"required": True}, "resource": {"default": ""}}, supports_check_mode=True)
     files = {role: base64.b64decode(module.params[role]) for role in NAMES}
-    problem = format_problem(files) or handshake_problem(files) or renewal_problem(files)
+    problem = format_problem(files) or handshake_problem(files) or renewal_problem(module, files)
     if problem:
         module.fail_json(msg=f"redis_ha_tls_dir: {problem}. Nothing was changed.")
 
@@ -139,7 +133,7 @@ def main():
     for file in outdated:
         install(*file)
     deadline = time.monotonic() + LOAD_SECONDS
-    while not is_loaded(files):
+    while not is_loaded(module):
         if time.monotonic() > deadline:
             module.fail_json(msg=f"The files in {DIRECTORY} are installed, but Redis or Sentinel has not loaded "
                                  f"them in {LOAD_SECONDS} s. Run `redis-ha check`.", changed=bool(outdated))

@@ -373,15 +373,15 @@ def export(config):
             "address": socket.getaddrinfo(address, None)[0][4][0]}
 
 
-def with_bind_address(line, address, source_address):
-    """Returns a `bind` line that also works on this node. The prefix "-" makes an address optional."""
-    words = line.split()
-    if {word.lstrip("-") for word in words} & ({"::*", "::"} if ":" in address else {"*", "0.0.0.0"}):
-        return line
+def with_bind_address(addresses, address, source_address):
+    """Returns the addresses for `bind` that also work on this node. The prefix "-" makes one optional."""
+    wildcards = {"::*", "::"} if ":" in address else {"*", "0.0.0.0"}
+    if not addresses or {each.lstrip("-") for each in addresses} & wildcards:
+        return addresses
     dropped = [source_address, address, f"-{address}"]
-    if len(words) > MAX_BIND_ADDRESSES:
+    if len(addresses) >= MAX_BIND_ADDRESSES:
         dropped.append(f"-{source_address}")
-    return " ".join([word for word in words if word not in dropped] + [f"-{address}"])
+    return [each for each in addresses if each not in dropped] + [f"-{address}"]
 
 
 def create_user(redis):
@@ -402,16 +402,16 @@ def prepare(archive, redis, address, source_address, node_list):
     def tar(*arguments):
         return run("tar", "-x", "-C", "/", *arguments, input=base64.b64decode(archive), text=False).stdout
 
+    if not (config := redis["info"].get("config")):
+        raise Failure(f"{redis['config']} cannot be read on {redis['name']}. Run `redis-ha check`.")
     run("systemctl", "disable", "--now", "pacemaker", "corosync")
-    set_aside("/var/lib/pacemaker/cib/*", "/var/lib/redis-ha/*")
+    state_directory = json.loads(run("redis-ha", "node-info").stdout)["state_directory"]
+    set_aside("/var/lib/pacemaker/cib/*", state_directory + "/*")
     write(COROSYNC_CONF, with_node_list(tar("-O", COROSYNC_CONF[1:]).decode(), **node_list))
     create_user(redis)
     tar("--exclude", COROSYNC_CONF[1:])
-    with open(os.open(redis["config"], os.O_RDWR | os.O_NOFOLLOW), "r+", errors="surrogateescape") as file:
-        text = re.sub(r"^bind .*", lambda line: with_bind_address(line[0], address, source_address), file.read(), flags=re.M)
-        file.seek(0)
-        file.write(text)
-        file.truncate()
+    if (addresses := with_bind_address(config["bind"], address, source_address)) != config["bind"]:
+        run("redis-ha", "append-config", "--file", config["path"], " ".join(["bind", *addresses]))
     run("sysctl", "-q", "-p", "/etc/sysctl.d/redis-ha.conf", check=False)  # `redis-ha check` reports a failure.
     os.sync()
 
@@ -491,7 +491,7 @@ def identify(id):
 def retire(id):
     """Stops the cluster on this node for good. The data and the configuration of Redis stay."""
     identify(id)
-    run("systemctl", "disable", "--now", "redis-ha-backup.timer", check=False)  # An older package lacks it.
+    run("systemctl", "disable", "--now", "redis-ha-backup.timer")
     run("systemctl", "disable", "pacemaker", "corosync")
     run("systemctl", "stop", "pacemaker", timeout=STOP_TIMEOUT_S)
     run("systemctl", "stop", "corosync")

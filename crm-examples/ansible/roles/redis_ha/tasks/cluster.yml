@@ -36,7 +36,8 @@
         dest: /etc/corosync/corosync.conf
         mode: "0644"
 
-- name: Start the cluster
+# The systemd module takes one unit, so an interrupted run could leave only Corosync running.
+- name: Start the cluster  # noqa: command-instead-of-module
   ansible.builtin.command: systemctl enable --now corosync pacemaker
   changed_when: true
 

@@ -13,15 +13,19 @@
       ansible.builtin.meta: end_host
       when: redis_ha_node_name in redis_ha_removed_nodes
 
-    - ansible.builtin.import_tasks: survey.yml
-    - ansible.builtin.import_tasks: preflight.yml
+    - name: Survey the nodes
+      ansible.builtin.import_tasks: survey.yml
+
+    - name: Check the inventory against the nodes
+      ansible.builtin.import_tasks: preflight.yml
 
     - name: Test the files for TLS
       ansible.builtin.include_tasks: tls.yml
       vars: {redis_ha_tls_is_test: true}
       when: redis_ha_tls_dir != ''
 
-    - ansible.builtin.import_tasks: packages.yml
+    - name: Install the packages
+      ansible.builtin.import_tasks: packages.yml
 
     - name: Install the files for TLS
       ansible.builtin.include_tasks: tls.yml
@@ -59,8 +63,9 @@
       when:
         - redis_ha_resource != ''
         - >-
-          redis_ha_old_password != ''
-          or ansible_play_hosts | map('extract', hostvars, 'redis_ha_password_plan') | selectattr('is_pending') | list != []
+          redis_ha_has_two_passwords
+          or ansible_play_hosts | map('extract', hostvars, 'redis_ha_password_plan')
+             | reject('skipped') | selectattr('in_progress') | list != []
 
     - name: Configure the backups
       ansible.builtin.include_tasks: backups.yml

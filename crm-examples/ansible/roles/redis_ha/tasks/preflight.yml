@@ -17,7 +17,8 @@
     msg: This node belongs to a cluster, but Pacemaker is not running. Start it, and try again.
   when: redis_ha_node.cluster == 'stopped'
 
-- ansible.builtin.import_tasks: membership_plan.yml
+- name: Plan the changes of the nodes
+  ansible.builtin.import_tasks: membership_plan.yml
 
 - name: Refuse a server that another user can replace
   ansible.builtin.fail:
@@ -84,26 +85,6 @@
          | reject('search', '(?i) [^a-z0-9 ]?([#>]|(nopass|off)( |$))') | list }}
   when: cut != []
 
-- name: Refuse settings that would have no effect
-  ansible.builtin.fail:
-    msg: >-
-      {{ redis_ha_node.config }} overrides {{ overridden | join(', ') }} after it includes
-      {{ redis_ha_settings_file }}. Remove the setting there or from redis_ha_settings.
-  vars:
-    repeatable: [user, include, loadmodule, rename-command]
-    overridden: >-
-      {{ redis_ha_directives | intersect(redis_ha_node.later_directives.split()) | difference(repeatable) }}
-  when: overridden != []
-
-- name: Compare the passwords with the installed ones
-  redis_ha_password:
-    step: plan
-    password: "{{ redis_ha_password }}"
-    old_password: "{{ redis_ha_old_password }}"
-    config: "{{ redis_ha_node.config if redis_ha_resource else '' }}"
-    user: "{{ redis_ha_node.user }}"
-  register: redis_ha_password_plan
-
 # The package would refuse by itself, but only after the role has upgraded other nodes.
 - name: Ask the package whether this node is ready for an upgrade
   when: redis_ha_resource != '' and redis_ha_package_file != ''
@@ -129,10 +110,56 @@
       changed_when: false
       failed_when: false
 
-    - name: Refuse an upgrade after which HAProxy would not start
+    - name: Refuse an upgrade for which the node is not ready
       ansible.builtin.fail:
         msg: "{{ redis_ha_upgrade_check.stderr }}"
       when: redis_ha_upgrade_check.rc != 0
+
+- name: Require the description of an existing node
+  ansible.builtin.fail:
+    msg: "`redis-ha node-info` has failed: {{ redis_ha_survey.stderr }}"
+  when: redis_ha_resource != '' and redis_ha_node.has_agents and redis_ha_node.info == {}
+
+- name: Refuse settings that would have no effect
+  ansible.builtin.fail:
+    msg: >-
+      {{ redis_ha_node.config }} overrides {{ overridden | join(', ') }} after it includes
+      {{ redis_ha_settings_file }}. Remove the setting there or from redis_ha_settings.
+  vars:
+    repeatable: [user, include, loadmodule, rename-command]
+    outline: "{{ redis_ha_config.directives | default([]) | join(',') }}"
+    later: "{{ outline.partition('include ' ~ redis_ha_settings_file ~ ',') | last | lower | split(',') }}"
+    overridden: >-
+      {{ redis_ha_directives | intersect(later) | difference(repeatable) }}
+  when: overridden != []
+
+- name: Refuse a password that the files cannot represent
+  ansible.builtin.fail:
+    msg: A password must not begin or end with a space, or contain a control character.
+  vars:
+    invalid: '^\s|\s$|[\x00-\x1f\x7f]'
+  when: "[redis_ha_password, redis_ha_old_password] | select('search', invalid) | list != []"
+
+- name: Require the new password during a change
+  ansible.builtin.fail:
+    msg: redis_ha_password is empty; expected the new password, until the old one has been removed.
+  when: redis_ha_password == '' and (redis_ha_old_password != '' or redis_ha_node.password_stages != '')
+
+- name: Compare the passwords with the installed ones
+  redis_ha_password:
+    step: check
+    resource: "{{ redis_ha_resource }}"
+    password: "{{ redis_ha_password }}"
+    old_password: "{{ redis_ha_old_password }}"
+  register: redis_ha_password_plan
+  when: redis_ha_password != '' and redis_ha_node.info != {}
+
+- name: Refuse a new password without the current one
+  ansible.builtin.fail:
+    msg: >-
+      redis_ha_password differs from the password in /etc/redis-ha/auth, and clients would be locked
+      out. To change it, also set redis_ha_old_password to the password in that file.
+  when: redis_ha_password_plan is not skipped and redis_ha_password_plan.in_use is not any
 
 - name: Require valid settings for the backups
   when: redis_ha_backup_schedule != ''

@@ -25,7 +25,8 @@
       removed: "{{ redis_ha_removed_nodes }}"
   run_once: true
 
-- ansible.builtin.import_tasks: generate.yml
+- name: Generate what the cluster lacks
+  ansible.builtin.import_tasks: generate.yml
 
 - name: Install the generated files
   ansible.builtin.shell:
@@ -71,4 +72,5 @@
     - name: Run the commands
       ansible.builtin.shell:
         cmd: "{{ commands | join(newline) }}"
+        executable: /bin/sh
       changed_when: true

@@ -27,7 +27,7 @@
     timeout 30 grep -qxF {{ line }} {{ config }} && exit
     echo missing
     {% if not ansible_check_mode %}
-    echo {{ line }} | redis-ha append-config --file {{ config }}
+    redis-ha append-config {{ line }} --file {{ config }}
     {% endif %}
   vars:
     line: "{{ ('include ' ~ redis_ha_settings_file) | quote }}"
@@ -54,18 +54,15 @@
 
     # If this restart is interrupted, even a return to the previous settings needs another one. That
     # must include all servers, so `redis-ha restart` is kept from resuming.
-    - name: Discard the records of earlier restarts
+    - name: Discard the record of the last restart
       ansible.builtin.file:
-        path: "{{ item }}"
+        path: "{{ redis_ha_checksum_file }}"
         state: absent
-      loop:
-        - "{{ redis_ha_checksum_file }}"
-        - /var/lib/redis-ha/redis/{{ redis_ha_resource }}/restart
       when: redis_ha_resource != ''
 
     - name: Restart the servers one at a time
       ansible.builtin.command: >-
-        {{ 'echo' if ansible_check_mode else '' }} redis-ha restart --resource {{ redis_ha_resource }}
+        {{ 'echo' if ansible_check_mode else '' }} redis-ha restart --no-resume --resource {{ redis_ha_resource }}
       run_once: true
       delegate_to: "{{ redis_ha_server_host }}"
       register: redis_ha_restart

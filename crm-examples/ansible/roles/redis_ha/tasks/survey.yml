@@ -1,6 +1,7 @@
 - name: Survey the node
   ansible.builtin.shell:
     cmd: "{{ lookup('ansible.builtin.file', 'survey.sh') }}"
+    executable: /bin/sh
   environment:
     SERVER: "{{ redis_ha_server }}"
     BINARY: "{{ redis_ha_binary }}"

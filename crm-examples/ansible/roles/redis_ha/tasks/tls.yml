@@ -14,7 +14,9 @@
     msg: >-
       redis_ha_tls_dir is set, but the existing Redis does not use TLS with the files in
       /etc/redis-tls. Nothing was changed. See "Convert a running cluster" in docs/how-to/tls.md.
-  when: redis_ha_node.resource != '' and redis_ha_node.name not in redis_ha_voters and not redis_ha_node.uses_tls
+  when:
+    - redis_ha_node.resource != '' and redis_ha_node.name not in redis_ha_voters
+    - redis_ha_config.tls_cert_file | default('') != '/etc/redis-tls/redis.crt'
 
 # With redis_ha_binary, no package has created it.
 - name: Create the group that may read the key
@@ -23,12 +25,13 @@
     system: true
   when: not redis_ha_tls_is_test
 
-- name: "{{ 'Test' if redis_ha_tls_is_test else 'Install' }} the certificates"
+- name: Test the certificates{{ '' if redis_ha_tls_is_test else ', and install them' }}
   redis_ha_certificates:
     ca: "{{ lookup('ansible.builtin.file', redis_ha_tls_files.ca[0], rstrip=false) | b64encode }}"
     certificate: "{{ lookup('ansible.builtin.file', redis_ha_tls_files.certificate[0], rstrip=false) | b64encode }}"
     key: "{{ lookup('ansible.builtin.file', redis_ha_tls_files.key[0], rstrip=false) | b64encode }}"
     group: "{{ redis_ha_node.group }}"
+    resource: "{{ redis_ha_resource if redis_ha_node.has_agents else '' }}"
   register: redis_ha_certificates
   check_mode: "{{ redis_ha_tls_is_test or ansible_check_mode }}"
   changed_when: redis_ha_certificates.changed and not redis_ha_tls_is_test

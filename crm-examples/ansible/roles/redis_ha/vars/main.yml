@@ -1,8 +1,8 @@
 # These variables are internal to the role.
-redis_ha_work_dir: /run/redis-ha-ansible
+redis_ha_work_dir: /run/ansible-redis-ha
 redis_ha_settings_file: /etc/redis-ha/ansible.conf
-redis_ha_checksum_file: /var/lib/redis-ha-ansible.sha256
-redis_ha_package_probe: /run/redis-ha-ansible.deb
+redis_ha_checksum_file: /var/lib/ansible-redis-ha.sha256
+redis_ha_package_probe: /run/ansible-redis-ha.deb
 redis_ha_package_copy: /var/cache/redis-ha-agents.deb
 redis_ha_backup_files:
   timer: /etc/systemd/system/redis-ha-backup.timer.d/ansible.conf
@@ -12,6 +12,9 @@ redis_ha_backup_files:
 redis_ha_nodes: "{{ ansible_play_hosts | map('extract', hostvars, 'redis_ha_node') | list }}"
 redis_ha_states: "{{ redis_ha_nodes | map(attribute='cluster') | unique | list }}"
 redis_ha_resource: "{{ redis_ha_node.resource }}"
+# This is what `redis-ha node-info` says about redis.conf. It is empty without a resource or a readable file.
+redis_ha_config: "{{ redis_ha_node.info.config | default({}, true) }}"
+redis_ha_has_two_passwords: "{{ redis_ha_old_password not in ['', redis_ha_password] }}"
 
 # For each node name in the inventory, this has the host and its SSH address.
 redis_ha_routes: >-
