@@ -121,26 +121,34 @@ static enum ocf_exit demote_by_agent(const struct redis_server *server, struct r
     return redis_view_fail(server, view, "demote");
 }
 
+static bool has_died(const struct redis_view *view)
+{
+    return proc_is_dying(&view->process) || proc_check(&view->process) == PROC_GONE;
+}
+
 static enum ocf_exit demote_by_watch(const struct redis_server *server, struct redis_view *view)
 {
     cleanup_free char *reason = NULL;
+    enum redis_watch_reply result = redis_watch_request(server, "demote", &reason);
     struct redis_watch_status watch;
 
-    switch (redis_watch_request(server, "demote", &reason)) {
-    case REDIS_WATCH_DONE:
+    if (result == REDIS_WATCH_DONE)
         return OCF_SUCCESS;
-    case REDIS_WATCH_REFUSED:
-        /* The server may have been declared hung while the request was pending. */
-        redis_watch_query(server, &watch);
-        if (watch.state == REDIS_WATCH_HUNG)
-            return redis_demote_hung(server, &watch, view);
-        break;
-    case REDIS_WATCH_ABSENT:
-        /* An unsupervised primary is a risk, so the demotion must not be abandoned. */
-        log_warning("demote: %s; continuing without it", reason);
-        return demote_by_agent(server, view);
+
+    /* A handover can take many seconds, in which the server may have crashed or hung. */
+    redis_watch_query(server, &watch);
+    if (has_died(view)) {
+        view->crashed = true;
+        return redis_demote_crashed(server, &watch, view);
     }
-    return ocf_fail(OCF_ERR_GENERIC, "cannot demote: %s", reason);
+    if (watch.state == REDIS_WATCH_HUNG)
+        return redis_demote_hung(server, &watch, view);
+    if (result == REDIS_WATCH_REFUSED)
+        return ocf_fail(OCF_ERR_GENERIC, "cannot demote: %s", reason);
+
+    /* An unsupervised primary is a risk, so the demotion must not be abandoned. */
+    log_warning("demote: %s; continuing without it", reason);
+    return demote_by_agent(server, view);
 }
 
 /*

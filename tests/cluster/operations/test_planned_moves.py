@@ -143,19 +143,18 @@ def test_consecutive_moves_by_pcs(cluster, observed, pytestconfig, report_figure
     report_figure(f"{moves} moves by pcs at the first attempt: none of {observed.verdict.acknowledged} writes was lost")
 
 
-@pytest.fixture
-def crashed_in_demotion(cluster, observed):
-    """Kills the primary while its demotion waits for the replicas, and returns its node.
-
-    The guarantees are checked here, because a fixture cannot fail as expected.
-    """
+@pytest.mark.release
+@pytest.mark.profiles("fast", "durable")
+@pytest.mark.parametrize("signal", ["KILL", "STOP"])
+def test_primary_fails_during_the_demotion(cluster, observed, signal):
+    """The demotion is waiting for the replicas. It succeeds, as it does if the failure comes before it."""
     old, catching_up = cluster.promoted(), "accepts writes while a replica catches up"
     handovers = count_in_logs(cluster, [old], catching_up)
     cluster.discard_after_test()
     block_replication(cluster, old)
     cluster.pcs("resource", "ban", "redis-clone", old, "--promoted")
     cluster.wait(lambda: count_in_logs(cluster, [old], catching_up) > handovers, 60, "the demotion has begun", every=0.02)
-    cluster.kill_redis(old)
+    cluster.kill_redis(old, signal)
     cluster.node(old).run("nft delete table ip lag")
     successor = cluster.wait_promoted_elsewhere(old)
     cluster.wait(lambda: cluster.is_linked(old, successor), 60, f"{old} is a replica")
@@ -163,10 +162,4 @@ def crashed_in_demotion(cluster, observed):
     observed.wait_writes_after(time.monotonic(), 30)
     verdict = observed.finish()
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
-    return old
-
-
-@pytest.mark.xfail(strict=True, raises=AssertionError, reason="X2: a demotion fails if the primary dies during it")
-def test_crash_during_the_demotion(cluster, crashed_in_demotion):
-    """The demotion succeeds, as it does if the crash comes before it."""
-    assert cluster.exit_reason(crashed_in_demotion, "demote") is None
+    assert [failure for failure in cluster.failures() if "_monitor_" not in failure[1]] == []
