@@ -63,6 +63,7 @@ static const struct field info_fields[] = {
     {"master_host", FIELD_TEXT, MEMBER(primary_host)},
     {"master_port", FIELD_INT, MEMBER(primary_port)},
     {"master_sync_in_progress", FIELD_BOOL, MEMBER(sync_in_progress)},
+    {"master_sync_total_bytes", FIELD_INT64, MEMBER(sync_bytes)},
     {"master_link_down_since_seconds", FIELD_INT64, MEMBER(link_down_s)},
     {"master_last_io_seconds_ago", FIELD_INT64, MEMBER(last_io_s)},
 };

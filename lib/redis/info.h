@@ -67,6 +67,7 @@ struct redis_info {
     char primary_host[REDIS_HOST_SIZE]; /* master_host of a replica. */
     int primary_port;
     bool link_up, sync_in_progress;
+    int64_t sync_bytes;   /* master_sync_total_bytes, which is -1 until the transfer begins. */
     int64_t link_down_s;  /* master_link_down_since_seconds; -1 if missing or never connected. */
     int64_t last_io_s;    /* master_last_io_seconds_ago; default -1. */
     size_t replica_count; /* Number of entries in `replicas`. */

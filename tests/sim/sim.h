@@ -228,9 +228,10 @@ struct sim_server {
     int promotion;      /* Its latest entry in sim.promotion */
     bool has_replid2;   /* It reports a replid2 */
     uint32_t replid2_length;
-    bool manual;               /* It was promoted manually */
-    uint64_t found_at;         /* When its daemon detected that */
-    uint64_t linked_at;        /* When a replica last connected */
+    bool manual;        /* It was promoted manually */
+    uint64_t found_at;  /* When its daemon detected that */
+    uint64_t linked_at; /* When a replica last connected */
+    uint64_t script_since;
     uint64_t responsive_since; /* End of the last hang, SIGSTOP or script */
     enum member_role role;
     enum member_link link;

@@ -381,6 +381,7 @@ static void begin_process_fault(struct sim *sim, struct sim_fault *fault)
         break;
     case FAULT_SCRIPT:
         n->server.script = n->server.up;
+        n->server.script_since = sim->now;
         sim_at(sim, until, EV_SCRIPT_END, fault->node)->a = n->server.run;
         break;
     case FAULT_RESTART_EMPTY:

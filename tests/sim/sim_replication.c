@@ -4,6 +4,8 @@
  */
 #include "sim.h"
 
+#define REPL_TIMEOUT (10 * SECOND) /* As in the redis.conf of `redis-ha setup`. */
+
 /* Returns true if PSYNC succeeds, which requires the primary's stream or its parent. */
 static bool is_partial(const struct sim *sim, int node, int primary)
 {
@@ -67,6 +69,12 @@ static void connect_to(struct sim *sim, const struct sim_event *event)
     if (!is_ready || !network_connects(sim, node, primary, SERVICE_REDIS) ||
         !accepts_replicas(sim, primary)) {
         sim_at(sim, sim->now + SECOND, EV_CONNECT, node)->a = event->a;
+        return;
+    }
+    /* After BUSY in reply to PSYNC, a replica tries SYNC, which INFO shows as a full sync. */
+    if (sim->node[primary].server.script) {
+        replica->link = MEMBER_LINK_SYNCING;
+        sim_at(sim, sim->now + 300 * MS, EV_LINK_DOWN, node)->a = event->a;
         return;
     }
     if (is_partial(sim, node, primary)) {
@@ -286,6 +294,15 @@ static bool is_link_stale(const struct sim *sim, int node)
            sim->node[server->upstream].server.stream != server->stream;
 }
 
+/* Returns true if a script has kept the primary from sending anything for repl-timeout. */
+static bool has_link_timed_out(const struct sim *sim, const struct sim_server *replica)
+{
+    if (replica->link != MEMBER_LINK_UP)
+        return false;
+    const struct sim_server *primary = &sim->node[replica->upstream].server;
+    return primary->script && sim->now >= primary->script_since + REPL_TIMEOUT;
+}
+
 /* Runs the server's replication tasks, once per second. */
 static void cron(struct sim *sim, const struct sim_event *event)
 {
@@ -297,7 +314,7 @@ static void cron(struct sim *sim, const struct sim_event *event)
     if (is_responsive && server->link == MEMBER_LINK_UP &&
         !sim->node[server->upstream].server.paused)
         send_ack(sim, event->node);
-    if (is_responsive && is_link_stale(sim, event->node))
+    if (is_responsive && (is_link_stale(sim, event->node) || has_link_timed_out(sim, server)))
         sim_at(sim, sim->now, EV_LINK_DOWN, event->node)->a = server->link_generation;
     /* A primary sends PING about every 10 s. In a handover, the worst case of 1 s is used. */
     bool hands_over = sim->node[event->node].watch.protocol.role.state >= PROTOCOL_PAUSING;

@@ -261,8 +261,7 @@ static void deliver_snapshot(struct sim *sim, int node)
         return;
     n->server.replied_at = sim->now;
     if (n->server.script) { /* A -BUSY reply shows only that it is alive. */
-        if (!n->watch.protocol.server.answered)
-            watch_event(sim, node, &(struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_REFUSES});
+        watch_event(sim, node, &(struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_BUSY});
         return;
     }
     event.kind = PROTOCOL_EVENT_SNAPSHOT;

@@ -135,6 +135,9 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
     case PROTOCOL_EVENT_SERVER_REFUSES:
         protocol_on_refusal(p);
         break;
+    case PROTOCOL_EVENT_SERVER_BUSY:
+        protocol_on_busy_reply(p);
+        break;
     case PROTOCOL_EVENT_SERVER_SILENT:
         dispatch_silence(p, event->silent_ms);
         break;

@@ -18,6 +18,7 @@
 #define STATE_FILE       "rejected-writes"
 #define SAVE_INTERVAL_MS 5000 /* This limits the writes while the counter keeps rising. */
 #define RESYNC_PAUSE_MS  "1000"
+#define RELINK_MS        30000 /* This limits the full syncs if the primary never accepts PSYNC. */
 
 struct record {
     uint64_t run;           /* The process that `errors` and the backlog belong to. */
@@ -33,6 +34,7 @@ struct rejected_writes {
     bool was_syncing;      /* The previous INFO showed a full sync. */
     bool has_new_replid;   /* The link can only come up again through a full sync. */
     uint64_t resynced_run; /* The last process that was made to request a full sync. */
+    int64_t next_relink_ms;
 
     struct worker *worker;
     struct record saved; /* The worker reads this while it is busy. */
@@ -131,7 +133,8 @@ static void track(struct rejected_writes *tracker, const struct redis_info *info
         track_dataset(tracker, info, snapshot->run);
     if (record->run != snapshot->run || info->link_up)
         tracker->has_new_replid = false;
-    tracker->was_syncing = info->sync_in_progress;
+    /* INFO also shows a request as a sync in progress, although the primary may reject it. */
+    tracker->was_syncing = info->sync_in_progress && info->sync_bytes >= 0;
     record->run = snapshot->run;
     record->errors = info->unexpected_errors;
     record->backlog_start = (int64_t)snapshot->backlog_start;
@@ -152,23 +155,16 @@ static void on_replid_changed(void *data, const struct redis_reply *reply)
 }
 
 /*
- * Makes a restarted server request a full sync, because it would continue from its incomplete RDB
- * file. Redis has no command for that, but a server that has been a primary has a replication ID
- * that no other knows. Writes are paused for that instant. A server that lacks a module or a
- * database is left alone, because it would exit when it loads the primary's dataset.
+ * Redis has no command that requests a full sync, but a server that has been a primary has a
+ * replication ID that no other knows. Writes are paused for that instant.
  */
-static void resync_after_restart(struct rejected_writes *tracker, const struct redis_info *info)
+static void request_full_sync(struct rejected_writes *tracker, const struct redis_info *info,
+                              const char *reason)
 {
-    const struct record *record = &tracker->record;
     struct commands *commands = tracker->watch->commands;
     char port[16];
 
-    if (record->run == record->rejecting_run || record->run == tracker->resynced_run)
-        return;
-    if (!info->link_up || !comparison_allows_full_sync(tracker->watch->comparison))
-        return;
-    log_notice("requesting a full sync, because the dataset lacks rejected writes");
-    tracker->resynced_run = record->run;
+    log_notice("requesting a full sync, because %s", reason);
     snprintf(port, sizeof(port), "%d", info->primary_port);
     (void)commands_send(commands, NULL, NULL, COMMAND("CLIENT", "PAUSE", RESYNC_PAUSE_MS, "WRITE"));
     (void)commands_send(commands, on_replid_changed, tracker, COMMAND("REPLICAOF", "NO", "ONE"));
@@ -176,11 +172,44 @@ static void resync_after_restart(struct rejected_writes *tracker, const struct r
     (void)commands_send(commands, NULL, NULL, COMMAND("CLIENT", "UNPAUSE"));
 }
 
+/*
+ * A restarted server would continue from its incomplete RDB file. One that lacks a module or a
+ * database is left alone, because it would exit when it loads the primary's dataset.
+ */
+static void resync_after_restart(struct rejected_writes *tracker, const struct redis_info *info)
+{
+    const struct record *record = &tracker->record;
+
+    if (record->run == record->rejecting_run || record->run == tracker->resynced_run)
+        return;
+    if (!info->link_up || !comparison_allows_full_sync(tracker->watch->comparison))
+        return;
+    tracker->resynced_run = record->run;
+    request_full_sync(tracker, info, "the dataset lacks rejected writes");
+}
+
+/*
+ * If a script ends just after the primary has rejected PSYNC, the replica succeeds with the
+ * obsolete SYNC. It then acknowledges nothing, and counts its offset from -1, so that its backlog
+ * begins at 0. A partial resynchronization from that offset would repeat writes.
+ */
+static void replace_link_without_offset(struct rejected_writes *tracker,
+                                        const struct redis_info *info)
+{
+    bool lacks_offset = info->link_up && info->has_backlog && info->backlog_start == 0;
+
+    if (!lacks_offset || clock_ms() < tracker->next_relink_ms)
+        return;
+    tracker->next_relink_ms = clock_ms() + RELINK_MS;
+    request_full_sync(tracker, info, "the server has connected without PSYNC, and has no offset");
+}
+
 void rejected_writes_update(struct rejected_writes *tracker, const struct redis_info *info,
                             struct info_snapshot *snapshot)
 {
     if (!info->loading || info->sync_in_progress)
         track(tracker, info, snapshot);
+    replace_link_without_offset(tracker, info);
     comparison_set_rejected_writes(tracker->watch->comparison, tracker->record.rejecting_run != 0);
     if (!tracker->record.rejecting_run || info->role != REDIS_ROLE_REPLICA)
         return;

@@ -116,6 +116,7 @@ void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapsh
 void protocol_on_silence(struct protocol *p, uint64_t silent_ms);
 void protocol_set_hung(struct protocol *p, bool hung);
 void protocol_on_refusal(struct protocol *p);
+void protocol_on_busy_reply(struct protocol *p);
 void protocol_on_server_exit(struct protocol *p);
 bool protocol_is_locked_out(const struct protocol *p);
 bool protocol_server_is_available(const struct protocol *p);

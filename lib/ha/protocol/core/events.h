@@ -221,6 +221,7 @@ enum protocol_event_kind {
     PROTOCOL_EVENT_CONNECTED, /* Reconnected to the server; earlier commands are done or lost */
     PROTOCOL_EVENT_SNAPSHOT,
     PROTOCOL_EVENT_SERVER_REFUSES, /* The server refuses us, for example at maxclients */
+    PROTOCOL_EVENT_SERVER_BUSY,    /* The server has replied with BUSY, as in a long script */
     PROTOCOL_EVENT_SERVER_SILENT,  /* No reply for `silent_ms`, while our event loop was running */
     PROTOCOL_EVENT_SERVER_GONE,    /* The server process has exited */
     PROTOCOL_EVENT_RING,           /* A new ring, from CPG's totem callback */

@@ -139,7 +139,8 @@ static const struct field quorum_fields[] = {{NUMBER(state.newest.parent)},
                                              {FLAG(is_busy)},
                                              {NUMBER(state.route.serial)},
                                              {ENUM(route.state, ROUTE_OPEN)},
-                                             {NUMBER(state.route.gate_port)}};
+                                             {NUMBER(state.route.gate_port)},
+                                             {FLAG(rejects_replicas)}};
 
 static const struct field tick_fields[] = {{NUMBER(tick_ms)}};
 static const struct field node_fields[] = {{NUMBER(node)}};

@@ -255,6 +255,7 @@ struct redis_state_message {
     bool has_failed_gate;
     bool is_last_copy; /* The server is hung, but is spared; informational */
     bool is_busy;      /* The server is not considered hung, but has not answered INFO in time */
+    bool rejects_replicas;    /* The primary replies with BUSY, so no replica can connect */
     struct redis_route route; /* Set only by the primary of `newest` */
     uint8_t holder_count;
     struct redis_holder holders[REDIS_MEMBERS_MAX];

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The role state machine of the local server. When idle, the server is the primary, replicates from
- * the known primary, or is sealed. It is sealed while there is no primary, and while it backs off
- * after failed full resynchronizations. claim.c and handover.c drive the states in between.
+ * the known primary, or is sealed. It is sealed while there is no primary, while the primary
+ * rejects replicas, and while it backs off after failed full resynchronizations. claim.c and
+ * handover.c drive the states in between.
  */
 #include "lib/ha/protocol/core/core.h"
 
@@ -198,6 +199,19 @@ static bool is_managed_replica(const struct protocol *p)
 }
 
 /*
+ * Returns true if the replica has no link, and cannot get one until a script on the primary ends.
+ * Redis would retry without a pause, and each attempt would look like a failed full sync.
+ */
+static bool awaits_end_of_script(const struct protocol *p)
+{
+    const struct protocol_member *primary = protocol_writable_primary(p);
+
+    if (!primary || !primary->fresh || !primary->last.rejects_replicas)
+        return false;
+    return p->server.snapshot.link == MEMBER_LINK_DOWN;
+}
+
+/*
  * Rules 1 and 2: returns true if a replica must be sealed. That includes a node without quorum,
  * because the quorate partition could not know which writes it has acknowledged.
  */
@@ -209,7 +223,7 @@ static bool must_be_sealed(const struct protocol *p)
         return true;
     if (p->election.in_progress)
         return !p->handover.awaits_end_of_stream;
-    return protocol_full_sync_is_delayed(p);
+    return awaits_end_of_script(p) || protocol_full_sync_is_delayed(p);
 }
 
 bool protocol_full_sync_is_delayed(const struct protocol *p)

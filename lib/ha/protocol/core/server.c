@@ -106,6 +106,7 @@ void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapsh
     p->server.snapshot_ms = p->now_ms;
     p->server.refused_ms = 0;
     p->server.silent = false;
+    p->server.replies_busy = false;
     p->server.stalled_ms = 0;
     if (!protocol_cannot_serve(p))
         p->server.full_ms = 0;
@@ -133,6 +134,14 @@ void protocol_on_refusal(struct protocol *p)
     if (protocol_is_primary(p))
         protocol_on_snapshot(p, &estimate);
     p->server.refused_ms = since_ms;
+}
+
+/* Records a BUSY reply. A server that has not been seen before cannot be examined meanwhile. */
+void protocol_on_busy_reply(struct protocol *p)
+{
+    if (!p->server.answered)
+        protocol_on_refusal(p);
+    p->server.replies_busy = true;
 }
 
 /* Returns true if the server is a replica that has refused us for PROTOCOL_WAIT_MS or longer. */

@@ -176,6 +176,7 @@ struct protocol {
         uint64_t refused_ms;  /* Since when it has refused our connection */
         uint64_t full_ms;     /* Since when it has been full, or without its gate */
         uint32_t stalled_ms;  /* How long a failed primary had not served commands, or 0 */
+        bool replies_busy;    /* Its last reply was BUSY */
         bool silent;          /* It has not responded for half of down_after */
         bool stopping;        /* The agent is about to shut it down */
     } server;

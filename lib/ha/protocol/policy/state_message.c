@@ -52,6 +52,7 @@ static void fill_server(const struct protocol *p, struct redis_state_message *st
     state->reachability.is_isolated = p->isolation.is_isolated;
     state->is_last_copy = p->hang.is_last_copy;
     state->is_busy = is_busy(p);
+    state->rejects_replicas = protocol_is_primary(p) && p->server.replies_busy;
     state->has_failed_gate = p->gate.has_failed;
     state->full = protocol_cannot_serve(p) || state->reachability.is_unfit_as_primary;
     state->unreachable_ms = p->server.stalled_ms ? p->server.stalled_ms : p->reachability.outage_ms;
