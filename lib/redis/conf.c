@@ -39,10 +39,11 @@ struct setting {
 struct redis_conf {
     void *settings; /* The last line for each key, in a tsearch(3) tree. */
     size_t count;
-    struct strlist monitored; /* The names of all `sentinel monitor` lines. */
-    struct strlist modules;   /* The paths of all `loadmodule` lines. */
-    struct strlist users;     /* A hash for each `user` line but that of `default`. */
-    struct strlist outline;   /* See redis_conf_outline(). */
+    struct strlist monitored;   /* The names of all `sentinel monitor` lines. */
+    struct strlist modules;     /* The paths of all `loadmodule` lines. */
+    struct strlist users;       /* A hash for each `user` line but that of `default`. */
+    struct strlist outline;     /* See redis_conf_outline(). */
+    struct strlist save_points; /* The arguments of the `save` lines since the last empty one. */
     char *directory; /* The server's working directory, which is the base of relative paths. */
 };
 
@@ -97,6 +98,7 @@ void redis_conf_free(struct redis_conf **conf)
     strlist_clear(&(*conf)->modules);
     strlist_clear(&(*conf)->users);
     strlist_clear(&(*conf)->outline);
+    strlist_clear(&(*conf)->save_points);
     free((*conf)->directory);
     free(steal_pointer(conf));
 }
@@ -188,6 +190,13 @@ bool redis_conf_is_persistent(const struct redis_conf *conf)
     return has_default_save_points || redis_conf_value(conf, "save");
 }
 
+char *redis_conf_save_points(const struct redis_conf *conf)
+{
+    if (!redis_conf_argument(conf, "save", 0))
+        return xstrdup("3600 1 300 100 60 10000"); /* See initServerConfig() in Redis. */
+    return strlist_join((const char *const *)conf->save_points.item, " ", " ");
+}
+
 static char *resolve_path(const char *directory, const char *path)
 {
     if (path[0] == '/')
@@ -275,6 +284,14 @@ static int reader_fail_file(struct reader *reader, int rc, const char *path,
     return rc;
 }
 
+static void add_save_points(struct redis_conf *conf, const sds *tokens, int count)
+{
+    if (count < 2 || !*tokens[1])
+        strlist_clear(&conf->save_points);
+    for (int i = 1; i < count && *tokens[i]; i++)
+        strlist_append(&conf->save_points, tokens[i], NULL);
+}
+
 /*
  * Stores a setting and takes ownership of `tokens`. Only the `default` user's rules are kept,
  * because an aclfile may define many users. Sentinel's keys consist of two tokens.
@@ -303,6 +320,8 @@ static int reader_add(struct reader *reader, const struct source *source, sds *t
     }
     if (count > 1 && token_is(tokens[0], "loadmodule"))
         strlist_add(&conf->modules, xstrdup(tokens[1]));
+    if (token_is(tokens[0], "save"))
+        add_save_points(conf, tokens, count);
     setting = xcalloc(1, sizeof(*setting));
     *setting = (struct setting){.key = canonical_key(tokens[0]), .tokens = tokens, .count = count};
     setting->is_included = source->depth > 0;

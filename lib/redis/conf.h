@@ -60,6 +60,8 @@ int redis_conf_number(const struct redis_conf *conf, const char *key, int min, i
                       int fallback);
 /* Returns true if AOF or RDB persistence is enabled. RDB snapshots are enabled by default. */
 bool redis_conf_is_persistent(const struct redis_conf *conf);
+/* Returns what all `save` lines add up to, as a value for CONFIG SET. The caller frees it. */
+char *redis_conf_save_points(const struct redis_conf *conf);
 /*
  * Returns the server's working directory after all `dir` lines, each of which may be relative to
  * the previous one. Without any, it is the directory in which an agent starts the server.

@@ -208,6 +208,11 @@ bool redis_info_is_out_of_memory(const struct redis_info *info)
     return info->memory_used - info->memory_not_counted > info->memory_limit;
 }
 
+bool redis_info_has_load_errors(const struct redis_info *info)
+{
+    return info->unexpected_errors > 0 && !info->has_backlog;
+}
+
 int64_t redis_info_offset(const struct redis_info *info)
 {
     if (info->role == REDIS_ROLE_REPLICA && info->replica_offset >= 0)

@@ -81,6 +81,11 @@ struct redis_info {
 int redis_info_parse(const char *text, struct redis_info *info);
 /* Returns true if the server, as a primary, would reject writes with an OOM error. */
 bool redis_info_is_out_of_memory(const struct redis_info *info);
+/*
+ * For a server that was started from an AOF, returns true if it has rejected commands of that file.
+ * The counter also has the errors of replication, but a server without a backlog has had none.
+ */
+bool redis_info_has_load_errors(const struct redis_info *info);
 /* Returns the replication offset of the server's dataset, or -1 if it is unknown. */
 int64_t redis_info_offset(const struct redis_info *info);
 /*

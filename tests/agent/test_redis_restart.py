@@ -55,6 +55,17 @@ def settle(one, value):
 # ---- Persistence mode ----
 
 
+@pytest.mark.parametrize("lines", [(), ("save 900 1", "save 60 5 30 7", "auto-aof-rewrite-percentage 70"), ("save 9 9", 'save ""')])
+def test_saves_and_rewrites_resume_after_an_aof_has_loaded(redis, lines):
+    one = promoted(redis, "appendonly yes", *lines)
+    names = ("save", "auto-aof-rewrite-percentage")
+    configured = [setting(one, name) for name in names]
+    fill(one)
+    assert (restart(one).code, keys(one)) == (ocf.SUCCESS, KEYS)
+    one.monitor()
+    assert [setting(one, name) for name in names] == configured
+
+
 @pytest.mark.gate
 @pytest.mark.parametrize("before, after", [("no", "yes"), ("yes", "no")])
 @pytest.mark.parametrize("save", ["save 3600 1", 'save ""'], ids=["save", "nosave"])

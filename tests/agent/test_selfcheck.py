@@ -114,3 +114,25 @@ def test_updated_executable_needs_a_restart(node, directory, update):
         link.parent.unlink()
         link.parent.symlink_to("2")
     assert run_selfcheck(one)[fact] == str(link if update == "redirect" else first)
+
+
+@pytest.mark.parametrize("rules", [pytest.param("off", marks=pytest.mark.gate), "off ~* &* +@all", "off ~other:* +@all",
+                                   "off ~* +@all -@hash", "off ~* +@all -@dangerous"])
+def test_rejected_transactions_are_predicted_and_fail_a_plain_resource(node, directory, until, rules):
+    """Whether the default user's permissions apply to an AOF depends on the release, so a restart is the judge."""
+    auth_file = write_auth_file(directory, "secret\nusername admin")
+    one = node("appendonly yes", f"user default {rules}", "user admin on >secret ~* &* +@all",
+               "masteruser admin", "masterauth secret", auth_file=auth_file, clone=False)
+    one.must("start")
+
+    def call(*args):
+        with one.client() as client:
+            client.call("AUTH", "admin", "secret")
+            return client.call(*args)
+    call("EVAL", "redis.call('SET', 'string', 1) redis.call('HSET', 'hash', 'field', 1)", 0)
+    predicts_loss = until(lambda: run_selfcheck(one).get("aof-replay-errors"), "the replay has been tested") != "0"
+    one.must("stop")
+    one.agent("start")  # This succeeds if the server is still loading.
+    until(lambda: "\nloading:0" in call("INFO"), "the AOF is loaded")
+    assert predicts_loss == (call("DBSIZE") < 2)
+    one.monitor(ocf.ERR_GENERIC if predicts_loss else ocf.SUCCESS)

@@ -232,6 +232,8 @@ struct sim_server {
     uint64_t found_at;  /* When its daemon detected that */
     uint64_t linked_at; /* When a replica last connected */
     uint64_t script_since;
+    uint64_t rejects_aof_until; /* A process that starts earlier loads only half of its AOF */
+    bool has_load_errors;
     uint64_t responsive_since; /* End of the last hang, SIGSTOP or script */
     enum member_role role;
     enum member_link link;

@@ -57,6 +57,7 @@ static bool needs_operator(const struct sim *sim, const struct protocol *p)
     case RANK_REASON_UNRELATED_DATA:
     case RANK_REASON_NO_POSITION:
     case RANK_REASON_FILES_MISSING:
+    case RANK_REASON_LOAD_ERRORS:
         return true;
     case RANK_REASON_NONE:
     case RANK_REASON_NOT_FINAL:

@@ -149,6 +149,9 @@ void server_start(struct sim *sim, int node)
     server->length = server->disk_length;
     server->saved_at = sim->now;
     server->had_files = server->disk_stream >= 0;
+    server->has_load_errors = server->had_files && sim->now < server->rejects_aof_until;
+    if (server->has_load_errors)
+        server->length /= 2;
     server->rewrites_until = 0;
     server->files = sim->persistence == SIM_AOF && server->files_lost ? PROTOCOL_FILES_TRUNCATED
                     : server->saved                                   ? PROTOCOL_FILES_CLEAN
@@ -189,6 +192,8 @@ void server_sync_aof(struct sim *sim, int node)
     struct sim_server *server = &sim->node[node].server;
 
     if (sim->persistence != SIM_AOF || server->emptied || sim->now < server->aof_complete_at)
+        return;
+    if (server->has_load_errors && !server->live)
         return;
     server->is_truncated = server->is_truncated && !server->live;
     server->disk_stream = server->stream;
@@ -449,6 +454,7 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->backlog_start = server->backlog_start - stream->shift + 1;
     snapshot->saved_s = server->saved_at;
     snapshot->files = server->files;
+    snapshot->has_load_errors = server->has_load_errors;
     snapshot->eligible = sim->now >= server->rejects_until && !pacemaker_awaits_fencing(sim, node);
     snapshot->full = server_is_full(sim, node);
     snapshot->memory_capacity = cannot_save(sim, server) ? 0 : server->maxmemory;

@@ -124,6 +124,7 @@ static void read_server(struct sim *sim, struct fields *fields)
 
     server->priority = (uint32_t)take_int(fields, "priority", SIM_PRIORITY, 0, 1000);
     server->maxmemory = (uint64_t)take_int(fields, "maxmemory", SIM_MAXMEMORY, 1, 1000);
+    server->rejects_aof_until = take_time(fields, "rejects_aof_until", 0);
     sim->node[node].wall_clock_ahead = take_time(fields, "clock_ahead", 0);
     if (take_flag(fields, "no_heartbeats"))
         sim->no_heartbeats |= 1U << node;

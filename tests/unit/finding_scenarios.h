@@ -420,6 +420,7 @@ static void report_reason(const char *name, char *reason)
       facts.placement = (struct facts_simulation){.node = "n2", .constraints = "cli-ban-2"}) \
     X(newest_server_rejects_login, DOWN, "newest-server-unusable reason=password", \
       block_election(RANK_REASON_AHEAD); degrade(&n2->redis_failure, xstrdup("password"))) \
+    X(load_errors, DOWN, "aof-load-errors node=n2", block_election(RANK_REASON_LOAD_ERRORS)) \
     X(files_missing, DOWN, "data-files-missing node=n2 dir=", \
       block_election(RANK_REASON_FILES_MISSING)) \
     X(files_missing_in_known_directory, DOWN, "data-files-missing 'dir=/my data'", \
@@ -829,6 +830,7 @@ static void report_reason(const char *name, char *reason)
       report(n3, "haproxy.replica-idle-s=4\nsetting.repl-ping-replica-period=5")) \
     X(writable_replica, OK, "replica-writable", \
       report(n3, "setting.replica-read-only=no")) \
+    X(replay_denied, DEGRADED, "aof-replay-denied node=n3", report(n3, "aof-replay-errors=3")) \
     X(evicting_replica, OK, "replica-evicts", \
       report(n3, "setting.replica-read-only=yes\nsetting.replica-ignore-maxmemory=no")) \
     X(low_maxclients, OK, "maxclients-too-low value=5096", \

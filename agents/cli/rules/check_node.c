@@ -95,6 +95,13 @@ static void check_saved_users(const struct facts *facts, const struct facts_node
     add_reported(findings, FINDING_USERS_NOT_SAVED, node, "unsaved-users");
 }
 
+static void check_aof_replay(const struct facts *facts, const struct facts_node *node,
+                             struct findings *findings)
+{
+    if (facts_selfcheck_number(node, "aof-replay-errors") > 0)
+        findings_add(findings, FINDING_AOF_REPLAY_DENIED, node->name);
+}
+
 static void check_shared_files(const struct facts *facts, const struct facts_node *node,
                                struct findings *findings)
 {
@@ -369,6 +376,7 @@ const struct node_check node_checks[] = {
     {"the node was checked", check_reply, NULL},
     {"Pacemaker has no failure on record", check_past_failure, NULL},
     {"Redis would start again", check_start, "start"},
+    {"Redis would load the transactions in its AOF", check_aof_replay, "aof-replay-errors"},
     {"every ACL user would survive a restart", check_saved_users, "unsaved-users"},
     {"no other Redis uses the same log or pid file", check_shared_files, "shared"},
     {"Redis could replicate from every other node", check_peers, "port"},

@@ -45,6 +45,8 @@ static enum finding_id blocked_id(enum rank_reason reason)
         return FINDING_NEWEST_SERVER_UNUSABLE;
     case RANK_REASON_FILES_MISSING:
         return FINDING_DATA_FILES_MISSING;
+    case RANK_REASON_LOAD_ERRORS:
+        return FINDING_AOF_LOAD_ERRORS;
     case RANK_REASON_NO_PROOF:
         return FINDING_PROMOTION_QUORUM_MISSING;
     case RANK_REASON_AOF_INCOMPLETE:
@@ -65,7 +67,8 @@ static enum finding_id blocked_id(enum rank_reason reason)
 static bool is_about_one_node(enum finding_id id)
 {
     return id == FINDING_NEWEST_DATA_UNAVAILABLE || id == FINDING_NEWEST_SERVER_UNUSABLE ||
-           id == FINDING_DATA_FILES_MISSING || id == FINDING_PROMOTION_QUORUM_MISSING;
+           id == FINDING_DATA_FILES_MISSING || id == FINDING_AOF_LOAD_ERRORS ||
+           id == FINDING_PROMOTION_QUORUM_MISSING;
 }
 
 static void describe_awaited_node(struct finding *finding, const struct facts_node *node)

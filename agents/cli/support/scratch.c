@@ -19,6 +19,7 @@
 #define LOAD_MS     (60 * 60 * 1000)
 #define START_MS    1500
 #define COMMANDS_MS 500
+#define SCRATCH_AOF "sample.aof"
 /* This many bytes of memory remain for the real server and the rest of the node. */
 #define RESERVE (INT64_C(128) << 20)
 
@@ -29,6 +30,7 @@ struct scratch {
     struct scratch_result result;
     bool is_decided;
     bool tests_config; /* The server has no data. The question is whether the agent could use it. */
+    bool replays_sample; /* Such a server loads SCRATCH_AOF. */
 };
 
 static struct scratch_result not_verified(const char *reason)
@@ -124,7 +126,8 @@ static void build_command(const struct scratch *scratch, const char *directory,
         strlist_append(argv, "--replicaof", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT, NULL);
     else
         strlist_append(argv, "--replicaof", "no", "one", NULL);
-    strlist_append(argv, "--appendonly", "no", "--save", "", "--pidfile", "", NULL);
+    strlist_add_pair(argv, "--appendonly", scratch->replays_sample ? "yes" : "no");
+    strlist_append(argv, "--appendfilename", SCRATCH_AOF, "--save", "", "--pidfile", "", NULL);
     strlist_append(argv, "--daemonize", "no", "--supervised", "no", NULL);
     strlist_append(argv, "--logfile", "", "--syslog-enabled", "no", NULL);
     strlist_append(argv, "--maxmemory-policy", "noeviction", NULL);
@@ -178,7 +181,7 @@ static bool poll_server(void *data)
     struct redis_info info = {0};
     int rc = dump_query_info(&scratch->endpoint, &info);
 
-    if (scratch->tests_config && (!rc || rc == -EREMOTEIO)) {
+    if (scratch->tests_config && !scratch->replays_sample && (!rc || rc == -EREMOTEIO)) {
         scratch->result = test_commands(scratch);
     } else if (scratch->tests_config && rc == -EACCES) {
         scratch->result = credentials_rejected(&scratch->dump->server);
@@ -186,6 +189,7 @@ static bool poll_server(void *data)
         scratch->result =
             (struct scratch_result){.outcome = SCRATCH_LOADED,
                                     .keys = info.keys,
+                                    .load_errors = info.unexpected_errors,
                                     .memory = info.memory_used - info.memory_not_counted};
     } else if (rc == -EACCES || rc == -EREMOTEIO) {
         scratch->result = not_verified("the scratch server rejects the resource's credentials");
@@ -270,11 +274,46 @@ static int remove_entry(const char *path, const struct stat *status, int type, s
     return 0;
 }
 
-/* Redis's user creates and removes the directory, so root never follows a link in it. */
-struct scratch_result scratch_test_config(const struct dump *dump)
+/*
+ * These are common writes in the form in which Redis logs them. Commands of the category @dangerous
+ * are left out, because denying them is good practice, and they are rare in transactions.
+ */
+static const char sample_transaction[] =
+    "MULTI,SELECT 0,SET a 1,SETNX a 1,MSET a 1,APPEND a 1,INCR a,INCRBY a 1,DECR a,DECRBY a 1,"
+    "SETRANGE a 0 1,SETBIT a 0 1,PEXPIREAT a 9999999999999,PERSIST a,RENAME a b,DEL b,UNLINK b,"
+    "HSET h f 1,HMSET h f 1,HSETNX h f 1,HINCRBY h f 1,HDEL h f,"
+    "LPUSH l 1,RPUSH l 1,LSET l 0 1,LMOVE l l LEFT RIGHT,RPOPLPUSH l l,LTRIM l 0 1,LPOP l,RPOP l,"
+    "LREM l 0 1,SADD s 1,SMOVE s t 1,SREM s 1,ZADD z 1 m,ZINCRBY z 1 m,ZREM z m,ZPOPMIN z,"
+    "ZREMRANGEBYSCORE z 0 1,ZREMRANGEBYRANK z 0 1,XADD x 1-1 f 1,XGROUP CREATE x g 0,XACK x g 1-1,"
+    "XDEL x 1-1,XTRIM x MAXLEN 0,PFADD p 1,GEOADD g 1 1 m,EXEC";
+
+/* Writes SCRATCH_AOF as a single file, which every release can load. Returns 0 or -errno. */
+static int write_sample(const struct redis_server *server, const char *directory)
 {
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *commands = xstrdup(sample_transaction);
+    FILE *file = fopen(text_format("%s/" SCRATCH_AOF, directory), "wxe");
+
+    if (!file)
+        return -errno;
+    for (char *rest = commands, *command; (command = strsep(&rest, ","));) {
+        cleanup_strlist struct strlist arguments = {0};
+
+        strlist_split(command, &arguments);
+        fprintf(file, "*%zu\r\n", arguments.count);
+        for (size_t i = 0; i < arguments.count; i++)
+            fprintf(file, "$%zu\r\n%s\r\n", strlen(arguments.item[i]), arguments.item[i]);
+    }
+    return fclose(file) == 0 ? 0 : -errno;
+}
+
+/* Redis's user creates and removes the directory, so root never follows a link in it. */
+static struct scratch_result run_in_temporary_directory(struct scratch *scratch)
+{
+    const struct dump *dump = scratch->dump;
     char directory[] = "/tmp/redis-ha-check.XXXXXX";
     struct scratch_result result;
+    int rc;
 
     {
         cleanup_privileges struct privileges before = privileges_assume(&dump->server.privileges);
@@ -283,10 +322,25 @@ struct scratch_result scratch_test_config(const struct dump *dump)
             return not_verified(
                 text_format("cannot create a directory in /tmp: %s", strerror(errno)));
     }
-    result = run_in(&(struct scratch){.dump = dump, .tests_config = true}, directory);
+    rc = scratch->replays_sample ? write_sample(&dump->server, directory) : 0;
+    if (rc)
+        result = not_verified(text_format("cannot write a file in /tmp: %s", strerror(-rc)));
+    else
+        result = run_in(scratch, directory);
 
     cleanup_privileges struct privileges before = privileges_assume(&dump->server.privileges);
 
     (void)nftw(directory, remove_entry, 8, FTW_DEPTH | FTW_PHYS | FTW_MOUNT);
     return result;
+}
+
+struct scratch_result scratch_test_config(const struct dump *dump)
+{
+    return run_in_temporary_directory(&(struct scratch){.dump = dump, .tests_config = true});
+}
+
+struct scratch_result scratch_test_replay(const struct dump *dump)
+{
+    return run_in_temporary_directory(
+        &(struct scratch){.dump = dump, .tests_config = true, .replays_sample = true});
 }

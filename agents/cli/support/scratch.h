@@ -20,9 +20,10 @@ enum scratch_outcome {
 
 struct scratch_result {
     enum scratch_outcome outcome;
-    const char *reason; /* Why the outcome is not SCRATCH_LOADED. It need not be freed. */
-    int64_t keys;       /* The keys that were loaded and have not expired. */
-    int64_t memory;     /* The bytes that then counted towards maxmemory. */
+    const char *reason;  /* Why the outcome is not SCRATCH_LOADED. It need not be freed. */
+    int64_t keys;        /* The keys that were loaded and have not expired. */
+    int64_t memory;      /* The bytes that then counted towards maxmemory. */
+    int64_t load_errors; /* The commands of an append-only file that the server has rejected. */
 };
 
 /* `directory` belongs to Redis's user and contains only SCRATCH_RDB, which `summary` describes. */
@@ -35,5 +36,11 @@ struct scratch_result scratch_load(const struct dump *dump, const char *director
  * prints nothing.
  */
 struct scratch_result scratch_test_config(const struct dump *dump);
+
+/*
+ * Works likewise, but has the server load an append-only file with a transaction of ordinary
+ * writes. `load_errors` is valid if the outcome is SCRATCH_LOADED.
+ */
+struct scratch_result scratch_test_replay(const struct dump *dump);
 
 #endif

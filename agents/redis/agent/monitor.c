@@ -548,7 +548,7 @@ static enum ocf_exit monitor_with_watch(const struct redis_server *server, struc
 enum ocf_exit redis_monitor_server(const struct redis_server *server, struct redis_view *view)
 {
     if (!server->context->is_probe)
-        redis_data_apply_appendonly(server, view);
+        redis_data_end_overrides(server, view);
     if (redis_state_is_ready(view->state))
         (void)last_save_update(server->context, &view->info);
     if (redis_server_is_watched(server))

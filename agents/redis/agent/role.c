@@ -86,6 +86,12 @@ static enum ocf_exit promote_by_watch(const struct redis_server *server, struct 
     return OCF_SUCCESS;
 }
 
+static enum ocf_exit fail_incomplete(void)
+{
+    return ocf_fail(OCF_ERR_GENERIC, "the server has rejected commands of its AOF, and lacks "
+                                     "data; search its log for AOF-loading-client");
+}
+
 enum ocf_exit redis_promote_server(const struct redis_server *server, struct redis_view *view)
 {
     if (redis_server_is_watched(server))
@@ -94,16 +100,20 @@ enum ocf_exit redis_promote_server(const struct redis_server *server, struct red
         return OCF_SUCCESS;
     if (view->state != REDIS_REPLICA)
         return redis_view_fail(server, view, "promote");
+    if (redis_data_has_load_errors(server, view))
+        return fail_incomplete();
     return change_role(server, view, REDIS_ROLE_PRIMARY);
 }
 
 enum ocf_exit redis_promote_plain(const struct redis_server *server, struct redis_view *view)
 {
-    if (server->mode != REDIS_MODE_PLAIN)
+    bool is_detached = view->state == REDIS_REPLICA && redis_is_detached(&view->info);
+
+    if (server->mode != REDIS_MODE_PLAIN || (!is_detached && view->state != REDIS_PRIMARY))
         return OCF_SUCCESS;
-    if (view->state != REDIS_REPLICA || !redis_is_detached(&view->info))
-        return OCF_SUCCESS;
-    return change_role(server, view, REDIS_ROLE_PRIMARY);
+    if (redis_data_has_load_errors(server, view))
+        return fail_incomplete();
+    return is_detached ? change_role(server, view, REDIS_ROLE_PRIMARY) : OCF_SUCCESS;
 }
 
 /*

@@ -301,7 +301,7 @@ enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct de
     if (rc)
         return rc;
     redis_set_replication_credentials(server, view, deadline);
-    redis_data_apply_appendonly(server, view);
+    redis_data_end_overrides(server, view);
     return OCF_SUCCESS;
 }
 

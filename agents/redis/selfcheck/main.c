@@ -539,6 +539,21 @@ static bool locate_server(struct redis_server *server)
     return rc == 0;
 }
 
+/* Only a line `user default` can restrict the user with whose permissions an AOF is replayed. */
+static void report_aof_replay(const struct dump *dump)
+{
+    struct scratch_result result;
+
+    if (!redis_conf_value(dump->server.conf, "user") || !redis_data_uses_aof(&dump->server))
+        return;
+    result = scratch_test_replay(dump);
+    if (result.outcome == SCRATCH_LOADED)
+        print_fact("aof-replay-errors", "%" PRId64, result.load_errors);
+    else
+        print_fact("start-unverified", "the test with an append-only file failed: %s",
+                   result.reason);
+}
+
 /* Tests redis.conf with a scratch server, because only redis-server knows all directives. */
 static void report_scratch_start(const struct dump *dump)
 {
@@ -548,6 +563,8 @@ static void report_scratch_start(const struct dump *dump)
         report_start_unverified(result.reason);
     else
         print_fact("start", "%s", result.outcome == SCRATCH_FAILED ? result.reason : "");
+    if (result.outcome == SCRATCH_LOADED)
+        report_aof_replay(dump);
 }
 
 static void report_start(struct dump *dump)

@@ -14,6 +14,7 @@
 #include <string.h>
 
 #define CONFIG_GET_MS 500
+#define AUTO_REWRITE  "auto-aof-rewrite-percentage"
 
 enum setting_effect {
     LOCATES_RDB = 1,
@@ -410,6 +411,11 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
     needs_override = loads_aof != is_aof_enabled(&configured);
     if (needs_override)
         strlist_append(options, "--appendonly", loads_aof ? "yes" : "no", NULL);
+    /* Until the load is known to be complete, nothing may replace the files. */
+    if (loads_aof && times.aof_ms) {
+        strlist_append(options, "--save", "", "--" AUTO_REWRITE, "0", NULL);
+        needs_override = true;
+    }
     redis_flag_set(server, REDIS_FLAG_APPENDONLY, needs_override);
     keep_database_count(&recorded, &configured, options);
     set_newest(&configured, loads_aof);
@@ -427,20 +433,52 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
     return OCF_SUCCESS;
 }
 
-void redis_data_apply_appendonly(const struct redis_server *server, const struct redis_view *view)
+bool redis_data_uses_aof(const struct redis_server *server)
 {
-    const char *value;
-    int rc;
+    cleanup_strlist struct strlist recorded = {0};
+
+    state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
+    return is_aof_enabled(&recorded) || redis_conf_equals(server->conf, "appendonly", "yes");
+}
+
+bool redis_data_has_load_errors(const struct redis_server *server, const struct redis_view *view)
+{
+    if (!redis_state_is_ready(view->state) || !redis_info_has_load_errors(&view->info))
+        return false;
+    return redis_flag_is_set(server, REDIS_FLAG_APPENDONLY);
+}
+
+static bool apply_setting(const struct redis_server *server, const struct redis_view *view,
+                          const char *name, const char *value)
+{
+    int rc = redis_command_args(view->client, server->context->deadline, NULL, "CONFIG", "SET",
+                                name, value);
+
+    if (rc)
+        log_warning("cannot apply `%s %s` yet: %s", name, value, redis_view_error(view, rc));
+    return rc == 0;
+}
+
+static bool allow_new_files(const struct redis_server *server, const struct redis_view *view)
+{
+    const char *percentage = redis_conf_value(server->conf, AUTO_REWRITE);
+    cleanup_free char *save_points = redis_conf_save_points(server->conf);
+
+    return apply_setting(server, view, "save", save_points) &&
+           apply_setting(server, view, AUTO_REWRITE, percentage ? percentage : "100");
+}
+
+void redis_data_end_overrides(const struct redis_server *server, const struct redis_view *view)
+{
+    bool wants_aof = redis_conf_equals(server->conf, "appendonly", "yes");
 
     if (!redis_state_is_ready(view->state) || !server->conf)
         return;
-    if (!redis_flag_is_set(server, REDIS_FLAG_APPENDONLY))
+    if (!redis_flag_is_set(server, REDIS_FLAG_APPENDONLY) ||
+        redis_data_has_load_errors(server, view))
         return;
-    value = redis_conf_equals(server->conf, "appendonly", "yes") ? "yes" : "no";
-    rc = redis_command_args(view->client, server->context->deadline, NULL, "CONFIG", "SET",
-                            "appendonly", value);
-    if (rc)
-        log_warning("cannot apply `appendonly %s` yet: %s", value, redis_view_error(view, rc));
-    else
+    if (redis_stored_load(server->context).from_aof && !allow_new_files(server, view))
+        return;
+    if (apply_setting(server, view, "appendonly", wants_aof ? "yes" : "no"))
         redis_flag_set(server, REDIS_FLAG_APPENDONLY, false);
 }

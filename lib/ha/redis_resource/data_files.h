@@ -36,11 +36,17 @@ static inline bool redis_data_had_clean_shutdown(const struct strlist *recorded)
  */
 enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strlist *options);
 
+/* Returns true if the server has rejected commands of its AOF, and has not been refilled since. */
+bool redis_data_has_load_errors(const struct redis_server *server, const struct redis_view *view);
+
+/* Returns true if the next start may load an AOF. */
+bool redis_data_uses_aof(const struct redis_server *server);
+
 /*
- * Applies the `appendonly` setting of redis.conf if the start overrode it and the server has
- * finished loading. A failure is logged, and the next monitor retries.
+ * Applies the persistence settings of redis.conf that the start has overridden, once the server has
+ * a complete dataset. A failure is logged, and the next monitor retries.
  */
-void redis_data_apply_appendonly(const struct redis_server *server, const struct redis_view *view);
+void redis_data_end_overrides(const struct redis_server *server, const struct redis_view *view);
 
 /*
  * Records for the next start that the server is running and where it keeps its data, which CONFIG

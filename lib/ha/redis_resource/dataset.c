@@ -86,6 +86,8 @@ bool report_may_lose_data(const struct report_node *node, const struct report_no
 {
     if (!report_has_dataset(node) || is_ahead(node, target))
         return true;
+    if (node->dataset.files_missing && node->awaited)
+        return true;
     if (node->keys == 0)
         return false;
     if (target->comparison.has_rejected_writes)

@@ -202,7 +202,7 @@ static bool read_state(const char *line, struct report *report)
     clear_unknown(report->successor);
     report->is_down_since_exact = saw_end;
     report->state = (enum report_state)state;
-    report->reason = (enum rank_reason)enum_or_zero(reason, RANK_REASON_DIVERGED + 1);
+    report->reason = (enum rank_reason)enum_or_zero(reason, RANK_REASON_LOAD_ERRORS + 1);
     return state >= 0 && state < REPORT_STATES;
 }
 

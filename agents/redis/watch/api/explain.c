@@ -136,6 +136,11 @@ void explain_election(const struct watch *watch, char *text, size_t size)
                                 data_directory(watch, rank->node), "node", node);
         snprintf(text, size, "%s", reason);
         break;
+    case RANK_REASON_LOAD_ERRORS:
+        snprintf(text, size,
+                 "see redis-ha status. No primary: Redis on %s has rejected commands of its AOF",
+                 node);
+        break;
     case RANK_REASON_NO_CANDIDATE:
         snprintf(text, size,
                  "check replica-priority, or run redis-ha force-promote %s. No primary: no server "

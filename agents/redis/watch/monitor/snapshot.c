@@ -29,8 +29,9 @@ struct snapshots {
     bool cannot_save;     /* The disk is full or faulty, so a primary would reject writes. */
     bool saves_rdb;       /* The server writes an RDB file when it is stopped. */
     bool syncs_every_write;
-    char *temporary_aof; /* The path of that file if it matters, or NULL. */
-    pid_t loading_pid;   /* The server that was loading or syncing at its last reply, or 0. */
+    char *temporary_aof;     /* The path of that file if it matters, or NULL. */
+    pid_t loading_pid;       /* The server that was loading or syncing at its last reply, or 0. */
+    uint64_t incomplete_run; /* The last one with load errors, which CONFIG RESETSTAT hides. */
 };
 
 /* ---- Conversion ---- */
@@ -175,6 +176,20 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
     return snapshot;
 }
 
+static void track_load_errors(struct snapshots *snapshots, const struct redis_info *info,
+                              struct info_snapshot *snapshot)
+{
+    bool is_known = snapshot->run == snapshots->incomplete_run;
+
+    snapshot->has_load_errors =
+        snapshot->from_aof && (is_known || redis_info_has_load_errors(info));
+    if (!snapshot->has_load_errors || is_known)
+        return;
+    snapshots->incomplete_run = snapshot->run;
+    log_error("the server has rejected commands of its AOF, so its dataset is incomplete; search "
+              "its log for AOF-loading-client");
+}
+
 /* ---- Queries ---- */
 
 static void on_role_reply(void *data, const struct redis_reply *reply)
@@ -286,6 +301,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
         return;
     }
     event.snapshot = make_snapshot(snapshots, &info);
+    track_load_errors(snapshots, &info, &event.snapshot);
     rejected_writes_update(snapshots->rejected_writes, &info, &event.snapshot);
     watch_event(watch, &event);
     process_monitor_set_memory(watch->process_monitor, info.memory);

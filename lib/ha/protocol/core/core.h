@@ -73,6 +73,7 @@ void protocol_reply(struct protocol *p, int result, bool to_promote);
 /* epochs.c tracks which epoch the data of each node belongs to. */
 void protocol_timeline_add(struct protocol *p, const struct redis_timeline *timeline);
 uint64_t protocol_server_epoch(const struct protocol *p);
+bool protocol_has_load_errors(const struct protocol *p);
 void protocol_update_position(struct protocol *p);
 uint64_t protocol_new_epoch_offset(const struct protocol *p);
 bool protocol_is_before(const struct protocol_position *a, const struct protocol_position *b);

@@ -206,6 +206,14 @@ uint64_t protocol_new_epoch_offset(const struct protocol *p)
     return 0;
 }
 
+/* Rule 3: returns true if the server lacks writes that its AOF still has. */
+bool protocol_has_load_errors(const struct protocol *p)
+{
+    if (!p->server.answered || p->server.live || is_established_primary(p))
+        return false;
+    return p->server.snapshot.has_load_errors && !p->server.snapshot.loading;
+}
+
 /* Rule 3: returns true if data that had certainly reached the disk was not loaded. */
 static bool files_are_missing(const struct protocol *p, const struct protocol_position *own)
 {
@@ -229,13 +237,15 @@ void protocol_update_position(struct protocol *p)
     own->epoch = origin ? origin : protocol_server_epoch(p);
     own->offset = origin ? p->server.snapshot.replid2_offset : p->server.snapshot.offset;
     own->exact = true;
-    own->files_missing = files_are_missing(p, own);
 
+    bool are_lost = files_are_missing(p, own);
     bool needs_stored = !own->epoch && uses_stored_position(p);
+
+    own->files_missing = are_lost || protocol_has_load_errors(p);
     if (own->files_missing || needs_stored) {
         own->epoch = p->record.stored.epoch;
         own->offset = p->record.stored.offset;
-        own->exact = own->files_missing || stored_position_is_exact(p);
+        own->exact = are_lost || stored_position_is_exact(p);
     }
     if (!protocol_is_primary(p))
         own->epoch = skip_empty_epochs(p, own);

@@ -125,6 +125,7 @@ struct info_snapshot {
     bool aof;           /* AOF is enabled */
     /* The data was loaded from an AOF, so the initial offset and ID are meaningless. */
     bool from_aof;
+    bool has_load_errors;   /* The server has rejected commands of that AOF */
     bool was_aof_abandoned; /* The previous server had stopped appending to that AOF */
     bool saving;            /* A new data file is being written and is not yet in use */
     bool syncs_every_write; /* It has an AOF with `appendfsync always`, even during a rewrite */

@@ -96,12 +96,15 @@ static void checkpoint_position(struct protocol *p)
 /* Keeps the stored position consistent with the running server. */
 static void update_stored_position(struct protocol *p)
 {
+    bool are_files_intact =
+        protocol_has_load_errors(p) && p->server.snapshot.files == PROTOCOL_FILES_CLEAN;
+
     if (p->event.new_data_file) {
         p->file.next_stored.epoch = 0;
         p->file.saved_s = 0;
     }
     /* The agent saw this data reach the disk, so it stays missing even after an unclean stop. */
-    if (p->own.files_missing && p->record.stored.exact)
+    if (p->own.files_missing && p->record.stored.exact && !are_files_intact)
         set_stored(p, p->record.stored, false);
     if (!p->server.answered || !p->server.live)
         return;

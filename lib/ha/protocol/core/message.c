@@ -140,7 +140,8 @@ static const struct field quorum_fields[] = {{NUMBER(state.newest.parent)},
                                              {NUMBER(state.route.serial)},
                                              {ENUM(route.state, ROUTE_OPEN)},
                                              {NUMBER(state.route.gate_port)},
-                                             {FLAG(rejects_replicas)}};
+                                             {FLAG(rejects_replicas)},
+                                             {FLAG(has_load_errors)}};
 
 static const struct field tick_fields[] = {{NUMBER(tick_ms)}};
 static const struct field node_fields[] = {{NUMBER(node)}};

@@ -225,7 +225,8 @@ struct redis_state_message {
     bool promote_requested; /* Pacemaker has requested a promotion that has not begun */
     /* The server loaded less than its files once had; `epoch` and `offset` describe those. */
     bool files_missing;
-    uint64_t epoch; /* Epoch of the data; 0 if it belongs to none */
+    bool has_load_errors; /* They still have it, but the server has rejected some commands */
+    uint64_t epoch;       /* Epoch of the data; 0 if it belongs to none */
     struct redis_replid replid;
     uint64_t offset, keys;        /* Reported only periodically */
     uint32_t priority;            /* The replica-priority; lower is preferred, and 0 means never */

@@ -146,6 +146,8 @@ static void require_all_servers(const struct protocol *p, struct rank_result *ra
         find_member(p, m,
                     m->fresh && m->last.server == MEMBER_SERVER_HUNG &&
                         quorum_includes(newest_servers(p), m->id));
+    const struct protocol_member *incomplete =
+        find_member(p, m, m->fresh && m->last.has_load_errors);
     /* A hung server is named first, because it may complete the proof as soon as it resumes. */
     uint32_t straggler = unsealed ? unsealed->id : protocol_find_straggler(p, is_sealed);
 
@@ -155,6 +157,8 @@ static void require_all_servers(const struct protocol *p, struct rank_result *ra
         withhold(p, rank, RANK_BLOCKED, RANK_REASON_AOF_INCOMPLETE, winner->id);
     else if (straggler)
         withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_PROOF, straggler);
+    else if (winner->last.role != MEMBER_ROLE_PRIMARY && incomplete)
+        withhold(p, rank, RANK_BLOCKED, RANK_REASON_LOAD_ERRORS, incomplete->id);
     else if (winner->last.role != MEMBER_ROLE_PRIMARY && find_member(p, m, is_incomparable(m)))
         withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_POSITION, 0);
 }

@@ -231,6 +231,22 @@ static uint32_t find_node_ahead(const struct rank_input *input, const struct ran
     return 0;
 }
 
+/*
+ * Rule 3: returns true if `c` has load errors, and its AOF may have writes that `best` (may be
+ * NULL) lacks. Unless it was stopped cleanly in a known epoch, its offset is only a lower bound.
+ */
+static bool may_have_unloaded_writes(const struct rank_candidate *c, uint64_t top,
+                                     const struct rank_candidate *best)
+{
+    if (!is_responding(c) || !c->last->has_load_errors || c->epoch != top)
+        return false;
+    if (!best || c->last->offset > best->last->offset)
+        return true;
+    if (top && c->last->exact)
+        return false;
+    return !best->last->live && !best->last_primary;
+}
+
 /* Rule 3: returns a node whose missing files had more data than `best` (may be NULL), or 0. */
 static uint32_t find_missing_files(const struct rank_input *input, uint64_t top,
                                    const struct rank_candidate *best)
@@ -368,6 +384,10 @@ static enum rank_reason select_winner(const struct rank_input *input,
         *node = find_absent_holder(input, top);
     if (*node)
         return RANK_REASON_HOLDER_ABSENT;
+
+    *node = find_node(input, c, may_have_unloaded_writes(c, top, best));
+    if (*node)
+        return RANK_REASON_LOAD_ERRORS;
 
     *node = find_missing_files(input, top, best);
     if (*node)

@@ -61,6 +61,7 @@ enum rank_reason {
     RANK_REASON_NO_PROOF,       /* The node may have acknowledged writes that the others lack */
     RANK_REASON_AOF_INCOMPLETE, /* The node has won, but its data is not on disk yet */
     RANK_REASON_DIVERGED,       /* The others have continued, unaware that the node was forced */
+    RANK_REASON_LOAD_ERRORS,    /* The node's AOF may have more than any server has loaded */
 };
 
 struct rank_result {

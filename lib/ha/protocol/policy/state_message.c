@@ -65,6 +65,7 @@ static void fill_server(const struct protocol *p, struct redis_state_message *st
     state->epoch = p->own.epoch;
     state->exact = p->own.exact;
     state->files_missing = p->own.files_missing;
+    state->has_load_errors = protocol_has_load_errors(p);
     state->loaded_epoch = p->own.files_missing ? protocol_server_epoch(p) : 0;
     state->loaded_offset = p->own.files_missing ? snapshot->offset : 0;
     state->empty = snapshot->empty;
