@@ -5,13 +5,14 @@ SIGTERM aborts a run like Ctrl-C does, including all teardown. By default, pytes
 with the next test.
 """
 
-import re
 import signal
+from pathlib import Path
 
 import pytest
 
 pytest.register_assert_rewrite("cluster.helpers")
 
+KNOWN_DEFECTS = Path(__file__).resolve().parents[1] / "docs/dev/known-defects.md"
 MARKS = (
     "gate: run by `quickstart test` or `quickstart test --extra`, with its first profile, and by `quickstart test --release`",
     "release: run by `quickstart test --release`; tests without either mark need `quickstart test --all`",
@@ -29,9 +30,9 @@ def pytest_configure(config):
 def pytest_itemcollected(item):
     """Rejects an expected failure that could pass unnoticed, or could hide an error in the test itself."""
     for mark in item.iter_markers("xfail"):
-        has_case = re.match(r"[A-Z]\d+: ", mark.kwargs.get("reason", ""))
-        if not (has_case and mark.kwargs.get("strict") and mark.kwargs.get("raises")):
-            raise pytest.UsageError(f"{item.nodeid}: xfail needs strict=True, raises, and a reason such as 'G1: ...'")
+        is_documented = f"## {mark.kwargs.get('reason')}" in KNOWN_DEFECTS.read_text().splitlines()
+        if not (is_documented and mark.kwargs.get("strict") and mark.kwargs.get("raises")):
+            raise pytest.UsageError(f"{item.nodeid}: xfail needs strict=True, raises, and a heading of {KNOWN_DEFECTS} as its reason")
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)

@@ -56,8 +56,8 @@ def conditions():
 
 
 def words():
-    """Rejects markers of unfinished work. TAP's directive for an expected failure must name its case."""
-    marks = re.compile(r"\b(TO" r"DO(?! \$case_id:)|FIX" r"ME|X" r"XX)\b")
+    """Rejects markers of unfinished work, but not TAP's directive for a known defect."""
+    marks = re.compile(r"\b(TO" r"DO(?! known defect:)|FIX" r"ME|X" r"XX)\b")
     for path in source.files():
         for number, line in enumerate(source.text(path).splitlines(), 1):
             if marks.search(line):

@@ -77,4 +77,19 @@ def vocabulary():
             yield f"{path}:{line}: {advice(match)}"
 
 
-CHECKS = {"vocabulary": lambda: list(vocabulary())}
+# A capital letter with a number. Options of programs, nodes in the unit tests, HAProxy's check
+# layers and the solver Z3 have the same form.
+CASE_NUMBER = re.compile(r"(?<![\w%-])(?!(?:N\d|L[467]|Z3)\b)[A-Z]\d{1,2}\b")
+
+
+def case_numbers():
+    """Rejects references to numbered cases, which a reader cannot look up."""
+    for path in source.files():
+        if str(path).startswith(EXEMPT) or path.suffix == ".svg":
+            continue
+        for number, line in enumerate(re.sub(r"https?://\S+", "", source.text(path)).splitlines(), 1):
+            for case in CASE_NUMBER.findall(line):
+                yield f'{path}:{number}: "{case}" looks like a case number; say what happens instead'
+
+
+CHECKS = {"vocabulary": lambda: list(vocabulary()), "case-numbers": lambda: list(case_numbers())}

@@ -8,7 +8,7 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *const defect_names[DEFECTS] = {"X1"};
+const char *const defect_names[DEFECTS] = {[DEFECT_UNREPORTED_WRITES] = "stalled-ring"};
 const char *const defect_invariants[DEFECTS] = {
     [DEFECT_UNREPORTED_WRITES] = "newest data wins in a stalled ring",
 };

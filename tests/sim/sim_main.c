@@ -34,7 +34,7 @@ static int usage(void)
           "       sim --schedule SEED [OPTION...]\n"
           "options: --nodes 1-7|any [--voters N], --mix usual|single|dense|delays|partial,\n"
           "         --mode asynchronous|synchronous|durable, --only-proofs,\n"
-          "         --aim FAULT,..., --expect CASE,..., --scenario FILE\n",
+          "         --aim FAULT,..., --expect DEFECT,..., --scenario FILE\n",
           stderr);
     return 2;
 }

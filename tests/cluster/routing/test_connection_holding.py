@@ -123,7 +123,7 @@ def test_a_new_connection_waits_for_the_next_primary(holding):
 
 
 def test_a_script_of_three_seconds_causes_no_busy_reply_and_closes_no_connection(holding, report_figure):
-    """Other clients wait, as they do with plain Redis. These clients do not write, because of X5, which has its own test."""
+    """Other clients wait, as they do with plain Redis. These clients do not write, because NOREPLICAS has its own test."""
     primary = holding.promoted()
     assert holding.redis(primary, "CONFIG", "GET", "lua-time-limit").split() == ["lua-time-limit", "5000"]
     with every_visitor_is_served(holding, report_figure, "WATCH visit"):
@@ -134,7 +134,7 @@ def test_a_script_of_three_seconds_causes_no_busy_reply_and_closes_no_connection
 
 @pytest.mark.release
 @pytest.mark.xfail(" v=7.0." in subprocess.check_output([f"{SERVER}-server", "--version"], text=True, timeout=60),
-                   strict=True, raises=AssertionError, reason="X5: writes get NOREPLICAS after a script of more than 2 s")
+                   strict=True, raises=AssertionError, reason="NOREPLICAS after a long script")
 def test_writes_that_wait_for_a_script_of_three_seconds_succeed(holding):
     """Redis runs its timer before it reads the acknowledgments that arrived during the script.
 
