@@ -59,6 +59,11 @@ static void the_route_follows_the_gate(void **state)
     struct redis_route route;
 
     start_as_primary();
+    for (uint32_t node = 2; node <= 3; node++) {
+        peer[node].vote.is_valid = true;
+        inject_state(machine.now_ms, node, &peer[node]);
+    }
+    machine.record.timelines[0].servers = (struct quorum_servers){3, {1, 2, 3}};
     machine.config.synchronous = true;
     report_gate((struct protocol_gate){.is_known = true, .port = 16379});
     route = current_route();
