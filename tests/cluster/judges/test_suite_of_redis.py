@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs the test suite of the installed Redis version against the cluster, before and after a switchover.
+"""Runs the test suite of the installed Redis version against the cluster, through HAProxy and through redis-gate.
 
      client: runtest --host VIRTUAL_IP --port 6380 -> HAProxy -> primary
+     client: runtest --host PRIMARY --port 16379   -> redis-gate -> primary
 """
 
 import os
@@ -12,27 +13,76 @@ import pytest
 
 from cluster.helpers.example import WRITES
 from cluster.helpers.harness import CLONES
+from cluster.helpers.synchronous_kit import turn_on, wait_counted
 from valkey import SERVER
+
+pytestmark = pytest.mark.skipif(SERVER != "redis", reason="SKIPPED applies to Redis's suite, not to Valkey's")
 
 SUITE_TIMEOUT_S = 1500
 TAGS = "-slow -needs:debug -needs:repl -needs:pfdebug -needs:latency"
-# These tests need exclusive use of a server, without replicas, health checks or a proxy.
+GATE_PORT = 16379
+# A name that begins with a slash is a regular expression. These tests cannot run against any cluster.
 SKIPPED = (
     "/RESTORE.*invalid payload",  # Crashes Redis 7.0.15.
-    # Behind a proxy, a command on another connection may overtake the one that should block.
+    # These count the error replies to all clients, including the health checks.
+    "Consistent eval error reporting",
+    "LUA redis.error_reply API with empty string",
+    "/.*not enough good replicas.*",  # Sets min-replicas-to-write, which the cluster manages.
+    "/CONFIG SET rollback.*",  # Needs a second port that is in use.
+    "/.*(fuzz|stress|FUZZING|STRESS).*",  # Each takes minutes.
+)
+SKIPPED_BEHIND_HAPROXY = (
+    # A command on another connection may overtake the one that should block.
     "/(Blocking |.*blocked client|.*should unblock).*",
     "/.*key type changed with.*",  # Counts all commands that the server has run.
     "/UNSUBSCRIBE.*without arguments.*",
     "/(MONITOR|SLOWLOG).*",  # Also sees the commands of the health checks.
-    # These count the error replies to all clients, including the health checks.
-    "Consistent eval error reporting",
-    "LUA redis.error_reply API with empty string",
     "/CLIENT KILL SKIPME.*",  # Disconnects the replicas and redis-watch.
-    "/.*not enough good replicas.*",  # Sets min-replicas-to-write, which the cluster manages.
     "/NUMPATs returns.*",  # Counts clients whose disconnection HAProxy has not forwarded yet.
-    "/CONFIG SET rollback.*",  # Needs a second port that is in use.
-    "/.*(fuzz|stress|FUZZING|STRESS).*",  # Each takes minutes.
 )
+# These are the gate's differences by design, as docs/how-to/synchronous.md lists them. Any other is a defect.
+# The tests are skipped, because they would hang, or leave the server in a state that fails later ones.
+GATE_DIFFERENCES = {
+    # These wait for a reply before they kill their script.
+    "held BUSY": (
+        "Timedout read-only scripts can be killed by SCRIPT KILL",
+        "Timedout read-only scripts can be killed by SCRIPT KILL even when use pcall",
+        "Timedout script does not cause a false dead client",
+        "FUNCTION - test function kill",
+        "FUNCTION - test script kill not working on function",
+        "FUNCTION - test function kill not working on eval",
+        "MULTI and script timeout",
+        "EXEC and script timeout",
+        "MULTI-EXEC body and script timeout",
+        "just EXEC and script timeout",
+    ),
+    # These see the gate's INFO between their own commands. With a threshold of 0, so does the slow log.
+    "MONITOR": (
+        "MONITOR can log executed commands",
+        "MONITOR can log commands issued by the scripting engine",
+        "MONITOR can log commands issued by functions",
+        "MONITOR correctly handles multi-exec cases",
+        "RESET clears MONITOR state",
+        "SLOWLOG - Rewritten commands are logged as their original command",
+        "SLOWLOG - commands with too many arguments are trimmed",
+        "SLOWLOG - too long arguments are trimmed",
+    ),
+    # This kills the gate's own connection, so the gate closes the caller's too.
+    "CLIENT KILL": ("CLIENT KILL SKIPME YES/NO will kill all clients",),
+    # These use a second connection without waiting until the server has seen what they did on the first.
+    "order between connections": (
+        "Blocking XREAD: key deleted",
+        "Blocking XREAD: key type changed with SET",
+        "Blocking XREADGROUP: key deleted",
+        "Blocking XREADGROUP: key type changed with SET",
+        "Blocking XREADGROUP: key type changed with transaction",
+        "Blocking XREADGROUP: flushed DB",
+        "BRPOPLPUSH with multiple blocked clients",
+        "BRPOPLPUSH does not affect WATCH while still blocked",
+        "Regression for bug 593 - chaining BRPOPLPUSH with other blocking cmds",
+        "NUMPATs returns the number of unique patterns",
+    ),
+}
 
 
 def download_redis_source(directory):
@@ -54,12 +104,10 @@ def download_redis_source(directory):
     return source, version
 
 
-def run_suite(cluster, source, log):
+def run_suite(cluster, source, log, host, port, also_skipped, *options):
     """Returns the number of tests that passed, and the messages of those that failed."""
-    skipped = [arg for pattern in SKIPPED for arg in ("--skiptest", pattern)]
-    # The list tests use blocking commands, and may hang behind a proxy.
-    command = ["./runtest", "--host", cluster.example.vip, "--port", str(WRITES), "--durable",
-               "--tags", TAGS, "--skipunit", "unit/type/list", *skipped]
+    skipped = [arg for pattern in (*SKIPPED, *also_skipped) for arg in ("--skiptest", pattern)]
+    command = ["./runtest", "--host", host, "--port", str(port), "--durable", "--tags", TAGS, *options, *skipped]
     with open(log, "w") as out:
         process = cluster.lab.client.popen(["env", "-C", source, *command], stdin=subprocess.DEVNULL, stdout=out,
                                            stderr=subprocess.STDOUT)
@@ -93,12 +141,25 @@ def open_cluster(cluster):
     cluster.pcs("resource", "enable", "sentinel-clone")
 
 
-@pytest.mark.skipif(SERVER != "redis", reason="SKIPPED applies to Redis's suite, not to Valkey's")
 def test_redis_suite_passes_before_and_after_a_switchover(open_cluster, tmp_path, report_figure):
     primary = open_cluster.wait_healthy()
     source, version = download_redis_source(tmp_path)
     for name in (primary, open_cluster.replicas()[0]):
         open_cluster.move_primary_to(name)
-        passed, failed = run_suite(open_cluster, source, tmp_path / f"{name}.log")
+        # The list tests use blocking commands, and may hang behind HAProxy.
+        passed, failed = run_suite(open_cluster, source, tmp_path / f"{name}.log", open_cluster.example.vip, WRITES,
+                                   SKIPPED_BEHIND_HAPROXY, "--skipunit", "unit/type/list")
         report_figure(f"Redis's suite {version}, primary {name}: {passed} passed, {len(failed)} failed")
         assert failed == [] and passed > 1000
+
+
+def test_redis_suite_passes_through_the_gate(open_cluster, tmp_path, report_figure):
+    open_cluster.discard_after_test()
+    source, version = download_redis_source(tmp_path)
+    turn_on(open_cluster)
+    host = open_cluster.host_of(wait_counted(open_cluster))
+    by_design = [name for names in GATE_DIFFERENCES.values() for name in names]
+    passed, failed = run_suite(open_cluster, source, tmp_path / "gate.log", host, GATE_PORT, by_design)
+    report_figure(f"Redis's suite {version} through redis-gate: {passed} passed, {len(failed)} failed, "
+                  f"{len(by_design)} skipped for differences by design")
+    assert failed == [] and passed > 1000
