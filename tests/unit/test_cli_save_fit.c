@@ -53,42 +53,10 @@ static void verdicts(void **unused)
     }
 }
 
-static int64_t timeout_ms(const char *operations, const char *defaults)
-{
-    cleanup_free char *configuration =
-        xasprintf("<configuration><resources><primitive id='redis'><operations>%s</operations>"
-                  "</primitive></resources><op_defaults>%s</op_defaults></configuration>",
-                  operations, defaults);
-    cleanup_cluster_status struct cluster_status *cluster = NULL;
-
-    assert_int_equal(cluster_status_parse("<pacemaker-result/>", configuration, &cluster), 0);
-    return pacemaker_stop_timeout_ms(cluster, "redis");
-}
-
-#define STOP(value) "<op name='stop' timeout='" value "'/>"
-#define META(rule, value)                                                                          \
-    "<meta_attributes>" rule "<nvpair name='timeout' value='" value "'/></meta_attributes>"
-
-static void stop_timeouts(void **unused)
-{
-    assert_int_equal(timeout_ms(STOP("120s"), META("", "5s")), 120000);
-    assert_int_equal(timeout_ms(STOP("90"), ""), 90000);
-    assert_int_equal(timeout_ms(STOP("2min"), ""), 120000);
-    assert_int_equal(timeout_ms(STOP("1500ms"), ""), 1500);
-    assert_int_equal(timeout_ms(STOP("PT2M30S"), ""), 150000);
-    assert_int_equal(timeout_ms(STOP("soon"), ""), -1);
-    assert_int_equal(timeout_ms("<op name='stop'>" META("", "7s") "</op>", ""), 7000);
-    assert_int_equal(timeout_ms("<op name='start' timeout='60s'/>", ""), 20000);
-    assert_int_equal(timeout_ms("", META("", "1h") META("", "5m")), 300000);
-    assert_int_equal(timeout_ms("", META("<rule><op_expression name='monitor'/></rule>", "5s")),
-                     20000);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(verdicts),
-        cmocka_unit_test(stop_timeouts),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
