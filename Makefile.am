@@ -15,7 +15,7 @@ ARFLAGS = cq
 AM_CPPFLAGS = -D_GNU_SOURCE -DRHA_LIBEXEC_DIR='"$(residentdir)"' \
 	-DRHA_DATA_DIR='"$(pkgdatadir)"' \
 	$(QB_CFLAGS) $(CMAP_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(VOTEQUORUM_CFLAGS) \
-	$(PACEMAKER_CFLAGS) $(XML_CFLAGS) $(HIREDIS_CFLAGS) $(OPENSSL_CFLAGS) $(EVENT_CFLAGS) \
+	$(PACEMAKER_CFLAGS) $(SCHEDULER_CFLAGS) $(XML_CFLAGS) $(HIREDIS_CFLAGS) $(OPENSSL_CFLAGS) $(EVENT_CFLAGS) \
 	$(CMOCKA_CFLAGS)
 AM_CFLAGS = $(RHA_CFLAGS) -pthread
 AM_LDFLAGS = $(RHA_LDFLAGS)
@@ -61,6 +61,7 @@ lib_librha_a_SOURCES = \
 	lib/pacemaker/cib_connection.c \
 	lib/pacemaker/cluster_status.c lib/pacemaker/cluster_status.h \
 	lib/pacemaker/private.h \
+	lib/pacemaker/effective.c lib/pacemaker/effective.h \
 	lib/pacemaker/scheduler.c lib/pacemaker/scheduler.h \
 	lib/pacemaker/simulate.c \
 	lib/pacemaker/transition.c lib/pacemaker/transition.h \
@@ -313,7 +314,7 @@ ocf_PROGRAMS = agents/haproxy/haproxy agents/redis/redis agents/sentinel/sentine
 sbin_PROGRAMS = agents/cli/redis-ha
 resident_PROGRAMS = agents/haproxy/haproxy-watch agents/redis/redis-watch agents/sentinel/sentinel-feed \
 	agents/vrrp/vrrp-watch agents/redis/redis-selfcheck agents/redis/redis-gate \
-	agents/redis/redis-inspect
+	agents/redis/redis-inspect lib/pacemaker/redis-ha-cib
 agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/help.c agents/cli/help.h \
 	agents/cli/verb_table.c agents/cli/verb_table.h \
@@ -367,6 +368,12 @@ agents_redis_redis_selfcheck_SOURCES = agents/redis/selfcheck/main.c \
 	agents/redis/selfcheck/updates.c agents/redis/selfcheck/updates.h \
 	agents/cli/support/dump.c agents/cli/support/progress.c agents/cli/support/scratch.c \
 	agents/cli/support/startable.c agents/cli/support/watch.c
+lib_pacemaker_redis_ha_cib_SOURCES = lib/pacemaker/evaluator_main.c \
+	lib/pacemaker/evaluator.c lib/pacemaker/evaluator.h \
+	lib/pacemaker/evaluator_actions.c \
+	lib/pacemaker/evaluator_unpack.c \
+	lib/pacemaker/evaluator_values.c
+lib_pacemaker_redis_ha_cib_LDADD = $(LDADD) $(SCHEDULER_LIBS)
 agents_redis_redis_gate_SOURCES = agents/redis/gate/main.c
 agents_redis_redis_inspect_SOURCES = agents/redis/inspect/main.c agents/redis/inspect/sync.c agents/redis/inspect/sync.h
 agents_redis_redis_SOURCES = agents/redis/agent/main.c
@@ -439,6 +446,7 @@ unit_tests = \
 	tests/unit/test_credentials \
 	tests/unit/test_dataset \
 	tests/unit/test_differences \
+	tests/unit/test_effective \
 	tests/unit/test_route \
 	tests/unit/test_log \
 	tests/unit/test_loop \
@@ -482,7 +490,7 @@ unit_tests = \
 	tests/unit/test_watch_commands \
 	tests/unit/test_strlist
 
-unit_headers = tests/unit/agent_call.h tests/unit/finding_scenarios.h tests/unit/haproxy_samples.h tests/unit/heartbeat_machine.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/scratch.h tests/unit/server_run.h
+unit_headers = tests/unit/agent_call.h tests/unit/cib_file.h tests/unit/finding_scenarios.h tests/unit/haproxy_samples.h tests/unit/heartbeat_machine.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/scratch.h tests/unit/server_run.h
 
 # Each fuzz target has its own main(). `make check` runs them briefly. See docs/dev/building.md.
 fuzz_targets = tests/fuzz/fuzz_gate_relay tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_reply tests/fuzz/fuzz_haproxy_conf \

@@ -9,6 +9,7 @@
 #include "config.h"
 #include "lib/base/privileges.h"
 #include "lib/ocf/ocf.h"
+#include "lib/pacemaker/effective.h"
 #include <getopt.h>
 #include <signal.h>
 #include <string.h>
@@ -168,6 +169,7 @@ int main(int argc, char **argv)
 
     disable_core_dumps();
     ocf_complete_path();
+    effective_set_program(cli_helper_program(EFFECTIVE_PROGRAM));
     signal(SIGPIPE, SIG_IGN); /* A redis-watch may exit in the middle of a request. */
 
     if (verb)

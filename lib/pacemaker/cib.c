@@ -230,38 +230,6 @@ int fencing_count_devices(const char *node, struct deadline deadline, int *count
     return 0;
 }
 
-/* ---- Maintenance mode ---- */
-
-#define IS_MAINTENANCE "//nvpair[@name='maintenance']" CIB_IS_TRUE
-#define IS_UNMANAGED   "//nvpair[@name='is-managed']" CIB_IS_FALSE
-
-/*
- * Selects the meta attributes of the resource, its group and its clone, but not of other members.
- */
-#define OWN_META "//resources//*[descendant-or-self::primitive[@id='%s']]/meta_attributes"
-
-/* Selects the resource defaults unless the resource overrides the attribute. */
-#define DEFAULT(name) "//rsc_defaults[not(" OWN_META "/nvpair[@name='" name "'])]"
-
-int cib_is_managed(const char *node, const char *resource, struct deadline deadline, bool *managed)
-{
-    cleanup_free char *path =
-        xasprintf("//crm_config//nvpair[@name='maintenance-mode']" CIB_IS_TRUE
-                  " | " DEFAULT("maintenance") IS_MAINTENANCE " | " DEFAULT("is-managed")
-                      IS_UNMANAGED " | //nodes/node[@uname='%s']" IS_MAINTENANCE
-                                   " | " OWN_META IS_MAINTENANCE " | " OWN_META IS_UNMANAGED,
-                  resource, resource, node, resource, resource);
-    cleanup_strlist struct strlist found = {0};
-    int rc;
-
-    *managed = false;
-    if (strchr(node, '\'') || strchr(resource, '\''))
-        return -EINVAL;
-    rc = cib_values(path, "nvpair", "value", deadline, &found);
-    *managed = !rc && !found.count;
-    return rc;
-}
-
 /* ---- Node names: <node id="1" uname="n1"/>, where id is the Corosync node ID ---- */
 
 void cib_parse_node_names(const char *xml, struct nodes *nodes)
@@ -293,78 +261,17 @@ int cib_name_nodes(struct nodes *nodes, struct deadline deadline)
     return rc;
 }
 
-/* ---- Virtual IPs ---- */
+/* ---- Changes ---- */
 
-/*
- * Selects the IDs of the resource, its group and its clone, since a constraint may name any of
- * them.
- */
-#define OWN_IDS "//resources//primitive[@id='%s']/ancestor-or-self::*/@id"
-/*
- * These select the resources colocated with it in either direction. `%s` is a predicate on its
- * role.
- */
-#define NOT_NEGATIVE          "[not(starts-with(@score, '-'))]"
-#define COLOCATION            "//rsc_colocation" NOT_NEGATIVE
-#define COLOCATED(one, other) COLOCATION "[@" one " = " OWN_IDS "]%s/@" other
-#define IN_SET                                                                                     \
-    COLOCATION "[resource_set" NOT_NEGATIVE "[resource_ref/@id = " OWN_IDS "]%s]//resource_ref/"   \
-               "@id"
-#define COLOCATED_IDS  COLOCATED("with-rsc", "rsc") " | " COLOCATED("rsc", "with-rsc") " | " IN_SET
-#define PROMOTED(role) (to_primary ? "[@" role "='Promoted' or @" role "='Master']" : "")
-
-/* The meta attribute may be set on the resource or on its group. */
-#define ENDPOINT_META "ancestor-or-self::*/meta_attributes/nvpair[@name='" CIB_ENDPOINT_META "']"
-/* These are the IDs that `redis-ha setup` gives a virtual IP and its colocation constraint. */
-#define MADE_BY_SETUP                                                                              \
-    "((starts-with(@id, 'floating-ip') or @id = '%s-ip') and @id = "                               \
-    "//rsc_colocation[@id = 'floating-ip-place' or @id = concat(@rsc, '-place')]/@rsc)"
-
-char *cib_endpoints_xpath(const char *resource, bool to_primary)
-{
-    return xasprintf("//resources//primitive[not(@provider='redis-ha') or @type='vrrp']"
-                     "[not(" ENDPOINT_META CIB_IS_FALSE ")]"
-                     "[ancestor-or-self::*/@id = (" COLOCATED_IDS
-                     ") or parent::group[primitive[@id='%s']]]",
-                     resource, PROMOTED("with-rsc-role"), resource, PROMOTED("rsc-role"), resource,
-                     PROMOTED("role"), resource);
-}
-
-int cib_addresses_of(const char *resource, bool to_primary, struct deadline deadline,
-                     struct strlist *addresses)
-{
-    cleanup_free char *endpoints = cib_endpoints_xpath(resource, to_primary);
-    cleanup_free char *path = xasprintf("%s/instance_attributes/nvpair[@name = 'ip']", endpoints);
-
-    if (strchr(resource, '\''))
-        return -EINVAL;
-    return cib_values(path, "nvpair", "value", deadline, addresses);
-}
-
-int cib_declared_addresses_of(const char *resource, struct deadline deadline,
-                              struct strlist *addresses)
-{
-    cleanup_free char *colocated = cib_endpoints_xpath(resource, true);
-    cleanup_free char *path = xasprintf("%s[" ENDPOINT_META CIB_IS_TRUE " or " MADE_BY_SETUP
-                                        "]/instance_attributes/nvpair[@name = 'ip']",
-                                        colocated, resource);
-
-    if (strchr(resource, '\''))
-        return -EINVAL;
-    return cib_values(path, "nvpair", "value", deadline, addresses);
-}
-
-/* ---- Resources ---- */
-
-#define RESOURCE_QUERY_MS 2000 /* This leaves time for the rest of the action. */
-
-int cib_resources_of(const char *agent, struct deadline deadline, struct strlist *ids)
+int cib_delete_meta(const char *resource, const char *name, struct deadline deadline)
 {
     cleanup_free char *path =
-        xasprintf("//resources//primitive[@provider='redis-ha' and @type='%s']", agent);
+        xasprintf("//resources/*[.//primitive[@id='%s']]//meta_attributes/nvpair[@name='%s']",
+                  resource, name);
+    const char *const argv[] = {"cibadmin", "--delete-all", "--force", "--xpath", path, NULL};
+    cleanup_free char *output = NULL;
 
-    return cib_values(path, "primitive", "id",
-                      deadline_min(deadline, deadline_in(RESOURCE_QUERY_MS)), ids);
+    return run_tool(argv, deadline, &output);
 }
 
 /*

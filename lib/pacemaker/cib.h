@@ -30,78 +30,17 @@ int run_tool_program(const struct run_options *options, const char *const *argv,
                      struct run_result *result);
 
 /*
- * XPath predicates that match an nvpair by its boolean value, in any spelling that Pacemaker
- * accepts.
+ * Appends to *values the given attribute of every `element` in the result of an XPath query. This
+ * is for the status and the constraints. Configured values come from effective.h.
  */
-#define CIB_IS_TRUE  CIB_IS_ONE_OF(" true on yes y 1 ")
-#define CIB_IS_FALSE CIB_IS_ONE_OF(" false off no n 0 ")
-#define CIB_IS_ONE_OF(values)                                                                      \
-    "[contains('" values "', concat(' ', translate(@value, 'AEFLNORSTUY', 'aeflnorstuy'), ' '))]"
-
-/*
- * An XPath predicate that matches a `primitive` element with requires=quorum or requires=nothing,
- * which Pacemaker recovers without first fencing a lost node. As in Pacemaker, the primitive's own
- * value comes first, then that of its template, group or clone, and then the resource defaults.
- * Rules are not evaluated, so a value under a rule counts as set.
- */
-/* clang-format off */
-#define CIB_REQUIRES_QUORUM \
-    "[" CIB_OWN_REQUIRES(CIB_NO_FENCING) \
-    " or (not" CIB_OWN_REQUIRES("") " and (" CIB_INHERITED_REQUIRES(CIB_NO_FENCING) \
-    " or (not" CIB_INHERITED_REQUIRES("") \
-    " and //rsc_defaults/meta_attributes/" CIB_REQUIRES CIB_NO_FENCING ")))]"
-/* clang-format on */
-#define CIB_REQUIRES   "nvpair[@name='requires']"
-#define CIB_NO_FENCING "[@value='quorum' or @value='nothing']"
-#define CIB_OWN_REQUIRES(value)                                                                    \
-    "(meta_attributes/" CIB_REQUIRES value                                                         \
-    " or meta_attributes/@id-ref = //meta_attributes[" CIB_REQUIRES value "]/@id)"
-#define CIB_INHERITED_REQUIRES(value)                                                              \
-    "(ancestor::*/meta_attributes/" CIB_REQUIRES value " or @template = //template["               \
-    "meta_attributes/" CIB_REQUIRES value "]/@id)"
-
-/* An XPath predicate that matches the `primitive` element of a Redis in synchronous mode. */
-#define CIB_IS_SYNCHRONOUS "[instance_attributes/nvpair[@name='synchronous']" CIB_IS_TRUE "]"
-
-/* Appends to *values the given attribute of every `element` in the result of an XPath query. */
 int cib_values(const char *xpath, const char *element, const char *attribute,
                struct deadline deadline, struct strlist *values);
-/*
- * Determines whether Pacemaker currently manages a resource. *managed is false if the cluster, the
- * node, the resource, or its group or clone is unmanaged or in maintenance mode. Pacemaker would
- * record a failure reported in that state, and recover the resource after the maintenance,
- * regardless of what the operator did meanwhile. Rules are not evaluated, so a value under a rule
- * counts as set. Returns -EINVAL if a name contains a quote.
- */
-int cib_is_managed(const char *node, const char *resource, struct deadline deadline, bool *managed);
 /*
  * Fills in the names of nodes that Corosync's list has only as numeric addresses. Pacemaker names
  * such a node after its host name, which other nodes can learn only from the CIB. A node that has
  * never joined keeps its address. No tool runs if all nodes have names.
  */
 int cib_name_nodes(struct nodes *nodes, struct deadline deadline);
-/*
- * Returns an XPath expression for the `primitive` elements of a resource's client endpoints. These
- * are resources of any type that a colocation, a colocation set or a group places with it, or with
- * its promoted instance if `to_primary` is true. The caller frees the result.
- */
-char *cib_endpoints_xpath(const char *resource, bool to_primary);
-/* Appends the virtual IPs among those endpoints, taken from their `ip` parameter, to *addresses. */
-int cib_addresses_of(const char *resource, bool to_primary, struct deadline deadline,
-                     struct strlist *addresses);
-/*
- * This meta attribute of a colocated resource says whether Redis clients use it. With `false`, the
- * two functions above leave the resource out.
- */
-#define CIB_ENDPOINT_META "redis-ha-endpoint"
-/*
- * Adds the virtual IPs that are colocated with the primary and declared as Redis's own, either by
- * CIB_ENDPOINT_META or because `redis-ha setup` created them.
- */
-int cib_declared_addresses_of(const char *resource, struct deadline deadline,
-                              struct strlist *addresses);
-/* Appends the IDs of all ocf:redis-ha:<agent> resources to *ids. Waits for at most two seconds. */
-int cib_resources_of(const char *agent, struct deadline deadline, struct strlist *ids);
 
 /*
  * Finds the failure that the history of a resource on a node has on record. *cause is its exit
@@ -119,6 +58,9 @@ int cib_last_failure(const char *node, const char *resource, struct deadline dea
  */
 int cib_delete_canceled_monitor(const char *node, const char *resource, int64_t interval_ms,
                                 struct deadline deadline);
+
+/* Deletes a meta attribute from the clone of a primitive, and from everything in that clone. */
+int cib_delete_meta(const char *resource, const char *name, struct deadline deadline);
 
 /*
  * Returns a number that changes with every configuration change, and at least every ten minutes.
@@ -170,8 +112,8 @@ int attr_add_failure(const char *resource, int64_t interval_ms, struct deadline 
 int attr_set_permanent(const char *node, const char *name, const char *value,
                        struct deadline deadline);
 /*
- * Reads a node's permanent attribute, or else its transient one. *value is NULL if neither is set.
- * The caller frees it.
+ * Reads back an attribute that we have written: the permanent one, or else the transient one.
+ * *value is NULL if neither is set. The caller frees it.
  */
 int attr_get(const char *node, const char *name, struct deadline deadline, char **value);
 /*

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Runs crm_mon and cibadmin side by side, and combines their output for XPath searches. Each tool
- * takes about 20 ms, and blocks while Pacemaker hangs.
+ * Runs crm_mon and redis-ha-cib side by side, and combines their output for XPath searches. Each
+ * tool takes about 20 ms, and blocks while Pacemaker hangs.
  */
 #include "lib/pacemaker/cluster_status.h"
 
@@ -28,7 +28,7 @@ struct configuration_query {
 
 static void *query_configuration(void *data)
 {
-    static const char *const argv[] = {"cibadmin", "--query", "--scope", "configuration", NULL};
+    const char *const argv[] = {effective_program(), NULL};
     struct configuration_query *query = data;
 
     query->rc = run_tool(argv, query->deadline, &query->xml);
@@ -62,7 +62,7 @@ int cluster_status_query(struct deadline deadline, struct cluster_status **clust
     }
     if (cluster_status_parse(status, configuration, cluster) == 0)
         return 0;
-    return tool_reject_output(is_valid_status(status) ? "cibadmin" : "crm_mon");
+    return tool_reject_output(is_valid_status(status) ? effective_program() : "crm_mon");
 }
 
 /* Skips the XML declaration, which is allowed only at the start of a document. */

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The cluster's status and configuration, for short-lived programs. The output of crm_mon and
- * cibadmin is combined into one document, which is searched with XPath:
+ * redis-ha-cib is combined into one document, which is searched with XPath:
  *
  *     /all/pacemaker-result/...   crm_mon: nodes, resources, node_attributes, failures
- *     /all/configuration/...      the configuration section of the CIB
+ *     /all/configuration/...      the effective configuration, as effective.h describes it
  */
 #ifndef RHA_LIB_PACEMAKER_CLUSTER_STATUS_H
 #define RHA_LIB_PACEMAKER_CLUSTER_STATUS_H

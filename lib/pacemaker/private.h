@@ -22,6 +22,11 @@ void tool_set_failure(const char *text);
 /* Sets tool_failure() for a tool whose output cannot be parsed. Returns -EBADMSG. */
 int tool_reject_output(const char *tool);
 
+/* Returns the path or name by which redis-ha-cib is run. */
+const char *effective_program(void);
+/* This line precedes its answer to an XPath expression. */
+#define EFFECTIVE_MATCHES "matches:\n"
+
 /*
  * Calls `visit`, which may be NULL, with each node that an XPath expression finds, and returns how
  * many there are.

@@ -274,16 +274,15 @@ static void remove_node(xmlNode *node, void *data)
 /*
  * Determines how Pacemaker would handle a failure of the primary. Pacemaker resolves on-fail for
  * each monitor that it starts. To see the result, the history of the running monitors is removed,
- * along with any setting that would keep them from being started.
+ * and any setting that would keep them from being started is reversed. Removing such a setting
+ * would break the references to it.
  */
 static void update_failure(struct scheduler *scheduler, xmlDoc *cib)
 {
     const char *id = scheduler->query.resource;
     cleanup_free char *settings = operation_settings(cib);
     cleanup_free char *removed =
-        xasprintf("//lrm_resource[@id='%s']/lrm_rsc_op[@interval!='0'] | "
-                  "//nvpair[@name='maintenance-mode' or @name='maintenance' or @name='is-managed']",
-                  id);
+        xasprintf("//lrm_resource[@id='%s']/lrm_rsc_op[@interval!='0']", id);
     cleanup_free char *input = NULL;
     cleanup_cluster_status struct cluster_status *plan = NULL;
     struct promoted_monitors monitors;
@@ -293,6 +292,9 @@ static void update_failure(struct scheduler *scheduler, xmlDoc *cib)
     if (str_eq(settings, scheduler->failure.input))
         return;
     xml_find(cib, removed, remove_node, NULL);
+    xml_find(cib, "//nvpair[@name='maintenance-mode' or @name='maintenance']", xml_set_value,
+             "false");
+    xml_find(cib, "//nvpair[@name='is-managed']", xml_set_value, "true");
     input = simulate_text(cib);
     if (simulate(scheduler->query.directory, input, deadline_in(SIMULATE_MS), &plan, &graph))
         return;

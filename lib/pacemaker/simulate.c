@@ -8,17 +8,21 @@
  */
 #include "lib/pacemaker/cluster_status.h"
 
+#include "lib/pacemaker/effective.h"
 #include "lib/pacemaker/private.h"
 #include <errno.h>
 #include <glob.h>
 #include <libxml/parser.h>
 #include <string.h>
 
-#define CONSTRAINTS_MAX       256
-#define CONSTRAINTS           "/cib/configuration/constraints/"
-#define OUR_IDS               "//resources//primitive[@provider='redis-ha']/ancestor-or-self::*/@id"
-#define UNRELATED_CONSTRAINTS "*[self::rsc_location or not(descendant-or-self::*/@* = " OUR_IDS ")]"
-#define TEMP_DIRECTORY        "/tmp/redis-ha-XXXXXX"
+#define CONSTRAINTS_MAX 256
+#define CONSTRAINTS     "/cib/configuration/constraints/"
+#define OUR_IDS         "//resources//primitive[@provider='redis-ha']/ancestor-or-self::*/@id"
+/* Takes a list of IDs, separated by spaces. */
+#define UNRELATED_CONSTRAINTS                                                                      \
+    "*[self::rsc_location or "                                                                     \
+    "not(descendant-or-self::*/@*[contains(' %s ', concat(' ', ., ' '))])]"
+#define TEMP_DIRECTORY "/tmp/redis-ha-XXXXXX"
 
 /* ---- Running the scheduler ---- */
 
@@ -115,6 +119,19 @@ static void add_constraint(xmlNode *constraint, void *data)
         search->rc = -E2BIG;
 }
 
+static void add_unrelated_constraints(struct search *search)
+{
+    cleanup_strlist struct strlist ours = {0};
+    int rc = effective_values(OUR_IDS, search->deadline, &ours);
+    cleanup_free char *ids = strlist_join((const char *const *)ours.item, " ", " ");
+    cleanup_free char *path = xasprintf(CONSTRAINTS UNRELATED_CONSTRAINTS, ids);
+
+    if (rc)
+        search->rc = rc;
+    else
+        xml_find(search->cib, path, add_constraint, search);
+}
+
 /* Sets the promotion scores as redis-watch would after the primary has failed. */
 static void simulate_primary_failure(const struct search *search)
 {
@@ -127,17 +144,36 @@ static void simulate_primary_failure(const struct search *search)
     xml_find(search->cib, lost, xml_set_value, "-INFINITY");
 }
 
+static void add_nvpair(xmlNode *set, const char *id, const char *name, const char *value)
+{
+    xmlNode *nvpair = xmlNewChild(set, NULL, (const xmlChar *)"nvpair", NULL);
+
+    xmlSetProp(nvpair, (const xmlChar *)"id", (const xmlChar *)id);
+    xmlSetProp(nvpair, (const xmlChar *)"name", (const xmlChar *)name);
+    xmlSetProp(nvpair, (const xmlChar *)"value", (const xmlChar *)value);
+}
+
 static void add_promotion_score(xmlNode *attributes, void *name)
 {
-    xmlNode *nvpair = xmlNewChild(attributes, NULL, (const xmlChar *)"nvpair", NULL);
+    add_nvpair(attributes, "redis-ha-simulated-score", name, "1000");
+}
 
-    xmlSetProp(nvpair, (const xmlChar *)"id", (const xmlChar *)"redis-ha-simulated-score");
-    xmlSetProp(nvpair, (const xmlChar *)"name", name);
-    xml_set_value(nvpair, "1000");
+/* Adds a target-role that outranks whatever the resource sets or inherits. */
+static void enable_resource(xmlNode *resource, void *unused)
+{
+    xmlChar *id = xmlGetProp(resource, (const xmlChar *)"id");
+    cleanup_free char *set_id = xasprintf("redis-ha-simulated-meta-%s", (const char *)id);
+    cleanup_free char *role_id = xasprintf("redis-ha-simulated-role-%s", (const char *)id);
+    xmlNode *set = xmlNewChild(resource, NULL, (const xmlChar *)"meta_attributes", NULL);
+
+    xmlSetProp(set, (const xmlChar *)"id", (const xmlChar *)set_id);
+    xmlSetProp(set, (const xmlChar *)"score", (const xmlChar *)"INFINITY");
+    add_nvpair(set, role_id, "target-role", "Started");
+    xmlFree(id);
 }
 
 /* Enables the resource, clears its fail counts, and gives only the wanted node a score. */
-static void make_only_candidate(const struct search *search)
+static void make_only_candidate(struct search *search)
 {
     const char *id = search->goal->resource;
     cleanup_free char *name = xasprintf("master-%s", id);
@@ -147,14 +183,18 @@ static void make_only_candidate(const struct search *search)
     cleanup_free char *unscored = xasprintf(
         "%s/transient_attributes/instance_attributes[not(nvpair/@name='%s')]", node, name);
     cleanup_free char *failures = xasprintf("//nvpair[starts-with(@name, 'fail-count-%s#')]", id);
-    cleanup_free char *disabled = xasprintf(
-        "//resources/*[.//primitive[@id='%s']]//nvpair[@name='target-role'][@value='Stopped']", id);
+    cleanup_free char *levels =
+        xasprintf("//resources//*[descendant-or-self::primitive[@id='%s']]", id);
+    bool is_disabled = false;
 
     xml_find(search->cib, scores, xml_set_value, "-INFINITY");
     xml_find(search->cib, own, xml_set_value, "1000");
     xml_find(search->cib, unscored, add_promotion_score, name);
     xml_find(search->cib, failures, xml_set_value, "0");
-    xml_find(search->cib, disabled, xml_set_value, "Started");
+    if (!search->rc)
+        search->rc = cib_is_disabled(id, search->deadline, &is_disabled);
+    if (is_disabled)
+        xml_find(search->cib, levels, enable_resource, NULL);
 }
 
 /* Scores how close a plan comes to the goal, from 0 (not running) upwards. */
@@ -243,9 +283,10 @@ int simulate_find_constraints(const struct simulate_goal *goal, struct deadline 
     search.directory = mkdtemp(directory);
     if (!search.directory)
         search.rc = -errno;
-    xml_find(search.cib,
-             goal->keeps_dependencies ? CONSTRAINTS UNRELATED_CONSTRAINTS : CONSTRAINTS "*",
-             add_constraint, &search);
+    if (goal->keeps_dependencies)
+        add_unrelated_constraints(&search);
+    else
+        xml_find(search.cib, CONSTRAINTS "*", add_constraint, &search);
     if (goal->failed_primary)
         simulate_primary_failure(&search);
     if (goal->promotes)

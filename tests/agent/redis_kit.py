@@ -22,20 +22,20 @@ LONG_DOWN_AFTER = "60s"  # Keeps a loaded machine from being mistaken for a hung
 SLOW_LOADING = ("key-load-delay 10000", "loading-process-events-interval-bytes 1024")
 
 
-# This stub replaces Pacemaker's tools. It records attribute updates, and fails queries unless a test has
-# provided a result.
+# This stub replaces Pacemaker's tools. It records attribute updates.
 RECORDER = """#!/bin/sh
 case " $* " in
-*" --query "*"-address'"*)
-    cat '{record}.reply' 2>/dev/null && exit
-    [ ! -e '{record}.fault' ] || exit "$(cat '{record}.fault')"
-    exit 105
-    ;;
 *" --query --all "*) exit ;;
 *" --query "*) exec /usr/sbin/cibadmin "$@" ;;
 esac
 printf '%s\\n' "$*" >>'{record}'
 """
+CIB = """<cib crm_feature_set="3.16.1" validate-with="none" epoch="1" num_updates="0" admin_epoch="0">
+<configuration><crm_config/><nodes><node id="1" uname="n1"><instance_attributes id="n1">
+<nvpair id="n1-address" name="{resource}-address" value="{address}"/>
+</instance_attributes></node></nodes><resources/><constraints/></configuration><status/></cib>
+"""
+TOOL_PATH = f"{ocf.INSTALLED}/usr/libexec/redis-ha:/usr/sbin:/usr/bin:/sbin:/bin"
 
 
 def fake_cluster_environment(directory, record):
@@ -45,7 +45,7 @@ def fake_cluster_environment(directory, record):
     for name in ("attrd_updater", "cibadmin"):
         (tools / name).write_text(RECORDER.format(record=record))
         (tools / name).chmod(0o755)
-    return {"PATH": f"{tools}:/usr/sbin:/usr/bin:/sbin:/bin", "OCF_RESKEY_CRM_meta_on_node": "n1"}
+    return {"PATH": f"{tools}:{TOOL_PATH}", "OCF_RESKEY_CRM_meta_on_node": "n1"}
 
 
 def attribute_values(record, name):
@@ -124,16 +124,15 @@ class Redis:
         values = attribute_values(self.attributes_file, name)
         return values[-1] if values else None
 
-    def set_attribute_value(self, value):
-        """Makes queries of the address attribute return this value."""
-        Path(f"{self.attributes_file}.reply").write_text(f'<nvpair id="a" name="redis-address" value="{value}"/>\n')
+    def write_cib(self, address=""):
+        """Provides a CIB in which the node has this address attribute."""
+        path = self.directory / "cib.xml"
+        path.write_text(CIB.format(resource=self.agent.instance, address=address))
+        self.agent.extra["CIB_file"] = str(path)
 
-    def set_attribute_error(self, code):
-        """Makes attribute queries fail with this exit code, or work again if it is None."""
-        path = Path(f"{self.attributes_file}.fault")
-        path.unlink(missing_ok=True)
-        if code is not None:
-            path.write_text(f"{code}\n")
+    def remove_cib(self):
+        """Makes queries fail."""
+        Path(self.agent.extra["CIB_file"]).unlink()
 
     @property
     def score(self):
@@ -169,6 +168,7 @@ def node(redis, directory):
     def make(*conf, clone=True, **params):
         made = redis(*conf, **{"address": "127.0.0.1", **params})
         made.agent.extra = fake_cluster_environment(made.directory, made.attributes_file)
+        made.write_cib()
         if clone:
             made.agent.extra.update(OCF_RESKEY_CRM_meta_clone="0", OCF_RESKEY_CRM_meta_promoted_max="1")
         return made

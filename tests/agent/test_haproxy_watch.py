@@ -12,6 +12,7 @@ import pytest
 
 import ocf
 from haproxy_kit import Proxy, echoes
+from redis_kit import TOOL_PATH
 
 CIB = """<cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">
 <configuration><crm_config><cluster_property_set id="all"><nvpair id="all-mode" name="maintenance-mode" value="{mode}"/>
@@ -32,7 +33,7 @@ class Watch:
         self.log = directory / "watch.log"
         with open(self.log, "w") as log:
             self.process = spawn(ocf.resident_path("haproxy/haproxy-watch"), proxy.agent.instance, "n1", stderr=log,
-                                 env={**os.environ, "CIB_file": str(directory / "cib.xml")})
+                                 env={**os.environ, "PATH": TOOL_PATH, "CIB_file": str(directory / "cib.xml")})
         until((proxy.agent.run_dir / "watch.sock").exists, "it runs")
 
     def has_logged(self, text):

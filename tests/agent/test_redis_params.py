@@ -118,21 +118,20 @@ def test_address_may_be_a_host_name(node):
     assert one.call("CONFIG", "GET", "replica-announce-ip")[1] in ("127.0.0.1", "::1")
 
 
-DISCONNECTED = 102  # An exit code of Pacemaker's tools.
 
 
 def test_node_attribute_overrides_the_address(node):
     one = node(address="127.0.0.9")
     one.conf.append("bind 127.0.0.1 127.0.0.7")
     one.write()
-    one.set_attribute_value("127.0.0.7")
+    one.write_cib(address="127.0.0.7")
     one.must("start")
     assert one.call("CONFIG", "GET", "replica-announce-ip")[1] == "127.0.0.7"
 
 
 def test_start_fails_if_the_address_attribute_cannot_be_queried(node):
     one = node()
-    one.set_attribute_error(DISCONNECTED)
+    one.remove_cib()
     result = one.must("start", ocf.ERR_GENERIC, timeout_ms=4000)
     assert f"{one.agent.instance}-address" in result.reason[:REASON_MAX] and "n1" in result.reason[:REASON_MAX]
     assert not one.is_open()
@@ -141,10 +140,10 @@ def test_start_fails_if_the_address_attribute_cannot_be_queried(node):
 
 def test_attribute_query_is_retried(node, until):
     one = node()
-    one.set_attribute_error(DISCONNECTED)
+    one.remove_cib()
     start = one.agent.begin("start")
     until((one.agent.run_dir).is_dir, "the action has started")
-    one.set_attribute_error(None)
+    one.write_cib()
     assert one.agent.finish(start).code == ocf.SUCCESS
 
 

@@ -84,13 +84,13 @@ def test_tls_port_for_clients_only_needs_no_ca(node, directory, port, obstacle):
 
 def test_address_that_cannot_be_resolved(node):
     one = node()
-    one.set_attribute_value("no..such..host")
+    one.write_cib(address="no..such..host")
     assert "no..such..host" in run_selfcheck(one)["start"]
 
 
 def test_address_that_cannot_be_queried(node):
     one = node()
-    one.set_attribute_error(102)
+    one.remove_cib()
     facts = run_selfcheck(one)
     assert facts["start"] == "" and "cannot query" in facts["start-unverified"]
 

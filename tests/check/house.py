@@ -55,6 +55,30 @@ def conditions():
                 yield f"{path}:{number}: {match[1]} is defined in config.h, which is not included"
 
 
+# The files that may name the raw elements of the CIB, besides those of redis-ha-cib
+RAW_CIB = {
+    "lib/pacemaker/cib.c": r"nvpair|meta_attributes",  # Reads back and deletes what we have written.
+    "lib/pacemaker/attr_readback.c": r"nvpair",
+    "lib/pacemaker/scheduler.c": r"nvpair|op_defaults",  # These two edit the scheduler's input.
+    "lib/pacemaker/simulate.c": r"nvpair|\w+_attributes",
+}
+
+
+def cib():
+    """Leaves the meaning of the CIB's values to redis-ha-cib, which asks Pacemaker. See lib/pacemaker/effective.h."""
+    raw = r"nvpair|(?:instance|meta)_attributes|(?:op|rsc)_defaults|crm_config|cluster_property_set|id-ref|[/@]template\b(?![.s])|/op\b"
+    for path in source.c_files("agents", "lib"):
+        if path.match("lib/pacemaker/evaluator*"):
+            continue
+        text = source.text(path)
+        for token in source.TOKEN.finditer(text):
+            for name in re.findall(raw, token[0]) if token[0].startswith('"') else ():
+                if not re.fullmatch(RAW_CIB.get(str(path), ""), name):
+                    yield f"{path}:{len(text[:token.end()].splitlines())}: {name}: use lib/pacemaker/effective.h"
+        if re.search(r'\bcib_values\([^;]*"(primitive|clone|group|op)"', text):
+            yield f"{path}: cib_values() does not resolve templates: use lib/pacemaker/effective.h"
+
+
 def words():
     """Rejects markers of unfinished work, but not TAP's directive for a known defect."""
     marks = re.compile(r"\b(TO" r"DO(?! known defect:)|FIX" r"ME|X" r"XX)\b")
@@ -144,5 +168,5 @@ def independence():
 
 
 CHECKS = {check.__name__: (lambda check=check: list(check()))
-          for check in (sizes, cleanups, conditions, heads, words, lists, links, runbooks, defects, roles, upgrade,
+          for check in (sizes, cleanups, conditions, cib, heads, words, lists, links, runbooks, defects, roles, upgrade,
                         independence)}

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Tests how the XML of crm_mon and cibadmin is read into facts.
+ * Tests how the XML of crm_mon and the CIB are read into facts.
  */
 #include "agents/cli/facts/facts.h"
+#include "tests/unit/cib_file.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -66,19 +67,20 @@ static const char status[] =
                                          "</pacemaker-result>";
 
 #define ADDRESS(id, ip)                                                                            \
-    "<primitive id='" id "' provider='heartbeat' type='IPaddr2'><instance_attributes>"             \
+    "<primitive id='" id "' class='ocf' provider='heartbeat' type='IPaddr2'><instance_attributes>" \
     "<nvpair name='ip' value='" ip "'/></instance_attributes></primitive>"
 
 static const char configuration[] =
     "<configuration><nodes><node uname='n1'><instance_attributes><nvpair name='redis-backup' "
     "value='90'/></instance_attributes></node><node uname='n5'><instance_attributes><nvpair "
     "name='redis-backup' value='100'/></instance_attributes></node></nodes><resources><clone "
-    "id='cache'><primitive id='redis' provider='redis-ha' "
-    "type='redis'/></clone><clone id='watchers'><primitive id='watcher' provider='redis-ha' "
+    "id='cache'><primitive id='redis' class='ocf' provider='redis-ha' "
+    "type='redis'/></clone><clone id='watchers'><primitive id='watcher' class='ocf' "
+    "provider='redis-ha' "
     "type='sentinel'><instance_attributes><nvpair name='redis' value='cache'/>"
     "</instance_attributes></primitive></clone>" ADDRESS("vip", "192.0.2.10") ADDRESS(
         "other",
-        "192.0.2.99") "<group id='cloud'><primitive id='lb' provider='heartbeat' "
+        "192.0.2.99") "<group id='cloud'><primitive id='lb' class='ocf' provider='heartbeat' "
                       "type='azure-lb'/></group>"
                       "</resources><constraints><rsc_colocation rsc='cloud' with-rsc='redis' "
                       "with-rsc-role='Master'/>"
@@ -97,7 +99,7 @@ static void read_facts(struct facts *facts)
     cleanup_cluster_status struct cluster_status *cluster = NULL;
 
     *facts = (struct facts){.resource = "redis", .watch = FACTS_ABSENT};
-    assert_int_equal(cluster_status_parse(status, configuration, &cluster), 0);
+    assert_int_equal(cib_file_status(status, configuration, &cluster), 0);
     pacemaker_add_facts(cluster, facts);
 }
 
@@ -180,7 +182,7 @@ static bool blames_crash(const char *action, int fail_count)
     cleanup_cluster_status struct cluster_status *cluster = NULL;
     struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
-    assert_int_equal(cluster_status_parse(xml, configuration, &cluster), 0);
+    assert_int_equal(cib_file_status(xml, configuration, &cluster), 0);
     pacemaker_add_facts(cluster, &facts);
     return str_eq(facts_find(&facts, "n1")->redis_failure.reason, "died");
 }
@@ -198,8 +200,8 @@ static void a_recovered_crash_is_not_reported(void **unused)
 static void a_second_resource_anywhere_requires_a_selector(void **unused)
 {
     static const char two[] = "<configuration><resources>"
-                              "<primitive id='redis' provider='redis-ha' type='redis'/>"
-                              "<primitive id='queue' provider='redis-ha' type='redis'/>"
+                              "<primitive id='redis' class='ocf' provider='redis-ha' type='redis'/>"
+                              "<primitive id='queue' class='ocf' provider='redis-ha' type='redis'/>"
                               "</resources></configuration>";
     cleanup_cluster_status struct cluster_status *cluster = NULL;
     struct facts facts;
@@ -207,7 +209,7 @@ static void a_second_resource_anywhere_requires_a_selector(void **unused)
     read_facts(&facts);
     assert_false(facts.is_one_of_several);
     facts = (struct facts){.resource = "redis", .watch = FACTS_ABSENT};
-    assert_int_equal(cluster_status_parse(status, two, &cluster), 0);
+    assert_int_equal(cib_file_status(status, two, &cluster), 0);
     pacemaker_add_facts(cluster, &facts);
     assert_true(facts.is_one_of_several);
 }
@@ -218,14 +220,15 @@ static bool finds_stopped_read_only_ip(const char *is_active, const char *attrib
                                        "active='%s'/></resources></pacemaker-result>",
                                        is_active);
     cleanup_free char *cib = xasprintf(
-        "<configuration><resources><primitive id='redis' provider='redis-ha' type='redis'/>%s"
+        "<configuration><resources><primitive id='redis' class='ocf' provider='redis-ha' "
+        "type='redis'/>%s"
         "</resources><constraints><rsc_location rsc='readers'><rule><expression attribute='%s' "
         "value='replica'/></rule></rsc_location></constraints></configuration>",
         ADDRESS("readers", "192.0.2.20"), attribute);
     cleanup_cluster_status struct cluster_status *cluster = NULL;
     struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
-    assert_int_equal(cluster_status_parse(xml, cib, &cluster), 0);
+    assert_int_equal(cib_file_status(xml, cib, &cluster), 0);
     pacemaker_add_facts(cluster, &facts);
     return str_eq(facts.stopped_read_only_ip.ip, "192.0.2.20");
 }
@@ -256,16 +259,17 @@ static struct facts_node read_n1(const char *operation, const char *fenced_hosts
                   "<failure node='n1' op_key='%s' exitcode='7' "
                   "exitreason='gone'/></failures></pacemaker-result>",
                   operation);
-    cleanup_free char *cib = xasprintf(
-        "<configuration><resources><primitive id='redis' provider='redis-ha' type='redis'/>"
-        "<primitive id='pdu' class='stonith'><instance_attributes>"
-        "<nvpair name='pcmk_host_map' value='%s'/></instance_attributes></primitive>"
-        "</resources></configuration>",
-        fenced_hosts);
+    cleanup_free char *cib =
+        xasprintf("<configuration><resources><primitive id='redis' class='ocf' provider='redis-ha' "
+                  "type='redis'/>"
+                  "<primitive id='pdu' class='stonith' type='fence_apc'><instance_attributes>"
+                  "<nvpair name='pcmk_host_map' value='%s'/></instance_attributes></primitive>"
+                  "</resources></configuration>",
+                  fenced_hosts);
     cleanup_cluster_status struct cluster_status *cluster = NULL;
     struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
-    assert_int_equal(cluster_status_parse(xml, cib, &cluster), 0);
+    assert_int_equal(cib_file_status(xml, cib, &cluster), 0);
     pacemaker_add_facts(cluster, &facts);
     return facts.nodes[0];
 }
@@ -291,17 +295,19 @@ static void only_whole_ids_match(void **unused)
 }
 
 #define PARAM(name, value) "<nvpair name='" name "' value='" value "'/>"
-#define DEVICE(id, params)                                                                         \
-    "<resources><primitive id='" id "' class='stonith'><instance_attributes>" params               \
-    "</instance_attributes></primitive></resources>"
+#define PRIMITIVE(id, params)                                                                      \
+    "<primitive id='" id "' class='stonith' type='fence_apc'><instance_attributes>" params         \
+    "</instance_attributes></primitive>"
+#define DEVICE(id, params) "<resources>" PRIMITIVE(id, params) "</resources>"
 #define LEVEL(id, target, devices)                                                                 \
     "<fencing-topology><fencing-level id='" id "' " target " devices='" devices                    \
     "'/></fencing-topology>"
 #define OWN_AND_OTHER                                                                              \
-    DEVICE("own", PARAM("pcmk_host_list", "n1")) DEVICE("other", PARAM("pcmk_host_list", "n2"))
+    "<resources>" PRIMITIVE("own", PARAM("pcmk_host_list", "n1"))                                  \
+        PRIMITIVE("other", PARAM("pcmk_host_list", "n2")) "</resources>"
 #define WATCHDOG(timeout)                                                                          \
-    "<crm_config>" PARAM("have-watchdog", "true")                                                  \
-        PARAM("stonith-watchdog-timeout", timeout) "</crm_config>"
+    "<crm_config><cluster_property_set>" PARAM("have-watchdog", "true")                            \
+        PARAM("stonith-watchdog-timeout", timeout) "</cluster_property_set></crm_config>"
 
 static void a_node_is_covered_as_pacemaker_would_decide(void **unused)
 {
@@ -323,7 +329,8 @@ static void a_node_is_covered_as_pacemaker_would_decide(void **unused)
         {true, OWN_AND_OTHER LEVEL("l", "target='n1'", "other") LEVEL("m", "target='n1'", "own")},
         {true, WATCHDOG("10s")},
         {false, WATCHDOG("0")},
-        {true, "<resources><template id='t' class='stonith'/><primitive id='a' template='t'/>"
+        {true, "<resources><template id='t' class='stonith' type='fence_apc'/><primitive id='a' "
+               "template='t'/>"
                "</resources>"},
     };
 
@@ -333,9 +340,9 @@ static void a_node_is_covered_as_pacemaker_would_decide(void **unused)
         cleanup_cluster_status struct cluster_status *cluster = NULL;
         struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
-        assert_int_equal(cluster_status_parse("<pacemaker-result><nodes><node name='n1' "
-                                              "type='member'/></nodes></pacemaker-result>",
-                                              cib, &cluster),
+        assert_int_equal(cib_file_status("<pacemaker-result><nodes><node name='n1' "
+                                         "type='member'/></nodes></pacemaker-result>",
+                                         cib, &cluster),
                          0);
         pacemaker_add_facts(cluster, &facts);
         if (facts.nodes[0].lacks_fence_device == cases[i].is_covered)
@@ -372,7 +379,7 @@ static void a_fence_device_that_is_being_moved_is_not_stopped(void **unused)
         cleanup_cluster_status struct cluster_status *cluster = NULL;
         struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
-        assert_int_equal(cluster_status_parse(xml, cib, &cluster), 0);
+        assert_int_equal(cib_file_status(xml, cib, &cluster), 0);
         pacemaker_add_config(cluster, &facts);
         assert_int_equal(facts.config.stopped_devices.count, cases[i].is_stopped);
         facts_clear(&facts);
@@ -388,7 +395,7 @@ static void a_voter_does_not_hide_a_stopped_fence_device(void **unused)
     static const char cib[] = "<configuration>" DEVICE("pdu", "") "</configuration>";
     cleanup_cluster_status struct cluster_status *cluster = NULL;
 
-    assert_int_equal(cluster_status_parse(xml, cib, &cluster), 0);
+    assert_int_equal(cib_file_status(xml, cib, &cluster), 0);
     for (int is_voter = 0; is_voter <= 1; is_voter++) {
         struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
@@ -418,5 +425,5 @@ int main(void)
         cmocka_unit_test(invalid_xml_is_rejected),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, cib_file_setup, scratch_remove);
 }

@@ -130,7 +130,7 @@ struct facts_config {
     bool is_known;
     const char *config_file, *binary, *user, *auth_file; /* Parameters of the Redis resource. */
     bool has_stop_op, has_promote_op, promote_demotes_on_failure;
-    int64_t stop_timeout_ms; /* -1 if its value cannot be parsed. */
+    int64_t stop_timeout_ms; /* -1 if it is unknown. */
     bool has_sentinel, has_haproxy;
     bool haproxy_has_own_file; /* It leaves haproxy.cfg to another service's HAProxy. */
     bool has_watchdog;
@@ -390,7 +390,7 @@ void pacemaker_explain_placement(const struct cluster_status *cluster, struct de
 void pacemaker_simulate_failover(const struct cluster_status *cluster, struct deadline deadline,
                                  struct facts *facts);
 
-/* Returns the resource's stop timeout in milliseconds, or -1 if its value cannot be parsed. */
+/* Returns the resource's stop timeout in milliseconds, or -1 if there is no such resource. */
 int64_t pacemaker_stop_timeout_ms(const struct cluster_status *cluster, const char *resource);
 /* Returns true if the resource has synchronous=true. */
 bool pacemaker_is_synchronous(const struct cluster_status *cluster, const char *resource);
@@ -400,7 +400,7 @@ struct fence_race pacemaker_fence_race(const struct cluster_status *cluster, con
 struct strlist pacemaker_resources(const struct cluster_status *cluster);
 /* Returns the ID of the clone that contains the primitive, or `id` if there is none. */
 const char *pacemaker_clone(const struct cluster_status *cluster, const char *id);
-/* Returns a parameter of a resource, or NULL if it is not set. The result need not be freed. */
+/* Returns a parameter on the local node, or NULL if it is not set. It need not be freed. */
 const char *pacemaker_param(const struct cluster_status *cluster, const char *resource,
                             const char *name);
 

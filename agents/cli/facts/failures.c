@@ -12,7 +12,7 @@
 /* Takes a node and a resource. */
 #define HISTORY STATUS "/node_history/node[@name='%s']/resource_history[@id='%s']/operation_history"
 /* Takes a resource. */
-#define MONITOR_OPS CONFIGURATION "//primitive[@id='%s']//op[@name='monitor']"
+#define MONITOR_OPS PRIMITIVE "/action[@name='monitor']"
 
 /* Splits the text at its last underscore, and returns what followed, or "" if there is none. */
 static const char *split_last_part(char *text)

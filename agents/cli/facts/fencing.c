@@ -6,15 +6,12 @@
  */
 #include "agents/cli/facts/private.h"
 
-#include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include <regex.h>
 #include <string.h>
 
-#define TEMPLATES CONFIGURATION "/resources/template"
-#define DEVICES                                                                                    \
-    CONFIGURATION "//primitive[@class='stonith' or @template=" TEMPLATES "[@class='stonith']/@id]"
-#define PROPERTIES CONFIGURATION "/crm_config//nvpair"
-#define LEVELS     CONFIGURATION "/fencing-topology/fencing-level"
+#define DEVICES CONFIGURATION "/resources//primitive[@class='stonith']"
+#define LEVELS  CONFIGURATION "/fencing-topology/fencing-level"
 
 /* The values are ordered from the worst to the best. */
 enum coverage {
@@ -30,24 +27,6 @@ struct verdict {
 
 /* ---- One device ---- */
 
-/* Returns what an XPath selects below the device, or else below its template, or NULL. */
-static const char *device_text(const struct cluster_status *cluster, const char *id,
-                               const char *path)
-{
-    const char *own = xpath_text(cluster, DEVICES "[@id='%s']/%s", id, path);
-
-    if (own)
-        return own;
-    return xpath_text(cluster, TEMPLATES "[@id=" DEVICES "[@id='%s']/@template]/%s", id, path);
-}
-
-static const char *device_param(const struct cluster_status *cluster, const char *id,
-                                const char *name)
-{
-    return device_text(cluster, id,
-                       text_format("instance_attributes/nvpair[@name='%s']/@value", name));
-}
-
 /* Returns true if an entry of the list is NODE, NODE:PLUG or NODE=PLUG. The list may be NULL. */
 static bool lists_node(const char *list, const char *separators, const char *node)
 {
@@ -61,15 +40,32 @@ static bool lists_node(const char *list, const char *separators, const char *nod
     return false;
 }
 
-static bool is_meant_for(const struct cluster_status *cluster, const char *id, const char *node)
+static bool can_fence_from(const struct cluster_status *cluster, const char *id,
+                           const char *executor, const char *node)
 {
-    const char *check = device_param(cluster, id, "pcmk_host_check");
-    const char *list = device_param(cluster, id, "pcmk_host_list");
-    const char *map = device_param(cluster, id, "pcmk_host_map");
+    const char *check = pacemaker_param_on(cluster, executor, id, "pcmk_host_check");
+    const char *list = pacemaker_param_on(cluster, executor, id, "pcmk_host_list");
+    const char *map = pacemaker_param_on(cluster, executor, id, "pcmk_host_map");
     bool is_static = check ? strcasecmp(check, "static-list") == 0 : list || map;
 
     /* In a map, commas separate the plugs of one node. */
     return !is_static || lists_node(list, " \t\n,;", node) || lists_node(map, " \t\n;", node);
+}
+
+/* Rules can give a device other parameters on each node, and any node may execute the fencing. */
+static bool is_meant_for(const struct cluster_status *cluster, const char *id, const char *node)
+{
+    cleanup_strlist struct strlist executors = {0};
+
+    if (!cluster_status_has(cluster, PRIMITIVE "/param/@node", id))
+        return can_fence_from(cluster, id, node, node);
+    executors =
+        cluster_status_all(cluster, CONFIGURATION "/nodes/node[not(@type='remote')]/@uname");
+    for (size_t i = 0; i < executors.count; i++) {
+        if (can_fence_from(cluster, id, executors.item[i], node))
+            return true;
+    }
+    return false;
 }
 
 static struct verdict judge_device(const struct cluster_status *cluster, const char *id,
@@ -87,13 +83,9 @@ static struct verdict judge_device(const struct cluster_status *cluster, const c
 /* sbd fences through the watchdog only if Pacemaker is told how long that takes. */
 static bool has_watchdog(const struct cluster_status *cluster)
 {
-    const char *timeout =
-        xpath_text(cluster, PROPERTIES "[@name='stonith-watchdog-timeout' or "
-                                       "@name='fencing-watchdog-timeout']/@value");
-
-    if (!timeout || !strpbrk(timeout, "123456789"))
+    if (!cluster_status_has(cluster, PROPERTY "[@name='stonith-watchdog-timeout'][@number!=0]"))
         return false;
-    return cluster_status_has(cluster, PROPERTIES "[@name='have-watchdog']" CIB_IS_TRUE);
+    return cluster_status_has(cluster, PROPERTY "[@name='have-watchdog']" CIB_IS_TRUE);
 }
 
 static bool matches_pattern(const char *pattern, const char *node)
@@ -114,7 +106,8 @@ static bool level_applies(const struct cluster_status *cluster, const char *leve
     if (matches_pattern(xpath_text(cluster, "%s/@target-pattern", level), node))
         return true;
     return cluster_status_has(cluster,
-                              "%s[@target='%s'] | " CONFIGURATION "/nodes/node[@uname='%s']//nvpair"
+                              "%s[@target='%s'] | " CONFIGURATION
+                              "/nodes/node[@uname='%s']/permanent"
                               "[@name=%s/@target-attribute and @value=%s/@target-value]",
                               level, node, node, level, level);
 }
@@ -224,8 +217,8 @@ static bool may_stay_stopped(const struct cluster_status *cluster, const char *i
 {
     bool is_constrained = cluster_status_has(
         cluster,
-        CONFIGURATION "/constraints//*[@rsc-pattern or @rsc='%s' or @id='%s'] | " PROPERTIES
-                      "[@name='stop-all-resources']" CIB_IS_TRUE " | " PROPERTIES
+        CONFIGURATION "/constraints//*[@rsc-pattern or @rsc='%s' or @id='%s'] | " PROPERTY
+                      "[@name='stop-all-resources']" CIB_IS_TRUE " | " PROPERTY
                       "[@name='symmetric-cluster']" CIB_IS_FALSE,
         id, id);
 
@@ -246,10 +239,10 @@ void fencing_read_devices(const struct cluster_status *cluster, struct facts *fa
     config->has_watchdog = has_watchdog(cluster);
     config->device_count = ids.count;
     config->has_placed_devices = cluster_status_has(
-        cluster, CONFIGURATION "/constraints/rsc_location[@rsc=" DEVICES "/@id] | " PROPERTIES
+        cluster, CONFIGURATION "/constraints/rsc_location[@rsc=" DEVICES "/@id] | " PROPERTY
                                "[@name='symmetric-cluster']" CIB_IS_FALSE);
     for (size_t i = 0; i < ids.count; i++) {
-        const char *type = device_text(cluster, ids.item[i], "@type");
+        const char *type = xpath_text(cluster, PRIMITIVE "/@type", ids.item[i]);
 
         config->onboard_device_count += type && is_onboard_device(type);
         if (!is_stopped(cluster, ids.item[i]) || is_history_missing(cluster, facts))

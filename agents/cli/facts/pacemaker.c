@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Reads the state of the cluster from the XML of crm_mon and cibadmin: the nodes and their
+ * Reads the state of the cluster from the XML of crm_mon and redis-ha-cib: the nodes and their
  * attributes, the Redis, Sentinel and HAProxy resources, and the client endpoints.
  */
 #include "agents/cli/facts/private.h"
@@ -8,7 +8,7 @@
 #include "lib/ha/routing/route.h"
 #include "lib/ha/routing/vrrp.h"
 #include "lib/ocf/ocf.h"
-#include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include <string.h>
 #include <sys/param.h>
 
@@ -46,23 +46,20 @@ const char *pacemaker_clone(const struct cluster_status *cluster, const char *id
 const char *pacemaker_param(const struct cluster_status *cluster, const char *resource,
                             const char *name)
 {
-    return xpath_text(cluster,
-                      CONFIGURATION
-                      "//primitive[@id='%s']/instance_attributes/nvpair[@name='%s']/@value",
-                      resource, name);
+    return xpath_text(cluster, PRIMITIVE "/param[@name='%s']" CIB_ON_LOCAL_NODE "/@value", resource,
+                      name);
 }
 
 bool pacemaker_is_synchronous(const struct cluster_status *cluster, const char *resource)
 {
-    return cluster_status_has(cluster, CONFIGURATION "//primitive[@id='%s']" CIB_IS_SYNCHRONOUS,
-                              resource);
+    return cluster_status_has(
+        cluster, PRIMITIVE "/param[@name='synchronous']" CIB_ON_LOCAL_NODE CIB_IS_TRUE, resource);
 }
 
 static int64_t clone_max(const struct cluster_status *cluster, const char *clone)
 {
     const char *value = xpath_text(
-        cluster, CONFIGURATION "//clone[@id='%s']/meta_attributes/nvpair[@name='clone-max']/@value",
-        clone);
+        cluster, CONFIGURATION "//clone[@id='%s']/meta[@name='clone-max']/@number", clone);
 
     return value ? strtoll(value, NULL, 10) : FACTS_NODES_MAX;
 }
@@ -165,8 +162,8 @@ static void read_sentinel_primary(const struct reader *reader, struct facts_node
 }
 
 /*
- * Finds the failed resource that has put the node in standby. If no failed operation has that
- * setting itself, it comes from the defaults, which apply to any failure.
+ * Finds the failed resource that has put the node in standby. If no configured operation is to
+ * blame, the setting comes from the defaults, which also apply to all other actions.
  */
 static void read_standby_failure(const struct reader *reader, struct facts_node *node)
 {
@@ -176,10 +173,7 @@ static void read_standby_failure(const struct reader *reader, struct facts_node 
         if (!str_eq(failure->node, node->name) || failure->exit_code >= OCF_DEGRADED)
             continue;
         COPY_TEXT(node->standby_failure, failure->resource);
-        if (cluster_status_has(reader->cluster,
-                               CONFIGURATION
-                               "//primitive[@id='%s']//op[@name='%s'][@on-fail='standby' "
-                               "or .//nvpair[@name='on-fail' and @value='standby']]",
+        if (cluster_status_has(reader->cluster, PRIMITIVE "/action[@name='%s'][@on-fail='standby']",
                                failure->resource, failure->action))
             return;
     }
@@ -192,8 +186,7 @@ static void read_standby(const struct reader *reader, struct facts_node *node)
         return;
     node->has_permanent_standby = cluster_status_has(
         reader->cluster,
-        CONFIGURATION "/nodes/node[@uname='%s']//nvpair[@name='standby']"
-                      "[not(contains(' off false no n 0 ', concat(' ', @value, ' ')))]",
+        CONFIGURATION "/nodes/node[@uname='%s']/permanent[@name='standby']" CIB_IS_TRUE,
         node->name);
     if (node_flag(reader, node->name, "standby_onfail"))
         read_standby_failure(reader, node);
@@ -208,11 +201,11 @@ static void read_membership(const struct reader *reader, struct facts_node *node
     node->unclean = node_flag(reader, node->name, "unclean");
     node->is_joining = node_flag(reader, node->name, "pending");
     node->is_leaving = node_flag(reader, node->name, "shutdown");
-    node->is_unhealthy = cluster_status_has(
-        reader->cluster,
-        STATUS "/nodes/node[@name='%s' and @health='red'][" CONFIGURATION
-               "/crm_config//nvpair[@name='node-health-strategy' and @value!='none']]",
-        node->name);
+    node->is_unhealthy =
+        cluster_status_has(reader->cluster,
+                           STATUS "/nodes/node[@name='%s' and @health='red'][" PROPERTY
+                                  "[@name='node-health-strategy' and @keyword!='none']]",
+                           node->name);
     node->fencing_pending = cluster_status_has(
         reader->cluster, STATUS "/fence_history/fence_event[@target='%s' and @status='pending']",
         node->name);
@@ -297,9 +290,8 @@ static bool is_instance_missing(const struct reader *reader, const struct facts_
     if (is_reprobing(cluster) || is_excluded_from(cluster, id, resource->clone, node->name))
         return false;
     if (cluster_status_has(cluster,
-                           LOCATIONS IS_PERMANENT
-                           "/rule | " CONFIGURATION
-                           "/crm_config//nvpair[@name='symmetric-cluster']" CIB_IS_FALSE,
+                           LOCATIONS IS_PERMANENT "/rule | " PROPERTY
+                                                  "[@name='symmetric-cluster']" CIB_IS_FALSE,
                            id, resource->clone))
         return false;
     return cluster_status_find(cluster, NULL, xasprintf(ACTIVE_INSTANCES, id, id)) <
@@ -439,7 +431,6 @@ static void read_endpoint(const struct reader *reader, const char *id, bool with
     const struct cluster_status *cluster = reader->cluster;
 
     COPY_TEXT(endpoint->id, id);
-    COPY_TEXT(endpoint->ip, pacemaker_param(cluster, id, "ip"));
     /* With requires=quorum, it is listed on its new node and on a lost one that is not fenced. */
     COPY_XPATH(endpoint->node, cluster,
                PLAIN_RESOURCE "[@active='true']/node[not(@name = " UNCLEAN_NODES ")]/@name", id);
@@ -454,15 +445,16 @@ static void read_endpoint(const struct reader *reader, const char *id, bool with
     read_endpoint_failure(reader, endpoint);
     if (cluster_status_has(cluster, OUR_PRIMITIVES "[@id='%s']", "vrrp", id))
         read_vrrp(reader, endpoint);
+    COPY_TEXT(endpoint->ip, *endpoint->node ? pacemaker_param_on(cluster, endpoint->node, id, "ip")
+                                            : pacemaker_param(cluster, id, "ip"));
 }
 
 static bool is_grouped_with_address(const struct cluster_status *cluster, const char *id,
                                     const char *address)
 {
     return cluster_status_has(cluster,
-                              CONFIGURATION
-                              "//group[primitive/@id='%s']/primitive"
-                              "[instance_attributes/nvpair[@name='ip' and @value='%s']]",
+                              CONFIGURATION "//group[primitive/@id='%s']/primitive"
+                                            "[param[@name='ip' and @value='%s']]",
                               id, address);
 }
 
@@ -513,7 +505,7 @@ static void read_stopped_read_only_ip(const struct reader *reader)
     struct facts *facts = reader->facts;
     const char *id = xpath_text(reader->cluster,
                                 CONFIGURATION
-                                "/resources/primitive[instance_attributes/nvpair[@name='ip']]"
+                                "/resources/primitive[param[@name='ip']]"
                                 "[@id=" CONFIGURATION "/constraints/rsc_location"
                                 "[.//expression[@attribute='%s-status' and @value='replica']]/@rsc]"
                                 "[@id=" STATUS "/resources/resource[@active='false']/@id]/@id",
@@ -552,8 +544,8 @@ static const char *find_haproxy(const struct cluster_status *cluster, const stru
 static const char *find_sentinel(const struct cluster_status *cluster, const struct facts *facts)
 {
     return xpath_text(cluster,
-                      OUR_PRIMITIVES "[not(.//nvpair[@name='redis']) or "
-                                     ".//nvpair[@name='redis'][@value='%s' or @value='%s']]/@id",
+                      OUR_PRIMITIVES "[not(param[@name='redis']) or "
+                                     "param[@name='redis'][@value='%s' or @value='%s']]/@id",
                       "sentinel", facts->resource, facts->clone);
 }
 
@@ -599,15 +591,14 @@ static void read_resources(const struct cluster_status *cluster, struct facts *f
                      !cluster_status_has(cluster, PLAIN_RESOURCE "[@managed='false']", id);
     facts->disabled = cluster_status_has(cluster, PLAIN_RESOURCE "[@target_role='Stopped']", id);
     COPY_XPATH(facts->maintenance_resource, cluster,
-               CONFIGURATION "//*[descendant-or-self::primitive[@id='%s' or @id='%s']]"
-                             "[meta_attributes/nvpair[@name='maintenance']" CIB_IS_TRUE "]/@id",
+               CONFIGURATION "//primitive[@id='%s' or @id='%s'][@managed='false']"
+                             "/ancestor-or-self::*[@sets-maintenance='true']/@id",
                id, facts->haproxy.id);
     COPY_XPATH(facts->blocked_node, cluster,
                PLAIN_RESOURCE "[@role='Promoted' or @role='Master']"
                               "[@failed='true' and @blocked='true']/node/@name",
                id);
-    facts->requires_quorum =
-        cluster_status_has(cluster, CONFIGURATION "//primitive[@id='%s']" CIB_REQUIRES_QUORUM, id);
+    facts->requires_quorum = cluster_status_has(cluster, PRIMITIVE CIB_REQUIRES_QUORUM, id);
     facts->has_promotion_bans = may_constrain_promotion(cluster, id, facts->clone);
 }
 
@@ -648,7 +639,7 @@ static void read_maintenance_lock(const struct cluster_status *cluster, struct f
 static void read_last_backup(const struct cluster_status *cluster, struct facts *facts)
 {
     cleanup_strlist struct strlist times = cluster_status_all(
-        cluster, CONFIGURATION "/nodes//nvpair[@name='%s-backup']/@value", facts->resource);
+        cluster, CONFIGURATION "/nodes/node/permanent[@name='%s-backup']/@value", facts->resource);
 
     for (size_t i = 0; i < times.count; i++)
         facts->backup_s = MAX(facts->backup_s, strtoull(times.item[i], NULL, 10));

@@ -10,8 +10,11 @@
 
 #define STATUS        "/all/pacemaker-result"
 #define CONFIGURATION "/all/configuration"
+#define PROPERTY      CONFIGURATION "/property"
+/* Takes the ID of a primitive. */
+#define PRIMITIVE CONFIGURATION "/resources//primitive[@id='%s']"
 /* Takes the type of one of our agents. */
-#define OUR_PRIMITIVES CONFIGURATION "//primitive[@provider='redis-ha' and @type='%s']"
+#define OUR_PRIMITIVES CONFIGURATION "/resources//primitive[@provider='redis-ha' and @type='%s']"
 /* Takes the ID of a primitive, group or clone, and selects the status of its instances. */
 #define INSTANCES_OF STATUS "/resources//*[@id='%s']/descendant-or-self::resource"
 
@@ -29,6 +32,14 @@ static inline void copy_text(char *buffer, size_t size, const char *text)
     for (; text && text[length] && length + 1 < size; length++)
         buffer[length] = text[length];
     buffer[length] = '\0';
+}
+
+/* Returns a resource's parameter on a node, or NULL if it is not set. It need not be freed. */
+static inline const char *pacemaker_param_on(const struct cluster_status *cluster, const char *node,
+                                             const char *resource, const char *name)
+{
+    return xpath_text(cluster, PRIMITIVE "/param[@name='%s'][not(@node) or @node='%s']/@value",
+                      resource, name, node);
 }
 
 /* ---- fencing.c ---- */

@@ -123,7 +123,7 @@ bool cli_accepts_writes(const struct report *report);
  */
 int cli_open_parent(const char *path, const char **name);
 
-/* Returns the path of the redis-inspect that belongs to this program, even in an unpacked tree. */
-const char *cli_inspect_program(void);
+/* Returns the path of a helper program that belongs to this one, even in an unpacked tree. */
+const char *cli_helper_program(const char *program);
 
 #endif

@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Opens the directory of a file that a verb writes as root, and finds redis-inspect.
+ * Opens the directory of a file that a verb writes as root, and finds the helper programs.
  */
 #include "agents/cli/support/cli.h"
 
 #include "lib/base/untrusted.h"
-#include "lib/ha/redis_resource/inspect.h"
 #include <errno.h>
 #include <string.h>
 
@@ -26,15 +25,16 @@ int cli_open_parent(const char *path, const char **name)
     return fd < 0 ? -1 : fd;
 }
 
-const char *cli_inspect_program(void)
+const char *cli_helper_program(const char *program)
 {
+    const char *installed = text_format(RHA_LIBEXEC_DIR "/%s", program);
     cleanup_free char *prefix = realpath("/proc/self/exe", NULL);
     char *name = prefix ? strstr(prefix, OWN_PATH) : NULL;
     const char *path;
 
     if (!name || !str_eq(name, OWN_PATH))
-        return INSPECT_PROGRAM;
+        return installed;
     *name = '\0';
-    path = text_format("%s/libexec/redis-ha/redis-inspect", prefix);
-    return file_is_program(path) ? path : INSPECT_PROGRAM;
+    path = text_format("%s/libexec/redis-ha/%s", prefix, program);
+    return file_is_program(path) ? path : installed;
 }

@@ -7,7 +7,7 @@
 
 #include "config.h"
 #include "lib/ha/redis_resource/watch_client.h"
-#include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include <errno.h>
 #include <glob.h>
 #include <string.h>

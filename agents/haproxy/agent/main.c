@@ -15,6 +15,7 @@
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/lost_monitor.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include <errno.h>
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #include "agents/haproxy/server/ports.h"
 
 #include "agents/haproxy/server/stats.h"
-#include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include <dirent.h>
 #include <errno.h>
 #include <string.h>
@@ -165,7 +165,7 @@ static bool is_stale_listener(const struct listener *listener, const struct strl
         return false;
     if (strlist_contains(vips, address) || address_is_local(address))
         return false;
-    if (cib_values("//primitive//nvpair[@name='ip']", "nvpair", "value", deadline, &configured))
+    if (effective_values("//param[@name='ip']/@value", deadline, &configured))
         return false;
     return !strlist_contains(&configured, address);
 }
@@ -183,7 +183,7 @@ int haproxy_check_vips(const struct haproxy_server *server, char **unreachable, 
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(CIB_MS));
     cleanup_strlist struct strlist vips = {0};
     cleanup_listeners struct listeners ours = {0};
-    int rc = cib_addresses_of(server->context->instance, false, deadline, &vips);
+    int rc = cib_addresses_on(server->context->node, server->context->instance, deadline, &vips);
 
     if (rc)
         return rc;

@@ -16,6 +16,7 @@
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/routing/vip_clients.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include "lib/process/run.h"
 #include <errno.h>
 #include <string.h>

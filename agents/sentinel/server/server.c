@@ -8,7 +8,7 @@
 
 #include "config.h"
 #include "lib/base/log.h"
-#include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include "lib/process/run.h"
 #include <errno.h>
 #include <signal.h>

@@ -8,7 +8,7 @@
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/state_files.h"
 #include "lib/ha/resource/process.h"
-#include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>

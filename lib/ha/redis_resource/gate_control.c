@@ -4,7 +4,8 @@
  */
 #include "lib/ha/redis_resource/gate_control.h"
 
-#include "lib/pacemaker/cib.h"
+#include "lib/corosync/nodes.h"
+#include "lib/pacemaker/effective.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
@@ -13,11 +14,11 @@
 #define REPLY_MAX 1024
 
 /* The argument of each %s is the resource's ID. `pcs resource ban` creates IDs with "cli-". */
-#define CLONE "//*[primitive/@id='%s']"
+#define CLONE "//resources/*[.//primitive/@id='%s']"
 #define BANS                                                                                       \
     "//rsc_location[@rsc='%s' or @rsc=" CLONE "/@id][@score='-INFINITY']"                          \
     "[not(@role) or @role='Started'][not(starts-with(@id, 'cli-'))]"
-#define CLONE_MAX CLONE "/meta_attributes/nvpair[@name='clone-max']"
+#define CLONE_MAX CLONE "/meta[@name='clone-max']/@number"
 
 char *gate_path(const struct ocf_context *context, const char *suffix)
 {
@@ -78,14 +79,14 @@ int gate_request(const struct ocf_context *context, const struct strlist *settin
 
 size_t gate_count_possible_servers(const char *resource, size_t nodes, struct deadline deadline)
 {
-    cleanup_free char *banned_path =
-        xasprintf("//nodes/node[not(@type='remote')][@uname=" BANS "/@node]", resource, resource);
+    cleanup_free char *banned_path = xasprintf(
+        "//nodes/node[not(@type='remote')][@uname=" BANS "/@node]/@uname", resource, resource);
     cleanup_free char *limit_path = xasprintf(CLONE_MAX, resource);
     cleanup_strlist struct strlist banned = {0}, limits = {0};
     int64_t limit = INT_MAX;
 
-    (void)cib_values(banned_path, "node", "uname", deadline, &banned);
-    (void)cib_values(limit_path, "nvpair", "value", deadline, &limits);
+    (void)effective_values(banned_path, deadline, &banned);
+    (void)effective_values(limit_path, deadline, &limits);
     if (limits.count)
         (void)parse_int64(limits.item[0], 0, INT_MAX, &limit);
     return MIN(nodes - MIN(banned.count, nodes), (size_t)limit);

@@ -6,6 +6,7 @@
 
 #include "lib/base/util.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include <errno.h>
 #include <string.h>
 
@@ -46,7 +47,7 @@ static int attribute_address(const struct ocf_context *context, char **value, ch
     int rc;
 
     do {
-        rc = attr_get(context->node, name, deadline, value);
+        rc = cib_node_attribute(context->node, name, deadline, value);
     } while (rc && deadline_sleep(deadline, RETRY_MS));
     if (!rc)
         return 0;

@@ -9,30 +9,23 @@
 #include "lib/base/util.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/findings/findings.h"
-#include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 
 #define STONITH_ENABLED  "stonith-enabled"
-#define FENCING_ENABLED  "fencing-enabled" /* The same option under its name in Pacemaker 3. */
 #define NO_QUORUM_POLICY "no-quorum-policy"
 
-/* This XPath matches the cluster options above if they have a risky value. */
+/* This XPath selects the names of the cluster options above if they have a risky value. */
 #define RISKY_OPTIONS                                                                              \
-    "//crm_config//nvpair[@name='" STONITH_ENABLED "' or @name='" FENCING_ENABLED                  \
-    "']" CIB_IS_FALSE " | //crm_config//nvpair[@name='" NO_QUORUM_POLICY "'][@value='ignore']"
-
-/* This XPath matches resources that Pacemaker promotes without first fencing lost nodes. */
-#define NEEDS_NO_FENCING "//nvpair[@name='requires'][@value='quorum' or @value='nothing']"
-
-/* Determines whether the resource has requires=quorum, either itself or by inheritance. */
-static int read_requires(const char *resource, struct deadline deadline, bool *requires_quorum)
-{
-    cleanup_free char *path = xasprintf("//primitive[@id='%s']" CIB_REQUIRES_QUORUM, resource);
-    cleanup_strlist struct strlist found = {0};
-    int rc = cib_values(path, "primitive", "id", deadline, &found);
-
-    *requires_quorum = found.count > 0;
-    return rc;
-}
+    "//property[@name='" STONITH_ENABLED "']" CIB_IS_FALSE                                         \
+    "/@name | //property[@name='" NO_QUORUM_POLICY "'][@keyword='ignore']/@name"
+/* Takes a resource, and selects the name "requires" if Pacemaker promotes it without fencing. */
+#define OWN_REQUIRES "//primitive[@id='%s']" CIB_REQUIRES_QUORUM "/meta/@name[.='requires']"
+/*
+ * These select values other than those names if fencing may not precede a promotion. A time-based
+ * rule can bring that about without a change of the CIB.
+ */
+#define ANY_REQUIRES "//resources//*" CIB_REQUIRES_QUORUM "/meta[@name='requires']/@keyword"
+#define TIME_RULES   "/configuration/@time-dependent[.='true']"
 
 char *risk_reason(const char *split_brain_setting, bool is_unfenced, bool requires_quorum,
                   bool ignores_quorum)
@@ -50,25 +43,23 @@ char *risk_reason(const char *split_brain_setting, bool is_unfenced, bool requir
 
 int cluster_risk(const char *resource, struct deadline deadline, struct cluster_risk *risk)
 {
+    cleanup_free char *path =
+        xasprintf(RISKY_OPTIONS " | " OWN_REQUIRES " | " ANY_REQUIRES " | " TIME_RULES, resource);
     cleanup_strlist struct strlist found = {0};
     struct nodes nodes;
     struct votes votes;
-    bool is_unfenced, has_requires, ignores_quorum;
+    bool is_unfenced, ignores_quorum;
     int rc;
 
     *risk = (struct cluster_risk){0};
-    rc = cib_values(RISKY_OPTIONS " | " NEEDS_NO_FENCING, "nvpair", "name", deadline, &found);
+    rc = effective_values(path, deadline, &found);
     if (rc)
         return rc;
-    is_unfenced =
-        strlist_contains(&found, STONITH_ENABLED) || strlist_contains(&found, FENCING_ENABLED);
-    has_requires = strlist_contains(&found, "requires");
+    is_unfenced = strlist_contains(&found, STONITH_ENABLED);
     ignores_quorum = strlist_contains(&found, NO_QUORUM_POLICY);
-    risk->is_fenced = !is_unfenced && !has_requires;
-    if (has_requires)
-        rc = read_requires(resource, deadline, &risk->requires_quorum);
-    if (rc)
-        return rc;
+    risk->requires_quorum = strlist_contains(&found, "requires");
+    /* Of all matches, only the quorum policy has no bearing on fencing. */
+    risk->is_fenced = found.count == (ignores_quorum ? 1 : 0);
 
     rc = nodes_read(&nodes);
     if (rc)

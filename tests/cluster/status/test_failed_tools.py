@@ -82,7 +82,7 @@ def test_every_verb_works_without_the_usual_environment(cluster, environment):
     assert tested == set(re.findall(r"^## redis-ha (\S+)$", node.output("redis-ha help --markdown"), re.M))
 
 
-@pytest.mark.parametrize("tool", ["crm_mon", "cibadmin"])
+@pytest.mark.parametrize("tool", ["crm_mon", "/usr/libexec/redis-ha/redis-ha-cib"])
 def test_a_failed_tool_is_named_and_the_state_is_unknown(cluster, tool):
     node = cluster.node(cluster.replicas()[0])
     backup = re.search(r"^/.*\.rdb$", run(node, "backup", BACKUPS).stdout, re.M)[0]

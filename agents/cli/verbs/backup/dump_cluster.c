@@ -5,7 +5,8 @@
 #include "agents/cli/verbs/backup/dump_cluster.h"
 
 #include "agents/cli/support/cli.h"
-#include "lib/pacemaker/cib.h"
+#include "lib/corosync/nodes.h"
+#include "lib/pacemaker/effective.h"
 #include <errno.h>
 #include <string.h>
 
@@ -70,8 +71,8 @@ void dump_locate_servers(const struct dump *dump, struct facts *facts)
         const struct node *member = nodes_find(nodes, node->name);
         cleanup_free char *address = NULL;
 
-        (void)attr_get(node->name, text_format("%s-address", facts->resource), deadline_in(OPEN_MS),
-                       &address);
+        (void)cib_node_attribute(node->name, text_format("%s-address", facts->resource),
+                                 deadline_in(OPEN_MS), &address);
         if (address || member)
             snprintf(node->redis.host, sizeof(node->redis.host), "%s",
                      address ? address : member->address);

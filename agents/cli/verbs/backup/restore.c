@@ -18,12 +18,14 @@
 #include "agents/cli/verbs/backup/write_pause.h"
 #include "agents/cli/verbs/safeguards/preflight.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
 #include <sys/file.h>
 #include <sys/param.h>
 
+#define CIB_MS       10000
 #define PACEMAKER_MS 10000
 #define SCHEDULER_MS 30000
 #define POLL_MS      200
@@ -189,27 +191,41 @@ static int check_cluster(struct restore *run, unsigned preflight_flags)
     return CLI_DONE;
 }
 
+static int set_target_role(const char *id, const char *role)
+{
+    return run_pacemaker_tool((const char *const[]){"crm_resource", "--resource", id, "--meta",
+                                                    "--set-parameter", "target-role",
+                                                    "--parameter-value", role, "--force", NULL});
+}
+
 /*
- * Removes the resource's target-role. The constraint keeps the servers stopped while the resource
- * is being enabled.
+ * Removes the resource's target-role, and overrides one that comes from elsewhere, such as the
+ * defaults. The constraint keeps the servers stopped while the resource is being enabled.
  */
 static const char *enable_resource(const struct restore *run)
 {
-    const char *path = text_format("//resources/*[.//primitive[@id='%s']]//meta_attributes"
-                                   "/nvpair[@name='target-role']",
-                                   run->facts->resource);
+    const char *id = run->facts->resource, *clone = run->facts->clone;
+    const char *const levels[] = {clone, id};
+    int rc = cib_delete_meta(id, "target-role", deadline_in(CIB_MS));
 
-    if (run_pacemaker_tool(
-            (const char *const[]){"cibadmin", "--delete-all", "--force", "--xpath", path, NULL}))
-        return text_format("%s cannot be enabled: %s", run->facts->clone, tool_failure());
-    return NULL;
+    for (size_t i = 0; !rc; i++) {
+        bool is_disabled;
+
+        if (cib_is_disabled(id, deadline_in(CIB_MS), &is_disabled))
+            break;
+        if (!is_disabled)
+            return NULL;
+        if (i == ARRAY_SIZE(levels))
+            return text_format("%s cannot be enabled: its target-role remains Stopped", clone);
+        rc = set_target_role(levels[i], "Started");
+    }
+    return text_format("%s cannot be enabled: %s", clone, tool_failure());
 }
 
 static void disable_resource(const struct restore *run)
 {
-    if (run_pacemaker_tool((const char *const[]){"crm_resource", "--resource", run->facts->clone,
-                                                 "--meta", "--set-parameter", "target-role",
-                                                 "--parameter-value", "Stopped", NULL}))
+    if (cib_delete_meta(run->facts->resource, "target-role", deadline_in(CIB_MS)) ||
+        set_target_role(run->facts->clone, "Stopped"))
         fprintf(stderr, "Warning: %s could not be disabled again: %s.\n", run->facts->clone,
                 tool_failure());
 }

@@ -254,9 +254,10 @@ static int sync_all(struct sync *run, const char *from)
 
 int cli_sync(const struct cli_args *args)
 {
-    struct sync run = {.inspector = {.program = cli_inspect_program(), .reply_max = REPLY_MAX},
-                       .is_dry_run = strlist_lookup(&args->options, "dry-run"),
-                       .is_all_confirmed = strlist_lookup(&args->options, "yes")};
+    struct sync run = {
+        .inspector = {.program = cli_helper_program("redis-inspect"), .reply_max = REPLY_MAX},
+        .is_dry_run = strlist_lookup(&args->options, "dry-run"),
+        .is_all_confirmed = strlist_lookup(&args->options, "yes")};
     int rc;
 
     if (!cli_query_report(args->resource, &run.report))

@@ -15,10 +15,10 @@ static const char *attribute_name(const struct password_run *run)
 
 const char *password_stage_of(const struct password_run *run, const struct facts_node *node)
 {
-    return text_own(
-        cluster_status_text(run->node.gathered.cluster,
-                            "/all/configuration/nodes/node[@uname='%s']//nvpair[@name='%s']/@value",
-                            node->name, attribute_name(run)));
+    return text_own(cluster_status_text(
+        run->node.gathered.cluster,
+        "/all/configuration/nodes/node[@uname='%s']/permanent[@name='%s']/@value", node->name,
+        attribute_name(run)));
 }
 
 const char *password_publish_stage(struct password_run *run, const char *stage)

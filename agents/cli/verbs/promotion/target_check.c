@@ -17,7 +17,8 @@ static void compare_now(const struct dump *dump, const struct report_node *repli
                         bool *is_too_small)
 {
     struct redis_endpoint replica = dump_endpoint(dump, replica_node);
-    cleanup_unprivileged struct unprivileged inspector = {.program = cli_inspect_program()};
+    cleanup_unprivileged struct unprivileged inspector = {.program =
+                                                              cli_helper_program("redis-inspect")};
     cleanup_secrets struct strlist request = {0};
     struct inspect_comparison found;
 

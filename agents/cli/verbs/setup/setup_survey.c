@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The CIB is queried with XPath. An expression that contains %s is a printf format.
+ * The effective configuration is queried with XPath. An expression that contains %s is a printf
+ * format.
  */
 #include "agents/cli/verbs/setup/setup_survey.h"
 
@@ -11,6 +12,7 @@
 #include "lib/ha/redis_resource/server.h"
 #include "lib/ha/resource/process.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include "lib/redis/conf.h"
 #include <errno.h>
 #include <glob.h>
@@ -20,7 +22,7 @@
 #define CONFIG_MAX   (1024 * 1024)
 
 #define CONFIGURATION "/all/configuration"
-#define PROPERTY      CONFIGURATION "/crm_config//nvpair"
+#define PROPERTY      CONFIGURATION "/property"
 
 /* A resource of one of our agents. The argument is the agent's name. */
 #define OUR_RESOURCE CONFIGURATION "//primitive[@provider='redis-ha' and @type='%s']"
@@ -40,28 +42,26 @@
 #define READERS_VIP_ID "//rsc_location[@id = concat(@rsc, '-on-servers')]/@rsc"
 
 /* A resource that manages the IP address in the argument. */
-#define RESOURCE_WITH_IP                                                                           \
-    CONFIGURATION "//primitive[instance_attributes/nvpair[@name='ip' and @value='%s']]"
+#define RESOURCE_WITH_IP CONFIGURATION "//primitive[param[@name='ip' and @value='%s']]"
 
 /* Any of these three settles the question of fencing. A watchdog needs no fence device. */
-#define FENCE_DEVICE CONFIGURATION "//primitive[@class='stonith']"
-#define FENCING_DISABLED                                                                           \
-    PROPERTY "[@name='stonith-enabled' or @name='fencing-enabled']" CIB_IS_FALSE
-#define WATCHDOG_FENCING PROPERTY "[contains(@name, '-watchdog-timeout') and @value!='0']"
+#define FENCE_DEVICE     CONFIGURATION "//primitive[@class='stonith']"
+#define FENCING_DISABLED PROPERTY "[@name='stonith-enabled']" CIB_IS_FALSE
+#define WATCHDOG_FENCING PROPERTY "[@name='stonith-watchdog-timeout' and @number!=0]"
 
-#define QUORUM_POLICY  PROPERTY "[@name='no-quorum-policy' and @value='%s']"
+#define QUORUM_POLICY  PROPERTY "[@name='no-quorum-policy' and @keyword='%s']"
 #define LOAD_THRESHOLD PROPERTY "[@name='load-threshold']"
 
 #define OPT_IN_CLUSTER PROPERTY "[@name='symmetric-cluster']" CIB_IS_FALSE
 
 /* A property that setup would set, and for which an administrator has already chosen a value. */
 #define CUSTOM_PROPERTY                                                                            \
-    CONFIGURATION "/crm_config//nvpair[@name='no-quorum-policy' or "                               \
-                  "@name='start-failure-is-fatal' or @name='transition-delay']"
+    PROPERTY "[@name='no-quorum-policy' or "                                                       \
+             "@name='start-failure-is-fatal' or @name='transition-delay']"
 
 /* A default that keeps a resource from running unless it is overridden. Db2's db2cm sets these. */
 #define BLOCKING_DEFAULT                                                                           \
-    CONFIGURATION "/rsc_defaults//nvpair[@name='is-managed' or @name='maintenance' or "            \
+    CONFIGURATION "/defaults/meta[@name='is-managed' or @name='maintenance' or "                   \
                   "@name='target-role']"
 
 /* Any resource other than fence devices, our agents and our virtual IPs. */
@@ -75,7 +75,7 @@ static const char *unused_id(const struct cluster_status *cib, const char *prefe
     const char *id = preferred;
     int number = 2;
 
-    while (cluster_status_has(cib, CONFIGURATION "//*[@id='%s' or @id='%s-clone']", id, id))
+    while (cluster_status_has(cib, CONFIGURATION "/reserved[@id='%s' or @id='%s-clone']", id, id))
         id = text_format("%s-%d", preferred, number++);
     return id;
 }
@@ -132,8 +132,7 @@ static void survey_first_redis(struct plan *plan, const struct cluster_status *c
  */
 static void survey_second_redis(struct plan *plan, const struct cluster_status *cib)
 {
-    const char *monitors_it =
-        text_format("[.//nvpair[@name='redis' and @value='%s']]", plan->second);
+    const char *monitors_it = text_format("[param[@name='redis' and @value='%s']]", plan->second);
 
     plan->has.redis = cluster_status_has(cib, OUR_RESOURCE "[@id='%s']", "redis", plan->second);
     plan->redis = new_ids(plan->second);
@@ -148,9 +147,9 @@ static int validate_second_ids(const struct plan *plan, const struct cluster_sta
 
     if (!plan->second || plan->has.redis)
         return CLI_DONE;
-    taken = text_own(cluster_status_text(cib, CONFIGURATION "//@id[.='%s' or .='%s' or .='%s']",
-                                         plan->second, plan->redis.clone,
-                                         plan->vip.ip ? plan->vip_id : ""));
+    taken = text_own(
+        cluster_status_text(cib, CONFIGURATION "/reserved/@id[.='%s' or .='%s' or .='%s']",
+                            plan->second, plan->redis.clone, plan->vip.ip ? plan->vip_id : ""));
     if (taken)
         return cli_refuse("--second: the name %s needs the ID %s, which the cluster uses already; "
                           "expected another name.",
@@ -207,14 +206,13 @@ static void survey_node_down_after(struct plan *plan, const struct cluster_statu
 {
     const char *redis = plan->redis.primitive;
 
-    plan->has.node_down_after = cluster_status_has(
-        cib,
-        CONFIGURATION "//primitive[@id='%s']/instance_attributes/nvpair[@name='node_down_after' "
-                      "and @value!='0' and @value!='']",
-        redis);
-    plan->has.endpoint_on_primary =
-        cluster_status_has(cib, "(%s)[instance_attributes/nvpair/@name='ip']",
-                           text_own(cib_endpoints_xpath(redis, true)));
+    plan->has.node_down_after =
+        cluster_status_has(cib,
+                           CONFIGURATION "//primitive[@id='%s']/param[@name='node_down_after' "
+                                         "and @value!='0' and @value!='']",
+                           redis);
+    plan->has.endpoint_on_primary = cluster_status_has(cib, "(%s)[param/@name='ip']",
+                                                       text_own(cib_endpoints_xpath(redis, true)));
     for (size_t i = 0; i < plan->nodes.count; i++)
         plan->has.ban[i] = cluster_status_has(
             cib,
@@ -269,8 +267,7 @@ static enum plan_tls survey_tls(const struct plan *plan, const struct cluster_st
     tls_port = redis_conf_number(conf, "tls-port", 0, UINT16_MAX, 0);
     uses_tls_port = tls_port && (!plain_port || port_param(cib, redis, "port", 0) == tls_port);
     is_forced = cluster_status_has(
-        cib,
-        CONFIGURATION "//primitive[@id='%s']/instance_attributes/nvpair[@name='tls']" CIB_IS_TRUE,
+        cib, CONFIGURATION "//primitive[@id='%s']/param[@name='tls']" CIB_ON_LOCAL_NODE CIB_IS_TRUE,
         redis);
     if (!uses_tls_port && !is_forced)
         return PLAN_TLS_OFF;

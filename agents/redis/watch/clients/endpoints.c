@@ -9,6 +9,7 @@
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include "lib/process/sockets.h"
 #include <errno.h>
 #include <glob.h>

@@ -8,7 +8,7 @@
  */
 #include "agents/redis/watch/clients/vips.h"
 
-#include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include "lib/process/sockets.h"
 #include <string.h>
 

@@ -9,7 +9,7 @@
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/ha/routing/route.h"
-#include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include "lib/process/sockets.h"
 #include <errno.h>
 #include <string.h>
@@ -68,12 +68,12 @@ static void give_up(struct gate_supervisor *supervisor, enum gate_state state, c
 static bool has_bypassing_haproxy(const char *resource)
 {
     cleanup_free char *path =
-        xasprintf("//transient_attributes//nvpair[contains(@name, '" OWN_BACKENDS_ATTRIBUTE "')]"
-                  "[contains(concat(' ', @value), ' %s:')]",
+        xasprintf("//node/transient[contains(@name, '" OWN_BACKENDS_ATTRIBUTE "')]"
+                  "[contains(concat(' ', @value), ' %s:')]/@name",
                   resource);
     cleanup_strlist struct strlist found = {0};
 
-    (void)cib_values(path, "nvpair", "name", deadline_in(CIB_MS), &found);
+    (void)effective_values(path, deadline_in(CIB_MS), &found);
     return found.count;
 }
 

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Declarations shared by the files of redis-ha-cib, which turns the CIB into the document that
+ * effective.h describes. They use only what is public in all of Pacemaker 2.1.5 to 3.0. The program
+ * exits after one answer, and does not free its documents.
+ */
+#ifndef RHA_LIB_PACEMAKER_EVALUATOR_H
+#define RHA_LIB_PACEMAKER_EVALUATOR_H
+
+#include "lib/pacemaker/private.h"
+#include <crm/crm.h>
+
+#include <crm/common/xml.h>
+#include <crm/pengine/complex.h>
+#include <crm/pengine/rules.h>
+#include <crm/pengine/status.h>
+
+/* Pacemaker has no numeric version macro, so the series is recognized by its constants. */
+#if !defined(PCMK_DEFAULT_ACTION_TIMEOUT_MS)
+#define PACEMAKER_SERIES               215
+#define PCMK_DEFAULT_ACTION_TIMEOUT_MS crm_get_msec(CRM_DEFAULT_OP_TIMEOUT_S)
+typedef pe_node_t pcmk_node_t;
+typedef pe_resource_t pcmk_resource_t;
+#elif defined(CRM_DEFAULT_OP_TIMEOUT_S)
+#define PACEMAKER_SERIES 217
+#else
+#define PACEMAKER_SERIES 300
+#endif
+
+struct evaluator {
+    xmlNode *cib, *configuration;
+    crm_time_t *now;
+    pe_working_set_t *scheduler;
+    GHashTable *primitives; /* Maps the ID of each valid primitive to a pcmk_resource_t. */
+    GHashTable *nodes;      /* Maps the name of each cluster node to its pcmk_node_t. */
+};
+
+/* ---- evaluator.c ---- */
+
+/* Returns the effective configuration without `local-node`, or NULL if Pacemaker rejects the CIB.
+ */
+xmlDoc *evaluate_cib(xmlNode *cib);
+
+/* ---- evaluator_unpack.c ---- */
+
+/* Sets `scheduler`, `primitives` and `nodes`. Returns false if Pacemaker rejects the CIB. */
+bool evaluator_unpack(struct evaluator *evaluator);
+
+/* ---- evaluator_actions.c ---- */
+
+/* Adds the actions of a primitive of the CIB to `out`, which must already name its agent. */
+void evaluator_add_actions(const struct evaluator *evaluator, xmlNode *primitive, xmlNode *out);
+
+/* ---- evaluator_values.c ---- */
+
+#define for_each_element(child, parent)                                                            \
+    for (xmlNode *child = xmlFirstElementChild(parent); child; child = xmlNextElementSibling(child))
+
+bool element_is(const xmlNode *element, const char *name);
+/* Returns the first child with that name, or NULL. `parent` may be NULL. */
+xmlNode *element_child(xmlNode *parent, const char *name);
+/* Returns the element with that name and ID anywhere in the CIB, or NULL. `id` may be NULL. */
+xmlNode *element_by_id(const xmlNode *cib, const char *name, const char *id);
+/* Returns an attribute, which belongs to the element, or NULL. `element` may be NULL. */
+const char *element_get(const xmlNode *element, const char *name);
+/* Sets an attribute, unless `value` is NULL. */
+void element_set(xmlNode *element, const char *name, const char *value);
+void element_set_flag(xmlNode *element, const char *name, bool value);
+void element_set_number(xmlNode *element, const char *name, long long value);
+/* Appends a child. The arguments after its name are pairs for element_set(), and then NULL. */
+xmlNode *element_add(xmlNode *parent, const char *name, ...) __attribute__((sentinel));
+
+/* Returns an empty table of names and values. The caller frees it, as it does the next two. */
+GHashTable *values_new(void);
+/* Evaluates the sets with that name in `parent`. Both `parent` and `agent` may be NULL. */
+GHashTable *values_of_sets(const struct evaluator *evaluator, xmlNode *parent, const char *sets,
+                           pe_rsc_eval_data_t *agent);
+/* Returns a resource's meta attributes. Pacemaker includes its id, class, provider and type. */
+GHashTable *values_of_meta(const struct evaluator *evaluator, pcmk_resource_t *resource);
+/* Appends an element with the name `kind` and the attributes of a VALUE, and returns it. */
+xmlNode *value_add(xmlNode *parent, const char *kind, const char *name, const char *value);
+void values_add(xmlNode *parent, const char *kind, GHashTable *values);
+/* Parses an interval, which may be NULL. Like Pacemaker, this takes an invalid one for 0. */
+long long value_interval_ms(const char *text);
+
+#endif
