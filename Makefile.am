@@ -183,6 +183,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/routing/route.c lib/ha/routing/route.h \
 	lib/ha/resource/state_file.c lib/ha/resource/state_file.h \
 	lib/ha/resource/process.c lib/ha/resource/process.h \
+	lib/ha/routing/haproxy_diagnostics.c lib/ha/routing/haproxy_diagnostics.h \
 	lib/ha/routing/relay.c lib/ha/routing/relay.h \
 	lib/ha/resource/risk.c lib/ha/resource/risk.h \
 	lib/ha/resource/versions.c lib/ha/resource/versions.h \
@@ -212,6 +213,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/redis_resource/params.c lib/ha/redis_resource/params.h \
 	lib/ha/redis_resource/port.c lib/ha/redis_resource/port.h \
 	agents/redis/agent/redis.h \
+	lib/ha/redis_resource/action_state.c lib/ha/redis_resource/action_state.h \
 	lib/ha/redis_resource/acl_check.c lib/ha/redis_resource/acl_check.h \
 	lib/ha/redis_resource/report.c lib/ha/redis_resource/report.h \
 	agents/redis/agent/role.c \
@@ -284,6 +286,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/vrrp/server/router.c agents/vrrp/server/router.h \
 	agents/vrrp/watch/supervisor.c agents/vrrp/watch/supervisor.h \
 	agents/vrrp/watch/tickle.c agents/vrrp/watch/tickle.h \
+	agents/sentinel/server/applied.c agents/sentinel/server/applied.h \
 	agents/sentinel/server/file.c \
 	agents/sentinel/server/takeover.c \
 	agents/sentinel/server/params.c \
@@ -296,6 +299,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/haproxy/server/bypass.c agents/haproxy/server/bypass.h \
 	agents/haproxy/server/certificates.c agents/haproxy/server/certificates.h \
 	agents/haproxy/server/configuration.c agents/haproxy/server/configuration.h \
+	agents/haproxy/server/instance.c agents/haproxy/server/instance.h \
 	agents/haproxy/server/lifecycle.c agents/haproxy/server/lifecycle.h \
 	agents/haproxy/server/params.c agents/haproxy/server/params.h \
 	agents/haproxy/server/ports.c agents/haproxy/server/ports.h \
@@ -480,6 +484,7 @@ unit_tests = \
 	tests/unit/test_redis_record \
 	tests/unit/test_run \
 	tests/unit/test_sockets \
+	tests/unit/test_state_file \
 	tests/unit/test_transition \
 	tests/unit/test_unprivileged \
 	tests/unit/test_util \

@@ -62,8 +62,7 @@ static char *load_string(const char *member)
 
 static void replace_string(char *member, const char *value)
 {
-    secret_free(load_string(member));
-    *(char **)(void *)member = xstrdup(value);
+    str_replace((char **)(void *)member, value);
 }
 
 /* ---- Formatting ---- */

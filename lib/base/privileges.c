@@ -6,6 +6,7 @@
  */
 #include "lib/base/privileges.h"
 
+#include "lib/base/fields.h"
 #include "lib/base/util.h"
 #include <errno.h>
 #include <grp.h>
@@ -18,7 +19,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#define FILE_SIZE_MAX 1024
+#define FILE_SIZE_MAX 2048
 
 #ifdef SYS_setgroups32 /* On these architectures SYS_setgroups takes 16-bit IDs. */
 #define SET_GROUPS SYS_setgroups32
@@ -42,35 +43,29 @@ struct privileges privileges_of_user(const char *user)
     return privileges;
 }
 
+static const struct field privileges_fields[] = {
+    FIELD("uid", struct privileges, uid, .is_required = true),
+    FIELD("gid", struct privileges, gid, .is_required = true),
+    FIELD_LIST("group", struct privileges, groups, count),
+    {0},
+};
+
 int privileges_save(const char *path, const struct privileges *privileges)
 {
-    cleanup_free char *text = xasprintf("%u %u", privileges->uid, privileges->gid);
+    cleanup_free char *text = fields_format(privileges_fields, privileges);
 
-    for (size_t i = 0; i < privileges->count; i++) {
-        cleanup_free char *previous = text;
-
-        text = xasprintf("%s %u", previous, privileges->groups[i]);
-    }
     return file_write_atomic(path, text, 0600);
 }
 
 int privileges_load(const char *path, struct privileges *privileges)
 {
     cleanup_free char *text = NULL;
-    int rc = file_read(path, FILE_SIZE_MAX, &text), length = 0;
+    int rc = file_read(path, FILE_SIZE_MAX, &text);
 
     *privileges = (struct privileges){.uid = NOBODY_ID, .gid = NOBODY_ID};
     if (rc)
         return rc;
-    if (sscanf(text, "%u %u%n", &privileges->uid, &privileges->gid, &length) != 2)
-        return -EINVAL;
-    for (const char *cursor = text + length; privileges->count < PRIVILEGES_MAX_GROUPS;
-         cursor += length) {
-        if (sscanf(cursor, "%u%n", &privileges->groups[privileges->count], &length) != 1)
-            break;
-        privileges->count++;
-    }
-    return 0;
+    return fields_parse(text, privileges_fields, privileges) ? -EINVAL : 0;
 }
 
 /*

@@ -67,6 +67,14 @@ void secret_free(char *text)
     free(text);
 }
 
+void str_replace(char **text, const char *value)
+{
+    char *copy = xstrdup(value);
+
+    secret_free(*text);
+    *text = copy;
+}
+
 bool str_eq(const char *a, const char *b)
 {
     if (!a || !b)

@@ -74,6 +74,8 @@ static inline void secret_freep(char **text)
     secret_free(*text);
 }
 #define cleanup_secret __attribute__((cleanup(secret_freep)))
+/* Wipes and frees *text, and sets it to a copy of `value`. Either may be NULL. */
+void str_replace(char **text, const char *value);
 
 /* The next three predicates accept NULL. Two NULL pointers are equal. */
 bool str_eq(const char *a, const char *b);

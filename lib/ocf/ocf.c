@@ -6,6 +6,7 @@
 #include "lib/ocf/ocf.h"
 
 #include "config.h"
+#include "lib/base/fields.h"
 #include "lib/base/log.h"
 #include "lib/base/privileges.h"
 
@@ -245,6 +246,18 @@ static enum ocf_exit report_degraded(const char *problem, enum ocf_exit code)
     return code;
 }
 
+struct cluster_variables {
+    char *node;
+    bool is_clone, is_promotable;
+};
+
+static const struct field cluster_fields[] = {
+    FIELD("node", struct cluster_variables, node, .is_required = true),
+    FIELD("clone", struct cluster_variables, is_clone),
+    FIELD("promotable", struct cluster_variables, is_promotable),
+    {0},
+};
+
 /*
  * Saves or restores the cluster's variables. `crm_resource --force-...` and manual runs invoke an
  * action on a cluster resource without the cluster's variables. Every action that Pacemaker runs
@@ -256,19 +269,22 @@ static void sync_cluster_context(struct ocf_context *context, char **node)
     cleanup_free char *path = xasprintf("%s/cluster", context->run_dir);
     cleanup_free char *saved = NULL;
     cleanup_free char *current = NULL;
-    int is_clone, is_promotable;
+    struct cluster_variables variables = {0};
 
     (void)file_read(path, STATE_FILE_MAX, &saved);
     if (!context->in_cluster) {
-        if (!saved || sscanf(saved, "%d %d %ms", &is_clone, &is_promotable, node) != 3)
+        if (fields_parse(saved, cluster_fields, &variables))
             return;
-        context->node = *node;
+        context->node = *node = variables.node;
         context->in_cluster = context->is_forced = true;
-        context->is_clone = is_clone;
-        context->is_promotable = is_promotable;
+        context->is_clone = variables.is_clone;
+        context->is_promotable = variables.is_promotable;
         return;
     }
-    current = xasprintf("%d %d %s\n", context->is_clone, context->is_promotable, context->node);
+    variables = (struct cluster_variables){.node = (char *)context->node,
+                                           .is_clone = context->is_clone,
+                                           .is_promotable = context->is_promotable};
+    current = fields_format(cluster_fields, &variables);
     if (!str_eq(current, saved))
         (void)file_write_atomic(path, current, 0600);
 }

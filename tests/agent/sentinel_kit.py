@@ -133,7 +133,7 @@ def simulate_redis(redis_id, local, *peers, node="n1"):
     n3."""
     directory = ocf.RUN_DIR / "redis" / redis_id
     directory.mkdir(parents=True, exist_ok=True)
-    (directory / "endpoint").write_text(f"127.0.0.1 {local}\n")
+    (directory / "server").write_text(f"address=127.0.0.1 port={local}\n")
     if redis_id in reports:
         reports.pop(redis_id).close()
     reports[redis_id] = Report(redis_id, [("127.0.0.1", port) for port in (local, *peers)], node)

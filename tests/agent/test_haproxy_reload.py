@@ -39,7 +39,7 @@ def test_reload_adds_a_listener_and_keeps_sessions(proxy, echo, until):
 def test_reload_clears_the_mixed_backend_finding(proxy):
     """The reload may have fixed the backend, and a degraded result would stay in crm_mon until a cleanup."""
     proxy.agent.must("start", reload_token="1")
-    (proxy.agent.run_dir / "mixed").write_text("writes")  # In a cluster, haproxy-watch writes this.
+    (proxy.agent.run_dir / "diagnostics").write_text("mixed=writes")  # In a cluster, haproxy-watch writes this.
     reason = proxy.agent.must("monitor", ocf.DEGRADED, reload_token="1").reason
     assert reason.startswith("[haproxy-routes-to-replicas backend=writes]")
     proxy.agent.must("reload-agent", reload_token="2")

@@ -185,4 +185,4 @@ def test_address_of_an_adopted_server_is_saved_even_if_it_denies_access(node, sp
     until(one.is_open, "the server responds")
     until(lambda: (one.directory / "pid").exists() and (one.directory / "pid").read_text(), "it wrote its pid file")
     one.probe(ocf.SUCCESS)
-    assert (one.agent.run_dir / "endpoint").read_text().startswith(f"127.0.0.5 {one.port} ")
+    assert (one.agent.run_dir / "server").read_text().startswith(f"address=127.0.0.5 port={one.port} ")

@@ -557,7 +557,7 @@ def test_files_count_as_saved_until_the_next_server_has_loaded_them(redis):
     complete."""
     one = promoted(redis, *RDB, "key-load-delay 1000", "loading-process-events-interval-bytes 1024")
     fill(one)
-    stored = one.agent.run_dir / "stored"
+    stored = one.agent.run_dir / "startup"
     assert restart(one).code == ocf.SUCCESS
     saved = stored.read_text()
     assert one.info()["loading"] == "1"

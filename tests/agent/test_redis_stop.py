@@ -47,8 +47,8 @@ def test_stop_reconnects_after_a_dropped_connection(redis, port):
     exit."""
     one = promoted(redis)
     pid, other = one.pid, port()
-    endpoint = one.agent.run_dir / "endpoint"
-    endpoint.write_text(endpoint.read_text().replace(str(one.port), str(other)))
+    endpoint = one.agent.run_dir / "server"
+    endpoint.write_text(endpoint.read_text().replace(f"port={one.port}", f"port={other}"))
     with drops_the_first_shutdown(one, other) as relay:
         log = one.must("stop", timeout_ms=60000).log
     assert not ocf.is_alive(pid)

@@ -174,8 +174,7 @@ def test_certificates_can_be_replaced_without_a_restart(encrypted, authority, di
 def copy_state_files(one, redis_id):
     """Copies the state files that the Sentinel agent reads to the Redis resource that it monitors."""
     simulate_redis(redis_id, one.port)
-    for name in ("auth", "tls"):
-        (ocf.RUN_DIR / "redis" / redis_id / name).write_text((one.agent.run_dir / name).read_text())
+    (ocf.RUN_DIR / "redis" / redis_id / "server").write_text((one.agent.run_dir / "server").read_text())
 
 
 def certificate_at(port):

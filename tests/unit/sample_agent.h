@@ -18,13 +18,13 @@ struct sample_params {
     bool tls;
 };
 
-#define FIELD(name) offsetof(struct sample_params, name)
+#define OFFSET(name) offsetof(struct sample_params, name)
 
 static const struct param sample_params[] = {
     {
         .name = "config",
         .type = PARAM_PATH,
-        .offset = FIELD(config),
+        .offset = OFFSET(config),
         .default_description = "the distribution's sample.conf",
         .unique_group = "instance",
         .shortdesc = "Configuration",
@@ -35,7 +35,7 @@ static const struct param sample_params[] = {
     {
         .name = "token",
         .type = PARAM_STRING,
-        .offset = FIELD(token),
+        .offset = OFFSET(token),
         .unique_group = "token",
         .reloadable = true,
         .shortdesc = "Any text",
@@ -44,7 +44,7 @@ static const struct param sample_params[] = {
     {
         .name = "port",
         .type = PARAM_INTEGER,
-        .offset = FIELD(port),
+        .offset = OFFSET(port),
         .default_text = "6379",
         .min = 1,
         .max = 65535,
@@ -55,7 +55,7 @@ static const struct param sample_params[] = {
     {
         .name = "down_after",
         .type = PARAM_MS,
-        .offset = FIELD(down_after),
+        .offset = OFFSET(down_after),
         .default_text = "2s",
         .min = 100,
         .max = 60000,
@@ -66,7 +66,7 @@ static const struct param sample_params[] = {
     {
         .name = "drain",
         .type = PARAM_SECONDS,
-        .offset = FIELD(drain),
+        .offset = OFFSET(drain),
         .default_text = "10",
         .min = 0,
         .max = 86400,
@@ -76,7 +76,7 @@ static const struct param sample_params[] = {
     {
         .name = "max_lag",
         .type = PARAM_BYTES,
-        .offset = FIELD(max_lag),
+        .offset = OFFSET(max_lag),
         .default_text = "0",
         .min = 0,
         .max = INT64_MAX,
@@ -86,7 +86,7 @@ static const struct param sample_params[] = {
     {
         .name = "tls",
         .type = PARAM_BOOLEAN,
-        .offset = FIELD(tls),
+        .offset = OFFSET(tls),
         .default_text = "false",
         .shortdesc = "TLS",
         .longdesc = "Whether to speak TLS.",

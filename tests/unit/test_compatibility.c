@@ -86,20 +86,6 @@ static void roundtrip_process(struct bytes *bytes)
     set(bytes, text);
 }
 
-static void roundtrip_stored(struct bytes *bytes)
-{
-    const struct ocf_context context = {.run_dir = scratch_dir};
-    cleanup_free char *path = scratch_path("stored"), *text = NULL;
-    struct redis_stored stored;
-
-    put_file(path, bytes);
-    stored = redis_stored_load(&context);
-    assert_true(stored.is_recorded);
-    redis_stored_save(&context, &stored);
-    text = scratch_text("stored");
-    set(bytes, text);
-}
-
 static void roundtrip_record(struct bytes *bytes)
 {
     cleanup_free char *text = NULL;
@@ -123,7 +109,7 @@ static const struct subject {
     {"give-up", roundtrip_message, BYTES}, {"force", roundtrip_message, BYTES},
     {"move", roundtrip_message, BYTES},    {"route", roundtrip_route, WORDS},
     {"report", roundtrip_report, WORDS},   {"epochs", roundtrip_record, WORDS},
-    {"process", roundtrip_process, LINES}, {"stored", roundtrip_stored, WORDS},
+    {"process", roundtrip_process, LINES},
 };
 
 /* ---- The samples ---- */

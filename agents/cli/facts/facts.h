@@ -159,7 +159,7 @@ struct facts {
     enum facts_source watch, pacemaker;
     char tool_failure[FACTS_TEXT_SIZE];      /* Which of Pacemaker's tools has failed, and how. */
     bool lacks_persistence;                  /* The local redis.conf disables persistence. */
-    char haproxy_check[2 * FACTS_TEXT_SIZE]; /* The local HAProxy's FAILED_CHECK_FILE. */
+    char haproxy_check[2 * FACTS_TEXT_SIZE]; /* The local HAProxy's failed check. */
 
     struct report report;      /* Empty unless redis-watch responded. */
     bool has_fresh_selfchecks; /* The self-checks were run for this command. */

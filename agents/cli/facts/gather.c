@@ -10,6 +10,7 @@
 #include "lib/corosync/votes.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/state_file.h"
+#include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/ha/routing/vrrp.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
@@ -232,9 +233,11 @@ static void update_vrrp_holder(const struct facts *facts, struct facts_endpoint 
 static void add_local_facts(struct facts *facts)
 {
     const char *haproxy_dir = text_format(HAPROXY_RUN_DIRS "%s", facts->haproxy.id);
+    cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics =
+        haproxy_diagnostics_read(haproxy_dir);
     cleanup_free char *conf = NULL;
 
-    COPY_TEXT(facts->haproxy_check, text_own(state_file_read(haproxy_dir, FAILED_CHECK_FILE)));
+    COPY_TEXT(facts->haproxy_check, diagnostics.failed_check);
     facts->corosync_runs = is_corosync_running();
     facts->has_corosync_conf = file_read(COROSYNC_CONF, COROSYNC_CONF_MAX, &conf) == 0;
     if (facts->has_corosync_conf && !facts->node_count)

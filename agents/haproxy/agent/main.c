@@ -7,6 +7,7 @@
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/certificates.h"
 #include "agents/haproxy/server/configuration.h"
+#include "agents/haproxy/server/instance.h"
 #include "agents/haproxy/server/lifecycle.h"
 #include "agents/haproxy/server/ports.h"
 #include "agents/haproxy/server/status.h"
@@ -14,6 +15,7 @@
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/lost_monitor.h"
+#include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
 #include <errno.h>
@@ -112,11 +114,15 @@ static const char *current_token(const struct haproxy_server *server)
     return server->params->reload_token ? server->params->reload_token : "";
 }
 
-/* Records the outcome of a reload. `problem` is NULL if it succeeded. */
+/* Records the outcome of a start or reload. `problem` is NULL if it succeeded. */
 static void record_reload(const struct haproxy_server *server, const char *problem)
 {
-    (void)state_file_write(server->context->run_dir, RELOAD_ERROR_FILE, problem);
-    (void)state_file_write(server->context->run_dir, TOKEN_FILE, current_token(server));
+    struct haproxy_instance instance;
+    struct state_edit edit = haproxy_instance_edit(server->context->run_dir, &instance);
+
+    str_replace(&instance.reload_error, problem);
+    str_replace(&instance.token, current_token(server));
+    (void)state_edit_commit(&edit);
 }
 
 /*
@@ -203,12 +209,14 @@ static void reload_for_certificates(struct haproxy_server *server)
 static enum ocf_exit haproxy_reload_agent(const struct ocf_context *context, const void *params)
 {
     cleanup_haproxy_server struct haproxy_server server = {0};
-    cleanup_free char *token = state_file_read(context->run_dir, TOKEN_FILE);
+    cleanup_haproxy_instance struct haproxy_instance instance =
+        haproxy_instance_read(context->run_dir);
 
     haproxy_server_open(&server, context, params);
     if (find_master(&server) != PROC_ALIVE)
         return ocf_fail(OCF_ERR_GENERIC, "Cannot reload HAProxy: it is not running");
-    return str_eq(token, current_token(&server)) ? OCF_SUCCESS : reload_on_request(&server);
+    return str_eq(instance.token, current_token(&server)) ? OCF_SUCCESS
+                                                          : reload_on_request(&server);
 }
 
 /* ---- monitor ---- */
@@ -251,8 +259,22 @@ static char *check_vips(const struct haproxy_server *server)
     if (rc)
         log_info("Could not determine HAProxy's virtual IPs: %s", strerror(-rc));
     else
-        (void)state_file_write(server->context->run_dir, UNBOUND_VIP_FILE, unreachable);
+        haproxy_instance_set_unbound_vip(server->context->run_dir, unreachable);
     return stale_bind;
+}
+
+/* Returns for how many milliseconds HAProxy has been unable to serve clients, or 0. */
+static int64_t time_outage(const struct haproxy_server *server)
+{
+    struct haproxy_instance instance;
+    struct state_edit edit = haproxy_instance_edit(server->context->run_dir, &instance);
+
+    if (!server->service_problem)
+        instance.outage_since_ms = 0;
+    else if (!instance.outage_since_ms)
+        instance.outage_since_ms = clock_ms();
+    (void)state_edit_commit(&edit);
+    return server->service_problem ? clock_ms() - instance.outage_since_ms : 0;
 }
 
 /*
@@ -262,8 +284,10 @@ static char *check_vips(const struct haproxy_server *server)
 static enum ocf_exit report_degradation(const struct haproxy_server *server)
 {
     const struct ocf_context *context = server->context;
-    cleanup_free char *refusal = state_file_read(context->run_dir, RELOAD_ERROR_FILE);
-    cleanup_free char *mixed = state_file_read(context->run_dir, MIXED_BACKEND_FILE);
+    cleanup_haproxy_instance struct haproxy_instance instance =
+        haproxy_instance_read(context->run_dir);
+    cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics =
+        haproxy_diagnostics_read(context->run_dir);
     cleanup_free char *certificate = state_file_read(context->run_dir, CERTIFICATE_REFUSAL_FILE);
     cleanup_free char *problem = NULL, *stale_bind = NULL;
 
@@ -279,10 +303,11 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
     }
     if (certificate)
         return ocf_fail(OCF_DEGRADED, "%s; not reloaded", certificate);
-    if (refusal)
-        return ocf_fail(OCF_DEGRADED, "%s; not reloaded, old configuration in use", refusal);
-    if (mixed) {
-        problem = finding_reason(FINDING_HAPROXY_ROUTES_TO_REPLICAS, "backend", mixed);
+    if (instance.reload_error)
+        return ocf_fail(OCF_DEGRADED, "%s; not reloaded, old configuration in use",
+                        instance.reload_error);
+    if (diagnostics.mixed) {
+        problem = finding_reason(FINDING_HAPROXY_ROUTES_TO_REPLICAS, "backend", diagnostics.mixed);
         return ocf_fail(OCF_DEGRADED, "%s", problem);
     }
     if (context->check_level < OCF_CHECK_LEVEL_DEEP)
@@ -291,9 +316,7 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
     if (problem)
         return ocf_fail(OCF_DEGRADED, "%s", problem);
     stale_bind = check_vips(server);
-    if (!server->service_problem)
-        (void)state_file_write(context->run_dir, OUTAGE_FILE, NULL);
-    else if (condition_duration_ms(context, OUTAGE_FILE, "") >= FAILOVER_MS)
+    if (time_outage(server) >= FAILOVER_MS)
         return ocf_fail(OCF_DEGRADED, "%s", server->service_problem);
     if (stale_bind)
         return ocf_fail(OCF_DEGRADED, "%s", stale_bind);
@@ -307,7 +330,8 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
 static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const void *params)
 {
     cleanup_haproxy_server struct haproxy_server server = {0};
-    cleanup_free char *token = state_file_read(context->run_dir, TOKEN_FILE);
+    cleanup_haproxy_instance struct haproxy_instance instance =
+        haproxy_instance_read(context->run_dir);
     enum ocf_exit outcome;
     enum proc_state state;
     bool may_reconfigure = !context->is_probe && context->params_valid;
@@ -329,7 +353,7 @@ static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const vo
          * Pacemaker compares the parameters with those of the start or of a later probe. A degraded
          * monitor result can replace that probe, and then Pacemaker never requests the reload.
          */
-        if (token && !str_eq(token, current_token(&server)))
+        if (instance.token && !str_eq(instance.token, current_token(&server)))
             (void)reload_on_request(&server);
     }
     outcome = poll_and_publish(&server);
@@ -396,7 +420,7 @@ static enum ocf_exit haproxy_start(const struct ocf_context *context, const void
             (void)helper_terminate(context);
             return outcome;
         }
-        (void)state_file_write(context->run_dir, TOKEN_FILE, current_token(&server));
+        record_reload(&server, NULL);
         free(check_vips(&server));
     }
     outcome = poll_and_publish(&server);

@@ -6,6 +6,7 @@
 #include "agents/haproxy/server/configuration.h"
 
 #include "agents/haproxy/server/backends.h"
+#include "agents/haproxy/server/instance.h"
 #include "lib/process/run.h"
 #include <ctype.h>
 #include <dirent.h>
@@ -110,10 +111,11 @@ char *haproxy_config_checksum(const struct haproxy_params *params)
 
 bool haproxy_config_has_changed(const struct haproxy_server *server)
 {
-    cleanup_free char *loaded = state_file_read(server->context->run_dir, CHECKSUM_FILE);
+    cleanup_haproxy_instance struct haproxy_instance instance =
+        haproxy_instance_read(server->context->run_dir);
     cleanup_free char *on_disk = haproxy_config_checksum(server->params);
 
-    return loaded && on_disk && !str_eq(loaded, on_disk);
+    return instance.checksum && on_disk && !str_eq(instance.checksum, on_disk);
 }
 
 /* ---- lines ---- */

@@ -9,9 +9,11 @@
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/bypass.h"
 #include "agents/haproxy/server/configuration.h"
+#include "agents/haproxy/server/instance.h"
 #include "agents/haproxy/server/ports.h"
 #include "agents/haproxy/server/stats.h"
 #include "lib/base/log.h"
+#include "lib/ha/routing/haproxy_diagnostics.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <pwd.h>
@@ -91,6 +93,18 @@ static int stop_master(const struct haproxy_server *server)
     return proc_terminate(&server->process, SIGTERM, TERM_MS, deadline);
 }
 
+/* Deletes the findings that applied to the previous worker. */
+static void forget_backend_findings(const struct haproxy_server *server, bool has_stopped)
+{
+    struct haproxy_diagnostics diagnostics;
+    struct state_edit edit = haproxy_diagnostics_edit(server->context->run_dir, &diagnostics);
+
+    str_replace(&diagnostics.mixed, NULL);
+    if (has_stopped)
+        str_replace(&diagnostics.not_holding, NULL);
+    (void)state_edit_commit(&edit);
+}
+
 enum ocf_exit haproxy_terminate(struct haproxy_server *server)
 {
     /*
@@ -108,10 +122,9 @@ enum ocf_exit haproxy_terminate(struct haproxy_server *server)
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "Could not stop HAProxy (PID %d): %s",
                         (int)server->process.pid, proc_terminate_error(rc));
-    (void)state_file_write(server->context->run_dir, UNBOUND_VIP_FILE, NULL);
-    (void)state_file_write(server->context->run_dir, MIXED_BACKEND_FILE, NULL);
+    haproxy_instance_set_unbound_vip(server->context->run_dir, NULL);
+    forget_backend_findings(server, true);
     (void)state_file_write(server->context->run_dir, CERTIFICATE_REFUSAL_FILE, NULL);
-    (void)state_file_write(server->context->run_dir, NOT_HOLDING_FILE, NULL);
     server_remove_record(server->context);
     return OCF_SUCCESS;
 }
@@ -227,6 +240,18 @@ static enum ocf_exit report_failed_start(const struct haproxy_server *server, of
                     alert ? alert : server->log_path);
 }
 
+/* Records that HAProxy has loaded the configuration with this checksum. */
+static void record_loaded(const struct haproxy_server *server, const char *checksum, bool is_start)
+{
+    struct haproxy_instance instance;
+    struct state_edit edit = haproxy_instance_edit(server->context->run_dir, &instance);
+
+    str_replace(&instance.checksum, checksum);
+    if (is_start)
+        str_replace(&instance.reload_error, NULL);
+    (void)state_edit_commit(&edit);
+}
+
 static enum ocf_exit start_master(struct haproxy_server *server, const struct listeners *others)
 {
     cleanup_strlist struct strlist argv = {0};
@@ -250,8 +275,7 @@ static enum ocf_exit start_master(struct haproxy_server *server, const struct li
     problem = haproxy_shared_port(server, others);
     if (problem)
         return ocf_fail(OCF_ERR_GENERIC, "%s", problem);
-    (void)state_file_write(server->context->run_dir, CHECKSUM_FILE, checksum);
-    (void)state_file_write(server->context->run_dir, RELOAD_ERROR_FILE, NULL);
+    record_loaded(server, checksum, true);
     rc = server_record(server->context, &server->process);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "Could not record HAProxy's PID: %s", strerror(-rc));
@@ -357,9 +381,8 @@ int haproxy_reload(struct haproxy_server *server, char **problem)
     int rc = lock < 0 ? lock : replace_worker(server, problem);
 
     if (!rc) {
-        (void)state_file_write(server->context->run_dir, CHECKSUM_FILE, checksum);
-        /* That finding applied to the previous worker. */
-        (void)state_file_write(server->context->run_dir, MIXED_BACKEND_FILE, NULL);
+        record_loaded(server, checksum, false);
+        forget_backend_findings(server, false);
     } else if (!*problem) {
         *problem = xasprintf("Could not reload HAProxy (PID %d): %s (log: %s)",
                              (int)server->process.pid, strerror(-rc), server->log_path);

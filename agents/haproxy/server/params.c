@@ -7,13 +7,13 @@
 
 #include <stddef.h>
 
-#define FIELD(name) offsetof(struct haproxy_params, name)
+#define OFFSET(name) offsetof(struct haproxy_params, name)
 
 const struct param haproxy_param_table[] = {
     {
         .name = "binary",
         .type = PARAM_PATH,
-        .offset = FIELD(binary),
+        .offset = OFFSET(binary),
         .default_description = "the installed haproxy",
         .shortdesc = "HAProxy executable",
         .longdesc = "Absolute path of the HAProxy executable. Set this only if HAProxy is "
@@ -22,7 +22,7 @@ const struct param haproxy_param_table[] = {
     {
         .name = "config",
         .type = PARAM_PATH,
-        .offset = FIELD(config),
+        .offset = OFFSET(config),
         .default_text = "/etc/haproxy/haproxy.cfg",
         .unique_group = "config",
         .shortdesc = "Configuration file or directory",
@@ -38,7 +38,7 @@ const struct param haproxy_param_table[] = {
     {
         .name = "extra_config",
         .type = PARAM_PATH,
-        .offset = FIELD(extra_config),
+        .offset = OFFSET(extra_config),
         .default_description = "none",
         .shortdesc = "Additional configuration file or directory",
         .longdesc = "Path of a second file or directory to load after config. This is equivalent "
@@ -47,7 +47,7 @@ const struct param haproxy_param_table[] = {
     {
         .name = "environment",
         .type = PARAM_STRING,
-        .offset = FIELD(environment),
+        .offset = OFFSET(environment),
         .default_description = "none",
         .shortdesc = "Environment variables (NAME=VALUE ...)",
         .longdesc = "Space-separated environment variables for use in the configuration, for "
@@ -58,7 +58,7 @@ const struct param haproxy_param_table[] = {
     {
         .name = "user",
         .type = PARAM_STRING,
-        .offset = FIELD(user),
+        .offset = OFFSET(user),
         .default_description = "the user set in the configuration",
         .shortdesc = "User to run as",
         .longdesc = "System user that the HAProxy worker switches to after binding its listeners. "
@@ -67,7 +67,7 @@ const struct param haproxy_param_table[] = {
     {
         .name = "backend",
         .type = PARAM_STRING,
-        .offset = FIELD(backend),
+        .offset = OFFSET(backend),
         .default_description = "all",
         .shortdesc = "Backend that determines the status",
         .longdesc = "Name of the backend or listen section that must have a usable server for the "
@@ -77,7 +77,7 @@ const struct param haproxy_param_table[] = {
     {
         .name = "drain_timeout",
         .type = PARAM_SECONDS,
-        .offset = FIELD(drain_timeout_s),
+        .offset = OFFSET(drain_timeout_s),
         .default_text = "10",
         .min = 0,
         .max = 86400,
@@ -91,7 +91,7 @@ const struct param haproxy_param_table[] = {
     {
         .name = "max_old_workers",
         .type = PARAM_INTEGER,
-        .offset = FIELD(max_old_workers),
+        .offset = OFFSET(max_old_workers),
         .default_text = "8",
         .min = 0,
         .max = 50,
@@ -106,7 +106,7 @@ const struct param haproxy_param_table[] = {
     {
         .name = "reload_token",
         .type = PARAM_STRING,
-        .offset = FIELD(reload_token),
+        .offset = OFFSET(reload_token),
         .reloadable = true,
         .shortdesc = "Change this value to reload the configuration",
         .longdesc =

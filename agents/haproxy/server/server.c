@@ -5,6 +5,7 @@
 #include "agents/haproxy/server/server.h"
 
 #include "agents/haproxy/server/backends.h"
+#include "agents/haproxy/server/instance.h"
 #include "agents/haproxy/server/stats.h"
 #include <errno.h>
 
@@ -51,11 +52,12 @@ void haproxy_server_close(struct haproxy_server *server)
  */
 static char *find_connectivity_problem(const struct haproxy_server *server)
 {
-    cleanup_free char *vip = state_file_read(server->context->run_dir, UNBOUND_VIP_FILE);
+    cleanup_haproxy_instance struct haproxy_instance instance =
+        haproxy_instance_read(server->context->run_dir);
 
-    if (vip)
+    if (instance.unbound_vip)
         return xasprintf("HAProxy does not listen on the virtual IP %s; use `bind :::PORT v4v6`",
-                         vip);
+                         instance.unbound_vip);
     return server->judgment.verdict >= VIP_BLOCKED ? xstrdup(server->judgment.reason) : NULL;
 }
 

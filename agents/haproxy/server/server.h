@@ -51,22 +51,4 @@ char *haproxy_log_path(const struct ocf_context *context);
  */
 int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const char *last);
 
-/*
- * The following state files are in the run directory, in addition to those of
- * lib/ha/resource/state_file.h and backends.h. Their names must stay compatible with release 1.0.0.
- */
-
-/* The last reload_token that was tried. reload-agent does not say which parameter has changed. */
-#define TOKEN_FILE "token"
-/* The reason why the last reload failed. The file is absent after a successful one. */
-#define RELOAD_ERROR_FILE "refusal"
-/* The checksum of the configuration that HAProxy has loaded. */
-#define CHECKSUM_FILE "configuration"
-/* A virtual IP on which HAProxy does not listen, if there is one. */
-#define UNBOUND_VIP_FILE "unreached"
-/* A backend that mixes the primary and replicas, if no backend routes to the primary only. */
-#define MIXED_BACKEND_FILE "mixed"
-/* The time since which HAProxy has been unable to serve clients. */
-#define OUTAGE_FILE "unserved"
-
 #endif

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * If HAProxy serves several resources, each file describes the first that has the problem.
+ * If HAProxy serves several resources, each field describes the first that has the problem.
  */
 #include "agents/haproxy/watch/diagnostics.h"
 
 #include "agents/haproxy/server/bypass.h"
 #include "agents/haproxy/watch/own_backends.h"
+#include "lib/ha/routing/haproxy_diagnostics.h"
 #include <string.h>
 
 #define REQUEST_MS 1000
@@ -49,6 +50,9 @@ void diagnostics_write(const struct haproxy_server *server, const struct haproxy
     const char *run_dir = server->context->run_dir, *mixed = NULL, *writes = NULL;
     cleanup_free char *failed_check = NULL, *list = NULL;
     cleanup_strlist struct strlist served = {0};
+    struct haproxy_diagnostics diagnostics;
+    struct state_edit edit;
+    bool lacks_hold;
 
     for (size_t i = 0; i < backends->routes.count; i++) {
         const struct route *route = &backends->routes.route[i];
@@ -62,11 +66,14 @@ void diagnostics_write(const struct haproxy_server *server, const struct haproxy
         writes = writes ? writes : own.writes;
     }
     list = strlist_join((const char *const *)served.item, " ", " ");
+    lacks_hold = writes && !holds_connections(server);
+
+    edit = haproxy_diagnostics_edit(run_dir, &diagnostics);
     if (*list)
-        (void)state_file_write(run_dir, SERVED_RESOURCES_FILE, list);
-    (void)state_file_write(run_dir, FAILED_CHECK_FILE, failed_check);
-    (void)state_file_write(run_dir, MIXED_BACKEND_FILE, *was_mixed ? mixed : NULL);
-    (void)state_file_write(run_dir, NOT_HOLDING_FILE,
-                           writes && !holds_connections(server) ? writes : NULL);
+        str_replace(&diagnostics.resources, list);
+    str_replace(&diagnostics.failed_check, failed_check);
+    str_replace(&diagnostics.mixed, *was_mixed ? mixed : NULL);
+    str_replace(&diagnostics.not_holding, lacks_hold ? writes : NULL);
+    (void)state_edit_commit(&edit);
     *was_mixed = mixed;
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Saves what `redis-ha`, redis-watch and the agent's monitor need to know about the running
- * HAProxy. No routing decision depends on these files.
+ * HAProxy. No routing decision depends on it.
  */
 #ifndef RHA_HAPROXY_WATCH_DIAGNOSTICS_H
 #define RHA_HAPROXY_WATCH_DIAGNOSTICS_H
@@ -11,7 +11,7 @@
 #include "agents/haproxy/server/stats.h"
 
 /*
- * Writes SERVED_RESOURCES_FILE, FAILED_CHECK_FILE, MIXED_BACKEND_FILE and NOT_HOLDING_FILE. After a
+ * Writes the record of haproxy_diagnostics.h. After a
  * reload every server is up for a moment, so a backend is mixed only if two calls find it so.
  * *was_mixed carries that from one call to the next.
  */

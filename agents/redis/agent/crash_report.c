@@ -34,18 +34,23 @@ enum redis_failure_advice redis_crash_await_advice(const struct redis_server *se
 void redis_crash_set_reported(const struct redis_server *server, const struct redis_view *view)
 {
     cleanup_free char *pid = xasprintf("%d", (int)view->process.pid);
+    struct action_state state;
+    struct state_edit edit = action_state_edit(server->context, &state);
 
     if (!server->context->is_probe)
-        (void)state_file_write(server->context->run_dir, "crash-reported", pid);
+        str_replace(&state.reported_crash, pid);
+    (void)state_edit_commit(&edit);
 }
 
 void redis_crash_set_recovered(const struct redis_server *server, const struct redis_view *view)
 {
     cleanup_free char *pid = xasprintf("%d", (int)view->process.pid);
-    cleanup_free char *reported = state_file_read(server->context->run_dir, "crash-reported");
+    struct action_state state;
+    struct state_edit edit = action_state_edit(server->context, &state);
 
-    if (redis_server_is_watched(server) && !str_eq(pid, reported))
-        (void)state_file_write(server->context->run_dir, "crash-pending", pid);
+    if (redis_server_is_watched(server) && !str_eq(pid, state.reported_crash))
+        str_replace(&state.pending_crash, pid);
+    (void)state_edit_commit(&edit);
 }
 
 char *redis_crash_pending_reason(const struct redis_server *server,
@@ -53,7 +58,7 @@ char *redis_crash_pending_reason(const struct redis_server *server,
 {
     const struct ocf_context *context = server->context;
     bool role_moves = watch->state == REDIS_WATCH_MOVING || watch->state == REDIS_WATCH_EARLY;
-    cleanup_free char *pid = NULL;
+    cleanup_action_state struct action_state state = {0};
 
     /* Without redis-watch it is not known whether the role has moved. */
     if (role_moves || watch->state == REDIS_WATCH_NONE)
@@ -61,10 +66,11 @@ char *redis_crash_pending_reason(const struct redis_server *server,
     /* The deep monitor runs rarely, so its degraded result would be shown for too long. */
     if (!context->interval_ms || context->check_level >= OCF_CHECK_LEVEL_DEEP)
         return NULL;
-    pid = state_file_read(context->run_dir, "crash-pending");
-    if (!pid)
+    state = action_state_read(context);
+    if (!state.pending_crash)
         return NULL;
-    return xasprintf("the primary on this node (pid %s) crashed or hung, and was restarted", pid);
+    return xasprintf("the primary on this node (pid %s) crashed or hung, and was restarted",
+                     state.pending_crash);
 }
 
 void redis_crash_count_pending(const struct redis_server *server)
@@ -72,11 +78,15 @@ void redis_crash_count_pending(const struct redis_server *server)
     const struct ocf_context *context = server->context;
     int rc = attr_add_failure(context->instance, context->interval_ms,
                               deadline_min(context->deadline, deadline_in(UPDATE_MS)));
+    struct action_state state;
+    struct state_edit edit;
 
     if (rc) {
         log_warning("cannot update the fail count (%s); the next monitor will retry",
                     strerror(-rc));
         return;
     }
-    (void)state_file_write(context->run_dir, "crash-pending", NULL);
+    edit = action_state_edit(context, &state);
+    str_replace(&state.pending_crash, NULL);
+    (void)state_edit_commit(&edit);
 }

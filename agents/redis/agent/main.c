@@ -102,7 +102,7 @@ static enum ocf_exit ensure_running(const struct redis_server *server, struct re
     if (view->state != REDIS_STOPPED)
         return redis_view_fail(server, view, "start");
 
-    redis_flag_set(server, REDIS_FLAG_PROMOTED, false);
+    redis_set_promoted(server, false);
     rc = set_aside_if_requested(server);
     if (rc)
         return rc;
@@ -186,7 +186,7 @@ static enum ocf_exit redis_stop(const struct ocf_context *context, const void *p
     /* The server is no longer running, so nothing below may fail the stop. */
     server_remove_record(context);
     redis_flag_set(&server, REDIS_FLAG_RESTART, false);
-    redis_flag_set(&server, REDIS_FLAG_PROMOTED, false);
+    redis_set_promoted(&server, false);
     if (redis_server_is_watched(&server)) {
         (void)helper_terminate(context);
         (void)gate_terminate(context, context->deadline);
@@ -241,7 +241,7 @@ static enum ocf_exit redis_promote(const struct ocf_context *context, const void
     rc = redis_promote_server(&server, &view);
     if (rc)
         return rc;
-    redis_flag_set(&server, REDIS_FLAG_PROMOTED, true);
+    redis_set_promoted(&server, true);
     redis_past_failure_on_promote(&server);
     return OCF_SUCCESS;
 }
@@ -257,7 +257,7 @@ static enum ocf_exit redis_demote(const struct ocf_context *context, const void 
     query_watch_and_probe(&server, &watch, &view);
     rc = redis_demote_server(&server, &watch, &view);
     if (!rc)
-        redis_flag_set(&server, REDIS_FLAG_PROMOTED, false);
+        redis_set_promoted(&server, false);
     return rc;
 }
 

@@ -37,10 +37,6 @@
 /* Pacemaker has elected a DC within this time after a change of Corosync's ring. */
 #define DC_ELECTION_MS 3000
 
-/* These state files time a condition (see condition_duration_ms()). */
-#define LINK_DOWN_FILE    "unlinked"
-#define UNRESPONSIVE_FILE "silent"
-
 static bool is_deep_check(const struct redis_server *server)
 {
     return server->context->check_level >= OCF_CHECK_LEVEL_DEEP;
@@ -74,10 +70,10 @@ static bool is_link_lost(const struct redis_server *server, const struct redis_i
     if (server->mode != REDIS_MODE_PROMOTABLE || server->context->is_probe)
         return false;
     if (info->link_up || down_ms >= 0) {
-        (void)state_file_write(server->context->run_dir, LINK_DOWN_FILE, NULL);
+        condition_end(server->context, REDIS_CONDITION_LINK_DOWN);
     } else {
         /* Redis reports no duration for a link that has never been up. */
-        down_ms = condition_duration_ms(server->context, LINK_DOWN_FILE, info->run_id);
+        down_ms = condition_duration_ms(server->context, REDIS_CONDITION_LINK_DOWN, info->run_id);
     }
     if (info->link_up)
         return !redis_has_link(server, info);
@@ -178,11 +174,11 @@ static int64_t unresponsive_ms(const struct redis_server *server, const struct r
     if (server->response_timeout_ms >= server->params->down_after_ms)
         return server->response_timeout_ms;
     if (view->state != REDIS_UNRESPONSIVE) {
-        (void)state_file_write(server->context->run_dir, UNRESPONSIVE_FILE, NULL);
+        condition_end(server->context, REDIS_CONDITION_UNRESPONSIVE);
         return 0;
     }
     pid = xasprintf("%d", (int)view->process.pid);
-    return condition_duration_ms(server->context, UNRESPONSIVE_FILE, pid) +
+    return condition_duration_ms(server->context, REDIS_CONDITION_UNRESPONSIVE, pid) +
            server->response_timeout_ms;
 }
 
@@ -216,7 +212,7 @@ static void check_role(const struct redis_server *server, struct redis_view *vie
         input->link_lost = is_link_lost(server, &view->info);
     if (view->state != REDIS_PRIMARY)
         return;
-    (void)state_file_write(server->context->run_dir, LINK_DOWN_FILE, NULL);
+    condition_end(server->context, REDIS_CONDITION_LINK_DOWN);
     if (is_deep_check(server) && !is_paused)
         input->write_error = test_write(server, view);
 }
@@ -229,7 +225,7 @@ static enum ocf_exit check_server(const struct redis_server *server, struct redi
                                         .port = server->port,
                                         .down_after_ms = server->params->down_after_ms,
                                         .is_probe = server->context->is_probe,
-                                        .promoted = redis_flag_is_set(server, REDIS_FLAG_PROMOTED),
+                                        .promoted = redis_is_promoted(server),
                                         .view = view,
                                         .watch = watch};
     cleanup_free char *advice = NULL, *log = NULL, *save_error = NULL;
@@ -382,7 +378,7 @@ static bool should_defer_report(const struct redis_server *server, const struct 
 {
     if (view->state != REDIS_STOPPED || server->context->is_probe)
         return false;
-    return watch->state == REDIS_WATCH_MOVING && !redis_flag_is_set(server, REDIS_FLAG_PROMOTED);
+    return watch->state == REDIS_WATCH_MOVING && !redis_is_promoted(server);
 }
 
 /*
@@ -422,7 +418,7 @@ static enum ocf_exit run_pending_restart(const struct redis_server *server,
     if (redis_view_is_stuck(server, view))
         return ocf_fail(OCF_ERR_GENERIC, "the server (pid %s) does not exit: %s", pid,
                         proc_terminate_error(-EBUSY));
-    if (condition_duration_ms(server->context, "dying", pid) < DYING_GRACE_MS)
+    if (condition_duration_ms(server->context, REDIS_CONDITION_DYING, pid) < DYING_GRACE_MS)
         return OCF_SUCCESS;
     return ocf_fail(OCF_DEGRADED,
                     "the server crashed; it will be restarted when the kernel has written the core "
@@ -441,7 +437,7 @@ static bool is_demotion_missing(const struct redis_server *server, const struct 
 {
     if (!has_crashed(view) && watch->state != REDIS_WATCH_HUNG)
         return false;
-    return server->context->for_unpromoted && redis_flag_is_set(server, REDIS_FLAG_PROMOTED);
+    return server->context->for_unpromoted && redis_is_promoted(server);
 }
 
 static enum ocf_exit run_missing_demotion(const struct redis_server *server,
@@ -457,7 +453,7 @@ static enum ocf_exit run_missing_demotion(const struct redis_server *server,
     log_notice(
         "Pacemaker moved the role without a demote action; the monitor ran the demotion instead");
     if (!rc)
-        redis_flag_set(server, REDIS_FLAG_PROMOTED, false);
+        redis_set_promoted(server, false);
     return rc;
 }
 
@@ -491,7 +487,7 @@ static bool await_turn_to_report(const struct redis_server *server, struct redis
     bool has_failed = view->crashed || watch->state == REDIS_WATCH_HUNG;
     enum redis_failure_advice advice;
 
-    if (!has_failed || !redis_flag_is_set(server, REDIS_FLAG_PROMOTED))
+    if (!has_failed || !redis_is_promoted(server))
         return true;
     if (watch->state == REDIS_WATCH_NONE || watch->state == REDIS_WATCH_EARLY)
         return true;
@@ -526,7 +522,7 @@ static enum ocf_exit monitor_with_watch(const struct redis_server *server, struc
 
     /* `crm_resource --cleanup` causes a probe and is expected to reset the crash count too. */
     if (is_probe && redis_state_is_alive(view->state))
-        (void)state_file_write(server->context->run_dir, "crashes", NULL);
+        redis_crashes_clear(server);
     sync_with_watch(server, view, &watch);
     if (should_defer_report(server, view, &watch)) {
         log_notice("the server is down; this will be reported once another server is primary");
@@ -537,11 +533,11 @@ static enum ocf_exit monitor_with_watch(const struct redis_server *server, struc
     if (rc == OCF_FAILED_PROMOTED || rc == OCF_NOT_RUNNING)
         redis_crash_set_reported(server, view);
     /* An adopted primary has never been through the promote action. */
-    if (is_promoted_code(rc) && !redis_flag_is_set(server, REDIS_FLAG_PROMOTED))
-        redis_flag_set(server, REDIS_FLAG_PROMOTED, true);
+    if (is_promoted_code(rc) && !redis_is_promoted(server))
+        redis_set_promoted(server, true);
     /* Pacemaker never demotes a deposed primary that it already considers a replica. */
     if ((is_probe || server->context->for_unpromoted) && view->state == REDIS_REPLICA)
-        redis_flag_set(server, REDIS_FLAG_PROMOTED, false);
+        redis_set_promoted(server, false);
     return rc;
 }
 

@@ -21,16 +21,23 @@
 
 void redis_past_failure_on_start(const struct redis_server *server)
 {
-    redis_flag_set(server, REDIS_FLAG_STARTED, redis_server_is_watched(server));
-    redis_flag_set(server, REDIS_FLAG_CHECK_HISTORY, false);
+    struct action_state state;
+    struct state_edit edit = action_state_edit(server->context, &state);
+
+    state.flags[REDIS_FLAG_STARTED] = redis_server_is_watched(server);
+    state.flags[REDIS_FLAG_CHECK_HISTORY] = false;
+    (void)state_edit_commit(&edit);
 }
 
 void redis_past_failure_on_promote(const struct redis_server *server)
 {
-    if (!redis_flag_is_set(server, REDIS_FLAG_STARTED))
-        return;
-    redis_flag_set(server, REDIS_FLAG_CHECK_HISTORY, true);
-    redis_flag_set(server, REDIS_FLAG_STARTED, false);
+    struct action_state state;
+    struct state_edit edit = action_state_edit(server->context, &state);
+
+    if (state.flags[REDIS_FLAG_STARTED])
+        state.flags[REDIS_FLAG_CHECK_HISTORY] = true;
+    state.flags[REDIS_FLAG_STARTED] = false;
+    (void)state_edit_commit(&edit);
 }
 
 char *redis_past_failure_reason(const struct redis_server *server)

@@ -178,7 +178,7 @@ enum ocf_exit redis_demote_server(const struct redis_server *server,
 {
     if (view->state == REDIS_STOPPED) {
         /* After a failed start, a second failure would hide the first one's reason in crm_mon. */
-        if (!view->crashed && !redis_flag_is_set(server, REDIS_FLAG_PROMOTED))
+        if (!view->crashed && !redis_is_promoted(server))
             return OCF_SUCCESS;
         return redis_demote_crashed(server, watch, view);
     }
@@ -236,7 +236,7 @@ static enum ocf_exit restart_as_replica(const struct redis_server *server,
 
 static bool may_restart(const struct redis_server *server, const struct redis_view *view)
 {
-    if (!view->crashed || !redis_flag_is_set(server, REDIS_FLAG_PROMOTED))
+    if (!view->crashed || !redis_is_promoted(server))
         return false;
     return server->context->identity_params_valid && redis_server_validate(server) == OCF_SUCCESS;
 }

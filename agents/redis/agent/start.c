@@ -220,14 +220,6 @@ char *redis_output_path(const struct redis_server *server)
     return xasprintf("%s/start.log", server->context->run_dir);
 }
 
-static void record_users(const struct redis_server *server)
-{
-    cleanup_free char *hashes =
-        strlist_join((const char *const *)redis_conf_users(server->conf)->item, "\n", "\n");
-
-    (void)state_file_write(server->context->run_dir, REDIS_USERS_FILE, *hashes ? hashes : NULL);
-}
-
 enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id)
 {
     const char *user = server_user(server->params->user, server->binary);
@@ -260,7 +252,6 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
         return ocf_fail(OCF_ERR_GENERIC, "cannot start %s as user %s: %s", server->binary, user,
                         strerror(-rc));
     redis_flag_set(server, REDIS_FLAG_RESTART, false);
-    record_users(server);
     rc = server_record(server->context, id);
     if (rc)
         log_warning("cannot record the server's process in %s: %s", server->context->run_dir,

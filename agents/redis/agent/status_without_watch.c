@@ -43,7 +43,7 @@ static const char *status_of(const struct redis_server *server, const struct red
     if (view->state == REDIS_REPLICA)
         return replica_status(server, &view->info);
     if (redis_state_hides_role(view->state))
-        return redis_flag_is_set(server, REDIS_FLAG_PROMOTED) ? "primary" : "replica";
+        return redis_is_promoted(server) ? "primary" : "replica";
     return redis_state_is_alive(view->state) ? redis_state_names[view->state] : "down";
 }
 

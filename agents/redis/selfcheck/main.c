@@ -23,6 +23,7 @@
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/ha/resource/versions.h"
+#include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
 #include "lib/redis/tls_check.h"
@@ -369,13 +370,11 @@ static void report_unsaved_users(const struct redis_server *server)
 {
     const struct strlist *saved = redis_conf_users(server->conf);
     cleanup_unprivileged struct unprivileged inspector = {.program = INSPECT_PROGRAM};
-    cleanup_free char *at_start = state_file_read(server->context->run_dir, REDIS_USERS_FILE);
     cleanup_strlist struct strlist known = {0};
     char *names;
     int rc;
 
-    for (char *rest = at_start, *hash; (hash = strsep(&rest, "\n"));)
-        strlist_append(&known, hash, NULL);
+    redis_stored_users(server->context, &known);
     for (size_t i = 0; i < saved->count; i++)
         strlist_append(&known, saved->item[i], NULL);
     rc = inspect_find_users(&inspector, &server->endpoint, &known, RESPONSE_MS, &names);
@@ -487,20 +486,23 @@ static void report_peers(const struct redis_server *server, const struct report 
     }
 }
 
-/* Reports "RESOURCE BACKEND" for each HAProxy resource that names a backend in this state file. */
-static void report_haproxy_backends(const char *file)
+/* Reports "RESOURCE BACKEND" for each backend in which haproxy-watch has found a problem. */
+static void report_haproxy_backends(void)
 {
-    glob_t files = {0};
+    glob_t run_dirs = {0};
 
-    (void)glob(text_format(HAPROXY_RUN_DIRS "*/%s", file), 0, NULL, &files);
-    for (size_t i = 0; i < files.gl_pathc; i++) {
-        const char *path = files.gl_pathv[i], *name = path + strlen(HAPROXY_RUN_DIRS);
-        cleanup_free char *backend = NULL;
+    (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &run_dirs);
+    for (size_t i = 0; i < run_dirs.gl_pathc; i++) {
+        const char *run_dir = run_dirs.gl_pathv[i], *name = run_dir + strlen(HAPROXY_RUN_DIRS);
+        cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics =
+            haproxy_diagnostics_read(run_dir);
 
-        if (file_read(path, 256, &backend) == 0)
-            print_fact(file, "%.*s %s", (int)strcspn(name, "/"), name, backend);
+        if (diagnostics.mixed)
+            print_fact("mixed", "%s %s", name, diagnostics.mixed);
+        if (diagnostics.not_holding)
+            print_fact("not-holding", "%s %s", name, diagnostics.not_holding);
     }
-    globfree(&files);
+    globfree(&run_dirs);
 }
 
 /* ---- The next start ---- */
@@ -687,8 +689,7 @@ static void report_redis(struct dump *dump, bool is_background)
     report_refused_certificates(server);
     report_from_watch(&report);
     report_haproxy_limits(report.haproxy);
-    report_haproxy_backends("mixed");
-    report_haproxy_backends(NOT_HOLDING_FILE);
+    report_haproxy_backends();
     report_start(dump);
     report_corosync(&nodes);
     report_units();

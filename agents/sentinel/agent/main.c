@@ -6,6 +6,7 @@
  */
 #include "agents/sentinel/server/sentinel.h"
 
+#include "agents/sentinel/server/applied.h"
 #include "lib/base/log.h"
 #include "lib/corosync/nodes.h"
 #include "lib/ha/redis_resource/server.h"
@@ -15,9 +16,6 @@
 #include <errno.h>
 #include <string.h>
 #include <time.h>
-
-/* This state file says whether Redis used TLS when Sentinel was started. */
-#define TLS_FILE "tls"
 
 #define NAME_CHARS      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_"
 #define DISCOVERY_MS    60000 /* Sentinels that start together need time to find each other. */
@@ -120,7 +118,7 @@ static enum ocf_exit replace_sentinel(struct sentinel_server *server,
     if (!*server->self.id)
         stop_feed(server);
     rc = sentinel_write_config(server, redis, config);
-    (void)state_file_write(server->context->run_dir, TLS_FILE, redis->uses_tls ? "yes\n" : "no\n");
+    sentinel_applied_set_tls(server->context->run_dir, redis->uses_tls);
     if (rc)
         return rc;
     rc = sentinel_launch(server, &client);
@@ -240,10 +238,11 @@ static enum ocf_exit check_tls(const struct sentinel_server *server,
     const struct redis_conf *tls_conf = redis->uses_tls ? redis->conf : NULL;
     cleanup_redis_conf struct redis_conf *own = NULL;
     cleanup_free char *problem = NULL, *read_error = NULL;
-    cleanup_free char *used_tls = state_file_read(server->context->run_dir, TLS_FILE);
+    cleanup_sentinel_applied struct sentinel_applied applied =
+        sentinel_applied_read(server->context->run_dir);
     cleanup_tls_renewal struct tls_renewal renewal = {0};
     enum tls_renewal_state state = TLS_UNCHANGED;
-    bool has_mode_changed = used_tls && str_starts(used_tls, "yes") != redis->uses_tls;
+    bool has_mode_changed = applied.knows_tls && applied.uses_tls != redis->uses_tls;
     int rc = path ? redis_conf_read(path, &server->privileges, &own, &read_error) : 0;
 
     *needs_restart = false;

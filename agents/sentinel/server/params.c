@@ -5,13 +5,13 @@
  */
 #include "agents/sentinel/server/sentinel.h"
 
-#define FIELD(name) offsetof(struct sentinel_params, name)
+#define OFFSET(name) offsetof(struct sentinel_params, name)
 
 const struct param sentinel_param_table[] = {
     {
         .name = "binary",
         .type = PARAM_PATH,
-        .offset = FIELD(binary),
+        .offset = OFFSET(binary),
         .default_description = "redis-sentinel if it is installed, otherwise valkey-sentinel",
         .shortdesc = "Sentinel executable",
         .longdesc = "Absolute path of the Redis Sentinel or Valkey Sentinel executable.",
@@ -19,7 +19,7 @@ const struct param sentinel_param_table[] = {
     {
         .name = "config",
         .type = PARAM_PATH,
-        .offset = FIELD(config),
+        .offset = OFFSET(config),
         .shortdesc = "Optional sentinel.conf with additional settings",
         .longdesc =
             "Path of a sentinel.conf that is read at every start and never modified. Use it for "
@@ -33,7 +33,7 @@ const struct param sentinel_param_table[] = {
     {
         .name = "user",
         .type = PARAM_STRING,
-        .offset = FIELD(user),
+        .offset = OFFSET(user),
         .default_description = "redis, or valkey for Valkey",
         .shortdesc = "User to run as",
         .longdesc = "System user that Sentinel runs as.",
@@ -41,7 +41,7 @@ const struct param sentinel_param_table[] = {
     {
         .name = "redis",
         .type = PARAM_STRING,
-        .offset = FIELD(redis),
+        .offset = OFFSET(redis),
         .default_description = "the only ocf:redis-ha:redis resource in the cluster",
         .shortdesc = "Redis resource to monitor",
         .longdesc = "ID of the ocf:redis-ha:redis resource whose primary this Sentinel monitors. "
@@ -50,7 +50,7 @@ const struct param sentinel_param_table[] = {
     {
         .name = "port",
         .type = PARAM_INTEGER,
-        .offset = FIELD(port),
+        .offset = OFFSET(port),
         .default_text = "26379",
         .min = 1,
         .max = 65535,
@@ -62,7 +62,7 @@ const struct param sentinel_param_table[] = {
     {
         .name = "address",
         .type = PARAM_STRING,
-        .offset = FIELD(address),
+        .offset = OFFSET(address),
         .default_description = "this node's corosync link 0 address",
         .shortdesc = "Address of this node",
         .longdesc = "IP address that Sentinel announces to clients and other Sentinels. Host names "
@@ -73,7 +73,7 @@ const struct param sentinel_param_table[] = {
     {
         .name = "master_name",
         .type = PARAM_STRING,
-        .offset = FIELD(master_name),
+        .offset = OFFSET(master_name),
         .default_text = "mymaster",
         .shortdesc = "Name by which clients look up the primary",
         .longdesc = "Name of the monitored primary, as used in SENTINEL GET-MASTER-ADDR-BY-NAME. "
@@ -83,7 +83,7 @@ const struct param sentinel_param_table[] = {
     {
         .name = "quorum",
         .type = PARAM_INTEGER,
-        .offset = FIELD(quorum),
+        .offset = OFFSET(quorum),
         .default_description = "the majority of the Sentinels, but at least 2",
         .default_typical = "2",
         .min = 1,
@@ -97,7 +97,7 @@ const struct param sentinel_param_table[] = {
     {
         .name = "down_after",
         .type = PARAM_MS,
-        .offset = FIELD(down_after_ms),
+        .offset = OFFSET(down_after_ms),
         .default_description = "half of the Redis resource's down_after",
         .default_typical = "1000",
         .min = 1,
@@ -111,7 +111,7 @@ const struct param sentinel_param_table[] = {
     {
         .name = "auth_file",
         .type = PARAM_PATH,
-        .offset = FIELD(auth_file),
+        .offset = OFFSET(auth_file),
         .default_description = "none; the Redis resource's credentials are used",
         .shortdesc = "File with user names and passwords",
         .longdesc = "Path of a credentials file, which must be owned by root and have mode 0600. "

@@ -9,6 +9,8 @@
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/report.h"
+#include "lib/ha/redis_resource/state_files.h"
+#include "lib/ha/resource/helper.h"
 #include "lib/process/sockets.h"
 #include "lib/redis/tls.h"
 #include <errno.h>
@@ -19,11 +21,11 @@
 #define WATCH_MS      200 /* This is enough because redis-watch never blocks. */
 #define CONNECT_MS    500
 
-static char *read_redis_state(const struct sentinel_server *server, const char *name)
+static bool read_endpoint(const struct sentinel_server *server, struct redis_saved_endpoint *saved)
 {
     cleanup_free char *directory = xasprintf(RHA_RUN_DIR "/redis/%s", server->redis);
 
-    return state_file_read(directory, name);
+    return redis_read_endpoint(directory, saved);
 }
 
 /*
@@ -37,10 +39,10 @@ static void add_file_stamp(struct sentinel_redis *redis, const char *path)
     redis->file_stamps = xasprintf("%s%s", before ? before : "", stamp);
 }
 
-/* Returns the Redis user's privileges, which its agent saves in the state file `rights`. */
+/* Returns the Redis user's privileges, which its agent saves. */
 static struct privileges redis_privileges(const struct sentinel_server *server)
 {
-    cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/rights", server->redis);
+    cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/" PRIVILEGES_FILE, server->redis);
     struct privileges privileges;
 
     return privileges_load(path, &privileges) == 0 ? privileges : server->privileges;
@@ -57,19 +59,16 @@ static void read_conf(const struct sentinel_server *server, const char *path,
         log_debug("Could not read the Redis resource's configuration: %s", problem);
 }
 
-/*
- * Reads the configuration and credentials of the Redis resource. The Redis agent's state file
- * `auth` has two lines: the path of its auth_file, which may be empty, and the path of its
- * redis.conf.
- */
+/* Reads the configuration and credentials of the Redis resource. */
 static void read_resource(const struct sentinel_server *server, struct sentinel_redis *redis)
 {
-    cleanup_free char *paths = read_redis_state(server, "auth");
+    struct redis_saved_endpoint saved;
     cleanup_free char *problem = NULL;
     struct credentials *own = &redis->credentials, inherited = {0};
-    char *rest = paths;
-    const char *auth_file = strsep(&rest, "\n"), *config = strsep(&rest, "\n");
+    const char *auth_file = saved.auth_file, *config = saved.config;
 
+    (void)read_endpoint(server, &saved);
+    redis->uses_tls = saved.uses_tls;
     if (!str_is_empty(config))
         read_conf(server, config, redis);
     if (own->username || own->password)
@@ -89,9 +88,8 @@ static void read_resource(const struct sentinel_server *server, struct sentinel_
 void sentinel_redis_read(const struct sentinel_server *server, struct sentinel_redis *redis)
 {
     const char *auth_file = server->params->auth_file;
-    cleanup_free char *tls = read_redis_state(server, "tls");
 
-    *redis = (struct sentinel_redis){.uses_tls = tls};
+    *redis = (struct sentinel_redis){0};
     if (auth_file) {
         add_file_stamp(redis, auth_file);
         redis->error = credentials_read(auth_file, &redis->credentials, &redis->problem);
@@ -109,19 +107,17 @@ void sentinel_redis_clear(struct sentinel_redis *redis)
 
 int64_t sentinel_derived_down_after_ms(const struct sentinel_server *server)
 {
-    cleanup_free char *params = read_redis_state(server, "watch.params");
-    const char *line = params ? strstr(params, "down_after ") : NULL;
-    int ms;
+    cleanup_free char *path = xasprintf(RHA_RUN_DIR "/redis/%s/watch.params", server->redis);
+    cleanup_free char *value = helper_params_value(path, "down_after");
+    int64_t ms;
 
-    if (!line || sscanf(line, "down_after %d", &ms) != 1)
-        return DOWN_AFTER_MS;
-    return ms > 1 ? ms / 2 : DOWN_AFTER_MS;
+    return parse_int64(value, 2, INT32_MAX, &ms) == 0 ? ms / 2 : DOWN_AFTER_MS;
 }
 
 void sentinel_find_primary(const struct sentinel_server *server, const char *address,
                            char node[256], char host[256], int *port)
 {
-    cleanup_free char *endpoint = read_redis_state(server, "endpoint");
+    struct redis_saved_endpoint saved;
     const struct report_node *primary = NULL;
     struct report report;
 
@@ -134,8 +130,11 @@ void sentinel_find_primary(const struct sentinel_server *server, const char *add
         return;
     }
     snprintf(node, 256, "%s", server->context->node ? server->context->node : "");
-    if (endpoint && sscanf(endpoint, "%255s %d", host, port) == 2)
+    if (read_endpoint(server, &saved)) {
+        snprintf(host, 256, "%s", saved.address);
+        *port = saved.port;
         return;
+    }
     snprintf(host, 256, "%s", address);
     *port = REDIS_PORT;
 }

@@ -20,6 +20,9 @@
 #define TERM_MS      3000 /* Sentinel has nothing to save, and normally exits within 100 ms. */
 #define KILL_MS      1000
 
+#define RESOURCE_FILE "redis"
+#define IDENTITY_FILE "identity"
+
 /* ---- finding the Redis resource ---- */
 
 /*
@@ -29,7 +32,7 @@
 static char *find_only_redis(struct sentinel_server *server)
 {
     const struct ocf_context *context = server->context;
-    cleanup_free char *saved = state_file_read(context->state_dir, "redis");
+    cleanup_free char *saved = state_file_read(context->state_dir, RESOURCE_FILE);
     cleanup_strlist struct strlist ids = {0};
 
     if (!context->in_cluster)
@@ -41,7 +44,7 @@ static char *find_only_redis(struct sentinel_server *server)
         return steal_pointer(&saved);
     server->is_redis_ambiguous = ids.count > 1;
     if (ids.count == 1 && !context->is_probe)
-        (void)state_file_write(context->state_dir, "redis", ids.item[0]);
+        (void)state_file_write(context->state_dir, RESOURCE_FILE, ids.item[0]);
     return xstrdup(ids.count ? ids.item[0] : "redis");
 }
 
@@ -65,7 +68,7 @@ static char *resource_of(const char *id)
 
 static void read_identity(struct sentinel_server *server)
 {
-    cleanup_free char *text = state_file_read(server->context->state_dir, "identity");
+    cleanup_free char *text = state_file_read(server->context->state_dir, IDENTITY_FILE);
     struct sentinel_identity *self = &server->self;
     int end = 0;
 
@@ -83,7 +86,7 @@ int sentinel_identity_write(const struct sentinel_server *server)
     cleanup_free char *text = xasprintf("%s %s %s %s%s\n", self->id, self->secret, self->key,
                                         self->address, self->peer_keys);
 
-    return state_file_write(server->context->state_dir, "identity", text);
+    return state_file_write(server->context->state_dir, IDENTITY_FILE, text);
 }
 
 void sentinel_server_open(struct sentinel_server *server, const struct ocf_context *context,

@@ -4,14 +4,12 @@
  * failover-timeout and the passwords. Sentinel does not reveal passwords, so changes are detected
  * from the time stamps of the files that they came from.
  */
+#include "agents/sentinel/server/applied.h"
 #include "agents/sentinel/server/sentinel.h"
 
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
-
-/* This state file describes the settings that were last applied. Release 1.0.0 chose its name. */
-#define APPLIED_FILE "told"
 
 #define COMMAND_MS 2000 /* The timeout of each command. */
 
@@ -114,10 +112,11 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
     cleanup_free char *set = xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT " %s",
                                        params->master_name, values);
     cleanup_strlist struct strlist settings = {0};
-    cleanup_free char *applied = state_file_read(server->context->run_dir, APPLIED_FILE);
+    cleanup_sentinel_applied struct sentinel_applied applied =
+        sentinel_applied_read(server->context->run_dir);
     int rc;
 
-    if (other_sentinels >= 0 && str_eq(applied, state))
+    if (other_sentinels >= 0 && str_eq(applied.settings, state))
         return 0;
     strlist_split(set, &settings);
     strlist_add_pair(&settings, "auth-user", redis->credentials.username);
@@ -128,15 +127,16 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
     if (!rc && other_sentinels >= 0)
         rc = renew_file(server, client, problem);
     if (!rc)
-        (void)state_file_write(server->context->run_dir, APPLIED_FILE, state);
+        sentinel_applied_set_settings(server->context->run_dir, state);
     return rc;
 }
 
 bool sentinel_has_credentials(const struct sentinel_server *server,
                               const struct sentinel_redis *redis)
 {
-    cleanup_free char *applied = state_file_read(server->context->run_dir, APPLIED_FILE);
-    const char *stamps = applied ? strchr(applied, '\n') : NULL;
+    cleanup_sentinel_applied struct sentinel_applied applied =
+        sentinel_applied_read(server->context->run_dir);
+    const char *stamps = applied.settings ? strchr(applied.settings, '\n') : NULL;
 
     return stamps && str_eq(stamps + 1, redis->file_stamps);
 }

@@ -4,13 +4,13 @@
  */
 #include "agents/vrrp/server/params.h"
 
-#define FIELD(name) offsetof(struct vrrp_params, name)
+#define OFFSET(name) offsetof(struct vrrp_params, name)
 
 const struct param vrrp_param_table[] = {
     {
         .name = "ip",
         .type = PARAM_STRING,
-        .offset = FIELD(ip),
+        .offset = OFFSET(ip),
         .required = true,
         .default_description = "none; this parameter is required",
         .unique_group = "ip",
@@ -20,7 +20,7 @@ const struct param vrrp_param_table[] = {
     {
         .name = "cidr_netmask",
         .type = PARAM_STRING,
-        .offset = FIELD(cidr_netmask),
+        .offset = OFFSET(cidr_netmask),
         .default_description = "that of the node's own address in the same network",
         .shortdesc = "Prefix length",
         .longdesc = "The prefix length of the address, such as 24. For IPv4, a netmask such as "
@@ -29,7 +29,7 @@ const struct param vrrp_param_table[] = {
     {
         .name = "nic",
         .type = PARAM_STRING,
-        .offset = FIELD(nic),
+        .offset = OFFSET(nic),
         .default_description = "the interface whose network contains the address",
         .shortdesc = "Network interface",
         .longdesc = "The interface that gets the address and carries the VRRP advertisements. It "
@@ -38,7 +38,7 @@ const struct param vrrp_param_table[] = {
     {
         .name = "router_id",
         .type = PARAM_INTEGER,
-        .offset = FIELD(router_id),
+        .offset = OFFSET(router_id),
         .min = 1,
         .max = 255,
         .default_description = "the last byte of the address, or 255 if that is 0",
@@ -49,7 +49,7 @@ const struct param vrrp_param_table[] = {
     {
         .name = "haproxy",
         .type = PARAM_STRING,
-        .offset = FIELD(haproxy),
+        .offset = OFFSET(haproxy),
         .default_description = "the node's HAProxy resource, if there is one",
         .shortdesc = "HAProxy resource behind the address",
         .longdesc = "The ID of the ocf:redis-ha:haproxy primitive that must be usable on the node "
@@ -58,7 +58,7 @@ const struct param vrrp_param_table[] = {
     {
         .name = "binary",
         .type = PARAM_PATH,
-        .offset = FIELD(binary),
+        .offset = OFFSET(binary),
         .default_description = "the installed keepalived",
         .shortdesc = "keepalived executable",
         .longdesc = "Absolute path of keepalived, version 2.2.7 or later. Set this only if it is "

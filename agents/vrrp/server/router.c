@@ -152,14 +152,21 @@ enum ocf_exit router_resolve(const struct vrrp_params *params, struct router *ro
 
 /* ---- The state file ---- */
 
+static const struct field router_fields[] = {
+    FIELD("ip", struct router, ip, .is_required = true),
+    FIELD("prefix-length", struct router, prefix_length, .is_required = true),
+    FIELD("nic", struct router, nic, .is_required = true),
+    FIELD("source", struct router, source, .is_required = true),
+    FIELD("id", struct router, id, .is_required = true),
+    FIELD("priority", struct router, priority, .is_required = true),
+    {0},
+};
+
 int router_save(const struct ocf_context *context, const struct router *router)
 {
-    cleanup_free char *text = NULL;
-
-    if (router)
-        text = xasprintf("%s %d %s %s %d %d\n", router->ip, router->prefix_length, router->nic,
-                         router->source, router->id, router->priority);
-    return state_file_write(context->run_dir, VRRP_ROUTER_FILE, text);
+    if (!router)
+        return state_file_write(context->run_dir, VRRP_ROUTER_FILE, NULL);
+    return state_record_write(context->run_dir, VRRP_ROUTER_FILE, router_fields, router);
 }
 
 int router_load(const struct ocf_context *context, struct router *router)
@@ -169,8 +176,7 @@ int router_load(const struct ocf_context *context, struct router *router)
     *router = (struct router){0};
     if (!text)
         return -ENOENT;
-    if (sscanf(text, "%45s %3d %15s %45s %3d %3d", router->ip, &router->prefix_length, router->nic,
-               router->source, &router->id, &router->priority) != 6)
+    if (fields_parse(text, router_fields, router))
         return -EINVAL;
     router->family = family_of(router->ip);
     return 0;

@@ -8,6 +8,7 @@
 #include "agents/haproxy/server/server.h"
 #include "config.h"
 #include "lib/corosync/quorum.h"
+#include "lib/ha/resource/helper.h"
 #include "lib/ha/routing/relay.h"
 #include "lib/ha/routing/vrrp.h"
 #include "lib/process/sockets.h"
@@ -46,14 +47,9 @@ struct fitness_monitor {
 /* Returns the parameter `backend` of a running HAProxy resource, or NULL. The caller frees it. */
 static char *read_backend(const char *run_dir)
 {
-    cleanup_free char *text = state_file_read(run_dir, "watch.params");
-    char *rest = text, *line;
+    cleanup_free char *path = xasprintf("%s/watch.params", run_dir);
 
-    while ((line = strsep(&rest, "\n"))) {
-        if (str_starts(line, "backend "))
-            return xstrdup(line + strlen("backend "));
-    }
-    return NULL;
+    return helper_params_value(path, "backend");
 }
 
 static int poll_instance(struct fitness_monitor *monitor, const char *run_dir)

@@ -426,7 +426,7 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
         .files = classify_files(server, &recorded, &configured),
         .was_aof_abandoned = redis_stored_aof_is_abandoned(server, &configured, times.aof_ms),
         .from_aof = loads_aof && until_ms};
-    redis_stored_save(server->context, &stored);
+    redis_stored_save(server, &stored);
     copy_pair(&recorded, "extent", &configured);
     copy_pair(&recorded, "ended", &configured);
     state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &configured);

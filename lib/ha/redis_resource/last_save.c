@@ -1,33 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Keeps the measurement of the last background save. The state file has one line: "ENDED DURATION
- * BYTES FORKS".
+ * Keeps the measurement of the last background save.
  */
 #include "lib/ha/redis_resource/last_save.h"
 
 #include "lib/ha/resource/state_file.h"
-#include <inttypes.h>
 
 #define STATE_FILE "last-save"
 
-static struct last_save read_last_save(const struct ocf_context *context)
-{
-    cleanup_free char *text = state_file_read(context->run_dir, STATE_FILE);
-    struct last_save last;
-
-    if (!text || sscanf(text, "%" SCNd64 " %" SCNd64 " %" SCNd64 " %" SCNd64, &last.ended_s,
-                        &last.duration_s, &last.bytes, &last.forks) != 4)
-        return (struct last_save){.duration_s = -1};
-    return last;
-}
+static const struct field save_fields[] = {
+    FIELD("ended", struct last_save, ended_s),
+    FIELD("duration-s", struct last_save, duration_s),
+    FIELD("bytes", struct last_save, bytes),
+    FIELD("forks", struct last_save, forks),
+    {0},
+};
 
 struct last_save last_save_update(const struct ocf_context *context, const struct redis_info *info)
 {
-    struct last_save last = read_last_save(context);
-    cleanup_free char *text = NULL;
+    struct last_save last = {.duration_s = -1};
     bool has_saved, has_forked;
     int64_t forks;
 
+    (void)state_record_read(context->run_dir, STATE_FILE, save_fields, &last);
     if (!info || info->loading)
         return last;
     forks = info->forks - (info->rdb_saving || info->aof_rewriting ? 1 : 0);
@@ -47,8 +42,6 @@ struct last_save last_save_update(const struct ocf_context *context, const struc
     }
     last.ended_s = info->rdb_saved_s;
     last.forks = forks;
-    text = xasprintf("%" PRId64 " %" PRId64 " %" PRId64 " %" PRId64 "\n", last.ended_s,
-                     last.duration_s, last.bytes, last.forks);
-    (void)state_file_write(context->run_dir, STATE_FILE, text);
+    (void)state_record_write(context->run_dir, STATE_FILE, save_fields, &last);
     return last;
 }

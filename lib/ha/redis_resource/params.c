@@ -5,13 +5,13 @@
  */
 #include "lib/ha/redis_resource/params.h"
 
-#define FIELD(name) offsetof(struct redis_params, name)
+#define OFFSET(name) offsetof(struct redis_params, name)
 
 const struct param redis_param_table[] = {
     {
         .name = "binary",
         .type = PARAM_PATH,
-        .offset = FIELD(binary),
+        .offset = OFFSET(binary),
         .default_description = "redis-server if it is installed, otherwise valkey-server",
         .shortdesc = "Server executable",
         .longdesc = "Full path of the Redis or Valkey server executable. It must be the server "
@@ -21,7 +21,7 @@ const struct param redis_param_table[] = {
     {
         .name = "config",
         .type = PARAM_PATH,
-        .offset = FIELD(config),
+        .offset = OFFSET(config),
         .default_description = "the distribution's redis.conf",
         .unique_group = "instance",
         .shortdesc = "Configuration file",
@@ -32,7 +32,7 @@ const struct param redis_param_table[] = {
     {
         .name = "user",
         .type = PARAM_STRING,
-        .offset = FIELD(user),
+        .offset = OFFSET(user),
         .default_description = "redis, or valkey for Valkey",
         .shortdesc = "System user",
         .longdesc = "The system user that the server runs as. This user must be able to read the "
@@ -41,7 +41,7 @@ const struct param redis_param_table[] = {
     {
         .name = "port",
         .type = PARAM_INTEGER,
-        .offset = FIELD(port),
+        .offset = OFFSET(port),
         .min = 1,
         .max = 65535,
         .default_description = "`port` in config, or `tls-port` if `port` is 0, otherwise 6379",
@@ -54,7 +54,7 @@ const struct param redis_param_table[] = {
     {
         .name = "address",
         .type = PARAM_STRING,
-        .offset = FIELD(address),
+        .offset = OFFSET(address),
         .default_description = "this node's corosync link 0 address",
         .shortdesc = "Replication address of this node",
         .longdesc =
@@ -66,7 +66,7 @@ const struct param redis_param_table[] = {
     {
         .name = "auth_file",
         .type = PARAM_PATH,
-        .offset = FIELD(auth_file),
+        .offset = OFFSET(auth_file),
         .default_description = "none; the credentials in config are used",
         .shortdesc = "Credentials file",
         .longdesc =
@@ -87,7 +87,7 @@ const struct param redis_param_table[] = {
     {
         .name = "down_after",
         .type = PARAM_MS,
-        .offset = FIELD(down_after_ms),
+        .offset = OFFSET(down_after_ms),
         .default_text = "2000",
         .min = 100,
         .max = 600000,
@@ -106,7 +106,7 @@ const struct param redis_param_table[] = {
     {
         .name = "node_down_after",
         .type = PARAM_MS,
-        .offset = FIELD(node_down_after_ms),
+        .offset = OFFSET(node_down_after_ms),
         .default_text = "0",
         .min = NODE_DOWN_AFTER_MIN_MS,
         .max = 600000,
@@ -126,7 +126,7 @@ const struct param redis_param_table[] = {
     {
         .name = "max_lag",
         .type = PARAM_BYTES,
-        .offset = FIELD(max_lag_bytes),
+        .offset = OFFSET(max_lag_bytes),
         .default_text = "0",
         .min = 0,
         .max = INT64_MAX,
@@ -140,7 +140,7 @@ const struct param redis_param_table[] = {
     {
         .name = "early_promotion",
         .type = PARAM_BOOLEAN,
-        .offset = FIELD(early_promotion),
+        .offset = OFFSET(early_promotion),
         .default_text = "true",
         .reloadable = true,
         .shortdesc = "Let the successor accept writes before Pacemaker promotes it",
@@ -156,7 +156,7 @@ const struct param redis_param_table[] = {
     {
         .name = "synchronous",
         .type = PARAM_BOOLEAN,
-        .offset = FIELD(synchronous),
+        .offset = OFFSET(synchronous),
         .default_text = "false",
         .reloadable = true,
         .shortdesc = "Hold replies until replicas have the write",
@@ -173,7 +173,7 @@ const struct param redis_param_table[] = {
     {
         .name = "gate_port",
         .type = PARAM_INTEGER,
-        .offset = FIELD(gate_port),
+        .offset = OFFSET(gate_port),
         .min = 1024,
         .max = 65535,
         .default_description = "the server's port plus 10000",
@@ -185,7 +185,7 @@ const struct param redis_param_table[] = {
     {
         .name = "tls",
         .type = PARAM_BOOLEAN,
-        .offset = FIELD(tls),
+        .offset = OFFSET(tls),
         .default_text = "false",
         .shortdesc = "Always use TLS",
         .longdesc = "If true, the server uses TLS on `port` regardless of the ports in the "
@@ -195,7 +195,7 @@ const struct param redis_param_table[] = {
     {
         .name = "tls_ca_file",
         .type = PARAM_PATH,
-        .offset = FIELD(tls_ca_file),
+        .offset = OFFSET(tls_ca_file),
         .default_description = "`tls-ca-cert-file` and `tls-ca-cert-dir` in config",
         .shortdesc = "CA certificates for TLS",
         .longdesc =
@@ -204,7 +204,7 @@ const struct param redis_param_table[] = {
     {
         .name = "tls_cert_file",
         .type = PARAM_PATH,
-        .offset = FIELD(tls_cert_file),
+        .offset = OFFSET(tls_cert_file),
         .default_description = "`tls-client-cert-file` in config, otherwise `tls-cert-file`",
         .shortdesc = "Client certificate for TLS",
         .longdesc = "Full path of the client certificate that the agent presents to servers.",
@@ -212,7 +212,7 @@ const struct param redis_param_table[] = {
     {
         .name = "tls_key_file",
         .type = PARAM_PATH,
-        .offset = FIELD(tls_key_file),
+        .offset = OFFSET(tls_key_file),
         .default_description =
             "the matching key in config; if tls_cert_file is set, that file itself",
         .shortdesc = "Key of the client certificate",

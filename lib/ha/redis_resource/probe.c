@@ -77,7 +77,7 @@ bool redis_view_is_stuck(const struct redis_server *server, const struct redis_v
 
     if (!view->dying || !proc_is_stuck(&view->process))
         return false;
-    return condition_duration_ms(server->context, "stuck", pid) >= PROC_STUCK_MS;
+    return condition_duration_ms(server->context, REDIS_CONDITION_STUCK, pid) >= PROC_STUCK_MS;
 }
 
 /* Returns true if a connection failed because the port is closed or the Unix socket is missing. */
@@ -302,8 +302,8 @@ static enum redis_state adopt_or_reject(const struct redis_server *server, struc
     if (view->info.is_sentinel || !may_adopt(server, &id))
         return set_foreign(server, &id, view);
 
-    /* This file describes the data that the previous process loaded. */
-    (void)state_file_write(server->context->run_dir, "stored", NULL);
+    /* The record describes the data that the previous process loaded. */
+    redis_stored_remove(server->context);
     if (server_record(server->context, &id) == 0)
         log_notice("adopted the running server, pid %d, as %s", (int)id.pid,
                    view->info.role == REDIS_ROLE_PRIMARY ? "primary" : "replica");

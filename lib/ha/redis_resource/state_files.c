@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Reads and writes the state files that are listed in state_files.h.
+ * Reads and writes the state files of state_files.h. The promotion has a file of its own, because
+ * redis-watch clears it too, and must never wait for a lock.
  */
 #include "lib/ha/redis_resource/state_files.h"
 
@@ -13,44 +14,97 @@
 #define CRASH_LOOP_COUNT  3
 #define CRASH_HISTORY_MAX 100 /* Bytes of earlier entries that are kept. */
 
-#define NO_PROCESS "\n"
+#define SERVER_FILE       "server"
+#define PROMOTED_FILE     "promoted"
+#define EARLY_FILE        "promoted-early"
+#define CRASHES_FILE      "crashes"
+#define PRIORITY_FILE     "priority"
+#define MIN_REPLICAS_FILE "min-replicas"
 
-bool redis_flag_is_set(const struct redis_server *server, const char *flag)
+static const struct field endpoint_fields[] = {
+    FIELD("address", struct redis_saved_endpoint, address, .is_required = true),
+    FIELD("port", struct redis_saved_endpoint, port, .is_required = true),
+    FIELD("local", struct redis_saved_endpoint, local),
+    FIELD("tls", struct redis_saved_endpoint, uses_tls),
+    FIELD("config", struct redis_saved_endpoint, config, .is_verbatim = true),
+    FIELD("auth-file", struct redis_saved_endpoint, auth_file, .is_verbatim = true),
+    {0},
+};
+
+/* The file of a promotion exists until the demotion. The pid is 0 if no server was running. */
+struct promotion {
+    pid_t pid;
+    uint64_t start_ticks;
+    bool is_interim;
+};
+
+static const struct field promotion_fields[] = {
+    FIELD("pid", struct promotion, pid),
+    FIELD("start-ticks", struct promotion, start_ticks),
+    FIELD("interim", struct promotion, is_interim, .omits_zero = true),
+    {0},
+};
+
+bool redis_read_endpoint(const char *run_dir, struct redis_saved_endpoint *saved)
 {
-    cleanup_free char *text = state_file_read(server->context->run_dir, flag);
-
-    return text != NULL;
+    *saved = (struct redis_saved_endpoint){0};
+    return state_record_read(run_dir, SERVER_FILE, endpoint_fields, saved);
 }
 
 void redis_load_endpoint(struct redis_server *server)
 {
-    cleanup_free char *text = state_file_read(server->context->run_dir, "endpoint");
+    struct redis_saved_endpoint saved;
 
-    if (text)
-        (void)sscanf(text, "%255s %d %255s", server->address, &server->port, server->local);
+    if (redis_read_endpoint(server->context->run_dir, &saved)) {
+        memcpy(server->address, saved.address, sizeof(saved.address));
+        memcpy(server->local, saved.local, sizeof(saved.local));
+        server->port = saved.port;
+    }
     if (!server_has_record(server->context))
         server->local[0] = '\0';
-    server->uses_tls = redis_flag_is_set(server, REDIS_FLAG_TLS);
+    server->uses_tls = saved.uses_tls;
 }
 
-/*
- * Returns a line that distinguishes the running server from any later process, or NO_PROCESS. The
- * caller frees it.
- */
-static char *format_process(const struct redis_server *server)
+static void save_promotion(const struct redis_server *server, const char *name, bool is_interim)
 {
+    struct promotion promotion = {.is_interim = is_interim};
     struct proc_id id;
 
-    if (server_recorded(server->context, &id) != PROC_ALIVE)
-        return xstrdup(NO_PROCESS);
-    return xasprintf("%d %" PRIu64 "\n", (int)id.pid, id.start_ticks);
+    if (server_recorded(server->context, &id) == PROC_ALIVE) {
+        promotion.pid = id.pid;
+        promotion.start_ticks = id.start_ticks;
+    }
+    (void)state_record_write(server->context->run_dir, name, promotion_fields, &promotion);
 }
 
-void redis_flag_set(const struct redis_server *server, const char *flag, bool value)
+static bool read_promotion(const struct redis_server *server, const char *name,
+                           struct promotion *promotion)
 {
-    cleanup_free char *process = value ? format_process(server) : NULL;
+    *promotion = (struct promotion){0};
+    return state_record_read(server->context->run_dir, name, promotion_fields, promotion);
+}
 
-    (void)state_file_write(server->context->run_dir, flag, process);
+bool redis_is_promoted(const struct redis_server *server)
+{
+    struct promotion promotion;
+
+    return read_promotion(server, PROMOTED_FILE, &promotion);
+}
+
+void redis_set_promoted(const struct redis_server *server, bool is_promoted)
+{
+    if (is_promoted)
+        save_promotion(server, PROMOTED_FILE, false);
+    else
+        (void)state_file_write(server->context->run_dir, PROMOTED_FILE, NULL);
+}
+
+void redis_set_promoted_early(const struct redis_server *server, bool is_early, bool is_interim)
+{
+    if (is_early)
+        save_promotion(server, EARLY_FILE, is_interim);
+    else
+        (void)state_file_write(server->context->run_dir, EARLY_FILE, NULL);
 }
 
 bool redis_process_is_outdated(const struct ocf_context *context, const struct proc_id *id)
@@ -67,21 +121,30 @@ bool redis_process_is_outdated(const struct ocf_context *context, const struct p
 
 bool redis_was_promoted_early(const struct redis_server *server)
 {
-    if (!redis_flag_is_set(server, REDIS_FLAG_EARLY))
+    struct promotion early;
+
+    if (!read_promotion(server, EARLY_FILE, &early))
         return false;
-    return !redis_flag_is_set(server, REDIS_FLAG_PROMOTED) ||
-           redis_flag_is_set(server, REDIS_FLAG_INTERIM);
+    return early.is_interim || !redis_is_promoted(server);
+}
+
+static bool is_promotion_of(const struct redis_server *server, const char *name,
+                            const struct proc_id *id)
+{
+    struct promotion promotion;
+
+    if (!read_promotion(server, name, &promotion))
+        return false;
+    return promotion.pid == id->pid && promotion.start_ticks == id->start_ticks;
 }
 
 bool redis_process_was_primary(const struct redis_server *server)
 {
-    cleanup_free char *current = format_process(server);
-    cleanup_free char *promoted = state_file_read(server->context->run_dir, REDIS_FLAG_PROMOTED);
-    cleanup_free char *early = state_file_read(server->context->run_dir, REDIS_FLAG_EARLY);
+    struct proc_id id;
 
-    if (str_eq(current, NO_PROCESS))
+    if (server_recorded(server->context, &id) != PROC_ALIVE)
         return false;
-    return str_eq(promoted, current) || str_eq(early, current);
+    return is_promotion_of(server, PROMOTED_FILE, &id) || is_promotion_of(server, EARLY_FILE, &id);
 }
 
 static int conf_number(const struct redis_server *server, const char *key, int fallback)
@@ -124,9 +187,9 @@ void redis_load_user_settings(struct redis_server *server)
     /* Redis ignores min-replicas-to-write if min-replicas-max-lag is 0. */
     bool is_disabled = conf_number(server, "min-replicas-max-lag", 1) == 0;
 
-    server->priority = user_setting(server, "replica-priority", PRIORITY_DEFAULT, 0, "priority");
+    server->priority = user_setting(server, "replica-priority", PRIORITY_DEFAULT, 0, PRIORITY_FILE);
     server->min_replicas =
-        is_disabled ? 0 : user_setting(server, "min-replicas-to-write", 0, 1, "min-replicas");
+        is_disabled ? 0 : user_setting(server, "min-replicas-to-write", 0, 1, MIN_REPLICAS_FILE);
 }
 
 static int save_user_setting(const struct redis_server *server, const char *name, int value)
@@ -138,36 +201,36 @@ static int save_user_setting(const struct redis_server *server, const char *name
 
 int redis_save_endpoint(const struct redis_server *server)
 {
-    const struct redis_endpoint *local = &server->endpoint;
-    const char *run_dir = server->context->run_dir, *auth_file = server->params->auth_file;
-    cleanup_free char *endpoint = xasprintf("%s %d %s\n", server->address, server->port,
-                                            local->unix_path ? local->unix_path : local->host);
-    cleanup_free char *auth =
-        xasprintf("%s\n%s\n", auth_file ? auth_file : "", server->config ? server->config : "");
-    int rc = state_file_write(run_dir, "endpoint", endpoint);
+    const char *local =
+        server->endpoint.unix_path ? server->endpoint.unix_path : server->endpoint.host;
+    const char *auth_file = server->params->auth_file;
+    struct redis_saved_endpoint saved = {.port = server->port, .uses_tls = server->uses_tls};
+    int rc;
 
+    snprintf(saved.address, sizeof(saved.address), "%s", server->address);
+    snprintf(saved.local, sizeof(saved.local), "%s", local ? local : "");
+    snprintf(saved.config, sizeof(saved.config), "%s", server->config ? server->config : "");
+    snprintf(saved.auth_file, sizeof(saved.auth_file), "%s", auth_file ? auth_file : "");
+    rc = state_record_write(server->context->run_dir, SERVER_FILE, endpoint_fields, &saved);
     if (rc)
         return rc;
-    rc = save_user_setting(server, "priority", server->priority);
+    rc = save_user_setting(server, PRIORITY_FILE, server->priority);
     if (rc)
         return rc;
-    rc = save_user_setting(server, "min-replicas", server->min_replicas);
-    if (rc)
-        return rc;
-    rc = state_file_write(run_dir, "auth", auth);
-    if (rc)
-        return rc;
-    return state_file_write(run_dir, REDIS_FLAG_TLS, server->uses_tls ? "" : NULL);
+    return save_user_setting(server, MIN_REPLICAS_FILE, server->min_replicas);
 }
 
 bool redis_has_saved_endpoint(const struct redis_server *server)
 {
-    return server->mode != REDIS_MODE_PROMOTABLE || redis_flag_is_set(server, "endpoint");
+    struct redis_saved_endpoint saved;
+
+    return server->mode != REDIS_MODE_PROMOTABLE ||
+           redis_read_endpoint(server->context->run_dir, &saved);
 }
 
 size_t redis_crashes_count(const struct redis_server *server)
 {
-    cleanup_free char *text = state_file_read(server->context->run_dir, "crashes");
+    cleanup_free char *text = state_file_read(server->context->run_dir, CRASHES_FILE);
     int64_t window_start_ms = clock_ms() - CRASHES_WINDOW_S * 1000, crash_ms;
     const char *line = text;
     size_t count = 0;
@@ -182,12 +245,12 @@ size_t redis_crashes_count(const struct redis_server *server)
 
 size_t redis_crashes_add(const struct redis_server *server)
 {
-    cleanup_free char *earlier = state_file_read(server->context->run_dir, "crashes");
+    cleanup_free char *earlier = state_file_read(server->context->run_dir, CRASHES_FILE);
     /* The newest entry comes first, so that truncation drops the oldest. */
     cleanup_free char *text =
         xasprintf("%" PRId64 "\n%.*s", clock_ms(), CRASH_HISTORY_MAX, earlier ? earlier : "");
 
-    (void)state_file_write(server->context->run_dir, "crashes", text);
+    (void)state_file_write(server->context->run_dir, CRASHES_FILE, text);
     return redis_crashes_count(server);
 }
 
@@ -200,14 +263,7 @@ char *redis_crashes_reason(size_t crashes)
         crashes, CRASHES_WINDOW_S / 60);
 }
 
-bool redis_reason_needs_reset(const struct redis_server *server, const char *reason)
+void redis_crashes_clear(const struct redis_server *server)
 {
-    cleanup_free char *name = xasprintf("reason-%" PRId64, server->context->interval_ms);
-    cleanup_free char *previous = state_file_read(server->context->run_dir, name);
-
-    if (str_eq(reason, previous))
-        return false;
-    if (state_file_write(server->context->run_dir, name, reason))
-        return false;
-    return reason && previous;
+    (void)state_file_write(server->context->run_dir, CRASHES_FILE, NULL);
 }

@@ -174,28 +174,60 @@ uint64_t redis_stored_in_rdb(const struct redis_server *server, const struct str
     return modified_ms / 1000 == started_s ? modified_ms : started_s * 1000;
 }
 
-void redis_stored_save(const struct ocf_context *context, const struct redis_stored *stored)
-{
-    cleanup_free char *text = xasprintf("%" PRIu64 " %d %d %d\n", stored->until_s, stored->files,
-                                        stored->from_aof, stored->was_aof_abandoned);
+/* ---- The state file ---- */
 
-    (void)state_file_write(context->run_dir, "stored", text);
+#define STARTUP_FILE "startup"
+
+struct startup {
+    struct redis_stored stored;
+    char *users; /* The hashes are separated by spaces. */
+};
+
+static const char *const files_names[] = {
+    [PROTOCOL_FILES_UNCLEAN] = "unclean",
+    [PROTOCOL_FILES_CLEAN] = "clean",
+    [PROTOCOL_FILES_TRUNCATED] = "truncated",
+};
+
+static const struct field startup_fields[] = {
+    FIELD("until", struct startup, stored.until_s, .is_required = true),
+    FIELD("files", struct startup, stored.files, FIELD_KEYWORDS(files_names), .is_required = true),
+    FIELD("from-aof", struct startup, stored.from_aof, .is_required = true),
+    FIELD("aof-abandoned", struct startup, stored.was_aof_abandoned),
+    FIELD("users", struct startup, users),
+    {0},
+};
+
+void redis_stored_save(const struct redis_server *server, const struct redis_stored *stored)
+{
+    cleanup_free char *users =
+        strlist_join((const char *const *)redis_conf_users(server->conf)->item, " ", " ");
+    const struct startup startup = {.stored = *stored, .users = users};
+
+    (void)state_record_write(server->context->run_dir, STARTUP_FILE, startup_fields, &startup);
 }
 
 struct redis_stored redis_stored_load(const struct ocf_context *context)
 {
-    cleanup_free char *text = state_file_read(context->run_dir, "stored");
-    struct redis_stored stored = {0};
-    int files, from_aof, was_abandoned = 0;
+    struct startup startup = {0};
 
-    if (!text || sscanf(text, "%" SCNu64 " %d %d %d", &stored.until_s, &files, &from_aof,
-                        &was_abandoned) < 3)
-        return (struct redis_stored){0};
-    if (files < 0 || files > PROTOCOL_FILES_TRUNCATED)
-        return (struct redis_stored){0};
-    stored.is_recorded = true;
-    stored.files = (enum protocol_files)files;
-    stored.from_aof = from_aof;
-    stored.was_aof_abandoned = was_abandoned;
-    return stored;
+    startup.stored.is_recorded =
+        state_record_read(context->run_dir, STARTUP_FILE, startup_fields, &startup);
+    free(startup.users);
+    return startup.stored;
+}
+
+void redis_stored_users(const struct ocf_context *context, struct strlist *hashes)
+{
+    struct startup startup = {0};
+
+    (void)state_record_read(context->run_dir, STARTUP_FILE, startup_fields, &startup);
+    if (startup.users)
+        strlist_split(startup.users, hashes);
+    free(startup.users);
+}
+
+void redis_stored_remove(const struct ocf_context *context)
+{
+    (void)state_file_write(context->run_dir, STARTUP_FILE, NULL);
 }

@@ -45,11 +45,14 @@ struct redis_stored {
 };
 
 /*
- * Saves the condition of the data files. The agent saves this in the run directory for redis-watch.
- * For a server that the agent did not start, redis_stored_load() returns all zeros.
+ * Saves the condition of the data files, and the ACL users, with which the server is about to
+ * start. For a server that the agent did not start, redis_stored_load() returns all zeros.
  */
-void redis_stored_save(const struct ocf_context *context, const struct redis_stored *stored);
+void redis_stored_save(const struct redis_server *server, const struct redis_stored *stored);
 struct redis_stored redis_stored_load(const struct ocf_context *context);
+/* Appends the redis_conf_user_hash() of each of those users. */
+void redis_stored_users(const struct ocf_context *context, struct strlist *hashes);
+void redis_stored_remove(const struct ocf_context *context);
 
 /*
  * Returns true if the last writes went to the temporary file of a first rewrite, which Redis does

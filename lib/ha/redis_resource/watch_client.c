@@ -159,18 +159,27 @@ void redis_watch_reload(const struct redis_server *server)
     (void)state_file_write(run_dir, REDIS_WATCH_PARAMS, altered);
 }
 
+static void save_credential_stamps(const struct redis_server *server, const char *stamps)
+{
+    struct action_state state;
+    struct state_edit edit = action_state_edit(server->context, &state);
+
+    str_replace(&state.credentials, stamps);
+    (void)state_edit_commit(&edit);
+}
+
 void redis_watch_update_password(const struct redis_server *server)
 {
-    const char *run_dir = server->context->run_dir, *auth_file = server->params->auth_file;
+    const char *auth_file = server->params->auth_file;
     cleanup_free char *config = server->config ? file_stamp(server->config) : xstrdup("");
     cleanup_free char *auth = auth_file ? file_stamp(auth_file) : xstrdup("");
     cleanup_free char *stamps = xasprintf("%s%s", config, auth), *reason = NULL;
-    cleanup_free char *previous = state_file_read(run_dir, "credentials");
+    cleanup_action_state struct action_state state = action_state_read(server->context);
 
-    if (!server->context->params_valid || str_eq(previous, stamps))
+    if (!server->context->params_valid || str_eq(state.credentials, stamps))
         return;
     if (send_request(server, "password", server->context->deadline, &reason) == REDIS_WATCH_DONE)
-        (void)state_file_write(run_dir, "credentials", stamps);
+        save_credential_stamps(server, stamps);
 }
 
 /*

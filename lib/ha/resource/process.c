@@ -22,9 +22,6 @@
 #define LOG_MAX      (8 * 1024 * 1024)
 #define SYSTEMCTL_MS 2000
 
-/* This state file has the privileges of the server's user. Its name dates from release 1.0.0. */
-#define PRIVILEGES_FILE "rights"
-
 static char *record_path(const struct ocf_context *context)
 {
     return xasprintf("%s/process", context->run_dir);

@@ -120,4 +120,7 @@ void server_log_trim(const char *path);
 /* The highest number of HAProxy workers that are considered, including those before a reload. */
 #define HAPROXY_WORKERS_MAX 256
 
+/* server_privileges() saves its result in this file in the run directory. */
+#define PRIVILEGES_FILE "privileges"
+
 #endif

@@ -1,19 +1,22 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Implements state files, and node attributes that are only written when they change. The file of a
- * condition contains "[SUBJECT ]MS", where MS is the monotonic time at which it began. That clock
- * restarts at boot, but so does the run directory.
+ * Implements state files, and node attributes that are only written when they change.
  */
 #include "lib/ha/resource/state_file.h"
 
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
+#include <errno.h>
+#include <fcntl.h>
 #include <glob.h>
-#include <inttypes.h>
 #include <string.h>
+#include <sys/file.h>
+#include <sys/stat.h>
 
 #define STATE_FILE_MAX (4 * 1024 * 1024) /* The largest is the one with the generated backends. */
+#define LOCK_MS        1000
+#define LOCK_POLL_MS   1
 
 char *state_file_read(const char *directory, const char *name)
 {
@@ -62,17 +65,91 @@ void state_file_write_pairs(const char *directory, const char *name, const struc
     (void)state_file_write(directory, name, text);
 }
 
-int64_t condition_duration_ms(const struct ocf_context *context, const char *name,
-                              const char *subject)
+static char *format_record(const struct field *table, const void *record)
 {
-    cleanup_free char *prefix = xasprintf("%s%s", subject, *subject ? " " : "");
-    cleanup_free char *saved = state_file_read(context->run_dir, name), *text = NULL;
-    int64_t now = clock_ms(), since;
+    cleanup_free char *fields = fields_format(table, record);
 
-    if (str_starts(saved, prefix) && parse_int64(saved + strlen(prefix), 0, now, &since) == 0)
-        return now - since;
-    text = xasprintf("%s%" PRId64, prefix, now);
-    return state_file_write(context->run_dir, name, text);
+    return xasprintf("%s\n", fields);
+}
+
+bool state_record_read(const char *directory, const char *name, const struct field *table,
+                       void *record)
+{
+    cleanup_free char *text = state_file_read(directory, name);
+
+    return text && fields_parse(text, table, record) == 0;
+}
+
+int state_record_write(const char *directory, const char *name, const struct field *table,
+                       const void *record)
+{
+    cleanup_free char *text = format_record(table, record);
+
+    return state_file_write(directory, name, text);
+}
+
+/* Opens or creates the file, and locks it. Returns a descriptor, or -1. */
+static int open_locked(const char *path)
+{
+    struct deadline deadline = deadline_in(LOCK_MS);
+
+    for (;;) {
+        int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+        struct stat st;
+
+        if (fd < 0)
+            return fd;
+        /* A file without a link was replaced by the previous holder of the lock. */
+        if (flock(fd, LOCK_EX | LOCK_NB) == 0 && fstat(fd, &st) == 0 && st.st_nlink)
+            return fd;
+        if (!deadline_sleep(deadline, LOCK_POLL_MS)) {
+            log_warning("another process keeps %s locked; continuing without the lock", path);
+            return fd;
+        }
+        close(fd);
+    }
+}
+
+struct state_edit state_record_edit(const char *directory, const char *name,
+                                    const struct field *table, void *record)
+{
+    struct state_edit edit = {
+        .path = xasprintf("%s/%s", directory, name), .table = table, .record = record};
+
+    edit.fd = open_locked(edit.path);
+    (void)state_record_read(directory, name, table, record);
+    edit.before = format_record(table, record);
+    return edit;
+}
+
+/*
+ * Reuses the space that the file has, so that a flag can be cleared while /run is full. The padding
+ * makes this a single write, and the allocation keeps that from ending half-way.
+ */
+static int overwrite(int fd, const char *text)
+{
+    cleanup_free char *padded = xasprintf("%-*s", (int)lseek(fd, 0, SEEK_END), text);
+    size_t length = strlen(padded);
+
+    if (fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, (off_t)length) < 0)
+        return -ENOSPC;
+    return pwrite(fd, padded, length, 0) == (ssize_t)length ? 0 : -ENOSPC;
+}
+
+int state_edit_commit(struct state_edit *edit)
+{
+    cleanup_free char *text = format_record(edit->table, edit->record);
+    int rc = str_eq(text, edit->before) ? 0 : file_write_atomic(edit->path, text, 0600);
+
+    if (rc == -ENOSPC && edit->fd >= 0)
+        rc = overwrite(edit->fd, text);
+    cleanup_closep(&edit->fd);
+    if (rc)
+        log_warning("cannot write %s: %s", edit->path, strerror(-rc));
+    fields_free(edit->table, edit->record);
+    free(edit->before);
+    free(edit->path);
+    return rc;
 }
 
 char *certificate_refusals(const char *redis_run_dir)

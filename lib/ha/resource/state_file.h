@@ -1,14 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Each action is a separate process, so an agent keeps its state in files, one per fact. The run
- * directory is empty after a boot, whereas the state directory is persistent.
- *
- * A file may have been written by another release. New fields and lines must therefore be added at
- * the end, and readers must ignore those that they do not know.
+ * Each action is a separate process, so an agent keeps its state in files. The run directory is
+ * empty after a boot, whereas the state directory is persistent. docs/dev/state-files.md lists
+ * every file.
  */
 #ifndef RHA_COMMON_STATE_FILE_H
 #define RHA_COMMON_STATE_FILE_H
 
+#include "lib/base/fields.h"
 #include "lib/base/strlist.h"
 #include "lib/ocf/ocf.h"
 
@@ -28,14 +27,34 @@ int state_file_write_lines(const char *directory, const char *name, const struct
 void state_file_read_pairs(const char *directory, const char *name, struct strlist *pairs);
 void state_file_write_pairs(const char *directory, const char *name, const struct strlist *pairs);
 
+/* Parses a file into an initialized record. Returns false if it is missing or malformed. */
+bool state_record_read(const char *directory, const char *name, const struct field *table,
+                       void *record);
+/* Works like state_file_write(), for a record that is always written as a whole. */
+int state_record_write(const char *directory, const char *name, const struct field *table,
+                       const void *record);
+
+/* A change to some fields of a record in the run directory. The members are private. */
+struct state_edit {
+    char *path, *before;
+    int fd;
+    const struct field *table;
+    void *record;
+};
+
 /*
- * Records that the condition `name` is true now, and returns for how many milliseconds it has been.
- * The first call returns 0, or -errno if the time cannot be saved. `subject` identifies what the
- * condition applies to, such as a run ID, and may be empty; a different subject restarts the timer.
- * When the condition ends, the caller must remove the file `name` from the run directory.
+ * Locks the file against other edits, such as those of a forced action, and parses it into an
+ * initialized record. The caller changes that, and calls state_edit_commit() without waiting for
+ * anything. A lock that is held for a second is ignored. Readers need none.
  */
-int64_t condition_duration_ms(const struct ocf_context *context, const char *name,
-                              const char *subject);
+struct state_edit state_record_edit(const char *directory, const char *name,
+                                    const struct field *table, void *record);
+/*
+ * Writes the record if it has changed, unlocks the file, and frees the record's strings. A record
+ * that does not grow can be written to a full file system. Returns 0 or -errno. A failure is
+ * logged.
+ */
+int state_edit_commit(struct state_edit *edit);
 
 /*
  * This file in the run directory caches the values of attribute_publish() as NAME=VALUE lines. An
@@ -64,20 +83,6 @@ void attribute_publish_with(const struct ocf_context *context, const char *name,
  */
 char *certificate_refusals(const char *redis_run_dir);
 
-/* The following files are in the run directory of an HAProxy resource. */
 #define HAPROXY_RUN_DIRS RHA_RUN_DIR "/haproxy/"
-
-/* haproxy-watch lists here the Redis resources that HAProxy routes to. */
-#define SERVED_RESOURCES_FILE "serves"
-
-/* haproxy-watch names here a write backend of the user's that does not hold new connections. */
-#define NOT_HOLDING_FILE "not-holding"
-
-/*
- * haproxy-watch saves here the result of a health check that has marked the primary DOWN. The first
- * field is the check status, which begins with L4 if the connection failed (see section 9.1 of the
- * HAProxy management guide).
- */
-#define FAILED_CHECK_FILE "fails"
 
 #endif

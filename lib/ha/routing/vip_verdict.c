@@ -1,11 +1,10 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The file has NAME=VALUE lines. Its expiry time is on the monotonic clock.
+ * The expiry time of the file is on the monotonic clock.
  */
 #include "lib/ha/routing/vip_verdict.h"
 
 #include "lib/ha/resource/state_file.h"
-#include <inttypes.h>
 
 #define VERDICT_FILE "reachability"
 #define EXPIRY_MS    (3 * VIP_VERDICT_REFRESH_MS) /* This outlasts a restart of redis-watch. */
@@ -17,36 +16,32 @@ static const char *const verdict_names[VIP_VERDICTS] = {
     [VIP_UNFIT] = "unfit",
 };
 
+struct saved_judgment {
+    int64_t expires_ms;
+    struct vip_judgment judgment;
+};
+
+static const struct field judgment_fields[] = {
+    FIELD("expires-ms", struct saved_judgment, expires_ms),
+    FIELD("verdict", struct saved_judgment, judgment.verdict, FIELD_KEYWORDS(verdict_names)),
+    FIELD("vip", struct saved_judgment, judgment.vip),
+    FIELD("reason", struct saved_judgment, judgment.reason),
+    {0},
+};
+
 void vip_judgment_write(const char *haproxy_run_dir, const struct vip_judgment *judgment)
 {
-    cleanup_free char *text =
-        xasprintf("expires_ms=%" PRId64 "\nverdict=%s\nvip=%s\nreason=%s\n", clock_ms() + EXPIRY_MS,
-                  verdict_names[judgment->verdict], judgment->vip, judgment->reason);
+    const struct saved_judgment saved = {.expires_ms = clock_ms() + EXPIRY_MS,
+                                         .judgment = *judgment};
 
-    (void)state_file_write(haproxy_run_dir, VERDICT_FILE, text);
-}
-
-static const char *value_of(const struct strlist *pairs, const char *name)
-{
-    const char *value = strlist_lookup(pairs, name);
-
-    return value ? value : "";
+    (void)state_record_write(haproxy_run_dir, VERDICT_FILE, judgment_fields, &saved);
 }
 
 struct vip_judgment vip_judgment_read(const char *haproxy_run_dir)
 {
-    cleanup_strlist struct strlist pairs = {0};
-    struct vip_judgment judgment = {.verdict = VIP_UNJUDGED};
-    int64_t expires_ms;
+    const struct vip_judgment unjudged = {.verdict = VIP_UNJUDGED};
+    struct saved_judgment saved = {.judgment = unjudged};
 
-    state_file_read_pairs(haproxy_run_dir, VERDICT_FILE, &pairs);
-    if (parse_int64(value_of(&pairs, "expires_ms"), clock_ms(), INT64_MAX, &expires_ms))
-        return judgment;
-    for (enum vip_verdict verdict = 0; verdict < VIP_VERDICTS; verdict++) {
-        if (str_eq(value_of(&pairs, "verdict"), verdict_names[verdict]))
-            judgment.verdict = verdict;
-    }
-    snprintf(judgment.vip, sizeof(judgment.vip), "%s", value_of(&pairs, "vip"));
-    snprintf(judgment.reason, sizeof(judgment.reason), "%s", value_of(&pairs, "reason"));
-    return judgment;
+    (void)state_record_read(haproxy_run_dir, VERDICT_FILE, judgment_fields, &saved);
+    return saved.expires_ms >= clock_ms() ? saved.judgment : unjudged;
 }

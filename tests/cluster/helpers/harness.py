@@ -27,7 +27,7 @@ SERVERS = ("redis-server", "redis-sentinel", "haproxy")
 HAPROXY_CFG = "/etc/haproxy/haproxy.cfg"
 STATS_SOCKET = "/run/haproxy/admin.sock"
 RELOAD = "pcs resource update haproxy reload_token=2"
-RELOADED = "/run/redis-ha/haproxy/haproxy/token"  # Token of the last successful reload
+RELOADED = "/run/redis-ha/haproxy/haproxy/instance"  # It has the token of the last reload.
 CRASH_HISTORY = "/run/redis-ha/redis/redis/crashes"  # A third crash within ten minutes leaves a server stopped.
 HEALTHY_WITHIN = 180.0
 # The exit reasons with which the deep monitors of HAProxy and Sentinel report a fault of other nodes or servers
@@ -426,7 +426,7 @@ class Cluster:
         names = nodes or [node.name for node in self.lab.nodes]
         self.clear_probe_history()
         self.lab.node("n1").run(inline_command("docs/how-to/haproxy.md", RELOAD).replace("=2", f"={token}"), timeout=90)
-        self.wait(lambda: all(self.node(name).read(RELOADED).strip() == token for name in names), 90,
+        self.wait(lambda: all(f"token={token}" in self.node(name).read(RELOADED).split() for name in names), 90,
                   f"{', '.join(names)}: HAProxy is reloaded")
 
     @contextmanager

@@ -391,8 +391,8 @@ def test_an_earlier_degraded_result_does_not_swallow_the_alert(readme):
     edit_monitor(readme, FAST_MONITOR)
     readme.settle()
     old = wait_successor_scheduled(readme)
-    # A replica that is promoted while it is degraded leaves such a file for its Unpromoted monitor.
-    readme.node(old).run("for s in $(seq 20); do echo earlier >/run/redis-ha/redis/redis/reason-${s}000; done")
+    # A replica that is promoted while it is degraded leaves such an entry for its Unpromoted monitor.
+    readme.node(old).run("for s in $(seq 20); do echo reason=${s}000:earlier; done >>/run/redis-ha/redis/redis/actions")
     crash(readme, old)
     readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the crash is counted and alerted")
     history = "//lrm_rsc_op[contains(@exit-reason, 'crashed or hung')]"

@@ -191,8 +191,8 @@ def test_the_port_is_changed_at_run_time(cluster, conf):
     servers = {node.name: cluster.processes(node.name, "redis-server") for node in cluster.lab.nodes}
     for node in cluster.lab.nodes:
         cluster.redis(node.name, "CONFIG", "SET", "port", "6500")
-    endpoint_file = "/run/redis-ha/redis/redis/endpoint"
-    cluster.wait(lambda: all(" 6500 " in node.read(endpoint_file) for node in cluster.lab.nodes), 60,
+    endpoint_file = "/run/redis-ha/redis/redis/server"
+    cluster.wait(lambda: all(" port=6500 " in node.read(endpoint_file) for node in cluster.lab.nodes), 60,
                  "each agent has found its server")
     assert {node.name: cluster.processes(node.name, "redis-server") for node in cluster.lab.nodes} == servers
     cluster.signal(replica, "redis-server")

@@ -8,6 +8,7 @@
 #include "config.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
+#include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
 #include "lib/process/sockets.h"
@@ -76,10 +77,11 @@ static void find_haproxy(const char *resource, char id[REPORT_NAME_SIZE], struct
     (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &directories);
     for (size_t i = 0; i < directories.gl_pathc; i++) {
         const struct ocf_context haproxy = {.run_dir = directories.gl_pathv[i]};
-        cleanup_free char *served = state_file_read(haproxy.run_dir, SERVED_RESOURCES_FILE);
+        cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics =
+            haproxy_diagnostics_read(haproxy.run_dir);
         struct proc_id process;
         bool is_running = server_recorded(&haproxy, &process) == PROC_ALIVE;
-        enum haproxy_match match = match_haproxy(served, resource, is_running);
+        enum haproxy_match match = match_haproxy(diagnostics.resources, resource, is_running);
 
         if (match <= best)
             continue;

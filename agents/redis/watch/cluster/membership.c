@@ -15,7 +15,7 @@
 #include <string.h>
 
 #define SEND_RETRY_MS     10
-#define CURRENT_RING_FILE "current" /* In the run directory. */
+#define CURRENT_RING_FILE "ring" /* In the run directory. */
 
 struct membership {
     struct watch *watch;

@@ -8,14 +8,9 @@
 #include "lib/base/log.h"
 #include "lib/pacemaker/scheduler.h"
 
-/* The names of the flag files in the run directory, which the agent also uses. */
-#define FLAG_PROMOTED "promoted" /* Pacemaker regards this instance as promoted. */
-#define FLAG_EARLY    "early"    /* The server was promoted ahead of Pacemaker. */
-#define FLAG_INTERIM  "mute"     /* The server is a read-only interim primary. */
-
 struct early_promotion {
     struct watch *watch;
-    bool is_persisted;      /* FLAG_EARLY is set. */
+    bool is_persisted;      /* The early promotion is recorded in its state file. */
     char *obstacle;         /* The reply to the last query, which the protocol may repeat. */
     uint64_t replied_epoch; /* The newest epoch at that time. */
 };
@@ -128,13 +123,12 @@ void early_promotion_update(struct early_promotion *early)
 
     /* The demote action is about to succeed, and the flag must not pass for a new promotion. */
     if (p->role.state == PROTOCOL_CANCELING)
-        redis_flag_set(&watch->server, FLAG_PROMOTED, false);
+        redis_set_promoted(&watch->server, false);
     /* No promote action runs if a probe has found a primary, as after `crm_resource --refresh`. */
-    if (p->early.promoted && redis_flag_is_set(&watch->server, FLAG_PROMOTED))
+    if (p->early.promoted && redis_is_promoted(&watch->server))
         protocol_on_promoted(p);
     if (p->early.promoted != early->is_persisted) {
-        redis_flag_set(&watch->server, FLAG_INTERIM, p->early.promoted && p->early.interim);
-        redis_flag_set(&watch->server, FLAG_EARLY, p->early.promoted);
+        redis_set_promoted_early(&watch->server, p->early.promoted, p->early.interim);
         early->is_persisted = p->early.promoted;
     }
     update_absent_nodes(watch);

@@ -127,7 +127,7 @@ void failure_reporter_update(struct failure_reporter *reporter)
     enum member_server server = watch->protocol.server.state;
     bool is_down = server == MEMBER_SERVER_GONE || server == MEMBER_SERVER_HUNG;
 
-    if (!is_down || !redis_flag_is_set(&watch->server, "promoted")) {
+    if (!is_down || !redis_is_promoted(&watch->server)) {
         if (delays_score(reporter))
             release_score(reporter);
         reporter->state = FAILURE_NONE;

@@ -7,24 +7,38 @@
 #include "config.h"
 #include "lib/ha/resource/state_file.h"
 #include <glob.h>
-#include <inttypes.h>
 
-void marker_set(const struct ocf_context *context, const char *name)
+#define MARKERS_FILE "markers"
+
+struct markers {
+    int64_t set_ms[MARKERS]; /* On the monotonic clock, or 0. */
+};
+
+static const struct field marker_fields[] = {
+    FIELD("failover-ms", struct markers, set_ms[MARKER_FAILOVER]),
+    FIELD("refresh-ms", struct markers, set_ms[MARKER_REFRESH]),
+    {0},
+};
+
+void marker_set(const struct ocf_context *context, enum marker marker)
 {
-    cleanup_free char *now = xasprintf("%" PRId64, clock_ms());
+    struct markers markers = {0};
+    struct state_edit edit =
+        state_record_edit(context->run_dir, MARKERS_FILE, marker_fields, &markers);
 
-    (void)state_file_write(context->run_dir, name, now);
+    markers.set_ms[marker] = clock_ms();
+    (void)state_edit_commit(&edit);
 }
 
-static bool is_recent(const char *run_dir, const char *name, int64_t within_ms)
+static bool is_recent(const char *run_dir, enum marker marker, int64_t within_ms)
 {
-    cleanup_free char *text = state_file_read(run_dir, name);
-    int64_t set_ms;
+    struct markers markers = {0};
 
-    return text && parse_int64(text, clock_ms() - within_ms, clock_ms(), &set_ms) == 0;
+    (void)state_record_read(run_dir, MARKERS_FILE, marker_fields, &markers);
+    return markers.set_ms[marker] && markers.set_ms[marker] >= clock_ms() - within_ms;
 }
 
-bool marker_is_set_by_another(const struct ocf_context *context, const char *name,
+bool marker_is_set_by_another(const struct ocf_context *context, enum marker marker,
                               int64_t within_ms)
 {
     glob_t run_dirs = {0};
@@ -34,7 +48,7 @@ bool marker_is_set_by_another(const struct ocf_context *context, const char *nam
     for (size_t i = 0; i < run_dirs.gl_pathc && !is_set; i++) {
         const char *run_dir = run_dirs.gl_pathv[i];
 
-        is_set = !str_eq(run_dir, context->run_dir) && is_recent(run_dir, name, within_ms);
+        is_set = !str_eq(run_dir, context->run_dir) && is_recent(run_dir, marker, within_ms);
     }
     globfree(&run_dirs);
     return is_set;

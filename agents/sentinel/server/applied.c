@@ -1,0 +1,45 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The record has no password, only the stamps of the files that contain them.
+ */
+#include "agents/sentinel/server/applied.h"
+
+#define APPLIED_FILE "applied"
+
+static const struct field applied_fields[] = {
+    FIELD("settings", struct sentinel_applied, settings, .is_verbatim = true),
+    FIELD("tls", struct sentinel_applied, uses_tls, FIELD_IF(struct sentinel_applied, knows_tls)),
+    {0},
+};
+
+struct sentinel_applied sentinel_applied_read(const char *run_dir)
+{
+    struct sentinel_applied record = {0};
+
+    (void)state_record_read(run_dir, APPLIED_FILE, applied_fields, &record);
+    return record;
+}
+
+void sentinel_applied_clear(struct sentinel_applied *record)
+{
+    fields_free(applied_fields, record);
+}
+
+void sentinel_applied_set_settings(const char *run_dir, const char *settings)
+{
+    struct sentinel_applied record = {0};
+    struct state_edit edit = state_record_edit(run_dir, APPLIED_FILE, applied_fields, &record);
+
+    str_replace(&record.settings, settings);
+    (void)state_edit_commit(&edit);
+}
+
+void sentinel_applied_set_tls(const char *run_dir, bool uses_tls)
+{
+    struct sentinel_applied record = {0};
+    struct state_edit edit = state_record_edit(run_dir, APPLIED_FILE, applied_fields, &record);
+
+    record.knows_tls = true;
+    record.uses_tls = uses_tls;
+    (void)state_edit_commit(&edit);
+}
