@@ -199,6 +199,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/redis_resource/setting_rules.c \
 	lib/ha/redis_resource/user_rules.c \
 	lib/ha/redis_resource/gate_control.c lib/ha/redis_resource/gate_control.h \
+	lib/ha/redis_resource/gate_settings.c lib/ha/redis_resource/gate_settings.h \
 	lib/ha/redis_resource/gate_status.c lib/ha/redis_resource/gate_status.h \
 	lib/ha/redis_resource/inspect.c lib/ha/redis_resource/inspect.h \
 	lib/ha/redis_resource/login.c lib/ha/redis_resource/login.h \
@@ -451,6 +452,7 @@ unit_tests = \
 	tests/unit/test_dataset \
 	tests/unit/test_differences \
 	tests/unit/test_effective \
+	tests/unit/test_fields \
 	tests/unit/test_route \
 	tests/unit/test_log \
 	tests/unit/test_loop \
@@ -495,14 +497,15 @@ unit_tests = \
 	tests/unit/test_watch_commands \
 	tests/unit/test_strlist
 
-unit_headers = tests/unit/agent_call.h tests/unit/cib_file.h tests/unit/finding_scenarios.h tests/unit/haproxy_samples.h tests/unit/heartbeat_machine.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/scratch.h tests/unit/server_run.h
+unit_headers = tests/unit/agent_call.h tests/unit/cib_file.h tests/unit/finding_scenarios.h tests/unit/haproxy_samples.h tests/unit/heartbeat_machine.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/sample_record.h tests/unit/scratch.h tests/unit/server_run.h
 
 # Each fuzz target has its own main(). `make check` runs them briefly. See docs/dev/building.md.
 fuzz_targets = tests/fuzz/fuzz_gate_relay tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_reply tests/fuzz/fuzz_haproxy_conf \
 	tests/fuzz/fuzz_log_parser tests/fuzz/fuzz_route tests/fuzz/fuzz_message tests/fuzz/fuzz_redis_reply \
 	tests/fuzz/fuzz_redis_conf tests/fuzz/fuzz_redis_info tests/fuzz/fuzz_selfcheck tests/fuzz/fuzz_sentinel_conf \
 	tests/fuzz/fuzz_sentinel_feed tests/fuzz/fuzz_heartbeat tests/fuzz/fuzz_gate_barrier \
-	tests/fuzz/fuzz_differences
+	tests/fuzz/fuzz_differences tests/fuzz/fuzz_fields
+tests_fuzz_fuzz_fields_SOURCES = tests/fuzz/fuzz_fields.c tests/fuzz/replay.h
 tests_fuzz_fuzz_data_files_SOURCES = tests/fuzz/fuzz_data_files.c tests/fuzz/replay.h
 tests_fuzz_fuzz_differences_SOURCES = tests/fuzz/fuzz_differences.c tests/fuzz/replay.h
 tests_fuzz_fuzz_gate_barrier_SOURCES = tests/fuzz/fuzz_gate_barrier.c tests/fuzz/replay.h

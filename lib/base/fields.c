@@ -92,28 +92,29 @@ static void print_text(FILE *out, const char *text)
     fputs(quote, out);
 }
 
-static void print_number(FILE *out, const struct field *field, uint64_t number)
+static char *format_number(const struct field *field, uint64_t number)
 {
     if (number < field->keyword_count && field->keywords[number])
-        print_text(out, field->keywords[number]);
-    else if (number > type_max(field)) /* The sign bit is set. */
-        fprintf(out, "%" PRId64, (int64_t)(number | ~type_max(field)));
-    else
-        fprintf(out, field->is_hex ? "%" PRIx64 : "%" PRIu64, number);
+        return xstrdup(field->keywords[number]);
+    if (number > type_max(field)) /* The sign bit is set. */
+        return xasprintf("%" PRId64, (int64_t)(number | ~type_max(field)));
+    return xasprintf(field->is_hex ? "%" PRIx64 : "%" PRIu64, number);
 }
 
-static void print_value(FILE *out, const struct field *field, const char *member)
+static char *format_value(const struct field *field, const char *member)
 {
-    if (field->type == FIELD_TYPE_TEXT) {
-        print_text(out, member);
-    } else if (field->type == FIELD_TYPE_STRING) {
-        print_text(out, load_string(member));
-    } else if (field->type == FIELD_TYPE_BYTES) {
-        for (size_t i = 0; i < field->size; i++)
-            fprintf(out, "%02x", (unsigned char)member[i]);
-    } else {
-        print_number(out, field, load_number(member, field->size));
-    }
+    char *digits;
+
+    if (field->type == FIELD_TYPE_TEXT)
+        return xstrdup(member);
+    if (field->type == FIELD_TYPE_STRING)
+        return xstrdup(load_string(member));
+    if (field->type != FIELD_TYPE_BYTES)
+        return format_number(field, load_number(member, field->size));
+    digits = xcalloc(2 * field->size + 1, 1);
+    for (size_t i = 0; i < field->size; i++)
+        snprintf(digits + 2 * i, 3, "%02x", (unsigned char)member[i]);
+    return digits;
 }
 
 /* Returns how many values of this field are written. */
@@ -134,16 +135,29 @@ static size_t count_values(const struct field *field, const char *record)
     return !field->omits_zero;
 }
 
-static void print_fields(FILE *out, const struct field *table, const char *record)
+void fields_to_list(const struct field *table, const void *record, struct strlist *pairs)
 {
-    const char *separator = "";
-
     for (const struct field *field = table; field->name; field++) {
+        const char *first = (const char *)record + field->offset;
+
         for (size_t i = 0; i < count_values(field, record); i++) {
-            fprintf(out, "%s%s=", separator, field->name);
-            print_value(out, field, record + field->offset + i * field->size);
-            separator = " ";
+            cleanup_secret char *value = format_value(field, first + i * field->size);
+
+            strlist_add(pairs, xasprintf("%s=%s", field->name, value));
         }
+    }
+}
+
+static void print_fields(FILE *out, const struct field *table, const void *record)
+{
+    cleanup_secrets struct strlist pairs = {0};
+
+    fields_to_list(table, record, &pairs);
+    for (size_t i = 0; i < pairs.count; i++) {
+        int length = (int)strcspn(pairs.item[i], "=") + 1;
+
+        fprintf(out, "%s%.*s", i ? " " : "", length, pairs.item[i]);
+        print_text(out, pairs.item[i] + length);
     }
 }
 
@@ -232,18 +246,18 @@ static int parse_number(const struct field *field, const char *value, uint64_t *
     return 0;
 }
 
-static int parse_text(const struct field *field, char *value, char *member)
+static int parse_text(const struct field *field, const char *value, char *member)
 {
     if (field->type == FIELD_TYPE_TEXT && strlen(value) >= field->size)
         return -EBADMSG;
     if (!member)
         return 0;
-    if (!field->is_verbatim)
-        str_one_line(value);
     if (field->type == FIELD_TYPE_TEXT)
         memcpy(member, value, strlen(value) + 1);
     else
         replace_string(member, value);
+    if (!field->is_verbatim)
+        str_one_line(field->type == FIELD_TYPE_TEXT ? member : load_string(member));
     return 0;
 }
 
@@ -256,7 +270,7 @@ static int parse_bytes(const struct field *field, const char *value, char *membe
     return 0;
 }
 
-static int parse_value(const struct field *field, char *value, char *member)
+static int parse_value(const struct field *field, const char *value, char *member)
 {
     uint64_t number;
     int rc;
@@ -272,7 +286,7 @@ static int parse_value(const struct field *field, char *value, char *member)
 }
 
 /* Parses one more value of a field that has had *count so far. Returns false if it is malformed. */
-static bool parse_field(const struct field *field, char *value, size_t *count, char *record)
+static bool parse_field(const struct field *field, const char *value, size_t *count, char *record)
 {
     size_t index = field->capacity ? *count : 0;
     int rc;
@@ -290,51 +304,58 @@ static bool parse_field(const struct field *field, char *value, size_t *count, c
     return true;
 }
 
-/* Makes one pass. `value` is a buffer of the text's size. Returns false if the text is malformed.
- */
-static bool parse_record(const char *text, const struct field *table, char *value, char *record)
+/* Makes one pass. Returns false if the record is malformed. */
+static bool parse_pairs(const struct strlist *pairs, const struct field *table, char *record)
 {
-    cleanup_free size_t *counts = NULL;
-    size_t rows = 0;
+    for (const struct field *field = table; field->name; field++) {
+        size_t length = strlen(field->name), count = 0;
 
-    while (table[rows].name)
-        rows++;
-    counts = xcalloc(rows, sizeof(*counts));
-    while (*text) {
+        for (size_t i = 0; i < pairs->count; i++) {
+            const char *pair = pairs->item[i];
+            bool matches = strncmp(pair, field->name, length) == 0 && pair[length] == '=';
+
+            if (matches && !parse_field(field, pair + length + 1, &count, record))
+                return false;
+        }
+        if (field->is_required && !count)
+            return false;
+    }
+    return true;
+}
+
+int fields_from_list(const struct strlist *pairs, const struct field *table, void *record)
+{
+    return parse_pairs(pairs, table, NULL) && parse_pairs(pairs, table, record) ? 0 : -EBADMSG;
+}
+
+/* Appends the unquoted fields of the text. Returns false if its quoting is malformed. */
+static bool split_fields(const char *text, struct strlist *pairs)
+{
+    size_t size = strlen(text) + 1;
+    cleanup_free char *pair = xcalloc(size, 1);
+
+    while (text && *text) {
         const char *name = text + strspn(text, SEPARATORS);
         size_t length = strcspn(name, "=" SEPARATORS);
 
         text = name + length;
         if (*text != '=')
             continue;
-        text = unquote(text + 1, value);
-        if (!text)
-            return false;
-        for (size_t i = 0; i < rows; i++) {
-            bool matches = strncmp(table[i].name, name, length) == 0 && !table[i].name[length];
-
-            if (matches && !parse_field(&table[i], value, &counts[i], record))
-                return false;
-        }
+        memcpy(pair, name, length + 1);
+        text = unquote(text + 1, pair + length + 1);
+        strlist_add(pairs, xstrdup(pair));
     }
-    for (size_t i = 0; i < rows; i++) {
-        if (table[i].is_required && !counts[i])
-            return false;
-    }
-    return true;
+    explicit_bzero(pair, size); /* A value may be a password. */
+    return text != NULL;
 }
 
 int fields_parse(const char *text, const struct field *table, void *record)
 {
-    const char *input = text ? text : "";
-    size_t size = strlen(input) + 1;
-    cleanup_free char *value = xcalloc(size, 1);
-    bool is_valid = parse_record(input, table, value, NULL);
+    cleanup_secrets struct strlist pairs = {0};
 
-    if (is_valid)
-        (void)parse_record(input, table, value, record);
-    explicit_bzero(value, size); /* A value may be a password. */
-    return is_valid ? 0 : -EBADMSG;
+    if (text && !split_fields(text, &pairs))
+        return -EBADMSG;
+    return fields_from_list(&pairs, table, record);
 }
 
 void fields_free(const struct field *table, void *record)

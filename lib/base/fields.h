@@ -20,6 +20,7 @@
 #ifndef RHA_LIB_BASE_FIELDS_H
 #define RHA_LIB_BASE_FIELDS_H
 
+#include "lib/base/strlist.h"
 #include "lib/base/util.h"
 
 enum field_type {
@@ -98,6 +99,13 @@ void fields_print(FILE *out, const char *keyword, const struct field *table, con
  * then unchanged. If the table has allocated strings, the caller releases them with fields_free().
  */
 int fields_parse(const char *text, const struct field *table, void *record);
+
+/*
+ * These two work on a list of unquoted NAME=VALUE strings, for a transport that has its own
+ * framing. The first appends to the list, and the second is otherwise like fields_parse().
+ */
+void fields_to_list(const struct field *table, const void *record, struct strlist *pairs);
+int fields_from_list(const struct strlist *pairs, const struct field *table, void *record);
 
 /* Wipes and frees the allocated strings of a record, and sets them to NULL. */
 void fields_free(const struct field *table, void *record);

@@ -106,20 +106,16 @@ static void on_replica_result(void *data, int rc, const struct barrier_position 
 
 /* ---- Connections ---- */
 
-static const char *setting(const struct gate_poller *poller, const char *name)
-{
-    return strlist_lookup(&poller->settings, name);
-}
-
 static void connect_to(struct server *server)
 {
-    const struct gate_poller *poller = server->poller;
+    struct gate_poller *poller = server->poller;
     cleanup_login struct login login = {0};
     struct redis_endpoint endpoint;
 
     login_open(&login, &poller->settings);
     endpoint = login_endpoint(&login, server->host, server->port, false);
     /* The connection keeps this pointer, so it cannot refer to the login. */
+    poller->owner = login.owner;
     if (server == &poller->local)
         endpoint.user = &poller->owner;
     query_connect(&server->query, &endpoint);
@@ -227,8 +223,7 @@ static void set_address(struct server *server, const char *address)
     char host[sizeof(server->host)] = "";
     int port = 0;
 
-    if (address)
-        (void)sscanf(address, "%45s %5d", host, &port);
+    (void)sscanf(address, "%45s %5d", host, &port);
     if (port == server->port && str_eq(host, server->host))
         return;
     disconnect_from(server);
@@ -236,31 +231,19 @@ static void set_address(struct server *server, const char *address)
     server->port = port;
 }
 
-/* Returns a numeric setting, or 0 if it is missing or invalid. */
-static uint64_t number_setting(const struct gate_poller *poller, const char *name)
-{
-    const char *text = setting(poller, name);
-    int64_t value;
+_Static_assert(BARRIER_REPLICAS_MAX == GATE_REPLICAS_MAX, "The barrier has a slot for each.");
 
-    return text && parse_int64(text, 0, INT64_MAX, &value) == 0 ? (uint64_t)value : 0;
-}
-
-static void apply_orders(struct gate_poller *poller)
+static void apply_orders(struct gate_poller *poller, const struct gate_settings *values)
 {
-    const char *replid = setting(poller, GATE_SETTING_REPLID);
     struct barrier_orders orders = {
-        .ended = number_setting(poller, GATE_SETTING_ENDED),
-        .epoch = number_setting(poller, GATE_SETTING_EPOCH),
-        .is_durable = number_setting(poller, GATE_SETTING_DURABLE),
-        .required = number_setting(poller, GATE_SETTING_REQUIRED),
+        .ended = values->ended,
+        .epoch = values->epoch,
+        .is_durable = values->is_durable,
+        .required = values->required,
     };
 
-    snprintf(orders.replid, sizeof(orders.replid), "%s", replid ? replid : "");
-    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
-        cleanup_free char *name = xasprintf(GATE_SETTING_ON_DISK "%zu", i);
-
-        orders.on_disk[i] = (int64_t)number_setting(poller, name);
-    }
+    snprintf(orders.replid, sizeof(orders.replid), "%s", values->replid);
+    memcpy(orders.on_disk, values->on_disk, sizeof(orders.on_disk));
     if (orders.epoch > poller->barrier->orders.epoch)
         poller->local.misses = 0;
     if (barrier_configure(poller->barrier, &orders)) {
@@ -272,18 +255,18 @@ static void apply_orders(struct gate_poller *poller)
 
 void gate_poller_configure(struct gate_poller *poller, struct strlist *settings)
 {
+    struct gate_settings values = {0};
+
     strlist_clear(&poller->settings);
     poller->settings = *settings;
     *settings = (struct strlist){0};
 
-    apply_orders(poller);
-    poller->owner.uid = (uid_t)number_setting(poller, LOGIN_OWNER);
-    set_address(&poller->local, setting(poller, GATE_SETTING_SERVER));
-    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
-        cleanup_free char *name = xasprintf(GATE_SETTING_REPLICA "%zu", i);
-
-        set_address(&poller->replica[i], setting(poller, name));
-    }
+    /* A malformed request has no epoch, so nothing is confirmed. */
+    (void)fields_from_list(&poller->settings, gate_setting_fields, &values);
+    apply_orders(poller, &values);
+    set_address(&poller->local, values.server);
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++)
+        set_address(&poller->replica[i], values.replica[i]);
 }
 
 int gate_poller_server_port(const struct gate_poller *poller)

@@ -172,7 +172,7 @@ static void probe_all(const struct strlist *request, const struct login *login,
     while (round.running)
         (void)loop_run(round.loop);
     for (size_t i = 0; i < count; i++)
-        strlist_add(reply, xasprintf(INSPECT_ERROR "%zu=%d", i, -probes[i].rc));
+        strlist_add(reply, xasprintf(INSPECT_ERROR "=%d", -probes[i].rc));
 }
 
 /* ---- Requests ---- */

@@ -10,21 +10,11 @@
 #define RHA_COMMON_REDIS_GATE_CONTROL_H
 
 #include "config.h"
+#include "lib/ha/redis_resource/gate_settings.h"
 #include "lib/ha/redis_resource/gate_status.h"
 #include "lib/ha/redis_resource/server.h"
 
 #define GATE_PROGRAM RHA_LIBEXEC_DIR "/redis-gate"
-
-/* A request also has the names of login.h. */
-#define GATE_SETTING_SERVER  "server"  /* "HOST PORT" of the local server. */
-#define GATE_SETTING_REPLICA "replica" /* Likewise for another server, with an index appended. */
-/* These are the fields of struct protocol_gate_orders. The last has a replica's index appended. */
-#define GATE_SETTING_ENDED    "ended"
-#define GATE_SETTING_EPOCH    "epoch"
-#define GATE_SETTING_REPLID   "replid"
-#define GATE_SETTING_DURABLE  "durable"
-#define GATE_SETTING_REQUIRED "required"
-#define GATE_SETTING_ON_DISK  "on-disk"
 
 /*
  * Returns the path of gate.sock, gate.log or gate.process in the run directory. The caller frees

@@ -4,6 +4,7 @@
  */
 #include "lib/ha/redis_resource/inspect.h"
 
+#include "lib/base/fields.h"
 #include "lib/ha/redis_resource/login.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -32,16 +33,27 @@ static int reject_reply(struct unprivileged *inspector)
     return -EBADMSG;
 }
 
-static const char *lookup_indexed(const struct strlist *reply, const char *name, size_t index)
-{
-    cleanup_free char *indexed = xasprintf("%s%zu", name, index);
+/* A reply has a positive errno value, or 0, for each server that the request has named. */
+struct errors {
+    int error[INSPECT_TARGETS_MAX];
+    size_t count;
+};
 
-    return strlist_lookup(reply, indexed);
-}
+static const struct field error_fields[] = {
+    FIELD_LIST(INSPECT_ERROR, struct errors, error, count, .max = ERRNO_MAX),
+    {0},
+};
 
-static bool read_number(const char *text, int64_t max, int64_t *number)
+/* Stores 0 or -errno for each server. Returns false unless the reply has exactly `count` values. */
+static bool read_errors(const struct strlist *reply, size_t count, int *results)
 {
-    return text && parse_int64(text, 0, max, number) == 0;
+    struct errors errors = {0};
+
+    if (fields_from_list(reply, error_fields, &errors) || errors.count != count)
+        return false;
+    for (size_t i = 0; i < count; i++)
+        results[i] = -errors.error[i];
+    return true;
 }
 
 /* ---- Comparing ---- */
@@ -69,53 +81,42 @@ void inspect_request_sync(const struct redis_endpoint *target, const char *sourc
     add_servers(target, source_host, source_port, request);
 }
 
+#define RESULT(name, member, ...)                                                                  \
+    FIELD(name, struct inspect_comparison, member, .is_required = true, __VA_ARGS__)
+#define GROUP(i)                                                                                   \
+    RESULT("count" #i, summary.groups[i].count, .max = INT32_MAX),                                 \
+        RESULT("text" #i, summary.groups[i].text)
+
+static const struct field comparison_fields[] = {
+    RESULT("unknown", summary.unknown, .max = REPORT_UNKNOWN_ALL),
+    RESULT("can-load", can_load_dataset),
+    RESULT("too-small", is_too_small),
+    RESULT("users", users_checksum),
+    GROUP(0),
+    GROUP(1),
+    GROUP(2),
+    GROUP(3),
+    GROUP(4),
+    {0},
+};
+_Static_assert(REPORT_GROUPS == 5, "The table has the fields of each group.");
+
 void inspect_write_comparison(const struct inspect_comparison *result, struct strlist *reply)
 {
     strlist_add(reply, xasprintf(INSPECT_ERROR "=%d", -result->error));
-    strlist_add(reply, xasprintf("unknown=%u", result->summary.unknown));
-    strlist_add(reply, xasprintf("can-load=%d", result->can_load_dataset));
-    strlist_add(reply, xasprintf("too-small=%d", result->is_too_small));
-    strlist_add(reply, xasprintf("users=%" PRIu32, result->users_checksum));
-    for (int group = 0; group < REPORT_GROUPS; group++) {
-        const struct report_differences *found = &result->summary.groups[group];
-
-        strlist_add(reply, xasprintf("count%d=%" PRIu32, group, found->count));
-        strlist_add(reply, xasprintf("text%d=%s", group, found->text));
-    }
-}
-
-static bool read_group(const struct strlist *reply, size_t group, struct report_differences *found)
-{
-    const char *text = lookup_indexed(reply, "text", group);
-    int64_t count;
-
-    if (!read_number(lookup_indexed(reply, "count", group), INT32_MAX, &count))
-        return false;
-    if (!text || strlen(text) >= sizeof(found->text) || (count == 0) != (*text == '\0'))
-        return false;
-    found->count = (uint32_t)count;
-    strcpy(found->text, text);
-    return true;
+    fields_to_list(comparison_fields, result, reply);
 }
 
 bool inspect_read_comparison(const struct strlist *reply, struct inspect_comparison *result)
 {
-    int64_t error, unknown, can_load, is_too_small, users;
-
-    if (!read_number(strlist_lookup(reply, INSPECT_ERROR), ERRNO_MAX, &error) ||
-        !read_number(strlist_lookup(reply, "unknown"), REPORT_UNKNOWN_ALL, &unknown))
+    *result = (struct inspect_comparison){0};
+    if (!read_errors(reply, 1, &result->error) ||
+        fields_from_list(reply, comparison_fields, result))
         return false;
-    if (!read_number(strlist_lookup(reply, "can-load"), 1, &can_load) ||
-        !read_number(strlist_lookup(reply, "too-small"), 1, &is_too_small) ||
-        !read_number(strlist_lookup(reply, "users"), UINT32_MAX, &users))
-        return false;
-    *result = (struct inspect_comparison){.error = (int)-error,
-                                          .summary.unknown = (unsigned)unknown,
-                                          .can_load_dataset = can_load,
-                                          .is_too_small = is_too_small,
-                                          .users_checksum = (uint32_t)users};
     for (size_t group = 0; group < REPORT_GROUPS; group++) {
-        if (!read_group(reply, group, &result->summary.groups[group]))
+        const struct report_differences *found = &result->summary.groups[group];
+
+        if ((found->count == 0) != (*found->text == '\0'))
             return false;
     }
     return true;
@@ -139,7 +140,6 @@ int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoi
 {
     cleanup_secrets struct strlist request = {0};
     cleanup_strlist struct strlist reply = {0};
-    int64_t error;
     int rc;
 
     begin_request(INSPECT_TASK_USERS, timeout_ms, &request);
@@ -150,10 +150,10 @@ int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoi
     rc = call(inspector, &request, &reply);
     if (rc)
         return rc;
-    if (!read_number(strlist_lookup(&reply, INSPECT_ERROR), ERRNO_MAX, &error))
+    if (!read_errors(&reply, 1, &rc))
         return reject_reply(inspector);
-    if (error)
-        return (int)-error;
+    if (rc)
+        return rc;
     *names = xstrdup(strlist_lookup(&reply, INSPECT_USERS));
     return *names ? 0 : -ENODATA;
 }
@@ -181,14 +181,8 @@ int inspect_probe(struct unprivileged *inspector, const struct strlist *request,
 {
     cleanup_strlist struct strlist reply = {0};
     int rc = call(inspector, request, &reply);
-    int64_t error;
 
     if (rc)
         return rc;
-    for (size_t i = 0; i < count; i++) {
-        if (!read_number(lookup_indexed(&reply, INSPECT_ERROR, i), ERRNO_MAX, &error))
-            return reject_reply(inspector);
-        results[i] = (int)-error;
-    }
-    return 0;
+    return read_errors(&reply, count, results) ? 0 : reject_reply(inspector);
 }

@@ -92,7 +92,7 @@ int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoi
 /* ---- Probing client endpoints ---- */
 
 #define INSPECT_TASK_PROBE "probe"
-/* "HOST PORT TRANSPORT". This name has an index appended, and so has INSPECT_ERROR in the reply. */
+/* "HOST PORT TRANSPORT". This name has an index appended. The reply repeats INSPECT_ERROR. */
 #define INSPECT_TARGET      "target"
 #define INSPECT_TARGETS_MAX 12
 

@@ -4,30 +4,23 @@
  */
 #include "agents/redis/watch/gate/settings.h"
 
-#include "agents/redis/gate/core/barrier.h"
 #include "agents/redis/watch/core/node_map.h"
 #include "lib/ha/redis_resource/gate_control.h"
 #include "lib/ha/redis_resource/login.h"
-#include <inttypes.h>
 
-static void add_setting(struct strlist *settings, const char *name, const char *value)
+_Static_assert(GATE_REPLICAS_MAX >= QUORUM_SERVERS_MAX, "The gate has a slot for each server.");
+
+void gate_settings_collect(const struct watch *watch, const struct protocol_gate_orders *orders,
+                           struct strlist *settings)
 {
-    if (value)
-        strlist_add(settings, xasprintf("%s=%s", name, value));
-}
+    const struct redis_endpoint *local = &watch->server.endpoint;
+    struct gate_settings values = {.ended = orders->ended,
+                                   .epoch = orders->epoch,
+                                   .is_durable = orders->is_durable,
+                                   .required = orders->required};
 
-_Static_assert(BARRIER_REPLICAS_MAX >= QUORUM_SERVERS_MAX, "The gate has a slot for each server.");
-
-static void add_orders(const struct watch *watch, const struct protocol_gate_orders *orders,
-                       struct strlist *settings)
-{
-    char replid[REDIS_REPLID_DIGITS + 1];
-
-    strlist_add(settings, xasprintf(GATE_SETTING_ENDED "=%" PRIu64, orders->ended));
-    strlist_add(settings, xasprintf(GATE_SETTING_EPOCH "=%" PRIu64, orders->epoch));
-    strlist_add(settings, xasprintf(GATE_SETTING_DURABLE "=%d", orders->is_durable));
-    strlist_add(settings, xasprintf(GATE_SETTING_REQUIRED "=%" PRIu32, orders->required));
-    add_setting(settings, GATE_SETTING_REPLID, redis_replid_format(&orders->replid, replid));
+    snprintf(values.server, sizeof(values.server), "%s %d", local->host, local->port);
+    (void)redis_replid_format(&orders->replid, values.replid);
     for (size_t i = 0; i < QUORUM_SERVERS_MAX; i++) {
         char host[REDIS_HOST_SIZE];
         int port;
@@ -35,18 +28,9 @@ static void add_orders(const struct watch *watch, const struct protocol_gate_ord
         if (!orders->replica[i] ||
             node_map_get_address(watch->node_map, orders->replica[i], host, &port))
             continue;
-        strlist_add(settings, xasprintf(GATE_SETTING_REPLICA "%zu=%s %d", i, host, port));
-        strlist_add(settings,
-                    xasprintf(GATE_SETTING_ON_DISK "%zu=%" PRIu64, i, orders->on_disk[i]));
+        snprintf(values.replica[i], sizeof(values.replica[i]), "%s %d", host, port);
+        values.on_disk[i] = (int64_t)orders->on_disk[i];
     }
-}
-
-void gate_settings_collect(const struct watch *watch, const struct protocol_gate_orders *orders,
-                           struct strlist *settings)
-{
-    const struct redis_endpoint *local = &watch->server.endpoint;
-
-    strlist_add(settings, xasprintf(GATE_SETTING_SERVER "=%s %d", local->host, local->port));
+    fields_to_list(gate_setting_fields, &values, settings);
     login_export(local, settings);
-    add_orders(watch, orders, settings);
 }

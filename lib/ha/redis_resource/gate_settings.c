@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A replica keeps its index while the others come and go, so the index is part of its names.
+ */
+#include "lib/ha/redis_resource/gate_settings.h"
+
+#define REPLICA(i)                                                                                 \
+    FIELD("replica" #i, struct gate_settings, replica[i], .omits_zero = true),                     \
+        FIELD("on-disk" #i, struct gate_settings, on_disk[i], .omits_zero = true)
+
+const struct field gate_setting_fields[] = {
+    FIELD("server", struct gate_settings, server),
+    FIELD("ended", struct gate_settings, ended),
+    FIELD("epoch", struct gate_settings, epoch),
+    FIELD("replid", struct gate_settings, replid),
+    FIELD("durable", struct gate_settings, is_durable),
+    FIELD("required", struct gate_settings, required),
+    REPLICA(0),
+    REPLICA(1),
+    REPLICA(2),
+    REPLICA(3),
+    REPLICA(4),
+    REPLICA(5),
+    REPLICA(6),
+    REPLICA(7),
+    REPLICA(8),
+    {0},
+};
+_Static_assert(GATE_REPLICAS_MAX == 9, "The table has the fields of each replica.");
