@@ -124,6 +124,7 @@ eligibility_sources = agents/vrrp/watch/eligibility.c agents/vrrp/watch/eligibil
 agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sources) \
 	lib/ha/protocol/core/record.c \
 	agents/cli/verbs/setup/haproxy_file.c agents/cli/verbs/setup/haproxy_file.h \
+	agents/cli/support/restart_progress.c agents/cli/support/restart_progress.h \
 	agents/cli/verbs/setup/plan.c agents/cli/verbs/setup/plan.h \
 	agents/cli/verbs/setup/template.c agents/cli/verbs/setup/template.h \
 	agents/cli/facts/config.c \
@@ -460,6 +461,7 @@ unit_tests = \
 	tests/unit/test_ocf \
 	tests/unit/test_nodes \
 	tests/unit/test_param \
+	tests/unit/test_persistent_files \
 	tests/unit/test_proc \
 	tests/unit/test_proc_start \
 	tests/unit/test_redis_async \

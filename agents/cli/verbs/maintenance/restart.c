@@ -11,6 +11,7 @@
 #include "agents/cli/verbs/safeguards/maintenance_lock.h"
 
 #include "agents/cli/render/render.h"
+#include "agents/cli/support/restart_progress.h"
 #include "agents/cli/verbs/maintenance/node_command.h"
 #include "agents/cli/verbs/maintenance/updates.h"
 #include "agents/cli/verbs/safeguards/preflight.h"
@@ -20,7 +21,6 @@
 
 #define PACEMAKER_MS        10000
 #define RESUME_MS           (60 * 60 * 1000) /* A later run resumes an earlier one for this long. */
-#define PROGRESS_MAX        65536
 #define SETTLE_MS           10000 /* Sentinels and HAProxies need a moment after the last restart. */
 #define FAILOVER_MS         20000 /* A failed run waits this long for a failover before it reports. */
 #define PROBE_MS            2000 /* A healthy primary may pause this long, for example to fork. */
@@ -64,33 +64,26 @@ static bool records_progress(const struct restart *run)
 
 static void read_progress(struct restart *run)
 {
-    const char *first_line = text_format("%s\n", run->command);
-    cleanup_free char *text = NULL;
-
     if (!records_progress(run) || file_age_ms(run->progress_path) > RESUME_MS)
         return;
     if (run->starts_over) {
         (void)file_remove(run->progress_path);
         return;
     }
-    if (file_read(run->progress_path, PROGRESS_MAX, &text) < 0 || !str_starts(text, first_line))
-        return;
-    strlist_split(text + strlen(first_line), &run->done);
+    restart_progress_read(run->progress_path, run->command, &run->done);
     for (size_t i = 0; i < run->done.count; i++)
         printf("%s: skipped, restarted by the previous run\n", run->done.item[i]);
 }
 
 static void record_done(struct restart *run, const char *node)
 {
-    const char *nodes;
     int rc;
 
     strlist_add(&run->done, xstrdup(node));
     run->unfinished = NULL;
     if (!records_progress(run))
         return;
-    nodes = text_own(strlist_join((const char *const *)run->done.item, "\n", "\n"));
-    rc = file_write_atomic(run->progress_path, text_format("%s\n%s\n", run->command, nodes), 0600);
+    rc = restart_progress_write(run->progress_path, run->command, &run->done);
     if (rc)
         fprintf(stderr, "Warning: cannot write %s: %s. Another run would restart %s again.\n",
                 run->progress_path, strerror(-rc), node);
@@ -529,7 +522,7 @@ static int prepare(struct restart *run)
         if (node->presence == REPORT_OFFLINE)
             strlist_add(&run->offline, xstrdup(node->name));
     }
-    run->progress_path = text_format(RHA_STATE_DIR "/redis/%s/restart", report->resource);
+    run->progress_path = text_own(restart_progress_path(report->resource));
     read_progress(run);
     return CLI_DONE;
 }
