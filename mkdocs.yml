@@ -125,6 +125,7 @@ nav:
   - Internals:
       - dev/architecture.md
       - dev/protocol.md
+      - dev/state-files.md
       - Routing: dev/routing.md
       - dev/verdict.md
       - dev/holding.md

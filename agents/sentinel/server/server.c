@@ -96,7 +96,7 @@ void sentinel_server_open(struct sentinel_server *server, const struct ocf_conte
     server->binary =
         params->binary ? params->binary : server_find_program("redis-sentinel", "valkey-sentinel");
     server->directory = xasprintf("%s/data", context->state_dir);
-    server->conf_path = xasprintf("%s/sentinel.conf", server->directory);
+    server->conf_path = xasprintf("%s/data/sentinel.conf", context->state_dir);
     server->socket_path = xasprintf("%s/sentinel.sock", server->directory);
     server->log_path = xasprintf("%s/sentinel.log", context->state_dir);
     server->redis = params->redis ? resource_of(params->redis) : find_only_redis(server);
