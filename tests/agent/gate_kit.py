@@ -17,8 +17,6 @@ from waits import PATIENCE, until
 HOST = "127.0.0.1"
 PASSWORD = "it's a \"secret\""
 NOBODY = 65534
-STATUS_FIELDS = ("port", "required", "linked", "clients", "oldest_held_us", "holds", "held_us", "unanswered", "age_ms",
-                 "misses_primary", "ended", "released_epoch", "released_offset")
 
 
 class Deployment:
@@ -93,9 +91,8 @@ class Deployment:
             control.settimeout(PATIENCE)
             control.connect(str(self.directory / "gate.sock"))
             control.sendall(f"{len(body)}\n{body}".encode())
-            fields, _, problem = control.recv(1000).decode().partition(" :")
-        state, *numbers = fields.split()
-        return {"state": state, "problem": problem, **dict(zip(STATUS_FIELDS, map(int, numbers)))}
+            fields = dict(field.split("=", 1) for field in shlex.split(control.recv(2048).decode()))
+        return {name.replace("-", "_"): int(value) if value.isdigit() else value for name, value in fields.items()}
 
     def wait_status(self, **expected):
         def matches():

@@ -8,6 +8,7 @@
 
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
+#include "lib/ha/routing/vip_verdict.h"
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <string.h>
@@ -17,10 +18,26 @@
 #define CHANGES_MAX    ((CPG_GROUP_MESSAGE_MAX - 1) / sizeof(struct connection))
 
 enum message_kind {
-    MESSAGE_STATE = 'S',  /* The text "NAME SOURCE FITNESS HOLDS HEARS verdict=N" follows. */
+    MESSAGE_STATE = 'S',  /* A record of vrrp_state_fields follows. */
     MESSAGE_OPENED = '+', /* An array of struct connection follows. */
     MESSAGE_CLOSED = '-', /* An array of struct connection follows. */
     MESSAGE_RESET = '0',  /* The set is emptied, so that the holder sends all of it again. */
+};
+
+static const char *const fitness_names[] = {
+    [FITNESS_NONE] = "none",
+    [FITNESS_DEGRADED] = "degraded",
+    [FITNESS_FULL] = "full",
+};
+
+const struct field vrrp_state_fields[] = {
+    FIELD("name", struct vrrp_member, name, .is_required = true),
+    FIELD("source", struct vrrp_member, source, .is_required = true),
+    FIELD("fitness", struct vrrp_member, fitness, FIELD_KEYWORDS(fitness_names)),
+    FIELD("holds", struct vrrp_member, holds, .is_required = true),
+    FIELD("hears", struct vrrp_member, hears, .is_required = true),
+    FIELD("verdict", struct vrrp_member, verdict, FIELD_KEYWORDS(vip_verdict_names)),
+    {0},
 };
 
 struct vrrp_group {
@@ -60,15 +77,13 @@ static void send_state(struct vrrp_group *group)
     const struct vrrp_member *self = &group->view->self;
     bool is_repeat_due = eligibility_is_contested(group->view) &&
                          clock_ms() >= group->state_sent_ms + STATE_REPEAT_MS;
-    char state[STATE_SIZE] = "";
+    cleanup_free char *state = fields_format(vrrp_state_fields, self);
 
-    snprintf(state, sizeof(state), "%s %s %d %d %" PRIu32 " verdict=%d", self->name, self->source,
-             (int)self->fitness, self->holds, self->hears, (int)self->verdict);
     if (str_eq(state, group->sent_state) && !is_repeat_due)
         return;
     if (!send_message(group, MESSAGE_STATE, state, strlen(state)))
         return;
-    memcpy(group->sent_state, state, sizeof(state));
+    snprintf(group->sent_state, sizeof(group->sent_state), "%s", state);
     group->state_sent_ms = clock_ms();
 }
 
@@ -132,18 +147,16 @@ static void on_state(struct vrrp_group *group, struct vrrp_member *peer, const c
     cleanup_free char *text = xasprintf("%.*s", (int)size, body);
     struct vrrp_member state = *peer;
     struct in6_addr address;
-    unsigned fitness, holds, verdict;
     int rc;
 
-    if (sscanf(text, "%63s %45s %1u %1u %10" SCNu32 " verdict=%1u", state.name, state.source,
-               &fitness, &holds, &state.hears, &verdict) != 6)
+    /* These apply to a keyword that only a later release knows. */
+    state.fitness = FITNESS_NONE;
+    state.verdict = VIP_UNJUDGED;
+    if (fields_parse(text, vrrp_state_fields, &state))
         return;
     /* The address goes into keepalived's configuration, so it must be a valid address. */
     if (inet_pton(group->keepalived->router.family, state.source, &address) != 1)
         return;
-    state.fitness = fitness <= FITNESS_FULL ? (enum fitness)fitness : FITNESS_NONE;
-    state.verdict = verdict < VIP_VERDICTS ? (enum vip_verdict)verdict : VIP_UNJUDGED;
-    state.holds = holds;
     state.reported_ms = clock_ms();
     *peer = state;
     if (eligibility_must_answer(group->view, peer))

@@ -9,6 +9,7 @@
 #include "agents/vrrp/server/keepalived.h"
 #include "agents/vrrp/watch/connections.h"
 #include "agents/vrrp/watch/eligibility.h"
+#include "lib/base/fields.h"
 #include "lib/loop/loop.h"
 
 struct vrrp_group;
@@ -25,5 +26,8 @@ void vrrp_group_publish(struct vrrp_group *group);
 
 /* Returns the client connections that a holder has reported last. */
 const struct connections *vrrp_group_connections(const struct vrrp_group *group);
+
+/* The fields of struct vrrp_member that a state message carries. */
+extern const struct field vrrp_state_fields[];
 
 #endif

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define REPLY_MAX 1024
+#define REPLY_MAX 2048
 
 /* The argument of each %s is the resource's ID. `pcs resource ban` creates IDs with "cli-". */
 #define CLONE "//resources/*[.//primitive/@id='%s']"

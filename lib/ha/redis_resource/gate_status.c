@@ -1,13 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The line has the state, the numbers, a colon and the problem. A later release may add numbers
- * before the colon.
+ * The line is a NAME=VALUE record. The problem comes last, so a line that is truncated within a
+ * number is rejected.
  */
 #include "lib/ha/redis_resource/gate_status.h"
 
-#include "lib/base/util.h"
-#include <inttypes.h>
-#include <string.h>
+#include "lib/base/fields.h"
 
 const char *const gate_state_names[] = {
     [GATE_OFF] = "off",         [GATE_REFUSED] = "refused", [GATE_STARTING] = "starting",
@@ -15,41 +13,42 @@ const char *const gate_state_names[] = {
     [GATE_STALLED] = "stalled",
 };
 
+#define STATUS(name, member, ...)                                                                  \
+    FIELD(name, struct gate_status, member, .is_required = true, __VA_ARGS__)
+
+static const struct field status_fields[] = {
+    STATUS("state", state, FIELD_KEYWORDS(gate_state_names)),
+    STATUS("port", port),
+    STATUS("required", required),
+    STATUS("linked", linked),
+    STATUS("clients", clients),
+    STATUS("oldest-held-us", oldest_held_us),
+    STATUS("holds", holds),
+    STATUS("held-us", held_us),
+    STATUS("unanswered", unanswered),
+    STATUS("age-ms", age_ms),
+    STATUS("misses-primary", misses_primary),
+    STATUS("ended", ended),
+    STATUS("released-epoch", released_epoch),
+    STATUS("released-offset", released_offset),
+    STATUS("problem", problem),
+    {0},
+};
+
 char *gate_status_write(const struct gate_status *status)
 {
-    return xasprintf("%s %d %" PRIu32 " %" PRIu32 " %" PRIu32 " %" PRIu64 " %" PRIu64 " %" PRIu64
-                     " %" PRIu64 " %" PRIu64 " %d %" PRIu64 " %" PRIu64 " %" PRIu64 " :%.*s",
-                     gate_state_names[status->state], status->port, status->required,
-                     status->linked, status->clients, status->oldest_held_us, status->holds,
-                     status->held_us, status->unanswered, status->age_ms, status->misses_primary,
-                     status->ended, status->released_epoch, status->released_offset,
-                     (int)strcspn(status->problem, "\n"), status->problem);
+    return fields_format(status_fields, status);
 }
 
 bool gate_status_read(const char *line, struct gate_status *status)
 {
-    const char *problem = strchr(line, ':');
-    struct gate_status parsed = {0};
-    char state[16];
-    int misses_primary = 0;
-    int fields = sscanf(line,
-                        "%15s %5d %" SCNu32 " %" SCNu32 " %" SCNu32 " %" SCNu64 " %" SCNu64
-                        " %" SCNu64 " %" SCNu64 " %" SCNu64 " %1d %" SCNu64 " %" SCNu64 " %" SCNu64,
-                        state, &parsed.port, &parsed.required, &parsed.linked, &parsed.clients,
-                        &parsed.oldest_held_us, &parsed.holds, &parsed.held_us, &parsed.unanswered,
-                        &parsed.age_ms, &misses_primary, &parsed.ended, &parsed.released_epoch,
-                        &parsed.released_offset);
+    char *end = status->problem;
 
-    if (fields != 14 || !problem)
+    if (fields_parse(line, status_fields, status))
         return false;
-    while (parsed.state < GATE_STATES && !str_eq(state, gate_state_names[parsed.state]))
-        parsed.state++;
-    if (parsed.state == GATE_STATES)
-        return false;
-
-    /* The text reaches root's terminal, so it ends at the first unprintable character. */
-    (void)sscanf(problem, ":%159[ -~]", parsed.problem);
-    parsed.misses_primary = misses_primary;
-    *status = parsed;
+    /* The text reaches root's terminal, so it ends at the first character that is not ASCII. */
+    while (*end >= ' ' && *end <= '~')
+        end++;
+    *end = '\0';
     return true;
 }

@@ -207,19 +207,23 @@ const struct route *route_table_update(struct route_table *table, const struct r
 
 /* ---- Receipts ---- */
 
+#define RECEIPT_HEADER "redis-ha-routed 1 "
+
+static const struct field receipt_fields[] = {
+    FIELD("resource", struct route_receipt, resource, .is_required = true),
+    FIELD("can-drain", struct route_receipt, can_drain, .is_required = true),
+    FIELD("serial", struct route_receipt, serial, .is_required = true),
+    {0},
+};
+
 char *route_receipt_write(const struct route_receipt *receipt)
 {
-    return xasprintf("redis-ha-routed 1 resource=%s can-drain=%d serial=%" PRIu64,
-                     receipt->resource, receipt->can_drain, receipt->serial);
+    cleanup_free char *fields = fields_format(receipt_fields, receipt);
+
+    return xasprintf(RECEIPT_HEADER "%s", fields);
 }
 
 bool route_receipt_read(const char *text, struct route_receipt *receipt)
 {
-    char can_drain;
-
-    if (sscanf(text, "redis-ha-routed 1 resource=%255s can-drain=%c serial=%" SCNu64,
-               receipt->resource, &can_drain, &receipt->serial) != 3)
-        return false;
-    receipt->can_drain = can_drain == '1';
-    return true;
+    return str_starts(text, RECEIPT_HEADER) && fields_parse(text, receipt_fields, receipt) == 0;
 }

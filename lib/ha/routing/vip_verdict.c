@@ -9,7 +9,7 @@
 #define VERDICT_FILE "reachability"
 #define EXPIRY_MS    (3 * VIP_VERDICT_REFRESH_MS) /* This outlasts a restart of redis-watch. */
 
-static const char *const verdict_names[VIP_VERDICTS] = {
+const char *const vip_verdict_names[VIP_VERDICTS] = {
     [VIP_UNJUDGED] = "unjudged",
     [VIP_OBSERVED] = "observed",
     [VIP_BLOCKED] = "blocked",
@@ -23,7 +23,7 @@ struct saved_judgment {
 
 static const struct field judgment_fields[] = {
     FIELD("expires-ms", struct saved_judgment, expires_ms),
-    FIELD("verdict", struct saved_judgment, judgment.verdict, FIELD_KEYWORDS(verdict_names)),
+    FIELD("verdict", struct saved_judgment, judgment.verdict, FIELD_KEYWORDS(vip_verdict_names)),
     FIELD("vip", struct saved_judgment, judgment.vip),
     FIELD("reason", struct saved_judgment, judgment.reason),
     {0},

@@ -11,6 +11,9 @@
 
 #define VIP_VERDICT_REFRESH_MS 5000 /* An unchanged verdict must be written again this often. */
 
+/* The keyword of each enum vip_verdict. */
+extern const char *const vip_verdict_names[VIP_VERDICTS];
+
 struct vip_judgment {
     enum vip_verdict verdict;
     char vip[PATH_HOST_SIZE]; /* The virtual IP that the other nodes probe here, or empty. */
