@@ -166,7 +166,14 @@ def owners():
             for part, files in writers.items() if part != "record" and len(files - {"protocol.c"}) > 1]
 
 
+def core_calls():
+    """Requires the protocol's core to use nothing that is defined above it, whichever header declares that."""
+    paths = [path for path in source.c_files("lib") if "protocol" in path.parts]
+    return [f"{path} uses {used}, but the core must not call a policy" for path, uses in used_files(paths).items()
+            for used in sorted(uses) if path.parent.name == "core" and used.parent.name != "core"]
+
+
 CHECKS = {
     "layers": lambda: [*foreign_headers(), *forbidden_calls(), *directories(), *upward_uses(), *cycles(),
-                       *file_cycles(), *owners()],
+                       *file_cycles(), *owners(), *core_calls()],
 }

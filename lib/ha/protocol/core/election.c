@@ -190,3 +190,27 @@ void protocol_set_forced(struct protocol *p, bool forced)
 {
     p->election.forced_ms = forced ? p->now_ms : 0;
 }
+
+bool protocol_role_is_moving(const struct protocol *p)
+{
+    const struct protocol_member *primary = protocol_writable_primary(p);
+    bool peer_is_early = primary && primary->last.early;
+
+    if (p->move.to)
+        return true;
+    if (has_elapsed(p, p->election.since_ms, PROTOCOL_PROMOTE_WAIT_MS))
+        return false;
+    return p->election.in_progress || p->early.promoted || peer_is_early;
+}
+
+/* A write without quorum could make an outdated CIB win against that of the majority. */
+bool protocol_may_publish_epoch(const struct protocol *p)
+{
+    if (!p->file.loaded || !protocol_quorate(p))
+        return false;
+    if (!p->server.answered || p->server.state != MEMBER_SERVER_RESPONDING)
+        return false;
+    if (p->election.in_progress || protocol_role_is_moving(p) || p->early.promoted)
+        return false;
+    return protocol_is_idle(p) && p->server.snapshot.link != MEMBER_LINK_SYNCING;
+}

@@ -130,15 +130,3 @@ void protocol_reconcile_file(struct protocol *p)
     p->file.write_pending = true;
     protocol_add_effect(p, PROTOCOL_EFFECT_WRITE_FILE);
 }
-
-/* A write without quorum could make an outdated CIB win against that of the majority. */
-bool protocol_may_publish_epoch(const struct protocol *p)
-{
-    if (!p->file.loaded || !protocol_quorate(p))
-        return false;
-    if (!p->server.answered || p->server.state != MEMBER_SERVER_RESPONDING)
-        return false;
-    if (p->election.in_progress || protocol_role_is_moving(p) || p->early.promoted)
-        return false;
-    return protocol_is_idle(p) && p->server.snapshot.link != MEMBER_LINK_SYNCING;
-}

@@ -21,18 +21,6 @@
 /* With requires=quorum, a query that did not lead to a promotion is repeated after this time. */
 #define REPEAT_QUERY_MS 300
 
-bool protocol_role_is_moving(const struct protocol *p)
-{
-    const struct protocol_member *primary = protocol_writable_primary(p);
-    bool peer_is_early = primary && primary->last.early;
-
-    if (p->move.to)
-        return true;
-    if (has_elapsed(p, p->election.since_ms, PROTOCOL_PROMOTE_WAIT_MS))
-        return false;
-    return p->election.in_progress || p->early.promoted || peer_is_early;
-}
-
 /*
  * Returns true if Pacemaker has demoted the primary but has not promoted a successor in the usual
  * time. It may be waiting for that server to stop, which is slow with a large dataset, or to
