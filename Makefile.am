@@ -122,7 +122,6 @@ eligibility_sources = agents/vrrp/watch/eligibility.c agents/vrrp/watch/eligibil
 
 # Everything except the main programs.
 agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sources) \
-	lib/ha/protocol/core/record.c \
 	agents/cli/verbs/setup/haproxy_file.c agents/cli/verbs/setup/haproxy_file.h \
 	agents/cli/support/restart_progress.c agents/cli/support/restart_progress.h \
 	agents/cli/verbs/setup/plan.c agents/cli/verbs/setup/plan.h \
@@ -197,6 +196,8 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/redis_resource/file_conflicts.c lib/ha/redis_resource/file_conflicts.h \
 	lib/ha/redis_resource/dataset.c lib/ha/redis_resource/dataset.h \
 	lib/ha/redis_resource/differences.c lib/ha/redis_resource/differences.h \
+	lib/ha/redis_resource/display.c lib/ha/redis_resource/display.h \
+	lib/ha/redis_resource/info_values.c lib/ha/redis_resource/info_values.h \
 	lib/ha/redis_resource/setting_rules.c \
 	lib/ha/redis_resource/user_rules.c \
 	lib/ha/redis_resource/gate_control.c lib/ha/redis_resource/gate_control.h \
@@ -247,6 +248,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/cluster/ring_probe.c agents/redis/watch/cluster/ring_probe.h \
 	agents/redis/watch/cluster/settings.c agents/redis/watch/cluster/settings.h \
 	agents/redis/watch/cluster/ticks.c agents/redis/watch/cluster/ticks.h \
+	agents/redis/watch/core/epoch_file.c agents/redis/watch/core/epoch_file.h \
 	agents/redis/watch/core/history.c agents/redis/watch/core/history.h \
 	agents/redis/watch/core/past_names.c agents/redis/watch/core/past_names.h \
 	agents/redis/watch/core/lag.c agents/redis/watch/core/lag.h \
@@ -440,7 +442,8 @@ unit_tests = \
 	tests/unit/test_dual_file \
 	tests/unit/test_gate_barrier \
 	tests/unit/test_quorum \
-	tests/unit/test_compatibility \
+	tests/unit/test_format_election \
+	tests/unit/test_format_status \
 	tests/unit/test_haproxy_config \
 	tests/unit/test_haproxy_backends \
 	tests/unit/test_haproxy_own_backends \
@@ -499,7 +502,7 @@ unit_tests = \
 	tests/unit/test_watch_commands \
 	tests/unit/test_strlist
 
-unit_headers = tests/unit/agent_call.h tests/unit/cib_file.h tests/unit/finding_scenarios.h tests/unit/haproxy_samples.h tests/unit/heartbeat_machine.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/sample_record.h tests/unit/scratch.h tests/unit/server_run.h
+unit_headers = tests/unit/agent_call.h tests/unit/cib_file.h tests/unit/finding_scenarios.h tests/unit/format_samples.h tests/unit/haproxy_samples.h tests/unit/heartbeat_machine.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/sample_record.h tests/unit/scratch.h tests/unit/server_run.h
 
 # Each fuzz target has its own main(). `make check` runs them briefly. See docs/dev/building.md.
 fuzz_targets = tests/fuzz/fuzz_gate_relay tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_reply tests/fuzz/fuzz_haproxy_conf \
@@ -650,7 +653,7 @@ source_dirs = \
 	lib/redis
 EXTRA_DIST = $(unit_headers) $(source_dirs:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	.github mkdocs.yml tests/README.md tests/docs_site tests/driver tests/prepare tests/run tests/unit/tap-awk \
-	tests/agent tests/apps tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/compat tests/fuzz tests/lab tests/lua.py tests/model tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py
+	tests/agent tests/apps tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/fuzz tests/lab tests/lua.py tests/model tests/observer tests/on-debian tests/certificates.py tests/ports.py tests/probe tests/sim tests/valkey.py tests/waits.py
 dist-hook:
 	find '$(distdir)' -depth \( -name __pycache__ -o -name .pytest_cache -o -name .deps -o -name .dirstamp \
 	  -o -name '*.o' \) -exec rm -rf {} +

@@ -107,9 +107,9 @@ class Report(socketserver.ThreadingUnixStreamServer):
     def __init__(self, redis_id, hosts, node):
         self.path = ocf.RUN_DIR / "status" / f"{redis_id}.sock"
         self.path.parent.mkdir(parents=True, exist_ok=True)
-        nodes = "".join(f"node {name} 2 4 0 0 0 0 100 0 0 - {host} {port}\n"
+        nodes = "".join(f"node name={name} presence=present status=replica priority=100 host={host} port={port}\n"
                         for name, (host, port) in zip((node, "n2", "n3"), hosts))
-        self.text = f"redis-ha-report 1 {redis_id} {node}\nstate 0 0 0 0 {node} -\n{nodes}end"
+        self.text = f"redis-ha-report 2 resource={redis_id} node={node} state=has-primary primary={node}\n{nodes}end"
         super().__init__(str(self.path), ReportHandler)
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()
 

@@ -14,16 +14,14 @@ import pytest
 import ocf
 from redis_kit import promoted, stub_watch
 
-SILENT, PRESENT = 1, 2  # Values of enum report_presence.
-PRIMARY, REPLICA = 2, 4  # Values of enum protocol_status.
 
-
-def format_report(primary, ports, presence=PRESENT, is_hung=False):
-    """Returns the report of n0 without its header. `ports` has the port of each other node."""
-    lines = [f"state 0 0 0 0 {primary} - 1"]
+def format_report(primary, ports, presence="present", is_hung=False):
+    """Returns the report of n0 from its state on. `ports` has the port of each other node."""
+    lines = [f"state=has-primary primary={primary} down-since-exact=1"]
     for name, port in ports.items():
-        state = (presence, PRIMARY, int(is_hung)) if name == primary else (PRESENT, REPLICA, 0)
-        lines.append("node {} {} {} 1 0 1 1 100 {} 0 - 127.0.0.1 {}".format(name, *state, port))
+        state = (presence, "primary", int(is_hung)) if name == primary else ("present", "replica", 0)
+        lines.append("node name={} presence={} status={} since=1 epoch=1 offset=1 priority=100 hung={} "
+                     "host=127.0.0.1 port={}".format(name, *state, port))
     return "\n".join([*lines, "end"])
 
 
@@ -33,7 +31,7 @@ def status():
     is called for each request to redis-watch."""
     def run(one, report):
         instance = one.agent.instance
-        with stub_watch(one, lambda: f"redis-ha-report 1 {instance} n0\n{report()}"):
+        with stub_watch(one, lambda: f"redis-ha-report 2 resource={instance} node=n0 {report()}"):
             return json.loads(subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", "status", "--json", "--resource",
                                               instance], capture_output=True, timeout=60, check=False).stdout)
     return run
@@ -83,7 +81,7 @@ def test_primary_at_maxclients_is_reported_at_once(redis, full, status, until):
     assert result["says"].startswith("New clients cannot")
 
 
-@pytest.mark.parametrize("doubt", [{"presence": SILENT}, {"is_hung": True}], ids=["silent", "hung"])
+@pytest.mark.parametrize("doubt", [{"presence": "silent"}, {"is_hung": True}], ids=["silent", "hung"])
 def test_password_is_not_sent_to_a_primary_that_its_node_does_not_confirm(redis, status, until, doubt):
     """Any user of that node could be listening on the port."""
     one, received = redis("requirepass secret"), []

@@ -11,11 +11,10 @@ import pytest
 import ocf
 from redis_kit import promoted, stub_watch
 
-REPORT = """redis-ha-report 1 {} n1
-state 0 0 0 0 n1 - 1
-node n1 2 2 1 0 1 1 100 0 0 - 127.0.0.1 {}
-node n2 2 4 1 0 1 1 100 0 0 - 127.0.0.1 {}
-compared n2 0 n1 0
+REPORT = """redis-ha-report 2 resource={} node=n1 state=has-primary primary=n1 down-since-exact=1
+node name=n1 presence=present status=primary since=1 epoch=1 offset=1 priority=100 host=127.0.0.1 port={}
+node name=n2 presence=present status=replica since=1 epoch=1 offset=1 priority=100 host=127.0.0.1 port={}
+compared primary=n1
 end"""
 SECRET = "c0rrect-h0rse"
 

@@ -19,20 +19,20 @@ static void deliver(const struct redis_heartbeat *heartbeat)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct redis_heartbeat_key key = {{1}};
-    static struct redis_heartbeat heartbeat;
+    static struct datagram datagram;
     uint8_t bytes[DATAGRAM_SIZE];
     int length;
 
-    if (datagram_read(data, size, &key, &heartbeat) == 0)
+    if (datagram_read(data, size, &key, &datagram) == 0)
         abort();
-    if (redis_heartbeat_decode(data, size, &heartbeat) || !heartbeat.from)
+    if (redis_heartbeat_decode(data, size, &datagram.heartbeat) < 0 || !datagram.heartbeat.from)
         return 0;
-    length = datagram_write(&heartbeat, &key, bytes);
-    if (length < 0 || datagram_read(bytes, (size_t)length, &key, &heartbeat))
+    length = datagram_write(&datagram, &key, bytes);
+    if (length < 0 || datagram_read(bytes, (size_t)length, &key, &datagram))
         abort();
     start_bound(SELF);
-    deliver(&heartbeat);
+    deliver(&datagram.heartbeat);
     enter_interim_ring();
-    deliver(&heartbeat);
+    deliver(&datagram.heartbeat);
     return 0;
 }

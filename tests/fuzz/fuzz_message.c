@@ -15,10 +15,11 @@ static void require(bool condition)
         abort();
 }
 
-static void deliver(const struct redis_message *message)
+static void deliver(const struct redis_message *message, const struct display_record *display)
 {
     start_as_primary();
     for (uint32_t node = 2; node <= 3; node++) {
+        history_receive(&history, &machine, node, &message->state, display);
         inject(1010, (struct protocol_event){
                          .kind = PROTOCOL_EVENT_MESSAGE, .node = node, .message = *message});
         write_file(1011);
@@ -40,14 +41,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct redis_message message, again;
     uint8_t bytes[2][REDIS_MESSAGE_SIZE] = {{0}};
-    int length;
+    struct display_record display;
+    int length = redis_message_decode(data, size, &message);
 
-    if (redis_message_decode(data, size, &message))
+    if (length < 0)
         return 0;
+    (void)display_read(data + length, size - (size_t)length, &display);
     length = redis_message_encode(&message, bytes[0], sizeof(bytes[0]));
-    require(length > 0 && redis_message_decode(bytes[0], (size_t)length, &again) == 0);
+    require(length > 0 && redis_message_decode(bytes[0], (size_t)length, &again) == length);
     require(redis_message_encode(&again, bytes[1], sizeof(bytes[1])) == length);
     require(memcmp(bytes[0], bytes[1], (size_t)length) == 0);
-    deliver(&message);
+    deliver(&message, &display);
     return 0;
 }

@@ -104,7 +104,7 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     if (watch->protocol.role.state == PROTOCOL_CANCELING)
         n->has_canceled = true;
     if (n->promoted && !n->has_canceled) /* A probe can do this too. */
-        protocol_on_promoted(&watch->protocol);
+        protocol_confirm_promotion(&watch->protocol);
     n->promoted_early = watch->protocol.early.promoted;
     if (n->promoted_early)
         n->promoted_run = n->server.run;

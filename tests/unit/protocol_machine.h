@@ -22,6 +22,7 @@ static struct protocol machine;
 static struct history history; /* The history that redis-watch keeps */
 static struct protocol_config config;
 static struct redis_state_message peer[4];
+static struct display_record peer_display[4];
 static struct info_snapshot snapshot;
 static uint64_t wall_clock_s; /* The Unix time of every event */
 
@@ -31,6 +32,7 @@ static uint64_t seen; /* Mask of effect kinds since it was last cleared */
 static int score, min_replicas;
 static uint64_t last_command, pause_command, query_id;
 static struct protocol_record disk, writing; /* Generation 0 means no pending write */
+static struct history_record history_on_disk, history_writing;
 
 static inline bool has_effect(enum protocol_effect_kind kind)
 {
@@ -58,14 +60,30 @@ static inline void record_effect(const struct protocol_effect *effect)
         score = effect->score;
     else if (effect->kind == PROTOCOL_EFFECT_QUERY_SCHEDULER)
         query_id = effect->number;
-    else if (effect->kind == PROTOCOL_EFFECT_WRITE_FILE)
+    else if (effect->kind == PROTOCOL_EFFECT_SEND_STATE)
+        history.needs_send = PROTOCOL_SEND_PERIODIC;
+    if (effect->kind == PROTOCOL_EFFECT_WRITE_FILE) {
         writing = machine.record;
+        history_writing = history.record;
+        history.needs_write = false;
+    }
+}
+
+/* Does what redis-watch does before each event. */
+static inline void history_pass_on_requests(void)
+{
+    if (history.needs_write)
+        protocol_request_write(&machine);
+    protocol_request_send(&machine, history.needs_send);
+    history.needs_write = false;
+    history.needs_send = PROTOCOL_SEND_PERIODIC;
 }
 
 static inline void inject(uint64_t now, struct protocol_event event)
 {
     event.now_ms = now;
     event.unix_s = wall_clock_s;
+    history_pass_on_requests();
     protocol_event(&machine, &event, &effects);
     history_update(&history, &machine);
     for (size_t i = 0; i < effects.count; i++)
@@ -118,6 +136,9 @@ static inline void inject_state(uint64_t now, uint32_t node,
     event.node = node;
     event.message.kind = REDIS_MESSAGE_STATE;
     event.message.state = *reported;
+    if (node < ARRAY_SIZE(peer_display))
+        history_receive(&history, &machine, node, reported,
+                        node == SELF ? &history.display : &peer_display[node]);
     inject(now, event);
 }
 
@@ -143,6 +164,7 @@ static inline void write_file(uint64_t now)
     if (!writing.generation)
         return;
     disk = writing;
+    history_on_disk = history_writing;
     writing.generation = 0;
     inject(now, event);
 }
@@ -187,23 +209,25 @@ static inline void start(uint32_t primary)
     inject_snapshot(900);
     inject_ring(950, 1, 3, true);
     for (uint32_t i = 2; i <= 3; i++) {
-        peer[i] = (struct redis_state_message){
-            .ring = 1,
-            .server = MEMBER_SERVER_RESPONDING,
-            .role = i == primary ? MEMBER_ROLE_PRIMARY : MEMBER_ROLE_REPLICA,
-            .link = MEMBER_LINK_UP,
-            .writable = i == primary,
-            .current = i == primary,
-            .live = true,
-            .display.status = i == primary ? PROTOCOL_STATUS_PRIMARY : PROTOCOL_STATUS_REPLICA,
-            .knows_history = true,
-            .exact = true,
-            .eligible = true,
-            .epoch = 1,
-            .replid = {{7}},
-            .offset = 100,
-            .priority = 100,
-            .newest = event.record.timelines[0]};
+        peer[i] = (struct redis_state_message){.ring = 1,
+                                               .server = MEMBER_SERVER_RESPONDING,
+                                               .role = i == primary ? MEMBER_ROLE_PRIMARY
+                                                                    : MEMBER_ROLE_REPLICA,
+                                               .link = MEMBER_LINK_UP,
+                                               .writable = i == primary,
+                                               .current = i == primary,
+                                               .live = true,
+                                               .knows_history = true,
+                                               .exact = true,
+                                               .eligible = true,
+                                               .epoch = 1,
+                                               .replid = {{7}},
+                                               .offset = 100,
+                                               .priority = 100,
+                                               .newest = event.record.timelines[0]};
+        peer_display[i] = (struct display_record){.status = i == primary ? PROTOCOL_STATUS_PRIMARY
+                                                                         : PROTOCOL_STATUS_REPLICA,
+                                                  .promotion.epoch = 1};
         inject_state(960, i, &peer[i]);
     }
     deliver_own_state(970);
@@ -241,6 +265,7 @@ static inline void confirm_pause(uint64_t now)
 static inline struct protocol_event restart_watch(void)
 {
     start_watch();
+    history.record = history_on_disk;
     return (struct protocol_event){.kind = PROTOCOL_EVENT_RECORD, .record = disk};
 }
 

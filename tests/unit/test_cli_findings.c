@@ -374,18 +374,32 @@ static void each_form_of_maintenance_warns_against_stopping_corosync(void **unus
     }
 }
 
+static void json_has_an_info_value_only_if_it_is_valid(void **unused)
+{
+    static const char *const cases[][2] = {{"0", "0"},      {"4096", "4096"}, {"-0.25", "-0.25"},
+                                           {"", "null"},    {"1.", "null"},   {"007", "null"},
+                                           {"nan", "null"}, {"4K", "null"}};
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        evaluate(started_by_hand);
+        for_each_node (node, &facts)
+            strcpy(node->redis.info.maxmemory, cases[i][0]);
+        assert_contains(render(print_json), text_format("\"maxmemory\": %s", cases[i][1]));
+    }
+}
+
 static void json_keeps_its_keys(void **unused)
 {
     static const char *const parts[] = {
         "{\"resource\": \"redis\", \"state\": \"degraded\", \"says\": \"Clients can write",
         "\"primary\": \"n2\", \"replicas_linked\": 1, \"writes_off_since\": null, \"nodes\": ["
         "{\"name\": \"n1\", \"role\": \"replica\", \"link\": \"up\", \"behind_bytes\": 10, "
-        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": 0, \"differences\": 0}, "
+        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": 0, \"differences\": 0",
         "{\"name\": \"n2\", \"role\": \"primary\", \"link\": null, \"behind_bytes\": null, "
-        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": null, \"differences\": null}, "
+        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": null, \"differences\": null",
         "{\"name\": \"n3\", \"role\": \"replica\", \"link\": \"down\", \"behind_bytes\": 900, "
-        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": 0, \"differences\": 0}], "
-        "\"findings\": [{\"id\": \"replica-link-down\", "
+        "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": 0, \"differences\": 0",
+        "}], \"findings\": [{\"id\": \"replica-link-down\", "
         "\"severity\": \"error\", \"applies\": \"now\", \"node\": \"n3\", \"text\": \"",
         "\", \"remedy\": \"",
         "\", \"remedy_pcs\": \"",
@@ -498,6 +512,7 @@ int main(void)
         cmocka_unit_test(a_remedy_does_not_run_its_alternative),
         cmocka_unit_test(each_form_of_maintenance_warns_against_stopping_corosync),
         cmocka_unit_test(json_keeps_its_keys),
+        cmocka_unit_test(json_has_an_info_value_only_if_it_is_valid),
         cmocka_unit_test(only_known_programs_of_this_redis_have_a_sample),
         cmocka_unit_test(metrics_keep_their_names),
         cmocka_unit_test(synchronous_mode_is_shown_as_on_only_if_it_is),

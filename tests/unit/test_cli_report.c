@@ -61,15 +61,21 @@ static void unknown_fields_are_skipped(void **unused)
 {
     struct report read;
 
-    assert_int_equal(report_read("redis-ha-report 1 redis n1 x\nmoon full\nstate 0 99 0 0 n1 - x\n"
-                                 "node n1 2 99 5 0 7 8 100 0 0 - 192.0.2.1 6379 12 x\n"
-                                 "promotion 1 99 0 0 - n1 x\nend",
-                                 &read),
-                     0);
+    assert_int_equal(
+        report_read(
+            "redis-ha-report 2 resource=redis node=n1 state=has-primary reason=new primary=n1\n"
+            "moon phase=full\nnode name=n1 status=new host=192.0.2.1 x=1\n"
+            "promotion cause=new to=n1\nend",
+            &read),
+        0);
     assert_string_equal(read.primary, "n1");
     assert_string_equal(read.nodes[0].host, "192.0.2.1");
     assert_false(read.is_down_since_exact);
     assert_int_equal(read.promotion_count, 1);
+    assert_int_equal(read.promotions[0].lost, -1);
+    assert_int_equal(read.nodes[0].lag_s, -1);
+    assert_false(read.has_totals);
+    assert_int_equal(report_read("redis-ha-report 1 redis n1\nend", &read), -EPROTONOSUPPORT);
 }
 
 /* Otherwise redis-ha could not read any report while such a promotion is on record. */

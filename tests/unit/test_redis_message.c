@@ -1,92 +1,90 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Tests the encoding of CPG messages: round trips, compatibility and untrusted input.
+ * Tests the encoding of CPG messages: limits, later releases and untrusted input.
  */
 #include "protocol_machine.h"
 
 #include <errno.h>
 #include <stdio.h>
 
-/* The size of a message with all holders, in builds that did not send the server address. */
-#define OLD_LENGTH 509
+#define LENGTH_AT   4
+#define HOLDER_SIZE ((size_t)13)
 
-static void state_message_round_trip(void **unused)
+static void set_length(uint8_t *bytes, size_t length)
 {
-    struct redis_message message = {.kind = REDIS_MESSAGE_STATE}, read;
-    uint8_t bytes[REDIS_MESSAGE_SIZE + 1];
-
-    start_as_primary();
-    message.state = machine.outgoing;
-    message.state.holder_count = REDIS_MEMBERS_MAX;
-    message.state.interim = message.state.display.killed = true;
-    message.address = (struct redis_address){.host = "192.0.2.1", .port = 6390};
-    int length = redis_message_encode(&message, bytes, sizeof(bytes));
-    assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
-    assert_int_equal(read.state.offset, message.state.offset);
-    assert_int_equal(read.state.newest.epoch, 1);
-    assert_string_equal(read.address.host, "192.0.2.1");
-    assert_int_equal(read.address.port, 6390);
-    assert_true(read.state.interim && read.state.display.killed);
-    assert_int_equal(redis_message_encode(&message, bytes, (size_t)length - 1), -ENOSPC);
-    length = redis_message_encode(&message, bytes, sizeof(bytes));
-    for (int i = 0; i < OLD_LENGTH; i++)
-        assert_int_equal(redis_message_decode(bytes, (size_t)i, &read), -EBADMSG);
-    /* Within a field */
-    assert_int_equal(redis_message_decode(bytes, OLD_LENGTH + 1, &read), -EBADMSG);
-    assert_int_equal(redis_message_decode(bytes, (size_t)length + 1, &read), 0);
-    bytes[2]++;
-    assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), -EPROTONOSUPPORT);
+    bytes[LENGTH_AT] = (uint8_t)length;
+    bytes[LENGTH_AT + 1] = (uint8_t)(length >> 8);
 }
 
-static void the_longest_message_fits_and_has_the_route(void **unused)
+static size_t encode(const struct redis_message *message, uint8_t *bytes)
+{
+    int length = redis_message_encode(message, bytes, REDIS_MESSAGE_SIZE);
+
+    assert_true(length > 0);
+    return (size_t)length;
+}
+
+/* Returns the position of the only field of a state that is not zero. */
+static size_t position_of(struct redis_state_message state)
+{
+    uint8_t bytes[REDIS_MESSAGE_SIZE];
+    size_t at = LENGTH_AT + 2;
+
+    encode(&(struct redis_message){.kind = REDIS_MESSAGE_STATE, .state = state}, bytes);
+    while (!bytes[at])
+        at++;
+    return at;
+}
+
+static void the_longest_message_fits_and_must_be_complete(void **unused)
 {
     struct redis_message message = {.kind = REDIS_MESSAGE_STATE}, read;
+    struct redis_probe_targets *targets = &message.state.reachability.targets;
     uint8_t bytes[REDIS_MESSAGE_SIZE];
+    size_t length;
 
+    memset(message.address.host, '1', sizeof(message.address.host) - 1);
+    memset(targets->frontend, '1', sizeof(targets->frontend) - 1);
+    memset(targets->vip, '1', sizeof(targets->vip) - 1);
     message.state.holder_count = REDIS_MEMBERS_MAX;
     message.state.newest.servers.count = QUORUM_SERVERS_MAX;
     message.state.reachability.result_count = PATH_PEERS_MAX;
-    message.state.route =
-        (struct redis_route){.serial = 1ULL << 40, .state = ROUTE_OPEN, .gate_port = 65535};
-    int length = redis_message_encode(&message, bytes, sizeof(bytes));
-    assert_true(length > 0);
-    assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
-    assert_int_equal(read.state.route.serial, message.state.route.serial);
-    assert_int_equal(read.state.route.state, ROUTE_OPEN);
-    assert_int_equal(read.state.route.gate_port, 65535);
+    length = encode(&message, bytes);
+    print_message("# The longest message has %zu bytes.\n", length);
+    assert_int_equal(redis_message_decode(bytes, length, &read), length);
+    for (size_t i = 0; i < length; i++) {
+        assert_int_equal(redis_message_encode(&message, bytes, i), -ENOSPC);
+        encode(&message, bytes);
+        assert_int_equal(redis_message_decode(bytes, i, &read), -EBADMSG);
+        set_length(bytes, i);
+        assert_int_equal(redis_message_decode(bytes, length, &read), -EBADMSG);
+    }
 }
 
-/* This build understands older and newer ones, and older builds understand this one. */
-static void older_and_newer_builds_interoperate(void **unused)
+static void additions_of_a_later_release_are_skipped(void **unused)
 {
-    struct redis_message message = {.kind = REDIS_MESSAGE_STATE, .address.host = "192.0.2.1"}, read;
-    uint8_t bytes[REDIS_MESSAGE_SIZE + 20 * 13] = {0};
+    struct redis_message message = {.kind = REDIS_MESSAGE_STATE, .state.route.serial = 7}, read;
+    size_t holders = position_of((struct redis_state_message){.holder_count = 1});
+    uint8_t bytes[REDIS_MESSAGE_SIZE] = {0};
+    size_t length = encode(&message, bytes);
 
-    start_as_primary();
-    message.state = machine.outgoing;
-    message.state.holder_count = REDIS_MEMBERS_MAX;
-    int length = redis_message_encode(&message, bytes, sizeof(bytes));
-    assert_int_equal(redis_message_decode(bytes, OLD_LENGTH, &read), 0);
-    assert_int_equal(read.state.offset, message.state.offset);
-    assert_string_equal(read.address.host, "");
-    assert_int_equal(redis_message_decode(bytes, OLD_LENGTH + sizeof(read.address.host), &read), 0);
-    assert_string_equal(read.address.host, "192.0.2.1");
-
-    bytes[4 + 8] = 200; /* The server's status */
-    bytes[4 + 12] = 2;  /* `final` */
-    assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
+    bytes[position_of((struct redis_state_message){.server = MEMBER_SERVER_GONE})] = 200;
+    bytes[position_of((struct redis_state_message){.final = true})] = 2;
+    memmove(bytes + holders + 20 * HOLDER_SIZE, bytes + holders, length - holders);
+    bytes[holders] = 20;
+    length += 20 * HOLDER_SIZE + sizeof(uint64_t);
+    set_length(bytes, length);
+    assert_int_equal(redis_message_decode(bytes, sizeof(bytes), &read), length);
     assert_int_equal(read.state.server, MEMBER_SERVER_UNKNOWN);
     assert_false(read.state.final);
-    assert_int_equal(read.state.offset, message.state.offset);
-
-    bytes[OLD_LENGTH - REDIS_MEMBERS_MAX * 13 - 1] = REDIS_MEMBERS_MAX + 20;
-    memmove(bytes + OLD_LENGTH + 20 * 13, bytes + OLD_LENGTH, (size_t)length - OLD_LENGTH);
-    assert_int_equal(redis_message_decode(bytes, (size_t)length + 20 * 13, &read), 0);
     assert_int_equal(read.state.holder_count, REDIS_MEMBERS_MAX);
-    assert_string_equal(read.address.host, "192.0.2.1");
+    assert_int_equal(read.state.route.serial, 7);
 
     bytes[3] = REDIS_MESSAGE_MOVE + 1;
-    assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), -EPROTONOSUPPORT);
+    assert_int_equal(redis_message_decode(bytes, length, &read), -EPROTONOSUPPORT);
+    length = encode(&message, bytes);
+    bytes[2]++;
+    assert_int_equal(redis_message_decode(bytes, length, &read), -EPROTONOSUPPORT);
 }
 
 /* The address is used in commands and logs. */
@@ -99,13 +97,13 @@ static void non_numeric_address_is_cleared(void **unused)
     for (size_t i = 0; i < sizeof(bad) / sizeof(bad[0]); i++) {
         snprintf(message.address.host, sizeof(message.address.host), "%s", bad[i]);
         int length = redis_message_encode(&message, bytes, sizeof(bytes));
-        assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
+        assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), length);
         assert_string_equal(read.address.host, "");
     }
-    memset(message.address.host, '1', sizeof(message.address.host)); /* Not NUL-terminated */
-    int length = redis_message_encode(&message, bytes, sizeof(bytes));
-    assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
-    assert_string_equal(read.address.host, "");
+    memset(bytes + LENGTH_AT + 2, '1', sizeof(message.address.host) + 1);
+    bytes[LENGTH_AT + 2] = sizeof(message.address.host); /* This leaves no room for the NUL. */
+    set_length(bytes, sizeof(bytes));
+    assert_int_equal(redis_message_decode(bytes, sizeof(bytes), &read), -EBADMSG);
 }
 
 static void short_message_round_trip(void **unused)
@@ -119,7 +117,7 @@ static void short_message_round_trip(void **unused)
 
     for (size_t i = 0; i < sizeof(sent) / sizeof(sent[0]); i++) {
         int length = redis_message_encode(&sent[i], bytes, sizeof(bytes));
-        assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), 0);
+        assert_int_equal(redis_message_decode(bytes, (size_t)length, &read), length);
         assert_int_equal(read.kind, sent[i].kind);
         assert_int_equal(read.tick_ms, sent[i].tick_ms);
         assert_int_equal(redis_message_decode(bytes, (size_t)length - 1, &read), -EBADMSG);
@@ -138,8 +136,9 @@ static void arbitrary_bytes_are_decoded_safely(void **unused)
             bytes[j] = (uint8_t)((state = state * 1664525 + 1013904223) >> 24) & 3;
         if (length > 4)
             memcpy(bytes, (uint8_t[]){'R', 'H', REDIS_MESSAGE_VERSION, (uint8_t)(i % 5)}, 4);
+        set_length(bytes, length);
         int result = redis_message_decode(bytes, length, &read);
-        assert_true(result == 0 || result == -EBADMSG || result == -EPROTONOSUPPORT);
+        assert_true(result > 0 || result == -EBADMSG || result == -EPROTONOSUPPORT);
         state++;
     }
 }
@@ -147,9 +146,8 @@ static void arbitrary_bytes_are_decoded_safely(void **unused)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(state_message_round_trip),
-        cmocka_unit_test(the_longest_message_fits_and_has_the_route),
-        cmocka_unit_test(older_and_newer_builds_interoperate),
+        cmocka_unit_test(the_longest_message_fits_and_must_be_complete),
+        cmocka_unit_test(additions_of_a_later_release_are_skipped),
         cmocka_unit_test(non_numeric_address_is_cleared),
         cmocka_unit_test(short_message_round_trip),
         cmocka_unit_test(arbitrary_bytes_are_decoded_safely),

@@ -223,12 +223,12 @@ static void only_one_file_write_is_pending(void **unused)
 {
     start(SELF);
     write_file(1990);
-    protocol_mark_record_dirty(&machine);
+    protocol_request_write(&machine);
     wake(2000);
     uint64_t requested = writing.generation;
     assert_int_not_equal(requested, 0);
     for (uint64_t now = 2100; now < 6000; now += 100) {
-        protocol_mark_record_dirty(&machine);
+        protocol_request_write(&machine);
         wake(now);
         assert_int_equal(writing.generation, requested);
     }
@@ -259,7 +259,7 @@ static void take_over_from_node_2(bool is_unreachable)
 {
     start_as_replica();
     history.awaits_vip = is_unreachable;
-    peer[2].display.status = PROTOCOL_STATUS_PRIMARY;
+    peer_display[2].status = PROTOCOL_STATUS_PRIMARY;
     inject_state(1015, 2, &peer[2]);
     lose_primary(); /* At 1020 ms */
     seal_node_3(1023);
@@ -275,16 +275,16 @@ static void take_over_from_node_2(bool is_unreachable)
 static void downtime_spans_from_old_primary_to_new(void **unused)
 {
     take_over_from_node_2(false);
-    assert_int_equal(machine.record.timelines[1].downtime_ms, 200);
+    assert_int_equal(history.record.epochs[1].promotion.downtime_ms, 200);
 }
 
 static void downtime_lasts_until_virtual_ip_arrives(void **unused)
 {
     take_over_from_node_2(true);
-    assert_int_equal(machine.record.timelines[1].downtime_ms, 0);
+    assert_int_equal(history.record.epochs[1].promotion.downtime_ms, 0);
     history.awaits_vip = false;
     wake(1620);
-    assert_int_equal(machine.record.timelines[1].downtime_ms, 600);
+    assert_int_equal(history.record.epochs[1].promotion.downtime_ms, 600);
 }
 
 static void promotion_in_progress_does_not_end_its_epoch(void **unused)

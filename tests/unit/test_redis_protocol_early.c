@@ -204,7 +204,7 @@ static void hung_primary_is_not_recorded_as_crashed(void **unused)
     write_file(1026);
     inject_scheduler_reply(1030, true);
     assert_int_equal(machine.role.state, PROTOCOL_CLAIMING);
-    assert_int_equal(machine.next.cause, REDIS_CAUSE_HUNG);
+    assert_int_equal(history.next.cause, REDIS_CAUSE_HUNG);
 }
 
 static void force(uint64_t now)
@@ -219,7 +219,7 @@ static void force(uint64_t now)
 static void interim_primary_steps_down_when_forced(void **unused)
 {
     promote_early_as(0);
-    assert_true(machine.outgoing.interim);
+    assert_true(machine.diagnostics.is_interim);
     force(1050);
     advance_claim(1051);
     assert_true(machine.outgoing.moving && machine.outgoing.forced);
@@ -232,7 +232,8 @@ static void unwritable_epoch_file_cancels_force(void **unused)
     inject(1049, (struct protocol_event){.kind = PROTOCOL_EVENT_FILE});
     force(1050);
     advance_claim(1051);
-    assert_true(machine.outgoing.interim && !machine.outgoing.moving && !machine.outgoing.forced);
+    assert_true(machine.diagnostics.is_interim && !machine.outgoing.moving &&
+                !machine.outgoing.forced);
     write_file(1060); /* There may have been another primary since. */
     assert_false(machine.outgoing.forced);
 }
@@ -261,8 +262,8 @@ static void forced_priority_0_server_becomes_ordinary_primary(void **unused)
     inject_scheduler_reply(1030, true);
     complete_promotion();
     assert_true(protocol_accepts_writes(&machine) && machine.outgoing.early &&
-                !machine.outgoing.interim);
-    protocol_on_promoted(&machine);
+                !machine.diagnostics.is_interim);
+    protocol_confirm_promotion(&machine);
     wake(1050);
     assert_true(protocol_accepts_writes(&machine) && !machine.outgoing.early);
 }
@@ -387,7 +388,7 @@ static void hung_primary_with_the_last_copy_is_spared(void **unused)
 {
     promote_early();
     fall_silent();
-    assert_true(machine.outgoing.is_last_copy);
+    assert_true(machine.diagnostics.is_last_copy);
     assert_false(was_seen(PROTOCOL_EFFECT_KILL));
 }
 
@@ -420,7 +421,7 @@ static void promotion_waits_until_hung_primary_is_dead(void **unused)
     inject_state(1040, 2, &peer[2]);
     advance_claim(1041);
     assert_true(was_seen(PROTOCOL_EFFECT_PROMOTE));
-    assert_int_equal(machine.next.cause, REDIS_CAUSE_HUNG);
+    assert_int_equal(history.next.cause, REDIS_CAUSE_HUNG);
 }
 
 static void hung_primary_is_killed_when_a_peer_claims(void **unused)

@@ -138,16 +138,16 @@ static void only_a_stalled_ring_makes_a_minority(void **unused)
         pass(STEP_MS, RING);
         assert_false(protocol_is_in_minority(&machine));
     }
-    assert_int_not_equal(machine.outgoing.heartbeat.unheard_node, 0);
+    assert_int_not_equal(machine.diagnostics.unheard_node, 0);
 }
 
 static void silence_is_reported_once_it_has_ended(void **unused)
 {
     start_bound(SELF);
     pass(680, N2);
-    assert_int_equal(machine.outgoing.heartbeat.longest_silence_ms, 50);
+    assert_int_equal(machine.diagnostics.longest_silence_ms, 50);
     hear(3);
-    assert_int_equal(machine.outgoing.heartbeat.longest_silence_ms, 700);
+    assert_int_equal(machine.diagnostics.longest_silence_ms, 700);
 }
 
 /* ---- A replica ---- */

@@ -48,9 +48,9 @@ static void unreplicated_writes_are_lost(void **unused)
     write_unreplicated(500);
     step_down(1010);
     assert_true(is_recorded());
-    assert_int_equal(history_lost_bytes(&machine.record, 1), 350);
-    assert_int_equal(machine.record.timelines[0].last_offset.shared_s, 4999);
-    assert_int_equal(machine.record.timelines[0].last_offset.last_s, 5010);
+    assert_int_equal(history_lost_bytes(&history, &machine.record, 1), 350);
+    assert_int_equal(history.record.epochs[0].last_offset.shared_s, 4999);
+    assert_int_equal(history.record.epochs[0].last_offset.last_s, 5010);
     inject_snapshot(1012);
     assert_false(is_recorded());
 }
@@ -67,7 +67,7 @@ static void offset_growth_after_pause_is_not_a_write(void **unused)
     inject_ring(1200, 3, 3, true);
     step_down(1210);
     assert_false(is_recorded());
-    assert_int_equal(history_lost_bytes(&machine.record, 1), 0);
+    assert_int_equal(history_lost_bytes(&history, &machine.record, 1), 0);
 }
 
 static void loss_is_reported_to_peers(void **unused)
@@ -80,11 +80,12 @@ static void loss_is_reported_to_peers(void **unused)
     previous->newest.primary = 3;
     inject_state(1100, 2, previous);
     assert_false(is_recorded());
-    previous->primary_epoch = 1;
-    previous->last_offset = (struct redis_last_offset){.offset = 400, .shared_s = 50, .last_s = 60};
+    peer_display[2].primary_epoch = 1;
+    peer_display[2].last_offset =
+        (struct redis_last_offset){.offset = 400, .shared_s = 50, .last_s = 60};
     inject_state(1101, 2, previous);
     assert_true(is_recorded());
-    assert_int_equal(history_lost_bytes(&machine.record, 1), 250);
+    assert_int_equal(history_lost_bytes(&history, &machine.record, 1), 250);
     inject_state(1102, 2, previous);
     assert_false(is_recorded());
 }
@@ -104,7 +105,7 @@ static void lost_primary_counts_with_last_reported_offset(void **unused)
     peer[3].newest.primary = 3;
     inject_state(1201, 3, &peer[3]);
     assert_true(is_recorded());
-    assert_int_equal(history_lost_bytes(&machine.record, 1), 150);
+    assert_int_equal(history_lost_bytes(&history, &machine.record, 1), 150);
 }
 
 /* Both partitions continued, and the one with epoch 3 never knew of epoch 2. */
@@ -113,18 +114,15 @@ static void split_brain_loses_all_writes_of_other_side(void **unused)
     struct protocol_record record = {
         .timeline_count = 3,
         .timelines = {{.epoch = 1, .replid = {{7}}, .primary = 1},
-                      {.epoch = 2,
-                       .replid = {{8}},
-                       .begin = 100,
-                       .primary = 2,
-                       .last_offset = {.offset = 500}},
+                      {.epoch = 2, .replid = {{8}}, .begin = 100, .primary = 2},
                       {.epoch = 3, .replid = {{7}}, .begin = 450, .primary = 1}}};
 
-    assert_int_equal(history_lost_bytes(&record, 0), 0);
-    assert_int_equal(history_lost_bytes(&record, 1), 0);
-    assert_int_equal(history_lost_bytes(&record, 2), 400);
+    history.record = (struct history_record){.epochs[1].last_offset.offset = 500};
+    assert_int_equal(history_lost_bytes(&history, &record, 0), 0);
+    assert_int_equal(history_lost_bytes(&history, &record, 1), 0);
+    assert_int_equal(history_lost_bytes(&history, &record, 2), 400);
     record.timelines[2].begin = 0; /* Offsets restart after an AOF load. */
-    assert_int_equal(history_lost_bytes(&record, 2), 0);
+    assert_int_equal(history_lost_bytes(&history, &record, 2), 0);
 }
 
 int main(void)

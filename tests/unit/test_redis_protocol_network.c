@@ -93,7 +93,7 @@ static void blocked_primary_hands_over(void **unused)
     assert_false(verdict->is_isolated);
     assert_true(machine.outgoing.full);
     assert_int_equal(machine.outgoing.memory_capacity, 0);
-    assert_int_equal(machine.outgoing.unreachable_ms, 2500);
+    assert_int_equal(machine.diagnostics.unreachable_ms, 2500);
     assert_int_equal(protocol_vip_verdict(&machine), VIP_OBSERVED);
     block(SELF, 0);
     run_for(PROTOCOL_PROBE_INTERVAL_MS);
@@ -182,7 +182,7 @@ static void lost_carrier_needs_no_observer(void **unused)
     run_for(PROTOCOL_WAIT_MS + POLL_MS);
     assert_true(verdict->is_isolated);
     assert_true(machine.outgoing.full);
-    assert_int_equal(machine.outgoing.unreachable_ms, 1);
+    assert_int_equal(machine.diagnostics.unreachable_ms, 1);
     assert_int_equal(machine.outgoing.move_to, 2);
 }
 
@@ -333,7 +333,7 @@ static void verdict_survives_the_wire(void **unused)
     sent.state.newest.servers.count = QUORUM_SERVERS_MAX;
     length = redis_message_encode(&sent, bytes, sizeof(bytes));
     assert_true(length > 0);
-    assert_int_equal(redis_message_decode(bytes, (size_t)length, &received), 0);
+    assert_int_equal(redis_message_decode(bytes, (size_t)length, &received), length);
     assert_memory_equal(received.state.reachability.results, verdict->results,
                         sizeof(verdict->results));
     assert_string_equal(received.state.reachability.targets.vip, "192.0.2.10");

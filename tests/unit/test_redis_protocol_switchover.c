@@ -150,7 +150,7 @@ static void stalled_switchover_is_canceled(void **unused)
     assert_true(was_seen(PROTOCOL_EFFECT_REPLY) && machine.early.promoted);
     assert_false(was_seen(PROTOCOL_EFFECT_SEAL) || was_seen(PROTOCOL_EFFECT_DROP_CLIENTS));
     assert_int_equal(machine.role.state, PROTOCOL_PRIMARY);
-    assert_int_equal(protocol_newest_timeline(&machine)->downtime_ms, 0);
+    assert_int_equal(history_newest(&history, &machine)->downtime_ms, 0);
 }
 
 static void switchover_to_a_lagging_target_never_pauses(void **unused)
@@ -375,7 +375,7 @@ static void clients_of_old_primary_wait_for_new_one(void **unused)
 static void downtime_of_lost_node_includes_detection_time(void **unused)
 {
     start_as_replica();
-    peer[2].display.status = PROTOCOL_STATUS_PRIMARY;
+    peer_display[2].status = PROTOCOL_STATUS_PRIMARY;
     inject_state(1015, 2, &peer[2]);
     inject_members(4990, PROTOCOL_EVENT_GROUP, 2, 1); /* The loss of its daemon is noticed first. */
     inject_members(5000, PROTOCOL_EVENT_RING, 2, 1);
@@ -389,7 +389,7 @@ static enum redis_cause cause_if(uint64_t now, bool yields, bool live)
     peer[2].yields = yields;
     peer[2].live = live;
     inject_state(now, 2, &peer[2]);
-    return machine.next.cause;
+    return history.next.cause;
 }
 
 /* This happens after a loss of quorum, for example. */
@@ -410,7 +410,7 @@ static void full_primary_that_requested_nothing_was_moved(void **unused)
     start_as_replica();
     peer[2].full = true;
     demote_primary();
-    assert_int_equal(machine.next.cause, REDIS_CAUSE_MOVED);
+    assert_int_equal(history.next.cause, REDIS_CAUSE_MOVED);
 }
 
 static void requested_switchover_keeps_its_cause_unless_withdrawn(void **unused)
@@ -425,7 +425,7 @@ static void requested_switchover_keeps_its_cause_unless_withdrawn(void **unused)
         peer[2].moving = !is_withdrawn;
         inject_state(1016, 2, &peer[2]);
         demote_primary();
-        assert_int_equal(machine.next.cause, is_withdrawn ? REDIS_CAUSE_MOVED : REDIS_CAUSE_FULL);
+        assert_int_equal(history.next.cause, is_withdrawn ? REDIS_CAUSE_MOVED : REDIS_CAUSE_FULL);
     }
 }
 
@@ -435,26 +435,22 @@ static void history_keeps_the_names_of_replaced_nodes(void **unused)
     static struct nodes nodes = {
         .count = 3,
         .node = {{.id = 1, .name = "n4"}, {.id = 2, .name = "n2"}, {.id = 3, .name = "n3"}}};
-    struct past_names names = {0}, loaded = {0};
-    cleanup_free char *text = NULL, *file = NULL;
+    struct past_names names = {0};
 
     start_as_replica();
     machine.record.timelines[0].from = 1;
     machine.file.on_disk.timeline_count = 0;
-    past_names_update(&names, &machine, &nodes);
-    text = past_names_format(&names);
-    file = xasprintf("end\n%s", text);
-    past_names_parse(file, &loaded);
+    past_names_update(&names, &machine, &history, &nodes);
 
     machine.file.on_disk = machine.record;
     machine.record.timelines[machine.record.timeline_count++] =
         (struct redis_timeline){.epoch = 2, .primary = 3, .from = 2};
     strcpy(nodes.node[1].name, "n5");
-    past_names_update(&loaded, &machine, &nodes);
-    assert_string_equal(loaded.promotions[0].from, "");
-    assert_string_equal(loaded.promotions[0].primary, "n2");
-    assert_string_equal(loaded.promotions[1].from, "n2");
-    assert_string_equal(loaded.promotions[1].primary, "n3");
+    past_names_update(&names, &machine, &history, &nodes);
+    assert_string_equal(names.promotions[0].from, "");
+    assert_string_equal(names.promotions[0].primary, "n2");
+    assert_string_equal(names.promotions[1].from, "n2");
+    assert_string_equal(names.promotions[1].primary, "n3");
 }
 
 /* Its lease expired and it did not confirm the pause, but no witness had declared it hung. */
@@ -466,22 +462,22 @@ static void killed_primary_is_not_recorded_as_crashed(void **unused)
     wake(4300);
     assert_true(has_effect(PROTOCOL_EFFECT_KILL));
     inject(4301, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_GONE});
-    assert_true(machine.outgoing.display.killed);
+    assert_true(history.display.killed);
     snapshot.run++;
     snapshot.role = MEMBER_ROLE_REPLICA;
     inject_snapshot(4400);
-    assert_true(machine.outgoing.display.killed); /* It may return before the next promotion. */
+    assert_true(history.display.killed); /* It may return before the next promotion. */
     snapshot.link = MEMBER_LINK_UP;
     inject_snapshot(4500);
-    assert_false(machine.outgoing.display.killed);
+    assert_false(history.display.killed);
 }
 
 static void next_primary_knows_that_previous_was_killed(void **unused)
 {
     start_as_replica();
-    peer[2].display.killed = true;
+    peer_display[2].killed = true;
     lose_primary();
-    assert_int_equal(machine.next.cause, REDIS_CAUSE_KILLED);
+    assert_int_equal(history.next.cause, REDIS_CAUSE_KILLED);
 }
 
 /* Fencing takes as long as the node needs to boot. */
@@ -504,12 +500,12 @@ static void lost_node_may_return_before_next_promotion(void **unused)
 static void outage_recorded_by_peer_is_adopted(void **unused)
 {
     start_as_replica();
-    peer[2].newest.downtime_ms = 250;
+    peer_display[2].promotion.downtime_ms = 250;
     inject_state(1020, 2, &peer[2]);
-    assert_int_equal(machine.record.timelines[0].downtime_ms, 250);
-    peer[2].newest.downtime_ms = 0;
+    assert_int_equal(history.record.epochs[0].promotion.downtime_ms, 250);
+    peer_display[2].promotion.downtime_ms = 0;
     inject_state(1021, 2, &peer[2]);
-    assert_int_equal(machine.record.timelines[0].downtime_ms, 250);
+    assert_int_equal(history.record.epochs[0].promotion.downtime_ms, 250);
 }
 
 /* Every failover interrupts the links of all replicas. */
@@ -524,15 +520,15 @@ static void brief_link_loss_is_not_reported(void **unused)
     inject_snapshot(2010);
     wall_clock_s = 1060;
     wake(62000);
-    assert_int_equal(machine.outgoing.display.since_s, 1000);
+    assert_int_equal(history.display.since_s, 1000);
     wall_clock_s = 1061;
     snapshot.link = MEMBER_LINK_DOWN;
     inject_snapshot(63000);
-    assert_int_equal(machine.outgoing.display.since_s, 1061);
+    assert_int_equal(history.display.since_s, 1061);
     wall_clock_s = 1062;
     snapshot.link = MEMBER_LINK_UP;
     inject_snapshot(64000);
-    assert_int_equal(machine.outgoing.display.since_s, 1000);
+    assert_int_equal(history.display.since_s, 1000);
     wall_clock_s = 0;
 }
 

@@ -10,12 +10,35 @@
 
 #include <cmocka.h>
 
+#include "agents/redis/watch/core/epoch_file.h"
 #include "lib/base/dual_file.h"
-#include "lib/ha/protocol/protocol.h"
 
 #include "lib/base/util.h"
 #include <errno.h>
 #include <string.h>
+
+static struct epoch_file file;
+
+/* Formats a record together with the longest possible history and names. */
+static char *format_record(const struct protocol_record *record)
+{
+    file = (struct epoch_file){.protocol = *record, .names.count = record->timeline_count};
+    memset(&file.history, 0xff, sizeof(file.history));
+    for (size_t i = 0; i < record->timeline_count; i++) {
+        file.history.epochs[i].promotion.cause = REDIS_CAUSE_RECONFIGURED;
+        memset(file.names.promotions[i].primary, 'n', REPORT_NAME_SIZE - 1);
+        memset(file.names.promotions[i].from, 'n', REPORT_NAME_SIZE - 1);
+    }
+    return epoch_file_write(&file);
+}
+
+static int parse_record(const char *text, struct protocol_record *record)
+{
+    int rc = epoch_file_read(text, &file);
+
+    *record = file.protocol;
+    return rc;
+}
 
 static struct protocol_record full(void)
 {
@@ -27,7 +50,6 @@ static struct protocol_record full(void)
             .epoch = i + 1,
             .begin = UINT64_MAX - i,
             .primary = (uint32_t)i + 1,
-            .last_offset = {.offset = UINT64_MAX - i, .shared_s = i, .last_s = i + 1},
         };
         memset(record.timelines[i].replid.byte, (int)(0xa0 + i), sizeof(struct redis_replid));
     }
@@ -46,16 +68,15 @@ static struct protocol_record full(void)
 static void record_round_trip(void **state)
 {
     struct protocol_record before = full(), after;
-    cleanup_free char *text = redis_record_format(&before);
+    cleanup_free char *text = format_record(&before);
     cleanup_free char *again = NULL;
 
-    assert_int_equal(redis_record_parse(text, &after), 0);
-    again = redis_record_format(&after);
+    assert_int_equal(parse_record(text, &after), 0);
+    again = epoch_file_write(&file);
     assert_string_equal(text, again);
     assert_int_equal(after.stored.offset, before.stored.offset);
     assert_int_equal(after.ended, 7);
     assert_int_equal(after.vote.primary_run, before.vote.primary_run);
-    assert_int_equal(after.timelines[3].last_offset.last_s, 4);
     assert_memory_equal(&after.timelines[3].replid, &before.timelines[3].replid,
                         sizeof(struct redis_replid));
     assert_true(strlen(text) < DUAL_FILE_TEXT_MAX);
@@ -64,9 +85,9 @@ static void record_round_trip(void **state)
 static void empty_record_round_trip(void **state)
 {
     struct protocol_record before = {0}, after;
-    cleanup_free char *text = redis_record_format(&before);
+    cleanup_free char *text = format_record(&before);
 
-    assert_int_equal(redis_record_parse(text, &after), 0);
+    assert_int_equal(parse_record(text, &after), 0);
     assert_int_equal(after.timeline_count, 0);
     assert_int_equal(after.holder_count, 0);
 }
@@ -74,11 +95,11 @@ static void empty_record_round_trip(void **state)
 static void truncated_record_is_rejected(void **state)
 {
     struct protocol_record before = full(), after;
-    cleanup_free char *text = redis_record_format(&before);
+    cleanup_free char *text = format_record(&before);
 
-    for (size_t length = strlen(text) - 2; length > 0; length--) {
+    for (size_t length = (size_t)(strstr(text, "\nend\n") - text) + 3; length > 0; length--) {
         text[length] = '\0';
-        assert_int_equal(redis_record_parse(text, &after), -EBADMSG);
+        assert_int_equal(parse_record(text, &after), -EBADMSG);
         assert_int_equal(after.generation, 0);
     }
 }
@@ -87,32 +108,16 @@ static void malformed_line_is_rejected(void **state)
 {
     struct protocol_record record;
 
-    assert_int_equal(redis_record_parse("redis-ha-epochs 2\ngeneration 1\nheld x\nend\n", &record),
+    assert_int_equal(parse_record("redis-ha-epochs 2\ngeneration 1\nheld x\nend\n", &record),
                      -EBADMSG);
-    assert_int_equal(redis_record_parse("", &record), -EBADMSG);
+    assert_int_equal(parse_record("", &record), -EBADMSG);
 }
 
 static void newer_format_is_rejected(void **state)
 {
     struct protocol_record record;
 
-    assert_int_equal(redis_record_parse("redis-ha-epochs 3\nend\n", &record), -EPROTONOSUPPORT);
-}
-
-static void file_of_older_build_is_read(void **state)
-{
-    struct protocol_record record;
-
-    assert_int_equal(
-        redis_record_parse("redis-ha-epochs 2\ngeneration 9\nterm 2\nover 4\nserved 1700000009\n"
-                           "stored 5 70 1 1700000005\ntimeline 5 1 60 2 crash 1700000000 "
-                           "0d2bd9302baa8cb78871e7f11b6e3b15a5df5e91 80\n"
-                           "reach 5 90 1700000004 1700000006\nheld 1 5 0\nend\n",
-                           &record),
-        0);
-    assert_int_equal(record.timelines[0].epoch, 5);
-    assert_int_equal(record.timelines[0].begin, 60);
-    assert_int_equal(record.stored.offset, 70);
+    assert_int_equal(parse_record("redis-ha-epochs 3\nend\n", &record), -EPROTONOSUPPORT);
 }
 
 /* After a package downgrade, the file was written by a newer build. */
@@ -123,21 +128,21 @@ static void unknown_fields_are_skipped(void **state)
     struct protocol_record record;
 
     for (size_t i = 1; i <= PROTOCOL_TIMELINES + 2; i++) {
-        char *longer =
-            xasprintf("%stimeline %zu 1 60 2 bored 1700000000 "
-                      "0d2bd9302baa8cb78871e7f11b6e3b15a5df5e91 7 more\nheld %zu 1 0 x\n",
-                      text, i, i);
+        char *longer = xasprintf(
+            "%stimeline %zu 1 60 2 bored 1700000000 "
+            "0d2bd9302baa8cb78871e7f11b6e3b15a5df5e91 7 0 0 0 0 0 0 more\nheld %zu 1 0 x\n",
+            text, i, i);
         free(text);
         text = longer;
     }
     whole = xasprintf("%send\n", text);
-    assert_int_equal(redis_record_parse(whole, &record), 0);
+    assert_int_equal(parse_record(whole, &record), 0);
     assert_int_equal(record.generation, 9);
     assert_int_equal(record.timeline_count, PROTOCOL_TIMELINES);
     assert_int_equal(record.timelines[0].epoch, 3);
     assert_int_equal(record.timelines[PROTOCOL_TIMELINES - 1].epoch, PROTOCOL_TIMELINES + 2);
-    assert_int_equal(record.timelines[0].unix_s, 1700000000);
-    assert_int_equal(record.timelines[0].cause, 0);
+    assert_int_equal(file.history.epochs[0].promotion.unix_s, 1700000000);
+    assert_int_equal(file.history.epochs[0].promotion.cause, 0);
     assert_int_equal(record.holder_count, PROTOCOL_TIMELINES + 2);
 }
 
@@ -163,7 +168,6 @@ int main(void)
         cmocka_unit_test(truncated_record_is_rejected),
         cmocka_unit_test(malformed_line_is_rejected),
         cmocka_unit_test(newer_format_is_rejected),
-        cmocka_unit_test(file_of_older_build_is_read),
         cmocka_unit_test(unknown_fields_are_skipped),
         cmocka_unit_test(full_table_evicts_holder_of_oldest_epoch),
     };

@@ -8,7 +8,7 @@
 #include <errno.h>
 
 static const struct redis_heartbeat_key key = {{1, 2, 3}};
-static struct redis_heartbeat sent, received;
+static struct datagram sent, received;
 static uint8_t bytes[DATAGRAM_SIZE];
 
 /* Writes the longest possible datagram, and returns its length. */
@@ -18,8 +18,10 @@ static size_t write_datagram(const struct redis_heartbeat_key *with)
 
     enter_interim_ring();
     pass(20, N3 | DISK);
-    sent = heartbeat_for(3);
-    sent.state.holder_count = REDIS_MEMBERS_MAX;
+    sent = (struct datagram){heartbeat_for(3), true, history.display};
+    sent.heartbeat.state.newest.servers.count = QUORUM_SERVERS_MAX;
+    sent.heartbeat.state.reachability.result_count = PATH_PEERS_MAX;
+    sent.heartbeat.state.holder_count = REDIS_MEMBERS_MAX;
     length = datagram_write(&sent, with, bytes);
     assert_true(length > 0);
     return (size_t)length;
@@ -31,12 +33,14 @@ static void datagram_round_trip(void **unused)
 
     assert_int_equal(datagram_sender(bytes, length), SELF);
     assert_int_equal(datagram_read(bytes, length, &key, &received), 0);
-    assert_memory_equal(&received.session, &sent.session,
+    assert_memory_equal(&received.heartbeat.session, &sent.heartbeat.session,
                         offsetof(struct redis_heartbeat, has_entered) -
                             offsetof(struct redis_heartbeat, session));
-    assert_true(received.has_entered);
-    assert_memory_equal(&received.state.heartbeat, &sent.state.heartbeat,
-                        sizeof(sent.state.heartbeat));
+    assert_true(received.heartbeat.has_entered);
+    assert_true(received.has_display);
+    assert_int_equal(received.display.status, history.display.status);
+    assert_memory_equal(&received.heartbeat.state.heartbeat, &sent.heartbeat.state.heartbeat,
+                        sizeof(sent.heartbeat.state.heartbeat));
 }
 
 static void any_change_is_rejected(void **unused)
@@ -67,12 +71,12 @@ static void fields_of_a_later_release_are_skipped(void **unused)
     size_t header, length;
 
     (void)write_datagram(&key);
-    length = (size_t)redis_heartbeat_encode(&sent, bytes, sizeof(bytes));
-    header = bytes[2];
+    length = (size_t)redis_heartbeat_encode(&sent.heartbeat, bytes, sizeof(bytes));
+    header = bytes[4];
     memmove(bytes + header + 8, bytes + header, length - header);
-    bytes[2] += 8;
-    assert_int_equal(redis_heartbeat_decode(bytes, length + 16, &received), 0);
-    assert_int_equal(received.state.ended, 1);
+    bytes[4] += 8;
+    assert_int_equal(redis_heartbeat_decode(bytes, length + 16, &received.heartbeat), length + 8);
+    assert_int_equal(received.heartbeat.state.ended, 1);
 }
 
 int main(void)

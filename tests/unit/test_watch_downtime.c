@@ -29,8 +29,10 @@ static void run_without_replies(uint64_t end)
 static uint64_t outage_start_on_replica(uint64_t now)
 {
     struct redis_state_message state = machine.outgoing;
+    struct display_record display = history.display;
 
     start_as_replica();
+    peer_display[2] = display;
     state.newest.primary = 2;
     inject_state(now, 2, &state);
     return history.outage_start_ms;
@@ -98,23 +100,23 @@ static void report_promotion(uint64_t now, enum redis_cause cause)
     newest->replid.byte[0]++;
     newest->from = newest->primary;
     newest->primary = newest->from == 2 ? 3 : 2;
-    newest->cause = cause;
+    peer_display[2].promotion = (struct promotion_details){.epoch = newest->epoch, .cause = cause};
     inject_state(now, 2, &peer[2]);
 }
 
 static void more_promotions_are_counted_than_the_history_keeps(void **unused)
 {
     start_as_replica();
-    assert_int_equal(machine.record.totals.failovers, 0);
+    assert_int_equal(history.record.totals.failovers, 0);
     for (uint64_t i = 0; i < 2 * PROTOCOL_TIMELINES; i++) {
         report_promotion(1100 + i, REDIS_CAUSE_CRASHED);
         report_promotion(1100 + i, REDIS_CAUSE_MOVED);
         report_promotion(1100 + i, REDIS_CAUSE_STARTED);
-        peer[3].display.totals = machine.outgoing.display.totals;
+        peer_display[3].totals = history.display.totals;
         inject_state(1100 + i, 3, &peer[3]);
     }
-    assert_int_equal(machine.record.totals.failovers, 2 * PROTOCOL_TIMELINES);
-    assert_int_equal(machine.record.totals.switchovers, 2 * PROTOCOL_TIMELINES);
+    assert_int_equal(history.record.totals.failovers, 2 * PROTOCOL_TIMELINES);
+    assert_int_equal(history.record.totals.switchovers, 2 * PROTOCOL_TIMELINES);
 }
 
 static void a_returning_node_adopts_what_it_has_missed(void **unused)
@@ -123,9 +125,9 @@ static void a_returning_node_adopts_what_it_has_missed(void **unused)
 
     start_as_replica();
     peer[2].newest.epoch = 50;
-    peer[2].display.totals = totals;
+    peer_display[2].totals = totals;
     report_promotion(1100, REDIS_CAUSE_LOST);
-    assert_memory_equal(&machine.record.totals, &totals, sizeof(totals));
+    assert_memory_equal(&history.record.totals, &totals, sizeof(totals));
 }
 
 static void a_restarted_watch_counts_each_promotion_once(void **unused)
@@ -136,7 +138,7 @@ static void a_restarted_watch_counts_each_promotion_once(void **unused)
         write_file(2000 * i);
         write_file(2000 * i);
         inject(2000 * i + 1, restart_watch());
-        assert_int_equal(machine.record.totals.failovers, i);
+        assert_int_equal(history.record.totals.failovers, i);
         inject_ring(2000 * i + 2, 1, 3, true);
     }
 }
@@ -154,25 +156,70 @@ static void an_outage_without_a_promotion_is_counted_once(void **unused)
     start_as_primary();
     set_cannot_save(1050, false);
     set_cannot_save(1100, true);
-    assert_int_equal(machine.record.totals.downtime_ms, 0);
+    assert_int_equal(history.record.totals.downtime_ms, 0);
     set_cannot_save(1200, false);
-    assert_int_equal(machine.record.totals.downtime_ms, 100);
+    assert_int_equal(history.record.totals.downtime_ms, 100);
 
     /* The write probe has waited during a part of the same outage. */
-    history_count_outage(&history, &machine, 80, 1250);
-    assert_int_equal(machine.record.totals.downtime_ms, 150);
+    history_count_outage(&history, 80, 1250);
+    assert_int_equal(history.record.totals.downtime_ms, 150);
 }
 
 static void a_replica_adds_no_downtime(void **unused)
 {
     start_as_replica();
-    peer[2].display.status = PROTOCOL_STATUS_PAUSED;
+    peer_display[2].status = PROTOCOL_STATUS_PAUSED;
     inject_state(1100, 2, &peer[2]);
     assert_true(history.writes_unavailable);
-    peer[2].display.status = PROTOCOL_STATUS_PRIMARY;
-    peer[2].display.totals.downtime_ms = 300;
+    peer_display[2].status = PROTOCOL_STATUS_PRIMARY;
+    peer_display[2].totals.downtime_ms = 300;
     inject_state(1400, 2, &peer[2]);
-    assert_int_equal(machine.record.totals.downtime_ms, 300);
+    assert_int_equal(history.record.totals.downtime_ms, 300);
+}
+
+/* ---- Messages ---- */
+
+static void info_values_cause_no_message_and_expire(void **unused)
+{
+    start_as_replica();
+    wake(1300);
+    seen = 0;
+    history.display.keys = 7;
+    strcpy(history.display.info.maxmemory, "4096");
+    inject_snapshot(1600);
+    wake(1900);
+    assert_false(was_seen(PROTOCOL_EFFECT_SEND_STATE));
+    assert_string_equal(history.display.info.maxmemory, "4096");
+    wake(1600 + INFO_VALUES_EXPIRY_MS);
+    assert_string_equal(history.display.info.maxmemory, "");
+}
+
+static void a_new_status_is_sent_although_the_state_is_the_same(void **unused)
+{
+    start_as_replica();
+    snapshot.link = MEMBER_LINK_DOWN;
+    inject_snapshot(1100);
+    snapshot.awaits_full_sync = true;
+    inject_snapshot(1400);
+    assert_false(has_effect(PROTOCOL_EFFECT_SEND_STATE));
+    wake(1401);
+    assert_true(has_effect(PROTOCOL_EFFECT_SEND_STATE));
+    assert_int_equal(history.display.status, PROTOCOL_STATUS_SYNCING);
+}
+
+/* Corosync delivers what it has queued during a stall after the heartbeats of an interim ring. */
+static void an_overtaken_display_record_is_ignored(void **unused)
+{
+    start_as_replica();
+    peer[2].heartbeat = (struct redis_heartbeat_state){.session = 5, .sequence = 9};
+    inject_state(1100, 2, &peer[2]);
+    peer[2].heartbeat.sequence--;
+    peer_display[2].status = PROTOCOL_STATUS_PAUSED;
+    inject_state(1101, 2, &peer[2]);
+    assert_false(history.writes_unavailable);
+    peer[2].heartbeat.session++;
+    inject_state(1102, 2, &peer[2]);
+    assert_true(history.writes_unavailable);
 }
 
 int main(void)
@@ -188,6 +235,9 @@ int main(void)
         cmocka_unit_test(a_restarted_watch_counts_each_promotion_once),
         cmocka_unit_test(an_outage_without_a_promotion_is_counted_once),
         cmocka_unit_test(a_replica_adds_no_downtime),
+        cmocka_unit_test(info_values_cause_no_message_and_expire),
+        cmocka_unit_test(a_new_status_is_sent_although_the_state_is_the_same),
+        cmocka_unit_test(an_overtaken_display_record_is_ignored),
     };
 
     return cmocka_run_group_tests_name("watch_downtime", tests, NULL, NULL);

@@ -5,6 +5,7 @@
 #include "agents/cli/render/render.h"
 
 #include <inttypes.h>
+#include <string.h>
 
 /* Returns the length of the UTF-8 sequence at `text`, or 0 if it is malformed or truncated. */
 static int utf8_length(const unsigned char *text)
@@ -67,6 +68,27 @@ void print_json_number(FILE *out, const char *prefix, int64_t number)
         fprintf(out, "%" PRId64, number);
 }
 
+/* Prints a decimal number that is given as text, or null if JSON would not accept it as one. */
+static void print_decimal(FILE *out, const char *prefix, const char *text)
+{
+    const char *digits = text + (*text == '-');
+    size_t length = strspn(digits, "0123456789");
+    size_t decimals = digits[length] == '.' ? strspn(digits + length + 1, "0123456789") : 0;
+    bool has_whole_part = length == 1 || (length > 1 && *digits != '0');
+
+    if (decimals)
+        length += 1 + decimals;
+    fprintf(out, "%s%s", prefix, has_whole_part && !digits[length] ? text : "null");
+}
+
+#define PRINT_NUMBER(field) print_decimal(out, ", \"" #field "\": ", values->field);
+#define PRINT_TEXT(field)   print_json_text(out, ", \"" #field "\": ", values->field);
+
+static void print_info_values(FILE *out, const struct info_values *values)
+{
+    INFO_VALUES(PRINT_NUMBER, PRINT_TEXT)
+}
+
 static void print_nodes(FILE *out, const struct facts *facts)
 {
     const char *separator = "";
@@ -83,6 +105,7 @@ static void print_nodes(FILE *out, const struct facts *facts)
         print_json_text(out, ", \"since\": ", format_utc(node->redis.since_s));
         print_json_number(out, ", \"behind_seconds\": ", facts_lag_s(facts, node));
         print_json_number(out, ", \"differences\": ", facts_count_differences(node));
+        print_info_values(out, &node->redis.info);
         fputc('}', out);
         separator = ", ";
     }

@@ -99,17 +99,28 @@ static void schedule_wakeup(struct watch *watch, uint64_t now_ms, uint64_t wake_
     loop_timer_start(watch->wake_timer, delay_ms > 0 ? delay_ms : 1);
 }
 
+/* Requests a write or a message for the changes to the history that none has included so far. */
+static void pass_on_requests(struct history *history, struct protocol *machine)
+{
+    if (history->needs_write)
+        protocol_request_write(machine);
+    protocol_request_send(machine, history->needs_send);
+    history->needs_write = false;
+    history->needs_send = PROTOCOL_SEND_PERIODIC;
+}
+
 static void dispatch_event(struct watch *watch, struct protocol_event *event)
 {
     struct protocol_effects effects;
 
     event->now_ms = (uint64_t)clock_ms();
     event->unix_s = (uint64_t)time(NULL);
+    pass_on_requests(&watch->history, &watch->protocol);
     protocol_event(&watch->protocol, event, &effects);
 
     minority_notify(protocol_is_in_minority(&watch->protocol), &watch->minority_sent_ms);
     history_update(&watch->history, &watch->protocol);
-    past_names_update(&watch->past_names, &watch->protocol, &watch->nodes);
+    past_names_update(&watch->past_names, &watch->protocol, &watch->history, &watch->nodes);
     lag_log_update(&watch->lag_log, &watch->protocol);
     attributes_update_status(watch->attributes);
     failure_reporter_update(watch->failure_reporter);
@@ -125,6 +136,8 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     route_publisher_update(watch->route_publisher);
     epoch_store_update(watch->epoch_store);
     membership_update(watch->membership);
+    if (early_promotion_is_confirmed(watch->early_promotion))
+        protocol_confirm_promotion(&watch->protocol);
     early_promotion_update(watch->early_promotion);
     fencing_monitor_update(watch->fencing_monitor);
     verdict_publisher_update(watch->verdict_publisher);
@@ -149,6 +162,8 @@ static int open_modules(void *data)
         log_error("redis-watch cannot start: could not read the node list: %s", strerror(-rc));
         return rc;
     }
+    watch->heartbeats = heartbeats_open(watch); /* This adds the session to the configuration. */
+    protocol_init(&watch->protocol, &watch->config);
     rc = agent_socket_open(watch, &watch->agent_socket);
     if (rc) {
         log_error("redis-watch cannot start: could not open its socket: %s", strerror(-rc));
@@ -167,7 +182,6 @@ static int open_modules(void *data)
     watch->certificate_monitor = certificate_monitor_open(watch);
     watch->early_promotion = early_promotion_open(watch);
     watch->fencing_monitor = fencing_monitor_open(watch);
-    watch->heartbeats = heartbeats_open(watch);
     watch->membership = membership_open(watch);
     watch->ticks = ticks_open(watch);
     watch->route_publisher = route_publisher_open(watch);

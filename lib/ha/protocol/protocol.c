@@ -21,6 +21,40 @@ void protocol_init(struct protocol *p, const struct protocol_config *config)
     protocol_cluster_init(p);
 }
 
+void protocol_confirm_promotion(struct protocol *p)
+{
+    protocol_on_promoted(p);
+}
+
+void protocol_request_send(struct protocol *p, enum protocol_urgency urgency)
+{
+    protocol_on_send_request(p, urgency);
+}
+
+void protocol_request_write(struct protocol *p)
+{
+    protocol_mark_record_dirty(p);
+}
+
+/* Adopts the parts of the configuration that may change while the daemon runs. */
+static void reconfigure(struct protocol *p, const struct protocol_config *config)
+{
+    p->config.down_after_ms = config->down_after_ms;
+    p->config.node_down_after_ms = config->node_down_after_ms;
+    p->config.max_lag = config->max_lag;
+    p->config.synchronous = config->synchronous;
+    p->config.requires_quorum = config->requires_quorum;
+    p->config.has_equal_votes = config->has_equal_votes;
+}
+
+/* The reports that have arrived so far are merged into what the epoch file contains. */
+static void dispatch_record(struct protocol *p, const struct protocol_record *record)
+{
+    protocol_on_file_loaded(p, record);
+    protocol_restore_server(p);
+    protocol_restore_cluster(p);
+}
+
 /* Passes a CPG message to the module that handles its kind. */
 static void dispatch_message(struct protocol *p, const struct protocol_event *event)
 {
@@ -74,6 +108,19 @@ static void dispatch_server_exit(struct protocol *p)
     protocol_reset_pause(p, true);
 }
 
+/* Handles the ways in which the local server can fail to reply with its state. */
+static void dispatch_server_problem(struct protocol *p, const struct protocol_event *event)
+{
+    if (event->kind == PROTOCOL_EVENT_SERVER_REFUSES)
+        protocol_on_refusal(p);
+    else if (event->kind == PROTOCOL_EVENT_SERVER_BUSY)
+        protocol_on_busy_reply(p);
+    else if (event->kind == PROTOCOL_EVENT_SERVER_SILENT)
+        dispatch_silence(p, event->silent_ms);
+    else
+        dispatch_server_exit(p);
+}
+
 /* Passes a resource agent's request to the claim or the handover module. */
 static void dispatch_request(struct protocol *p, const struct protocol_event *event)
 {
@@ -115,9 +162,10 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
     case PROTOCOL_EVENT_WAKE:
         break;
     case PROTOCOL_EVENT_RECORD:
-        protocol_on_file_loaded(p, &event->record);
-        protocol_restore_server(p);
-        protocol_restore_cluster(p);
+        dispatch_record(p, &event->record);
+        break;
+    case PROTOCOL_EVENT_CONFIG:
+        reconfigure(p, event->config);
         break;
     case PROTOCOL_EVENT_CONNECTED:
         p->commands.last_before_reconnect = p->commands.last;
@@ -133,16 +181,10 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         protocol_on_gate(p, &event->gate);
         break;
     case PROTOCOL_EVENT_SERVER_REFUSES:
-        protocol_on_refusal(p);
-        break;
     case PROTOCOL_EVENT_SERVER_BUSY:
-        protocol_on_busy_reply(p);
-        break;
     case PROTOCOL_EVENT_SERVER_SILENT:
-        dispatch_silence(p, event->silent_ms);
-        break;
     case PROTOCOL_EVENT_SERVER_GONE:
-        dispatch_server_exit(p);
+        dispatch_server_problem(p, event);
         break;
     case PROTOCOL_EVENT_RING:
     case PROTOCOL_EVENT_GROUP:

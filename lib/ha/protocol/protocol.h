@@ -29,4 +29,16 @@ void protocol_init(struct protocol *protocol, const struct protocol_config *conf
 void protocol_event(struct protocol *protocol, const struct protocol_event *event,
                     struct protocol_effects *effects);
 
+/* The remaining inputs have no effects of their own. The next event acts on them. */
+
+/* Records that Pacemaker considers the local server promoted, after a promote action or a probe. */
+void protocol_confirm_promotion(struct protocol *protocol);
+
+/* Requests a state message, because the caller has something of its own to send along with it. */
+void protocol_request_send(struct protocol *protocol, enum protocol_urgency urgency);
+
+/* Requests a write of the epoch file, because the caller has something of its own to store there.
+ */
+void protocol_request_write(struct protocol *protocol);
+
 #endif

@@ -1,59 +1,199 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Formats, parses and requests the report that redis-watch provides. It is text with one line per
- * item, in which enumerations are numbers:
+ * Formats, parses and requests the report that redis-watch provides. Each line is a keyword and the
+ * NAME=VALUE fields of one table below. The line of a node is followed by the other lines about
+ * that node, and "end" shows that the report is complete.
  *
- *     redis-ha-report 1 RESOURCE NODE
- *     state STATE REASON 0 DOWN_SINCE PRIMARY SUCCESSOR SAW_END
- *     node NAME PRESENCE STATUS SINCE UNTIL EPOCH OFFSET PRIORITY HANGS AWAITED - HOST PORT KEYS
- *          IS_INTERIM DATASET_EPOCH DATASET_OFFSET IS_EXACT FILES_MISSING IS_BARRED
- *     lag SECONDS (of the preceding node, if known)
- *     peer STALLS_RING LONGEST_SILENCE UNHEARD (of the preceding node, if it sends heartbeats)
- *     path NAME=VALUE... (of the preceding node, if it is unreachable; see PATH_FORMAT)
- *     gate STATUS (of the preceding node, unless synchronous mode is off; see gate_status.c)
- *     switchover CANCELED AWAITS_PROMOTE
- *     promotion WHEN CAUSE DOWNTIME LOST FROM TO KEYS KEYS_BEFORE UNTIL LAST
- *     way NODE HOST PORT ERROR LAST_SUCCESS
- *     haproxy NAME
- *     ticks SINCE LATE
- *     certificate UNTIL FILE
- *     foreign ADDRESS
- *     totals FAILOVERS SWITCHOVERS DOWNTIME
- *     compared NODE HAS_REJECTED_WRITES PRIMARY UNKNOWN
- *     differs NODE GROUP COUNT TEXT
- *     heartbeats NODE_DOWN_AFTER EARLY_PROMOTION CAN_BIND NEEDS_MAJORITY HAS_EQUAL_VOTES
- *     obstacle TEXT
- *     end
- *
- * An unknown name is written as `-`. The literal `0` and `-` above are unused fields that release
- * 1.0.0 expects. Unknown lines and extra fields are ignored, so that a later release can add them.
- * An unknown enumeration value is read as 0, except that an unknown STATE invalidates the report.
+ * Unknown lines and fields are skipped, so that a later release can add them. An unknown keyword is
+ * read as the enumeration's first value, except that an unknown `state` invalidates the report.
  */
 #include "lib/ha/redis_resource/report.h"
 
 #include "config.h"
-#include "lib/base/util.h"
+#include "lib/base/fields.h"
 #include <errno.h>
-#include <inttypes.h>
 #include <string.h>
 
-#define TEXT_VERSION 1
+#define MAGIC  "redis-ha-report "
+#define HEADER MAGIC "2"
 
 /* Beyond this size, differences are only counted, so that the report fits in REPORT_TEXT_MAX. */
 #define DETAILS_MAX (REPORT_TEXT_MAX / 2)
 
-/* This keyword introduces an endpoint probe. It is part of the wire format of release 1.0.0. */
-#define KEYWORD_ENDPOINT "way"
+static const char *const state_names[] = {
+    [REPORT_HAS_PRIMARY] = "has-primary",
+    [REPORT_ELECTING] = "electing",
+    [REPORT_BLOCKED] = "blocked",
+    [REPORT_NO_QUORUM] = "no-quorum",
+};
 
-#define VOTE_FORMAT   "vote state=%d last-copy=%d busy=%d"
-#define QUORUM_FORMAT "quorum servers=%" PRIu32 " durable=%d"
-#define PATH_FORMAT   "path blocked=%u unfit=%u as_primary=%d inbound=%d outbound=%d port=%d host="
+static const char *const reason_names[] = {
+    [RANK_REASON_NONE] = "none",
+    [RANK_REASON_NOT_FINAL] = "not-final",
+    [RANK_REASON_HOLDER_ABSENT] = "holder-absent",
+    [RANK_REASON_AHEAD] = "ahead",
+    [RANK_REASON_LAG] = "lag",
+    [RANK_REASON_UNRELATED_DATA] = "unrelated-data",
+    [RANK_REASON_NO_POSITION] = "no-position",
+    [RANK_REASON_NO_CANDIDATE] = "no-candidate",
+    [RANK_REASON_FILES_MISSING] = "files-missing",
+    [RANK_REASON_NO_PROOF] = "no-proof",
+    [RANK_REASON_AOF_INCOMPLETE] = "aof-incomplete",
+    [RANK_REASON_DIVERGED] = "diverged",
+    [RANK_REASON_LOAD_ERRORS] = "load-errors",
+};
 
-const char *const report_status_names[] = {
-    [PROTOCOL_STATUS_DOWN] = "down",       [PROTOCOL_STATUS_LOADING] = "loading",
-    [PROTOCOL_STATUS_PRIMARY] = "primary", [PROTOCOL_STATUS_PAUSED] = "paused",
-    [PROTOCOL_STATUS_REPLICA] = "replica", [PROTOCOL_STATUS_SYNCING] = "syncing",
-    [PROTOCOL_STATUS_SEALED] = "waiting",  [PROTOCOL_STATUS_DISCONNECTED] = "disconnected",
+static const char *const presence_names[] = {
+    [REPORT_OFFLINE] = "offline",
+    [REPORT_SILENT] = "silent",
+    [REPORT_PRESENT] = "present",
+};
+
+static const char *const vote_names[] = {
+    [REPORT_VOTE_COUNTS] = "counts",     [REPORT_VOTE_JOINING] = "joining",
+    [REPORT_VOTE_MISSING] = "missing",   [REPORT_VOTE_WRITING_AOF] = "writing-aof",
+    [REPORT_VOTE_NO_FSYNC] = "no-fsync", [REPORT_VOTE_INCOMPLETE] = "incomplete",
+};
+
+static const char *const group_names[] = {
+    [REPORT_GROUP_MODULES] = "modules",   [REPORT_GROUP_USERS] = "users",
+    [REPORT_GROUP_SETTINGS] = "settings", [REPORT_GROUP_HARMLESS] = "harmless",
+    [REPORT_GROUP_SURPLUS] = "surplus",
+};
+
+static const char *const proof_names[] = {
+    [REDIS_PROOF_NOT_NEEDED] = "not-needed",
+    [REDIS_PROOF_GIVEN] = "given",
+    [REDIS_PROOF_MISSING] = "missing",
+};
+
+static const struct field header_fields[] = {
+    FIELD("resource", struct report, resource, .is_required = true),
+    FIELD("node", struct report, node, .is_required = true),
+    FIELD("state", struct report, state, .is_required = true, FIELD_KEYWORDS(state_names)),
+    FIELD("reason", struct report, reason, FIELD_KEYWORDS(reason_names)),
+    FIELD("primary", struct report, primary),
+    FIELD("successor", struct report, successor),
+    FIELD("down-since", struct report, down_since_s),
+    FIELD("down-since-exact", struct report, is_down_since_exact),
+    FIELD("canceled-switchovers", struct report, canceled_switchovers),
+    FIELD("awaits-promote", struct report, awaits_promote),
+    FIELD("quorum-servers", struct report, quorum_servers),
+    FIELD("durable", struct report, is_durable),
+    FIELD("failovers", struct report, totals.failovers, FIELD_IF(struct report, has_totals)),
+    FIELD("switchovers", struct report, totals.switchovers, FIELD_IF(struct report, has_totals)),
+    FIELD("downtime", struct report, totals.downtime_ms, FIELD_IF(struct report, has_totals)),
+    FIELD("ticks-since", struct report, ticks_since_s),
+    FIELD("ticks-late", struct report, late_ms),
+    FIELD("certificate", struct report, certificate),
+    FIELD("certificate-until", struct report, certificate_s),
+    FIELD("haproxy", struct report, haproxy),
+    FIELD_LIST("foreign", struct report, foreign, foreign_count),
+    FIELD("obstacle", struct report, obstacle),
+    {0},
+};
+
+static const struct field heartbeats_fields[] = {
+    FIELD("node-down-after", struct report_heartbeats, node_down_after_ms,
+          FIELD_IF(struct report_heartbeats, is_known)),
+    FIELD("early-promotion", struct report_heartbeats, early_promotion),
+    FIELD("can-bind", struct report_heartbeats, can_bind),
+    FIELD("needs-majority", struct report_heartbeats, needs_majority),
+    FIELD("equal-votes", struct report_heartbeats, has_equal_votes),
+    {0},
+};
+
+static const struct field node_fields[] = {
+    FIELD("name", struct report_node, name, .is_required = true),
+    FIELD("presence", struct report_node, presence, FIELD_KEYWORDS(presence_names)),
+    FIELD("status", struct report_node, status, FIELD_KEYWORDS(report_status_names)),
+    FIELD("since", struct report_node, since_s),
+    FIELD("until", struct report_node, until_s),
+    FIELD("epoch", struct report_node, epoch),
+    FIELD("offset", struct report_node, offset),
+    FIELD("priority", struct report_node, priority),
+    FIELD("host", struct report_node, host),
+    FIELD("port", struct report_node, port),
+    FIELD("keys", struct report_node, keys),
+    FIELD("lag", struct report_node, lag_s),
+    FIELD("vote", struct report_node, vote, FIELD_KEYWORDS(vote_names)),
+    FIELD("hung", struct report_node, is_hung),
+    FIELD("awaited", struct report_node, awaited),
+    FIELD("interim", struct report_node, is_interim),
+    FIELD("busy", struct report_node, is_busy),
+    FIELD("last-copy", struct report_node, is_last_copy),
+    {0},
+};
+
+static const struct field dataset_fields[] = {
+    FIELD("epoch", struct report_dataset, epoch),
+    FIELD("offset", struct report_dataset, offset),
+    FIELD("exact", struct report_dataset, is_exact),
+    FIELD("files-missing", struct report_dataset, files_missing),
+    FIELD("rejects-commands", struct report_dataset, rejects_commands),
+    {0},
+};
+
+static const struct field peer_fields[] = {
+    FIELD("sends-heartbeats", struct report_peer, sends_heartbeats),
+    FIELD("stalls-ring", struct report_peer, stalls_ring),
+    FIELD("longest-silence", struct report_peer, longest_silence_ms),
+    FIELD("unheard", struct report_peer, unheard),
+    {0},
+};
+
+static const struct field path_fields[] = {
+    FIELD("blocked", struct report_path, blocked),
+    FIELD("unfit", struct report_path, unfit),
+    FIELD("as-primary", struct report_path, is_unfit_as_primary),
+    FIELD("inbound", struct report_path, is_inbound),
+    FIELD("outbound", struct report_path, is_outbound),
+    FIELD("host", struct report_path, host),
+    FIELD("port", struct report_path, port),
+    {0},
+};
+
+static const struct field compared_fields[] = {
+    FIELD("rejected-writes", struct report_comparison, has_rejected_writes),
+    FIELD("primary", struct report_comparison, primary),
+    FIELD("unknown", struct report_comparison, unknown),
+    {0},
+};
+
+struct differs_line {
+    enum report_group group;
+    struct report_differences found;
+};
+
+static const struct field differs_fields[] = {
+    FIELD("group", struct differs_line, group, .is_required = true, FIELD_KEYWORDS(group_names)),
+    FIELD("count", struct differs_line, found.count),
+    FIELD("text", struct differs_line, found.text),
+    {0},
+};
+
+static const struct field promotion_fields[] = {
+    FIELD("time", struct report_promotion, when_s),
+    FIELD("from", struct report_promotion, from),
+    FIELD("to", struct report_promotion, to),
+    FIELD("cause", struct report_promotion, cause, FIELD_KEYWORDS(redis_cause_names)),
+    FIELD("proof", struct report_promotion, proof, FIELD_KEYWORDS(proof_names)),
+    FIELD("downtime", struct report_promotion, downtime_ms),
+    FIELD("lost", struct report_promotion, lost),
+    FIELD("keys", struct report_promotion, keys),
+    FIELD("keys-before", struct report_promotion, keys_before),
+    FIELD("until", struct report_promotion, until_s),
+    FIELD("last", struct report_promotion, last_s),
+    {0},
+};
+
+static const struct field endpoint_fields[] = {
+    FIELD("node", struct report_endpoint_probe, node),
+    FIELD("host", struct report_endpoint_probe, host),
+    FIELD("port", struct report_endpoint_probe, port),
+    FIELD("error", struct report_endpoint_probe, error, .is_required = true),
+    FIELD("last-success", struct report_endpoint_probe, last_success_s),
+    {0},
 };
 
 const struct report_node *report_find(const struct report *report, const char *name)
@@ -71,59 +211,37 @@ bool report_is_handover(enum redis_cause cause)
            cause == REDIS_CAUSE_RECONFIGURED || cause == REDIS_CAUSE_UNREACHABLE;
 }
 
-static const char *name_or_dash(const char *name)
+/* ---- Writing ---- */
+
+void report_write_comparison(FILE *out, const struct report_comparison *result)
 {
-    return *name ? name : "-";
+    if (!result->has_rejected_writes && !*result->primary)
+        return;
+    fields_print(out, "compared", compared_fields, result);
+    for (enum report_group group = 0; group < REPORT_GROUPS; group++) {
+        struct differs_line line = {group, result->groups[group]};
+
+        if (ftell(out) >= DETAILS_MAX)
+            snprintf(line.found.text, sizeof(line.found.text), "details omitted");
+        if (line.found.count)
+            fields_print(out, "differs", differs_fields, &line);
+    }
 }
 
 static void write_node(FILE *out, const struct report_node *node)
 {
-    fprintf(out, "node %s %d %d %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu32,
-            node->name, node->presence, node->status, node->since_s, node->until_s, node->epoch,
-            node->offset, node->priority);
-    fprintf(out, " %d %d - %s %d %" PRIu64 " %d", node->is_hung, node->awaited,
-            name_or_dash(node->host), node->port, node->keys, node->is_interim);
-    fprintf(out, " %" PRIu64 " %" PRIu64 " %d %d %d\n", node->dataset.epoch, node->dataset.offset,
-            node->dataset.is_exact, node->dataset.files_missing, node->dataset.rejects_commands);
-    if (node->lag_s >= 0)
-        fprintf(out, "lag %" PRId64 "\n", node->lag_s);
-    if (node->peer.sends_heartbeats)
-        fprintf(out, "peer %d %" PRIu32 " %s\n", node->peer.stalls_ring,
-                node->peer.longest_silence_ms, name_or_dash(node->peer.unheard));
+    fields_print(out, "node", node_fields, node);
+    fields_print(out, "dataset", dataset_fields, &node->dataset);
+    fields_print(out, "peer", peer_fields, &node->peer);
+    fields_print(out, "info", info_values_fields, &node->info);
     if (node->path.blocked || node->path.unfit)
-        fprintf(out, PATH_FORMAT "%s\n", node->path.blocked, node->path.unfit,
-                node->path.is_unfit_as_primary, node->path.is_inbound, node->path.is_outbound,
-                node->path.port, name_or_dash(node->path.host));
-    if (node->vote || node->is_last_copy || node->is_busy)
-        fprintf(out, VOTE_FORMAT "\n", node->vote, node->is_last_copy, node->is_busy);
+        fields_print(out, "path", path_fields, &node->path);
     if (node->gate.state != GATE_OFF) {
         cleanup_free char *gate = gate_status_write(&node->gate);
 
         fprintf(out, "gate %s\n", gate);
     }
-}
-
-static void write_heartbeats(FILE *out, const struct report_heartbeats *heartbeats)
-{
-    if (heartbeats->is_known)
-        fprintf(out, "heartbeats %" PRIu32 " %d %d %d %d\n", heartbeats->node_down_after_ms,
-                heartbeats->early_promotion, heartbeats->can_bind, heartbeats->needs_majority,
-                heartbeats->has_equal_votes);
-}
-
-void report_write_comparison(FILE *out, const char *node, const struct report_comparison *result)
-{
-    if (!result->has_rejected_writes && !*result->primary)
-        return;
-    fprintf(out, "compared %s %d %s %u\n", node, result->has_rejected_writes,
-            name_or_dash(result->primary), result->unknown);
-    for (int group = 0; group < REPORT_GROUPS; group++) {
-        const struct report_differences *found = &result->groups[group];
-
-        if (found->count)
-            fprintf(out, "differs %s %d %" PRIu32 " %s\n", node, group, found->count,
-                    ftell(out) < DETAILS_MAX ? found->text : "details omitted");
-    }
+    report_write_comparison(out, &node->comparison);
 }
 
 char *report_write(const struct report *report)
@@ -134,358 +252,104 @@ char *report_write(const struct report *report)
 
     if (!out)
         abort();
-    fprintf(out, "redis-ha-report %d %s %s\n", TEXT_VERSION, report->resource, report->node);
-    fprintf(out, "state %d %d 0 %" PRIu64 " %s %s %d\n", report->state, report->reason,
-            report->down_since_s, name_or_dash(report->primary), name_or_dash(report->successor),
-            report->is_down_since_exact);
+    fields_print(out, HEADER, header_fields, report);
+    if (report->heartbeats.is_known)
+        fields_print(out, "heartbeats", heartbeats_fields, &report->heartbeats);
     for (size_t i = 0; i < report->node_count; i++)
         write_node(out, &report->nodes[i]);
-    fprintf(out, "switchover %" PRIu32 " %d\n", report->canceled_switchovers,
-            report->awaits_promote);
-    for (size_t i = 0; i < report->promotion_count; i++) {
-        const struct report_promotion *promotion = &report->promotions[i];
-
-        fprintf(out, "promotion %" PRIu64 " %d %" PRIu32 " %" PRId64 " %s %s", promotion->when_s,
-                promotion->cause, promotion->downtime_ms, promotion->lost,
-                name_or_dash(promotion->from), promotion->to);
-        fprintf(out, " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " proof=%d\n", promotion->keys,
-                promotion->keys_before, promotion->until_s, promotion->last_s, promotion->proof);
-    }
+    for (size_t i = 0; i < report->promotion_count; i++)
+        fields_print(out, "promotion", promotion_fields, &report->promotions[i]);
     for (size_t i = 0; i < report->endpoint_count; i++)
-        fprintf(out, KEYWORD_ENDPOINT " %s %s %d %d %" PRIu64 "\n", report->endpoints[i].node,
-                report->endpoints[i].host, report->endpoints[i].port, report->endpoints[i].error,
-                report->endpoints[i].last_success_s);
-    fprintf(out, "ticks %" PRIu64 " %" PRId64 "\n", report->ticks_since_s, report->late_ms);
-    fprintf(out, "certificate %" PRIu64 " %s\nhaproxy %s\n", report->certificate_s,
-            name_or_dash(report->certificate), name_or_dash(report->haproxy));
-    for (size_t i = 0; i < report->foreign_count; i++)
-        fprintf(out, "foreign %s\n", report->foreign[i]);
-    if (report->has_totals)
-        fprintf(out, "totals %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", report->totals.failovers,
-                report->totals.switchovers, report->totals.downtime_ms);
-    for (size_t i = 0; i < report->node_count; i++)
-        report_write_comparison(out, report->nodes[i].name, &report->nodes[i].comparison);
-    if (report->quorum_servers)
-        fprintf(out, QUORUM_FORMAT "\n", report->quorum_servers, report->is_durable);
-    write_heartbeats(out, &report->heartbeats);
-    if (*report->obstacle)
-        fprintf(out, "obstacle %s\n", report->obstacle);
+        fields_print(out, "probe", endpoint_fields, &report->endpoints[i]);
     fputs("end", out);
     if (fclose(out))
         abort();
     return text;
 }
 
-static void clear_unknown(char *name)
-{
-    if (str_eq(name, "-"))
-        *name = '\0';
-}
-
-static int enum_or_zero(int value, size_t count)
-{
-    return value >= 0 && value < (int)count ? value : 0;
-}
-
-/*
- * Parses the `state` line. This function and the following ones return false if their line is
- * malformed.
- */
-static bool read_state(const char *line, struct report *report)
-{
-    int state, reason, saw_end = 0;
-
-    if (sscanf(line, "state %d %d %*d %" SCNu64 " %63s %63s %d", &state, &reason,
-               &report->down_since_s, report->primary, report->successor, &saw_end) < 4)
-        return false;
-    clear_unknown(report->primary);
-    clear_unknown(report->successor);
-    report->is_down_since_exact = saw_end;
-    report->state = (enum report_state)state;
-    report->reason = (enum rank_reason)enum_or_zero(reason, RANK_REASON_LOAD_ERRORS + 1);
-    return state >= 0 && state < REPORT_STATES;
-}
-
-static bool read_node(const char *line, struct report *report)
-{
-    struct report_node *node = &report->nodes[report->node_count];
-    int presence, status, hangs, awaited;
-    int is_interim = 0, is_exact = 0, files_missing = 0, is_barred = 0;
-
-    if (report->node_count == ARRAY_SIZE(report->nodes))
-        return true;
-    if (sscanf(line,
-               "node %63s %d %d %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu64 " %" SCNu32
-               " %d %d %*s %255s %d %" SCNu64 " %d %" SCNu64 " %" SCNu64 " %d %d %d",
-               node->name, &presence, &status, &node->since_s, &node->until_s, &node->epoch,
-               &node->offset, &node->priority, &hangs, &awaited, node->host, &node->port,
-               &node->keys, &is_interim, &node->dataset.epoch, &node->dataset.offset, &is_exact,
-               &files_missing, &is_barred) < 12)
-        return false;
-    clear_unknown(node->host);
-    node->presence = (enum report_presence)enum_or_zero(presence, REPORT_PRESENCES);
-    node->status = (enum protocol_status)enum_or_zero(status, ARRAY_SIZE(report_status_names));
-    node->lag_s = -1;
-    node->is_hung = hangs;
-    node->awaited = awaited;
-    node->is_interim = is_interim;
-    node->dataset.is_exact = is_exact;
-    node->dataset.files_missing = files_missing;
-    node->dataset.rejects_commands = is_barred;
-    report->node_count++;
-    return true;
-}
-
-static bool read_lag(const char *line, struct report *report)
-{
-    return report->node_count &&
-           sscanf(line, "lag %" SCNd64, &report->nodes[report->node_count - 1].lag_s) == 1;
-}
-
-static bool read_peer(const char *line, struct report *report)
-{
-    struct report_peer peer = {.sends_heartbeats = true};
-    int stalls_ring;
-
-    if (!report->node_count)
-        return false;
-    if (sscanf(line, "peer %d %" SCNu32 " %63s", &stalls_ring, &peer.longest_silence_ms,
-               peer.unheard) != 3)
-        return false;
-    peer.stalls_ring = stalls_ring;
-    clear_unknown(peer.unheard);
-    report->nodes[report->node_count - 1].peer = peer;
-    return true;
-}
-
-static bool read_path(const char *line, struct report *report)
-{
-    struct report_path path = {0};
-    int as_primary, inbound, outbound;
-
-    if (!report->node_count)
-        return false;
-    if (sscanf(line, PATH_FORMAT "%255s", &path.blocked, &path.unfit, &as_primary, &inbound,
-               &outbound, &path.port, path.host) != 7)
-        return false;
-    path.is_unfit_as_primary = as_primary;
-    path.is_inbound = inbound;
-    path.is_outbound = outbound;
-    clear_unknown(path.host);
-    report->nodes[report->node_count - 1].path = path;
-    return true;
-}
-
-static bool read_vote(const char *line, struct report *report)
-{
-    int vote, is_last_copy, is_busy = 0;
-
-    if (!report->node_count || sscanf(line, VOTE_FORMAT, &vote, &is_last_copy, &is_busy) < 2)
-        return false;
-    report->nodes[report->node_count - 1].vote = (enum report_vote)enum_or_zero(vote, REPORT_VOTES);
-    report->nodes[report->node_count - 1].is_last_copy = is_last_copy;
-    report->nodes[report->node_count - 1].is_busy = is_busy;
-    return true;
-}
-
-static bool read_quorum(const char *line, struct report *report)
-{
-    int is_durable;
-
-    if (sscanf(line, QUORUM_FORMAT, &report->quorum_servers, &is_durable) != 2)
-        return false;
-    report->is_durable = is_durable;
-    return true;
-}
-
-static bool read_gate(const char *line, struct report *report)
-{
-    return report->node_count &&
-           gate_status_read(line + strlen("gate "), &report->nodes[report->node_count - 1].gate);
-}
-
-static bool read_heartbeats(const char *line, struct report_heartbeats *heartbeats)
-{
-    int early_promotion, can_bind, needs_majority, has_equal_votes;
-
-    if (sscanf(line, "heartbeats %" SCNu32 " %d %d %d %d", &heartbeats->node_down_after_ms,
-               &early_promotion, &can_bind, &needs_majority, &has_equal_votes) != 5)
-        return false;
-    heartbeats->is_known = true;
-    heartbeats->early_promotion = early_promotion;
-    heartbeats->can_bind = can_bind;
-    heartbeats->needs_majority = needs_majority;
-    heartbeats->has_equal_votes = has_equal_votes;
-    return true;
-}
-
-static bool read_switchover(const char *line, struct report *report)
-{
-    int awaits_promote;
-
-    if (sscanf(line, "switchover %" SCNu32 " %d", &report->canceled_switchovers, &awaits_promote) <
-        2)
-        return false;
-    report->awaits_promote = awaits_promote;
-    return true;
-}
-
-static bool read_promotion(const char *line, struct report *report)
-{
-    struct report_promotion *first = report->promotions, *promotion;
-    int cause, proof = 0;
-
-    if (report->promotion_count == ARRAY_SIZE(report->promotions))
-        memmove(first, first + 1, --report->promotion_count * sizeof(*first));
-    promotion = &first[report->promotion_count];
-    if (sscanf(line,
-               "promotion %" SCNu64 " %d %" SCNu32 " %" SCNd64 " %63s %63s %" SCNu64 " %" SCNu64
-               " %" SCNu64 " %" SCNu64 " proof=%d",
-               &promotion->when_s, &cause, &promotion->downtime_ms, &promotion->lost,
-               promotion->from, promotion->to, &promotion->keys, &promotion->keys_before,
-               &promotion->until_s, &promotion->last_s, &proof) < 6)
-        return false;
-    clear_unknown(promotion->from);
-    promotion->cause = (enum redis_cause)enum_or_zero(cause, REDIS_CAUSE_LAST + 1);
-    promotion->proof = (enum redis_proof)enum_or_zero(proof, REDIS_PROOF_MISSING + 1);
-    /* A redis-watch of 1.0.0 reports 0 whenever it knows of no loss. */
-    if (promotion->lost == 0 && !promotion->proof && !report_is_handover(promotion->cause))
-        promotion->lost = -1;
-    report->promotion_count++;
-    return true;
-}
-
-static bool read_endpoint(const char *line, struct report *report)
-{
-    struct report_endpoint_probe *probe = &report->endpoints[report->endpoint_count];
-
-    if (report->endpoint_count == ARRAY_SIZE(report->endpoints))
-        return true;
-    report->endpoint_count++;
-    return sscanf(line, KEYWORD_ENDPOINT " %63s %63s %d %d %" SCNu64, probe->node, probe->host,
-                  &probe->port, &probe->error, &probe->last_success_s) == 5;
-}
-
-static void read_foreign(const char *line, struct report *report)
-{
-    if (report->foreign_count < ARRAY_SIZE(report->foreign) &&
-        sscanf(line, "foreign %63s", report->foreign[report->foreign_count]) == 1)
-        report->foreign_count++;
-}
-
-static bool read_totals(const char *line, struct report *report)
-{
-    struct redis_totals *totals = &report->totals;
-
-    report->has_totals = sscanf(line, "totals %" SCNu64 " %" SCNu64 " %" SCNu64, &totals->failovers,
-                                &totals->switchovers, &totals->downtime_ms) == 3;
-    return report->has_totals;
-}
+/* ---- Reading. The functions for single lines return 0 or -EBADMSG. ---- */
 
 void report_read_comparison(const char *line, struct report_comparison *result)
 {
-    struct report_differences found = {0};
-    int has_rejected_writes, group;
+    struct differs_line parsed = {0};
 
-    if (sscanf(line, "compared %*s %d %63s %u", &has_rejected_writes, result->primary,
-               &result->unknown) == 3) {
-        result->has_rejected_writes = has_rejected_writes;
-        clear_unknown(result->primary);
-    }
-    if (sscanf(line, "differs %*s %d %" SCNu32 " %199[ -~]", &group, &found.count, found.text) != 3)
-        return;
-    if (group >= 0 && group < REPORT_GROUPS)
-        result->groups[group] = found;
+    if (str_starts(line, "compared "))
+        (void)fields_parse(line, compared_fields, result);
+    else if (str_starts(line, "differs ") && fields_parse(line, differs_fields, &parsed) == 0)
+        result->groups[parsed.group] = parsed.found;
 }
 
-static void read_comparison(const char *line, struct report *report)
+static int read_node(const char *line, struct report *report)
 {
-    char name[REPORT_NAME_SIZE] = "";
+    struct report_node *node = &report->nodes[report->node_count];
 
-    (void)sscanf(line, "%*s %63s", name);
-    for (size_t i = 0; i < report->node_count; i++) {
-        if (str_eq(report->nodes[i].name, name))
-            report_read_comparison(line, &report->nodes[i].comparison);
-    }
-}
-
-static int read_header(const char *line, struct report *report)
-{
-    int version;
-
-    if (!line || sscanf(line, "redis-ha-report %d", &version) != 1)
+    if (report->node_count == ARRAY_SIZE(report->nodes))
         return -EBADMSG;
-    if (version != TEXT_VERSION)
-        return -EPROTONOSUPPORT;
-    return sscanf(line, "%*s %*s %63s %63s", report->resource, report->node) == 2 ? 0 : -EBADMSG;
+    report->node_count++;
+    node->lag_s = -1;
+    return fields_parse(line, node_fields, node);
 }
 
-static bool read_line(const char *line, struct report *report)
+static int read_node_details(const char *line, struct report_node *node)
 {
-    if (str_starts(line, "state "))
-        return read_state(line, report);
+    if (str_starts(line, "dataset "))
+        return fields_parse(line, dataset_fields, &node->dataset);
+    if (str_starts(line, "peer "))
+        return fields_parse(line, peer_fields, &node->peer);
+    if (str_starts(line, "info "))
+        return fields_parse(line, info_values_fields, &node->info);
+    if (str_starts(line, "path "))
+        return fields_parse(line, path_fields, &node->path);
+    if (str_starts(line, "gate "))
+        return gate_status_read(line + strlen("gate "), &node->gate) ? 0 : -EBADMSG;
+    report_read_comparison(line, &node->comparison);
+    return 0;
+}
+
+/* A later release may report more promotions, of which the oldest are dropped. */
+static int read_promotion(const char *line, struct report *report)
+{
+    struct report_promotion *first = report->promotions;
+
+    if (report->promotion_count == ARRAY_SIZE(report->promotions))
+        memmove(first, first + 1, --report->promotion_count * sizeof(*first));
+    first[report->promotion_count] = (struct report_promotion){.lost = -1};
+    return fields_parse(line, promotion_fields, &first[report->promotion_count++]);
+}
+
+static int read_line(const char *line, struct report *report)
+{
+    if (str_starts(line, HEADER " "))
+        return fields_parse(line, header_fields, report);
+    if (str_starts(line, "heartbeats "))
+        return fields_parse(line, heartbeats_fields, &report->heartbeats);
     if (str_starts(line, "node "))
         return read_node(line, report);
-    if (str_starts(line, "lag "))
-        return read_lag(line, report);
-    if (str_starts(line, "peer "))
-        return read_peer(line, report);
-    if (str_starts(line, "path "))
-        return read_path(line, report);
-    if (str_starts(line, "vote "))
-        return read_vote(line, report);
-    if (str_starts(line, "quorum "))
-        return read_quorum(line, report);
-    if (str_starts(line, "gate "))
-        return read_gate(line, report);
-    if (str_starts(line, "heartbeats "))
-        return read_heartbeats(line, &report->heartbeats);
-    if (str_starts(line, "switchover "))
-        return read_switchover(line, report);
     if (str_starts(line, "promotion "))
         return read_promotion(line, report);
-    if (str_starts(line, KEYWORD_ENDPOINT " "))
-        return read_endpoint(line, report);
-    if (str_starts(line, "certificate "))
-        return sscanf(line, "certificate %" SCNu64 " %255s", &report->certificate_s,
-                      report->certificate) >= 1;
-    if (str_starts(line, "totals "))
-        return read_totals(line, report);
-    if (str_starts(line, "ticks "))
-        return sscanf(line, "ticks %" SCNu64 " %" SCNd64, &report->ticks_since_s,
-                      &report->late_ms) == 2;
-    if (str_starts(line, "foreign "))
-        read_foreign(line, report);
-    else if (str_starts(line, "obstacle "))
-        (void)sscanf(line, "obstacle %159[ -~]", report->obstacle);
-    else if (str_starts(line, "compared ") || str_starts(line, "differs "))
-        read_comparison(line, report);
-    else
-        (void)sscanf(line, "haproxy %63s", report->haproxy);
-    return true;
+    if (str_starts(line, "probe ") && report->endpoint_count < ARRAY_SIZE(report->endpoints))
+        return fields_parse(line, endpoint_fields, &report->endpoints[report->endpoint_count++]);
+    return report->node_count ? read_node_details(line, &report->nodes[report->node_count - 1]) : 0;
 }
 
 int report_read(const char *text, struct report *report)
 {
     cleanup_free char *copy = xstrdup(text);
     char *rest = copy, *line;
-    int rc;
 
     *report = (struct report){0};
-    rc = read_header(strsep(&rest, "\n"), report);
-    if (rc)
-        return rc;
-    while ((line = strsep(&rest, "\n"))) {
-        if (str_eq(line, "end")) {
-            clear_unknown(report->certificate);
-            clear_unknown(report->haproxy);
+    if (!str_starts(text, MAGIC) || !strchr(text, '\n'))
+        return -EBADMSG;
+    if (!str_starts(text, HEADER " "))
+        return -EPROTONOSUPPORT;
+    while ((line = strsep(&rest, "\n")) && read_line(line, report) == 0) {
+        if (str_eq(line, "end"))
             return 0;
-        }
-        if (!read_line(line, report))
-            return -EBADMSG;
     }
     return -EBADMSG;
 }
+
+/* ---- Requesting ---- */
 
 int report_request(const char *resource, const char *request, size_t limit,
                    struct deadline deadline, char **reply)

@@ -9,8 +9,8 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/strlist.h"
-#include "lib/ha/protocol/protocol.h"
 #include "lib/ha/redis_resource/dataset.h"
+#include "lib/ha/redis_resource/display.h"
 #include "lib/ha/redis_resource/gate_status.h"
 #include "lib/ha/redis_resource/selfcheck.h"
 #include "lib/loop/loop.h"
@@ -20,7 +20,7 @@
 #define REPORT_DIRECTORY  "status"
 #define REPORT_NAME_SIZE  64
 #define REPORT_HOST_SIZE  256
-#define REPORT_TEXT_MAX   16384 /* Bytes. */
+#define REPORT_TEXT_MAX   65536 /* Bytes. */
 #define REPORT_PROBES_MAX 48
 
 enum report_state {
@@ -57,7 +57,7 @@ enum report_unknown {
 
 /*
  * With a difference in a group before REPORT_GROUP_HARMLESS, promoting the replica would lose data
- * or lock clients out. The numbers are part of the report's format.
+ * or lock clients out.
  */
 enum report_group {
     REPORT_GROUP_MODULES,
@@ -81,7 +81,7 @@ struct report_comparison {
     struct report_differences groups[REPORT_GROUPS];
 };
 
-/* A node's part in the heartbeats. All zero if its redis-watch sends none, as in release 1.0.0. */
+/* A node's part in the heartbeats. All zero if its redis-watch sends none. */
 struct report_peer {
     bool sends_heartbeats;
     bool stalls_ring; /* It is listed as offline, but Corosync is still waiting for it. */
@@ -103,7 +103,7 @@ struct report_path {
 
 /* What the reporting node's configuration allows heartbeats to do. */
 struct report_heartbeats {
-    bool is_known;               /* False for release 1.0.0. */
+    bool is_known; /* False in a report that has only the results of endpoint probes. */
     uint32_t node_down_after_ms; /* The parameter. */
     bool early_promotion;        /* The parameter. */
     bool can_bind;               /* See protocol_can_bind(). */
@@ -116,7 +116,7 @@ enum report_vote {
     REPORT_VOTE_COUNTS,
     REPORT_VOTE_JOINING, /* It is being added, or is catching up after a restart. */
     /* With the following values, it confirms no writes. */
-    REPORT_VOTE_MISSING, /* Its node has lost its epoch file, or runs an older release. */
+    REPORT_VOTE_MISSING, /* Its node has lost its epoch file. */
     REPORT_VOTE_WRITING_AOF,
     REPORT_VOTE_NO_FSYNC,
     REPORT_VOTE_INCOMPLETE, /* It has rejected a write. */
@@ -142,6 +142,7 @@ struct report_node {
     int64_t lag_s;   /* The age of the oldest write that the server lacks, or -1 if unknown. */
     struct report_dataset dataset; /* Valid if report_has_dataset(). */
     struct report_comparison comparison;
+    struct info_values info; /* Unknown unless the values are recent. */
     struct report_peer peer;
     struct report_path path;
     struct gate_status gate;
@@ -195,7 +196,7 @@ struct report {
     struct report_promotion promotions[PROTOCOL_TIMELINES];
     uint32_t quorum_servers; /* The servers of the newest epoch; 0 unless that is synchronous. */
     bool is_durable;         /* That epoch acknowledges writes only when they are on disk. */
-    bool has_totals;         /* False for release 1.0.0, and until the epoch file has been read. */
+    bool has_totals;         /* False until the epoch file has been read. */
     struct redis_totals totals;
     size_t endpoint_count;
     struct report_endpoint_probe endpoints[REPORT_PROBES_MAX];
@@ -223,7 +224,7 @@ int report_read(const char *text, struct report *report);
  * These write the lines of one node's comparison, and parse one of them. Other lines are ignored.
  * The daemons exchange their results in the same format.
  */
-void report_write_comparison(FILE *out, const char *node, const struct report_comparison *result);
+void report_write_comparison(FILE *out, const struct report_comparison *result);
 void report_read_comparison(const char *line, struct report_comparison *result);
 
 /* This request returns the current report immediately. */
@@ -248,8 +249,5 @@ const struct report_node *report_find(const struct report *report, const char *n
 
 /* Returns true if the previous primary paused writes and handed all of them over. */
 bool report_is_handover(enum redis_cause cause);
-
-/* The values of the node attribute <redis>-status, indexed by enum protocol_status. */
-extern const char *const report_status_names[];
 
 #endif

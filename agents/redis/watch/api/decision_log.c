@@ -75,17 +75,18 @@ static void log_data_loss(const struct watch *watch, size_t index)
 {
     const struct redis_timeline *previous = &watch->protocol.record.timelines[index - 1];
     const char *node = node_map_name(watch->node_map, previous->primary);
-    uint64_t bytes = history_lost_bytes(&watch->protocol.record, index);
+    const struct redis_last_offset *last = &watch->history.record.epochs[index - 1].last_offset;
+    uint64_t bytes = history_lost_bytes(&watch->history, &watch->protocol.record, index);
     char since[32], until[32];
 
-    if (!previous->last_offset.shared_s) {
+    if (!last->shared_s) {
         log_warning("writes were lost: %" PRIu64 " bytes of the replication stream or more, which "
                     "%s accepted last; the next primary does not have them",
                     bytes, node);
         return;
     }
-    format_local_time(previous->last_offset.shared_s, since, sizeof(since));
-    format_local_time(previous->last_offset.last_s, until, sizeof(until));
+    format_local_time(last->shared_s, since, sizeof(since));
+    format_local_time(last->last_s, until, sizeof(until));
     log_warning("writes were lost: %" PRIu64 " bytes of the replication stream, which %s accepted "
                 "from %s to %s; the next primary does not have them",
                 bytes, node, since, until);

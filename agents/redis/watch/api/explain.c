@@ -8,7 +8,7 @@
 #include "lib/ha/findings/findings.h"
 
 void explain_member(const struct protocol_member *member, const struct redis_state_message *state,
-                    struct report_node *node)
+                    const struct display_record *display, struct report_node *node)
 {
     /* An agent stops the daemon together with its server, so no later status arrives. */
     bool was_stopped = !member->in_group && state->server == MEMBER_SERVER_STOPPED;
@@ -19,16 +19,16 @@ void explain_member(const struct protocol_member *member, const struct redis_sta
         node->presence = REPORT_PRESENT;
     else
         node->presence = REPORT_SILENT;
-    node->status = was_stopped ? PROTOCOL_STATUS_DOWN : state->display.status;
+    node->status = was_stopped ? PROTOCOL_STATUS_DOWN : display->status;
     node->epoch = state->epoch;
     node->offset = state->offset;
     node->priority = state->priority;
-    node->keys = state->keys;
-    node->is_interim = state->interim;
+    node->keys = display->keys;
+    node->is_interim = display->diagnostics.is_interim;
     node->is_hung = state->suspect == member->id || state->server == MEMBER_SERVER_HUNG;
     node->dataset = (struct report_dataset){
-        .epoch = state->files_missing ? state->loaded_epoch : state->epoch,
-        .offset = state->files_missing ? state->loaded_offset : state->offset,
+        .epoch = state->files_missing ? display->diagnostics.loaded_epoch : state->epoch,
+        .offset = state->files_missing ? display->diagnostics.loaded_offset : state->offset,
         .is_exact = state->exact,
         /* A server that lacks its files is ineligible too, but its promotion can be forced. */
         .rejects_commands = !state->eligible && !state->files_missing,
@@ -43,7 +43,8 @@ const char *explain_successor(const struct watch *watch)
     const struct report_node *best;
 
     for_each_member (p, m)
-        explain_member(m, &m->last, &report.nodes[report.node_count++]);
+        explain_member(m, &m->last, &history_of(&watch->history, p, m)->display,
+                       &report.nodes[report.node_count++]);
     best = report_find_most_data(&report);
     return best ? p->member[best - report.nodes].name : "";
 }

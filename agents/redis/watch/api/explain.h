@@ -9,7 +9,7 @@
 
 /* Fills in what a member's state message reports about its server and its data. */
 void explain_member(const struct protocol_member *member, const struct redis_state_message *state,
-                    struct report_node *node);
+                    const struct display_record *display, struct report_node *node);
 
 /*
  * Returns the name of the available node with the most data (see report_find_most_data()), or an

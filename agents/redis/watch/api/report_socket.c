@@ -117,15 +117,14 @@ static struct report_comparison current_comparison(const struct watch *watch,
 
 /* Adds what heartbeats show. A silent node is offline, although Corosync does not know that yet. */
 static void add_peer(const struct watch *watch, const struct protocol_member *m,
-                     const struct redis_heartbeat_state *state, struct report_node *node)
+                     const struct protocol_diagnostics *found, struct report_node *node)
 {
     const struct protocol *p = &watch->protocol;
     uint64_t heard_ms =
         m->id == p->interim_ring.lost ? p->interim_ring.silent_since_ms : m->peer.heard_ms;
 
-    node->peer.sends_heartbeats = state->session != 0;
-    node->peer.longest_silence_ms = state->longest_silence_ms;
-    copy_node_name(watch, state->unheard_node, node->peer.unheard);
+    node->peer.longest_silence_ms = found->longest_silence_ms;
+    copy_node_name(watch, found->unheard_node, node->peer.unheard);
     if (!stall_is_caused_by(p, m))
         return;
     node->peer.stalls_ring = true;
@@ -167,15 +166,18 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
     bool is_local = m->id == watch->protocol.config.self;
     /* While a ring is forming, the local node's latest message may not have been delivered. */
     const struct redis_state_message *state = is_local ? &watch->protocol.outgoing : &m->last;
+    const struct history_member *known = history_of(&watch->history, &watch->protocol, m);
+    const struct display_record *display = is_local ? &watch->history.display : &known->display;
 
     copy_node_name(watch, m->id, node->name);
-    explain_member(m, state, node);
-    node->since_s = m->in_ring ? state->display.since_s : m->left_s;
+    explain_member(m, state, display, node);
+    node->since_s = m->in_ring ? display->since_s : known->left_s;
     /* A watch that started after the promotion does not know how long its server was primary. */
     if (!node->since_s && str_eq(node->name, report->primary))
-        node->since_s = protocol_newest_timeline(&watch->protocol)->unix_s;
-    add_peer(watch, m, &state->heartbeat, node);
-    node->until_s = state->display.until_s;
+        node->since_s = history_newest(&watch->history, &watch->protocol)->unix_s;
+    node->peer.sends_heartbeats = state->heartbeat.session != 0;
+    add_peer(watch, m, &display->diagnostics, node);
+    node->until_s = display->until_s;
     node->lag_s = lag_log_seconds(&watch->lag_log, &watch->protocol, m);
     if (has_stale_offsets(&watch->protocol))
         node->lag_s = -1;
@@ -184,8 +186,10 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
         node->gate = gate_mode_status(watch->gate_mode, m->id);
         node->vote = describe_vote(&watch->protocol, m);
         node->is_busy = state->is_busy;
-        node->is_last_copy = state->is_last_copy;
+        node->is_last_copy = display->diagnostics.is_last_copy;
         node->path = reachability_describe(watch, m);
+        if (is_local || watch->protocol.now_ms < m->last_ms + INFO_VALUES_EXPIRY_MS)
+            node->info = display->info;
     }
     node->awaited = has_data_at_risk(report, m, awaited);
     (void)node_map_get_address(watch->node_map, m->id, node->host, &node->port);
@@ -196,9 +200,10 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
  * handover or the promotion quorum proves that nothing was lost: a primary that fails cannot report
  * its last writes.
  */
-static int64_t lost_bytes(const struct protocol_record *record, size_t index)
+static int64_t lost_bytes(const struct history *history, const struct protocol_record *record,
+                          size_t index)
 {
-    uint64_t lost = history_lost_bytes(record, index);
+    uint64_t lost = history_lost_bytes(history, record, index);
 
     if (record->timelines[index].proof == REDIS_PROOF_GIVEN)
         return 0;
@@ -206,28 +211,29 @@ static int64_t lost_bytes(const struct protocol_record *record, size_t index)
         return (int64_t)lost;
     if (record->timelines[index].proof == REDIS_PROOF_MISSING)
         return -1;
-    return report_is_handover(record->timelines[index].cause) ? 0 : -1;
+    return report_is_handover(history->record.epochs[index].promotion.cause) ? 0 : -1;
 }
 
 static void add_promotion(const struct watch *watch, size_t index, struct report *report)
 {
     const struct redis_timeline *timeline = &watch->protocol.record.timelines[index];
+    const struct history_epoch *entry = &watch->history.record.epochs[index];
     const struct promotion_names *names = &watch->past_names.promotions[index];
     struct report_promotion *promotion = &report->promotions[report->promotion_count++];
 
     copy_name(names->primary, timeline->primary, promotion->to);
     copy_name(names->from, timeline->from, promotion->from);
-    promotion->when_s = timeline->unix_s;
-    promotion->cause = timeline->cause;
+    promotion->when_s = entry->promotion.unix_s;
+    promotion->cause = entry->promotion.cause;
     promotion->proof = timeline->proof;
-    promotion->downtime_ms = timeline->downtime_ms;
-    promotion->lost = lost_bytes(&watch->protocol.record, index);
-    promotion->keys = timeline->keys;
-    promotion->until_s = timeline->until_s;
+    promotion->downtime_ms = entry->promotion.downtime_ms;
+    promotion->lost = lost_bytes(&watch->history, &watch->protocol.record, index);
+    promotion->keys = entry->promotion.keys;
+    promotion->until_s = entry->promotion.until_s;
     if (!index)
         return;
-    promotion->keys_before = timeline[-1].last_offset.keys;
-    promotion->last_s = timeline[-1].last_offset.last_s;
+    promotion->keys_before = entry[-1].last_offset.keys;
+    promotion->last_s = entry[-1].last_offset.last_s;
 }
 
 static struct report_heartbeats describe_heartbeats(const struct watch *watch)
@@ -272,12 +278,12 @@ static void build_report(const struct watch *watch, struct report *report)
     snprintf(report->resource, sizeof(report->resource), "%.63s", watch->context.instance);
     snprintf(report->node, sizeof(report->node), "%.63s", watch->context.node);
     report->state = cluster_state(watch, &report->reason, &awaited);
-    report->down_since_s = is_writable ? 0 : history_last_writable_s(p);
+    report->down_since_s = is_writable ? 0 : history_last_writable_s(history, p);
     report->is_down_since_exact = history->outage_start_ms != 0;
     report->quorum_servers = protocol_newest_timeline(p)->servers.count;
     report->is_durable = protocol_newest_timeline(p)->is_durable;
     report->has_totals = p->file.loaded;
-    report->totals = p->record.totals;
+    report->totals = history->record.totals;
     copy_node_name(watch, primary ? primary->id : 0, report->primary);
     report->canceled_switchovers = p->move.cancel_count;
     report->awaits_promote = p->early.promoted || (primary && primary->last.early);
@@ -286,7 +292,7 @@ static void build_report(const struct watch *watch, struct report *report)
         if (node_map_runs_redis(watch->node_map, m) || m->id == awaited)
             add_node(watch, m, report, awaited);
     }
-    for (size_t i = 0; i < p->record.timeline_count; i++)
+    for (size_t i = 0; p->file.loaded && i < p->record.timeline_count; i++)
         add_promotion(watch, i, report);
     report->heartbeats = describe_heartbeats(watch);
     withdraw_silent_primary(p, report);

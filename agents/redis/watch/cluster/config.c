@@ -62,7 +62,7 @@ int watch_config_load(struct watch *watch)
         config.nodes[i].id = nodes->node[i].id;
         snprintf(config.nodes[i].name, sizeof(config.nodes[i].name), "%.63s", nodes->node[i].name);
     }
-    protocol_init(&watch->protocol, &config);
+    watch->config = config;
     return 0;
 }
 
@@ -73,7 +73,7 @@ int watch_config_reload(struct watch *watch)
 
     if (rc)
         return rc;
-    apply_reloadable_params(&watch->protocol.config, &params);
+    apply_reloadable_params(&watch->config, &params);
     watch->params.early_promotion = params.early_promotion;
     watch->params.node_down_after_ms = params.node_down_after_ms;
     watch->params.synchronous = params.synchronous;
@@ -82,6 +82,6 @@ int watch_config_reload(struct watch *watch)
                "%s, node_down_after %lld ms",
                (long long)params.down_after_ms, (long long)params.max_lag_bytes,
                params.early_promotion ? "true" : "false", (long long)params.node_down_after_ms);
-    watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
+    watch_signal_config(watch);
     return 0;
 }

@@ -8,7 +8,7 @@
 #include "agents/redis/watch/core/watch.h"
 
 /*
- * Reads the node list and initializes the protocol. This blocks and must be called before any
+ * Reads the node list and fills in `watch->config`. This blocks and must be called before any
  * module is opened. Returns 0 on success, -ENOENT if the local node is not in the list, or a
  * negative errno from Corosync or Pacemaker.
  */

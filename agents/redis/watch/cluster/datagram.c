@@ -22,17 +22,21 @@ static bool compute_code(const struct redis_heartbeat_key *key, const uint8_t *b
     return HMAC(EVP_sha256(), key->byte, sizeof(key->byte), bytes, length, code, NULL) != NULL;
 }
 
-int datagram_write(const struct redis_heartbeat *heartbeat, const struct redis_heartbeat_key *key,
+int datagram_write(const struct datagram *datagram, const struct redis_heartbeat_key *key,
                    uint8_t bytes[DATAGRAM_SIZE])
 {
-    uint32_t sender = htole32(heartbeat->from);
-    int length = redis_heartbeat_encode(heartbeat, bytes + SENDER_SIZE, REDIS_HEARTBEAT_SIZE);
+    uint32_t sender = htole32(datagram->heartbeat.from);
+    int length =
+        redis_heartbeat_encode(&datagram->heartbeat, bytes + SENDER_SIZE, REDIS_HEARTBEAT_SIZE);
     size_t signed_length;
 
     if (length < 0)
         return length;
     memcpy(bytes, &sender, SENDER_SIZE);
     signed_length = SENDER_SIZE + (size_t)length;
+    if (datagram->has_display)
+        signed_length += display_write(&datagram->display, bytes + signed_length,
+                                       DATAGRAM_SIZE - CODE_SIZE - signed_length);
     if (!compute_code(key, bytes, signed_length, bytes + signed_length))
         return -EIO;
     return (int)(signed_length + CODE_SIZE);
@@ -61,15 +65,19 @@ static bool is_authentic(const uint8_t *bytes, size_t length, const struct redis
 }
 
 int datagram_read(const uint8_t *bytes, size_t length, const struct redis_heartbeat_key *key,
-                  struct redis_heartbeat *heartbeat)
+                  struct datagram *datagram)
 {
     uint32_t sender = datagram_sender(bytes, length);
     int rc;
 
     if (!sender || !is_authentic(bytes, length, key))
         return -EACCES;
-    rc = redis_heartbeat_decode(bytes + SENDER_SIZE, length - SENDER_SIZE - CODE_SIZE, heartbeat);
-    if (rc)
+    bytes += SENDER_SIZE;
+    length -= SENDER_SIZE + CODE_SIZE;
+    rc = redis_heartbeat_decode(bytes, length, &datagram->heartbeat);
+    if (rc < 0)
         return rc;
-    return heartbeat->from == sender ? 0 : -EBADMSG;
+    datagram->has_display = datagram->heartbeat.has_entered &&
+                            display_read(bytes + rc, length - (size_t)rc, &datagram->display);
+    return datagram->heartbeat.from == sender ? 0 : -EBADMSG;
 }

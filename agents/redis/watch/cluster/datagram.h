@@ -4,17 +4,24 @@
  * encoded heartbeat, and an HMAC-SHA-256 of both under the sender's key. Only the node ID is read
  * before that code has been verified. The protocol rejects replays by their session and number.
  *
- * This module does no I/O.
+ * A heartbeat that has a state message is followed by as much of the display record as fits, and
+ * the code covers that too. This module does no I/O.
  */
 #ifndef RHA_WATCH_CLUSTER_DATAGRAM_H
 #define RHA_WATCH_CLUSTER_DATAGRAM_H
 
-#include "lib/ha/protocol/core/message.h"
+#include "lib/ha/redis_resource/display.h"
 
 #define DATAGRAM_SIZE 1232 /* The largest UDP payload that IPv6 never has to fragment. */
 
+struct datagram {
+    struct redis_heartbeat heartbeat;
+    bool has_display;
+    struct display_record display;
+};
+
 /* Encodes and signs a heartbeat. Returns its length, -ENOSPC, or -EIO if libcrypto fails. */
-int datagram_write(const struct redis_heartbeat *heartbeat, const struct redis_heartbeat_key *key,
+int datagram_write(const struct datagram *datagram, const struct redis_heartbeat_key *key,
                    uint8_t bytes[DATAGRAM_SIZE]);
 
 /* Returns the node that untrusted bytes claim to be from, or 0 if they are too short. */
@@ -25,6 +32,6 @@ uint32_t datagram_sender(const uint8_t *bytes, size_t length);
  * -EACCES if the code is wrong or the key is all zero, or an error of redis_heartbeat_decode().
  */
 int datagram_read(const uint8_t *bytes, size_t length, const struct redis_heartbeat_key *key,
-                  struct redis_heartbeat *heartbeat);
+                  struct datagram *datagram);
 
 #endif

@@ -70,6 +70,13 @@ void heartbeats_set_peer_key(struct heartbeats *heartbeats, uint32_t node,
         *known = *key;
 }
 
+static void store_display(struct watch *watch, const struct datagram *datagram)
+{
+    if (datagram->has_display)
+        history_receive(&watch->history, &watch->protocol, datagram->heartbeat.from,
+                        &datagram->heartbeat.state, &datagram->display);
+}
+
 /* Invalid datagrams are not logged, because anyone on the network can send them. */
 static void on_readable(void *data)
 {
@@ -80,12 +87,16 @@ static void on_readable(void *data)
         uint8_t bytes[DATAGRAM_SIZE];
         ssize_t length = recv(heartbeats->fd, bytes, sizeof(bytes), 0);
         const struct redis_heartbeat_key *key;
+        struct datagram datagram;
 
         if (length < 0)
             return;
         key = find_peer_key(heartbeats, datagram_sender(bytes, (size_t)length));
-        if (key && datagram_read(bytes, (size_t)length, key, &event.heartbeat) == 0)
-            watch_event(heartbeats->watch, &event);
+        if (!key || datagram_read(bytes, (size_t)length, key, &datagram) < 0)
+            continue;
+        store_display(heartbeats->watch, &datagram);
+        event.heartbeat = datagram.heartbeat;
+        watch_event(heartbeats->watch, &event);
     }
 }
 
@@ -150,18 +161,20 @@ static void transmit(struct heartbeats *heartbeats, const uint8_t *bytes, size_t
 
 static void send_to(struct heartbeats *heartbeats, const struct protocol_member *member)
 {
-    const struct watch *watch = heartbeats->watch;
-    struct redis_heartbeat heartbeat;
+    struct watch *watch = heartbeats->watch;
+    struct datagram datagram = {.display = watch->history.display};
     struct udp_address address;
     uint8_t bytes[DATAGRAM_SIZE];
     char host[REDIS_HOST_SIZE];
     int port, length;
 
-    if (!protocol_make_heartbeat(&watch->protocol, member, &heartbeat))
+    if (!protocol_make_heartbeat(&watch->protocol, member, &datagram.heartbeat))
         return;
+    datagram.has_display = datagram.heartbeat.has_entered;
+    store_display(watch, &datagram); /* Unlike a CPG message, it does not return to its sender. */
     if (node_map_get_address(watch->node_map, member->id, host, &port) < 0)
         return;
-    length = datagram_write(&heartbeat, &heartbeats->key, bytes);
+    length = datagram_write(&datagram, &heartbeats->key, bytes);
     if (length < 0 || parse_address(host, port, &address) < 0)
         return;
     transmit(heartbeats, bytes, (size_t)length, &address);
@@ -193,6 +206,6 @@ struct heartbeats *heartbeats_open(struct watch *watch)
         getentropy(&session, sizeof(session)) < 0)
         log_warning("heartbeats are disabled: could not generate a key: %s", strerror(errno));
     else
-        watch->protocol.config.session = session;
+        watch->config.session = session;
     return heartbeats;
 }

@@ -30,14 +30,18 @@ struct membership {
     bool is_linked[NODES_MAX];
 };
 
-int send_protocol_message(struct cpg_group *group, const struct redis_message *message)
+int send_protocol_message(struct cpg_group *group, const struct redis_message *message,
+                          const struct display_record *display)
 {
-    uint8_t bytes[REDIS_MESSAGE_SIZE];
-    int length = redis_message_encode(message, bytes, sizeof(bytes));
+    uint8_t bytes[CPG_GROUP_MESSAGE_MAX];
+    int rc = redis_message_encode(message, bytes, REDIS_MESSAGE_SIZE);
+    size_t length = (size_t)rc;
 
-    if (length < 0)
-        return length;
-    return cpg_group_send(group, bytes, (size_t)length);
+    if (rc < 0)
+        return rc;
+    if (display)
+        length += display_write(display, bytes + length, sizeof(bytes) - length);
+    return cpg_group_send(group, bytes, length);
 }
 
 /* ---- The ring and the group ---- */
@@ -118,19 +122,24 @@ static void on_group_changed(void *data, const uint32_t *nodes, size_t count)
 static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
     struct membership *membership = data;
-    struct node_map *map = membership->watch->node_map;
+    struct watch *watch = membership->watch;
+    struct node_map *map = watch->node_map;
+    struct display_record display;
     struct protocol_event event = {.kind = PROTOCOL_EVENT_MESSAGE, .node = from.node};
     const struct redis_message *message = &event.message;
     int rc = redis_message_decode(bytes, length, &event.message);
 
-    if (rc) {
+    if (rc < 0) {
         log_debug("could not decode a message from node %u: %s", from.node, strerror(-rc));
         return;
     }
     switch (message->kind) {
     case REDIS_MESSAGE_STATE:
         node_map_set_address(map, from.node, &message->address);
-        heartbeats_set_peer_key(membership->watch->heartbeats, from.node, &message->key);
+        heartbeats_set_peer_key(watch->heartbeats, from.node, &message->key);
+        if (display_read((const uint8_t *)bytes + rc, length - (size_t)rc, &display))
+            history_receive(&watch->history, &watch->protocol, from.node, &message->state,
+                            &display);
         break;
     case REDIS_MESSAGE_GIVE_UP:
         log_notice("operator request: discard the data of %s", node_map_name(map, message->node));
@@ -151,14 +160,15 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
 
 void membership_send_state(struct membership *membership)
 {
-    const struct watch *watch = membership->watch;
+    struct watch *watch = membership->watch;
     struct redis_message message = {.kind = REDIS_MESSAGE_STATE,
                                     .address.port = (uint32_t)watch->server.port,
                                     .key = *heartbeats_key(watch->heartbeats),
                                     .state = watch->protocol.outgoing};
 
     snprintf(message.address.host, sizeof(message.address.host), "%.63s", watch->server.address);
-    if (send_protocol_message(membership->group, &message) == -EAGAIN)
+    watch->history.needs_send = PROTOCOL_SEND_PERIODIC;
+    if (send_protocol_message(membership->group, &message, &watch->history.display) == -EAGAIN)
         loop_timer_start(membership->resend_timer, SEND_RETRY_MS);
 }
 
@@ -172,7 +182,7 @@ int membership_send_request(struct membership *membership, enum redis_message_ki
 {
     const struct redis_message message = {.kind = kind, .node = node};
 
-    return send_protocol_message(membership->group, &message);
+    return send_protocol_message(membership->group, &message, NULL);
 }
 
 /* ---- The quorum and the links ---- */

@@ -30,7 +30,8 @@ int membership_send_request(struct membership *membership, enum redis_message_ki
 /* Starts reading the state of the links. The result is delivered as PROTOCOL_EVENT_LINKS. */
 void membership_poll_links(struct membership *membership);
 
-/* Encodes a message and sends it to a group. Returns 0 on success, or a negative errno. */
-int send_protocol_message(struct cpg_group *group, const struct redis_message *message);
+/* Sends a message, followed by `display` unless that is NULL. Returns 0 or a negative errno. */
+int send_protocol_message(struct cpg_group *group, const struct redis_message *message,
+                          const struct display_record *display);
 
 #endif

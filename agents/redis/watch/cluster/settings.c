@@ -44,7 +44,8 @@ void cluster_settings_apply(const struct cluster_settings *settings, struct watc
     watch->has_fencing = settings->risk.is_fenced;
     /* An outdated requires=quorum can end an epoch, but only the scheduler allows a promotion. */
     if (!settings->rc) {
-        watch->protocol.config.requires_quorum = settings->risk.requires_quorum;
+        watch->config.requires_quorum = settings->risk.requires_quorum;
+        watch_signal_config(watch);
         attributes_set_warning(watch->attributes, WARNING_CLUSTER_SETTINGS, settings->risk.reason);
     }
     update_address(watch, settings->address);

@@ -71,7 +71,7 @@ void ticks_send_own(struct ticks *ticks)
     const struct redis_message message = {.kind = REDIS_MESSAGE_TICK,
                                           .tick_ms = (uint64_t)clock_ms()};
 
-    (void)send_protocol_message(ticks->group, &message); /* The next tick serves as the retry. */
+    (void)send_protocol_message(ticks->group, &message, NULL); /* The next tick is the retry. */
 }
 
 void ticks_send(struct ticks *ticks)

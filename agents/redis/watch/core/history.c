@@ -5,6 +5,7 @@
  */
 #include "agents/redis/watch/core/history.h"
 
+#include <string.h>
 #include <sys/param.h>
 
 /* Write availability is persisted this often, since nothing else records it for a full outage. */
@@ -17,21 +18,98 @@
 #define PING_BYTES      14
 #define PING_INTERVAL_S 10
 
-static struct redis_timeline *find_timeline(struct protocol *p, uint64_t epoch)
+/* ---- Members and epochs ---- */
+
+static const struct display_record *display_of(const struct history *h, const struct protocol *p,
+                                               const struct protocol_member *m)
 {
-    for (size_t i = 0; i < p->record.timeline_count; i++) {
-        if (p->record.timelines[i].epoch == epoch)
-            return &p->record.timelines[i];
+    return &history_of(h, p, m)->display;
+}
+
+void history_receive(struct history *h, const struct protocol *p, uint32_t node,
+                     const struct redis_state_message *state, const struct display_record *display)
+{
+    const struct protocol_member *m = protocol_find_member(p, node);
+    const struct redis_heartbeat_state *sender = &state->heartbeat;
+    struct history_member *known;
+
+    if (!m)
+        return;
+    known = &h->members[m - p->member];
+    if (sender->session && sender->session == known->session && sender->sequence < known->sequence)
+        return;
+    known->session = sender->session;
+    known->sequence = sender->sequence;
+    known->display = *display;
+}
+
+static void track_ring(struct history *h, const struct protocol *p)
+{
+    for_each_member (p, m) {
+        struct history_member *known = &h->members[m - p->member];
+
+        if (known->was_in_ring && !m->in_ring)
+            known->left_s = p->unix_s;
+        known->was_in_ring = m->in_ring;
+    }
+}
+
+static struct history_epoch *find_epoch(struct history_record *record, uint64_t epoch)
+{
+    for (size_t i = 0; epoch && i < PROTOCOL_TIMELINES; i++) {
+        if (record->epochs[i].promotion.epoch == epoch)
+            return &record->epochs[i];
     }
     return NULL;
+}
+
+const struct promotion_details *history_newest(const struct history *h, const struct protocol *p)
+{
+    static const struct promotion_details none;
+    size_t count = p->file.loaded ? p->record.timeline_count : 0;
+
+    return count ? &h->record.epochs[count - 1].promotion : &none;
+}
+
+/* Returns the details of a new timeline. They come from the node that has announced it. */
+static struct promotion_details describe_timeline(const struct history *h, const struct protocol *p,
+                                                  const struct redis_timeline *timeline)
+{
+    const struct protocol_member *source =
+        find_member(p, m, display_of(h, p, m)->promotion.epoch == timeline->epoch);
+    struct promotion_details details = {0};
+
+    if (source)
+        details = display_of(h, p, source)->promotion;
+    else if (timeline->primary == p->config.self)
+        details = h->next;
+    details.epoch = timeline->epoch;
+    return details;
+}
+
+/* Keeps one entry for each of the protocol's timelines, which it inserts and evicts anywhere. */
+static void track_timelines(struct history *h, const struct protocol *p)
+{
+    struct history_record before = h->record;
+
+    for (size_t i = 0; i < p->record.timeline_count; i++) {
+        const struct redis_timeline *timeline = &p->record.timelines[i];
+        const struct history_epoch *known = find_epoch(&before, timeline->epoch);
+
+        if (known)
+            h->record.epochs[i] = *known;
+        else
+            h->record.epochs[i] =
+                (struct history_epoch){.promotion = describe_timeline(h, p, timeline)};
+    }
 }
 
 /* ---- Totals ---- */
 
 /* Returns true if a promotion was the cluster's or the operator's response to a failure. */
-static bool is_failover(const struct redis_timeline *timeline)
+static bool is_failover(const struct redis_timeline *timeline, enum redis_cause cause)
 {
-    switch (timeline->cause) {
+    switch (cause) {
     case REDIS_CAUSE_STARTED:
     case REDIS_CAUSE_MOVED:
     case REDIS_CAUSE_STAYED:
@@ -44,22 +122,23 @@ static bool is_failover(const struct redis_timeline *timeline)
 }
 
 /*
- * Counts the promotions that are new to this node. The record is not marked dirty: the timelines
+ * Counts the promotions that are new to this node. No write is requested: the timelines
  * are persisted anyway, and a restarted watch continues from the epoch in its totals.
  */
-static void count_promotions(struct protocol_record *record)
+static void count_promotions(struct history *h, const struct protocol_record *record)
 {
-    struct redis_totals *totals = &record->totals;
+    struct redis_totals *totals = &h->record.totals;
 
     for (size_t i = 0; i < record->timeline_count; i++) {
         const struct redis_timeline *timeline = &record->timelines[i];
+        enum redis_cause cause = h->record.epochs[i].promotion.cause;
 
         if (timeline->epoch <= totals->epoch)
             continue;
         totals->epoch = timeline->epoch;
-        if (is_failover(timeline))
+        if (is_failover(timeline, cause))
             totals->failovers++;
-        else if (timeline->cause == REDIS_CAUSE_MOVED && timeline->from != timeline->primary)
+        else if (cause == REDIS_CAUSE_MOVED && timeline->from != timeline->primary)
             totals->switchovers++;
     }
 }
@@ -68,9 +147,9 @@ static void count_promotions(struct protocol_record *record)
  * Adopts what another node has counted while this one was absent. Both have counted a subset of the
  * same events, so the maximum counts none of them twice.
  */
-static void merge_totals(struct protocol *p, const struct redis_totals *reported)
+static void merge_totals(struct history *h, const struct redis_totals *reported)
 {
-    struct redis_totals *totals = &p->record.totals;
+    struct redis_totals *totals = &h->record.totals;
 
     totals->epoch = MAX(totals->epoch, reported->epoch);
     totals->failovers = MAX(totals->failovers, reported->failovers);
@@ -78,48 +157,39 @@ static void merge_totals(struct protocol *p, const struct redis_totals *reported
     if (reported->downtime_ms <= totals->downtime_ms)
         return;
     totals->downtime_ms = reported->downtime_ms;
-    protocol_mark_record_dirty(p);
+    h->needs_write = true;
 }
 
-void history_count_outage(struct history *h, struct protocol *p, uint64_t duration_ms,
-                          uint64_t end_ms)
+void history_count_outage(struct history *h, uint64_t duration_ms, uint64_t end_ms)
 {
     if (h->counted_until_ms)
         duration_ms = MIN(duration_ms, end_ms - h->counted_until_ms);
     h->counted_until_ms = end_ms;
-    p->record.totals.downtime_ms += duration_ms;
-    protocol_mark_record_dirty(p);
+    h->record.totals.downtime_ms += duration_ms;
+    h->needs_write = true;
 }
 
 /* ---- Write availability ---- */
 
-/* Returns the member that accepts writes according to its last state message, or NULL. */
-static const struct protocol_member *find_writable_member(const struct protocol *p)
+const struct protocol_member *history_writable_member(const struct history *h,
+                                                      const struct protocol *p)
 {
     const struct protocol_member *m = protocol_writable_primary(p);
 
-    if (!m || m->last.display.status != PROTOCOL_STATUS_PRIMARY)
+    if (!m || display_of(h, p, m)->status != PROTOCOL_STATUS_PRIMARY)
         return NULL;
     return m;
 }
 
-uint64_t history_last_writable_s(const struct protocol *p)
+uint64_t history_last_writable_s(const struct history *h, const struct protocol *p)
 {
-    uint64_t latest_s = p->record.served_s;
+    uint64_t latest_s = h->record.served_s;
 
     for_each_member (p, m) {
-        if (m->last.display.served_s > latest_s)
-            latest_s = m->last.display.served_s;
+        if (display_of(h, p, m)->served_s > latest_s)
+            latest_s = display_of(h, p, m)->served_s;
     }
     return latest_s;
-}
-
-/* Returns how long the server was unresponsive. A hang lasts at least down_after. */
-static uint64_t hang_duration_ms(const struct protocol *p, const struct protocol_member *m)
-{
-    if (m->last.unreachable_ms > p->config.down_after_ms)
-        return m->last.unreachable_ms;
-    return p->config.down_after_ms;
 }
 
 /*
@@ -130,27 +200,28 @@ static uint64_t hang_duration_ms(const struct protocol *p, const struct protocol
 static uint64_t detection_delay_ms(const struct history *h, const struct protocol *p)
 {
     const struct protocol_member *m = protocol_find_member(p, h->last_writable_node);
-    uint64_t delay_ms = 0;
+    uint64_t delay_ms = 0, unreachable_ms;
 
     if (!m)
         return 0;
+    unreachable_ms = display_of(h, p, m)->diagnostics.unreachable_ms;
     if (!m->in_ring && h->silent_since_ms)
         delay_ms = p->now_ms - h->silent_since_ms;
     else if (!m->in_ring)
         delay_ms = p->config.ring_change_ms;
     else if (m->last.server == MEMBER_SERVER_HUNG)
-        delay_ms = hang_duration_ms(p, m);
+        delay_ms = MAX(unreachable_ms, p->config.down_after_ms);
     else if (m->last.server == MEMBER_SERVER_GONE)
-        delay_ms = m->last.unreachable_ms;
-    else if (m->last.unreachable_ms)
-        delay_ms = m->last.unreachable_ms + PROTOCOL_WAIT_MS;
+        delay_ms = unreachable_ms;
+    else if (unreachable_ms)
+        delay_ms = unreachable_ms + PROTOCOL_WAIT_MS;
     return delay_ms < p->now_ms ? delay_ms : 0;
 }
 
 /* Returns the duration of the current outage, or 0 if it is unknown. */
 static uint64_t outage_duration_ms(const struct history *h, const struct protocol *p)
 {
-    uint64_t writable_s = history_last_writable_s(p);
+    uint64_t writable_s = history_last_writable_s(h, p);
 
     if (h->outage_start_ms)
         return p->now_ms - h->outage_start_ms;
@@ -166,13 +237,13 @@ static uint64_t outage_duration_ms(const struct history *h, const struct protoco
  */
 static bool was_outage(const struct history *h, const struct protocol *p)
 {
-    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    const struct promotion_details *newest = history_newest(h, p);
 
     if (!h->writes_unavailable)
         return false;
     if (h->outage_start_ms)
         return true;
-    return !newest->downtime_ms && newest->unix_s >= history_last_writable_s(p);
+    return !newest->downtime_ms && newest->unix_s >= history_last_writable_s(h, p);
 }
 
 /*
@@ -180,9 +251,10 @@ static bool was_outage(const struct history *h, const struct protocol *p)
  * of its promotion. The outage lasts until clients can reach the server, so this waits for the
  * virtual IP.
  */
-static void record_downtime(struct history *h, struct protocol *p)
+static void record_downtime(struct history *h, const struct protocol *p)
 {
-    struct redis_timeline *newest = (struct redis_timeline *)protocol_newest_timeline(p);
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    struct history_epoch *entry = find_epoch(&h->record, newest->epoch);
     uint64_t duration_ms = was_outage(h, p) ? outage_duration_ms(h, p) : 0;
 
     if (duration_ms)
@@ -194,29 +266,30 @@ static void record_downtime(struct history *h, struct protocol *p)
         return;
     duration_ms = p->now_ms - h->pending_outage_ms;
     h->pending_outage_ms = 0;
-    history_count_outage(h, p, duration_ms, p->now_ms);
-    if (newest->primary != p->config.self || newest->downtime_ms)
+    history_count_outage(h, duration_ms, p->now_ms);
+    if (!entry || newest->primary != p->config.self || entry->promotion.downtime_ms)
         return;
     if (newest->epoch != h->promoted_epoch)
         return;
-    newest->downtime_ms = duration_ms < UINT32_MAX ? (uint32_t)duration_ms : UINT32_MAX;
-    protocol_mark_record_dirty(p);
+    entry->promotion.downtime_ms = duration_ms < UINT32_MAX ? (uint32_t)duration_ms : UINT32_MAX;
+    h->needs_write = true;
 }
 
 /* Tracks a remote primary's offset, so that it is known even if all nodes lose power. */
-static void track_remote_offset(struct protocol *p, const struct protocol_member *primary)
+static void track_remote_offset(struct history *h, const struct protocol *p,
+                                const struct protocol_member *primary)
 {
-    struct redis_timeline *timeline = find_timeline(p, primary->last.epoch);
+    struct history_epoch *entry = find_epoch(&h->record, primary->last.epoch);
 
-    if (!timeline || primary->last.offset <= timeline->last_offset.offset)
+    if (!entry || primary->last.offset <= entry->last_offset.offset)
         return;
-    timeline->last_offset = (struct redis_last_offset){.offset = primary->last.offset,
-                                                       .keys = primary->last.keys,
-                                                       .shared_s = timeline->last_offset.shared_s,
-                                                       .last_s = p->unix_s};
+    entry->last_offset = (struct redis_last_offset){.offset = primary->last.offset,
+                                                    .keys = display_of(h, p, primary)->keys,
+                                                    .shared_s = entry->last_offset.shared_s,
+                                                    .last_s = p->unix_s};
 }
 
-static void record_available(struct history *h, struct protocol *p,
+static void record_available(struct history *h, const struct protocol *p,
                              const struct protocol_member *primary)
 {
     uint64_t rounded_s = p->unix_s - p->unix_s % PERSIST_INTERVAL_S;
@@ -224,7 +297,7 @@ static void record_available(struct history *h, struct protocol *p,
     if (primary->id == p->config.self)
         record_downtime(h, p);
     else
-        track_remote_offset(p, primary);
+        track_remote_offset(h, p, primary);
     h->writes_unavailable = false;
     h->outage_start_ms = 0;
     h->silent_since_ms = 0;
@@ -232,20 +305,20 @@ static void record_available(struct history *h, struct protocol *p,
         h->silent_since_ms = protocol_unheard_since(p, primary);
     h->last_writable_node = primary->id;
     h->last_writable_epoch = primary->last.epoch;
-    if (rounded_s <= p->record.served_s)
+    if (rounded_s <= h->record.served_s)
         return;
-    p->record.served_s = rounded_s;
-    protocol_mark_record_dirty(p);
+    h->record.served_s = rounded_s;
+    h->needs_write = true;
 }
 
 /*
  * Records the start of an outage. The start can move to an earlier time, because a lost node's
  * watch leaves the CPG group just before the node leaves the ring.
  *
- * The record is not marked dirty. An extra write would delay the one that persists the end of the
+ * No write is requested. An extra one would delay the one that persists the end of the
  * epoch, which saves this time as well.
  */
-static void record_unavailable(struct history *h, struct protocol *p)
+static void record_unavailable(struct history *h, const struct protocol *p)
 {
     uint64_t delay_ms = detection_delay_ms(h, p);
     uint64_t start_ms = p->now_ms - delay_ms;
@@ -256,7 +329,7 @@ static void record_unavailable(struct history *h, struct protocol *p)
     if (h->outage_start_ms && h->outage_start_ms <= start_ms)
         return;
     h->outage_start_ms = start_ms;
-    p->record.served_s = p->unix_s - delay_ms / 1000;
+    h->record.served_s = p->unix_s - delay_ms / 1000;
 }
 
 /* ---- The status of the local server ---- */
@@ -322,7 +395,7 @@ static void track_status(struct history *h, const struct protocol *p)
  */
 static void track_replication(struct history *h, const struct protocol *p)
 {
-    const struct protocol_member *primary = find_writable_member(p);
+    const struct protocol_member *primary = history_writable_member(h, p);
     struct primary_sample *sample = &h->sample;
 
     if (sample->epoch != p->own.epoch)
@@ -377,23 +450,25 @@ static bool bypasses_previous_timeline(const struct protocol_record *record, siz
     return false;
 }
 
-uint64_t history_lost_bytes(const struct protocol_record *record, size_t index)
+uint64_t history_lost_bytes(const struct history *h, const struct protocol_record *record,
+                            size_t index)
 {
     const struct redis_timeline *timeline = &record->timelines[index];
     const struct redis_timeline *previous;
     const struct redis_last_offset *last;
     uint64_t retained_offset = timeline->begin;
+    uint64_t until_s = h->record.epochs[index].promotion.until_s;
     uint64_t pings = 1;
 
     /* A server that was started from an AOF counts from 0, so its offset cannot be compared. */
     if (!index || !timeline->begin)
         return 0;
     previous = &record->timelines[index - 1];
-    last = &previous->last_offset;
+    last = &h->record.epochs[index - 1].last_offset;
     if (bypasses_previous_timeline(record, index))
         retained_offset = previous->begin;
-    if (timeline->until_s && last->last_s > timeline->until_s)
-        pings += (last->last_s - timeline->until_s) / PING_INTERVAL_S + 1;
+    if (until_s && last->last_s > until_s)
+        pings += (last->last_s - until_s) / PING_INTERVAL_S + 1;
     if (last->offset <= retained_offset + pings * PING_BYTES)
         return 0;
     return last->offset - retained_offset;
@@ -407,37 +482,41 @@ static bool is_further(const struct redis_last_offset *a, const struct redis_las
 }
 
 /* Keeps the highest last offset that any node has reported for an epoch. */
-static void merge_last_offset(struct protocol *p, uint64_t epoch,
+static void merge_last_offset(struct history *h, uint64_t epoch,
                               const struct redis_last_offset *reported)
 {
-    struct redis_timeline *known = find_timeline(p, epoch);
+    struct history_epoch *known = find_epoch(&h->record, epoch);
 
     if (!known || !is_further(reported, &known->last_offset))
         return;
     known->last_offset = *reported;
-    protocol_mark_record_dirty(p);
+    h->needs_write = true;
 }
 
-static void merge_downtime(struct protocol *p, const struct redis_timeline *reported)
+/* The downtime becomes known after the promotion. A full heartbeat may have lacked all details. */
+static void merge_promotion(struct history *h, const struct promotion_details *reported)
 {
-    struct redis_timeline *known;
+    struct history_epoch *known = find_epoch(&h->record, reported->epoch);
 
-    if (!reported->downtime_ms)
+    if (!known)
         return;
-    known = find_timeline(p, reported->epoch);
-    if (!known || known->downtime_ms)
+    if (reported->unix_s && !known->promotion.unix_s)
+        known->promotion = *reported;
+    else if (reported->downtime_ms && !known->promotion.downtime_ms)
+        known->promotion.downtime_ms = reported->downtime_ms;
+    else
         return;
-    known->downtime_ms = reported->downtime_ms;
-    protocol_mark_record_dirty(p);
+    h->needs_write = true;
 }
 
-static void merge_member_reports(struct protocol *p)
+static void merge_member_reports(struct history *h, const struct protocol *p)
 {
     for_each_member (p, m) {
-        merge_downtime(p, &m->last.newest);
-        merge_totals(p, &m->last.display.totals);
-        if (m->last.primary_epoch)
-            merge_last_offset(p, m->last.primary_epoch, &m->last.last_offset);
+        const struct display_record *display = display_of(h, p, m);
+
+        merge_promotion(h, &display->promotion);
+        merge_totals(h, &display->totals);
+        merge_last_offset(h, display->primary_epoch, &display->last_offset);
     }
 }
 
@@ -453,22 +532,22 @@ static bool is_checkpoint_replicated(const struct history *h, const struct proto
 }
 
 /* Tracks the writes of the local primary, which can accept them until a pause is confirmed. */
-static void track_local_writes(struct history *h, struct protocol *p,
-                               struct redis_timeline *timeline)
+static void track_local_writes(struct history *h, const struct protocol *p,
+                               struct history_epoch *entry)
 {
-    struct redis_last_offset *last = &timeline->last_offset;
+    struct redis_last_offset *last = &entry->last_offset;
     bool is_paused = p->outgoing.final;
 
-    if (h->primary_epoch != timeline->epoch) {
-        h->primary_epoch = timeline->epoch;
+    if (h->primary_epoch != entry->promotion.epoch) {
+        h->primary_epoch = entry->promotion.epoch;
         h->was_paused = false;
         h->checkpoint_offset = 0;
-        h->checkpoint_s = timeline->unix_s;
-        last->shared_s = timeline->unix_s;
+        h->checkpoint_s = entry->promotion.unix_s;
+        last->shared_s = entry->promotion.unix_s;
     }
     if (!is_paused || !h->was_paused) {
         last->offset = p->own.offset;
-        last->keys = p->server.snapshot.keys;
+        last->keys = h->display.keys;
         last->last_s = p->unix_s;
     }
     h->was_paused = is_paused;
@@ -480,31 +559,34 @@ static void track_local_writes(struct history *h, struct protocol *p,
 }
 
 /* Tracks the last offset of an epoch in which the local server is or was the primary. */
-static void track_local_epoch(struct history *h, struct protocol *p)
+static void track_local_epoch(struct history *h, const struct protocol *p)
 {
-    struct redis_timeline *timeline = find_timeline(p, p->own.epoch);
+    struct history_epoch *entry = find_epoch(&h->record, p->own.epoch);
 
-    if (!timeline || timeline->primary != p->config.self || !p->server.answered)
+    if (!entry || !p->server.answered)
+        return;
+    if (p->record.timelines[entry - h->record.epochs].primary != p->config.self)
         return;
     if (protocol_is_primary(p)) {
-        track_local_writes(h, p, timeline);
-    } else if (p->own.exact && !timeline->last_offset.offset) {
+        track_local_writes(h, p, entry);
+    } else if (p->own.exact && !entry->last_offset.offset) {
         /* The server was restarted, so the data that it has loaded are the only evidence. */
-        merge_last_offset(p, timeline->epoch, &(struct redis_last_offset){.offset = p->own.offset});
+        merge_last_offset(h, entry->promotion.epoch,
+                          &(struct redis_last_offset){.offset = p->own.offset});
     }
 }
 
 /* Flags each loss for the log once, and again if it turns out to be larger. */
-static void detect_data_loss(struct history *h, struct protocol *p)
+static void detect_data_loss(struct history *h, const struct protocol *p)
 {
     for (size_t i = 1; i < p->record.timeline_count; i++) {
-        struct redis_timeline *timeline = &p->record.timelines[i];
-        uint64_t lost = history_lost_bytes(&p->record, i);
-        bool may_still_grow = protocol_is_primary(p) && timeline[-1].epoch == p->own.epoch;
+        struct history_epoch *entry = &h->record.epochs[i];
+        uint64_t lost = history_lost_bytes(h, &p->record, i);
+        bool may_still_grow = protocol_is_primary(p) && entry[-1].promotion.epoch == p->own.epoch;
 
-        if (may_still_grow || lost <= timeline->lost)
+        if (may_still_grow || lost <= entry->lost)
             continue;
-        timeline->lost = lost;
+        entry->lost = lost;
         if (h->started_ms)
             h->data_loss_index = i;
     }
@@ -547,7 +629,8 @@ static void track_switchover_request(struct history *h, const struct protocol *p
     h->requesting_epoch = newest->epoch;
     if (m->last.has_failed_gate)
         h->requested_cause = REDIS_CAUSE_GATE;
-    else if (m->last.unreachable_ms || m->last.reachability.is_unfit_as_primary)
+    else if (display_of(h, p, m)->diagnostics.unreachable_ms ||
+             m->last.reachability.is_unfit_as_primary)
         h->requested_cause = REDIS_CAUSE_UNREACHABLE;
     else
         h->requested_cause = REDIS_CAUSE_FULL;
@@ -589,7 +672,8 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
         return p->claim.change_after == newest->epoch ? REDIS_CAUSE_RECONFIGURED
                                                       : REDIS_CAUSE_STAYED;
 
-    bool left_during_outage = h->outage_start_ms && previous->left_s > p->record.served_s;
+    bool left_during_outage =
+        h->outage_start_ms && history_of(h, p, previous)->left_s > h->record.served_s;
     bool outage_was_unobserved = !h->outage_start_ms && !previous->last.live;
     bool was_stopped = previous->last.server == MEMBER_SERVER_STOPPED && !h->primary_crashed;
 
@@ -599,7 +683,7 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
         return REDIS_CAUSE_STARTED;
     if (h->primary_hung)
         return REDIS_CAUSE_HUNG;
-    if (previous->last.display.killed)
+    if (display_of(h, p, previous)->killed)
         return REDIS_CAUSE_KILLED;
     if (h->primary_handed_over && h->requesting_epoch == newest->epoch)
         return h->requested_cause;
@@ -608,50 +692,79 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
     return previous->last.live ? REDIS_CAUSE_DETACHED : REDIS_CAUSE_CRASHED;
 }
 
-/* ---- The outgoing state message ---- */
+/* ---- The local display record ---- */
 
-/* Publishes the last offset of the latest finished epoch in which the local server was primary. */
-static void publish_last_offset(struct protocol *p)
+/* Adds the last offset of the latest finished epoch in which the local server was primary. */
+static void add_last_offset(const struct history *h, const struct protocol *p,
+                            struct display_record *display)
 {
-    p->outgoing.primary_epoch = 0;
-    p->outgoing.last_offset = (struct redis_last_offset){0};
     for (size_t i = 0; i < p->record.timeline_count; i++) {
         const struct redis_timeline *timeline = &p->record.timelines[i];
+        const struct redis_last_offset *last = &h->record.epochs[i].last_offset;
         bool is_ongoing = protocol_is_primary(p) && timeline->epoch == p->own.epoch;
 
-        if (is_ongoing || timeline->primary != p->config.self || !timeline->last_offset.offset)
+        if (is_ongoing || timeline->primary != p->config.self || !last->offset)
             continue;
-        p->outgoing.primary_epoch = timeline->epoch;
-        p->outgoing.last_offset = timeline->last_offset;
+        display->primary_epoch = timeline->epoch;
+        display->last_offset = *last;
     }
 }
 
-static void publish(const struct history *h, struct protocol *p, uint64_t recovery_point_s)
+/* Returns true if a change is worth a message. The other values wait until one is sent anyway. */
+static bool has_news(const struct display_record *a, const struct display_record *b)
 {
-    p->outgoing.display = (struct redis_display_state){.status = h->current.status,
-                                                       .since_s = h->current.since_s,
-                                                       .served_s = p->record.served_s,
-                                                       .until_s = recovery_point_s,
-                                                       .killed = h->was_killed,
-                                                       .totals = p->record.totals};
-    publish_last_offset(p);
-    if (p->role.state <= PROTOCOL_CLAIMING)
-        p->next = (struct redis_timeline){.from = protocol_newest_timeline(p)->primary,
-                                          .cause = promotion_cause(h, p),
-                                          .keys = p->server.snapshot.keys,
-                                          .until_s = recovery_point_s,
-                                          .unix_s = p->unix_s};
+    if (a->status != b->status || a->since_s != b->since_s || a->killed != b->killed)
+        return true;
+    if (a->served_s != b->served_s || a->until_s != b->until_s)
+        return true;
+    if (a->primary_epoch != b->primary_epoch ||
+        a->promotion.downtime_ms != b->promotion.downtime_ms)
+        return true;
+    return memcmp(&a->totals, &b->totals, sizeof(a->totals)) != 0 ||
+           memcmp(&a->last_offset, &b->last_offset, sizeof(a->last_offset)) != 0;
 }
 
-void history_update(struct history *h, struct protocol *p)
+static void publish(struct history *h, const struct protocol *p, uint64_t recovery_point_s)
 {
-    const struct protocol_member *writable = find_writable_member(p);
+    const struct history_epoch *announced = find_epoch(&h->record, p->outgoing.newest.epoch);
+    struct display_record display = {.status = h->current.status,
+                                     .since_s = h->current.since_s,
+                                     .served_s = h->record.served_s,
+                                     .until_s = recovery_point_s,
+                                     .keys = h->display.keys,
+                                     .killed = h->was_killed,
+                                     .diagnostics = p->diagnostics,
+                                     .totals = h->record.totals};
+
+    if (announced)
+        display.promotion = announced->promotion;
+    if (p->server.answered && p->now_ms < p->server.snapshot_ms + INFO_VALUES_EXPIRY_MS)
+        display.info = h->display.info;
+    add_last_offset(h, p, &display);
+    /* This status marks the end of write downtime. */
+    if (display.status == PROTOCOL_STATUS_PRIMARY && display.status != h->display.status)
+        h->needs_send = PROTOCOL_SEND_NOW;
+    else if (h->needs_send == PROTOCOL_SEND_PERIODIC && has_news(&display, &h->display))
+        h->needs_send = PROTOCOL_SEND_BATCHED;
+    h->display = display;
+    if (p->role.state <= PROTOCOL_CLAIMING)
+        h->next = (struct promotion_details){.cause = promotion_cause(h, p),
+                                             .keys = display.keys,
+                                             .until_s = recovery_point_s,
+                                             .unix_s = p->unix_s};
+}
+
+void history_update(struct history *h, const struct protocol *p)
+{
+    const struct protocol_member *writable = history_writable_member(h, p);
 
     h->data_loss_index = 0;
+    track_ring(h, p);
     if (!p->file.loaded)
         return;
-    count_promotions(&p->record);
-    merge_member_reports(p);
+    track_timelines(h, p);
+    count_promotions(h, &p->record);
+    merge_member_reports(h, p);
     track_local_epoch(h, p);
     track_switchover_request(h, p);
     track_primary_failure(h, p);

@@ -3,14 +3,14 @@
  * Keeps the information that `redis-ha status` and `redis-ha history` display: the cause, data loss
  * and write downtime of each promotion, their totals, and the status of the local server.
  *
- * No decision depends on this information. The protocol only transports it, in the epoch file and
- * in state messages. The module does no I/O, and a zeroed struct history is ready for use. Times
- * that end in `_s` are Unix times.
+ * It only reads the protocol's state. What it keeps is stored in the epoch file, and exchanged in
+ * display records. The module does no I/O, and a zeroed struct history is ready for use. Times that
+ * end in `_s` are Unix times.
  */
 #ifndef RHA_WATCH_CORE_HISTORY_H
 #define RHA_WATCH_CORE_HISTORY_H
 
-#include "lib/ha/protocol/protocol.h"
+#include "lib/ha/redis_resource/display.h"
 
 /* A period during which one server process had the same status. */
 struct status_period {
@@ -24,7 +24,35 @@ struct primary_sample {
     uint64_t epoch, offset, taken_s;
 };
 
+struct history_epoch {
+    struct promotion_details promotion;
+    struct redis_last_offset last_offset;
+    uint64_t lost; /* Bytes lost from the previous epoch, as logged by this watch. */
+};
+
+/* The history's part of the epoch file. */
+struct history_record {
+    uint64_t served_s; /* When a primary last accepted writes; rounded down while one does. */
+    struct redis_totals totals;
+    struct history_epoch epochs[PROTOCOL_TIMELINES]; /* In the order of the protocol's timelines. */
+};
+
+struct history_member {
+    struct display_record display; /* The last one that was received. */
+    uint64_t session, sequence;    /* The state message that it came with. */
+    bool was_in_ring;
+    uint64_t left_s; /* When the node last left the ring, or 0. */
+};
+
 struct history {
+    struct history_record record;
+    struct history_member members[REDIS_NODES_MAX]; /* In the order of the protocol's members. */
+    struct display_record display; /* The local one. The caller sets `keys` and `info`. */
+    struct promotion_details next; /* What to record if the local server is promoted now. */
+    /* The caller resets these when it has stored `record` or sent `display`, or requested that. */
+    bool needs_write;
+    enum protocol_urgency needs_send;
+
     uint64_t started_ms; /* The time of the first update with the epoch file loaded, or 0. */
 
     /* Write availability. */
@@ -48,7 +76,7 @@ struct history {
     uint64_t requesting_epoch;
 
     /* The local server. */
-    bool was_killed;              /* As in struct redis_display_state. */
+    bool was_killed;              /* As in struct display_record. */
     struct status_period current; /* The current status. */
     struct status_period stable;  /* The last status that was not transient. */
 
@@ -66,27 +94,47 @@ struct history {
     size_t data_loss_index;
 };
 
+/* Updates the history. This must be called after each event, before the effects are applied. */
+void history_update(struct history *history, const struct protocol *protocol);
+
 /*
- * Updates the history, and the display fields of the protocol's record and outgoing message. It
- * must be called after each event, before the effects are applied.
+ * Stores the display record that came with a state message of `node`, unless a later one has
+ * overtaken it. This must precede the event that delivers the message.
  */
-void history_update(struct history *history, struct protocol *protocol);
+void history_receive(struct history *history, const struct protocol *protocol, uint32_t node,
+                     const struct redis_state_message *state, const struct display_record *display);
+
+/* Returns what is known about one of the protocol's members. */
+static inline const struct history_member *history_of(const struct history *history,
+                                                      const struct protocol *protocol,
+                                                      const struct protocol_member *member)
+{
+    return &history->members[member - protocol->member];
+}
+
+/* Returns the details of the protocol's newest timeline. They are all zero if there are none. */
+const struct promotion_details *history_newest(const struct history *history,
+                                               const struct protocol *protocol);
+
+/* Returns the member that accepts writes according to its last message, or NULL. */
+const struct protocol_member *history_writable_member(const struct history *history,
+                                                      const struct protocol *protocol);
 
 /*
  * Adds an outage that ends now, at `end_ms`, to the total write downtime, except for any part that
  * has been added before. Only the watch of the primary may do so, and the others adopt its total. A
  * node that sees no primary may merely be partitioned.
  */
-void history_count_outage(struct history *history, struct protocol *protocol, uint64_t duration_ms,
-                          uint64_t end_ms);
+void history_count_outage(struct history *history, uint64_t duration_ms, uint64_t end_ms);
 
 /*
  * Returns how many bytes of the previous primary's replication stream are known to be missing from
- * the timeline at `index`. The details are in `last_offset` of the preceding timeline.
+ * the timeline at `index`. The details are in `last_offset` of the preceding epoch.
  */
-uint64_t history_lost_bytes(const struct protocol_record *record, size_t index);
+uint64_t history_lost_bytes(const struct history *history, const struct protocol_record *record,
+                            size_t index);
 
 /* Returns the Unix time at which a primary was last known to accept writes, or 0 if none has. */
-uint64_t history_last_writable_s(const struct protocol *protocol);
+uint64_t history_last_writable_s(const struct history *history, const struct protocol *protocol);
 
 #endif

@@ -144,7 +144,8 @@ static void on_node_list_read(void *data, int rc)
 
     if (rc)
         return;
-    map->watch->protocol.config.has_equal_votes = votes_are_equal(&map->current_votes);
+    map->watch->config.has_equal_votes = votes_are_equal(&map->current_votes);
+    watch_signal_config(map->watch);
     if (!has_node_list_changed(map))
         return;
     log_notice("the node list or the quorum has changed (%zu nodes); restarting redis-watch",

@@ -8,8 +8,8 @@
 #ifndef RHA_WATCH_CORE_PAST_NAMES_H
 #define RHA_WATCH_CORE_PAST_NAMES_H
 
+#include "agents/redis/watch/core/history.h"
 #include "lib/corosync/nodes.h"
-#include "lib/ha/protocol/protocol.h"
 #include "lib/ha/redis_resource/report.h"
 
 struct promotion_names {
@@ -25,14 +25,6 @@ struct past_names {
 
 /* Names the nodes of new timelines. Call this after each event, before the effects are applied. */
 void past_names_update(struct past_names *names, const struct protocol *protocol,
-                       const struct nodes *nodes);
-
-/*
- * Returns the lines that follow the protocol's record in the epoch file. The caller frees them.
- * Earlier releases do not read that far.
- */
-char *past_names_format(const struct past_names *names);
-/* Reads those lines from the text of an epoch file, and skips all others. */
-void past_names_parse(const char *text, struct past_names *names);
+                       const struct history *history, const struct nodes *nodes);
 
 #endif

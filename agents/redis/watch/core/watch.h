@@ -38,12 +38,13 @@ struct local_server {
 
 struct watch {
     struct ocf_context context; /* The same context as in the agent's actions. */
-    struct redis_params params; /* A reload updates some of these, and protocol.config. */
+    struct redis_params params; /* A reload updates some of these. */
     struct redis_server server; /* The local server's address, configuration and credentials. */
     struct nodes nodes;         /* The node list at startup. */
     uint32_t smallest_quorum;   /* In nodes, at startup; see votes_smallest_quorum(). */
     struct loop *loop;
     struct loop_timer *wake_timer; /* Delivers PROTOCOL_EVENT_WAKE when the protocol needs it. */
+    struct protocol_config config; /* A change takes effect with watch_signal_config(). */
     struct protocol protocol;
     struct history history;
     struct past_names past_names;
@@ -111,6 +112,13 @@ static inline void watch_signal_connectivity(struct watch *watch)
 {
     watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_CONNECTIVITY,
                                                 .connectivity = watch->connectivity});
+}
+
+/* Passes the present contents of `watch->config` to the protocol. */
+static inline void watch_signal_config(struct watch *watch)
+{
+    watch_event(watch,
+                &(struct protocol_event){.kind = PROTOCOL_EVENT_CONFIG, .config = &watch->config});
 }
 
 #endif

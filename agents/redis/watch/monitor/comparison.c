@@ -63,7 +63,7 @@ static void publish(struct comparison *comparison)
     if (!out)
         abort();
     fprintf(out, MESSAGE_KEYWORD " 1 %s\n", comparison->watch->context.instance);
-    report_write_comparison(out, "-", &comparison->own);
+    report_write_comparison(out, &comparison->own);
     if (fclose(out))
         abort();
     if (str_eq(text, comparison->sent) || cpg_group_send(comparison->group, text, size) < 0)
@@ -234,6 +234,7 @@ static bool shows_lost_users(const struct comparison *comparison)
 {
     const struct protocol *p = &comparison->watch->protocol;
     const struct redis_timeline *timeline = protocol_newest_timeline(p);
+    enum redis_cause cause = history_newest(&comparison->watch->history, p)->cause;
 
     if (!comparison->own.groups[REPORT_GROUP_USERS].count ||
         comparison->compared_run != p->server.snapshot.run)
@@ -241,7 +242,7 @@ static bool shows_lost_users(const struct comparison *comparison)
     if (!protocol_is_primary(p))
         return !protocol_writable_primary(p);
     /* A rolling restart removes users on purpose, and a forced switchover has shown them. */
-    if (timeline->primary == p->config.self && timeline->cause == REDIS_CAUSE_MOVED)
+    if (timeline->primary == p->config.self && cause == REDIS_CAUSE_MOVED)
         return false;
     return !has_surviving_copy(comparison);
 }

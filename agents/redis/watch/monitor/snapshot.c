@@ -137,7 +137,6 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .order = watch->local.completed_order,
         .loading = info->loading,
         .empty = info->keys == 0,
-        .keys = (uint64_t)info->keys,
         .is_persistent = info->aof_enabled || snapshots->saves_rdb,
         .aof = info->aof_enabled,
         .saving = is_save_incomplete(info),
@@ -300,6 +299,8 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
         loop_timer_start(snapshots->backlog_timer, BACKLOG_POLL_MS);
         return;
     }
+    watch->history.display.keys = (uint64_t)info.keys;
+    info_values_extract(reply->text, &watch->history.display.info);
     event.snapshot = make_snapshot(snapshots, &info);
     track_load_errors(snapshots, &info, &event.snapshot);
     rejected_writes_update(snapshots->rejected_writes, &info, &event.snapshot);

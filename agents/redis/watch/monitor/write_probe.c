@@ -50,7 +50,7 @@ static void on_reply(void *data, const struct redis_reply *reply)
     probe->waiting_since_ms = 0;
     if (waited_ms < OUTAGE_MIN_MS || !should_accept_writes(watch))
         return;
-    history_count_outage(&watch->history, &watch->protocol, (uint64_t)waited_ms, (uint64_t)now_ms);
+    history_count_outage(&watch->history, (uint64_t)waited_ms, (uint64_t)now_ms);
     watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
 }
 

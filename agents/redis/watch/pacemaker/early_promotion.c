@@ -116,17 +116,24 @@ void early_promotion_query(struct early_promotion *early, uint64_t query_number)
     scheduler_query_promotion(early->watch->scheduler, query_number);
 }
 
+/* No promote action runs if a probe has found a primary, as after `crm_resource --refresh`. */
+bool early_promotion_is_confirmed(const struct early_promotion *early)
+{
+    const struct protocol *p = &early->watch->protocol;
+
+    if (!p->early.promoted || p->role.state == PROTOCOL_CANCELING)
+        return false;
+    return redis_is_promoted(&early->watch->server);
+}
+
 void early_promotion_update(struct early_promotion *early)
 {
     struct watch *watch = early->watch;
-    struct protocol *p = &watch->protocol;
+    const struct protocol *p = &watch->protocol;
 
     /* The demote action is about to succeed, and the flag must not pass for a new promotion. */
     if (p->role.state == PROTOCOL_CANCELING)
         redis_set_promoted(&watch->server, false);
-    /* No promote action runs if a probe has found a primary, as after `crm_resource --refresh`. */
-    if (p->early.promoted && redis_is_promoted(&watch->server))
-        protocol_on_promoted(p);
     if (p->early.promoted != early->is_persisted) {
         redis_set_promoted_early(&watch->server, p->early.promoted, p->early.interim);
         early->is_persisted = p->early.promoted;

@@ -20,4 +20,7 @@ void early_promotion_query(struct early_promotion *early, uint64_t query_number)
 /* Updates the state files and prepares the next query. It must be called after each event. */
 void early_promotion_update(struct early_promotion *early);
 
+/* Returns true if Pacemaker has come to consider the local early primary promoted. */
+bool early_promotion_is_confirmed(const struct early_promotion *early);
+
 #endif

@@ -5,6 +5,7 @@
  */
 #include "agents/redis/watch/pacemaker/epochs.h"
 
+#include "agents/redis/watch/core/epoch_file.h"
 #include "agents/redis/watch/core/stall.h"
 #include "agents/redis/watch/pacemaker/attributes.h"
 #include "lib/base/dual_file.h"
@@ -74,10 +75,13 @@ static void on_slow_write(void *data)
 
 void epoch_store_write(struct epoch_store *store)
 {
-    cleanup_free char *record = redis_record_format(&store->watch->protocol.record);
-    cleanup_free char *names = past_names_format(&store->watch->past_names);
+    struct watch *watch = store->watch;
+    const struct epoch_file file = {.protocol = watch->protocol.record,
+                                    .history = watch->history.record,
+                                    .names = watch->past_names};
 
-    store->pending_text = xasprintf("%s%s", record, names);
+    store->pending_text = epoch_file_write(&file);
+    watch->history.needs_write = false;
     loop_timer_start(store->slow_write_timer, SLOW_WRITE_MS);
     (void)worker_start(store->disk_worker, write_file, on_file_written);
 }
@@ -85,19 +89,23 @@ void epoch_store_write(struct epoch_store *store)
 static int read_file(struct epoch_store *store)
 {
     cleanup_free char *text = NULL;
+    struct epoch_file file;
     int rc = dual_file_read(store->path, &text);
 
     if (rc == -ENOENT) /* This is the first start on this node. */
         return 0;
     if (!rc)
-        rc = redis_record_parse(text, &store->initial_record.record);
-    if (rc)
+        rc = epoch_file_read(text, &file);
+    if (rc) {
         log_error("cannot use %s: %s; restore it, or remove it if this node's data may be "
                   "discarded",
                   store->path, strerror(-rc));
-    else
-        past_names_parse(text, &store->watch->past_names);
-    return rc;
+        return rc;
+    }
+    store->initial_record.record = file.protocol;
+    store->watch->history.record = file.history;
+    store->watch->past_names = file.names;
+    return 0;
 }
 
 /* ---- Startup ---- */

@@ -91,8 +91,8 @@ static bool can_report_first(const struct watch *watch, const struct failure_rul
 
 static void check_successor(struct failure_reporter *reporter)
 {
-    const struct protocol_member *primary = protocol_writable_primary(&reporter->watch->protocol);
-    bool accepts_writes = primary && primary->last.display.status == PROTOCOL_STATUS_PRIMARY;
+    const struct watch *watch = reporter->watch;
+    bool accepts_writes = history_writable_member(&watch->history, &watch->protocol);
 
     if (reporter->state != FAILURE_AWAITS_SUCCESSOR || !accepts_writes)
         return;

@@ -369,8 +369,8 @@ static void step_preparing(struct protocol *p)
     /* The new primary would otherwise stay paused for a node that the election did without. */
     if (proof != REDIS_PROOF_NOT_NEEDED && protocol_missing_node(p))
         protocol_mark_current(p);
-    p->claim.timeline = p->next;
-    p->claim.timeline.proof = proof;
+    p->claim.timeline =
+        (struct redis_timeline){.from = protocol_newest_timeline(p)->primary, .proof = proof};
     protocol_configure_epoch(p, &p->claim.timeline);
     if (protocol_is_primary(p))
         renew_epoch(p);
@@ -594,6 +594,7 @@ void protocol_await_promotion(struct protocol *p)
     p->early.interim = false;
 }
 
+/* Ends an early promotion. A server that can only be an interim primary remains one. */
 void protocol_on_promoted(struct protocol *p)
 {
     if (!is_permanently_read_only(p) && !p->file.failed_ms)

@@ -100,7 +100,6 @@ void protocol_on_ring(struct protocol *p, const struct protocol_members *members
             m->has_reported = false;
         if (!present && m->in_ring) {
             m->left = true;
-            m->left_s = p->unix_s;
             m->in_group = false;
         }
         m->in_ring = present;
@@ -274,13 +273,8 @@ static bool has_plausible_epochs(const struct protocol *p, const struct redis_st
     uint64_t highest = protocol_highest_epoch(p);
     uint64_t from_clock = (p->unix_s + UINT32_MAX) << PROTOCOL_PROMOTIONS_BITS;
     uint64_t limit = MAX(highest, from_clock) + (1 << PROTOCOL_PROMOTIONS_BITS);
-    const uint64_t epochs[] = {state->epoch,
-                               state->claim,
-                               state->ended,
-                               state->primary_epoch,
-                               state->newest.epoch,
-                               state->vote.ended,
-                               state->vote.accepted.epoch};
+    const uint64_t epochs[] = {state->epoch,        state->claim,      state->ended,
+                               state->newest.epoch, state->vote.ended, state->vote.accepted.epoch};
 
     for (size_t i = 0; i < ARRAY_SIZE(epochs); i++)
         if (epochs[i] > limit)

@@ -71,6 +71,7 @@ void protocol_wake_at(struct protocol *p, uint64_t at_ms);
 void protocol_reply(struct protocol *p, int result, bool to_promote);
 
 /* epochs.c tracks which epoch the data of each node belongs to. */
+void protocol_mark_record_dirty(struct protocol *p);
 void protocol_timeline_add(struct protocol *p, const struct redis_timeline *timeline);
 uint64_t protocol_server_epoch(const struct protocol *p);
 bool protocol_has_load_errors(const struct protocol *p);
@@ -203,6 +204,7 @@ void protocol_abort_claim(struct protocol *p);
 bool protocol_may_claim(const struct protocol *p);
 void protocol_start_claim(struct protocol *p);
 void protocol_request_renewal(struct protocol *p, uint32_t change);
+void protocol_on_promoted(struct protocol *p);
 void protocol_await_promotion(struct protocol *p);
 void protocol_reconcile_claim(struct protocol *p);
 

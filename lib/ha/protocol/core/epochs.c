@@ -251,6 +251,7 @@ void protocol_update_position(struct protocol *p)
         own->epoch = skip_empty_epochs(p, own);
 }
 
+/* Schedules a write of the epoch file. This must be called after every change to the record. */
 void protocol_mark_record_dirty(struct protocol *p)
 {
     p->record.generation++;

@@ -57,7 +57,7 @@ struct protocol_position {
 };
 
 /*
- * The contents of the epoch file, which must survive a restart. redis-watch writes it crash-safely
+ * What must survive a restart. redis-watch writes it to the epoch file crash-safely
  * (lib/base/dual_file.h), and then reports PROTOCOL_EVENT_FILE.
  */
 struct protocol_record {
@@ -72,12 +72,6 @@ struct protocol_record {
      * was recorded at a stop and the server has not run since.
      */
     struct protocol_position stored;
-    /*
-     * The Unix time at which a primary last accepted writes. A full minute is the periodic update
-     * made while one was still doing so.
-     */
-    uint64_t served_s;
-    struct redis_totals totals; /* Informational */
     struct {
         bool is_valid;
         struct quorum_position accepted; /* Together with `ended`, this is a struct quorum_vote */
@@ -86,17 +80,6 @@ struct protocol_record {
         uint64_t primary_run;
     } vote;
 };
-
-/* The keyword of each enum redis_cause, as used in the epoch file. */
-extern const char *const redis_cause_names[];
-/* Returns the record as human-readable text. The caller must free it. */
-char *redis_record_format(const struct protocol_record *record);
-/*
- * Parses an epoch file. Returns 0 on success, -EPROTONOSUPPORT if the format version is not
- * supported, or -EBADMSG if a line is malformed or the file is truncated. On failure, `*record` is
- * empty.
- */
-int redis_record_parse(const char *text, struct protocol_record *record);
 
 /* The state of the data files, as found by the agent before it started the server. */
 enum protocol_files {
@@ -151,7 +134,6 @@ struct info_snapshot {
     /* The replica has rejected a write, so its data is complete only up to `complete_offset`. */
     bool has_rejected_writes;
     uint64_t complete_offset;
-    uint64_t keys;
     int64_t changes; /* Changes since the last save; an increase shows that a client has written */
     /* The previous replication ID, and the offset up to which the data belongs to it. */
     struct redis_replid replid2;
@@ -244,6 +226,7 @@ enum protocol_event_kind {
     PROTOCOL_EVENT_CONNECTIVITY, /* Path probes have ended, or a local interface has changed */
     PROTOCOL_EVENT_HEARTBEAT,    /* A heartbeat whose authentication code is valid */
     PROTOCOL_EVENT_GATE,
+    PROTOCOL_EVENT_CONFIG, /* The parameters, `requires_quorum` or `has_equal_votes` may differ */
 };
 
 /* A list of node IDs: the members of a ring or of the CPG group, or the connected links. */
@@ -258,8 +241,9 @@ struct protocol_members {
 struct protocol_event {
     enum protocol_event_kind kind;
     uint64_t now_ms;
-    uint64_t unix_s; /* Wall clock, for display and for forced epochs */
+    uint64_t unix_s; /* Wall clock, for forced epochs */
     union {
+        const struct protocol_config *config;
         struct protocol_record record;
         struct info_snapshot snapshot;
         struct connectivity connectivity;

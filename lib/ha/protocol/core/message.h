@@ -4,9 +4,9 @@
  * A state message contains the sender's complete state, so only the latest one matters. The decoder
  * accepts untrusted input and never reads past its end.
  *
- * Different releases run side by side (docs/dev/architecture.md). Fields and message kinds may
- * therefore only be appended, and the version does not change. A value that is unknown or missing
- * is decoded as 0.
+ * A message has only what a decision depends on. Values for the operator are not part of it; see
+ * lib/ha/redis_resource/display.h. Fields and kinds may only be appended, because different
+ * releases run side by side (docs/dev/architecture.md).
  */
 #ifndef RHA_PROTOCOL_MESSAGE_H
 #define RHA_PROTOCOL_MESSAGE_H
@@ -19,11 +19,11 @@
 #include <stdint.h>
 #include <string.h>
 
-#define REDIS_MESSAGE_VERSION 10
+#define REDIS_MESSAGE_VERSION 11
 #define REDIS_MEMBERS_MAX     16   /* Servers of one resource */
 #define REDIS_NODES_MAX       128  /* Cluster nodes, including those without a server */
-#define REDIS_MESSAGE_SIZE    1116 /* Size in bytes of the longest message of this build */
-#define REDIS_HEARTBEAT_SIZE  (REDIS_MESSAGE_SIZE + 80) /* Likewise, of the longest heartbeat */
+#define REDIS_MESSAGE_SIZE    1116 /* The most bytes that fit into a heartbeat */
+#define REDIS_HEARTBEAT_SIZE  (REDIS_MESSAGE_SIZE + 80) /* The most that fit into a datagram */
 
 /* A replication ID in binary form. All zero means none. */
 struct redis_replid {
@@ -61,37 +61,6 @@ enum member_answer {
     MEMBER_ANSWER_NO,
 };
 
-/* The status of a server as it is displayed to the operator. */
-enum protocol_status {
-    PROTOCOL_STATUS_DOWN,
-    PROTOCOL_STATUS_LOADING,
-    PROTOCOL_STATUS_PRIMARY,
-    PROTOCOL_STATUS_PAUSED,
-    PROTOCOL_STATUS_REPLICA,
-    PROTOCOL_STATUS_SYNCING,
-    PROTOCOL_STATUS_DISCONNECTED,
-    PROTOCOL_STATUS_SEALED,
-};
-
-/* The reason for a promotion. */
-enum redis_cause {
-    REDIS_CAUSE_FIRST,   /* There had never been a primary */
-    REDIS_CAUSE_STARTED, /* All servers had been down */
-    REDIS_CAUSE_MOVED,   /* Planned switchover */
-    REDIS_CAUSE_CRASHED, /* The primary crashed */
-    REDIS_CAUSE_HUNG,
-    REDIS_CAUSE_LOST,         /* The primary's node left the ring */
-    REDIS_CAUSE_FORCED,       /* The operator ran force-promote */
-    REDIS_CAUSE_STAYED,       /* The same primary continues in a new epoch */
-    REDIS_CAUSE_FULL,         /* The primary's disk or memory was full */
-    REDIS_CAUSE_DETACHED,     /* The primary was partitioned, or demoted without a successor */
-    REDIS_CAUSE_UNREACHABLE,  /* Clients could not reach the primary's node */
-    REDIS_CAUSE_KILLED,       /* redis-watch killed a primary that did not pause */
-    REDIS_CAUSE_GATE,         /* The primary's gate had failed */
-    REDIS_CAUSE_RECONFIGURED, /* The same primary continues with another mode or other servers */
-};
-#define REDIS_CAUSE_LAST REDIS_CAUSE_RECONFIGURED
-
 /* Whether a promotion is known to have kept every write that a gate had acknowledged. */
 enum redis_proof {
     REDIS_PROOF_NOT_NEEDED, /* The mode was off before it, or is off since */
@@ -99,18 +68,7 @@ enum redis_proof {
     REDIS_PROOF_MISSING,
 };
 
-/* The last write of an epoch. Whatever the next epoch lacks up to this point is lost. */
-struct redis_last_offset {
-    uint64_t offset; /* 0 if unknown */
-    uint64_t keys;   /* Number of keys at that offset */
-    /*
-     * These are Unix times on the primary's clock, or 0 if unknown. All writes up to `shared_s`
-     * were replicated, and there was no write after `last_s`.
-     */
-    uint64_t shared_s, last_s;
-};
-
-/* A completed promotion. The fields from `proof` on are informational. */
+/* A completed promotion. */
 struct redis_timeline {
     uint64_t epoch;
     struct redis_replid replid;
@@ -122,13 +80,6 @@ struct redis_timeline {
     bool is_durable;   /* Its writes are acknowledged only when they are on disk */
     enum redis_proof proof;
     uint32_t from; /* Node ID of the previous primary, or 0 */
-    enum redis_cause cause;
-    uint64_t unix_s;      /* Time of the promotion on the new primary's clock */
-    uint32_t downtime_ms; /* Write downtime; 0 if unknown */
-    uint64_t keys;        /* Number of keys at the start */
-    uint64_t until_s;     /* The data had all writes up to this Unix time; 0 if unknown */
-    struct redis_last_offset last_offset; /* Set by each node after the epoch has ended */
-    uint64_t lost; /* Bytes lost from the previous epoch, as logged by this node */
 };
 
 /* The epoch of the data that a node was last known to have. */
@@ -138,31 +89,12 @@ struct redis_holder {
     bool written_off; /* The operator has given up its data up to that epoch */
 };
 
-/* The counters of `redis-ha metrics`. They cover the whole cluster, and never decrease. */
-struct redis_totals {
-    uint64_t epoch; /* The promotions up to this epoch have been counted */
-    uint64_t failovers, switchovers;
-    uint64_t downtime_ms; /* The sum of all write outages that have ended */
-};
-
-/* Informational state for the operator. Times are Unix times, or 0 if unknown. */
-struct redis_display_state {
-    enum protocol_status status;
-    uint64_t since_s;
-    uint64_t served_s; /* When a primary last accepted writes */
-    uint64_t until_s;  /* The data has all writes up to this time; 0 while in service */
-    bool killed;       /* Killed by redis-watch (rule 5); no server here has been live since */
-    struct redis_totals totals;
-};
-
-/* The part of a state message that concerns heartbeats. Release 1.0.0 sends none of it. */
+/* The part of a state message that concerns heartbeats. */
 struct redis_heartbeat_state {
     uint64_t session;         /* Random number that identifies this run of the daemon */
     uint64_t sequence;        /* Counts the state messages of the session */
     uint64_t armed_epoch;     /* The primary of this epoch depends on our grants; 0 if disarmed */
     bool allows_interim_ring; /* The sender may enter one while it is armed */
-    uint32_t unheard_node;    /* A peer with which heartbeats fail although corosync works, or 0 */
-    uint32_t longest_silence_ms; /* Longest past gap in a peer's heartbeats; 0 if unknown */
 };
 
 /* The part of a state message that concerns the quorum. */
@@ -199,8 +131,8 @@ struct redis_route {
 };
 
 /*
- * The complete state of one node. `keys` must directly follow `offset`, and `holders` must be last,
- * because policy/state_message.c compares messages bytewise.
+ * The complete state of one node. `holders` must be last, because policy/state_message.c compares
+ * messages bytewise.
  */
 struct redis_state_message {
     uint64_t ring; /* The ring in which the message was sent */
@@ -220,7 +152,6 @@ struct redis_state_message {
     bool yields;            /* Has just handed over, so it loses a tie */
     bool forced;            /* The operator has run force-promote for it */
     bool early;             /* A primary that Pacemaker has not promoted yet */
-    bool interim;           /* A read-only interim primary */
     bool switchover_target; /* Target of the operator's switchover, so it wins a tie */
     bool promote_requested; /* Pacemaker has requested a promotion that has not begun */
     /* The server loaded less than its files once had; `epoch` and `offset` describe those. */
@@ -228,7 +159,7 @@ struct redis_state_message {
     bool has_load_errors; /* They still have it, but the server has rejected some commands */
     uint64_t epoch;       /* Epoch of the data; 0 if it belongs to none */
     struct redis_replid replid;
-    uint64_t offset, keys;        /* Reported only periodically */
+    uint64_t offset;              /* Reported only periodically */
     uint32_t priority;            /* The replica-priority; lower is preferred, and 0 means never */
     uint64_t memory_capacity;     /* Memory limit in bytes; 0 if the disk prevents writes */
     uint64_t claim;               /* The epoch being claimed, or 0 */
@@ -237,25 +168,11 @@ struct redis_state_message {
     uint32_t suspect;             /* Node whose server is unresponsive, or 0 */
     uint32_t move_to;             /* Target of an automatic switchover, or 0 */
     bool moving;                  /* In a handover; replicas must report offsets immediately */
-    struct redis_display_state display;
-    /*
-     * How long clients had not been served when a problem was detected, or 0. This is about the
-     * server if it has failed as a primary, and otherwise about an unfit node.
-     */
-    uint32_t unreachable_ms;
-    uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */
-    struct redis_last_offset last_offset; /* The last write of that epoch */
-    /*
-     * The position of what the server did load if `files_missing` is set, otherwise 0. It is shown
-     * to the operator; no protocol rule depends on it. An epoch of 0 means that it is unknown.
-     */
-    uint64_t loaded_epoch, loaded_offset;
     struct redis_heartbeat_state heartbeat;
     struct redis_reachability reachability;
     struct redis_vote vote;
     bool has_failed_gate;
-    bool is_last_copy; /* The server is hung, but is spared; informational */
-    bool is_busy;      /* The server is not considered hung, but has not answered INFO in time */
+    bool is_busy; /* The server is not considered hung, but has not answered INFO in time */
     bool rejects_replicas;    /* The primary replies with BUSY, so no replica can connect */
     struct redis_route route; /* Set only by the primary of `newest` */
     uint8_t holder_count;
@@ -276,9 +193,9 @@ struct redis_heartbeat_key {
 enum redis_message_kind {
     REDIS_MESSAGE_STATE = 1,
     REDIS_MESSAGE_TICK = 2,
-    REDIS_MESSAGE_GIVE_UP = 4, /* Kind 3 was used by an older build and is ignored */
-    REDIS_MESSAGE_FORCE = 5,
-    REDIS_MESSAGE_MOVE = 6,
+    REDIS_MESSAGE_GIVE_UP = 3,
+    REDIS_MESSAGE_FORCE = 4,
+    REDIS_MESSAGE_MOVE = 5,
 };
 
 struct redis_message {
@@ -299,9 +216,9 @@ struct redis_message {
 /* Encodes a message. Returns the number of bytes written, or -ENOSPC if `size` is too small. */
 int redis_message_encode(const struct redis_message *message, uint8_t *bytes, size_t size);
 /*
- * Decodes a message, ignoring trailing fields of a newer build. Returns 0 on success,
- * -EPROTONOSUPPORT for an unknown version or kind, which the caller should ignore, or -EBADMSG if
- * the message is malformed.
+ * Decodes the message at the start of `bytes`. Fields of a later release are skipped, and its new
+ * enumeration values are read as 0. Returns the length of the message, -EPROTONOSUPPORT for an
+ * unknown version or kind, which the caller should ignore, or -EBADMSG if it is malformed.
  */
 int redis_message_decode(const uint8_t *bytes, size_t length, struct redis_message *message);
 

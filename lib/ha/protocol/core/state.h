@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The state that the protocol keeps between events, and the queries on it. Only the protocol's
- * modules modify it, except where stated. redis-watch and the simulation read it.
+ * modules modify it. redis-watch and the simulation read it.
  *
  * Timestamps ending in _ms are on the local monotonic clock, and those ending in _s are Unix time.
  * Unless stated otherwise, a timestamp or node ID of 0 means none.
@@ -40,7 +40,6 @@ struct protocol_member {
     uint64_t fresh_ms;  /* When it first sent its state in the present ring */
     uint64_t last_ms;   /* When `last` was delivered */
     uint64_t joined_ms; /* When it joined the group */
-    uint64_t left_s;    /* When it left the ring */
     /* Its latest claim that this daemon saw appear, and which is thus younger than the daemon */
     uint64_t witnessed_claim;
     struct protocol_peer peer;
@@ -107,6 +106,31 @@ struct protocol_recovery {
     uint64_t sequence; /* A command that was sent after the request */
 };
 
+/*
+ * What the protocol has found out on its way to a decision. No rule reads this, and no message
+ * contains it. A change causes a state message, so that the caller can pass it on with that.
+ */
+struct protocol_diagnostics {
+    /* The position of what the server did load if files are missing; 0 otherwise or if unknown */
+    uint64_t loaded_epoch, loaded_offset;
+    /*
+     * How long clients had not been served when a problem was detected, or 0. This is about the
+     * server if it has failed as a primary, and otherwise about an unfit node.
+     */
+    uint32_t unreachable_ms;
+    uint32_t unheard_node; /* A peer with which heartbeats fail although corosync works, or 0 */
+    uint32_t longest_silence_ms; /* Longest past gap in a peer's heartbeats; 0 if unknown */
+    bool is_interim;             /* The server is a read-only interim primary */
+    bool is_last_copy;           /* The server is hung, but is spared */
+};
+
+/* How soon a state message is needed. */
+enum protocol_urgency {
+    PROTOCOL_SEND_PERIODIC,
+    PROTOCOL_SEND_BATCHED,
+    PROTOCOL_SEND_NOW,
+};
+
 /* The state machine. Each part is modified only by protocol_init() and the module named. */
 struct protocol {
     struct protocol_config config;
@@ -145,13 +169,9 @@ struct protocol {
         bool knows_history;     /* Has been current, or started with a complete epoch file */
     } ring;
 
-    /*
-     * Epochs (epochs.c) and their persistence (file.c). redis-watch sets the informational fields
-     * of `record`, `next` and `outgoing`. No decision depends on any of them.
-     */
+    /* Epochs (epochs.c) and their persistence (file.c). */
     struct protocol_record record; /* What the epoch file should contain */
     struct protocol_position own;  /* Position of the local data */
-    struct redis_timeline next;    /* Informational fields for the next local promotion */
     struct {
         bool loaded;                    /* The file has been read */
         struct protocol_record writing; /* Contents of the write in progress */
@@ -266,7 +286,7 @@ struct protocol {
         /* See struct redis_heartbeat_state for these. */
         uint64_t armed_epoch;
         bool allows_interim_ring;
-        uint32_t unheard_node, longest_silence_ms;
+        uint32_t unheard_node, longest_silence_ms; /* See struct protocol_diagnostics */
     } heartbeat;
 
     /* The interim ring (interim_ring.c). While it lasts, `ring` and `member` describe it. */
@@ -382,8 +402,11 @@ struct protocol {
 
     /* The state message as it is now, and as it was last sent (policy/state_message.c). */
     struct redis_state_message outgoing;
+    struct protocol_diagnostics diagnostics;
     struct {
         struct redis_state_message outgoing;
+        struct protocol_diagnostics diagnostics;
+        enum protocol_urgency requested; /* What the caller has requested since then */
         uint64_t at_ms;
         uint32_t resend_count; /* Value of ring.resend_count at that time */
     } sent;
@@ -490,9 +513,6 @@ const struct redis_holder *protocol_find_holder(const struct protocol *protocol,
 struct redis_holder *protocol_holder_slot(struct protocol_record *record, uint32_t node,
                                           uint64_t epoch);
 
-/* Schedules a write of the epoch file. This must be called after every change to the record. */
-void protocol_mark_record_dirty(struct protocol *protocol);
-
 /*
  * Returns true if the local server is, or would become, a read-only interim primary (rule 3). A
  * server with the newest data is promoted that way if it has replica-priority 0 or its node cannot
@@ -515,12 +535,6 @@ bool protocol_is_deposed(const struct protocol *protocol);
  * at such a time makes it compute a new transition.
  */
 bool protocol_role_is_moving(const struct protocol *protocol);
-
-/*
- * Records that Pacemaker considers the local server promoted, after a promote action or a probe. A
- * server that can only be an interim primary remains one.
- */
-void protocol_on_promoted(struct protocol *protocol);
 
 /* Returns true if the last primary's own daemon has reported this process state in this ring. */
 bool protocol_primary_is(const struct protocol *protocol, enum member_server state);

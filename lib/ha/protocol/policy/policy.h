@@ -54,6 +54,7 @@ void protocol_describe_route(const struct protocol *p, struct redis_state_messag
 void protocol_reconcile_score(struct protocol *p);
 
 /* state_message.c sends the local state to the other nodes. */
+void protocol_on_send_request(struct protocol *p, enum protocol_urgency urgency);
 void protocol_reconcile_state_message(struct protocol *p);
 
 #endif

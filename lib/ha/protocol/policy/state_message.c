@@ -50,24 +50,19 @@ static void fill_server(const struct protocol *p, struct redis_state_message *st
     state->eligible = is_eligible(p);
     state->reachability = p->reachability.state;
     state->reachability.is_isolated = p->isolation.is_isolated;
-    state->is_last_copy = p->hang.is_last_copy;
     state->is_busy = is_busy(p);
     state->rejects_replicas = protocol_is_primary(p) && p->server.replies_busy;
     state->has_failed_gate = p->gate.has_failed;
     state->full = protocol_cannot_serve(p) || state->reachability.is_unfit_as_primary;
-    state->unreachable_ms = p->server.stalled_ms ? p->server.stalled_ms : p->reachability.outage_ms;
     state->priority = p->file.failed_ms ? 0 : snapshot->priority;
     state->memory_capacity =
         state->reachability.is_unfit_as_primary ? 0 : snapshot->memory_capacity;
     state->replid = snapshot->replid;
     state->offset = p->own.offset;
-    state->keys = snapshot->keys;
     state->epoch = p->own.epoch;
     state->exact = p->own.exact;
     state->files_missing = p->own.files_missing;
     state->has_load_errors = protocol_has_load_errors(p);
-    state->loaded_epoch = p->own.files_missing ? protocol_server_epoch(p) : 0;
-    state->loaded_offset = p->own.files_missing ? snapshot->offset : 0;
     state->empty = snapshot->empty;
     state->knows_history = p->ring.knows_history;
     state->live = p->server.answered && p->server.live;
@@ -113,9 +108,6 @@ static void fill_record(const struct protocol *p, struct redis_state_message *st
         state->newest = *protocol_newest_timeline(p);
     else
         state->newest = *protocol_newest_in(on_disk);
-    /* Each node determines these two values for itself. */
-    state->newest.last_offset = (struct redis_last_offset){0};
-    state->newest.lost = 0;
     state->holder_count = (uint8_t)on_disk->holder_count;
     memcpy(state->holders, on_disk->holders, sizeof(state->holders));
 }
@@ -126,11 +118,19 @@ static void fill_heartbeat(const struct protocol *p, struct redis_heartbeat_stat
     heartbeat->session = p->config.session;
     heartbeat->armed_epoch = p->heartbeat.armed_epoch;
     heartbeat->allows_interim_ring = p->heartbeat.allows_interim_ring;
-    heartbeat->unheard_node = p->heartbeat.unheard_node;
-    heartbeat->longest_silence_ms = p->heartbeat.longest_silence_ms;
 }
 
-/* Updates all fields of the outgoing message except those that redis-watch sets for display. */
+static void fill_diagnostics(const struct protocol *p, struct protocol_diagnostics *found)
+{
+    found->loaded_epoch = p->own.files_missing ? protocol_server_epoch(p) : 0;
+    found->loaded_offset = p->own.files_missing ? p->server.snapshot.offset : 0;
+    found->unreachable_ms = p->server.stalled_ms ? p->server.stalled_ms : p->reachability.outage_ms;
+    found->unheard_node = p->heartbeat.unheard_node;
+    found->longest_silence_ms = p->heartbeat.longest_silence_ms;
+    found->is_interim = p->outgoing.early && protocol_is_interim_primary(p);
+    found->is_last_copy = p->hang.is_last_copy;
+}
+
 static void build_message(struct protocol *p)
 {
     struct redis_state_message *state = &p->outgoing;
@@ -145,7 +145,6 @@ static void build_message(struct protocol *p)
     fill_heartbeat(p, &state->heartbeat);
     state->claim = protocol_is_claiming(p) ? p->claim.epoch : 0;
     state->early = p->early.promoted && protocol_is_primary(p);
-    state->interim = state->early && protocol_is_interim_primary(p);
     state->promote_requested = p->claim.request_pending && p->role.state < PROTOCOL_PRIMARY;
     state->moving = p->role.state >= PROTOCOL_CATCHING_UP && p->role.state < PROTOCOL_DETACHING;
     state->switchover_target = p->move.to == p->config.self;
@@ -154,12 +153,12 @@ static void build_message(struct protocol *p)
     state->suspect_answers = p->server.silent ? MEMBER_ANSWER_UNKNOWN : p->witness.answer;
 }
 
-/* Compares two messages bytewise, ignoring `offset`, `keys` and unused holder entries. */
+/* Compares two messages bytewise, ignoring `offset` and unused holder entries. */
 static bool differs_except_offset(const struct redis_state_message *a,
                                   const struct redis_state_message *b)
 {
     size_t skip_from = offsetof(struct redis_state_message, offset);
-    size_t skip_to = skip_from + sizeof(a->offset) + sizeof(a->keys);
+    size_t skip_to = skip_from + sizeof(a->offset);
     size_t end =
         offsetof(struct redis_state_message, holders) + sizeof(a->holders[0]) * a->holder_count;
     const uint8_t *left = (const uint8_t *)a;
@@ -186,8 +185,8 @@ static bool offset_is_due(const struct protocol *p)
 }
 
 /*
- * Returns true if the state has changed in a field that other nodes are waiting for. Display
- * fields, fields that matter only after an outage, and flags that were cleared can be batched.
+ * Returns true if the state has changed in a field that other nodes are waiting for. Fields
+ * that matter only after an outage, and flags that were cleared can be batched.
  * Every message makes the corosync token rotate at full speed on all nodes, and most messages are
  * sent during a failover.
  */
@@ -196,10 +195,6 @@ static bool has_urgent_change(const struct protocol *p)
     const struct redis_state_message *state = &p->outgoing, *sent = &p->sent.outgoing;
     struct redis_state_message urgent = *state;
 
-    urgent.display = sent->display;
-    /* This status marks the end of write downtime. */
-    if (state->display.status == PROTOCOL_STATUS_PRIMARY)
-        urgent.display.status = state->display.status;
     urgent.holder_count = sent->holder_count;
     memcpy(urgent.holders, sent->holders, sizeof(urgent.holders));
     urgent.reachability = sent->reachability;
@@ -208,8 +203,6 @@ static bool has_urgent_change(const struct protocol *p)
     if (state->reachability.unfit & PATH_BIT(PATH_TO_PRIMARY))
         urgent.reachability.targets = state->reachability.targets;
     urgent.memory_capacity = sent->memory_capacity;
-    urgent.heartbeat.unheard_node = sent->heartbeat.unheard_node;
-    urgent.heartbeat.longest_silence_ms = sent->heartbeat.longest_silence_ms;
     /* The primary of an ended epoch is paused anyway, so it is not waiting to be released. */
     if (!state->heartbeat.armed_epoch && state->ended >= sent->heartbeat.armed_epoch)
         urgent.heartbeat.armed_epoch = sent->heartbeat.armed_epoch;
@@ -234,19 +227,45 @@ static bool failure_is_due(const struct protocol *p)
            has_elapsed(p, p->sent.at_ms, PROTOCOL_PROBE_TIMEOUT_MS);
 }
 
+/* Returns how soon the caller needs a message, whether or not the state has changed. */
+static enum protocol_urgency urgency_for_caller(const struct protocol *p)
+{
+    const struct protocol_diagnostics *now = &p->diagnostics, *sent = &p->sent.diagnostics;
+
+    if (now->loaded_epoch != sent->loaded_epoch || now->loaded_offset != sent->loaded_offset)
+        return PROTOCOL_SEND_NOW;
+    if (now->is_interim != sent->is_interim || now->is_last_copy != sent->is_last_copy)
+        return PROTOCOL_SEND_NOW;
+    if (now->unreachable_ms != sent->unreachable_ms || p->sent.requested == PROTOCOL_SEND_NOW)
+        return PROTOCOL_SEND_NOW;
+    if (now->unheard_node != sent->unheard_node ||
+        now->longest_silence_ms != sent->longest_silence_ms)
+        return PROTOCOL_SEND_BATCHED;
+    return p->sent.requested;
+}
+
+/* Remembers the most urgent of the caller's requests until the next message. */
+void protocol_on_send_request(struct protocol *p, enum protocol_urgency urgency)
+{
+    if (urgency > p->sent.requested)
+        p->sent.requested = urgency;
+}
+
 /* Returns true if the message must be sent now, and schedules a wakeup for batched changes. */
 static bool message_is_due(struct protocol *p)
 {
     uint64_t batch_end_ms = p->sent.at_ms + BATCH_MS;
+    enum protocol_urgency urgency = urgency_for_caller(p);
 
     if (!p->sent.at_ms || p->sent.resend_count != p->ring.resend_count)
         return true;
     /* CPG does not lose messages, so the periodic resend is only a safeguard. */
     if (has_elapsed(p, p->sent.at_ms, RESEND_MS) || offset_is_due(p) || failure_is_due(p))
         return true;
-    if (!differs_except_offset(&p->outgoing, &p->sent.outgoing))
+    if (urgency == PROTOCOL_SEND_PERIODIC &&
+        !differs_except_offset(&p->outgoing, &p->sent.outgoing))
         return false;
-    if (p->now_ms >= batch_end_ms || has_urgent_change(p))
+    if (p->now_ms >= batch_end_ms || urgency == PROTOCOL_SEND_NOW || has_urgent_change(p))
         return true;
     protocol_wake_at(p, batch_end_ms);
     return false;
@@ -256,6 +275,7 @@ static bool message_is_due(struct protocol *p)
 void protocol_reconcile_state_message(struct protocol *p)
 {
     build_message(p);
+    fill_diagnostics(p, &p->diagnostics);
     if (!p->ring.connected) {
         p->sent.at_ms = 0;
         return;
@@ -268,6 +288,8 @@ void protocol_reconcile_state_message(struct protocol *p)
         protocol_add_effect(p, PROTOCOL_EFFECT_SEND_STATE);
     p->outgoing.heartbeat.sequence++;
     p->sent.outgoing = p->outgoing;
+    p->sent.diagnostics = p->diagnostics;
+    p->sent.requested = PROTOCOL_SEND_PERIODIC;
     p->sent.at_ms = p->now_ms;
     p->sent.resend_count = p->ring.resend_count;
 }

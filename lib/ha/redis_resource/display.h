@@ -1,0 +1,101 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The display record has the values of one node that the other nodes show to the operator. It is
+ * text with NAME=VALUE fields, which redis-watch appends to each state message that it sends. The
+ * election never sees it. Times that end in `_s` are Unix times, or 0 if they are unknown.
+ */
+#ifndef RHA_REDIS_RESOURCE_DISPLAY_H
+#define RHA_REDIS_RESOURCE_DISPLAY_H
+
+#include "lib/ha/protocol/protocol.h"
+#include "lib/ha/redis_resource/info_values.h"
+
+/* The status of a server as it is displayed to the operator. */
+enum protocol_status {
+    PROTOCOL_STATUS_DOWN,
+    PROTOCOL_STATUS_LOADING,
+    PROTOCOL_STATUS_PRIMARY,
+    PROTOCOL_STATUS_PAUSED,
+    PROTOCOL_STATUS_REPLICA,
+    PROTOCOL_STATUS_SYNCING,
+    PROTOCOL_STATUS_DISCONNECTED,
+    PROTOCOL_STATUS_SEALED,
+};
+
+/* The reason for a promotion. */
+enum redis_cause {
+    REDIS_CAUSE_FIRST,   /* There had never been a primary */
+    REDIS_CAUSE_STARTED, /* All servers had been down */
+    REDIS_CAUSE_MOVED,   /* Planned switchover */
+    REDIS_CAUSE_CRASHED, /* The primary crashed */
+    REDIS_CAUSE_HUNG,
+    REDIS_CAUSE_LOST,         /* The primary's node left the ring */
+    REDIS_CAUSE_FORCED,       /* The operator ran force-promote */
+    REDIS_CAUSE_STAYED,       /* The same primary continues in a new epoch */
+    REDIS_CAUSE_FULL,         /* The primary's disk or memory was full */
+    REDIS_CAUSE_DETACHED,     /* The primary was partitioned, or demoted without a successor */
+    REDIS_CAUSE_UNREACHABLE,  /* Clients could not reach the primary's node */
+    REDIS_CAUSE_KILLED,       /* redis-watch killed a primary that did not pause */
+    REDIS_CAUSE_GATE,         /* The primary's gate had failed */
+    REDIS_CAUSE_RECONFIGURED, /* The same primary continues with another mode or other servers */
+};
+#define REDIS_CAUSE_LAST REDIS_CAUSE_RECONFIGURED
+
+/* The keywords of these two enumerations. Those of a status are also the node attribute's values.
+ */
+extern const char *const report_status_names[PROTOCOL_STATUS_SEALED + 1];
+extern const char *const redis_cause_names[REDIS_CAUSE_LAST + 1];
+
+/* The last write of an epoch. Whatever the next epoch lacks up to this point is lost. */
+struct redis_last_offset {
+    uint64_t offset; /* 0 if unknown */
+    uint64_t keys;   /* Number of keys at that offset */
+    /*
+     * These are Unix times on the primary's clock, or 0 if unknown. All writes up to `shared_s`
+     * were replicated, and there was no write after `last_s`.
+     */
+    uint64_t shared_s, last_s;
+};
+
+/* The counters of `redis-ha metrics`. They cover the whole cluster, and never decrease. */
+struct redis_totals {
+    uint64_t epoch; /* The promotions up to this epoch have been counted */
+    uint64_t failovers, switchovers;
+    uint64_t downtime_ms; /* The sum of all write outages that have ended */
+};
+
+/* The circumstances of a promotion, as the new primary saw them. */
+struct promotion_details {
+    uint64_t epoch;
+    uint64_t unix_s; /* If this is unknown, so is the rest */
+    enum redis_cause cause;
+    uint32_t downtime_ms; /* Write downtime; 0 if unknown */
+    uint64_t keys;        /* Number of keys at the start */
+    uint64_t until_s;     /* The data had all writes up to this time */
+};
+
+struct display_record {
+    enum protocol_status status;
+    uint64_t since_s;
+    uint64_t served_s; /* When a primary last accepted writes */
+    uint64_t until_s;  /* The data has all writes up to this time; 0 while in service */
+    uint64_t keys;     /* At the offset in the state message */
+    bool killed;       /* Killed by redis-watch (rule 5); no server here has been live since */
+    struct protocol_diagnostics diagnostics;
+    struct promotion_details promotion; /* Of the newest timeline in the state message */
+    uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */
+    struct redis_last_offset last_offset; /* The last write of that epoch */
+    struct redis_totals totals;
+    struct info_values info;
+};
+
+/*
+ * Writes as many whole lines of the record as fit into `size` bytes, the most important first.
+ * Returns their length. No NUL is written.
+ */
+size_t display_write(const struct display_record *record, void *bytes, size_t size);
+
+/* Parses untrusted bytes. Returns false if they are malformed, or do not describe the server. */
+bool display_read(const void *bytes, size_t length, struct display_record *record);
+
+#endif

@@ -1,0 +1,374 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Ties every field of the epoch file, the display record and the report to its text.
+ */
+#include "format_samples.h"
+
+#include "agents/redis/watch/core/epoch_file.h"
+
+// clang-format off
+#define INFO_LINE(info) \
+    FIXED("\ninfo"), \
+    VALUE(" maxmemory=4096", info.maxmemory, "4096")
+
+#define STATUSES(prefix, name) \
+    VALUE(prefix "primary", name, PROTOCOL_STATUS_PRIMARY), \
+    OR(prefix "down", name, PROTOCOL_STATUS_DOWN), \
+    OR(prefix "loading", name, PROTOCOL_STATUS_LOADING), \
+    OR(prefix "paused", name, PROTOCOL_STATUS_PAUSED), \
+    OR(prefix "replica", name, PROTOCOL_STATUS_REPLICA), \
+    OR(prefix "syncing", name, PROTOCOL_STATUS_SYNCING), \
+    OR(prefix "disconnected", name, PROTOCOL_STATUS_DISCONNECTED), \
+    OR(prefix "waiting", name, PROTOCOL_STATUS_SEALED)
+
+#define CAUSES(prefix, name) \
+    VALUE(prefix "crashed", name, REDIS_CAUSE_CRASHED), \
+    OR(prefix "first", name, REDIS_CAUSE_FIRST), \
+    OR(prefix "started", name, REDIS_CAUSE_STARTED), \
+    OR(prefix "moved", name, REDIS_CAUSE_MOVED), \
+    OR(prefix "hung", name, REDIS_CAUSE_HUNG), \
+    OR(prefix "lost", name, REDIS_CAUSE_LOST), \
+    OR(prefix "forced", name, REDIS_CAUSE_FORCED), \
+    OR(prefix "stayed", name, REDIS_CAUSE_STAYED), \
+    OR(prefix "full", name, REDIS_CAUSE_FULL), \
+    OR(prefix "detached", name, REDIS_CAUSE_DETACHED), \
+    OR(prefix "unreached", name, REDIS_CAUSE_UNREACHABLE), \
+    OR(prefix "killed", name, REDIS_CAUSE_KILLED), \
+    OR(prefix "gate", name, REDIS_CAUSE_GATE), \
+    OR(prefix "reconfigured", name, REDIS_CAUSE_RECONFIGURED)
+// clang-format on
+
+/* Release 2.0.0 writes the same text. */
+#define RECORD struct epoch_file
+static const struct piece epochs_sample[] = {
+    FIXED("redis-ha-epochs 2"),
+    FIXED("\ngeneration"),
+    VALUE(" 1001", protocol.generation, 1001),
+    FIXED("\nover"),
+    VALUE(" 1002", protocol.ended, 1002),
+    FIXED("\nserved"),
+    VALUE(" 1003", history.served_s, 1003),
+    FIXED("\nstored"),
+    VALUE(" 1004", protocol.stored.epoch, 1004),
+    VALUE(" 1005", protocol.stored.offset, 1005),
+    BOOLEAN(" ", protocol.stored.exact),
+    FIXED(" 0"),
+    VALUE(" ee000000000000000000000000000000000000ff",
+          protocol.stored.replid.byte, [0] = 0xee, [19] = 0xff),
+    IMPLIED(protocol.timeline_count, 1),
+    IMPLIED(history.epochs[0].promotion.epoch, 281483566645249),
+    FIXED("\ntimeline"),
+    VALUE(" 281483566645249", protocol.timelines[0].epoch, 281483566645249),
+    VALUE(" 1007", protocol.timelines[0].primary, 1007),
+    VALUE(" 1008", protocol.timelines[0].begin, 1008),
+    VALUE(" 1009", protocol.timelines[0].from, 1009),
+    CAUSES(" ", history.epochs[0].promotion.cause),
+    VALUE(" 1010", history.epochs[0].promotion.unix_s, 1010),
+    VALUE(" f3000000000000000000000000000000000000ff",
+          protocol.timelines[0].replid.byte, [0] = 0xf3, [19] = 0xff),
+    VALUE(" 1012", history.epochs[0].promotion.downtime_ms, 1012),
+    VALUE(" 1013", history.epochs[0].promotion.keys, 1013),
+    VALUE(" 1014", history.epochs[0].promotion.until_s, 1014),
+    VALUE(" 1015", history.epochs[0].last_offset.offset, 1015),
+    VALUE(" 1016", history.epochs[0].last_offset.shared_s, 1016),
+    VALUE(" 1017", history.epochs[0].last_offset.last_s, 1017),
+    VALUE(" 1018", history.epochs[0].last_offset.keys, 1018),
+    FIXED("\nquorum"),
+    VALUE(" parent=1019", protocol.timelines[0].parent, 1019),
+    BOOLEAN(" durable=", protocol.timelines[0].is_durable),
+    VALUE(" proof=2", protocol.timelines[0].proof, REDIS_PROOF_MISSING),
+    OR(" proof=1", protocol.timelines[0].proof, REDIS_PROOF_GIVEN),
+    OR(" proof=0", protocol.timelines[0].proof, REDIS_PROOF_NOT_NEEDED),
+    IMPLIED(protocol.timelines[0].servers.count, 2),
+    VALUE(" server=1020", protocol.timelines[0].servers.node[0], 1020),
+    VALUE(" server=1021", protocol.timelines[0].servers.node[1], 1021),
+    VALUE(" given-up=1022", protocol.timelines[0].given_up, 1022),
+    OR("", protocol.timelines[0].given_up, 0),
+    IMPLIED(protocol.holder_count, 1),
+    FIXED("\nheld"),
+    VALUE(" 1023", protocol.holders[0].node, 1023),
+    VALUE(" 1024", protocol.holders[0].epoch, 1024),
+    BOOLEAN(" ", protocol.holders[0].written_off),
+    FIXED("\ntotals"),
+    VALUE(" 1025", history.totals.epoch, 1025),
+    VALUE(" 1026", history.totals.failovers, 1026),
+    VALUE(" 1027", history.totals.switchovers, 1027),
+    VALUE(" 1028", history.totals.downtime_ms, 1028),
+    IMPLIED(protocol.vote.is_valid, true),
+    FIXED("\nvote"),
+    VALUE(" epoch=1029", protocol.vote.accepted.epoch, 1029),
+    VALUE(" offset=1030", protocol.vote.accepted.offset, 1030),
+    OR(" offset=18446744073709551615", protocol.vote.accepted.offset, QUORUM_ALL),
+    VALUE(" aof-lost=1031", protocol.vote.aof_lost, 1031),
+    VALUE(" primary-run=f00d", protocol.vote.primary_run, 0xf00d),
+    FIXED("\nend"),
+    IMPLIED(names.count, 1),
+    FIXED("\nnames"),
+    VALUE(" epoch=1032", names.promotions[0].epoch, 1032),
+    VALUE(" primary=n1", names.promotions[0].primary, "n1"),
+    VALUE(" from=n2", names.promotions[0].from, "n2"),
+    OR(" from=-", names.promotions[0].from, ""),
+    FIXED("\n"),
+    {0},
+};
+#undef RECORD
+
+static char *write_epochs(const void *record)
+{
+    return epoch_file_write(record);
+}
+
+static bool read_epochs(const char *wire, void *record)
+{
+    return epoch_file_read(wire, record) == 0;
+}
+
+#define RECORD struct display_record
+static const struct piece display_sample[] = {
+    FIXED("server"),
+    STATUSES(" status=", status),
+    VALUE(" since=2001", since_s, 2001),
+    VALUE(" served=2002", served_s, 2002),
+    VALUE(" until=2003", until_s, 2003),
+    VALUE(" keys=2004", keys, 2004),
+    VALUE(" killed=1", killed, true),
+    OR("", killed, false),
+    VALUE(" loaded-epoch=2005", diagnostics.loaded_epoch, 2005),
+    VALUE(" loaded-offset=2006", diagnostics.loaded_offset, 2006),
+    VALUE(" unreachable=2007", diagnostics.unreachable_ms, 2007),
+    VALUE(" unheard=2008", diagnostics.unheard_node, 2008),
+    VALUE(" longest-silence=2009", diagnostics.longest_silence_ms, 2009),
+    VALUE(" interim=1", diagnostics.is_interim, true),
+    OR("", diagnostics.is_interim, false),
+    VALUE(" last-copy=1", diagnostics.is_last_copy, true),
+    OR("", diagnostics.is_last_copy, false),
+    FIXED("\npromotion"),
+    VALUE(" epoch=2010", promotion.epoch, 2010),
+    VALUE(" time=2011", promotion.unix_s, 2011),
+    CAUSES(" cause=", promotion.cause),
+    VALUE(" downtime=2012", promotion.downtime_ms, 2012),
+    VALUE(" keys=2013", promotion.keys, 2013),
+    VALUE(" until=2014", promotion.until_s, 2014),
+    FIXED("\nended"),
+    VALUE(" epoch=2015", primary_epoch, 2015),
+    VALUE(" offset=2016", last_offset.offset, 2016),
+    VALUE(" keys=2017", last_offset.keys, 2017),
+    VALUE(" shared=2018", last_offset.shared_s, 2018),
+    VALUE(" last=2019", last_offset.last_s, 2019),
+    FIXED("\ntotals"),
+    VALUE(" epoch=2020", totals.epoch, 2020),
+    VALUE(" failovers=2021", totals.failovers, 2021),
+    VALUE(" switchovers=2022", totals.switchovers, 2022),
+    VALUE(" downtime=2023", totals.downtime_ms, 2023),
+    INFO_LINE(info),
+    FIXED("\n"),
+    {0},
+};
+#undef RECORD
+
+static char *write_display(const void *record)
+{
+    char text[SAMPLE_SIZE];
+
+    return strndup(text, display_write(record, text, sizeof(text)));
+}
+
+static bool read_display(const char *wire, void *record)
+{
+    return display_read(wire, strlen(wire), record);
+}
+
+#define RECORD struct report
+static const struct piece report_sample[] = {
+    FIXED("redis-ha-report 2"),
+    VALUE(" resource=redis", resource, "redis"),
+    VALUE(" node=n1", node, "n1"),
+    VALUE(" state=blocked", state, REPORT_BLOCKED),
+    OR(" state=has-primary", state, REPORT_HAS_PRIMARY),
+    OR(" state=electing", state, REPORT_ELECTING),
+    OR(" state=no-quorum", state, REPORT_NO_QUORUM),
+    VALUE(" reason=ahead", reason, RANK_REASON_AHEAD),
+    OR(" reason=none", reason, RANK_REASON_NONE),
+    OR(" reason=not-final", reason, RANK_REASON_NOT_FINAL),
+    OR(" reason=holder-absent", reason, RANK_REASON_HOLDER_ABSENT),
+    OR(" reason=lag", reason, RANK_REASON_LAG),
+    OR(" reason=unrelated-data", reason, RANK_REASON_UNRELATED_DATA),
+    OR(" reason=no-position", reason, RANK_REASON_NO_POSITION),
+    OR(" reason=no-candidate", reason, RANK_REASON_NO_CANDIDATE),
+    OR(" reason=files-missing", reason, RANK_REASON_FILES_MISSING),
+    OR(" reason=no-proof", reason, RANK_REASON_NO_PROOF),
+    OR(" reason=aof-incomplete", reason, RANK_REASON_AOF_INCOMPLETE),
+    OR(" reason=diverged", reason, RANK_REASON_DIVERGED),
+    OR(" reason=load-errors", reason, RANK_REASON_LOAD_ERRORS),
+    VALUE(" primary=n2", primary, "n2"),
+    VALUE(" successor=n3", successor, "n3"),
+    VALUE(" down-since=3001", down_since_s, 3001),
+    BOOLEAN(" down-since-exact=", is_down_since_exact),
+    VALUE(" canceled-switchovers=3002", canceled_switchovers, 3002),
+    BOOLEAN(" awaits-promote=", awaits_promote),
+    VALUE(" quorum-servers=3003", quorum_servers, 3003),
+    BOOLEAN(" durable=", is_durable),
+    IMPLIED(has_totals, true),
+    VALUE(" failovers=3004", totals.failovers, 3004),
+    VALUE(" switchovers=3005", totals.switchovers, 3005),
+    VALUE(" downtime=3006", totals.downtime_ms, 3006),
+    VALUE(" ticks-since=3007", ticks_since_s, 3007),
+    VALUE(" ticks-late=3008", late_ms, 3008),
+    VALUE(" certificate=/etc/redis.crt", certificate, "/etc/redis.crt"),
+    VALUE(" certificate-until=3009", certificate_s, 3009),
+    VALUE(" haproxy=proxy", haproxy, "proxy"),
+    IMPLIED(foreign_count, 2),
+    VALUE(" foreign=192.0.2.30", foreign[0], "192.0.2.30"),
+    VALUE(" foreign=192.0.2.31", foreign[1], "192.0.2.31"),
+    VALUE(" obstacle=\"a constraint\"", obstacle, "a constraint"),
+    IMPLIED(heartbeats.is_known, true),
+    FIXED("\nheartbeats"),
+    VALUE(" node-down-after=3010", heartbeats.node_down_after_ms, 3010),
+    BOOLEAN(" early-promotion=", heartbeats.early_promotion),
+    BOOLEAN(" can-bind=", heartbeats.can_bind),
+    BOOLEAN(" needs-majority=", heartbeats.needs_majority),
+    BOOLEAN(" equal-votes=", heartbeats.has_equal_votes),
+    IMPLIED(node_count, 1),
+    FIXED("\nnode"),
+    VALUE(" name=n4", nodes[0].name, "n4"),
+    VALUE(" presence=present", nodes[0].presence, REPORT_PRESENT),
+    OR(" presence=offline", nodes[0].presence, REPORT_OFFLINE),
+    OR(" presence=silent", nodes[0].presence, REPORT_SILENT),
+    STATUSES(" status=", nodes[0].status),
+    VALUE(" since=3011", nodes[0].since_s, 3011),
+    VALUE(" until=3012", nodes[0].until_s, 3012),
+    VALUE(" epoch=3013", nodes[0].epoch, 3013),
+    VALUE(" offset=3014", nodes[0].offset, 3014),
+    VALUE(" priority=3015", nodes[0].priority, 3015),
+    VALUE(" host=192.0.2.14", nodes[0].host, "192.0.2.14"),
+    VALUE(" port=3016", nodes[0].port, 3016),
+    VALUE(" keys=3017", nodes[0].keys, 3017),
+    VALUE(" lag=3018", nodes[0].lag_s, 3018),
+    OR(" lag=-1", nodes[0].lag_s, -1),
+    VALUE(" vote=joining", nodes[0].vote, REPORT_VOTE_JOINING),
+    OR(" vote=counts", nodes[0].vote, REPORT_VOTE_COUNTS),
+    OR(" vote=missing", nodes[0].vote, REPORT_VOTE_MISSING),
+    OR(" vote=writing-aof", nodes[0].vote, REPORT_VOTE_WRITING_AOF),
+    OR(" vote=no-fsync", nodes[0].vote, REPORT_VOTE_NO_FSYNC),
+    OR(" vote=incomplete", nodes[0].vote, REPORT_VOTE_INCOMPLETE),
+    BOOLEAN(" hung=", nodes[0].is_hung),
+    BOOLEAN(" awaited=", nodes[0].awaited),
+    BOOLEAN(" interim=", nodes[0].is_interim),
+    BOOLEAN(" busy=", nodes[0].is_busy),
+    BOOLEAN(" last-copy=", nodes[0].is_last_copy),
+    FIXED("\ndataset"),
+    VALUE(" epoch=3019", nodes[0].dataset.epoch, 3019),
+    VALUE(" offset=3020", nodes[0].dataset.offset, 3020),
+    BOOLEAN(" exact=", nodes[0].dataset.is_exact),
+    BOOLEAN(" files-missing=", nodes[0].dataset.files_missing),
+    BOOLEAN(" rejects-commands=", nodes[0].dataset.rejects_commands),
+    FIXED("\npeer"),
+    BOOLEAN(" sends-heartbeats=", nodes[0].peer.sends_heartbeats),
+    BOOLEAN(" stalls-ring=", nodes[0].peer.stalls_ring),
+    VALUE(" longest-silence=3021", nodes[0].peer.longest_silence_ms, 3021),
+    VALUE(" unheard=n5", nodes[0].peer.unheard, "n5"),
+    INFO_LINE(nodes[0].info),
+    FIXED("\npath"),
+    VALUE(" blocked=3022", nodes[0].path.blocked, 3022),
+    VALUE(" unfit=3023", nodes[0].path.unfit, 3023),
+    BOOLEAN(" as-primary=", nodes[0].path.is_unfit_as_primary),
+    BOOLEAN(" inbound=", nodes[0].path.is_inbound),
+    BOOLEAN(" outbound=", nodes[0].path.is_outbound),
+    VALUE(" host=192.0.2.24", nodes[0].path.host, "192.0.2.24"),
+    VALUE(" port=3024", nodes[0].path.port, 3024),
+    FIXED("\ncompared"),
+    BOOLEAN(" rejected-writes=", nodes[0].comparison.has_rejected_writes),
+    VALUE(" primary=n6", nodes[0].comparison.primary, "n6"),
+    VALUE(" unknown=1", nodes[0].comparison.unknown, REPORT_UNKNOWN_MODULES),
+    OR(" unknown=2", nodes[0].comparison.unknown, REPORT_UNKNOWN_USERS),
+    OR(" unknown=4", nodes[0].comparison.unknown, REPORT_UNKNOWN_SETTINGS),
+    FIXED("\ndiffers group=modules"),
+    VALUE(" count=3025", nodes[0].comparison.groups[REPORT_GROUP_MODULES].count, 3025),
+    VALUE(" text=modules", nodes[0].comparison.groups[REPORT_GROUP_MODULES].text, "modules"),
+    FIXED("\ndiffers group=users"),
+    VALUE(" count=3026", nodes[0].comparison.groups[REPORT_GROUP_USERS].count, 3026),
+    VALUE(" text=users", nodes[0].comparison.groups[REPORT_GROUP_USERS].text, "users"),
+    FIXED("\ndiffers group=settings"),
+    VALUE(" count=3027", nodes[0].comparison.groups[REPORT_GROUP_SETTINGS].count, 3027),
+    VALUE(" text=settings", nodes[0].comparison.groups[REPORT_GROUP_SETTINGS].text, "settings"),
+    FIXED("\ndiffers group=harmless"),
+    VALUE(" count=3028", nodes[0].comparison.groups[REPORT_GROUP_HARMLESS].count, 3028),
+    VALUE(" text=harmless", nodes[0].comparison.groups[REPORT_GROUP_HARMLESS].text, "harmless"),
+    FIXED("\ndiffers group=surplus"),
+    VALUE(" count=3029", nodes[0].comparison.groups[REPORT_GROUP_SURPLUS].count, 3029),
+    VALUE(" text=surplus", nodes[0].comparison.groups[REPORT_GROUP_SURPLUS].text, "surplus"),
+    IMPLIED(promotion_count, 1),
+    FIXED("\npromotion"),
+    VALUE(" time=3030", promotions[0].when_s, 3030),
+    VALUE(" from=n7", promotions[0].from, "n7"),
+    VALUE(" to=n8", promotions[0].to, "n8"),
+    CAUSES(" cause=", promotions[0].cause),
+    VALUE(" proof=given", promotions[0].proof, REDIS_PROOF_GIVEN),
+    OR(" proof=not-needed", promotions[0].proof, REDIS_PROOF_NOT_NEEDED),
+    OR(" proof=missing", promotions[0].proof, REDIS_PROOF_MISSING),
+    VALUE(" downtime=3031", promotions[0].downtime_ms, 3031),
+    VALUE(" lost=3032", promotions[0].lost, 3032),
+    OR(" lost=-1", promotions[0].lost, -1),
+    VALUE(" keys=3033", promotions[0].keys, 3033),
+    VALUE(" keys-before=3034", promotions[0].keys_before, 3034),
+    VALUE(" until=3035", promotions[0].until_s, 3035),
+    VALUE(" last=3036", promotions[0].last_s, 3036),
+    IMPLIED(endpoint_count, 1),
+    FIXED("\nprobe"),
+    VALUE(" node=n9", endpoints[0].node, "n9"),
+    VALUE(" host=192.0.2.10", endpoints[0].host, "192.0.2.10"),
+    VALUE(" port=3037", endpoints[0].port, 3037),
+    VALUE(" error=3038", endpoints[0].error, 3038),
+    VALUE(" last-success=3039", endpoints[0].last_success_s, 3039),
+    FIXED("\nend"),
+    {0},
+};
+#undef RECORD
+
+static char *write_report(const void *record)
+{
+    return report_write(record);
+}
+
+static bool read_report(const char *wire, void *record)
+{
+    return report_read(wire, record) == 0;
+}
+
+static void missing_info_value_is_unknown(void **unused)
+{
+    struct info_values values;
+
+    info_values_extract("# Memory\r\nmaxmemory_human:4K\r\nmaxmemory:4096\r\n", &values);
+    assert_string_equal(values.maxmemory, "4096");
+    info_values_extract("# Memory\r\nmaxmemory_human:4K\r\nold_maxmemory:1\r\n", &values);
+    assert_string_equal(values.maxmemory, "");
+}
+
+static void display_record_is_never_cut_within_a_line(void **unused)
+{
+    struct display_record record = {0}, read;
+    char whole[SAMPLE_SIZE], text[SAMPLE_SIZE];
+
+    assemble(display_sample, NULL, &record, whole);
+    for (size_t room = 0; room < strlen(whole); room++) {
+        size_t length = display_write(&record, text, room);
+
+        assert_true(length <= room && (!length || whole[length - 1] == '\n'));
+        assert_int_equal(display_read(text, length, &read), room > strcspn(whole, "\n"));
+        assert_string_equal(read.info.maxmemory, "");
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        TEXT_TEST(epochs, struct epoch_file),
+        TEXT_TEST(display, struct display_record),
+        TEXT_TEST(report, struct report),
+        cmocka_unit_test(missing_info_value_is_unknown),
+        cmocka_unit_test(display_record_is_never_cut_within_a_line),
+    };
+
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
