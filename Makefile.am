@@ -51,6 +51,7 @@ lib_librha_a_SOURCES = \
 	lib/loop/reconnector.c \
 	lib/loop/worker.c \
 	lib/corosync/cpg_group.c lib/corosync/cpg_group.h \
+	lib/corosync/cpg_lookup.c lib/corosync/cpg_lookup.h \
 	lib/corosync/private.h \
 	lib/corosync/nodes.c lib/corosync/nodes.h \
 	lib/corosync/quorum.c lib/corosync/quorum.h \
@@ -185,6 +186,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/resource/process.c lib/ha/resource/process.h \
 	lib/ha/routing/haproxy_diagnostics.c lib/ha/routing/haproxy_diagnostics.h \
 	lib/ha/routing/relay.c lib/ha/routing/relay.h \
+	lib/ha/resource/old_release.c lib/ha/resource/old_release.h \
 	lib/ha/resource/risk.c lib/ha/resource/risk.h \
 	lib/ha/resource/versions.c lib/ha/resource/versions.h \
 	lib/ha/routing/vip_clients.c lib/ha/routing/vip_clients.h \
@@ -245,6 +247,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/cluster/datagram.c agents/redis/watch/cluster/datagram.h \
 	agents/redis/watch/cluster/heartbeats.c agents/redis/watch/cluster/heartbeats.h \
 	agents/redis/watch/cluster/membership.c agents/redis/watch/cluster/membership.h \
+	agents/redis/watch/cluster/release_guard.c agents/redis/watch/cluster/release_guard.h \
 	agents/redis/watch/cluster/ring_probe.c agents/redis/watch/cluster/ring_probe.h \
 	agents/redis/watch/cluster/settings.c agents/redis/watch/cluster/settings.h \
 	agents/redis/watch/cluster/ticks.c agents/redis/watch/cluster/ticks.h \

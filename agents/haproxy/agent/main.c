@@ -15,6 +15,7 @@
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/lost_monitor.h"
+#include "lib/ha/resource/old_release.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
@@ -407,8 +408,10 @@ static void fetch_routes(const struct haproxy_server *server)
 static enum ocf_exit haproxy_start(const struct ocf_context *context, const void *params)
 {
     cleanup_haproxy_server struct haproxy_server server = {0};
-    enum ocf_exit outcome;
+    enum ocf_exit outcome = old_release_check(context);
 
+    if (outcome)
+        return outcome;
     haproxy_server_open(&server, context, params);
     if (find_master(&server) != PROC_ALIVE) {
         outcome = validate_all(&server);

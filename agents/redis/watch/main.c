@@ -15,6 +15,7 @@
 #include "agents/redis/watch/cluster/config.h"
 #include "agents/redis/watch/cluster/heartbeats.h"
 #include "agents/redis/watch/cluster/membership.h"
+#include "agents/redis/watch/cluster/release_guard.h"
 #include "agents/redis/watch/cluster/ticks.h"
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/gate/mode.h"
@@ -184,6 +185,7 @@ static int open_modules(void *data)
     watch->fencing_monitor = fencing_monitor_open(watch);
     watch->membership = membership_open(watch);
     watch->ticks = ticks_open(watch);
+    watch->release_guard = release_guard_open(watch);
     watch->route_publisher = route_publisher_open(watch);
     watch->path_prober = path_prober_open(watch);
     watch->verdict_publisher = verdict_publisher_open(watch);

@@ -236,7 +236,7 @@ struct vrrp_group *vrrp_group_open(struct loop *loop, const struct keepalived *k
     static const struct cpg_group_events events = {
         .up = on_up, .down = on_down, .members = on_members, .message = on_message};
     struct vrrp_group *group = xcalloc(1, sizeof(*group));
-    cleanup_free char *name = xasprintf("redis-ha-vrrp/%s", keepalived->router.ip);
+    cleanup_free char *name = xasprintf("redis-ha-3/vrrp/%s", keepalived->router.ip);
 
     group->keepalived = keepalived;
     group->view = view;

@@ -12,7 +12,7 @@
 #include "lib/ha/protocol/core/message.h"
 
 /* The helper daemons of all nodes join this CPG group, including those on nodes without Redis. */
-#define HELPER_CPG_GROUP "redis-ha/leaders"
+#define HELPER_CPG_GROUP "redis-ha-3/helpers"
 
 #define ROUTE_SERVERS_MAX   32
 #define ROUTE_RESOURCES_MAX 32   /* Redis resources in one table. */

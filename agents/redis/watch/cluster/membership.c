@@ -259,7 +259,7 @@ struct membership *membership_open(struct watch *watch)
         .message = on_message,
     };
     struct membership *membership = xcalloc(1, sizeof(*membership));
-    cleanup_free char *group_name = xasprintf("redis-ha/%s", watch->context.instance);
+    cleanup_free char *group_name = xasprintf("redis-ha-3/election/%s", watch->context.instance);
 
     membership->watch = watch;
     membership->resend_timer = loop_timer_new(watch->loop, on_resend_timer, membership);

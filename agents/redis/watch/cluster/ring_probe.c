@@ -98,7 +98,7 @@ struct ring_probe *ring_probe_open(struct loop *loop, uint32_t node, ring_probe_
     static const struct cpg_group_events events = {
         .up = on_connected, .ring = on_ring, .message = on_message};
     struct ring_probe *probe = xcalloc(1, sizeof(*probe));
-    cleanup_free char *group_name = xasprintf("redis-ha/probe/%u", node);
+    cleanup_free char *group_name = xasprintf("redis-ha-3/probe/%u", node);
 
     *probe = (struct ring_probe){.done = done, .data = data};
     probe->timeout = loop_timer_new(loop, on_timeout, probe);

@@ -85,7 +85,7 @@ struct ticks *ticks_open(struct watch *watch)
     static const struct cpg_group_events events = {
         .down = on_group_lost, .ring = on_ring_changed, .message = on_tick};
     struct ticks *ticks = xcalloc(1, sizeof(*ticks));
-    cleanup_free char *group_name = xasprintf("redis-ha/ticks/%u", watch->protocol.config.self);
+    cleanup_free char *group_name = xasprintf("redis-ha-3/ticks/%u", watch->protocol.config.self);
 
     ticks->watch = watch;
     ticks->group = cpg_group_open(watch->loop, group_name, &events, ticks);
