@@ -173,7 +173,22 @@ def core_calls():
             for used in sorted(uses) if path.parent.name == "core" and used.parent.name != "core"]
 
 
+def outside_writers():
+    """Requires other code to see the protocol's state as const, so that the compiler rejects a write.
+
+    The main program of redis-watch owns the machine, but must only pass it on.
+    """
+    for path in source.c_files("lib", "agents"):
+        if "protocol" in path.parts:
+            continue
+        is_owner = str(path) == "agents/redis/watch/main.c"
+        access = r"\bmachine(_of\(\w+\))?(->|\.)" if is_owner else r"(?<!const )struct protocol(_member)?\b"
+        cast = r"\(struct (protocol\w*|info_snapshot|redis_(timeline|holder|state_message)) \*\)"
+        for number, _ in source.lines(path, f"{access}|{cast}"):
+            yield f"{path}:{number}: only lib/ha/protocol may write the protocol's state"
+
+
 CHECKS = {
     "layers": lambda: [*foreign_headers(), *forbidden_calls(), *directories(), *upward_uses(), *cycles(),
-                       *file_cycles(), *owners(), *core_calls()],
+                       *file_cycles(), *owners(), *core_calls(), *outside_writers()],
 }

@@ -22,7 +22,8 @@
 
 #define ADDRESS "192.0.2.10/32"
 
-static struct watch watch;
+static const struct protocol machine;
+static struct watch watch = {.protocol = &machine};
 static bool has_network;
 static int changes;
 

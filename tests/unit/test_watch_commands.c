@@ -19,7 +19,8 @@
 #define ORDER      7
 #define PEER_NODE  2
 
-static struct watch watch;
+static const struct protocol machine;
+static struct watch watch = {.protocol = &machine};
 static pid_t server;
 static uint64_t confirmed;
 static enum member_answer ping_result;

@@ -24,7 +24,8 @@ static int published_score;
 
 static void only_the_most_frequent_monitor_reports(void **state)
 {
-    static struct watch watch;
+    static const struct protocol machine;
+    static struct watch watch = {.protocol = &machine};
     struct failure_reporter *reporter;
 
     watch.loop = loop_new();

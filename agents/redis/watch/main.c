@@ -38,6 +38,17 @@
 #include <string.h>
 #include <time.h>
 
+struct daemon {
+    struct watch watch; /* This must be first. */
+    struct protocol machine;
+};
+
+/* Returns the state machine, which the modules can only read. */
+static struct protocol *machine_of(struct watch *watch)
+{
+    return &((struct daemon *)watch)->machine;
+}
+
 static void apply_effect(struct watch *watch, const struct protocol_effect *effect)
 {
     switch (effect->kind) {
@@ -116,13 +127,13 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
 
     event->now_ms = (uint64_t)clock_ms();
     event->unix_s = (uint64_t)time(NULL);
-    pass_on_requests(&watch->history, &watch->protocol);
-    protocol_event(&watch->protocol, event, &effects);
+    pass_on_requests(&watch->history, machine_of(watch));
+    protocol_event(machine_of(watch), event, &effects);
 
-    minority_notify(protocol_is_in_minority(&watch->protocol), &watch->minority_sent_ms);
-    history_update(&watch->history, &watch->protocol);
-    past_names_update(&watch->past_names, &watch->protocol, &watch->history, &watch->nodes);
-    lag_log_update(&watch->lag_log, &watch->protocol);
+    minority_notify(protocol_is_in_minority(watch->protocol), &watch->minority_sent_ms);
+    history_update(&watch->history, watch->protocol);
+    past_names_update(&watch->past_names, watch->protocol, &watch->history, &watch->nodes);
+    lag_log_update(&watch->lag_log, watch->protocol);
     attributes_update_status(watch->attributes);
     failure_reporter_update(watch->failure_reporter);
     decision_log_update(watch->decision_log);
@@ -138,7 +149,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     epoch_store_update(watch->epoch_store);
     membership_update(watch->membership);
     if (early_promotion_is_confirmed(watch->early_promotion))
-        protocol_confirm_promotion(&watch->protocol);
+        protocol_confirm_promotion(machine_of(watch));
     early_promotion_update(watch->early_promotion);
     fencing_monitor_update(watch->fencing_monitor);
     verdict_publisher_update(watch->verdict_publisher);
@@ -164,7 +175,7 @@ static int open_modules(void *data)
         return rc;
     }
     watch->heartbeats = heartbeats_open(watch); /* This adds the session to the configuration. */
-    protocol_init(&watch->protocol, &watch->config);
+    protocol_init(machine_of(watch), &watch->config);
     rc = agent_socket_open(watch, &watch->agent_socket);
     if (rc) {
         log_error("redis-watch cannot start: could not open its socket: %s", strerror(-rc));
@@ -197,20 +208,21 @@ static int open_modules(void *data)
 int main(int argc, char **argv)
 {
     /* This is static because a blocked worker thread may still use it after main() returns. */
-    static struct watch watch = {.dispatch = dispatch_event};
+    static struct daemon self = {.watch = {.protocol = &self.machine, .dispatch = dispatch_event}};
+    struct watch *watch = &self.watch;
     int rc;
 
-    if (!helper_init(argc, argv, "redis", &watch.context))
+    if (!helper_init(argc, argv, "redis", &watch->context))
         return 2;
-    if (helper_params_read(&watch.context, redis_param_table, &watch.params) < 0)
+    if (helper_params_read(&watch->context, redis_param_table, &watch->params) < 0)
         return 1;
-    redis_server_open(&watch.server, &watch.context, &watch.params);
-    rc = helper_run(&watch.loop, open_modules, &watch);
-    if (watch.must_restart) {
+    redis_server_open(&watch->server, &watch->context, &watch->params);
+    rc = helper_run(&watch->loop, open_modules, watch);
+    if (watch->must_restart) {
         /* The restart keeps the process ID, which the agent has recorded. */
         rc = proc_exec(RHA_LIBEXEC_DIR "/redis-watch", argv);
         log_error("redis-watch could not restart: %s", strerror(-rc));
     }
-    address_monitor_close(watch.address_monitor);
+    address_monitor_close(watch->address_monitor);
     return rc ? 1 : 0;
 }

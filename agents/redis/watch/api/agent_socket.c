@@ -116,7 +116,7 @@ static void handle_reload(struct watch *watch, struct request *request)
  */
 static void handle_drop(struct watch *watch, struct request *request)
 {
-    if (protocol_is_primary(&watch->protocol)) {
+    if (protocol_is_primary(watch->protocol)) {
         request_reply(request, "refused the local server is primary");
         return;
     }
@@ -147,7 +147,7 @@ static bool handle_ring(struct agent_socket *agents, struct request *request, co
 
     if (sscanf(line, "ring %" SCNd32, &recent_ms) != 1)
         return false;
-    if (stall_is_in_progress(&agents->watch->protocol)) {
+    if (stall_is_in_progress(agents->watch->protocol)) {
         request_reply(request, "done changing");
         return true;
     }
@@ -205,13 +205,13 @@ static char *run_operator_command(struct watch *watch, const struct operator_com
         id = node->id;
     else if (parse_int64(name, 1, UINT32_MAX, &id) < 0)
         return xasprintf("refused %s is not a node of this cluster", name);
-    if (!protocol_quorate(&watch->protocol))
+    if (!protocol_quorate(watch->protocol))
         return xstrdup("refused this partition has no quorum");
     /* Corosync would queue the command, and deliver it when the situation has changed. */
-    if (stall_is_in_progress(&watch->protocol))
+    if (stall_is_in_progress(watch->protocol))
         return xstrdup("refused Corosync is waiting for a node that does not respond");
 
-    member = protocol_find_member(&watch->protocol, (uint32_t)id);
+    member = protocol_find_member(watch->protocol, (uint32_t)id);
     has_watch = member && member->in_group;
     if (command->needs_watch && !has_watch)
         return xasprintf("refused %s is not running Redis", name);
@@ -265,7 +265,7 @@ static void on_request(void *data, struct request *request, const char *line)
 /* Returns the reply to an action that the protocol has refused. The caller frees it. */
 static char *format_refusal(const struct watch *watch)
 {
-    const struct protocol_member *primary = protocol_writable_primary(&watch->protocol);
+    const struct protocol_member *primary = protocol_writable_primary(watch->protocol);
     const char *rejection = commands_last_rejection(watch->commands);
     char reason[REASON_SIZE];
 
@@ -299,6 +299,6 @@ int agent_socket_open(struct watch *watch, struct agent_socket **result)
     *result = agents;
     agents->watch = watch;
     agents->ring_probe =
-        ring_probe_open(watch->loop, watch->protocol.config.self, on_ring_probed, agents);
+        ring_probe_open(watch->loop, watch->protocol->config.self, on_ring_probed, agents);
     return request_server_open(watch->loop, path, on_request, agents, &agents->server);
 }

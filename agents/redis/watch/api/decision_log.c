@@ -73,10 +73,10 @@ static void format_local_time(uint64_t unix_s, char *text, size_t size)
 /* Logs the writes of the previous primary that are missing from the timeline at `index`. */
 static void log_data_loss(const struct watch *watch, size_t index)
 {
-    const struct redis_timeline *previous = &watch->protocol.record.timelines[index - 1];
+    const struct redis_timeline *previous = &watch->protocol->record.timelines[index - 1];
     const char *node = node_map_name(watch->node_map, previous->primary);
     const struct redis_last_offset *last = &watch->history.record.epochs[index - 1].last_offset;
-    uint64_t bytes = history_lost_bytes(&watch->history, &watch->protocol.record, index);
+    uint64_t bytes = history_lost_bytes(&watch->history, &watch->protocol->record, index);
     char since[32], until[32];
 
     if (!last->shared_s) {
@@ -109,7 +109,7 @@ static void log_members(const struct protocol *p)
 
 static void log_election(const struct watch *watch, const struct decisions *now)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     uint64_t epoch = protocol_newest_timeline(p)->epoch;
 
     if (now->is_electing)
@@ -129,13 +129,13 @@ static void log_ranking(const struct watch *watch, const struct rank_result *ran
     char text[TEXT_SIZE];
 
     if (rank->verdict == RANK_DECIDED) {
-        log_notice("%s has won the election", watch->protocol.member[rank->winner].name);
+        log_notice("%s has won the election", watch->protocol->member[rank->winner].name);
         return;
     }
     explain_election(watch, text, sizeof(text));
     log_info("%s", text);
     if (rank->verdict == RANK_BLOCKED)
-        log_members(&watch->protocol);
+        log_members(watch->protocol);
 }
 
 static void log_local_server(const struct decision_log *log, const struct decisions *now)
@@ -163,7 +163,7 @@ static void log_local_server(const struct decision_log *log, const struct decisi
 
 static void log_silent_nodes(struct decision_log *log)
 {
-    const struct protocol *p = &log->watch->protocol;
+    const struct protocol *p = log->watch->protocol;
 
     for_each_member (p, m) {
         bool *is_silent = &log->is_silent[m - p->member];
@@ -189,7 +189,7 @@ static void log_unheard_node(const struct watch *watch, uint32_t node)
 
 static void log_interim_ring(const struct watch *watch, uint32_t lost_node)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
 
     if (lost_node)
         log_warning("the primary's node %s has been silent for %" PRIu64
@@ -238,7 +238,7 @@ static struct decisions current_decisions(const struct protocol *p, const struct
 void decision_log_update(struct decision_log *log)
 {
     const struct watch *watch = log->watch;
-    struct decisions now = current_decisions(&watch->protocol, &log->last);
+    struct decisions now = current_decisions(watch->protocol, &log->last);
 
     log_silent_nodes(log);
     if (now.unheard_node != log->last.unheard_node)
@@ -266,7 +266,7 @@ static bool has_lasted(const struct protocol *p, uint64_t since_ms)
 static void explain_replication_failure(const struct decision_log *log, char *reason, size_t size)
 {
     const struct watch *watch = log->watch;
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
 
     if (p->file.failed_ms)
         snprintf(reason, size, "cannot write %s/%s; check the disk and the file permissions",
@@ -279,7 +279,7 @@ static void explain_replication_failure(const struct decision_log *log, char *re
 
 static void explain_missing_primary(const struct watch *watch, char *reason, size_t size)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
 
     if (!protocol_quorate(p)) {
         snprintf(reason, size, "this partition has no quorum");
@@ -294,7 +294,7 @@ static void explain_missing_primary(const struct watch *watch, char *reason, siz
 static enum redis_watch_state state_without_primary(const struct decision_log *log, char *reason,
                                                     size_t size)
 {
-    const struct protocol *p = &log->watch->protocol;
+    const struct protocol *p = log->watch->protocol;
     bool is_decided = p->election.in_progress && p->election.rank.verdict == RANK_DECIDED;
     bool is_blocked = p->election.in_progress && p->election.rank.verdict == RANK_BLOCKED;
 
@@ -308,7 +308,7 @@ static enum redis_watch_state state_without_primary(const struct decision_log *l
 
 enum redis_watch_state decision_log_state(const struct decision_log *log, char *reason, size_t size)
 {
-    const struct protocol *p = &log->watch->protocol;
+    const struct protocol *p = log->watch->protocol;
     const struct decisions *last = &log->last;
 
     reason[0] = '\0';

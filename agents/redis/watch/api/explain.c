@@ -38,7 +38,7 @@ void explain_member(const struct protocol_member *member, const struct redis_sta
 
 const char *explain_successor(const struct watch *watch)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     struct report report = {0};
     const struct report_node *best;
 
@@ -65,14 +65,14 @@ static const char *data_directory(const struct watch *watch, uint32_t node)
 {
     const struct redis_conf *conf = watch->server.conf;
 
-    if (node != watch->protocol.config.self || !conf)
+    if (node != watch->protocol->config.self || !conf)
         return "`dir`";
     return redis_conf_data_dir(conf);
 }
 
 void explain_absent_node(const struct watch *watch, uint32_t node, char *text, size_t size)
 {
-    const struct protocol_member *member = protocol_find_member(&watch->protocol, node);
+    const struct protocol_member *member = protocol_find_member(watch->protocol, node);
     bool is_online = member && member->in_ring;
     const char *name = node_map_name(watch->node_map, node);
 
@@ -86,7 +86,7 @@ void explain_absent_node(const struct watch *watch, uint32_t node, char *text, s
 
 void explain_election(const struct watch *watch, char *text, size_t size)
 {
-    const struct rank_result *rank = &watch->protocol.election.rank;
+    const struct rank_result *rank = &watch->protocol->election.rank;
     const char *node = rank->node ? node_map_name(watch->node_map, rank->node) : "another node";
     const char *successor = successor_or_placeholder(watch);
     cleanup_free char *reason = NULL;

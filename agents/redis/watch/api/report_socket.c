@@ -54,7 +54,7 @@ static void copy_node_name(const struct watch *watch, uint32_t id, char name[REP
 static enum report_state cluster_state(const struct watch *watch, enum rank_reason *reason,
                                        uint32_t *awaited)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     const struct protocol_member *primary = protocol_writable_primary(p);
     char unused[REQUEST_LINE_SIZE / 2];
 
@@ -119,7 +119,7 @@ static struct report_comparison current_comparison(const struct watch *watch,
 static void add_peer(const struct watch *watch, const struct protocol_member *m,
                      const struct protocol_diagnostics *found, struct report_node *node)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     uint64_t heard_ms =
         m->id == p->interim_ring.lost ? p->interim_ring.silent_since_ms : m->peer.heard_ms;
 
@@ -163,10 +163,10 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
                      struct report *report, uint32_t awaited)
 {
     struct report_node *node = &report->nodes[report->node_count++];
-    bool is_local = m->id == watch->protocol.config.self;
+    bool is_local = m->id == watch->protocol->config.self;
     /* While a ring is forming, the local node's latest message may not have been delivered. */
-    const struct redis_state_message *state = is_local ? &watch->protocol.outgoing : &m->last;
-    const struct history_member *known = history_of(&watch->history, &watch->protocol, m);
+    const struct redis_state_message *state = is_local ? &watch->protocol->outgoing : &m->last;
+    const struct history_member *known = history_of(&watch->history, watch->protocol, m);
     const struct display_record *display = is_local ? &watch->history.display : &known->display;
 
     copy_node_name(watch, m->id, node->name);
@@ -174,21 +174,21 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
     node->since_s = m->in_ring ? display->since_s : known->left_s;
     /* A watch that started after the promotion does not know how long its server was primary. */
     if (!node->since_s && str_eq(node->name, report->primary))
-        node->since_s = history_newest(&watch->history, &watch->protocol)->unix_s;
+        node->since_s = history_newest(&watch->history, watch->protocol)->unix_s;
     node->peer.sends_heartbeats = state->heartbeat.session != 0;
     add_peer(watch, m, &display->diagnostics, node);
     node->until_s = display->until_s;
-    node->lag_s = lag_log_seconds(&watch->lag_log, &watch->protocol, m);
-    if (has_stale_offsets(&watch->protocol))
+    node->lag_s = lag_log_seconds(&watch->lag_log, watch->protocol, m);
+    if (has_stale_offsets(watch->protocol))
         node->lag_s = -1;
     node->comparison = current_comparison(watch, m, report);
     if (node->presence == REPORT_PRESENT) {
         node->gate = gate_mode_status(watch->gate_mode, m->id);
-        node->vote = describe_vote(&watch->protocol, m);
+        node->vote = describe_vote(watch->protocol, m);
         node->is_busy = state->is_busy;
         node->is_last_copy = display->diagnostics.is_last_copy;
         node->path = reachability_describe(watch, m);
-        if (is_local || watch->protocol.now_ms < m->last_ms + INFO_VALUES_EXPIRY_MS)
+        if (is_local || watch->protocol->now_ms < m->last_ms + INFO_VALUES_EXPIRY_MS)
             node->info = display->info;
     }
     node->awaited = has_data_at_risk(report, m, awaited);
@@ -216,7 +216,7 @@ static int64_t lost_bytes(const struct history *history, const struct protocol_r
 
 static void add_promotion(const struct watch *watch, size_t index, struct report *report)
 {
-    const struct redis_timeline *timeline = &watch->protocol.record.timelines[index];
+    const struct redis_timeline *timeline = &watch->protocol->record.timelines[index];
     const struct history_epoch *entry = &watch->history.record.epochs[index];
     const struct promotion_names *names = &watch->past_names.promotions[index];
     struct report_promotion *promotion = &report->promotions[report->promotion_count++];
@@ -227,7 +227,7 @@ static void add_promotion(const struct watch *watch, size_t index, struct report
     promotion->cause = entry->promotion.cause;
     promotion->proof = timeline->proof;
     promotion->downtime_ms = entry->promotion.downtime_ms;
-    promotion->lost = lost_bytes(&watch->history, &watch->protocol.record, index);
+    promotion->lost = lost_bytes(&watch->history, &watch->protocol->record, index);
     promotion->keys = entry->promotion.keys;
     promotion->until_s = entry->promotion.until_s;
     if (!index)
@@ -242,9 +242,9 @@ static struct report_heartbeats describe_heartbeats(const struct watch *watch)
         .is_known = true,
         .node_down_after_ms = (uint32_t)watch->params.node_down_after_ms,
         .early_promotion = watch->params.early_promotion,
-        .can_bind = protocol_can_bind(&watch->protocol),
+        .can_bind = protocol_can_bind(watch->protocol),
         .needs_majority = 2 * (size_t)watch->smallest_quorum > watch->nodes.count,
-        .has_equal_votes = watch->protocol.config.has_equal_votes,
+        .has_equal_votes = watch->protocol->config.has_equal_votes,
     };
 }
 
@@ -268,7 +268,7 @@ static void withdraw_silent_primary(const struct protocol *p, struct report *rep
 
 static void build_report(const struct watch *watch, struct report *report)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     const struct history *history = &watch->history;
     const struct protocol_member *primary = protocol_writable_primary(p);
     bool is_writable = history->last_writable_node && !history->writes_unavailable;

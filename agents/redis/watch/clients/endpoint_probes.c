@@ -99,7 +99,7 @@ static void send_results(struct endpoint_probes *probes)
         *result = endpoint->probe;
         memcpy(result->node, results.node, sizeof(results.node));
     }
-    if (probes->is_local_round || stall_is_in_progress(&probes->watch->protocol)) {
+    if (probes->is_local_round || stall_is_in_progress(probes->watch->protocol)) {
         probes->is_local_round = false;
         probes->awaited_nodes = 1;
         on_results(probes, &results);
@@ -301,7 +301,7 @@ static void on_discovery_timer(void *data)
         return;
     if (is_period_over) {
         probes->next_periodic_ms = clock_ms() + PERIODIC_PROBE_MS;
-        if (protocol_is_coordinator(&probes->watch->protocol))
+        if (protocol_is_coordinator(probes->watch->protocol))
             probes->is_probe_due = true;
     }
     endpoint_discovery_prepare(&probes->discovery, probes->watch);
@@ -319,7 +319,7 @@ static void start_round(struct endpoint_probes *probes, bool is_local)
     probes->is_local_round = is_local;
     watch->diagnostics.endpoint_count = 0;
     probes->awaited_nodes = 0;
-    for_each_member (&watch->protocol, m)
+    for_each_member (watch->protocol, m)
         probes->awaited_nodes += m->in_group;
     probe_all(probes);
 }
@@ -384,7 +384,7 @@ void endpoint_probes_request(struct endpoint_probes *probes, probe_round_fn *on_
 
     probes->on_done = on_done;
     loop_timer_start(probes->round_timer, ROUND_TIMEOUT_MS);
-    if (stall_is_in_progress(&probes->watch->protocol)) {
+    if (stall_is_in_progress(probes->watch->protocol)) {
         start_round(probes, true);
         return;
     }

@@ -65,7 +65,7 @@ static void on_bind_read(void *data, const struct redis_reply *reply)
 void local_vips_check_arrival(struct local_vips *vips)
 {
     struct watch *watch = vips->watch;
-    bool is_primary = protocol_is_primary(&watch->protocol);
+    bool is_primary = protocol_is_primary(watch->protocol);
     bool needs_bind = false;
 
     vips->is_absent = false;
@@ -89,7 +89,7 @@ static bool has_server_lost_carrier(const struct watch *watch)
     char host[REDIS_HOST_SIZE];
     int port;
 
-    if (node_map_get_address(watch->node_map, watch->protocol.config.self, host, &port) < 0)
+    if (node_map_get_address(watch->node_map, watch->protocol->config.self, host, &port) < 0)
         return false;
     return address_has_no_carrier(host) && address_is_local(host);
 }

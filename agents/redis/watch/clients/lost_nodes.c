@@ -168,7 +168,7 @@ static bool is_last_holder(const struct protocol *p, const struct protocol_membe
 static void close_connections(struct peer *peer)
 {
     struct watch *watch = peer->watch;
-    const struct protocol_member *m = protocol_find_member(&watch->protocol, peer->node->id);
+    const struct protocol_member *m = protocol_find_member(watch->protocol, peer->node->id);
     char host[REDIS_HOST_SIZE];
     int port;
 
@@ -179,7 +179,7 @@ static void close_connections(struct peer *peer)
         strlist_add(&peer->hosts, xstrdup(host));
     if (m && *m->last.reachability.targets.frontend)
         strlist_add(&peer->hosts, xstrdup(m->last.reachability.targets.frontend));
-    if (is_last_holder(&watch->protocol, m, peer->vip))
+    if (is_last_holder(watch->protocol, m, peer->vip))
         strlist_add(&peer->hosts, xstrdup(peer->vip));
     close_gate_clients(peer);
     (void)commands_send(watch->commands, on_client_list, peer, COMMAND("CLIENT", "LIST"));
@@ -206,7 +206,7 @@ static void on_probe_timer(void *data)
 
     if (peer->was_in_ring)
         return;
-    if (!has_answered && protocol_quorate(&peer->watch->protocol))
+    if (!has_answered && protocol_quorate(peer->watch->protocol))
         close_connections(peer);
     else if (deadline_left_ms(peer->probing) > 0)
         start_probe(peer);
@@ -255,7 +255,7 @@ static bool has_withdrawn(const struct peer *peer, const struct protocol_member 
 
 static void update_member(struct peer *peer, const struct protocol_member *m, bool has_joined)
 {
-    const struct protocol *p = &peer->watch->protocol;
+    const struct protocol *p = peer->watch->protocol;
 
     if (protocol_is_primary(p) && !has_joined && has_withdrawn(peer, m)) {
         close_connections(peer);
@@ -269,7 +269,7 @@ static void update_member(struct peer *peer, const struct protocol_member *m, bo
 
 static void update_peer(struct peer *peer)
 {
-    const struct protocol *p = &peer->watch->protocol;
+    const struct protocol *p = peer->watch->protocol;
     const struct protocol_member *m = protocol_find_member(p, peer->node->id);
     bool is_in_ring = m && m->in_ring, was_in_ring = peer->was_in_ring;
 

@@ -47,7 +47,7 @@ int path_address(const struct watch *watch, const struct protocol_member *m, enu
 static unsigned find_excused_paths(struct path_prober *prober)
 {
     const struct watch *watch = prober->watch;
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     unsigned failing = protocol_failing_paths(p), excused = 0;
     int64_t overflows = failing ? listen_overflows() : prober->overflows;
     bool has_overflowed = overflows != prober->overflows;
@@ -78,8 +78,8 @@ static void finish_round(struct path_prober *prober)
     connectivity->peer_count = prober->peer_count;
     memcpy(connectivity->peers, prober->peers, sizeof(prober->peers));
     watch_signal_connectivity(watch);
-    loop_timer_start(prober->timer, prober->started_ms +
-                                        protocol_probe_interval_ms(&watch->protocol) - clock_ms());
+    loop_timer_start(prober->timer,
+                     prober->started_ms + protocol_probe_interval_ms(watch->protocol) - clock_ms());
 }
 
 /* Records the result of an attempt. An error such as a lack of descriptors proves nothing. */
@@ -143,7 +143,7 @@ static void start_attempt(struct attempt *attempt, const struct protocol_member 
 
 static void start_round(struct path_prober *prober)
 {
-    const struct protocol *p = &prober->watch->protocol;
+    const struct protocol *p = prober->watch->protocol;
 
     prober->started_ms = clock_ms();
     prober->peer_count = 0;

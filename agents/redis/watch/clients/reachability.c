@@ -68,7 +68,7 @@ struct report_path reachability_describe(const struct watch *watch, const struct
         (void)path_address(watch, m, path, result.host);
         result.port = state->targets.port[path];
     } else {
-        result.port = outbound_port(&watch->protocol, m);
+        result.port = outbound_port(watch->protocol, m);
     }
     return result;
 }
@@ -93,7 +93,7 @@ static void explain(const struct protocol *p, unsigned paths, char *text, size_t
 
 static void log_changes(struct verdict_publisher *publisher)
 {
-    const struct protocol *p = &publisher->watch->protocol;
+    const struct protocol *p = publisher->watch->protocol;
     const struct redis_reachability *state = &p->reachability.state;
     unsigned added = state->unfit & ~publisher->unfit;
     char reason[128];
@@ -114,7 +114,7 @@ static void log_changes(struct verdict_publisher *publisher)
 void verdict_publisher_update(struct verdict_publisher *publisher)
 {
     const struct watch *watch = publisher->watch;
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     const struct redis_reachability *state = &p->reachability.state;
     struct vip_judgment judgment = {.verdict = protocol_vip_verdict(p)};
     bool is_refresh_due = (int64_t)p->now_ms >= publisher->written_ms + VIP_VERDICT_REFRESH_MS;

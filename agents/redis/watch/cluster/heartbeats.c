@@ -73,7 +73,7 @@ void heartbeats_set_peer_key(struct heartbeats *heartbeats, uint32_t node,
 static void store_display(struct watch *watch, const struct datagram *datagram)
 {
     if (datagram->has_display)
-        history_receive(&watch->history, &watch->protocol, datagram->heartbeat.from,
+        history_receive(&watch->history, watch->protocol, datagram->heartbeat.from,
                         &datagram->heartbeat.state, &datagram->display);
 }
 
@@ -168,7 +168,7 @@ static void send_to(struct heartbeats *heartbeats, const struct protocol_member 
     char host[REDIS_HOST_SIZE];
     int port, length;
 
-    if (!protocol_make_heartbeat(&watch->protocol, member, &datagram.heartbeat))
+    if (!protocol_make_heartbeat(watch->protocol, member, &datagram.heartbeat))
         return;
     datagram.has_display = datagram.heartbeat.has_entered;
     store_display(watch, &datagram); /* Unlike a CPG message, it does not return to its sender. */
@@ -191,7 +191,7 @@ void heartbeats_send(struct heartbeats *heartbeats)
     heartbeats->logged_rc = rc;
     if (rc)
         return;
-    for_each_member (&watch->protocol, member)
+    for_each_member (watch->protocol, member)
         send_to(heartbeats, member);
 }
 

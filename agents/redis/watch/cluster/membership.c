@@ -49,7 +49,7 @@ int send_protocol_message(struct cpg_group *group, const struct redis_message *m
 /* A watch that restarts within the persisted ring knows that it has not missed a promotion. */
 void membership_update(struct membership *membership)
 {
-    const struct protocol *p = &membership->watch->protocol;
+    const struct protocol *p = membership->watch->protocol;
     uint64_t ring = p->ring.current && protocol_quorate(p) ? p->ring.number : 0;
     cleanup_free char *path = NULL;
     cleanup_free char *text = NULL;
@@ -138,8 +138,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
         node_map_set_address(map, from.node, &message->address);
         heartbeats_set_peer_key(watch->heartbeats, from.node, &message->key);
         if (display_read((const uint8_t *)bytes + rc, length - (size_t)rc, &display))
-            history_receive(&watch->history, &watch->protocol, from.node, &message->state,
-                            &display);
+            history_receive(&watch->history, watch->protocol, from.node, &message->state, &display);
         break;
     case REDIS_MESSAGE_GIVE_UP:
         log_notice("operator request: discard the data of %s", node_map_name(map, message->node));
@@ -164,7 +163,7 @@ void membership_send_state(struct membership *membership)
     struct redis_message message = {.kind = REDIS_MESSAGE_STATE,
                                     .address.port = (uint32_t)watch->server.port,
                                     .key = *heartbeats_key(watch->heartbeats),
-                                    .state = watch->protocol.outgoing};
+                                    .state = watch->protocol->outgoing};
 
     snprintf(message.address.host, sizeof(message.address.host), "%.63s", watch->server.address);
     watch->history.needs_send = PROTOCOL_SEND_PERIODIC;
@@ -214,7 +213,7 @@ static void on_quorum_unknown(void *data, int rc)
 
     log_warning("cannot determine whether this node has quorum: %s", strerror(-rc));
     watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM,
-                                                .ring = protocol_corosync_ring(&watch->protocol),
+                                                .ring = protocol_corosync_ring(watch->protocol),
                                                 .quorate = false});
 }
 

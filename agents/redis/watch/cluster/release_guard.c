@@ -32,7 +32,7 @@ static void on_result(void *data, int rc)
     struct release_guard *guard = data;
     struct watch *watch = guard->watch;
     cleanup_free char *conflict = steal_pointer(&guard->conflict);
-    bool is_in_service = watch->history.last_writable_node || protocol_is_primary(&watch->protocol);
+    bool is_in_service = watch->history.last_writable_node || protocol_is_primary(watch->protocol);
 
     if (conflict && !is_in_service) {
         log_error("redis-watch takes no part in the cluster: %s", conflict);
@@ -50,7 +50,7 @@ static void on_result(void *data, int rc)
 static void on_timer(void *data)
 {
     struct release_guard *guard = data;
-    const struct protocol *p = &guard->watch->protocol;
+    const struct protocol *p = guard->watch->protocol;
 
     loop_timer_start(guard->timer, POLL_INTERVAL_MS);
     if (guard->has_warned || find_member(p, m, m->in_ring && !m->in_group))

@@ -52,7 +52,7 @@ static void on_tick(void *data, struct cpg_group_member from, const void *bytes,
     struct ticks *ticks = data;
     struct watch *watch = ticks->watch;
 
-    if (from.node != watch->protocol.config.self)
+    if (from.node != watch->protocol->config.self)
         return;
     if (redis_message_decode(bytes, length, &event.message) < 0)
         return;
@@ -62,7 +62,7 @@ static void on_tick(void *data, struct cpg_group_member from, const void *bytes,
         ticks->shared_tick_ms = clock_ms();
     record_latency(ticks, (int64_t)event.message.tick_ms);
     /* The two groups may learn of a new ring at different times. A tick needs them to agree. */
-    if (ticks->ring == protocol_corosync_ring(&watch->protocol))
+    if (ticks->ring == protocol_corosync_ring(watch->protocol))
         watch_event(watch, &event);
 }
 
@@ -85,7 +85,7 @@ struct ticks *ticks_open(struct watch *watch)
     static const struct cpg_group_events events = {
         .down = on_group_lost, .ring = on_ring_changed, .message = on_tick};
     struct ticks *ticks = xcalloc(1, sizeof(*ticks));
-    cleanup_free char *group_name = xasprintf("redis-ha-3/ticks/%u", watch->protocol.config.self);
+    cleanup_free char *group_name = xasprintf("redis-ha-3/ticks/%u", watch->protocol->config.self);
 
     ticks->watch = watch;
     ticks->group = cpg_group_open(watch->loop, group_name, &events, ticks);

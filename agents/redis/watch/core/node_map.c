@@ -168,7 +168,7 @@ static void on_poll_timer(void *map)
 
 bool node_map_runs_redis(const struct node_map *map, const struct protocol_member *m)
 {
-    const struct redis_holder *holder = protocol_find_holder(&map->watch->protocol, m->id);
+    const struct redis_holder *holder = protocol_find_holder(map->watch->protocol, m->id);
 
     if (m->has_state)
         return true;

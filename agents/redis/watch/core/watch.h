@@ -43,9 +43,9 @@ struct watch {
     struct nodes nodes;         /* The node list at startup. */
     uint32_t smallest_quorum;   /* In nodes, at startup; see votes_smallest_quorum(). */
     struct loop *loop;
-    struct loop_timer *wake_timer; /* Delivers PROTOCOL_EVENT_WAKE when the protocol needs it. */
-    struct protocol_config config; /* A change takes effect with watch_signal_config(). */
-    struct protocol protocol;
+    struct loop_timer *wake_timer;   /* Delivers PROTOCOL_EVENT_WAKE when the protocol needs it. */
+    struct protocol_config config;   /* A change takes effect with watch_signal_config(). */
+    const struct protocol *protocol; /* Only main.c can pass inputs to it. */
     struct history history;
     struct past_names past_names;
     struct lag_log lag_log;

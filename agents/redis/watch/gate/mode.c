@@ -133,7 +133,7 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
     targets->port[PATH_GATE] = client_port(status);
     targets->has_open_gate = status->state == GATE_OPEN;
     send_status_if_due(mode);
-    if (has_changed(&event.gate, &mode->watch->protocol.gate))
+    if (has_changed(&event.gate, &mode->watch->protocol->gate))
         watch_event(mode->watch, &event);
 }
 
@@ -141,7 +141,7 @@ void gate_mode_on_message(struct gate_mode *mode, uint32_t node, const char *tex
 {
     int index = node_map_index(mode->watch->node_map, node);
 
-    if (index < 0 || node == mode->watch->protocol.config.self || !str_starts(text, mode->prefix))
+    if (index < 0 || node == mode->watch->protocol->config.self || !str_starts(text, mode->prefix))
         return;
     if (gate_status_read(text + strlen(mode->prefix), &mode->known[index].status))
         mode->known[index].received_ms = clock_ms();
@@ -176,7 +176,7 @@ static int run_check(void *data)
 static bool misses_primary_gate(struct gate_mode *mode)
 {
     const struct connectivity *connectivity = &mode->watch->connectivity;
-    const struct protocol_member *primary = protocol_writable_primary(&mode->watch->protocol);
+    const struct protocol_member *primary = protocol_writable_primary(mode->watch->protocol);
     unsigned missed = 0;
 
     for (size_t i = 0; primary && i < connectivity->peer_count; i++) {
@@ -245,7 +245,7 @@ static void start_check(struct gate_mode *mode)
         .nodes = watch->nodes.count,
         .is_in_use = is_in_use(mode),
     };
-    protocol_gate_orders(&watch->protocol, &mode->orders);
+    protocol_gate_orders(watch->protocol, &mode->orders);
     gate_settings_collect(watch, &mode->orders, &mode->task.settings);
     mode->needs_stop = true;
     (void)worker_start(mode->worker, run_check, on_checked);
@@ -291,7 +291,7 @@ void gate_mode_update(struct gate_mode *mode)
 
     if (!mode->watch->params.synchronous || worker_busy(mode->worker))
         return;
-    protocol_gate_orders(&mode->watch->protocol, &orders);
+    protocol_gate_orders(mode->watch->protocol, &orders);
     if (memcmp(&orders, &mode->orders, offsetof(struct protocol_gate_orders, on_disk)) != 0)
         start_check(mode);
 }

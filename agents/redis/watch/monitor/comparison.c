@@ -100,7 +100,7 @@ struct report_comparison comparison_of(const struct comparison *comparison, uint
 {
     int index = node_map_index(comparison->watch->node_map, node);
 
-    if (node == comparison->watch->protocol.config.self)
+    if (node == comparison->watch->protocol->config.self)
         return comparison->own;
     if (index < 0)
         return (struct report_comparison){0};
@@ -132,7 +132,7 @@ static int compare_servers(void *data)
  */
 static const struct protocol_member *find_upstream(const struct watch *watch)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     const struct protocol_member *primary = protocol_writable_primary(p);
 
     if (!primary || !primary->fresh || primary->last.server != MEMBER_SERVER_RESPONDING)
@@ -195,8 +195,8 @@ static void start_job(struct comparison *comparison, const struct protocol_membe
     char host[REDIS_HOST_SIZE] = "";
     int port = 0;
 
-    job->run = watch->protocol.server.snapshot.run;
-    job->is_with_itself = primary->id == watch->protocol.config.self;
+    job->run = watch->protocol->server.snapshot.run;
+    job->is_with_itself = primary->id == watch->protocol->config.self;
     job->started_ms = clock_ms();
     snprintf(job->primary, sizeof(job->primary), "%.63s",
              node_map_name(watch->node_map, primary->id));
@@ -207,7 +207,7 @@ static void start_job(struct comparison *comparison, const struct protocol_membe
 
 static bool is_result_current(const struct comparison *comparison)
 {
-    const struct protocol *p = &comparison->watch->protocol;
+    const struct protocol *p = comparison->watch->protocol;
 
     if (protocol_is_primary(p) || comparison->compared_run != p->server.snapshot.run)
         return false;
@@ -232,7 +232,7 @@ static bool has_surviving_copy(const struct comparison *comparison)
 /* Returns true if the last result names users that a failover has lost, or is about to lose. */
 static bool shows_lost_users(const struct comparison *comparison)
 {
-    const struct protocol *p = &comparison->watch->protocol;
+    const struct protocol *p = comparison->watch->protocol;
     const struct redis_timeline *timeline = protocol_newest_timeline(p);
     enum redis_cause cause = history_newest(&comparison->watch->history, p)->cause;
 
@@ -252,10 +252,10 @@ static void on_timer(void *data)
     struct comparison *comparison = data;
     const struct watch *watch = comparison->watch;
     const struct protocol_member *primary = find_upstream(watch);
-    const struct protocol_member *writable = protocol_writable_primary(&watch->protocol);
+    const struct protocol_member *writable = protocol_writable_primary(watch->protocol);
     bool keeps_result = shows_lost_users(comparison);
 
-    if (keeps_result && writable && writable->id == watch->protocol.config.self &&
+    if (keeps_result && writable && writable->id == watch->protocol->config.self &&
         watch->local.is_connected)
         primary = writable;
     if (!keeps_result && !is_result_current(comparison))

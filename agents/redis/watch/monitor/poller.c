@@ -121,9 +121,9 @@ static void connect_to_server(struct poller *poller)
 {
     static const struct redis_async_events events = {.up = on_connected, .down = on_disconnected};
     struct watch *watch = poller->watch;
-    int rc =
-        redis_async_open(watch->loop, &watch->server.endpoint, watch->protocol.config.down_after_ms,
-                         &events, poller, &watch->local.connection);
+    int rc = redis_async_open(watch->loop, &watch->server.endpoint,
+                              watch->protocol->config.down_after_ms, &events, poller,
+                              &watch->local.connection);
 
     if (rc)
         log_warning("could not connect to the server: %s", strerror(-rc));

@@ -289,7 +289,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
         watch->local.last_response_ms = clock_ms();
     if (is_error_reply && str_starts(reply->text, "BUSY "))
         watch_signal_event(watch, PROTOCOL_EVENT_SERVER_BUSY);
-    else if (is_error_reply && !watch->protocol.server.answered)
+    else if (is_error_reply && !watch->protocol->server.answered)
         watch_signal_event(watch, PROTOCOL_EVENT_SERVER_REFUSES);
     if (reply->rc || redis_info_parse(reply->text, &info) < 0)
         return;

@@ -32,7 +32,7 @@ static void disconnect(struct write_probe *probe)
 
 static bool should_accept_writes(const struct watch *watch)
 {
-    return watch->local.is_connected && protocol_accepts_writes(&watch->protocol);
+    return watch->local.is_connected && protocol_accepts_writes(watch->protocol);
 }
 
 static void on_reply(void *data, const struct redis_reply *reply)

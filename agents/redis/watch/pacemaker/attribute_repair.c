@@ -35,7 +35,7 @@ static void refresh(const struct attribute_repair *repair)
 {
     const struct ocf_context *context = &repair->watch->context;
 
-    if (protocol_role_is_moving(&repair->watch->protocol))
+    if (protocol_role_is_moving(repair->watch->protocol))
         return;
     if (marker_is_set_by_another(context, MARKER_FAILOVER, SHARED_REFRESH_MS) ||
         marker_is_set_by_another(context, MARKER_REFRESH, SHARED_REFRESH_MS))

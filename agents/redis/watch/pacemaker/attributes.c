@@ -61,7 +61,7 @@ static bool awaits_promote_action(const struct protocol *p)
 
 static void mark_failover(struct attributes *attributes)
 {
-    if (!awaits_promote_action(&attributes->watch->protocol))
+    if (!awaits_promote_action(attributes->watch->protocol))
         return;
     if (clock_ms() < attributes->marked_ms + MARK_INTERVAL_MS)
         return;
@@ -88,7 +88,7 @@ static bool status_must_wait(const struct attributes *attributes)
 static void on_status_timer(void *data)
 {
     struct attributes *attributes = data;
-    const struct protocol *p = &attributes->watch->protocol;
+    const struct protocol *p = attributes->watch->protocol;
 
     if (protocol_role_is_moving(p) || !protocol_is_idle(p) || status_must_wait(attributes)) {
         loop_timer_start(attributes->status_timer, STATUS_DELAY_MS);
@@ -103,7 +103,7 @@ static void on_status_timer(void *data)
  */
 static bool awaits_first_status(const struct attributes *attributes)
 {
-    const struct protocol *p = &attributes->watch->protocol;
+    const struct protocol *p = attributes->watch->protocol;
     uint64_t started_ms = attributes->watch->history.started_ms;
 
     if (!started_ms)

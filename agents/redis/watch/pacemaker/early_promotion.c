@@ -18,7 +18,7 @@ struct early_promotion {
 /* Logs why the local server is not promoted early, unless this repeats the last reply. */
 static void log_obstacle(struct early_promotion *early, const char *obstacle)
 {
-    uint64_t epoch = protocol_newest_timeline(&early->watch->protocol)->epoch;
+    uint64_t epoch = protocol_newest_timeline(early->watch->protocol)->epoch;
     bool is_repeated = epoch == early->replied_epoch && str_eq(obstacle, early->obstacle);
 
     if (obstacle && !is_repeated)
@@ -54,7 +54,7 @@ static void on_promotion_prepared(void *data, bool is_barred, const char *obstac
     struct report *diagnostics = &early->watch->diagnostics;
 
     snprintf(diagnostics->obstacle, sizeof(diagnostics->obstacle), "%s", obstacle ? obstacle : "");
-    if (is_barred && early->watch->protocol.early.promoted)
+    if (is_barred && early->watch->protocol->early.promoted)
         log_notice("Pacemaker's constraints do not allow promotion here; handing over the role");
     event.barred = is_barred;
     watch_event(early->watch, &event);
@@ -98,7 +98,7 @@ static bool is_absent(const struct protocol *p, const struct protocol_member *m)
  */
 static void update_absent_nodes(const struct watch *watch)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     bool applies = p->config.requires_quorum && protocol_quorate(p);
     struct scheduler_absent_nodes absent = {0};
     size_t count = 0;
@@ -119,7 +119,7 @@ void early_promotion_query(struct early_promotion *early, uint64_t query_number)
 /* No promote action runs if a probe has found a primary, as after `crm_resource --refresh`. */
 bool early_promotion_is_confirmed(const struct early_promotion *early)
 {
-    const struct protocol *p = &early->watch->protocol;
+    const struct protocol *p = early->watch->protocol;
 
     if (!p->early.promoted || p->role.state == PROTOCOL_CANCELING)
         return false;
@@ -129,7 +129,7 @@ bool early_promotion_is_confirmed(const struct early_promotion *early)
 void early_promotion_update(struct early_promotion *early)
 {
     struct watch *watch = early->watch;
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
 
     /* The demote action is about to succeed, and the flag must not pass for a new promotion. */
     if (p->role.state == PROTOCOL_CANCELING)

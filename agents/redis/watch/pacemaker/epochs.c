@@ -76,7 +76,7 @@ static void on_slow_write(void *data)
 void epoch_store_write(struct epoch_store *store)
 {
     struct watch *watch = store->watch;
-    const struct epoch_file file = {.protocol = watch->protocol.record,
+    const struct epoch_file file = {.protocol = watch->protocol->record,
                                     .history = watch->history.record,
                                     .names = watch->past_names};
 
@@ -124,7 +124,7 @@ static void merge_node_epoch(struct protocol_record *record, uint32_t node, uint
 
 static void start_protocol(struct epoch_store *store)
 {
-    if (!store->watch->protocol.file.loaded)
+    if (!store->watch->protocol->file.loaded)
         watch_event(store->watch, &store->initial_record);
 }
 
@@ -136,7 +136,7 @@ static void on_startup_timeout(void *data)
 {
     struct epoch_store *store = data;
 
-    if (store->watch->protocol.config.was_primary)
+    if (store->watch->protocol->config.was_primary)
         start_protocol(store);
 }
 
@@ -198,7 +198,7 @@ static void start_reading_attributes(void *data)
 
 static bool needs_attribute_write(const struct epoch_store *store)
 {
-    const struct protocol *p = &store->watch->protocol;
+    const struct protocol *p = store->watch->protocol;
 
     if (!store->has_read_cib || !protocol_may_publish_epoch(p) || stall_is_in_progress(p))
         return false;
@@ -232,7 +232,7 @@ static void on_attribute_written(void *data, int rc)
  */
 static bool must_wait(const struct epoch_store *store)
 {
-    if (protocol_is_primary(&store->watch->protocol))
+    if (protocol_is_primary(store->watch->protocol))
         return false;
     return attributes_must_wait(store->watch->attributes, store->scheduled_ms);
 }
@@ -247,7 +247,7 @@ static void on_write_timer(void *data)
         loop_timer_start(store->write_timer, CIB_RETRY_MS);
         return;
     }
-    store->published_epoch = (int64_t)store->watch->protocol.outgoing.epoch;
+    store->published_epoch = (int64_t)store->watch->protocol->outgoing.epoch;
     (void)worker_start(store->cib_worker, write_attribute, on_attribute_written);
 }
 
@@ -258,7 +258,7 @@ static void on_write_timer(void *data)
  */
 void epoch_store_update(struct epoch_store *store)
 {
-    bool is_primary = protocol_is_primary(&store->watch->protocol);
+    bool is_primary = protocol_is_primary(store->watch->protocol);
 
     if (!needs_attribute_write(store)) {
         loop_timer_stop(store->write_timer);

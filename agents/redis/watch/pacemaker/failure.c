@@ -63,7 +63,7 @@ void failure_reporter_set_score(struct failure_reporter *reporter, int score)
 /* Returns true if another server is likely to be promoted early. */
 static bool expects_early_successor(const struct watch *watch, const struct failure_rules *rules)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     bool quorums_overlap = 2 * (size_t)watch->smallest_quorum > watch->nodes.count;
 
     if (!watch->params.early_promotion || rules->monitors.any_other)
@@ -92,7 +92,7 @@ static bool can_report_first(const struct watch *watch, const struct failure_rul
 static void check_successor(struct failure_reporter *reporter)
 {
     const struct watch *watch = reporter->watch;
-    bool accepts_writes = history_writable_member(&watch->history, &watch->protocol);
+    bool accepts_writes = history_writable_member(&watch->history, watch->protocol);
 
     if (reporter->state != FAILURE_AWAITS_SUCCESSOR || !accepts_writes)
         return;
@@ -124,7 +124,7 @@ void failure_reporter_apply_rules(struct failure_reporter *reporter,
 void failure_reporter_update(struct failure_reporter *reporter)
 {
     struct watch *watch = reporter->watch;
-    enum member_server server = watch->protocol.server.state;
+    enum member_server server = watch->protocol->server.state;
     bool is_down = server == MEMBER_SERVER_GONE || server == MEMBER_SERVER_HUNG;
 
     if (!is_down || !redis_is_promoted(&watch->server)) {

@@ -36,7 +36,7 @@ static void on_history_read(void *data, int rc)
 {
     struct fencing_monitor *monitor = data;
     struct watch *watch = monitor->watch;
-    int64_t ring_age_ms = clock_ms() - (int64_t)watch->protocol.ring.since_ms;
+    int64_t ring_age_ms = clock_ms() - (int64_t)watch->protocol->ring.since_ms;
     bool is_listed = rc ? watch->awaits_fencing : monitor->is_pending;
     bool awaits_fencing = is_listed && ring_age_ms < PENDING_MS;
 
@@ -58,7 +58,7 @@ static void on_timer(void *data)
 
 void fencing_monitor_update(struct fencing_monitor *monitor)
 {
-    const struct protocol *p = &monitor->watch->protocol;
+    const struct protocol *p = monitor->watch->protocol;
 
     if (!p->config.requires_quorum || p->ring.number == monitor->ring)
         return;

@@ -95,7 +95,7 @@ static bool stop_holding(struct drain *drain)
     drain->step = STEP_IDLE;
     loop_timer_stop(drain->limit_timer);
     loop_timer_stop(drain->step_timer);
-    return drain->order.order > drain->watch->protocol.commands.last_before_reconnect;
+    return drain->order.order > drain->watch->protocol->commands.last_before_reconnect;
 }
 
 /* Sends the order that was held back. Before a role change, it closes the clients if necessary. */
@@ -271,7 +271,7 @@ static bool has_client_awaiting_reply(const char *client_list)
 /* Returns true between the pause of a handover and the order to seal. */
 static bool awaits_seal(const struct drain *drain)
 {
-    return drain->step == STEP_IDLE && is_planned_handover(&drain->watch->protocol);
+    return drain->step == STEP_IDLE && is_planned_handover(drain->watch->protocol);
 }
 
 static void on_flushed_after_pause(void *data)
@@ -360,7 +360,7 @@ static size_t count_proxies_before(const struct drain *drain, uint64_t serial)
 
 static size_t count_undrained(const struct drain *drain)
 {
-    return count_proxies_before(drain, drain->watch->protocol.route.reported.serial);
+    return count_proxies_before(drain, drain->watch->protocol->route.reported.serial);
 }
 
 /* Takes the next step if every HAProxy has been drained. */
@@ -426,7 +426,7 @@ static void hold_pause(struct drain *drain, const struct protocol_effect *order)
 
 static void hold_role_change(struct drain *drain, const struct protocol_effect *order)
 {
-    const struct protocol *p = &drain->watch->protocol;
+    const struct protocol *p = drain->watch->protocol;
     int64_t pause_left_ms = drain->paused_ms + PAUSE_LIMIT_MS - clock_ms();
 
     drain->order = *order;
@@ -449,7 +449,7 @@ static void hold_role_change(struct drain *drain, const struct protocol_effect *
 
 void drain_execute(struct drain *drain, const struct protocol_effect *order)
 {
-    const struct protocol *p = &drain->watch->protocol;
+    const struct protocol *p = drain->watch->protocol;
     bool begins_pause = order->kind == PROTOCOL_EFFECT_PAUSE && !drain->is_pause_ordered;
 
     if (drain->step != STEP_IDLE)
@@ -469,7 +469,7 @@ void drain_update(struct drain *drain)
     bool holds_pause = drain->step != STEP_IDLE && drain->order.kind == PROTOCOL_EFFECT_PAUSE;
 
     /* The protocol does not repeat its order when a reason for the pause is added. */
-    if (holds_pause && !is_pausing_for_handover(&drain->watch->protocol))
+    if (holds_pause && !is_pausing_for_handover(drain->watch->protocol))
         release_order(drain);
 }
 

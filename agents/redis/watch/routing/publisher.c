@@ -35,7 +35,7 @@ struct route_publisher {
 static void add_server(const struct watch *watch, const struct protocol_member *m,
                        struct route *route)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     struct route_server *server = &route->server[route->count];
 
     if (route->count == ROUTE_SERVERS_MAX ||
@@ -49,7 +49,7 @@ static void add_server(const struct watch *watch, const struct protocol_member *
 /* Returns the message, which the caller frees, or NULL if the primary's address is unknown. */
 static char *format_route(const struct watch *watch, const struct redis_route *current)
 {
-    const struct protocol *p = &watch->protocol;
+    const struct protocol *p = watch->protocol;
     const struct redis_timeline *newest = protocol_newest_timeline(p);
     const struct protocol_member *primary =
         current->state == ROUTE_NONE ? NULL : protocol_find_member(p, newest->primary);
@@ -84,9 +84,9 @@ static bool speaks_for_cluster(const struct protocol *p)
 void route_publisher_update(struct route_publisher *publisher)
 {
     const struct watch *watch = publisher->watch;
-    uint64_t epoch = protocol_newest_timeline(&watch->protocol)->epoch;
+    uint64_t epoch = protocol_newest_timeline(watch->protocol)->epoch;
     struct redis_route route;
-    char *message = protocol_route(&watch->protocol, &route) ? format_route(watch, &route) : NULL;
+    char *message = protocol_route(watch->protocol, &route) ? format_route(watch, &route) : NULL;
     int64_t now_ms = clock_ms();
 
     if (!str_eq(message, publisher->message))
@@ -99,7 +99,7 @@ void route_publisher_update(struct route_publisher *publisher)
         relay_send(message, strlen(message));
         publisher->local_due_ms = now_ms + LOCAL_REPEAT_MS;
     }
-    if (now_ms >= publisher->group_due_ms && speaks_for_cluster(&watch->protocol) &&
+    if (now_ms >= publisher->group_due_ms && speaks_for_cluster(watch->protocol) &&
         cpg_group_send(publisher->group, message, strlen(message)) == 0)
         publisher->group_due_ms = now_ms + ROUTE_REPEAT_MS;
     if (route.state == ROUTE_OPEN && epoch != publisher->open_epoch) {
@@ -139,7 +139,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
     struct watch *watch = publisher->watch;
     cleanup_free char *text = strndup(bytes, length);
 
-    if (from.node != watch->protocol.config.self)
+    if (from.node != watch->protocol->config.self)
         handle_witness_report(watch, text);
     endpoint_probes_on_message(watch->endpoint_probes, text);
     drain_on_message(watch->drain, from, text);

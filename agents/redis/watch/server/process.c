@@ -51,7 +51,7 @@ static void drain_sockets(void *data)
 {
     struct process_monitor *monitor = data;
     struct watch *watch = monitor->watch;
-    int64_t unsent = protocol_is_primary(&watch->protocol) ? port_unsent(watch->server.port) : 0;
+    int64_t unsent = protocol_is_primary(watch->protocol) ? port_unsent(watch->server.port) : 0;
     bool is_progressing = unsent > 0 && unsent < monitor->unsent_bytes;
 
     if (is_progressing && clock_ms() < monitor->drain_deadline_ms) {
@@ -98,7 +98,7 @@ static void poll_for_exit(void *data)
     struct process_monitor *monitor = data;
     const struct watch *watch = monitor->watch;
 
-    if (!watch->local.process.pid || !protocol_is_primary(&watch->protocol))
+    if (!watch->local.process.pid || !protocol_is_primary(watch->protocol))
         return;
     if (proc_is_dying(&watch->local.process))
         process_monitor_check(monitor);

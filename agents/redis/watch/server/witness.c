@@ -29,7 +29,7 @@ static void send_result(struct witness *witness, uint32_t node, enum member_answ
 
 static void set_local_result(struct witness *witness, enum member_answer result)
 {
-    if (result == witness->watch->protocol.witness.sentinel)
+    if (result == witness->watch->protocol->witness.sentinel)
         return;
     if (result == MEMBER_ANSWER_NO)
         log_notice("a second witness reports that the local server does not respond");
@@ -72,7 +72,7 @@ static void on_ping_done(void *data, int rc, const char *error)
     enum member_answer result = classify_ping(rc);
 
     redis_async_free(steal_pointer(&witness->connection));
-    if (witness->target != witness->watch->protocol.config.self)
+    if (witness->target != witness->watch->protocol->config.self)
         send_result(witness, witness->target, result);
     else if (result == MEMBER_ANSWER_NO)
         witness_report_unresponsive(witness);
@@ -101,7 +101,7 @@ void witness_ping(struct witness *witness, uint32_t node)
 
 void witness_ping_local_if_needed(struct witness *witness)
 {
-    const struct protocol *p = &witness->watch->protocol;
+    const struct protocol *p = witness->watch->protocol;
 
     if (!find_member(p, m, m->in_group && m->id != p->config.self))
         witness_ping(witness, p->config.self);
