@@ -34,7 +34,6 @@ TERMS = {
 EXEMPT = (
     "COPYING",
     "tests/check/vocabulary.py",
-    "tests/compat/",  # Output of release 1.0.0
     "tests/fuzz/corpus/",  # Recorded input
 )
 

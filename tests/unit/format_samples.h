@@ -64,7 +64,7 @@ static inline void require_keyword(const struct field *field, const char *keywor
     for (const struct piece *piece = sample_being_read; piece->wire; piece++) {
         const char *found = strstr(piece->wire, keyword);
 
-        if (piece->member && found && str_eq(found, keyword))
+        if (piece->member && found && strcspn(found, "\n") == strlen(keyword))
             return;
     }
     fail_msg("%s=%s has no sample", field->name, keyword);

@@ -9,10 +9,12 @@
 
 #define redis_async_command record_command
 #define fd_unix_connect     record_disconnect
+#define cpg_group_send      record_message
 #define main                feed_main
 static int record_command(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
                           void *data, const char *const *elements);
 static int record_disconnect(const char *path);
+static int record_message(struct cpg_group *group, const void *bytes, size_t length);
 #include "agents/sentinel/watch/main.c"
 #undef main
 
@@ -44,6 +46,14 @@ static int record_disconnect(const char *path)
     disconnects++;
     errno = ENOENT;
     return -1;
+}
+
+static char last_message[256];
+
+static int record_message(struct cpg_group *group, const void *bytes, size_t length)
+{
+    snprintf(last_message, sizeof(last_message), "%.*s", (int)length, (const char *)bytes);
+    return 0;
 }
 
 static struct feed feed;
@@ -181,9 +191,27 @@ static void another_epoch_or_a_discarded_hello_means_out_of_sync(void **state)
     }
 }
 
+#define ID           "aaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaaa"
+#define INTRODUCTION "redis-ha-sentinel 1 sentinel 192.0.2.12 26379 " ID " " KEY
+
+static void an_introduction_keeps_its_fields(void **state)
+{
+    deliver(INTRODUCTION " later");
+    assert_string_equal(feed.peers[0].host, "192.0.2.12");
+    assert_int_equal(feed.peers[0].port, 26379);
+    assert_string_equal(feed.peers[0].id, ID);
+    assert_string_equal(feed.peers[0].key, KEY);
+
+    feed.server.self = (struct sentinel_identity){.address = "192.0.2.12", .id = ID, .key = KEY};
+    feed.params.port = 26379;
+    introduce_self(&feed);
+    assert_string_equal(last_message, INTRODUCTION);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(an_introduction_keeps_its_fields, setup),
         cmocka_unit_test_setup(a_promotion_is_sent_in_the_name_of_a_peer, setup),
         cmocka_unit_test_setup(a_placeholder_is_used_without_peers, setup),
         cmocka_unit_test_setup(clients_are_disconnected_twice, setup),

@@ -10,7 +10,7 @@ DROP_ADDRESS = """table ip shut {{
     chain entry {{ type filter hook input priority 0; ip daddr {} drop; }}
 }}
 """
-# On the status socket, `probe` requests new probes. The report has their results in `way` lines.
+# On the status socket, `probe` requests new probes. The report has their results in `probe` lines.
 REQUEST_PROBES = """import socket
 watch = socket.socket(socket.AF_UNIX)
 watch.connect("/run/redis-ha/status/redis.sock")
@@ -36,5 +36,5 @@ def wait_all_probes_succeeded(cluster):
     """Waits until every node has reached the virtual IP, because a node's failed probes count only after that."""
     def successful_nodes():
         report = cluster.node("n1").output(["python3", "-c", REQUEST_PROBES])
-        return set(re.findall(rf"^way (\S+) {cluster.example.vip} {WRITES} 0 ", report, re.M))
+        return set(re.findall(rf"^probe node=(\S+) host={cluster.example.vip} port={WRITES} error=0 ", report, re.M))
     cluster.wait(lambda: len(successful_nodes()) == len(cluster.lab.nodes), 90, "all nodes have reached the virtual IP")

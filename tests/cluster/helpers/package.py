@@ -13,13 +13,13 @@ from documents import commands
 # extra fields and lines in state files and replies. The format is {file: [(pattern, replacement)]}.
 FUTURE_EDITS = {
     "configure.ac": [(r"(AC_INIT\(\[redis-ha-agents\], \[)", r"\g<1>9.")],
-    "lib/ha/protocol/core/message.c": [(r"(struct field reachability_fields\[\] = [^;]*\})(\};)",
-                                        r"\1, {NUMBER(state.ring)}\2")],
-    "agents/redis/watch/cluster/membership.c": [(r"(    int length = redis_message_encode\(message, .*\n)",
-                                           r'\1\n    if (message->kind == REDIS_MESSAGE_STATE)\n'
-                                           r'        (void)cpg_group_send(group, "RH\\012\\143later", 9);')],
-    "lib/ha/protocol/core/record.c": [(r'(PRIu64)( "\\n")', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
-    "lib/ha/redis_resource/report.c": [(r'(PRIu64)( "\\n)', r'\1 " later"\2'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
+    "lib/ha/protocol/core/message.c": [(r"    (NUMBER\(c, state->route.gate_port\)|FLAG\(c, heartbeat->has_entered\));\n",
+                                        r"\g<0>    if (c->at < c->size)\n        (void)walk_number(c, 9, 4, 9);\n")],
+    "agents/redis/watch/cluster/membership.c": [(r"    if \(display\)\n",
+                                                 r'\g<0>        (void)cpg_group_send(group, "RH\\013\\143\\013\\000later", 11);\n\g<0>')],
+    "agents/redis/watch/core/epoch_file.c": [(r"fputc\('\\n', out\)", r'fputs(" later\\n", out)'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
+    "lib/ha/redis_resource/info_values.h": [(r"NUMBER\(maxmemory\)", r"\g<0> TEXT(gcc_version)")],
+    "lib/ha/redis_resource/report.c": [(r'( +FIELD\(")epoch(", struct \w+, \w+)', r'\1later\2),\n\g<0>'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
     "lib/ha/routing/route.c": [(r'( +FIELD\(")(?:serial|stale)(", struct \w+, \w+)', r'\1later\2),\n\g<0>')],
     "agents/sentinel/watch/main.c": [(r"(redis-ha-sentinel 1 %s %s %d %s %s)", r"\1 later")],
 }
