@@ -446,6 +446,8 @@ unit_tests = \
 	tests/unit/test_gate_barrier \
 	tests/unit/test_quorum \
 	tests/unit/test_format_election \
+	tests/unit/test_format_helpers \
+	tests/unit/test_format_local \
 	tests/unit/test_format_status \
 	tests/unit/test_haproxy_config \
 	tests/unit/test_haproxy_backends \

@@ -119,6 +119,18 @@ static void oversized_text_changes_nothing(void **state)
     assert_reads(path, text);
 }
 
+/* The epoch file is stored this way, and outlives an upgrade. */
+static void copies_keep_their_layout(void **state)
+{
+    cleanup_free char *path = scratch_path("file"), *raw = NULL;
+
+    assert_int_equal(dual_file_write(path, "one\n", 0600), 0);
+    assert_int_equal(file_read(path, 16384, &raw), 0);
+    assert_int_equal(strlen(raw), 16384);
+    assert_true(str_starts(raw, "copy 00000000000000000001 941869dc12a26634\none\n"));
+    assert_true(str_starts(raw + 8192, "copy 00000000000000000002 e97ee7815bd17c75\none\n"));
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -127,6 +139,7 @@ int main(void)
         cmocka_unit_test_setup(two_corrupt_copies_are_an_error, scratch_empty),
         cmocka_unit_test_setup(plain_file_is_read_verbatim, scratch_empty),
         cmocka_unit_test_setup(oversized_text_changes_nothing, scratch_empty),
+        cmocka_unit_test_setup(copies_keep_their_layout, scratch_empty),
     };
 
     return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

@@ -230,17 +230,15 @@ void report_write_comparison(FILE *out, const struct report_comparison *result)
 
 static void write_node(FILE *out, const struct report_node *node)
 {
+    cleanup_free char *gate = gate_status_write(&node->gate);
+
     fields_print(out, "node", node_fields, node);
     fields_print(out, "dataset", dataset_fields, &node->dataset);
     fields_print(out, "peer", peer_fields, &node->peer);
     fields_print(out, "info", info_values_fields, &node->info);
     if (node->path.blocked || node->path.unfit)
         fields_print(out, "path", path_fields, &node->path);
-    if (node->gate.state != GATE_OFF) {
-        cleanup_free char *gate = gate_status_write(&node->gate);
-
-        fprintf(out, "gate %s\n", gate);
-    }
+    fprintf(out, "gate %s\n", gate);
     report_write_comparison(out, &node->comparison);
 }
 
