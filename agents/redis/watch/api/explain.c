@@ -82,6 +82,15 @@ void explain_absent_node(const struct watch *watch, uint32_t node, char *text, s
              is_online ? "Redis on " : "", name, successor_or_placeholder(watch), name);
 }
 
+static void explain_missing_files(const struct watch *watch, uint32_t node, char *text, size_t size)
+{
+    cleanup_free char *reason =
+        finding_reason(FINDING_DATA_FILES_MISSING, "dir", data_directory(watch, node), "node",
+                       node_map_name(watch->node_map, node));
+
+    snprintf(text, size, "%s", reason);
+}
+
 #define CHOOSE_DATA "choose the data to keep with redis-ha force-promote NODE. No primary: "
 
 void explain_election(const struct watch *watch, char *text, size_t size)
@@ -89,7 +98,6 @@ void explain_election(const struct watch *watch, char *text, size_t size)
     const struct rank_result *rank = &watch->protocol->election.rank;
     const char *node = rank->node ? node_map_name(watch->node_map, rank->node) : "another node";
     const char *successor = successor_or_placeholder(watch);
-    cleanup_free char *reason = NULL;
 
     switch (rank->reason) {
     case RANK_REASON_NONE:
@@ -133,9 +141,7 @@ void explain_election(const struct watch *watch, char *text, size_t size)
         snprintf(text, size, CHOOSE_DATA "the AOF files do not show which is newest");
         break;
     case RANK_REASON_FILES_MISSING:
-        reason = finding_reason(FINDING_DATA_FILES_MISSING, "dir",
-                                data_directory(watch, rank->node), "node", node);
-        snprintf(text, size, "%s", reason);
+        explain_missing_files(watch, rank->node, text, size);
         break;
     case RANK_REASON_LOAD_ERRORS:
         snprintf(text, size,
