@@ -16,7 +16,9 @@
 #include <linux/seccomp.h>
 #include <poll.h>
 #include <pthread.h>
+#include <sched.h>
 #include <sys/mman.h>
+#include <sys/mount.h>
 #include <sys/syscall.h>
 
 #include "server_run.h"
@@ -225,7 +227,7 @@ static void kill_does_not_wait_for_memory_release(void **state)
     assert_true(seen);
 }
 
-#define FREEZER "/sys/fs/cgroup/freezer"
+#define FREEZER "/sys/fs/cgroup" /* In the mount namespace of needs_freezer() */
 
 /* Writes a value to a file of this test's cgroup. Returns false if the file does not exist. */
 static bool freezer_write(const char *file, const char *value)
@@ -245,10 +247,15 @@ static int freezer_remove(void **state)
     return 0;
 }
 
-/* The freezer requires root and cgroup v1. Call this first, because skip() cleans up nothing. */
+/*
+ * Mounts the freezer of cgroup v1, which most hosts do not, because only that one delays SIGKILL.
+ * This requires root. Call it first, because skip() cleans up nothing.
+ */
 static void needs_freezer(void)
 {
-    if (access(FREEZER, W_OK))
+    if (unshare(CLONE_NEWNS) || mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL))
+        skip();
+    if (mount("cgroup", FREEZER, "cgroup", 0, "freezer") && access(FREEZER "/tasks", W_OK))
         skip();
 }
 
