@@ -422,6 +422,7 @@ struct sim {
     bool syncs_every_write;
     uint64_t aof_delay, score_delay; /* A scenario adds these to the random delays */
     bool lossless;                   /* A scenario forbids every loss, in both modes */
+    uint64_t healthy_by; /* From this time on, all replicas must be linked; 0 for no limit */
     uint64_t resumes_by; /* A scenario requires that clients can write at that time, or 0 */
     size_t fault_count;
     /* With targets resolved, and as generated */

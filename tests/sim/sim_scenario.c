@@ -94,6 +94,7 @@ static void read_cluster(struct sim *sim, struct fields *fields)
     sim->aof_delay = take_time(fields, "aof_delay", 0);
     sim->score_delay = take_time(fields, "score_delay", 0);
     sim->heal_at = take_time(fields, "heal_at", 0);
+    sim->healthy_by = take_time(fields, "healthy_by", 0);
     sim->resumes_by = take_time(fields, "resumes_by", 0);
     sim->backlog = (uint32_t)take_int(fields, "backlog", SIM_WRITES, 1, SIM_WRITES);
     sim->fencing = take_flag(fields, "fencing");

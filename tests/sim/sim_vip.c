@@ -414,6 +414,8 @@ void check_vip(struct sim *sim)
         sim->vip.fencing_at = sim->now;
     if (sim->now >= sim->resumes_by && sim->vip.served_at + OUTAGE_LIMIT < sim->resumes_by)
         sim_violation(sim, "clients can write", "writes have not resumed in time");
+    if (sim->healthy_by && sim->now >= sim->healthy_by && !check_is_healthy(sim))
+        sim_violation(sim, "redundancy returns", "the cluster has not become healthy in time");
     if (sim->keeps_primary && sim->faults_begun && role_moved_at(sim) > sim->fault[0].at)
         sim_violation(sim, "comes to rest", "the role has moved");
     if (!sim->checks_vip || !check_is_single_failure(sim))
