@@ -6,6 +6,7 @@
 #include "agents/cli/verbs/node/password.h"
 
 #include "lib/pacemaker/cib.h"
+#include "lib/pacemaker/effective.h"
 #include <errno.h>
 
 static const char *attribute_name(const struct password_run *run)
@@ -50,7 +51,7 @@ static const char *find_address(const struct password_run *run, const char *name
     char *address = NULL;
     struct nodes nodes;
 
-    if (attr_get(name, attribute, deadline, &address) || address)
+    if (cib_node_attribute(name, attribute, deadline, &address) || address)
         return text_own(address);
     if (nodes_read(&nodes) || cib_name_nodes(&nodes, deadline))
         return NULL;
