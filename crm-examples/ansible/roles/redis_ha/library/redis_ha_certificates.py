@@ -71,11 +71,11 @@ def handshake_problem(files):
 
 
 def is_loaded(module):
-    """Returns true if no Redis or Sentinel runs here with other files than the installed ones."""
+    """Returns whether each running Redis and Sentinel has the installed files, or None if that is not known."""
     if not module.params["resource"]:
         return True
     code, output, _ = module.run_command(["redis-ha", "node-info", "--resource", module.params["resource"]])
-    return code == 0 and json.loads(output)["certificates_loaded"] is True
+    return json.loads(output)["certificates_loaded"] if code == 0 else None
 
 
 def renewal_problem(module, files):
@@ -89,7 +89,7 @@ def renewal_problem(module, files):
     if handshake_problem(old):
         return None  # There is nothing to lose, for example because the certificate has expired.
     is_distrusted = handshake_problem({**files, "ca": old["ca"]}) or handshake_problem({**old, "ca": files["ca"]})
-    if is_distrusted and is_loaded(module):
+    if is_distrusted and is_loaded(module) is not False:
         return 'the CA and the certificate cannot change in one run; see "Change the CA" in docs/how-to/tls.md'
     return None
 
