@@ -66,3 +66,14 @@ def test_a_rolling_restart_includes_only_the_services_that_were_updated(cluster,
     node.run(["redis-ha", "restart", name], timeout=300)
     assert (outdated_processes(node), cluster.processes(name, "redis-sentinel")) == (set(), sentinel)
     assert node.run("redis-ha restart --updated --dry-run").stdout == ""
+
+
+def test_repeating_a_killed_restart_starts_the_program_that_it_had_stopped(cluster):
+    node = cluster.node(cluster.replicas()[0])
+    replace(node, "/usr/sbin/haproxy")
+    banned = "cibadmin -Q --xpath \"//rsc_location[@id='redis-restart'][@rsc='haproxy-clone']\""
+    node.run(f"redis-ha restart --updated & until {banned}; do kill -0 $! || exit; done; kill -KILL $!; crm_resource --wait",
+             timeout=300)
+    node.run("redis-ha restart --updated", timeout=300)
+    assert "redis-restart" not in node.output("cibadmin -Q -o constraints")
+    cluster.wait_healthy()

@@ -680,20 +680,24 @@ static int run_on_voter(struct restart *run)
     return cli_print_state(run->lock.report.resource, SETTLE_MS);
 }
 
-/* The lock changes the CIB, so it is taken only if there is something to restart. */
+/*
+ * The lock changes the CIB, so it is taken only if there is something to restart, or if it exists
+ * already. A program that the lock of a killed run keeps stopped is not among the updated ones.
+ */
 static int run_for_updates(struct restart *run, const char *resource, bool is_dry_run)
 {
     const struct updates *updates = &run->updates;
-    const char *problem;
+    const char *problem, *owner;
 
     if (*run->command)
         return cli_refuse("--updated cannot be combined with --run.");
     if (geteuid() != 0)
         return cli_refuse("run this command as root.");
     problem = updates_find(resource, run->only, &run->updates);
+    owner = updates->gathered.facts[0]->locked_by;
     if (problem)
         return cli_refuse("%s", problem);
-    if (updates->nodes.count && !is_dry_run)
+    if ((updates->nodes.count || *owner) && !is_dry_run)
         return updates->is_voter ? run_on_voter(run) : run_on_server(run, resource);
     for (size_t i = 0; i < updates->nodes.count; i++)
         printf("%s %s\n", updates->nodes.item[i], updates->resources.item[i]);
