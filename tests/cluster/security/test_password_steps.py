@@ -136,6 +136,14 @@ def test_a_node_without_the_password_does_not_block_a_change(cluster):
     voter.run(f"tar -xPf /run/files.tar && rm /run/files.tar && pcs node unstandby {VOTER} --wait", timeout=120)
 
 
+def test_a_node_that_has_missed_a_change_catches_up_alone(cluster):
+    voter = cluster.node(VOTER)
+    voter.run(f"sed -Ei 's/^(requirepass|masterauth|password) .*/\\1 retired/' {CONF} {AUTH}")
+    for which in ("add", "use", "finish"):
+        take(cluster, [VOTER], which, cluster.password)
+    assert "retired" not in voter.read(CONF) + voter.read(AUTH)
+
+
 @pytest.mark.parametrize("edit, reason", [
     (f"grep ^requirepass {CONF} >/etc/redis/extra && echo include /etc/redis/extra >>{CONF}", "included file"),
     (f"mv {CONF} /etc/redis/extra && ln -s extra {CONF}", "symbolic link"),

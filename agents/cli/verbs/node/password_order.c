@@ -158,8 +158,25 @@ const char *password_may_add(const struct password_run *run)
                        busy);
 }
 
+/* Returns true if all other servers have completed a change to this password without this node. */
+static bool has_missed_change(const struct password_run *run)
+{
+    bool has_other_server = false;
+
+    for_each_node (node, run->node.facts) {
+        if (node == run->node.self || !node->has_redis)
+            continue;
+        if (password_stage_of(run, node) || require_used(run, node))
+            return false;
+        has_other_server = true;
+    }
+    return has_other_server;
+}
+
 const char *password_may_use(const struct password_run *run)
 {
+    if (run->stage && has_missed_change(run))
+        return NULL;
     for_each_node (node, run->node.facts) {
         const char *problem;
 
