@@ -25,7 +25,8 @@ def trees(pytestconfig, package_2_0, tmp_path):
 
 
 @pytest.fixture
-def old_cluster(pytestconfig, trees):
+def cluster(pytestconfig, trees):
+    """A cluster that runs 2.0.0."""
     lab = new_lab(pytestconfig, "mixed", token=TOKEN, install_dir=trees[0])
     try:
         yield deploy(Screen(), lab, "fast")
@@ -59,8 +60,8 @@ def upgrade_too_early(cluster, name, tree):
     assert [program for program in PROGRAMS if cluster.processes(name, program)] == []
 
 
-def test_releases_stay_apart_and_the_service_continues(old_cluster, trees):
-    cluster, (old, new) = old_cluster, trees
+def test_releases_stay_apart_and_the_service_continues(cluster, trees):
+    old, new = trees
     first, (upgraded, last) = cluster.promoted(), cluster.replicas()
     with cluster.observer() as observer:
         upgrade_too_early(cluster, upgraded, new)
@@ -70,7 +71,7 @@ def test_releases_stay_apart_and_the_service_continues(old_cluster, trees):
 
         # The new nodes are now a majority.
         upgrade_too_early(cluster, first, new)
-        observer.wait_writes_after(time.monotonic(), 60)
+        assert cluster.via_vip_retrying("SET", "alone", "1") == "OK"  # No replica is left to confirm a write.
         assert cluster.roles() == {last: "Promoted"}
         promotions = redis_ha(cluster, last, "history")["promotions"]
 
