@@ -19,7 +19,7 @@ static const struct field action_fields[] = {
     OPTIONAL("unpromoted-since-start", flags[REDIS_FLAG_STARTED]),
     OPTIONAL("check-history", flags[REDIS_FLAG_CHECK_HISTORY]),
     OPTIONAL("restart", flags[REDIS_FLAG_RESTART]),
-    OPTIONAL("overrides", flags[REDIS_FLAG_APPENDONLY]),
+    OPTIONAL("overrides", flags[REDIS_FLAG_OVERRIDES]),
     TIMER("link-down", REDIS_CONDITION_LINK_DOWN),
     TIMER("unresponsive", REDIS_CONDITION_UNRESPONSIVE),
     TIMER("dying", REDIS_CONDITION_DYING),

@@ -18,7 +18,7 @@ enum redis_flag {
     /* A crashed server is to be restarted as soon as its port is free. */
     REDIS_FLAG_RESTART,
     /* The start has overridden settings of redis.conf until the server has loaded its data. */
-    REDIS_FLAG_APPENDONLY,
+    REDIS_FLAG_OVERRIDES,
     REDIS_FLAGS
 };
 

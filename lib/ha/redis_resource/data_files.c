@@ -220,7 +220,7 @@ char *redis_data_changes(const struct redis_server *server, const struct redis_v
     if (!server->conf)
         return NULL;
     /* While the flag is set, `appendonly` differs only because the agent has overridden it. */
-    if (!redis_flag_is_set(server, REDIS_FLAG_APPENDONLY))
+    if (!redis_flag_is_set(server, REDIS_FLAG_OVERRIDES))
         effects |= SELECTS_FORMAT;
     redis_data_record(server, view);
     state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &running);
@@ -416,7 +416,7 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
         strlist_append(options, "--save", "", "--" AUTO_REWRITE, "0", NULL);
         needs_override = true;
     }
-    redis_flag_set(server, REDIS_FLAG_APPENDONLY, needs_override);
+    redis_flag_set(server, REDIS_FLAG_OVERRIDES, needs_override);
     keep_database_count(&recorded, &configured, options);
     set_newest(&configured, loads_aof);
 
@@ -445,7 +445,7 @@ bool redis_data_has_load_errors(const struct redis_server *server, const struct 
 {
     if (!redis_state_is_ready(view->state) || !redis_info_has_load_errors(&view->info))
         return false;
-    return redis_flag_is_set(server, REDIS_FLAG_APPENDONLY);
+    return redis_flag_is_set(server, REDIS_FLAG_OVERRIDES);
 }
 
 static bool apply_setting(const struct redis_server *server, const struct redis_view *view,
@@ -474,11 +474,11 @@ void redis_data_end_overrides(const struct redis_server *server, const struct re
 
     if (!redis_state_is_ready(view->state) || !server->conf)
         return;
-    if (!redis_flag_is_set(server, REDIS_FLAG_APPENDONLY) ||
+    if (!redis_flag_is_set(server, REDIS_FLAG_OVERRIDES) ||
         redis_data_has_load_errors(server, view))
         return;
     if (redis_stored_load(server->context).from_aof && !allow_new_files(server, view))
         return;
     if (apply_setting(server, view, "appendonly", wants_aof ? "yes" : "no"))
-        redis_flag_set(server, REDIS_FLAG_APPENDONLY, false);
+        redis_flag_set(server, REDIS_FLAG_OVERRIDES, false);
 }
