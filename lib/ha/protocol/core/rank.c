@@ -240,11 +240,13 @@ static bool may_have_unloaded_writes(const struct rank_candidate *c, uint64_t to
 {
     if (!is_responding(c) || !c->last->has_load_errors || c->epoch != top)
         return false;
+    if (best && best->last_primary && !c->last->exact)
+        return false;
     if (!best || c->last->offset > best->last->offset)
         return true;
     if (top && c->last->exact)
         return false;
-    return !best->last->live && !best->last_primary;
+    return !best->last->live;
 }
 
 /* Rule 3: returns a node whose missing files had more data than `best` (may be NULL), or 0. */
@@ -252,7 +254,7 @@ static uint32_t find_missing_files(const struct rank_input *input, uint64_t top,
                                    const struct rank_candidate *best)
 {
     for_each_candidate (input, c) {
-        if (!is_responding(c) || !c->last->files_missing)
+        if (!is_responding(c) || !c->last->files_missing || c->last->has_load_errors)
             continue;
         if (c->epoch != top)
             continue;
