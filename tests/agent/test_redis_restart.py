@@ -39,6 +39,13 @@ def keys(one, password=None):
     return one.call("DBSIZE", password=password)
 
 
+def primary_with_aof(node, *lines, **options):
+    one = node("appendonly yes", *lines, **options)
+    one.must("start")
+    one.call("REPLICAOF", "NO", "ONE")
+    return one
+
+
 def setting(one, name):
     return one.call("CONFIG", "GET", name)[1]
 
@@ -56,14 +63,33 @@ def settle(one, value):
 
 
 @pytest.mark.parametrize("lines", [(), ("save 900 1", "save 60 5 30 7", "auto-aof-rewrite-percentage 70"), ("save 9 9", 'save ""')])
-def test_saves_and_rewrites_resume_after_an_aof_has_loaded(redis, lines):
-    one = promoted(redis, "appendonly yes", *lines)
+def test_saves_and_rewrites_resume_after_an_aof_has_loaded(node, lines):
+    one = primary_with_aof(node, *lines)
     names = ("save", "auto-aof-rewrite-percentage")
     configured = [setting(one, name) for name in names]
     fill(one)
     assert (restart(one).code, keys(one)) == (ocf.SUCCESS, KEYS)
-    one.monitor()
+    one.agent("monitor", interval=10000)
     assert [setting(one, name) for name in names] == configured
+
+
+def test_rewrites_stay_off_after_load_errors_even_if_the_statistics_are_reset(node):
+    one = primary_with_aof(node)
+    one.call("APPEND", "key", "text")
+    change(one, 'rename-command APPEND ""', "rename-command DECRBY APPEND")
+    assert (restart(one).code, keys(one)) == (ocf.SUCCESS, 0)
+    one.agent("monitor", interval=10000)
+    one.call("CONFIG", "RESETSTAT")
+    one.agent("monitor", interval=10000)
+    assert setting(one, "auto-aof-rewrite-percentage") == "0"
+
+
+def test_plain_resource_without_config_keeps_rewriting(node):
+    one = primary_with_aof(node, "rename-command CONFIG HIDDEN", clone=False)
+    fill(one)
+    assert (restart(one).code, keys(one)) == (ocf.SUCCESS, KEYS)
+    one.monitor()
+    assert one.call("HIDDEN", "GET", "auto-aof-rewrite-percentage")[1] == "100"
 
 
 @pytest.mark.gate

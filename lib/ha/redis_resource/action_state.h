@@ -19,6 +19,8 @@ enum redis_flag {
     REDIS_FLAG_RESTART,
     /* The start has overridden settings of redis.conf until the server has loaded its data. */
     REDIS_FLAG_OVERRIDES,
+    /* The server has rejected commands of its AOF. CONFIG RESETSTAT clears its own count. */
+    REDIS_FLAG_LOAD_ERRORS,
     REDIS_FLAGS
 };
 

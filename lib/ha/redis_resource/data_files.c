@@ -384,6 +384,15 @@ static enum ocf_exit check_data_is_present(const struct redis_server *server,
                     strlist_lookup(configured, "dir"), server->context->state_dir);
 }
 
+/*
+ * Returns true if nothing may replace an AOF until its load is known to be complete. That takes
+ * CONFIG SET, which only a promotable clone has to allow.
+ */
+static bool protects_files(const struct redis_server *server)
+{
+    return server->mode == REDIS_MODE_PROMOTABLE;
+}
+
 enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strlist *options)
 {
     cleanup_strlist struct strlist recorded = {0}, configured = {0};
@@ -411,12 +420,10 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
     needs_override = loads_aof != is_aof_enabled(&configured);
     if (needs_override)
         strlist_append(options, "--appendonly", loads_aof ? "yes" : "no", NULL);
-    /* Until the load is known to be complete, nothing may replace the files. */
-    if (loads_aof && times.aof_ms) {
+    if (loads_aof && times.aof_ms && protects_files(server))
         strlist_append(options, "--save", "", "--" AUTO_REWRITE, "0", NULL);
-        needs_override = true;
-    }
-    redis_flag_set(server, REDIS_FLAG_OVERRIDES, needs_override);
+    redis_flag_set(server, REDIS_FLAG_OVERRIDES, needs_override || (loads_aof && times.aof_ms));
+    redis_flag_set(server, REDIS_FLAG_LOAD_ERRORS, false);
     keep_database_count(&recorded, &configured, options);
     set_newest(&configured, loads_aof);
 
@@ -443,9 +450,12 @@ bool redis_data_uses_aof(const struct redis_server *server)
 
 bool redis_data_has_load_errors(const struct redis_server *server, const struct redis_view *view)
 {
-    if (!redis_state_is_ready(view->state) || !redis_info_has_load_errors(&view->info))
+    if (!redis_state_is_ready(view->state) || view->info.has_backlog)
         return false;
-    return redis_flag_is_set(server, REDIS_FLAG_OVERRIDES);
+    if (!redis_flag_is_set(server, REDIS_FLAG_OVERRIDES))
+        return false;
+    return redis_info_has_load_errors(&view->info) ||
+           redis_flag_is_set(server, REDIS_FLAG_LOAD_ERRORS);
 }
 
 static bool apply_setting(const struct redis_server *server, const struct redis_view *view,
@@ -468,17 +478,42 @@ static bool allow_new_files(const struct redis_server *server, const struct redi
            apply_setting(server, view, AUTO_REWRITE, percentage ? percentage : "100");
 }
 
+/*
+ * After a forced promotion, the AOF still has the commands that the operator gave up, and a later
+ * start could apply them. If BGREWRITEAOF is not allowed, turning the AOF off and on rewrites it.
+ */
+static bool drop_rejected_commands(const struct redis_server *server, const struct redis_view *view)
+{
+    bool had_errors =
+        view->info.unexpected_errors || redis_flag_is_set(server, REDIS_FLAG_LOAD_ERRORS);
+
+    if (view->state != REDIS_PRIMARY || !had_errors || view->info.aof_rewriting)
+        return true;
+    log_notice("rewriting the AOF without the commands that the server has rejected");
+    if (redis_command_args(view->client, server->context->deadline, NULL, "BGREWRITEAOF") == 0)
+        return true;
+    return apply_setting(server, view, "appendonly", "no") &&
+           apply_setting(server, view, "appendonly", "yes");
+}
+
 void redis_data_end_overrides(const struct redis_server *server, const struct redis_view *view)
 {
     bool wants_aof = redis_conf_equals(server->conf, "appendonly", "yes");
+    bool from_aof;
 
-    if (!redis_state_is_ready(view->state) || !server->conf)
+    if (!redis_state_is_ready(view->state) || !server->conf ||
+        !redis_flag_is_set(server, REDIS_FLAG_OVERRIDES))
         return;
-    if (!redis_flag_is_set(server, REDIS_FLAG_OVERRIDES) ||
-        redis_data_has_load_errors(server, view))
+    if (redis_data_has_load_errors(server, view)) {
+        redis_flag_set(server, REDIS_FLAG_LOAD_ERRORS, true);
         return;
-    if (redis_stored_load(server->context).from_aof && !allow_new_files(server, view))
-        return;
-    if (apply_setting(server, view, "appendonly", wants_aof ? "yes" : "no"))
+    }
+    from_aof = redis_stored_load(server->context).from_aof;
+    if (from_aof && protects_files(server)) {
+        if (!allow_new_files(server, view) || !drop_rejected_commands(server, view))
+            return;
+    }
+    if ((from_aof && wants_aof) ||
+        apply_setting(server, view, "appendonly", wants_aof ? "yes" : "no"))
         redis_flag_set(server, REDIS_FLAG_OVERRIDES, false);
 }

@@ -78,3 +78,5 @@ def test_operator_can_give_up_the_rejected_writes(written):
     force_promote(written, "n1")
     assert values(written) == {""}
     assert last_promotion(written)["proven"] is False
+    written.wait(lambda: written.node("n1").run(f"grep -r APPEND {DATA}/appendonlydir", check=False).returncode == 1, 30,
+                 "no later start can apply the command that was given up")
