@@ -119,6 +119,19 @@ static void more_promotions_are_counted_than_the_history_keeps(void **unused)
     assert_int_equal(history.record.totals.switchovers, 2 * PROTOCOL_TIMELINES);
 }
 
+static void a_promotion_is_not_counted_before_its_cause_is_known(void **unused)
+{
+    start_as_replica();
+    peer[2].newest = (struct redis_timeline){.epoch = 2, .primary = 3, .from = 2};
+    inject_state(1100, 2, &peer[2]);
+    peer_display[2].promotion =
+        (struct promotion_details){.epoch = 2, .unix_s = 5000, .cause = REDIS_CAUSE_MOVED};
+    inject_state(1101, 2, &peer[2]);
+    wake(1102);
+    assert_int_equal(history.record.totals.failovers, 0);
+    assert_int_equal(history.record.totals.switchovers, 1);
+}
+
 static void a_returning_node_adopts_what_it_has_missed(void **unused)
 {
     const struct redis_totals totals = {.epoch = 51, .failovers = 50, .downtime_ms = 9000};
@@ -231,6 +244,7 @@ int main(void)
         cmocka_unit_test(a_hang_without_a_duration_counts_as_down_after),
         cmocka_unit_test(downtime_of_a_lost_node_starts_at_its_last_heartbeat),
         cmocka_unit_test(more_promotions_are_counted_than_the_history_keeps),
+        cmocka_unit_test(a_promotion_is_not_counted_before_its_cause_is_known),
         cmocka_unit_test(a_returning_node_adopts_what_it_has_missed),
         cmocka_unit_test(a_restarted_watch_counts_each_promotion_once),
         cmocka_unit_test(an_outage_without_a_promotion_is_counted_once),

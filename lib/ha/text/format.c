@@ -185,8 +185,8 @@ const char *format_cause(const struct report_promotion *promotion)
 
     if (promotion_was_slow(promotion))
         return text_format("Pacemaker demoted %s", previous);
-    /* A cause that a newer release has recorded is read as REDIS_CAUSE_FIRST. */
+    /* A cause that is missing, or that only a newer release knows, is read as REDIS_CAUSE_FIRST. */
     if (promotion->cause == REDIS_CAUSE_FIRST && *promotion->from)
-        return "unknown cause, recorded by a newer release";
+        return "unknown cause";
     return text_format(causes[promotion->cause], previous);
 }

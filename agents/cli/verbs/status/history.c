@@ -45,6 +45,7 @@ static void print_promotions_json(const struct report *report)
     fputs(", \"promotions\": [", stdout);
     for (size_t i = report->promotion_count; i-- > 0;) {
         const struct report_promotion *promotion = &report->promotions[i];
+        bool knows_cause = promotion->cause != REDIS_CAUSE_FIRST || !*promotion->from;
 
         print_json_text(stdout, "{\"when\": ", format_utc(promotion->when_s));
         print_json_text(stdout, ", \"from\": ", promotion->from);
@@ -52,7 +53,8 @@ static void print_promotions_json(const struct report *report)
         print_json_number(stdout, ", \"writes_off_ms\": ",
                           promotion->downtime_ms ? (int64_t)promotion->downtime_ms : -1);
         print_json_number(stdout, ", \"lost_bytes\": ", promotion->lost);
-        print_json_text(stdout, ", \"why\": ", redis_cause_names[promotion->cause]);
+        print_json_text(stdout,
+                        ", \"why\": ", knows_cause ? redis_cause_names[promotion->cause] : NULL);
         printf(", \"proven\": %s", proofs[promotion->proof].json);
         fputs(i ? "}, " : "}", stdout);
     }

@@ -135,6 +135,9 @@ static void count_promotions(struct history *h, const struct protocol_record *re
 
         if (timeline->epoch <= totals->epoch)
             continue;
+        /* The details are still to come. Until then, only other nodes can count this one. */
+        if (timeline->from && cause == REDIS_CAUSE_FIRST && !h->record.epochs[i].promotion.unix_s)
+            continue;
         totals->epoch = timeline->epoch;
         if (is_failover(timeline, cause))
             totals->failovers++;
