@@ -75,7 +75,7 @@ static const struct {
     {"is_proven", "after a proven promotion in synchronous mode", NULL},
     {"is_recent", "if the problem has just begun", "if the problem persists"},
     {"is_resolved", "if the cluster has recovered", NULL},
-    {"is_server", "for Redis and its helper daemons", "for Sentinel, HAProxy and keepalived"},
+    {"is_cloned", "if the resource is a clone", "otherwise"},
     {"is_starting", "while Pacemaker starts", NULL},
     {"is_too_short", "if node_down_after is lower than that", NULL},
     {"is_transient", "if the standby was set until the next reboot", NULL},
