@@ -5,8 +5,8 @@
  * In all of them, `view` is the latest probe of the server and `watch` is the status that its
  * redis-watch has reported. A function that returns an OCF error code has set the exit reason.
  */
-#ifndef RHA_REDIS_REDIS_H
-#define RHA_REDIS_REDIS_H
+#ifndef RHA_REDIS_AGENT_REDIS_H
+#define RHA_REDIS_AGENT_REDIS_H
 
 #include "lib/ha/redis_resource/log_parser.h"
 #include "lib/ha/redis_resource/probe.h"

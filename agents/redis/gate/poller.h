@@ -3,8 +3,8 @@
  * Queries the local server and the replicas for the barrier. The timing of queries affects only
  * latency and load, never whether a release is safe.
  */
-#ifndef RHA_GATE_POLLER_H
-#define RHA_GATE_POLLER_H
+#ifndef RHA_REDIS_GATE_POLLER_H
+#define RHA_REDIS_GATE_POLLER_H
 
 #include "agents/redis/gate/relay.h"
 #include "lib/base/strlist.h"

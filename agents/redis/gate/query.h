@@ -2,8 +2,8 @@
 /*
  * The gate's own connection to a server, on which it has one query for its position at a time.
  */
-#ifndef RHA_GATE_QUERY_H
-#define RHA_GATE_QUERY_H
+#ifndef RHA_REDIS_GATE_QUERY_H
+#define RHA_REDIS_GATE_QUERY_H
 
 #include "agents/redis/gate/core/barrier.h"
 #include "lib/ha/redis_resource/gate_status.h"

@@ -3,8 +3,8 @@
  * Relays each client over a connection of its own to the local server. Requests pass at once, and
  * replies when the barrier has released them. No byte is ever inspected.
  */
-#ifndef RHA_GATE_RELAY_H
-#define RHA_GATE_RELAY_H
+#ifndef RHA_REDIS_GATE_RELAY_H
+#define RHA_REDIS_GATE_RELAY_H
 
 #include "agents/redis/gate/core/barrier.h"
 #include "lib/ha/redis_resource/gate_status.h"

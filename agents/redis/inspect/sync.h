@@ -2,8 +2,8 @@
 /*
  * Copies the users and settings of one server to another, for `redis-ha sync`.
  */
-#ifndef RHA_INSPECT_SYNC_H
-#define RHA_INSPECT_SYNC_H
+#ifndef RHA_REDIS_INSPECT_SYNC_H
+#define RHA_REDIS_INSPECT_SYNC_H
 
 #include "lib/redis/client.h"
 

@@ -2,8 +2,8 @@
 /*
  * The part of redis-selfcheck for synchronous mode. cli/rules/synchronous.c evaluates its facts.
  */
-#ifndef RHA_CLI_SELFCHECK_GATE_H
-#define RHA_CLI_SELFCHECK_GATE_H
+#ifndef RHA_REDIS_SELFCHECK_GATE_H
+#define RHA_REDIS_SELFCHECK_GATE_H
 
 #include "lib/ha/redis_resource/report.h"
 #include "lib/ha/redis_resource/server.h"

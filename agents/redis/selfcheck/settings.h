@@ -2,8 +2,8 @@
 /*
  * The part of redis-selfcheck that prints the facts for cli/rules/check_settings.c.
  */
-#ifndef RHA_CLI_SELFCHECK_SETTINGS_H
-#define RHA_CLI_SELFCHECK_SETTINGS_H
+#ifndef RHA_REDIS_SELFCHECK_SETTINGS_H
+#define RHA_REDIS_SELFCHECK_SETTINGS_H
 
 #include "lib/redis/client.h"
 

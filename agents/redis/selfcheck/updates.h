@@ -3,8 +3,8 @@
  * The part of redis-selfcheck that finds the programs whose files an update has replaced.
  * cli/facts/updates.c reads its facts.
  */
-#ifndef RHA_CLI_SELFCHECK_UPDATES_H
-#define RHA_CLI_SELFCHECK_UPDATES_H
+#ifndef RHA_REDIS_SELFCHECK_UPDATES_H
+#define RHA_REDIS_SELFCHECK_UPDATES_H
 
 /*
  * Prints "outdated.PROGRAM.RESOURCE" for each running program of the Redis resource, and of every

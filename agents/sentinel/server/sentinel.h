@@ -6,8 +6,8 @@
  * working directory below them belongs to Sentinel's user. Nothing is read from there, and files
  * there are created with that user's privileges.
  */
-#ifndef RHA_SENTINEL_SENTINEL_H
-#define RHA_SENTINEL_SENTINEL_H
+#ifndef RHA_SENTINEL_SERVER_SENTINEL_H
+#define RHA_SENTINEL_SERVER_SENTINEL_H
 
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"

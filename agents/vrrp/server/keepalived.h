@@ -3,8 +3,8 @@
  * Configures, starts and stops the keepalived of one resource. All of its files are in the run
  * directory, so it does not interfere with another keepalived on the node.
  */
-#ifndef RHA_VRRP_KEEPALIVED_H
-#define RHA_VRRP_KEEPALIVED_H
+#ifndef RHA_VRRP_SERVER_KEEPALIVED_H
+#define RHA_VRRP_SERVER_KEEPALIVED_H
 
 #include "agents/vrrp/server/router.h"
 #include "lib/process/proc.h"

@@ -2,8 +2,8 @@
 /*
  * The parameters of ocf:redis-ha:vrrp.
  */
-#ifndef RHA_VRRP_PARAMS_H
-#define RHA_VRRP_PARAMS_H
+#ifndef RHA_VRRP_SERVER_PARAMS_H
+#define RHA_VRRP_SERVER_PARAMS_H
 
 #include "lib/ocf/param.h"
 

@@ -4,8 +4,8 @@
  * parameters and saves it, so that vrrp-watch and `stop` use the same values even if the parameters
  * or the interfaces have changed since.
  */
-#ifndef RHA_VRRP_ROUTER_H
-#define RHA_VRRP_ROUTER_H
+#ifndef RHA_VRRP_SERVER_ROUTER_H
+#define RHA_VRRP_SERVER_ROUTER_H
 
 #include "agents/vrrp/server/params.h"
 #include "lib/ocf/ocf.h"

@@ -3,8 +3,8 @@
  * Observes the VRRP advertisements that reach this node. They show who holds the address even while
  * the ring is stalled, and their absence reveals a firewall.
  */
-#ifndef RHA_VRRP_ADVERTS_H
-#define RHA_VRRP_ADVERTS_H
+#ifndef RHA_VRRP_WATCH_ADVERTS_H
+#define RHA_VRRP_WATCH_ADVERTS_H
 
 #include "agents/vrrp/server/router.h"
 #include "agents/vrrp/watch/eligibility.h"

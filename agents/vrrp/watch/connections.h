@@ -2,8 +2,8 @@
 /*
  * Sets of client connections to the virtual IP, and their source in the kernel.
  */
-#ifndef RHA_VRRP_CONNECTIONS_H
-#define RHA_VRRP_CONNECTIONS_H
+#ifndef RHA_VRRP_WATCH_CONNECTIONS_H
+#define RHA_VRRP_WATCH_CONNECTIONS_H
 
 #include "agents/vrrp/server/router.h"
 

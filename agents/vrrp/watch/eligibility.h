@@ -3,8 +3,8 @@
  * Decides whether this node may hold the virtual IP. VRRP then chooses among the nodes that may.
  * This module performs no I/O. docs/dev/vrrp.md gives the reasons for its rules.
  */
-#ifndef RHA_VRRP_ELIGIBILITY_H
-#define RHA_VRRP_ELIGIBILITY_H
+#ifndef RHA_VRRP_WATCH_ELIGIBILITY_H
+#define RHA_VRRP_WATCH_ELIGIBILITY_H
 
 #include "lib/corosync/nodes.h"
 #include "lib/ha/protocol/core/paths.h"

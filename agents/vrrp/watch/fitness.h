@@ -3,8 +3,8 @@
  * Determines from local sources whether this node can serve clients: HAProxy, the interface,
  * corosync's quorum and redis-watch's verdicts. None of them needs a working ring.
  */
-#ifndef RHA_VRRP_FITNESS_H
-#define RHA_VRRP_FITNESS_H
+#ifndef RHA_VRRP_WATCH_FITNESS_H
+#define RHA_VRRP_WATCH_FITNESS_H
 
 #include "agents/vrrp/server/keepalived.h"
 #include "agents/vrrp/watch/eligibility.h"

@@ -3,8 +3,8 @@
  * The CPG group of a resource's vrrp-watch daemons. It distributes in advance what a takeover
  * needs: the peers' addresses and the holder's client connections. A takeover never waits for it.
  */
-#ifndef RHA_VRRP_GROUP_H
-#define RHA_VRRP_GROUP_H
+#ifndef RHA_VRRP_WATCH_GROUP_H
+#define RHA_VRRP_WATCH_GROUP_H
 
 #include "agents/vrrp/server/keepalived.h"
 #include "agents/vrrp/watch/connections.h"

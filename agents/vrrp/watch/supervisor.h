@@ -3,8 +3,8 @@
  * Restarts a keepalived that has exited or hangs. Either would leave the virtual IP on this node
  * while another one takes it over.
  */
-#ifndef RHA_VRRP_SUPERVISOR_H
-#define RHA_VRRP_SUPERVISOR_H
+#ifndef RHA_VRRP_WATCH_SUPERVISOR_H
+#define RHA_VRRP_WATCH_SUPERVISOR_H
 
 #include "agents/vrrp/server/keepalived.h"
 

@@ -4,8 +4,8 @@
  * wrong sequence number with the right one. This node does not know the connection, so its kernel
  * replies with a valid RST. A connection that does exist here is not affected.
  */
-#ifndef RHA_VRRP_TICKLE_H
-#define RHA_VRRP_TICKLE_H
+#ifndef RHA_VRRP_WATCH_TICKLE_H
+#define RHA_VRRP_WATCH_TICKLE_H
 
 #include "agents/vrrp/watch/connections.h"
 #include "lib/loop/loop.h"

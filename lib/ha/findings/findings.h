@@ -4,8 +4,8 @@
  * consists of an ID and named arguments. Everything that an operator reads about it comes from
  * table.def, so no program depends on its wording. README.md describes the template syntax.
  */
-#ifndef RHA_FINDINGS_FINDINGS_H
-#define RHA_FINDINGS_FINDINGS_H
+#ifndef RHA_LIB_HA_FINDINGS_FINDINGS_H
+#define RHA_LIB_HA_FINDINGS_FINDINGS_H
 
 #include "lib/base/strlist.h"
 

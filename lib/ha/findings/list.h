@@ -2,8 +2,8 @@
 /*
  * The findings of one Redis resource, as rules collect them and renderers read them.
  */
-#ifndef RHA_FINDINGS_LIST_H
-#define RHA_FINDINGS_LIST_H
+#ifndef RHA_LIB_HA_FINDINGS_LIST_H
+#define RHA_LIB_HA_FINDINGS_LIST_H
 
 #include "lib/ha/findings/findings.h"
 #include <stdint.h>

@@ -11,8 +11,8 @@
  * ticks and heartbeats, and no node but the sender interprets them. Nodes are identified by their
  * corosync node ID, which is never 0.
  */
-#ifndef RHA_PROTOCOL_PROTOCOL_H
-#define RHA_PROTOCOL_PROTOCOL_H
+#ifndef RHA_LIB_HA_PROTOCOL_PROTOCOL_H
+#define RHA_LIB_HA_PROTOCOL_PROTOCOL_H
 
 #include "lib/ha/protocol/core/state.h"
 

@@ -3,8 +3,8 @@
  * Checks that the server accepts every command that a promotion or demotion needs. An ACL may
  * forbid a command, or `rename-command` may have removed it. The checks do not modify the server.
  */
-#ifndef RHA_COMMON_REDIS_ACL_CHECK_H
-#define RHA_COMMON_REDIS_ACL_CHECK_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_ACL_CHECK_H
+#define RHA_LIB_HA_REDIS_RESOURCE_ACL_CHECK_H
 
 #include "lib/base/clock.h"
 #include <stdbool.h>

@@ -3,8 +3,8 @@
  * What one action of the Redis agent leaves for the following ones, until the next boot. Functions
  * that change it log a failure.
  */
-#ifndef RHA_COMMON_REDIS_ACTION_STATE_H
-#define RHA_COMMON_REDIS_ACTION_STATE_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_ACTION_STATE_H
+#define RHA_LIB_HA_REDIS_RESOURCE_ACTION_STATE_H
 
 #include "lib/ha/resource/state_file.h"
 

@@ -2,8 +2,8 @@
 /*
  * Tracks where the server keeps its data, so that a restart loads the most recent files.
  */
-#ifndef RHA_COMMON_REDIS_DATA_FILES_H
-#define RHA_COMMON_REDIS_DATA_FILES_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_DATA_FILES_H
+#define RHA_LIB_HA_REDIS_RESOURCE_DATA_FILES_H
 
 #include "lib/base/strlist.h"
 #include "lib/ocf/ocf.h"

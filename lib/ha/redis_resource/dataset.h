@@ -2,8 +2,8 @@
 /*
  * Compares the data of servers, for a promotion that the operator forces.
  */
-#ifndef RHA_COMMON_REDIS_DATASET_H
-#define RHA_COMMON_REDIS_DATASET_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_DATASET_H
+#define RHA_LIB_HA_REDIS_RESOURCE_DATASET_H
 
 #include <stdbool.h>
 

@@ -6,8 +6,8 @@
  *
  * This code parses what clients have stored in a server, so only redis-inspect may call it.
  */
-#ifndef RHA_COMMON_REDIS_DIFFERENCES_H
-#define RHA_COMMON_REDIS_DIFFERENCES_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_DIFFERENCES_H
+#define RHA_LIB_HA_REDIS_RESOURCE_DIFFERENCES_H
 
 #include "lib/ha/redis_resource/report.h"
 #include "lib/redis/client.h"

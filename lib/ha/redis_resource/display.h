@@ -4,8 +4,8 @@
  * text with NAME=VALUE fields, which redis-watch appends to each state message that it sends. The
  * election never sees it. Times that end in `_s` are Unix times, or 0 if they are unknown.
  */
-#ifndef RHA_REDIS_RESOURCE_DISPLAY_H
-#define RHA_REDIS_RESOURCE_DISPLAY_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_DISPLAY_H
+#define RHA_LIB_HA_REDIS_RESOURCE_DISPLAY_H
 
 #include "lib/ha/protocol/protocol.h"
 #include "lib/ha/redis_resource/info_values.h"

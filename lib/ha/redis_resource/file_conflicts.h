@@ -2,8 +2,8 @@
 /*
  * Detects files that two Redis servers on the same node must not share.
  */
-#ifndef RHA_COMMON_REDIS_FILE_CONFLICTS_H
-#define RHA_COMMON_REDIS_FILE_CONFLICTS_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_FILE_CONFLICTS_H
+#define RHA_LIB_HA_REDIS_RESOURCE_FILE_CONFLICTS_H
 
 #include "lib/base/strlist.h"
 #include "lib/ocf/ocf.h"

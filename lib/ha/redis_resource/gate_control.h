@@ -6,8 +6,8 @@
  * A request is a line with a number of bytes, followed by that many bytes of shell-quoted
  * NAME=VALUE strings. The gate outlives an upgrade, so it ignores names that it does not know.
  */
-#ifndef RHA_COMMON_REDIS_GATE_CONTROL_H
-#define RHA_COMMON_REDIS_GATE_CONTROL_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_GATE_CONTROL_H
+#define RHA_LIB_HA_REDIS_RESOURCE_GATE_CONTROL_H
 
 #include "config.h"
 #include "lib/ha/redis_resource/gate_settings.h"

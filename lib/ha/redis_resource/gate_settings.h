@@ -2,8 +2,8 @@
 /*
  * What redis-watch tells redis-gate in a request of gate_control.h.
  */
-#ifndef RHA_COMMON_REDIS_GATE_SETTINGS_H
-#define RHA_COMMON_REDIS_GATE_SETTINGS_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_GATE_SETTINGS_H
+#define RHA_LIB_HA_REDIS_RESOURCE_GATE_SETTINGS_H
 
 #include "lib/base/fields.h"
 #include "lib/redis/info.h"

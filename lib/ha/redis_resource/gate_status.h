@@ -3,8 +3,8 @@
  * The state of synchronous mode on one node. redis-gate reports it to its redis-watch, which passes
  * it on to the other nodes and to redis-ha, always as the same line of text.
  */
-#ifndef RHA_COMMON_REDIS_GATE_STATUS_H
-#define RHA_COMMON_REDIS_GATE_STATUS_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_GATE_STATUS_H
+#define RHA_LIB_HA_REDIS_RESOURCE_GATE_STATUS_H
 
 #include <stdbool.h>
 #include <stdint.h>

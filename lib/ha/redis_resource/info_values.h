@@ -3,8 +3,8 @@
  * The fields of each server's INFO that `redis-ha status --json` shows as they are. To add one, see
  * "Displayed values" in docs/dev/architecture.md.
  */
-#ifndef RHA_REDIS_RESOURCE_INFO_VALUES_H
-#define RHA_REDIS_RESOURCE_INFO_VALUES_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_INFO_VALUES_H
+#define RHA_LIB_HA_REDIS_RESOURCE_INFO_VALUES_H
 
 #include "lib/base/fields.h"
 

@@ -7,8 +7,8 @@
  * Requests and replies consist of NAME=VALUE strings. An upgrade replaces the program while its
  * callers run, so both sides ignore names that they do not know.
  */
-#ifndef RHA_COMMON_REDIS_INSPECT_H
-#define RHA_COMMON_REDIS_INSPECT_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_INSPECT_H
+#define RHA_LIB_HA_REDIS_RESOURCE_INSPECT_H
 
 #include "lib/ha/redis_resource/report.h"
 #include "lib/process/unprivileged.h"

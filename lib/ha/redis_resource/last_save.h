@@ -6,8 +6,8 @@
  * Both are therefore kept in the state file `last-save` in the run directory. `redis-ha` uses them
  * to predict whether a save fits in the stop timeout (cli/facts/save_fit.h).
  */
-#ifndef RHA_COMMON_REDIS_LAST_SAVE_H
-#define RHA_COMMON_REDIS_LAST_SAVE_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_LAST_SAVE_H
+#define RHA_LIB_HA_REDIS_RESOURCE_LAST_SAVE_H
 
 #include "lib/ocf/ocf.h"
 #include "lib/redis/info.h"

@@ -2,8 +2,8 @@
 /*
  * Extracts the cause of a failed start or of a broken replication link from the server's log.
  */
-#ifndef RHA_COMMON_REDIS_LOG_PARSER_H
-#define RHA_COMMON_REDIS_LOG_PARSER_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_LOG_PARSER_H
+#define RHA_LIB_HA_REDIS_RESOURCE_LOG_PARSER_H
 
 #include "lib/base/privileges.h"
 #include <stdbool.h>

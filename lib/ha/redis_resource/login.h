@@ -3,8 +3,8 @@
  * Passes what a client needs to log in to a server, as NAME=VALUE strings, to a program that cannot
  * read the files itself. Such a program can outlive an upgrade, so the names must not change.
  */
-#ifndef RHA_COMMON_REDIS_LOGIN_H
-#define RHA_COMMON_REDIS_LOGIN_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_LOGIN_H
+#define RHA_LIB_HA_REDIS_RESOURCE_LOGIN_H
 
 #include "lib/redis/client.h"
 

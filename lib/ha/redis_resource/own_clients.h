@@ -2,8 +2,8 @@
 /*
  * Recognizes the cluster's own connections in a line of CLIENT LIST.
  */
-#ifndef RHA_COMMON_REDIS_OWN_CLIENTS_H
-#define RHA_COMMON_REDIS_OWN_CLIENTS_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_OWN_CLIENTS_H
+#define RHA_LIB_HA_REDIS_RESOURCE_OWN_CLIENTS_H
 
 #include <stdbool.h>
 

@@ -2,8 +2,8 @@
 /*
  * The parameters of ocf:redis-ha:redis. The table in params.c describes each of them.
  */
-#ifndef RHA_COMMON_REDIS_PARAMS_H
-#define RHA_COMMON_REDIS_PARAMS_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_PARAMS_H
+#define RHA_LIB_HA_REDIS_RESOURCE_PARAMS_H
 
 #include "lib/ocf/ocf.h"
 

@@ -3,8 +3,8 @@
  * Selects the server's port and whether it uses TLS. The resource parameters take precedence over
  * redis.conf.
  */
-#ifndef RHA_COMMON_REDIS_PORT_H
-#define RHA_COMMON_REDIS_PORT_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_PORT_H
+#define RHA_LIB_HA_REDIS_RESOURCE_PORT_H
 
 #include "lib/base/strlist.h"
 #include "lib/ocf/ocf.h"

@@ -3,8 +3,8 @@
  * Determines the state of the local server from its process and its response to INFO. Every action
  * that depends on the server begins with such a probe.
  */
-#ifndef RHA_COMMON_REDIS_PROBE_H
-#define RHA_COMMON_REDIS_PROBE_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_PROBE_H
+#define RHA_LIB_HA_REDIS_RESOURCE_PROBE_H
 
 #include "lib/ha/redis_resource/server.h"
 #include "lib/redis/info.h"

@@ -4,8 +4,8 @@
  * uses the same report. Times are in seconds since the Unix epoch, and 0 means unknown. Only
  * report_query() and report_request() do I/O.
  */
-#ifndef RHA_COMMON_REDIS_REPORT_H
-#define RHA_COMMON_REDIS_REPORT_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_REPORT_H
+#define RHA_LIB_HA_REDIS_RESOURCE_REPORT_H
 
 #include "lib/base/clock.h"
 #include "lib/base/strlist.h"

@@ -9,8 +9,8 @@
  *
  * Unknown names are ignored, so that a later release can add more. See docs/dev/verdict.md.
  */
-#ifndef RHA_COMMON_REDIS_SELFCHECK_H
-#define RHA_COMMON_REDIS_SELFCHECK_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_SELFCHECK_H
+#define RHA_LIB_HA_REDIS_RESOURCE_SELFCHECK_H
 
 #include "lib/base/strlist.h"
 #include <stdio.h>

@@ -3,8 +3,8 @@
  * The configuration of the local Redis server: its executable, redis.conf, address and credentials.
  * All of this is known without contacting the server. Its run-time state is in probe.h.
  */
-#ifndef RHA_COMMON_REDIS_SERVER_H
-#define RHA_COMMON_REDIS_SERVER_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_SERVER_H
+#define RHA_LIB_HA_REDIS_RESOURCE_SERVER_H
 
 #include "lib/ha/redis_resource/acl_check.h"
 #include "lib/ha/redis_resource/params.h"

@@ -3,8 +3,8 @@
  * Moves the data files of a stopped server into a subdirectory, so that `redis-ha restore` does not
  * overwrite them. All files are accessed with the privileges of the server's user.
  */
-#ifndef RHA_COMMON_REDIS_SET_ASIDE_H
-#define RHA_COMMON_REDIS_SET_ASIDE_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_SET_ASIDE_H
+#define RHA_LIB_HA_REDIS_RESOURCE_SET_ASIDE_H
 
 #include "lib/ha/redis_resource/server.h"
 

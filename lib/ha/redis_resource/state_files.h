@@ -3,8 +3,8 @@
  * The state files of a Redis resource that describe its server and its role. See also
  * docs/dev/state-files.md.
  */
-#ifndef RHA_COMMON_REDIS_STATE_FILES_H
-#define RHA_COMMON_REDIS_STATE_FILES_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_STATE_FILES_H
+#define RHA_LIB_HA_REDIS_RESOURCE_STATE_FILES_H
 
 #include "lib/ha/redis_resource/action_state.h"
 #include "lib/ha/redis_resource/data_files.h"

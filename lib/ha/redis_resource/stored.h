@@ -5,8 +5,8 @@
  *
  * `settings` are KEY=VALUE pairs that locate the files, as from redis_data_configured().
  */
-#ifndef RHA_COMMON_REDIS_STORED_H
-#define RHA_COMMON_REDIS_STORED_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_STORED_H
+#define RHA_LIB_HA_REDIS_RESOURCE_STORED_H
 
 #include "lib/base/strlist.h"
 #include "lib/ha/protocol/protocol.h"

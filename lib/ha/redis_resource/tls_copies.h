@@ -2,8 +2,8 @@
 /*
  * Keeps copies of the client certificate files that the running server is known to accept.
  */
-#ifndef RHA_COMMON_REDIS_TLS_COPIES_H
-#define RHA_COMMON_REDIS_TLS_COPIES_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_TLS_COPIES_H
+#define RHA_LIB_HA_REDIS_RESOURCE_TLS_COPIES_H
 
 #include "lib/ocf/ocf.h"
 #include <stdbool.h>

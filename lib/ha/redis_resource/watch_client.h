@@ -14,8 +14,8 @@
  * The same socket serves `give-up NODE`, `force NODE`, `move NODE` and `runs NODE` from redis-ha,
  * and `drop`, which sentinel-feed sends after another server has been promoted.
  */
-#ifndef RHA_COMMON_REDIS_WATCH_CLIENT_H
-#define RHA_COMMON_REDIS_WATCH_CLIENT_H
+#ifndef RHA_LIB_HA_REDIS_RESOURCE_WATCH_CLIENT_H
+#define RHA_LIB_HA_REDIS_RESOURCE_WATCH_CLIENT_H
 
 #include "lib/ha/redis_resource/server.h"
 #include "lib/ha/resource/helper.h"

@@ -4,8 +4,8 @@
  * precedence, it is the node attribute `<resource>-address`, the parameter `address`, or the
  * address of Corosync's link 0.
  */
-#ifndef RHA_COMMON_ADDRESS_H
-#define RHA_COMMON_ADDRESS_H
+#ifndef RHA_LIB_HA_RESOURCE_ADDRESS_H
+#define RHA_LIB_HA_RESOURCE_ADDRESS_H
 
 #include "lib/corosync/nodes.h"
 #include "lib/ocf/ocf.h"

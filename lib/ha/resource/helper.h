@@ -8,8 +8,8 @@
  * A helper's files are in the run directory: watch.sock, watch.params (lines of `NAME VALUE`),
  * watch.process and watch.log. Those of sentinel-feed are named feed.* instead.
  */
-#ifndef RHA_COMMON_HELPER_H
-#define RHA_COMMON_HELPER_H
+#ifndef RHA_LIB_HA_RESOURCE_HELPER_H
+#define RHA_LIB_HA_RESOURCE_HELPER_H
 
 #include "lib/loop/loop.h"
 #include "lib/ocf/ocf.h"

@@ -9,8 +9,8 @@
  *
  * The history has only one last failure, so the resource's other monitor does run, and can notice.
  */
-#ifndef RHA_COMMON_LOST_MONITOR_H
-#define RHA_COMMON_LOST_MONITOR_H
+#ifndef RHA_LIB_HA_RESOURCE_LOST_MONITOR_H
+#define RHA_LIB_HA_RESOURCE_LOST_MONITOR_H
 
 #include "lib/ocf/ocf.h"
 

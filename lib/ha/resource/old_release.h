@@ -3,8 +3,8 @@
  * Keeps this release out of a cluster in which release 2.0.0 runs. Their daemons cannot read each
  * other's messages. See "Compatibility between releases" in docs/dev/architecture.md.
  */
-#ifndef RHA_RESOURCE_OLD_RELEASE_H
-#define RHA_RESOURCE_OLD_RELEASE_H
+#ifndef RHA_LIB_HA_RESOURCE_OLD_RELEASE_H
+#define RHA_LIB_HA_RESOURCE_OLD_RELEASE_H
 
 #include "lib/ocf/ocf.h"
 

@@ -3,8 +3,8 @@
  * Support for agents that manage one server process: the process record, checks of the executable
  * and the user, and access to the server's log.
  */
-#ifndef RHA_COMMON_PROCESS_H
-#define RHA_COMMON_PROCESS_H
+#ifndef RHA_LIB_HA_RESOURCE_PROCESS_H
+#define RHA_LIB_HA_RESOURCE_PROCESS_H
 
 #include "lib/base/privileges.h"
 #include "lib/ocf/ocf.h"

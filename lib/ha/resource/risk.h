@@ -2,8 +2,8 @@
 /*
  * Detects cluster settings under which the agents cannot keep their guarantees.
  */
-#ifndef RHA_COMMON_RISK_H
-#define RHA_COMMON_RISK_H
+#ifndef RHA_LIB_HA_RESOURCE_RISK_H
+#define RHA_LIB_HA_RESOURCE_RISK_H
 
 #include "lib/base/clock.h"
 #include <stdbool.h>

@@ -4,8 +4,8 @@
  * empty after a boot, whereas the state directory is persistent. docs/dev/state-files.md lists
  * every file.
  */
-#ifndef RHA_COMMON_STATE_FILE_H
-#define RHA_COMMON_STATE_FILE_H
+#ifndef RHA_LIB_HA_RESOURCE_STATE_FILE_H
+#define RHA_LIB_HA_RESOURCE_STATE_FILE_H
 
 #include "lib/base/fields.h"
 #include "lib/base/strlist.h"

@@ -3,8 +3,8 @@
  * The oldest versions of other programs that work, for `redis-ha setup` and `redis-ha check`.
  * docs/reference/versions.md lists the same.
  */
-#ifndef RHA_COMMON_VERSIONS_H
-#define RHA_COMMON_VERSIONS_H
+#ifndef RHA_LIB_HA_RESOURCE_VERSIONS_H
+#define RHA_LIB_HA_RESOURCE_VERSIONS_H
 
 #include "lib/base/privileges.h"
 

@@ -3,8 +3,8 @@
  * What haproxy-watch has observed of the running HAProxy, for `redis-ha`, redis-watch and the
  * agent's monitor.
  */
-#ifndef RHA_COMMON_HAPROXY_DIAGNOSTICS_H
-#define RHA_COMMON_HAPROXY_DIAGNOSTICS_H
+#ifndef RHA_LIB_HA_ROUTING_HAPROXY_DIAGNOSTICS_H
+#define RHA_LIB_HA_ROUTING_HAPROXY_DIAGNOSTICS_H
 
 #include "lib/ha/resource/state_file.h"
 

@@ -4,8 +4,8 @@
  * while Corosync delivers nothing. Each receiver has a Unix datagram socket in its run
  * directory, which only root can access.
  */
-#ifndef RHA_COMMON_RELAY_H
-#define RHA_COMMON_RELAY_H
+#ifndef RHA_LIB_HA_ROUTING_RELAY_H
+#define RHA_LIB_HA_ROUTING_RELAY_H
 
 #include "lib/loop/loop.h"
 

@@ -6,8 +6,8 @@
  *
  * This module only encodes, decodes and orders messages; it does no I/O.
  */
-#ifndef RHA_COMMON_ROUTE_H
-#define RHA_COMMON_ROUTE_H
+#ifndef RHA_LIB_HA_ROUTING_ROUTE_H
+#define RHA_LIB_HA_ROUTING_ROUTE_H
 
 #include "lib/ha/protocol/core/message.h"
 

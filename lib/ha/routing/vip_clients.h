@@ -3,8 +3,8 @@
  * Drains the clients that are connected to this node's HAProxy through a virtual IP that moves.
  * Addresses are numeric. docs/dev/vrrp.md gives the reasons for the design.
  */
-#ifndef RHA_COMMON_VIP_CLIENTS_H
-#define RHA_COMMON_VIP_CLIENTS_H
+#ifndef RHA_LIB_HA_ROUTING_VIP_CLIENTS_H
+#define RHA_LIB_HA_ROUTING_VIP_CLIENTS_H
 
 #include "lib/base/clock.h"
 #include "lib/loop/loop.h"

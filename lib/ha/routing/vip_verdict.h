@@ -4,8 +4,8 @@
  * IP: HAProxy's agent and haproxy-watch for IPaddr2, and vrrp-watch for VRRP. It is a file in
  * HAProxy's run directory. It expires, so that a stopped redis-watch leaves no verdict behind.
  */
-#ifndef RHA_COMMON_VIP_VERDICT_H
-#define RHA_COMMON_VIP_VERDICT_H
+#ifndef RHA_LIB_HA_ROUTING_VIP_VERDICT_H
+#define RHA_LIB_HA_ROUTING_VIP_VERDICT_H
 
 #include "lib/ha/protocol/core/paths.h"
 

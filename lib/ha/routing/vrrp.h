@@ -2,8 +2,8 @@
 /*
  * The interfaces of vrrp-watch that other programs use.
  */
-#ifndef RHA_COMMON_VRRP_H
-#define RHA_COMMON_VRRP_H
+#ifndef RHA_LIB_HA_ROUTING_VRRP_H
+#define RHA_LIB_HA_ROUTING_VRRP_H
 
 #define VRRP_RUN_DIRS RHA_RUN_DIR "/vrrp/"
 

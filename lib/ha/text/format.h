@@ -5,8 +5,8 @@
  * A verb runs only briefly, so callers never free the strings that these functions return. The
  * strings belong to a pool, and stay valid until text_free_all() is called.
  */
-#ifndef RHA_CLI_TEXT_FORMAT_H
-#define RHA_CLI_TEXT_FORMAT_H
+#ifndef RHA_LIB_HA_TEXT_FORMAT_H
+#define RHA_LIB_HA_TEXT_FORMAT_H
 
 #include "lib/base/util.h"
 #include "lib/ha/redis_resource/report.h"

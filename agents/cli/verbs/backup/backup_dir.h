@@ -3,8 +3,8 @@
  * The directory of `redis-ha backup`: file names, the unfinished file, and retention. Another user
  * may own the directory, and other nodes and clusters may write to it at the same time.
  */
-#ifndef RHA_CLI_VERBS_BACKUP_DIR_H
-#define RHA_CLI_VERBS_BACKUP_DIR_H
+#ifndef RHA_CLI_VERBS_BACKUP_BACKUP_DIR_H
+#define RHA_CLI_VERBS_BACKUP_BACKUP_DIR_H
 
 #include "agents/cli/facts/facts.h"
 #include "agents/cli/support/dump.h"

@@ -2,8 +2,8 @@
 /*
  * Lets `backup` and `restore` work on a node where Redis, and therefore redis-watch, is down.
  */
-#ifndef RHA_CLI_VERBS_DUMP_CLUSTER_H
-#define RHA_CLI_VERBS_DUMP_CLUSTER_H
+#ifndef RHA_CLI_VERBS_BACKUP_DUMP_CLUSTER_H
+#define RHA_CLI_VERBS_BACKUP_DUMP_CLUSTER_H
 
 #include "agents/cli/facts/facts.h"
 #include "agents/cli/support/dump.h"

@@ -4,8 +4,8 @@
  *
  * A step returns NULL on success and otherwise the problem, which need not be freed.
  */
-#ifndef RHA_CLI_VERBS_RESTORE_H
-#define RHA_CLI_VERBS_RESTORE_H
+#ifndef RHA_CLI_VERBS_BACKUP_RESTORE_H
+#define RHA_CLI_VERBS_BACKUP_RESTORE_H
 
 #include "agents/cli/support/scratch.h"
 #include "agents/cli/verbs/safeguards/maintenance_lock.h"

@@ -2,8 +2,8 @@
 /*
  * Runs the command of `redis-ha restart --run` on a node, through the operator's own ssh.
  */
-#ifndef RHA_CLI_VERBS_NODE_COMMAND_H
-#define RHA_CLI_VERBS_NODE_COMMAND_H
+#ifndef RHA_CLI_VERBS_MAINTENANCE_NODE_COMMAND_H
+#define RHA_CLI_VERBS_MAINTENANCE_NODE_COMMAND_H
 
 #include "agents/cli/verbs/safeguards/maintenance_lock.h"
 

@@ -3,8 +3,8 @@
  * The first phase of a switchover: waiting for the target while the primary accepts writes. Nothing
  * has been requested from the cluster yet, so the command may end at any moment of it.
  */
-#ifndef RHA_CLI_VERBS_CATCH_UP_H
-#define RHA_CLI_VERBS_CATCH_UP_H
+#ifndef RHA_CLI_VERBS_PROMOTION_CATCH_UP_H
+#define RHA_CLI_VERBS_PROMOTION_CATCH_UP_H
 
 #include "agents/cli/verbs/safeguards/maintenance_lock.h"
 

@@ -6,8 +6,8 @@
  * moment on all nodes. Under load they cannot show that a replica is caught up, so they are used
  * only where a server cannot be queried, and the result then says so.
  */
-#ifndef RHA_CLI_VERBS_REPLICA_LAG_H
-#define RHA_CLI_VERBS_REPLICA_LAG_H
+#ifndef RHA_CLI_VERBS_PROMOTION_REPLICA_LAG_H
+#define RHA_CLI_VERBS_PROMOTION_REPLICA_LAG_H
 
 #include "agents/cli/support/dump.h"
 

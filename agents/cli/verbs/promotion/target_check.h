@@ -3,8 +3,8 @@
  * Determines whether a switchover to a replica would lose data or lock clients out although the
  * replica has caught up.
  */
-#ifndef RHA_CLI_VERBS_TARGET_CHECK_H
-#define RHA_CLI_VERBS_TARGET_CHECK_H
+#ifndef RHA_CLI_VERBS_PROMOTION_TARGET_CHECK_H
+#define RHA_CLI_VERBS_PROMOTION_TARGET_CHECK_H
 
 #include "lib/ha/redis_resource/report.h"
 

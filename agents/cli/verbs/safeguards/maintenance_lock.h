@@ -6,8 +6,8 @@
  * It expires a minute after its last renewal, so the servers come back even if the command is
  * killed. Only while an operator's command runs on a node does it not expire.
  */
-#ifndef RHA_CLI_VERBS_MAINTENANCE_LOCK_H
-#define RHA_CLI_VERBS_MAINTENANCE_LOCK_H
+#ifndef RHA_CLI_VERBS_SAFEGUARDS_MAINTENANCE_LOCK_H
+#define RHA_CLI_VERBS_SAFEGUARDS_MAINTENANCE_LOCK_H
 
 #include "agents/cli/facts/facts.h"
 #include "agents/cli/support/cli.h"

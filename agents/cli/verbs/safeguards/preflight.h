@@ -3,8 +3,8 @@
  * The check that every verb runs before it changes the cluster. It consults the findings of
  * `redis-ha check`, and cli/rules/change.h decides which of them matter.
  */
-#ifndef RHA_CLI_VERBS_PREFLIGHT_H
-#define RHA_CLI_VERBS_PREFLIGHT_H
+#ifndef RHA_CLI_VERBS_SAFEGUARDS_PREFLIGHT_H
+#define RHA_CLI_VERBS_SAFEGUARDS_PREFLIGHT_H
 
 #include "agents/cli/rules/change.h"
 

@@ -3,8 +3,8 @@
  * Carries an operator's settings over from an haproxy.cfg with its own servers to the file that
  * `redis-ha setup` generates. These functions are pure, and their results are in the string pool.
  */
-#ifndef RHA_CLI_VERBS_HAPROXY_FILE_H
-#define RHA_CLI_VERBS_HAPROXY_FILE_H
+#ifndef RHA_CLI_VERBS_SETUP_HAPROXY_FILE_H
+#define RHA_CLI_VERBS_SETUP_HAPROXY_FILE_H
 
 #include <stdbool.h>
 

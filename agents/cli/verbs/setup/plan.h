@@ -3,8 +3,8 @@
  * The plan of `redis-ha setup`: what the operator has requested, and what the cluster already has.
  * These functions are pure. They decide what is missing, and fill in the templates accordingly.
  */
-#ifndef RHA_CLI_VERBS_PLAN_H
-#define RHA_CLI_VERBS_PLAN_H
+#ifndef RHA_CLI_VERBS_SETUP_PLAN_H
+#define RHA_CLI_VERBS_SETUP_PLAN_H
 
 #include "agents/cli/facts/fence_race.h"
 #include "lib/corosync/nodes.h"

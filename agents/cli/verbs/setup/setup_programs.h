@@ -2,8 +2,8 @@
 /*
  * Selects the server and the Sentinel that `redis-ha setup` configures.
  */
-#ifndef RHA_CLI_VERBS_SETUP_PROGRAMS_H
-#define RHA_CLI_VERBS_SETUP_PROGRAMS_H
+#ifndef RHA_CLI_VERBS_SETUP_SETUP_PROGRAMS_H
+#define RHA_CLI_VERBS_SETUP_SETUP_PROGRAMS_H
 
 #include "agents/cli/verbs/setup/plan.h"
 

@@ -2,8 +2,8 @@
 /*
  * Verifies that the paths which `redis-ha setup --second` derives from a name are unused.
  */
-#ifndef RHA_CLI_VERBS_SETUP_SECOND_H
-#define RHA_CLI_VERBS_SETUP_SECOND_H
+#ifndef RHA_CLI_VERBS_SETUP_SETUP_SECOND_H
+#define RHA_CLI_VERBS_SETUP_SETUP_SECOND_H
 
 #include "agents/cli/verbs/setup/plan.h"
 

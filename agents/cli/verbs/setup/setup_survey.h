@@ -2,8 +2,8 @@
 /*
  * Finds out for `redis-ha setup` what the cluster already contains.
  */
-#ifndef RHA_CLI_VERBS_SETUP_SURVEY_H
-#define RHA_CLI_VERBS_SETUP_SURVEY_H
+#ifndef RHA_CLI_VERBS_SETUP_SETUP_SURVEY_H
+#define RHA_CLI_VERBS_SETUP_SETUP_SURVEY_H
 
 #include "agents/cli/verbs/setup/plan.h"
 

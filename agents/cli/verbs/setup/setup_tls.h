@@ -2,8 +2,8 @@
 /*
  * Finds and tests the operator's certificates for `redis-ha setup --tls DIR`.
  */
-#ifndef RHA_CLI_VERBS_SETUP_TLS_H
-#define RHA_CLI_VERBS_SETUP_TLS_H
+#ifndef RHA_CLI_VERBS_SETUP_SETUP_TLS_H
+#define RHA_CLI_VERBS_SETUP_SETUP_TLS_H
 
 #include "agents/cli/verbs/setup/plan.h"
 

@@ -10,8 +10,8 @@
  * A section tag that is alone on its line produces no line of output. Sections can be nested if
  * their names differ. Values are inserted literally and are never expanded again.
  */
-#ifndef RHA_CLI_VERBS_TEMPLATE_H
-#define RHA_CLI_VERBS_TEMPLATE_H
+#ifndef RHA_CLI_VERBS_SETUP_TEMPLATE_H
+#define RHA_CLI_VERBS_SETUP_TEMPLATE_H
 
 #include "lib/base/strlist.h"
 #include <stdio.h>

@@ -15,8 +15,8 @@
  * server only within a session, and must be closed at its end. Times are in microseconds of a
  * monotonic clock.
  */
-#ifndef RHA_GATE_CORE_BARRIER_H
-#define RHA_GATE_CORE_BARRIER_H
+#ifndef RHA_REDIS_GATE_CORE_BARRIER_H
+#define RHA_REDIS_GATE_CORE_BARRIER_H
 
 #include <stdbool.h>
 #include <stddef.h>

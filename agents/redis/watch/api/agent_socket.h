@@ -3,8 +3,8 @@
  * Serves the control socket, which only root can use. The agents and redis-ha send the requests
  * that are listed in lib/ha/redis_resource/watch_client.h.
  */
-#ifndef RHA_WATCH_API_AGENT_SOCKET_H
-#define RHA_WATCH_API_AGENT_SOCKET_H
+#ifndef RHA_REDIS_WATCH_API_AGENT_SOCKET_H
+#define RHA_REDIS_WATCH_API_AGENT_SOCKET_H
 
 #include "agents/redis/watch/core/watch.h"
 

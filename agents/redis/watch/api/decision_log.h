@@ -2,8 +2,8 @@
 /*
  * Logs each change in the protocol's decisions, and tracks how long the current ones have lasted.
  */
-#ifndef RHA_WATCH_API_DECISION_LOG_H
-#define RHA_WATCH_API_DECISION_LOG_H
+#ifndef RHA_REDIS_WATCH_API_DECISION_LOG_H
+#define RHA_REDIS_WATCH_API_DECISION_LOG_H
 
 #include "agents/redis/watch/core/watch.h"
 

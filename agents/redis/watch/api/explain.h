@@ -2,8 +2,8 @@
 /*
  * Describes the protocol's current state, for the log, for exit reasons and for redis-ha.
  */
-#ifndef RHA_WATCH_API_EXPLAIN_H
-#define RHA_WATCH_API_EXPLAIN_H
+#ifndef RHA_REDIS_WATCH_API_EXPLAIN_H
+#define RHA_REDIS_WATCH_API_EXPLAIN_H
 
 #include "agents/redis/watch/core/watch.h"
 

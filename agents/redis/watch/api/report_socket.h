@@ -3,8 +3,8 @@
  * Serves the status report (lib/ha/redis_resource/report.h) to redis-ha. This socket is read-only,
  * so the group haclient may use it as well as root.
  */
-#ifndef RHA_WATCH_API_REPORT_SOCKET_H
-#define RHA_WATCH_API_REPORT_SOCKET_H
+#ifndef RHA_REDIS_WATCH_API_REPORT_SOCKET_H
+#define RHA_REDIS_WATCH_API_REPORT_SOCKET_H
 
 #include "agents/redis/watch/core/watch.h"
 

@@ -3,8 +3,8 @@
  * Monitors this node's IP addresses and links through rtnetlink(7). When an address is removed, it
  * resets the client connections to Redis that used that address.
  */
-#ifndef RHA_WATCH_CLIENTS_ADDRESSES_H
-#define RHA_WATCH_CLIENTS_ADDRESSES_H
+#ifndef RHA_REDIS_WATCH_CLIENTS_ADDRESSES_H
+#define RHA_REDIS_WATCH_CLIENTS_ADDRESSES_H
 
 #include "agents/redis/watch/core/watch.h"
 

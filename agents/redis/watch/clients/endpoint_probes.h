@@ -4,8 +4,8 @@
  * client endpoints, and sends its results to all watches. The results are kept for redis-ha in
  * `watch->diagnostics`, and decide nothing.
  */
-#ifndef RHA_WATCH_CLIENTS_ENDPOINT_PROBES_H
-#define RHA_WATCH_CLIENTS_ENDPOINT_PROBES_H
+#ifndef RHA_REDIS_WATCH_CLIENTS_ENDPOINT_PROBES_H
+#define RHA_REDIS_WATCH_CLIENTS_ENDPOINT_PROBES_H
 
 #include "agents/redis/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"

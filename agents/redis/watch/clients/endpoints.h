@@ -3,8 +3,8 @@
  * Discovers the client endpoints of this resource. A client endpoint is a virtual IP (VIP) and a
  * port. The VIP is colocated either with the primary or with an HAProxy that routes to it.
  */
-#ifndef RHA_WATCH_CLIENTS_ENDPOINTS_H
-#define RHA_WATCH_CLIENTS_ENDPOINTS_H
+#ifndef RHA_REDIS_WATCH_CLIENTS_ENDPOINTS_H
+#define RHA_REDIS_WATCH_CLIENTS_ENDPOINTS_H
 
 #include "agents/redis/watch/clients/vips.h"
 #include "agents/redis/watch/cluster/settings.h"

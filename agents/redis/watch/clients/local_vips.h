@@ -2,8 +2,8 @@
 /*
  * Tracks which virtual IPs (VIPs) are on this node, and makes the local primary listen on them.
  */
-#ifndef RHA_WATCH_CLIENTS_LOCAL_VIPS_H
-#define RHA_WATCH_CLIENTS_LOCAL_VIPS_H
+#ifndef RHA_REDIS_WATCH_CLIENTS_LOCAL_VIPS_H
+#define RHA_REDIS_WATCH_CLIENTS_LOCAL_VIPS_H
 
 #include "agents/redis/watch/clients/endpoints.h"
 

@@ -4,8 +4,8 @@
  * They would stay first in line for blocking commands until TCP keepalive ends them, and every job
  * that they receive is lost.
  */
-#ifndef RHA_WATCH_CLIENTS_LOST_NODES_H
-#define RHA_WATCH_CLIENTS_LOST_NODES_H
+#ifndef RHA_REDIS_WATCH_CLIENTS_LOST_NODES_H
+#define RHA_REDIS_WATCH_CLIENTS_LOST_NODES_H
 
 #include "agents/redis/watch/core/watch.h"
 

@@ -3,8 +3,8 @@
  * Notifies every local vrrp-watch while this node is in a minority, so that it gives up its virtual
  * IP long before corosync reports the loss of quorum.
  */
-#ifndef RHA_WATCH_CLIENTS_MINORITY_H
-#define RHA_WATCH_CLIENTS_MINORITY_H
+#ifndef RHA_REDIS_WATCH_CLIENTS_MINORITY_H
+#define RHA_REDIS_WATCH_CLIENTS_MINORITY_H
 
 #include <stdbool.h>
 #include <stdint.h>

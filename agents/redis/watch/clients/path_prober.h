@@ -4,8 +4,8 @@
  * results to the protocol together with the rest of `watch->connectivity`. Unlike an endpoint
  * probe, a path probe is answered by the kernel, so it shows the state of the network alone.
  */
-#ifndef RHA_WATCH_CLIENTS_PATH_PROBER_H
-#define RHA_WATCH_CLIENTS_PATH_PROBER_H
+#ifndef RHA_REDIS_WATCH_CLIENTS_PATH_PROBER_H
+#define RHA_REDIS_WATCH_CLIENTS_PATH_PROBER_H
 
 #include "agents/redis/watch/core/watch.h"
 

@@ -3,8 +3,8 @@
  * Makes the judgment of protocol/policy/reachability.c known: to the programs that place the
  * virtual IP, to the log, and to redis-ha.
  */
-#ifndef RHA_WATCH_CLIENTS_REACHABILITY_H
-#define RHA_WATCH_CLIENTS_REACHABILITY_H
+#ifndef RHA_REDIS_WATCH_CLIENTS_REACHABILITY_H
+#define RHA_REDIS_WATCH_CLIENTS_REACHABILITY_H
 
 #include "agents/redis/watch/core/watch.h"
 

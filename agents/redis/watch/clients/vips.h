@@ -5,8 +5,8 @@
  *
  * These functions block, so they must run on a worker's thread.
  */
-#ifndef RHA_WATCH_CLIENTS_VIPS_H
-#define RHA_WATCH_CLIENTS_VIPS_H
+#ifndef RHA_REDIS_WATCH_CLIENTS_VIPS_H
+#define RHA_REDIS_WATCH_CLIENTS_VIPS_H
 
 #include "agents/redis/watch/core/watch.h"
 

@@ -2,8 +2,8 @@
 /*
  * Builds the protocol's configuration from the node list and the resource's parameters.
  */
-#ifndef RHA_WATCH_CLUSTER_CONFIG_H
-#define RHA_WATCH_CLUSTER_CONFIG_H
+#ifndef RHA_REDIS_WATCH_CLUSTER_CONFIG_H
+#define RHA_REDIS_WATCH_CLUSTER_CONFIG_H
 
 #include "agents/redis/watch/core/watch.h"
 

@@ -7,8 +7,8 @@
  * A heartbeat that has a state message is followed by as much of the display record as fits, and
  * the code covers that too. This module does no I/O.
  */
-#ifndef RHA_WATCH_CLUSTER_DATAGRAM_H
-#define RHA_WATCH_CLUSTER_DATAGRAM_H
+#ifndef RHA_REDIS_WATCH_CLUSTER_DATAGRAM_H
+#define RHA_REDIS_WATCH_CLUSTER_DATAGRAM_H
 
 #include "lib/ha/redis_resource/display.h"
 

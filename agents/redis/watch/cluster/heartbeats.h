@@ -4,8 +4,8 @@
  * servers. Each watch generates a key at its start and sends it through Corosync with its state, so
  * the heartbeats are as trustworthy as Corosync's own traffic and need no configured secret.
  */
-#ifndef RHA_WATCH_CLUSTER_HEARTBEATS_H
-#define RHA_WATCH_CLUSTER_HEARTBEATS_H
+#ifndef RHA_REDIS_WATCH_CLUSTER_HEARTBEATS_H
+#define RHA_REDIS_WATCH_CLUSTER_HEARTBEATS_H
 
 #include "agents/redis/watch/core/watch.h"
 

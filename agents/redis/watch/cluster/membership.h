@@ -3,8 +3,8 @@
  * Connects the protocol to Corosync. It joins the CPG group of this resource's watches, and turns
  * messages, membership changes, quorum changes and link states into events.
  */
-#ifndef RHA_WATCH_CLUSTER_MEMBERSHIP_H
-#define RHA_WATCH_CLUSTER_MEMBERSHIP_H
+#ifndef RHA_REDIS_WATCH_CLUSTER_MEMBERSHIP_H
+#define RHA_REDIS_WATCH_CLUSTER_MEMBERSHIP_H
 
 #include "agents/redis/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"

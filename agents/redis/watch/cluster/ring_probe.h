@@ -4,8 +4,8 @@
  * Pacemaker may elect a new DC, which the agent's monitor has to know (see
  * agents/redis/agent/monitor.c).
  */
-#ifndef RHA_WATCH_CLUSTER_RING_PROBE_H
-#define RHA_WATCH_CLUSTER_RING_PROBE_H
+#ifndef RHA_REDIS_WATCH_CLUSTER_RING_PROBE_H
+#define RHA_REDIS_WATCH_CLUSTER_RING_PROBE_H
 
 #include "lib/loop/loop.h"
 

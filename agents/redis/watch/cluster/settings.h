@@ -4,8 +4,8 @@
  * risk (lib/ha/resource/risk.c), whether a failover waits for fencing, and the replication address
  * of this node.
  */
-#ifndef RHA_WATCH_CLUSTER_SETTINGS_H
-#define RHA_WATCH_CLUSTER_SETTINGS_H
+#ifndef RHA_REDIS_WATCH_CLUSTER_SETTINGS_H
+#define RHA_REDIS_WATCH_CLUSTER_SETTINGS_H
 
 #include "agents/redis/watch/core/watch.h"
 #include "lib/ha/resource/address.h"

@@ -3,8 +3,8 @@
  * A tick is a message that a node sends to itself through Corosync. Its delivery proves that the
  * ring is working and includes this node, which renews a primary's lease to accept writes.
  */
-#ifndef RHA_WATCH_CLUSTER_TICKS_H
-#define RHA_WATCH_CLUSTER_TICKS_H
+#ifndef RHA_REDIS_WATCH_CLUSTER_TICKS_H
+#define RHA_REDIS_WATCH_CLUSTER_TICKS_H
 
 #include "agents/redis/watch/core/watch.h"
 

@@ -3,8 +3,8 @@
  * The text of the epoch file. The history shares the file with the protocol's record, so that a
  * failover needs no second sync. This module does no I/O.
  */
-#ifndef RHA_WATCH_CORE_EPOCH_FILE_H
-#define RHA_WATCH_CORE_EPOCH_FILE_H
+#ifndef RHA_REDIS_WATCH_CORE_EPOCH_FILE_H
+#define RHA_REDIS_WATCH_CORE_EPOCH_FILE_H
 
 #include "agents/redis/watch/core/past_names.h"
 

@@ -7,8 +7,8 @@
  * display records. The module does no I/O, and a zeroed struct history is ready for use. Times that
  * end in `_s` are Unix times.
  */
-#ifndef RHA_WATCH_CORE_HISTORY_H
-#define RHA_WATCH_CORE_HISTORY_H
+#ifndef RHA_REDIS_WATCH_CORE_HISTORY_H
+#define RHA_REDIS_WATCH_CORE_HISTORY_H
 
 #include "lib/ha/redis_resource/display.h"
 

@@ -6,8 +6,8 @@
  * No decision of the protocol depends on it. The module does no I/O, and a zeroed struct lag_log is
  * ready for use.
  */
-#ifndef RHA_WATCH_CORE_LAG_H
-#define RHA_WATCH_CORE_LAG_H
+#ifndef RHA_REDIS_WATCH_CORE_LAG_H
+#define RHA_REDIS_WATCH_CORE_LAG_H
 
 #include "lib/ha/protocol/protocol.h"
 

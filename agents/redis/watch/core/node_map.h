@@ -3,8 +3,8 @@
  * Maps node IDs to node names and to the addresses of their Redis servers. The node list is fixed
  * at startup. When it changes, this module sets `must_restart` and stops the loop.
  */
-#ifndef RHA_WATCH_CORE_NODE_MAP_H
-#define RHA_WATCH_CORE_NODE_MAP_H
+#ifndef RHA_REDIS_WATCH_CORE_NODE_MAP_H
+#define RHA_REDIS_WATCH_CORE_NODE_MAP_H
 
 #include "agents/redis/watch/core/watch.h"
 

@@ -5,8 +5,8 @@
  *
  * The names are only displayed. The module does no I/O, and a zeroed struct is ready for use.
  */
-#ifndef RHA_WATCH_CORE_PAST_NAMES_H
-#define RHA_WATCH_CORE_PAST_NAMES_H
+#ifndef RHA_REDIS_WATCH_CORE_PAST_NAMES_H
+#define RHA_REDIS_WATCH_CORE_PAST_NAMES_H
 
 #include "agents/redis/watch/core/history.h"
 #include "lib/corosync/nodes.h"

@@ -3,8 +3,8 @@
  * Decides when a silent node has stalled Corosync's ring for long enough to be reported. During a
  * stall, CPG delivers nothing, the CIB cannot be changed, and Pacemaker's status is out of date.
  */
-#ifndef RHA_WATCH_CORE_STALL_H
-#define RHA_WATCH_CORE_STALL_H
+#ifndef RHA_REDIS_WATCH_CORE_STALL_H
+#define RHA_REDIS_WATCH_CORE_STALL_H
 
 #include "lib/ha/protocol/protocol.h"
 

@@ -10,8 +10,8 @@
  * Unless its name ends in `_s`, a time is in milliseconds of the monotonic clock. Nodes are
  * identified by their Corosync node ID.
  */
-#ifndef RHA_WATCH_CORE_WATCH_H
-#define RHA_WATCH_CORE_WATCH_H
+#ifndef RHA_REDIS_WATCH_CORE_WATCH_H
+#define RHA_REDIS_WATCH_CORE_WATCH_H
 
 #include "agents/redis/watch/core/history.h"
 #include "agents/redis/watch/core/lag.h"

@@ -3,8 +3,8 @@
  * Runs redis-gate while the parameter `synchronous` is true, and knows the status of all nodes'
  * gates. While the mode is off, this module is idle.
  */
-#ifndef RHA_WATCH_GATE_MODE_H
-#define RHA_WATCH_GATE_MODE_H
+#ifndef RHA_REDIS_WATCH_GATE_MODE_H
+#define RHA_REDIS_WATCH_GATE_MODE_H
 
 #include "agents/redis/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"

@@ -2,8 +2,8 @@
 /*
  * The settings that redis-watch sends to redis-gate.
  */
-#ifndef RHA_WATCH_GATE_SETTINGS_H
-#define RHA_WATCH_GATE_SETTINGS_H
+#ifndef RHA_REDIS_WATCH_GATE_SETTINGS_H
+#define RHA_REDIS_WATCH_GATE_SETTINGS_H
 
 #include "agents/redis/watch/core/watch.h"
 

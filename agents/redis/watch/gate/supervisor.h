@@ -2,8 +2,8 @@
 /*
  * Keeps redis-gate running. The functions block, so they must run on a worker's thread.
  */
-#ifndef RHA_WATCH_GATE_SUPERVISOR_H
-#define RHA_WATCH_GATE_SUPERVISOR_H
+#ifndef RHA_REDIS_WATCH_GATE_SUPERVISOR_H
+#define RHA_REDIS_WATCH_GATE_SUPERVISOR_H
 
 #include "lib/ha/redis_resource/gate_control.h"
 

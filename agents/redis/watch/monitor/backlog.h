@@ -7,8 +7,8 @@
  * Redis). Its data could then not be compared with that of other servers. A server that has been a
  * replica since its start already has a backlog.
  */
-#ifndef RHA_WATCH_MONITOR_BACKLOG_H
-#define RHA_WATCH_MONITOR_BACKLOG_H
+#ifndef RHA_REDIS_WATCH_MONITOR_BACKLOG_H
+#define RHA_REDIS_WATCH_MONITOR_BACKLOG_H
 
 #include "agents/redis/watch/core/watch.h"
 #include "lib/redis/info.h"

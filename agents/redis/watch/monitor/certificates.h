@@ -2,8 +2,8 @@
 /*
  * Reloads the local server's TLS certificates when their files have been renewed.
  */
-#ifndef RHA_WATCH_MONITOR_CERTIFICATES_H
-#define RHA_WATCH_MONITOR_CERTIFICATES_H
+#ifndef RHA_REDIS_WATCH_MONITOR_CERTIFICATES_H
+#define RHA_REDIS_WATCH_MONITOR_CERTIFICATES_H
 
 #include "agents/redis/watch/core/watch.h"
 

@@ -3,8 +3,8 @@
  * Compares the local replica with the primary every few seconds, and exchanges the results with the
  * other nodes. Only names and harmless values are sent.
  */
-#ifndef RHA_WATCH_MONITOR_COMPARISON_H
-#define RHA_WATCH_MONITOR_COMPARISON_H
+#ifndef RHA_REDIS_WATCH_MONITOR_COMPARISON_H
+#define RHA_REDIS_WATCH_MONITOR_COMPARISON_H
 
 #include "agents/redis/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"

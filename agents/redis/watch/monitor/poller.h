@@ -2,8 +2,8 @@
 /*
  * Keeps a connection to the local server, configures the server on each connection, and polls it.
  */
-#ifndef RHA_WATCH_MONITOR_POLLER_H
-#define RHA_WATCH_MONITOR_POLLER_H
+#ifndef RHA_REDIS_WATCH_MONITOR_POLLER_H
+#define RHA_REDIS_WATCH_MONITOR_POLLER_H
 
 #include "agents/redis/watch/core/watch.h"
 

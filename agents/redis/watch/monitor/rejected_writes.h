@@ -3,8 +3,8 @@
  * Tracks whether the local server's dataset lacks writes because the server has rejected commands
  * from its primary. Such a replica acknowledges the writes and advances its offset like any other.
  */
-#ifndef RHA_WATCH_MONITOR_REJECTED_WRITES_H
-#define RHA_WATCH_MONITOR_REJECTED_WRITES_H
+#ifndef RHA_REDIS_WATCH_MONITOR_REJECTED_WRITES_H
+#define RHA_REDIS_WATCH_MONITOR_REJECTED_WRITES_H
 
 #include "agents/redis/watch/core/watch.h"
 #include "lib/redis/info.h"

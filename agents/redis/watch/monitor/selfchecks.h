@@ -3,8 +3,8 @@
  * Runs the local node's self-check periodically and on request, and keeps the last result of every
  * node for `redis-ha status`. The messages are described in lib/ha/redis_resource/selfcheck.h.
  */
-#ifndef RHA_WATCH_MONITOR_SELFCHECKS_H
-#define RHA_WATCH_MONITOR_SELFCHECKS_H
+#ifndef RHA_REDIS_WATCH_MONITOR_SELFCHECKS_H
+#define RHA_REDIS_WATCH_MONITOR_SELFCHECKS_H
 
 #include "agents/redis/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"

@@ -3,8 +3,8 @@
  * Queries the local server with INFO and a few other commands, and passes the result to the
  * protocol as an INFO snapshot (PROTOCOL_EVENT_SNAPSHOT).
  */
-#ifndef RHA_WATCH_MONITOR_SNAPSHOT_H
-#define RHA_WATCH_MONITOR_SNAPSHOT_H
+#ifndef RHA_REDIS_WATCH_MONITOR_SNAPSHOT_H
+#define RHA_REDIS_WATCH_MONITOR_SNAPSHOT_H
 
 #include "agents/redis/watch/core/watch.h"
 

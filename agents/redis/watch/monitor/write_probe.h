@@ -4,8 +4,8 @@
  * slow command or script on the primary. They are added to the total write downtime. No decision
  * depends on the probe.
  */
-#ifndef RHA_WATCH_MONITOR_WRITE_PROBE_H
-#define RHA_WATCH_MONITOR_WRITE_PROBE_H
+#ifndef RHA_REDIS_WATCH_MONITOR_WRITE_PROBE_H
+#define RHA_REDIS_WATCH_MONITOR_WRITE_PROBE_H
 
 #include "agents/redis/watch/core/watch.h"
 

@@ -3,8 +3,8 @@
  * Restores the local node's transient attributes if the CIB has lost them or has outdated values.
  * Nothing is written to a CIB that is correct.
  */
-#ifndef RHA_WATCH_PACEMAKER_ATTRIBUTE_REPAIR_H
-#define RHA_WATCH_PACEMAKER_ATTRIBUTE_REPAIR_H
+#ifndef RHA_REDIS_WATCH_PACEMAKER_ATTRIBUTE_REPAIR_H
+#define RHA_REDIS_WATCH_PACEMAKER_ATTRIBUTE_REPAIR_H
 
 #include "agents/redis/watch/core/watch.h"
 

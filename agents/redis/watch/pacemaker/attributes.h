@@ -3,8 +3,8 @@
  * Publishes the transient node attributes of the local server: the promotion score
  * (`master-<redis>`), the status (`<redis>-status`) and warnings (`<redis>-warning`).
  */
-#ifndef RHA_WATCH_PACEMAKER_ATTRIBUTES_H
-#define RHA_WATCH_PACEMAKER_ATTRIBUTES_H
+#ifndef RHA_REDIS_WATCH_PACEMAKER_ATTRIBUTES_H
+#define RHA_REDIS_WATCH_PACEMAKER_ATTRIBUTES_H
 
 #include "agents/redis/watch/core/watch.h"
 

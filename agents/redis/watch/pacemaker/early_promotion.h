@@ -3,8 +3,8 @@
  * Supports early promotion (protocol/policy/early_promotion.c). It queries Pacemaker's scheduler,
  * and persists an early promotion in the run directory in case the daemon is restarted.
  */
-#ifndef RHA_WATCH_PACEMAKER_EARLY_PROMOTION_H
-#define RHA_WATCH_PACEMAKER_EARLY_PROMOTION_H
+#ifndef RHA_REDIS_WATCH_PACEMAKER_EARLY_PROMOTION_H
+#define RHA_REDIS_WATCH_PACEMAKER_EARLY_PROMOTION_H
 
 #include "agents/redis/watch/core/watch.h"
 

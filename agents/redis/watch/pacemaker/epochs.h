@@ -4,8 +4,8 @@
  * `<redis>-epoch`. The attribute names the promotion that the node's data belongs to. Operators and
  * Pacemaker rules can use it, and a starting watch reads it for all nodes.
  */
-#ifndef RHA_WATCH_PACEMAKER_EPOCHS_H
-#define RHA_WATCH_PACEMAKER_EPOCHS_H
+#ifndef RHA_REDIS_WATCH_PACEMAKER_EPOCHS_H
+#define RHA_REDIS_WATCH_PACEMAKER_EPOCHS_H
 
 #include "agents/redis/watch/core/watch.h"
 

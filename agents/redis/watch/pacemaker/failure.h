@@ -7,8 +7,8 @@
  * apply. This module delays the new score until the monitor has run, unless that delay could
  * prolong the write downtime.
  */
-#ifndef RHA_WATCH_PACEMAKER_FAILURE_H
-#define RHA_WATCH_PACEMAKER_FAILURE_H
+#ifndef RHA_REDIS_WATCH_PACEMAKER_FAILURE_H
+#define RHA_REDIS_WATCH_PACEMAKER_FAILURE_H
 
 #include "agents/redis/watch/core/watch.h"
 #include "lib/pacemaker/scheduler.h"

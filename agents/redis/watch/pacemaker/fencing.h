@@ -4,8 +4,8 @@
  * the same if the request has already been made. With requires=quorum the cluster does not wait for
  * that, so the local server must not be chosen as the next primary meanwhile.
  */
-#ifndef RHA_WATCH_PACEMAKER_FENCING_H
-#define RHA_WATCH_PACEMAKER_FENCING_H
+#ifndef RHA_REDIS_WATCH_PACEMAKER_FENCING_H
+#define RHA_REDIS_WATCH_PACEMAKER_FENCING_H
 
 #include "agents/redis/watch/core/watch.h"
 

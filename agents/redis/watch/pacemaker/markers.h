@@ -4,8 +4,8 @@
  * CIB. A marker is saved in a resource's run directory as the time at which it was set, so
  * a dead daemon's marker expires by itself.
  */
-#ifndef RHA_WATCH_PACEMAKER_MARKERS_H
-#define RHA_WATCH_PACEMAKER_MARKERS_H
+#ifndef RHA_REDIS_WATCH_PACEMAKER_MARKERS_H
+#define RHA_REDIS_WATCH_PACEMAKER_MARKERS_H
 
 #include "lib/ocf/ocf.h"
 

@@ -4,8 +4,8 @@
  * protocol's orders pass through this module, which may hold back a pause or a REPLICAOF for a
  * short time but never changes their sequence.
  */
-#ifndef RHA_WATCH_ROUTING_DRAIN_H
-#define RHA_WATCH_ROUTING_DRAIN_H
+#ifndef RHA_REDIS_WATCH_ROUTING_DRAIN_H
+#define RHA_REDIS_WATCH_ROUTING_DRAIN_H
 
 #include "agents/redis/watch/core/watch.h"
 #include "lib/corosync/cpg_group.h"

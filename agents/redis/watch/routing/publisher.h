@@ -5,8 +5,8 @@
  *
  * This module owns the connection to the helper daemons' CPG group, and dispatches its messages.
  */
-#ifndef RHA_WATCH_ROUTING_PUBLISHER_H
-#define RHA_WATCH_ROUTING_PUBLISHER_H
+#ifndef RHA_REDIS_WATCH_ROUTING_PUBLISHER_H
+#define RHA_REDIS_WATCH_ROUTING_PUBLISHER_H
 
 #include "agents/redis/watch/core/watch.h"
 

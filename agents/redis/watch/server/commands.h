@@ -5,8 +5,8 @@
  * An "order" is a protocol effect from PROTOCOL_EFFECT_SEAL to PROTOCOL_EFFECT_DROP_CLIENTS. All
  * commands share one connection, so Redis executes them in the sequence in which they were issued.
  */
-#ifndef RHA_WATCH_SERVER_COMMANDS_H
-#define RHA_WATCH_SERVER_COMMANDS_H
+#ifndef RHA_REDIS_WATCH_SERVER_COMMANDS_H
+#define RHA_REDIS_WATCH_SERVER_COMMANDS_H
 
 #include "agents/redis/watch/core/watch.h"
 

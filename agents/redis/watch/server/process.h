@@ -3,8 +3,8 @@
  * Finds the process of the local Redis server, detects its exit, and sends it signals. The process
  * is kept in `watch->local.process`.
  */
-#ifndef RHA_WATCH_SERVER_PROCESS_H
-#define RHA_WATCH_SERVER_PROCESS_H
+#ifndef RHA_REDIS_WATCH_SERVER_PROCESS_H
+#define RHA_REDIS_WATCH_SERVER_PROCESS_H
 
 #include "agents/redis/watch/core/watch.h"
 

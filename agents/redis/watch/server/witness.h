@@ -3,8 +3,8 @@
  * Provides the second witness of a hang. A server is declared hung only if it responds neither to
  * its own watch nor to a second witness; protocol/policy/hang.c makes that decision.
  */
-#ifndef RHA_WATCH_SERVER_WITNESS_H
-#define RHA_WATCH_SERVER_WITNESS_H
+#ifndef RHA_REDIS_WATCH_SERVER_WITNESS_H
+#define RHA_REDIS_WATCH_SERVER_WITNESS_H
 
 #include "agents/redis/watch/core/watch.h"
 

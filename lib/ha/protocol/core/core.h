@@ -6,8 +6,8 @@
  * Functions named protocol_on_*() record an event. Functions named protocol_reconcile_*() run after
  * every event, in the order given in protocol.c.
  */
-#ifndef RHA_PROTOCOL_CORE_H
-#define RHA_PROTOCOL_CORE_H
+#ifndef RHA_LIB_HA_PROTOCOL_CORE_CORE_H
+#define RHA_LIB_HA_PROTOCOL_CORE_CORE_H
 
 #include "lib/ha/protocol/core/state.h"
 

@@ -2,8 +2,8 @@
 /*
  * The inputs and outputs of the protocol: configuration, epoch file, events and effects.
  */
-#ifndef RHA_PROTOCOL_CORE_EVENTS_H
-#define RHA_PROTOCOL_CORE_EVENTS_H
+#ifndef RHA_LIB_HA_PROTOCOL_CORE_EVENTS_H
+#define RHA_LIB_HA_PROTOCOL_CORE_EVENTS_H
 
 #include "lib/ha/protocol/core/message.h"
 

@@ -8,8 +8,8 @@
  * lib/ha/redis_resource/display.h. Fields and kinds may only be appended, because different
  * releases run side by side (docs/dev/architecture.md).
  */
-#ifndef RHA_PROTOCOL_MESSAGE_H
-#define RHA_PROTOCOL_MESSAGE_H
+#ifndef RHA_LIB_HA_PROTOCOL_CORE_MESSAGE_H
+#define RHA_LIB_HA_PROTOCOL_CORE_MESSAGE_H
 
 #include "lib/ha/protocol/core/paths.h"
 #include "lib/ha/protocol/core/quorum.h"

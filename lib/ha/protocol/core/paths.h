@@ -3,8 +3,8 @@
  * The network paths of a node, and the part of the state message that describes them. Nodes probe
  * each other's paths, and policy/reachability.c judges the results. Sets of paths are bit masks.
  */
-#ifndef RHA_PROTOCOL_CORE_PATHS_H
-#define RHA_PROTOCOL_CORE_PATHS_H
+#ifndef RHA_LIB_HA_PROTOCOL_CORE_PATHS_H
+#define RHA_LIB_HA_PROTOCOL_CORE_PATHS_H
 
 #include <stdbool.h>
 #include <stdint.h>

@@ -11,8 +11,8 @@
  * The barrier releases a reply only with the help of a majority of the epoch's servers. A candidate
  * that has reached what another majority has accepted therefore has every acknowledged write.
  */
-#ifndef RHA_PROTOCOL_CORE_QUORUM_H
-#define RHA_PROTOCOL_CORE_QUORUM_H
+#ifndef RHA_LIB_HA_PROTOCOL_CORE_QUORUM_H
+#define RHA_LIB_HA_PROTOCOL_CORE_QUORUM_H
 
 #include <stdbool.h>
 #include <stddef.h>

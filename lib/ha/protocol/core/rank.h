@@ -4,8 +4,8 @@
  * nodes compute it from the same messages in the same order, so they agree once their timeouts have
  * expired.
  */
-#ifndef RHA_PROTOCOL_RANK_H
-#define RHA_PROTOCOL_RANK_H
+#ifndef RHA_LIB_HA_PROTOCOL_CORE_RANK_H
+#define RHA_LIB_HA_PROTOCOL_CORE_RANK_H
 
 #include "lib/ha/protocol/core/message.h"
 

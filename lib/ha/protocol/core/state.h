@@ -6,8 +6,8 @@
  * Timestamps ending in _ms are on the local monotonic clock, and those ending in _s are Unix time.
  * Unless stated otherwise, a timestamp or node ID of 0 means none.
  */
-#ifndef RHA_PROTOCOL_CORE_STATE_H
-#define RHA_PROTOCOL_CORE_STATE_H
+#ifndef RHA_LIB_HA_PROTOCOL_CORE_STATE_H
+#define RHA_LIB_HA_PROTOCOL_CORE_STATE_H
 
 #include "lib/ha/protocol/core/events.h"
 #include "lib/ha/protocol/core/rank.h"

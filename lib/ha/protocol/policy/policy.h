@@ -6,8 +6,8 @@
  * protocol_kill(). The core also reads their verdict on reachability. Each function below is
  * documented at its definition.
  */
-#ifndef RHA_PROTOCOL_POLICY_H
-#define RHA_PROTOCOL_POLICY_H
+#ifndef RHA_LIB_HA_PROTOCOL_POLICY_POLICY_H
+#define RHA_LIB_HA_PROTOCOL_POLICY_POLICY_H
 
 #include "lib/ha/protocol/core/core.h"
 
