@@ -23,11 +23,10 @@ static const struct field marker_fields[] = {
 void marker_set(const struct ocf_context *context, enum marker marker)
 {
     struct markers markers = {0};
-    struct state_edit edit =
-        state_record_edit(context->run_dir, MARKERS_FILE, marker_fields, &markers);
 
+    (void)state_record_read(context->run_dir, MARKERS_FILE, marker_fields, &markers);
     markers.set_ms[marker] = clock_ms();
-    (void)state_edit_commit(&edit);
+    (void)state_record_write(context->run_dir, MARKERS_FILE, marker_fields, &markers);
 }
 
 static bool is_recent(const char *run_dir, enum marker marker, int64_t within_ms)
