@@ -8,8 +8,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define DAY_S 86400
-#define ROW   "%-12s  %-*s  %*s  %13s  %s\n"
+#define DAY_S   86400
+#define LOAD_MS 5000 /* A redis-watch that has just started needs the CIB first. */
+#define ROW     "%-12s  %-*s  %*s  %13s  %s\n"
 
 static const struct {
     const char *text, *json;
@@ -61,12 +62,20 @@ static void print_promotions_json(const struct report *report)
     puts("]}");
 }
 
+static bool has_history(const struct report *report, const char *node)
+{
+    return report->has_totals;
+}
+
 int cli_history(const struct cli_args *args)
 {
     struct report report;
 
     if (!cli_query_report(args->resource, &report))
         return CLI_NOT_DONE;
+    if (!cli_wait(&report, LOAD_MS, NULL, has_history))
+        return cli_refuse(
+            "redis-watch has not loaded the history yet. Try again, or use another node.");
     if (strlist_lookup(&args->options, "json"))
         print_promotions_json(&report);
     else
