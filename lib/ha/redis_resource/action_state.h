@@ -19,8 +19,6 @@ enum redis_flag {
     REDIS_FLAG_RESTART,
     /* The start has overridden settings of redis.conf until the server has loaded its data. */
     REDIS_FLAG_OVERRIDES,
-    /* The server has rejected commands of its AOF. CONFIG RESETSTAT clears its own count. */
-    REDIS_FLAG_LOAD_ERRORS,
     REDIS_FLAGS
 };
 
@@ -42,6 +40,7 @@ struct action_state {
     char *reported_crash; /* The pid of the last primary whose failure a monitor has reported. */
     char *pending_crash;  /* The pid of a primary whose crash is not in the fail count yet. */
     char *credentials;    /* The file_stamp() of the files that redis-watch was asked to read. */
+    char *incomplete_run; /* The run ID of the last server that has had load errors. */
     /* The exit reason of each degraded monitor, as "INTERVAL:HASH". */
     char *reasons[ACTION_REASONS_MAX];
     size_t reason_count;

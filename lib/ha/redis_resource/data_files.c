@@ -397,10 +397,9 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
 {
     cleanup_strlist struct strlist recorded = {0}, configured = {0};
     cleanup_close int lock = redis_lock_starts(server->context);
-    struct redis_stored stored;
+    struct redis_stored stored = {0};
     struct file_times times;
     bool loads_aof, needs_override;
-    uint64_t until_ms;
     enum ocf_exit rc;
 
     if (lock < 0)
@@ -417,22 +416,19 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
         return rc;
 
     loads_aof = should_load_aof(&times, &recorded, &configured);
+    stored.from_aof = loads_aof && times.aof_ms;
     needs_override = loads_aof != is_aof_enabled(&configured);
     if (needs_override)
         strlist_append(options, "--appendonly", loads_aof ? "yes" : "no", NULL);
-    if (loads_aof && times.aof_ms && protects_files(server))
+    if (stored.from_aof && protects_files(server))
         strlist_append(options, "--save", "", "--" AUTO_REWRITE, "0", NULL);
-    redis_flag_set(server, REDIS_FLAG_OVERRIDES, needs_override || (loads_aof && times.aof_ms));
-    redis_flag_set(server, REDIS_FLAG_LOAD_ERRORS, false);
+    redis_flag_set(server, REDIS_FLAG_OVERRIDES, needs_override || stored.from_aof);
     keep_database_count(&recorded, &configured, options);
     set_newest(&configured, loads_aof);
 
-    until_ms = loads_aof ? times.aof_ms : times.rdb_ms;
-    stored = (struct redis_stored){
-        .until_s = until_ms / 1000,
-        .files = classify_files(server, &recorded, &configured),
-        .was_aof_abandoned = redis_stored_aof_is_abandoned(server, &configured, times.aof_ms),
-        .from_aof = loads_aof && until_ms};
+    stored.until_s = (loads_aof ? times.aof_ms : times.rdb_ms) / 1000;
+    stored.files = classify_files(server, &recorded, &configured);
+    stored.was_aof_abandoned = redis_stored_aof_is_abandoned(server, &configured, times.aof_ms);
     redis_stored_save(server, &stored);
     copy_pair(&recorded, "extent", &configured);
     copy_pair(&recorded, "ended", &configured);
@@ -448,14 +444,31 @@ bool redis_data_uses_aof(const struct redis_server *server)
     return is_aof_enabled(&recorded) || redis_conf_equals(server->conf, "appendonly", "yes");
 }
 
+static bool had_load_errors(const struct redis_server *server, const struct redis_info *info)
+{
+    cleanup_action_state struct action_state state = action_state_read(server->context);
+
+    return str_eq(state.incomplete_run, info->run_id);
+}
+
+bool redis_data_track_load_errors(const struct redis_server *server, const struct redis_info *info)
+{
+    struct action_state state;
+    struct state_edit edit;
+
+    if (!redis_info_has_load_errors(info))
+        return !info->has_backlog && had_load_errors(server, info);
+    edit = action_state_edit(server->context, &state);
+    str_replace(&state.incomplete_run, info->run_id);
+    (void)state_edit_commit(&edit);
+    return true;
+}
+
 bool redis_data_has_load_errors(const struct redis_server *server, const struct redis_view *view)
 {
-    if (!redis_state_is_ready(view->state) || view->info.has_backlog)
+    if (!redis_state_is_ready(view->state) || !redis_flag_is_set(server, REDIS_FLAG_OVERRIDES))
         return false;
-    if (!redis_flag_is_set(server, REDIS_FLAG_OVERRIDES))
-        return false;
-    return redis_info_has_load_errors(&view->info) ||
-           redis_flag_is_set(server, REDIS_FLAG_LOAD_ERRORS);
+    return redis_data_track_load_errors(server, &view->info);
 }
 
 static bool apply_setting(const struct redis_server *server, const struct redis_view *view,
@@ -484,8 +497,7 @@ static bool allow_new_files(const struct redis_server *server, const struct redi
  */
 static bool drop_rejected_commands(const struct redis_server *server, const struct redis_view *view)
 {
-    bool had_errors =
-        view->info.unexpected_errors || redis_flag_is_set(server, REDIS_FLAG_LOAD_ERRORS);
+    bool had_errors = view->info.unexpected_errors || had_load_errors(server, &view->info);
 
     if (view->state != REDIS_PRIMARY || !had_errors || view->info.aof_rewriting)
         return true;
@@ -504,10 +516,8 @@ void redis_data_end_overrides(const struct redis_server *server, const struct re
     if (!redis_state_is_ready(view->state) || !server->conf ||
         !redis_flag_is_set(server, REDIS_FLAG_OVERRIDES))
         return;
-    if (redis_data_has_load_errors(server, view)) {
-        redis_flag_set(server, REDIS_FLAG_LOAD_ERRORS, true);
+    if (redis_data_has_load_errors(server, view))
         return;
-    }
     from_aof = redis_stored_load(server->context).from_aof;
     if (from_aof && protects_files(server)) {
         if (!allow_new_files(server, view) || !drop_rejected_commands(server, view))

@@ -36,7 +36,14 @@ static inline bool redis_data_had_clean_shutdown(const struct strlist *recorded)
  */
 enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strlist *options);
 
-/* Returns true if the server has rejected commands of its AOF, and has not been refilled since. */
+/*
+ * Returns true if a server that was started from an AOF has rejected commands of it, and has not
+ * been refilled since. CONFIG RESETSTAT clears the server's own count, so the first program that
+ * sees the errors records them for all others.
+ */
+bool redis_data_track_load_errors(const struct redis_server *server, const struct redis_info *info);
+
+/* This is the same for any server, and is false unless it has finished loading. */
 bool redis_data_has_load_errors(const struct redis_server *server, const struct redis_view *view);
 
 /* Returns true if the next start may load an AOF. */

@@ -59,6 +59,26 @@ def test_restart_of_all_servers_waits_and_loses_nothing(written):
     assert last_promotion(written)["proven"]
 
 
+def test_errors_outlast_the_statistics_and_the_daemon(written):
+    written.pcs("resource", "disable", "redis-clone", "--wait=60")
+    configure(written, written.names, REJECTING)
+    written.pcs("resource", "enable", "redis-clone")
+    wait_finding(written, "n1", "aof-load-errors", state="down", deadline=30)
+    written.settle()
+    for name in written.names:
+        written.redis(name, "CONFIG", "RESETSTAT")
+        written.signal(name, "redis-watch")
+    written.wait(lambda: all(written.processes(name, "redis-watch") for name in written.names), 30, "the daemons are back")
+    finding = wait_finding(written, "n1", "aof-load-errors", state="down", deadline=15)
+    written.settle()
+    assert written.promoted() is None
+
+    configure(written, written.names)
+    for command in remedy_commands(finding):
+        written.node("n1").run(command, timeout=90)
+    assert values(written) == {VALUE}
+
+
 def test_crashed_primary_is_refilled_by_its_successor(written):
     old = written.promoted()
     written.discard_after_test()

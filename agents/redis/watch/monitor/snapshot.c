@@ -12,6 +12,7 @@
 #include "agents/redis/watch/server/process.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/data_files.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -31,7 +32,7 @@ struct snapshots {
     bool syncs_every_write;
     char *temporary_aof;     /* The path of that file if it matters, or NULL. */
     pid_t loading_pid;       /* The server that was loading or syncing at its last reply, or 0. */
-    uint64_t incomplete_run; /* The last one with load errors, which CONFIG RESETSTAT hides. */
+    uint64_t incomplete_run; /* The last server that has had load errors. */
 };
 
 /* ---- Conversion ---- */
@@ -181,7 +182,8 @@ static void track_load_errors(struct snapshots *snapshots, const struct redis_in
     bool is_known = snapshot->run == snapshots->incomplete_run;
 
     snapshot->has_load_errors =
-        snapshot->from_aof && (is_known || redis_info_has_load_errors(info));
+        snapshot->from_aof &&
+        (is_known || redis_data_track_load_errors(&snapshots->watch->server, info));
     if (!snapshot->has_load_errors || is_known)
         return;
     snapshots->incomplete_run = snapshot->run;
