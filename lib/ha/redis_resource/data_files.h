@@ -9,6 +9,7 @@
 #include "lib/ocf/ocf.h"
 #include <time.h>
 
+struct redis_info;
 struct redis_server;
 struct redis_view;
 
