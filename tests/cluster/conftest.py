@@ -291,7 +291,7 @@ def pytest_runtest_makereport(item, call):
         parent = item.config.getoption("--evidence") or tempfile.gettempdir()
         Path(parent).mkdir(parents=True, exist_ok=True)
         try:
-            location = lab.dump(tempfile.mkdtemp(prefix=f"redis-ha-{item.name}-", dir=parent))
+            location = lab.dump(tempfile.mkdtemp(prefix=f"redis-ha-{item.name.replace('/', '_')}-", dir=parent))
         except LabError as failure:  # The teardown of the last test has already removed the lab.
             location = failure
         report.sections.append(("evidence", str(location)))
