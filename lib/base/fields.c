@@ -48,7 +48,8 @@ static void store_number(char *member, size_t size, uint64_t value)
 /* Returns the highest number that the member's C type can hold. */
 static uint64_t type_max(const struct field *field)
 {
-    uint64_t all_bits = UINT64_MAX >> (64 - 8 * field->size);
+    uint64_t all_bits =
+        field->size < sizeof(uint64_t) ? (UINT64_C(1) << 8 * field->size) - 1 : UINT64_MAX;
 
     if (field->type == FIELD_TYPE_BOOL)
         return 1;
