@@ -78,6 +78,7 @@ def test_releases_stay_apart_and_the_service_continues(cluster, trees):
         replace_release(cluster, last, new)
         cluster.pcs("resource", "cleanup")
         primary = cluster.wait_healthy()
+        assert cluster.via_vip_retrying("GET", "alone") == "1"
         assert [entry for entry in promotions if entry not in redis_ha(cluster, last, "history")["promotions"]] == []
 
         # An old node now joins a cluster of new ones.
