@@ -18,7 +18,9 @@ void effective_set_program(const char *path)
 
 const char *effective_program(void)
 {
-    return access(program, F_OK) == 0 ? program : EFFECTIVE_PROGRAM;
+    bool is_installed = access(program, F_OK) == 0 || access(RHA_LIBEXEC_DIR, F_OK) == 0;
+
+    return is_installed ? program : EFFECTIVE_PROGRAM;
 }
 
 int effective_values(const char *xpath, struct deadline deadline, struct strlist *values)

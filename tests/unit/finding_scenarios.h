@@ -348,6 +348,8 @@ static void report_reason(const char *name, char *reason)
     X(pacemaker_hangs, DEGRADED, "pacemaker-unresponsive", facts.pacemaker = FACTS_TIMED_OUT) \
     X(status_tool_is_missing, UNKNOWN, "tool-failed tool=crm_mon", \
       facts.pacemaker = FACTS_FAILED; strcpy(facts.tool_failure, "crm_mon cannot be run")) \
+    X(our_tool_is_missing, UNKNOWN, "tool-failed is_ours=yes", facts.pacemaker = FACTS_FAILED; \
+      strcpy(facts.tool_failure, RHA_LIBEXEC_DIR "/redis-ha-cib cannot be run")) \
     X(tool_fails_on_voter, UNKNOWN, "tool-failed tool=cibadmin", lose_watch(); \
       facts.pacemaker = FACTS_FAILED; strcpy(facts.tool_failure, "cibadmin was killed")) \
     X(scheduler_fails, DEGRADED, "tool-failed tool=crm_simulate", \

@@ -48,6 +48,7 @@ static struct finding *report_failed_tool(const struct facts *facts, struct find
         findings_add(findings, FINDING_TOOL_FAILED, facts->here, "failure", failure, "tool",
                      text_format("%.*s", (int)strcspn(failure, " "), failure));
 
+    finding_set(finding, "is_ours", finding_flag(str_starts(failure, RHA_LIBEXEC_DIR)));
     if (facts->pacemaker == FACTS_FAILED)
         finding_escalate(finding, SERVICE_UNKNOWN);
     return finding;
