@@ -64,6 +64,30 @@ int votes_read(const struct nodes *nodes, struct votes *votes)
     return rc;
 }
 
+bool votes_is_proxy(const struct votes *votes, size_t index)
+{
+    return votes->quorum && index < votes->count && !votes->node[index];
+}
+
+size_t votes_count_voting(const struct votes *votes)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < votes->count; i++)
+        count += !votes_is_proxy(votes, i);
+    return count;
+}
+
+bool votes_local_is_proxy(void)
+{
+    struct nodes nodes;
+    struct votes votes;
+
+    if (nodes_read(&nodes) || votes_read(&nodes, &votes))
+        return false;
+    return votes_is_proxy(&votes, nodes.local);
+}
+
 static int compare_descending(const void *left, const void *right)
 {
     uint32_t a = *(const uint32_t *)left, b = *(const uint32_t *)right;
@@ -105,13 +129,16 @@ uint32_t votes_smallest_quorum(const struct votes *votes)
 
 bool votes_are_equal(const struct votes *votes)
 {
+    uint32_t each = 0;
+
     if (!votes->quorum || votes->device)
         return false;
     for (size_t i = 0; i < votes->count; i++) {
-        if (votes->node[i] != votes->node[0])
+        if (each && votes->node[i] && votes->node[i] != each)
             return false;
+        each = MAX(each, votes->node[i]);
     }
-    return (uint64_t)votes_smallest_quorum(votes) * votes->node[0] >= votes->quorum;
+    return (uint64_t)votes_smallest_quorum(votes) * each >= votes->quorum;
 }
 
 const char *votes_split_brain_setting(const struct votes *votes)

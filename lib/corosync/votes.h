@@ -23,14 +23,23 @@ struct votes {
  * -ENOTCONN if Corosync is not running, -EAGAIN if it is busy, or another negative errno value.
  */
 int votes_read(const struct nodes *nodes, struct votes *votes);
+/* Returns true if the node at that position has no vote, which makes it a proxy node. */
+bool votes_is_proxy(const struct votes *votes, size_t index);
+/* Returns the number of nodes that have a vote. A majority is always one of these. */
+size_t votes_count_voting(const struct votes *votes);
+/*
+ * Returns true if the local node is a proxy node, and false if it is not or that is not known. The
+ * call blocks while the local Corosync hangs.
+ */
+bool votes_local_is_proxy(void);
 /*
  * Returns the smallest number of nodes that can be quorate, assuming that they are the nodes with
  * the most votes, have the quorum device's vote, and win a tie. Returns 0 if that is not known.
  */
 uint32_t votes_smallest_quorum(const struct votes *votes);
 /*
- * Returns true if any set of votes_smallest_quorum() nodes is quorate by itself, so that it does
- * not matter which nodes they are.
+ * Returns true if any set of votes_smallest_quorum() voting nodes is quorate by itself, so that it
+ * does not matter which nodes they are.
  */
 bool votes_are_equal(const struct votes *votes);
 #define VOTES_TWO_NODES "two nodes" /* The setting two_node, in a cluster that has two. */

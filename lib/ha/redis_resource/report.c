@@ -228,11 +228,11 @@ void report_write_comparison(FILE *out, const struct report_comparison *result)
     }
 }
 
-static void write_node(FILE *out, const struct report_node *node)
+static void write_node(FILE *out, const char *keyword, const struct report_node *node)
 {
     cleanup_free char *gate = gate_status_write(&node->gate);
 
-    fields_print(out, "node", node_fields, node);
+    fields_print(out, keyword, node_fields, node);
     fields_print(out, "dataset", dataset_fields, &node->dataset);
     fields_print(out, "peer", peer_fields, &node->peer);
     fields_print(out, "info", info_values_fields, &node->info);
@@ -253,8 +253,10 @@ char *report_write(const struct report *report)
     fields_print(out, HEADER, header_fields, report);
     if (report->heartbeats.is_known)
         fields_print(out, "heartbeats", heartbeats_fields, &report->heartbeats);
+    for (size_t i = 0; i < report->proxy_count; i++)
+        write_node(out, "proxy", &report->proxies[i]);
     for (size_t i = 0; i < report->node_count; i++)
-        write_node(out, &report->nodes[i]);
+        write_node(out, "node", &report->nodes[i]);
     for (size_t i = 0; i < report->promotion_count; i++)
         fields_print(out, "promotion", promotion_fields, &report->promotions[i]);
     for (size_t i = 0; i < report->endpoint_count; i++)
@@ -277,13 +279,13 @@ void report_read_comparison(const char *line, struct report_comparison *result)
         result->groups[parsed.group] = parsed.found;
 }
 
-static int read_node(const char *line, struct report *report)
+static int read_node(const char *line, struct report_node *nodes, size_t *count, size_t max)
 {
-    struct report_node *node = &report->nodes[report->node_count];
+    struct report_node *node = &nodes[*count];
 
-    if (report->node_count == ARRAY_SIZE(report->nodes))
+    if (*count == max)
         return -EBADMSG;
-    report->node_count++;
+    ++*count;
     node->lag_s = -1;
     return fields_parse(line, node_fields, node);
 }
@@ -322,12 +324,18 @@ static int read_line(const char *line, struct report *report)
     if (str_starts(line, "heartbeats "))
         return fields_parse(line, heartbeats_fields, &report->heartbeats);
     if (str_starts(line, "node "))
-        return read_node(line, report);
+        return read_node(line, report->nodes, &report->node_count, ARRAY_SIZE(report->nodes));
+    if (str_starts(line, "proxy "))
+        return read_node(line, report->proxies, &report->proxy_count, ARRAY_SIZE(report->proxies));
     if (str_starts(line, "promotion "))
         return read_promotion(line, report);
     if (str_starts(line, "probe ") && report->endpoint_count < ARRAY_SIZE(report->endpoints))
         return fields_parse(line, endpoint_fields, &report->endpoints[report->endpoint_count++]);
-    return report->node_count ? read_node_details(line, &report->nodes[report->node_count - 1]) : 0;
+    if (report->node_count)
+        return read_node_details(line, &report->nodes[report->node_count - 1]);
+    /* The proxies precede the servers. */
+    return report->proxy_count ? read_node_details(line, &report->proxies[report->proxy_count - 1])
+                               : 0;
 }
 
 int report_read(const char *text, struct report *report)

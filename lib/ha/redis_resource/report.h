@@ -191,6 +191,10 @@ struct report {
     /* The nodes that run Redis or have done so. Nodes that only vote are not listed. */
     size_t node_count;
     struct report_node nodes[REDIS_NODES_MAX];
+    /* The nodes without a vote. Only `name`, `presence`, `since_s`, `host`, `peer` and `path`
+     * apply. */
+    size_t proxy_count;
+    struct report_node proxies[REDIS_PROXIES_MAX];
     /* The most recent promotion comes last. */
     size_t promotion_count;
     struct report_promotion promotions[PROTOCOL_TIMELINES];
@@ -200,7 +204,7 @@ struct report {
     struct redis_totals totals;
     size_t endpoint_count;
     struct report_endpoint_probe endpoints[REPORT_PROBES_MAX];
-    /* The HAProxy resource that routes only to this Redis resource, or empty if unknown. */
+    /* The HAProxy resource that routes to this Redis resource, or empty if unknown. */
     char haproxy[REPORT_NAME_SIZE];
     uint64_t certificate_s; /* Expiry of the local server's certificate, or 0 if it has none. */
     char certificate[256];  /* The path of that certificate. */
