@@ -33,10 +33,11 @@ BOOT_DEADLINE = 60.0
 class Lab:
     """A lab with the nodes n1 to nN. It is started by up(), or by entering it as a context manager."""
 
-    def __init__(self, nodes=3, name="lab", install_dir=None, bare=False, ipv6=False, named=True, dump_dir=None,
-                 progress=None, patience=0.0, token=1, transport="knet", data_disks=False, systemd=False):
+    def __init__(self, nodes=None, name="lab", install_dir=None, bare=False, ipv6=False, named=True, dump_dir=None,
+                 progress=None, patience=0.0, token=1, transport="knet", data_disks=False, systemd=False, proxies=0):
         """Describes a lab without starting it.
 
+        nodes: the number of nodes, including the proxies (default: three more than those).
         install_dir: DESTDIR of `make install`, overlaid on each node's file system.
         bare: do not start corosync and Pacemaker.
         ipv6: use IPv6 only.
@@ -47,9 +48,13 @@ class Lab:
         transport: corosync's transport, knet or udpu.
         data_disks: a power failure discards unsynced data of Redis and the agents. This needs loop devices.
         systemd: boot the nodes with the host's systemd. This needs cgroup2.
+        proxies: how many of the nodes, the last ones, have no vote and no Redis. The others then have no HAProxy.
         """
+        nodes = 3 + proxies if nodes is None else nodes
         if not 1 <= nodes <= 16:
             raise LabError(f"nodes {nodes}: expected 1 to 16")
+        if not 0 <= proxies < nodes:
+            raise LabError(f"proxies {proxies}: expected 0 to {nodes - 1}, because they are among the {nodes} nodes")
         if not 0.4 <= token <= 60:
             raise LabError(f"token {token}: expected 0.4 to 60 seconds")
         if transport not in TRANSPORTS:
@@ -58,7 +63,8 @@ class Lab:
         self.name = name
         self.settings = {
             "count": nodes, "bare": bare, "ipv6": ipv6, "named": named, "install_dir": _install_dir(install_dir), "hidden": HIDDEN,
-            "token_ms": round(token * 1000), "transport": transport, "data_disks": data_disks, "systemd": systemd}
+            "token_ms": round(token * 1000), "transport": transport, "data_disks": data_disks, "systemd": systemd,
+            "proxies": [f"n{number}" for number in range(nodes - proxies + 1, nodes + 1)]}
         self.dump_dir = dump_dir
         self.patience = patience
         self.progress = progress or (lambda text: None)
@@ -141,6 +147,16 @@ class Lab:
         """All nodes, starting with n1."""
         return list(self._members.values())
 
+    @property
+    def servers(self):
+        """The nodes that have a vote and Redis."""
+        return [node for node in self.nodes if not node.is_proxy]
+
+    @property
+    def proxies(self):
+        """The nodes that have neither."""
+        return [node for node in self.nodes if node.is_proxy]
+
     def node(self, name):
         if name not in self._members:
             raise LabError(f"node '{name}': expected one of {', '.join(self._members)}")
@@ -149,7 +165,11 @@ class Lab:
     def nodes_on(self):
         return [node for node in self.nodes if node.is_on]
 
-    # Network faults, which Node.cut() and Node.drop() inject
+    # Network faults. Node.cut() and Node.drop() inject those of a single node.
+
+    def cut(self, *names):
+        """Partitions a group of nodes from the others until heal(). They still reach each other, but cannot fence."""
+        self.state_dir.call(do="fault", nodes=names)
 
     def heal(self):
         """Removes all network partitions."""

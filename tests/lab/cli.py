@@ -22,7 +22,7 @@ def up(options):
 
     lab = Lab(nodes=options.nodes, name=options.name, install_dir=options.install_dir, ipv6=options.ipv6,
               named=not options.unnamed, progress=progress, token=options.token, transport=options.transport,
-              systemd=options.systemd)
+              systemd=options.systemd, proxies=options.proxies)
     lab.up()
     lab.detach()
     progress("all nodes online in one quorate partition")
@@ -56,10 +56,11 @@ def _print_status(state_dir):
         pid = current["nodes"][node]
         print(f"  {node}  {address:12}  {f'on, PID 1 is {pid}' if pid else 'off'}")
     for rule in current["faults"]:
+        group = " with ".join(rule["nodes"])
         if rule["port"] is None:
-            print(f"  {rule['node']} is partitioned from the other nodes")
+            print(f"  {group} is partitioned from the other nodes")
         else:
-            print(f"  port {rule['port']} of {rule['node']} is blocked")
+            print(f"  port {rule['port']} of {group} is blocked")
 
 
 def on(options):
@@ -87,7 +88,7 @@ def power(options):
 
 
 def cut(options):
-    Lab.attach(options.name).node(options.node).cut()
+    Lab.attach(options.name).cut(*options.nodes)
 
 
 def drop(options):
@@ -147,7 +148,9 @@ def parser():
     node = argument("node", metavar="NODE")
     command = argument("command", metavar="CMD", nargs=argparse.REMAINDER)
     verb(up, "start a lab and wait until all nodes are online",
-         argument("--nodes", type=int, default=3),
+         argument("--nodes", type=int, help="number of nodes, including the proxies (default: 3 more than those)"),
+         argument("--proxies", type=int, default=0,
+                  help="give the last nodes no vote and no Redis, and the others no HAProxy and no keepalived"),
          argument("--token", type=float, default=1, metavar="SECONDS", help="corosync's token timeout (default: 1)"),
          argument("--transport", choices=TRANSPORTS, default="knet", help="corosync's transport (default: knet)"),
          argument("--ipv6", action="store_true", help="use IPv6 only"),
@@ -164,7 +167,7 @@ def parser():
     verb(client, "run a command in the client's network, outside the cluster", command)
     verb(power, "power a node off (kill all its processes) or on (boot from the same disk)",
          argument("to", choices=("off", "on")), node)
-    verb(cut, "partition NODE from the other nodes", node)
+    verb(cut, "partition a node, or a group of nodes, from the other nodes", argument("nodes", metavar="NODE", nargs="+"))
     verb(heal, "remove all partitions")
     verb(drop, "block one TCP port between NODE and the other nodes", node,
          argument("--port", type=int, required=True))

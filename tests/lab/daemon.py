@@ -102,7 +102,7 @@ class Daemon:
         (machine.home / "port").mkdir()
         if disks:
             root = disk.create(disks, self.config, machine.name)
-            if self.config["data_disks"]:
+            if self.config["data_disks"] and machine.name not in self.config["proxies"]:
                 machine.data_disks = [data_disk.DataDisk(root, path) for path in data_disk.DIRECTORIES]
         machine.power_on()
         _report(booted=machine.name)
@@ -220,11 +220,11 @@ class Daemon:
     def _log(text):
         print(time.strftime("%F %T"), text, file=sys.stderr, flush=True)
 
-    def do_fault(self, node, port=None, sender=None):
-        """Partitions a node from the others, or blocks one TCP port between them."""
-        self._machine(node)
+    def do_fault(self, nodes, port=None, sender=None):
+        """Partitions a group of nodes from the others, or blocks one TCP port between them."""
+        group = [self._machine(node).name for node in nodes]
         with self.state_lock:
-            self.faults.add(node, port)
+            self.faults.add(group, port)
             self._write_state()
 
     def do_freeze(self, node, frozen, sender=None):

@@ -19,6 +19,13 @@ NOT_INHERITED = ("var/lib/corosync", "var/lib/pacemaker", "var/lib/pcsd", "var/l
                  "var/lib/valkey", "etc/corosync", "etc/pacemaker", "etc/systemd/system")
 AGENT_STATE = "var/upper/lib/redis-ha"
 PROGRAMS = {"fence_lab": "usr/sbin", "systemctl": "usr/bin"}
+# In a lab with proxies, each node lacks the packages of the other kind of node. These are their users and their files.
+SERVER_USERS, PROXY_USERS = ("redis", "valkey"), ("haproxy",)
+SERVER_FILES = tuple(pattern.format(name) for name in SERVER_USERS for pattern in (
+    "usr/bin/{}-server", "usr/bin/{}-sentinel", "usr/bin/{}-cli", "usr/bin/{}-benchmark", "usr/bin/{}-check-*", "etc/{}",
+    "var/lib/{}", "usr/lib/systemd/system/{}-se*", "etc/init.d/{}-se*"))
+PROXY_FILES = tuple(pattern.format(name) for name in ("haproxy", "keepalived") for pattern in (
+    "usr/sbin/{}", "etc/{}", "var/lib/{}", "usr/lib/systemd/system/{}.service", "usr/lib/tmpfiles.d/{}.conf", "etc/init.d/{}"))
 
 
 def create_disks_dir(state_dir):
@@ -63,8 +70,24 @@ def create(disks, config, name):
         _empty(root / path)
     for program in (path for pattern in config["hidden"] for path in root.glob(pattern)):
         program.unlink()
+    if name in config["proxies"]:
+        _uninstall(root, SERVER_USERS, SERVER_FILES)
+    elif config["proxies"]:
+        _uninstall(root, PROXY_USERS, PROXY_FILES)
     _personalise(root, config, name)
     return root
+
+
+def _uninstall(root, users, patterns):
+    for path in [path for pattern in patterns for path in root.glob(pattern)]:
+        if path.is_dir():
+            shutil.rmtree(path)
+        else:
+            path.unlink()
+    for table in (root / "etc" / name for name in ("passwd", "shadow", "group", "gshadow")):
+        if table.exists():
+            lines = table.read_text().splitlines(keepends=True)
+            table.write_text("".join(line for line in lines if line.partition(":")[0] not in users))
 
 
 def _make_opaque(upper):

@@ -91,6 +91,7 @@ class Node(Member):
 
     def __init__(self, lab, config, name):
         self.lab, self.name, self.address = lab, name, config["nodes"][name]
+        self.is_proxy = name in config["proxies"]
         self.home = lab.state_dir.node(name)
         self.log_dir = self.home / "log"
 
@@ -166,11 +167,11 @@ class Node(Member):
 
     def cut(self):
         """Partitions the node from the others until lab.heal(). It cannot fence them meanwhile."""
-        self.lab.state_dir.call(do="fault", node=self.name)
+        self.lab.cut(self.name)
 
     def drop(self, port):
         """Blocks a TCP port in both directions between this node and the others, until lab.clear()."""
-        self.lab.state_dir.call(do="fault", node=self.name, port=int(port))
+        self.lab.state_dir.call(do="fault", nodes=[self.name], port=int(port))
 
     # Files and cluster status
 

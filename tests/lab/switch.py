@@ -54,10 +54,10 @@ def configure_inside(address):
 
 
 class Faults:
-    """The active fault rules, each between one node and all other nodes. The client is not
+    """The active fault rules, each between a group of nodes and all other nodes. The client is not
     affected. Frozen nodes and packet loss are kept beside them.
 
-    A rule is {"node": NAME, "port": BLOCKED_TCP_PORT}. The port is None for a full partition.
+    A rule is {"nodes": NAMES, "port": BLOCKED_TCP_PORT}. The port is None for a full partition.
     """
 
     def __init__(self, nodes):
@@ -66,8 +66,8 @@ class Faults:
         self.frozen = set()
         self.loss_percent = 0
 
-    def add(self, node, port=None):
-        self._replace([*self.rules, {"node": node, "port": port}])
+    def add(self, group, port=None):
+        self._replace([*self.rules, {"nodes": group, "port": port}])
 
     def remove(self, cuts):
         """Removes all partitions if `cuts` is true, and all port blocks otherwise."""
@@ -87,7 +87,7 @@ class Faults:
         """Returns true if the node is partitioned, which includes the management link used for
         fencing.
         """
-        return {"node": node, "port": None} in self.rules
+        return any(node in rule["nodes"] and rule["port"] is None for rule in self.rules)
 
     def _replace(self, rules):
         call(["nft", "-f", "-"], ruleset(rules, self.nodes, self.frozen, self.loss_percent))
@@ -114,10 +114,10 @@ def ruleset(rules, nodes, frozen, loss_percent):
 
 
 def _lines(rule, nodes):
-    node, port = f'"{rule["node"]}"', rule["port"]
-    others = ", ".join(f'"{name}"' for name in nodes if name != rule["node"])
-    if not others:
+    group, port = ", ".join(f'"{name}"' for name in rule["nodes"]), rule["port"]
+    others = ", ".join(f'"{name}"' for name in nodes if name not in rule["nodes"])
+    if not group or not others:
         return []
     matches = [""] if port is None else [f"tcp dport {port} ", f"tcp sport {port} "]
-    return [f"{direction} {match}drop" for direction in (f"iifname {node} oifname {{ {others} }}", f"iifname {{ {others} }} oifname {node}")
+    return [f"iifname {{ {source} }} oifname {{ {target} }} {match}drop" for source, target in ((group, others), (others, group))
             for match in matches]

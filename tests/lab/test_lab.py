@@ -212,6 +212,23 @@ def test_partitioned_node_is_fenced_and_cannot_fence():
         lab.wait_online(["n1", "n2", "n3"], 60)
 
 
+# Proxy nodes
+
+
+def test_proxies_have_no_vote_and_no_redis_and_servers_no_haproxy():
+    redis = ("command -v redis-server", "command -v redis-cli", "id redis", "getent group redis", "ls /etc/redis")
+    haproxy = ("command -v haproxy", "command -v keepalived", "id haproxy", "ls /etc/haproxy")
+    with Lab(proxies=2, name=f"{RUN}-proxies", patience=PATIENCE) as lab:
+        n1, n2, _, n4, n5 = lab.nodes
+        assert lab.proxies == [n4, n5]
+        for node, installed in ((n1, redis), (n4, haproxy)):
+            assert tuple(test for test in redis + haproxy if node.run(test, check=False).returncode == 0) == installed
+        lab.cut("n1", "n4", "n5")
+        assert pings(n1, n4.address) and is_silent(n1, n2.address) and is_silent(n2, n5.address)
+        assert n4.run("fence_lab -o off -n n2", check=False).returncode == 1
+        lab.wait(lambda: lab.online("n2") == ["n2", "n3"] and lab.online("n1") == [], 30, "two servers outvote the others")
+
+
 # Production conditions
 
 
