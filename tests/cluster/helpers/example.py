@@ -32,15 +32,15 @@ SENTINEL_LOG = "/var/lib/redis-ha/sentinel/sentinel/sentinel.log"
 DEVICES = re.compile(r"^(?:[^#\n].*\bDEVICE\b.*\n)+", re.M)  # Placeholder lines for the site's fence devices
 FENCING = {
     "cluster.pcs.sh": 'pcs -f "$cib" stonith create fence-lab fence_lab'
-                      ' pcmk_host_list="n1 n2 n3" op monitor interval=60s\n',
-    "cluster.crm": 'primitive fence-lab stonith:fence_lab params pcmk_host_list="n1 n2 n3"'
+                      ' pcmk_host_list="{}" op monitor interval=60s\n',
+    "cluster.crm": 'primitive fence-lab stonith:fence_lab params pcmk_host_list="{}"'
                    ' op monitor interval=60s\n',
 }
 
 
-def with_fencing(text, name):
+def with_fencing(text, name, proxies=()):
     """Returns the text of the named cluster configuration file with the lab's fence device in it."""
-    text, count = DEVICES.subn(FENCING[name], text)
+    text, count = DEVICES.subn(FENCING[name].format(" ".join(["n1", "n2", "n3", *proxies])), text)
     if count != 1:
         raise ValueError(f"{name}: expected DEVICE in one block of consecutive lines")
     return text
@@ -76,8 +76,10 @@ class ConfigFiles:
 
     def install(self, node):
         """Installs the configuration files on a node, with the owners and modes from the README."""
-        node.write("/etc/redis/redis.conf", self.redis_conf(node.name), 0o640, "root:redis")
-        node.write("/etc/haproxy/haproxy.cfg", self.text("haproxy.cfg"), 0o644)
+        if not node.is_proxy:
+            node.write("/etc/redis/redis.conf", self.redis_conf(node.name), 0o640, "root:redis")
+        if node.is_proxy or not node.lab.proxies:
+            node.write("/etc/haproxy/haproxy.cfg", self.text("haproxy.cfg"), 0o644)
         node.write("/etc/redis-ha/auth", self.text("auth"), 0o600)
 
 

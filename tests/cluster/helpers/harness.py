@@ -59,6 +59,14 @@ class Cluster:
         self.node, self.wait = lab.node, lab.wait
         self.baseline = self.initial_failures = None  # Set by record_baseline()
 
+    def servers_on(self):
+        """Returns the running nodes that have Redis."""
+        return [node for node in self.lab.nodes_on() if not node.is_proxy]
+
+    def fronts(self):
+        """Returns the nodes that have HAProxy."""
+        return self.lab.proxies or self.lab.nodes
+
     # Pacemaker's state
 
     def crm_mon(self):
@@ -166,7 +174,7 @@ class Cluster:
 
     def sentinel_master_field(self, field):
         """Returns {node: value} for one field of SENTINEL MASTER."""
-        return {node.name: self.sentinel_master(node.name)[field] for node in self.lab.nodes_on()}
+        return {node.name: self.sentinel_master(node.name)[field] for node in self.servers_on()}
 
     def log_lines(self, node, path, *texts):
         """Returns the lines of a log file on a node that contain any of the given strings."""
@@ -255,7 +263,8 @@ class Cluster:
             return f"not all of {', '.join(names)} are online"
         for clone in self.clones:
             running = sorted(self.roles(clone, view))
-            if running != names:
+            hosts = self.fronts() if clone == "haproxy-clone" else self.lab.servers
+            if running != sorted(node.name for node in hosts if node.name in names):
                 return f"{clone} runs on {', '.join(running) or 'no node'} only"
         roles = self.roles(view=view)
         return self._primary_problem(roles) or self._vip_problem() or self._replication_problem(roles)
@@ -280,13 +289,13 @@ class Cluster:
         if not self.vip_node():
             return "the virtual IP is not running"
         if self.uses_vrrp() and not self._is_vrrp_ready():
-            return "not every server is a VRRP holder or backup"
+            return "not every node with HAProxy is a VRRP holder or backup"
         self.via_vip("SET", "probe:healthy", "1")
         return None
 
     def _is_vrrp_ready(self):
         status = self.attributes("floating-ip-status")
-        return all(status.get(name) in ("holder", "backup") for name in self.roles())
+        return all(status.get(name) in ("holder", "backup") for name in self.roles("haproxy-clone" if self.lab.proxies else "redis-clone"))
 
     # Waiting
 
@@ -315,7 +324,7 @@ class Cluster:
     def wait_replicated(self):
         """Waits until every server has reached the primary's current offset."""
         now = int(fields(self.via_vip_retrying("INFO", "replication"))["master_repl_offset"])
-        self.wait(lambda: all(self.offset(node.name) >= now for node in self.lab.nodes_on()),
+        self.wait(lambda: all(self.offset(node.name) >= now for node in self.servers_on()),
                   60, "all replicas are caught up")
 
     def wait_attributes(self, name, values, deadline=30.0):
@@ -326,18 +335,18 @@ class Cluster:
         expected = f"{self.node(primary).address}\n{REDIS}"
         self.wait(lambda: all(
             self.sentinel(node.name, "GET-MASTER-ADDR-BY-NAME", "mymaster") == expected
-            for node in self.lab.nodes_on()),
+            for node in self.servers_on()),
             deadline, f"every Sentinel reports {primary}")
 
     def promotions_by_sentinel(self):
         """Returns the number of promotions that the logs of all Sentinels record."""
-        return sum(node.read(SENTINEL_LOG).count("+promoted-slave") for node in self.lab.nodes)
+        return sum(node.read(SENTINEL_LOG).count("+promoted-slave") for node in self.lab.servers)
 
     def speed_up_sentinels(self):
         """Makes the Sentinels poll every 3 s instead of every 10 s, so that they discover changes
         sooner.
         """
-        for node in self.lab.nodes_on():
+        for node in self.servers_on():
             self.sentinel(node.name, "DEBUG", "INFO-PERIOD", "3000")
 
     def settle(self):
@@ -423,7 +432,7 @@ class Cluster:
         """Reloads HAProxy and waits for it on the given nodes (default: all). Use a new token each
         time.
         """
-        names = nodes or [node.name for node in self.lab.nodes]
+        names = nodes or [node.name for node in self.fronts()]
         self.clear_probe_history()
         self.lab.node("n1").run(inline_command("docs/how-to/haproxy.md", RELOAD).replace("=2", f"={token}"), timeout=90)
         self.wait(lambda: all(f"token={token}" in self.node(name).read(RELOADED).split() for name in names), 90,
@@ -464,7 +473,7 @@ class Cluster:
         given.
         """
         write_to = write_to or (self.example.vip, self.writes_port)
-        return Observer(self.lab.client, write_to, {n.name: (n.address, REDIS) for n in self.lab.nodes},
+        return Observer(self.lab.client, write_to, {n.name: (n.address, self.redis_port) for n in self.lab.servers},
                         self.example.password_file, patience=self.lab.patience,
                         read_from=self.reads_port and (write_to[0], self.reads_port), **options)
 
@@ -481,9 +490,9 @@ class Cluster:
         self.node(node).run(["kill", f"-{signal}", *map(str, found)], check=len(found) == 1)
 
     def replicas(self):
-        """Returns the names of the running nodes that are not promoted."""
+        """Returns the names of the running servers that are not promoted."""
         primary = self.promoted()
-        return [node.name for node in self.lab.nodes_on() if node.name != primary]
+        return [node.name for node in self.servers_on() if node.name != primary]
 
     # Reuse by the next test
 

@@ -12,7 +12,7 @@ from lab import Lab
 from waits import PATIENCE
 
 
-def new_lab(config, name, nodes=3, **options):
+def new_lab(config, name, nodes=None, **options):
     options = {"install_dir": config.getoption("--install-dir"), **options}
     return Lab(nodes=nodes, name=f"{name}-{os.getpid()}", patience=PATIENCE, dump_dir=config.getoption("--evidence"), **options)
 

@@ -31,7 +31,8 @@ def run_setup(lab, command, has_fence_device=True):
     if "DEVICE" in output:
         assert first.run(f"cd {SETUP_DIR} && {load}", check=False, timeout=TIMEOUT).returncode != 0, "loading must fail until a fence device is configured"
         text, example = first.read(f"{SETUP_DIR}/{name}"), "cluster.crm" if load.startswith("crm") else "cluster.pcs.sh"
-        text = with_fencing(text, example) if has_fence_device else _without_fencing(first, text)
+        proxies = [node.name for node in lab.proxies]
+        text = with_fencing(text, example, proxies) if has_fence_device else _without_fencing(first, text)
         first.write(f"{SETUP_DIR}/{name}", text)
     first.run(f"cd {SETUP_DIR} && {load}", timeout=TIMEOUT)
     password = re.search(r"^password (.*)$", first.read("/etc/redis-ha/auth"), re.M)[1]
