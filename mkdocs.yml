@@ -61,6 +61,8 @@ nav:
           - how-to/synchronous.md
           - how-to/fencing.md
           - how-to/virtual-ip.md
+          - how-to/proxy-nodes.md
+          - how-to/load-balancer.md
           - how-to/sizing.md
           - how-to/monitoring.md
           - how-to/ocf-tester.md

@@ -366,6 +366,16 @@ const struct verb verb_table[] = {
                          "way."},
                 {"voter", "NODE", "Do not run Redis on NODE, which only provides a quorum vote.",
                  .is_repeatable = true},
+                {"proxy", "NODE",
+                 "In a new cluster, run HAProxy and the virtual IP only on such proxy nodes, and "
+                 "Redis and Sentinel only on the others. NODE must have `quorum_votes: 0` in "
+                 "corosync.conf, and at least three nodes must vote. Later runs of `setup` "
+                 "recognize the proxy nodes.",
+                 .is_repeatable = true},
+                {.name = "load-balancer",
+                 .help = "Use no virtual IP, and no VRRP in any profile. Your load balancer "
+                         "forwards to HAProxy's ports 6380 and 6381, and checks `GET /ready` on "
+                         "port 6382."},
                 {.name = "readers",
                  .value = "IP/BITS",
                  .help = "Add a read-only virtual IP. It runs on a connected replica, or on the "

@@ -352,6 +352,102 @@ static void test_partial_profile_is_refused(void **state)
     assert_contains(plan_profile_obstacle(&plan), "--no-haproxy");
 }
 
+/* ---- Proxy nodes and load balancers ---- */
+
+/* Adds the nodes p1 and p2 of the five-node example. */
+static void add_proxies(void)
+{
+    for (size_t i = 3; i < 5; i++) {
+        struct node *node = &plan.nodes.node[plan.nodes.count++];
+
+        snprintf(node->name, sizeof(node->name), "p%zu", i - 2);
+        snprintf(node->address, sizeof(node->address), "192.0.2.1%zu", i + 1);
+        plan.is_proxy[i] = plan.has.no_vote[i] = true;
+    }
+}
+
+static void test_five_node_example(void **state)
+{
+    add_proxies();
+    assert_true(plan_apply_profile(&plan, "fast"));
+    assert_null(plan_proxy_obstacle(&plan));
+    assert_matches_example("cluster.pcs", "five-nodes/cluster.pcs.sh");
+    assert_matches_example("cluster.crm", "five-nodes/cluster.crm");
+    assert_matches_example("haproxy.cfg", "five-nodes/haproxy.cfg");
+    assert_matches_example("redis.conf", "three-nodes/redis.conf");
+}
+
+static void test_proxies_are_not_counted_as_servers(void **state)
+{
+    add_proxies();
+    assert_true(plan_apply_profile(&plan, "standard"));
+    assert_int_equal(plan_count_servers(&plan), 3);
+    plan.is_voter[2] = true;
+    assert_null(plan_proxy_obstacle(&plan));
+    assert_contains(plan_synchronous_obstacle(&plan), "three Redis servers");
+    assert_contains(render_cluster(), " floating-ip n3 -INFINITY resource-discovery=never\n");
+    assert_lacks(render_cluster(), "sentinel-clone n3");
+}
+
+static void assert_proxy_obstacle(bool *flag, const char *part)
+{
+    *flag = !*flag;
+    assert_non_null(plan_proxy_obstacle(&plan));
+    assert_contains(plan_proxy_obstacle(&plan), part);
+    *flag = !*flag;
+    assert_null(plan_proxy_obstacle(&plan));
+}
+
+static void test_bad_proxy_layouts_are_refused(void **state)
+{
+    add_proxies();
+    assert_proxy_obstacle(&plan.has.no_vote[4], "`quorum_votes: 0` to the node section of p2.");
+    assert_proxy_obstacle(&plan.is_proxy[3], "node p1 has no vote");
+    assert_proxy_obstacle(&plan.is_voter[3], "--voter: p1");
+    assert_proxy_obstacle(&plan.is_proxy[2], "three other nodes");
+    assert_proxy_obstacle(&plan.declines_haproxy, "--no-haproxy");
+    assert_proxy_obstacle(&plan.has.quorum_device, "quorum device");
+    assert_proxy_obstacle(&plan.has.redis, "only in a new cluster");
+    assert_proxy_obstacle(&plan.has.haproxy, "does not move it");
+    plan.vip.ip = NULL;
+    plan.wants_load_balancer = true;
+    assert_proxy_obstacle(&plan.wants_load_balancer, "--address");
+    plan.nodes.local = 3;
+    assert_contains(plan_proxy_obstacle(&plan), "on a server");
+}
+
+static void test_load_balancer_replaces_the_vip(void **state)
+{
+    assert_lacks(render("haproxy.cfg"), "ready");
+    plan.vip.ip = NULL;
+    plan.wants_load_balancer = true;
+    assert_true(plan_apply_profile(&plan, "durable"));
+    assert_null(plan_load_balancer_obstacle(&plan));
+    assert_null(plan_profile_obstacle(&plan));
+    assert_null(plan_synchronous_obstacle(&plan));
+    assert_contains(render_cluster(), " node_down_after=1000 synchronous=true ");
+    assert_lacks(render_cluster(), "floating-ip");
+    assert_true(haproxy_file_has_readiness(render("haproxy.cfg")));
+    assert_contains(render("haproxy.cfg"), "\nfrontend ready-port\n    bind :::6382 ");
+    assert_contains(render("redis.conf"), "bind * -::*\n");
+}
+
+static void test_load_balancer_excludes_virtual_ips(void **state)
+{
+    plan.wants_load_balancer = plan.lacks_readiness = true;
+    assert_contains(plan_load_balancer_obstacle(&plan), "--address");
+    plan.vip.ip = NULL;
+    assert_contains(plan_load_balancer_obstacle(&plan), "existing haproxy.cfg");
+    plan.has.vip = true;
+    assert_contains(plan_load_balancer_obstacle(&plan), "removes nothing");
+    plan.readers.ip = "192.0.2.20";
+    assert_contains(plan_load_balancer_obstacle(&plan), "--readers");
+    plan.wants_vrrp = true;
+    assert_contains(plan_load_balancer_obstacle(&plan), "--vrrp");
+    plan.declines_haproxy = true;
+    assert_contains(plan_load_balancer_obstacle(&plan), "--no-haproxy");
+}
+
 /* ---- Other plans ---- */
 
 static void test_haproxy_declares_backends_and_lists_no_nodes(void **state)
@@ -654,6 +750,11 @@ int main(void)
         TEST(test_durable_profile_syncs_every_write),
         TEST(test_profile_keeps_other_options),
         TEST(test_partial_profile_is_refused),
+        TEST(test_five_node_example),
+        TEST(test_proxies_are_not_counted_as_servers),
+        TEST(test_bad_proxy_layouts_are_refused),
+        TEST(test_load_balancer_replaces_the_vip),
+        TEST(test_load_balancer_excludes_virtual_ips),
         TEST(test_haproxy_declares_backends_and_lists_no_nodes),
         TEST(test_haproxy_takes_port_6379_of_the_vip_in_a_new_cluster),
         TEST(test_password_may_contain_any_characters),

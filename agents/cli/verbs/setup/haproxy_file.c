@@ -65,6 +65,13 @@ bool haproxy_file_has_generated_backends(const char *text)
     return find_line(&lines, "defaults[ \t]*:primary-of:*");
 }
 
+bool haproxy_file_has_readiness(const char *text)
+{
+    cleanup_strlist struct strlist lines = split_directives(text);
+
+    return find_line(&lines, "defaults[ \t]*:readiness*");
+}
+
 /* ---- Merging ---- */
 
 /* Returns all bind lines of the first proxy that listens on `port`, or "" if there is none. */

@@ -11,6 +11,9 @@
 /* Returns true if the configuration declares a generated backend for a primary. */
 bool haproxy_file_has_generated_backends(const char *text);
 
+/* Returns true if the configuration declares the generated backend behind /ready. */
+bool haproxy_file_has_readiness(const char *text);
+
 /*
  * Returns `generated` with the settings of `previous` that the guides tell an operator to edit: the
  * bind lines of the proxies on our two ports, the stats socket, and the credentials and TLS

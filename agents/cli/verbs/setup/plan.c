@@ -13,6 +13,7 @@
 #include <sys/param.h>
 
 #define SENTINEL_PORT_OFFSET 20000 /* By convention, 6379 pairs with 26379. */
+#define VOTING_NODES_MIN     3     /* A cluster with proxy nodes needs this many. */
 #define ASSUMED_MAXMEMORY    (INT64_C(1) << 30)
 
 const char *plan_server_name(const struct plan *plan)
@@ -35,10 +36,11 @@ bool plan_apply_profile(struct plan *plan, const char *name)
         if (!str_eq(profiles[i].name, name))
             continue;
         plan->profile = profiles[i];
+        plan->profile.vrrp &= !plan->wants_load_balancer;
         plan->wants_haproxy = plan->requests_haproxy = true;
         plan->wants_sentinel |= profiles[i].sentinel;
         plan->wants_fast_failover |= profiles[i].fast_failover;
-        plan->wants_vrrp |= profiles[i].vrrp;
+        plan->wants_vrrp |= plan->profile.vrrp;
         plan->wants_synchronous |= profiles[i].synchronous;
         return true;
     }
@@ -61,8 +63,8 @@ const char *plan_profile_obstacle(const struct plan *plan)
         return "includes HAProxy, so it cannot be combined with --no-haproxy";
     if (plan->second)
         return "includes HAProxy, which setup does not configure for a --second Redis";
-    if (!plan->vip.ip && !plan->has.vip)
-        return "needs a virtual IP, such as --address 192.0.2.10/24";
+    if (!plan->vip.ip && !plan->has.vip && !plan->wants_load_balancer)
+        return "needs a virtual IP, such as --address 192.0.2.10/24, or --load-balancer";
     if (has_unrequested_fast_failover(plan))
         return "has neither fast failover nor VRRP, but the cluster uses at least one, and setup "
                "removes nothing";
@@ -70,6 +72,103 @@ const char *plan_profile_obstacle(const struct plan *plan)
         return "needs `appendonly yes` and `appendfsync always`, and setup does not change the "
                "redis.conf of an existing cluster. Set both on every node, and run `redis-ha "
                "restart` first";
+    return NULL;
+}
+
+/* ---- Where clients connect ---- */
+
+size_t plan_count_proxies(const struct plan *plan)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < plan->nodes.count; i++)
+        count += plan->is_proxy[i];
+    return count;
+}
+
+static const char *node_obstacle(const struct plan *plan, size_t index)
+{
+    const char *name = plan->nodes.node[index].name;
+
+    if (!plan->is_proxy[index] && !plan->has.no_vote[index])
+        return NULL;
+    if (!plan->is_proxy[index])
+        return text_format("node %s has no vote in Corosync, so it can only be a proxy node. Name "
+                           "it with --proxy, or give it a vote",
+                           name);
+    if (plan->is_voter[index])
+        return text_format("--voter: %s is a proxy node, which must not vote", name);
+    if (plan->has.redis || plan->second)
+        return plan->has.proxy[index]
+                   ? NULL
+                   : text_format("--proxy: %s is not a proxy node yet, and setup assigns those "
+                                 "only in a new cluster. See \"Add a node\" in the documentation "
+                                 "of proxy nodes",
+                                 name);
+    return NULL;
+}
+
+/* Returns the names of the proxy nodes that have a vote, or "". */
+static const char *voting_proxies(const struct plan *plan)
+{
+    const char *names = "";
+
+    for (size_t i = 0; i < plan->nodes.count; i++) {
+        if (plan->is_proxy[i] && !plan->has.no_vote[i])
+            names = text_format("%s%s%s", names, *names ? ", " : "", plan->nodes.node[i].name);
+    }
+    return names;
+}
+
+const char *plan_proxy_obstacle(const struct plan *plan)
+{
+    size_t proxy_count = plan_count_proxies(plan), local = plan->nodes.local;
+
+    for (size_t i = 0; i < plan->nodes.count; i++) {
+        if (node_obstacle(plan, i))
+            return node_obstacle(plan, i);
+    }
+    if (!proxy_count)
+        return NULL;
+    if (plan->declines_haproxy && !plan->second)
+        return "proxy nodes run HAProxy, so they cannot be combined with --no-haproxy";
+    if (plan->nodes.count - proxy_count < VOTING_NODES_MIN)
+        return "--proxy needs at least three other nodes, because proxy nodes do not vote";
+    if (plan->has.quorum_device)
+        return "--proxy cannot be combined with a quorum device. Remove the device first";
+    if (!plan->has.haproxy && !plan->vip.ip && !plan->wants_load_balancer)
+        return "--proxy needs a virtual IP, such as --address 192.0.2.10/24, or --load-balancer";
+    if (plan->has.haproxy && !plan->has.redis && !plan->second)
+        return "--proxy: the cluster already has HAProxy, and setup does not move it";
+    if (*voting_proxies(plan))
+        return text_format("--proxy: a proxy node must not vote, or it could give one server a "
+                           "quorum. In /etc/corosync/corosync.conf on every node, add "
+                           "`quorum_votes: 0` to the node section of %s. Then run "
+                           "`corosync-cfgtool -R` on one node, and repeat this command",
+                           voting_proxies(plan));
+    if (local < plan->nodes.count && plan->is_proxy[local])
+        return "this is a proxy node, and setup examines the installed Redis. Run this command on "
+               "a server";
+    return NULL;
+}
+
+const char *plan_load_balancer_obstacle(const struct plan *plan)
+{
+    if (!plan->wants_load_balancer)
+        return NULL;
+    if (plan->declines_haproxy)
+        return "needs HAProxy, so it cannot be combined with --no-haproxy";
+    if (plan->vip.ip)
+        return "replaces the virtual IP, so it cannot be combined with --address";
+    if (plan->wants_vrrp)
+        return "replaces the virtual IP, so it cannot be combined with --vrrp";
+    if (plan->readers.ip)
+        return "cannot be combined with --readers. Let the balancer send reads to port 6381";
+    if (plan->has.vip)
+        return "replaces the virtual IP, but the cluster has one, and setup removes nothing";
+    if (plan->lacks_readiness)
+        return "needs the frontend for /ready, and setup does not add that to an existing "
+               "haproxy.cfg. See the documentation of load balancers";
     return NULL;
 }
 
@@ -167,7 +266,7 @@ size_t plan_count_servers(const struct plan *plan)
     size_t server_count = 0;
 
     for (size_t i = 0; i < plan->nodes.count; i++) {
-        if (!plan->is_voter[i] && !plan->has.ban[i])
+        if (!plan->is_voter[i] && !plan->is_proxy[i] && !plan->has.ban[i])
             server_count++;
     }
     return server_count;
@@ -298,6 +397,10 @@ static void add_sections(const struct plan *plan, struct strlist *variables)
     template_add_flag(variables, "moves_vip_to_haproxy", moves_vip);
     template_add_flag(variables, "uses_haproxy", plan->wants_haproxy);
     template_add_flag(variables, "shares_port", shares_port(plan));
+    template_add_flag(variables, "binds_own_addresses",
+                      shares_port(plan) && !plan_count_proxies(plan));
+    template_add_flag(variables, "has_proxies", plan_count_proxies(plan) > 0);
+    template_add_flag(variables, "uses_load_balancer", plan->wants_load_balancer);
     template_add_flag(variables, "fsync_always", plan->profile.fsync_always);
     template_add_flag(variables, "is_opt_in", plan->has.opt_in);
     template_add_flag(variables, "is_second", plan->second);
@@ -312,7 +415,13 @@ static void add_nodes(const struct plan *plan, struct strlist *variables)
         const struct node *node = &plan->nodes.node[i];
 
         template_add(variables, "node", shell_quoted(node->name));
-        if (plan->is_voter[i] || plan->has.ban[i])
+        if (plan->is_proxy[i]) {
+            template_add(variables, "proxy", shell_quoted(node->name));
+            continue;
+        }
+        if (plan_count_proxies(plan))
+            template_add(variables, "not_proxy", shell_quoted(node->name));
+        else if (plan->is_voter[i] || plan->has.ban[i])
             template_add(variables, "node_without_redis", shell_quoted(node->name));
         if (plan->is_voter[i]) {
             template_add(variables, "voter", shell_quoted(node->name));

@@ -31,7 +31,7 @@ struct plan_ids {
     const char *primitive, *clone;
 };
 
-/* A profile is shorthand for options. Every profile also includes HAProxy and a virtual IP. */
+/* A profile is shorthand for options. Every profile also includes HAProxy. */
 struct plan_profile {
     const char *name;
     bool sentinel, fast_failover, vrrp, synchronous;
@@ -49,6 +49,7 @@ enum plan_tls {
 struct plan {
     struct nodes nodes;       /* Their addresses are numeric. */
     bool is_voter[NODES_MAX]; /* The node provides a quorum vote, but does not run Redis. */
+    bool is_proxy[NODES_MAX]; /* The node runs HAProxy and the virtual IP, and no other does. */
 
     struct plan_profile profile; /* All zero if none was requested. */
     struct plan_address vip;     /* The virtual IP for clients. */
@@ -58,6 +59,7 @@ struct plan {
     bool declines_haproxy;    /* The operator has given --no-haproxy. */
     bool wants_fast_failover; /* Our resources get requires=quorum. */
     bool wants_vrrp;          /* The virtual IP is a clone of ocf:redis-ha:vrrp. */
+    bool wants_load_balancer; /* HAProxy answers /ready, and there is no virtual IP. */
     bool wants_synchronous;   /* Redis gets synchronous=true. */
     bool wants_tls;           /* The operator has given --tls. */
     bool uses_crmsh;          /* The output is for crmsh instead of pcs. */
@@ -81,6 +83,7 @@ struct plan {
     const char *haproxy_config, *haproxy_backend;
     const char *outdated_config; /* This node's configuration, if it has no generated backends. */
     bool has_config_directory;   /* That text is from the files of a directory. */
+    bool lacks_readiness;        /* This node has a configuration, and that cannot answer /ready. */
 
     bool has_fence_race; /* There are two nodes, and no third vote. */
     struct fence_race fence_race;
@@ -100,6 +103,9 @@ struct plan {
         bool node_down_after;     /* Redis has that parameter, and it is not 0. */
         bool synchronous;         /* Redis has synchronous=true. */
         bool ban[NODES_MAX];      /* A constraint keeps Redis off that node. */
+        bool no_vote[NODES_MAX];  /* Corosync gives that node no vote. */
+        bool proxy[NODES_MAX];    /* It has no vote, and the first Redis is banned from it. */
+        bool quorum_device;       /* Corosync has one. */
         bool fencing;             /* Fencing is configured, or was deliberately disabled. */
         bool custom_properties;   /* A cluster property that setup would set already has a value. */
         bool quorum_ignored;      /* The cluster has no-quorum-policy=ignore. */
@@ -111,10 +117,20 @@ struct plan {
     } has;
 };
 
-/* Adds the options of a profile to the plan. Returns false if no profile has that name. */
+/*
+ * Adds the options of a profile to the plan, in which wants_load_balancer must be set already.
+ * Returns false if no profile has that name.
+ */
 bool plan_apply_profile(struct plan *plan, const char *name);
 /* Returns why the result would not be the requested profile, or NULL. */
 const char *plan_profile_obstacle(const struct plan *plan);
+
+/* Returns the number of proxy nodes. All other nodes have a vote. */
+size_t plan_count_proxies(const struct plan *plan);
+/* Returns why the proxy nodes, or the nodes without a vote, would not work, or NULL. */
+const char *plan_proxy_obstacle(const struct plan *plan);
+/* Returns why --load-balancer would not work, or NULL. */
+const char *plan_load_balancer_obstacle(const struct plan *plan);
 
 /* Returns "redis" or "valkey", which is the name of a new server's user and directories. */
 const char *plan_server_name(const struct plan *plan);

@@ -102,25 +102,42 @@ static int parse_second(struct plan *plan, const struct cli_args *args)
     return CLI_DONE;
 }
 
-static int mark_voter(struct plan *plan, const char *name)
+static int mark_node(const struct nodes *nodes, const char *option, const char *name, bool *marks)
 {
-    for (size_t i = 0; i < plan->nodes.count; i++) {
-        if (str_eq(plan->nodes.node[i].name, name)) {
-            plan->is_voter[i] = true;
+    for (size_t i = 0; i < nodes->count; i++) {
+        if (str_eq(nodes->node[i].name, name)) {
+            marks[i] = true;
             return CLI_DONE;
         }
     }
-    return cli_refuse("--voter: Corosync has no node named %s.", name);
+    return cli_refuse("--%s: Corosync has no node named %s.", option, name);
 }
 
-static int parse_voters(struct plan *plan, const struct cli_args *args)
+/* Sets the element of `marks` for each node that the repeatable `option` names. */
+static int parse_nodes(const struct nodes *nodes, const struct cli_args *args, const char *option,
+                       bool *marks)
 {
-    for (size_t i = 0; i < args->options.count; i++) {
-        const char *option = args->options.item[i];
+    const char *prefix = text_format("%s=", option);
 
-        if (str_starts(option, "voter=") && mark_voter(plan, option + strlen("voter=")))
+    for (size_t i = 0; i < args->options.count; i++) {
+        const char *item = args->options.item[i];
+
+        if (str_starts(item, prefix) && mark_node(nodes, option, item + strlen(prefix), marks))
             return CLI_NOT_DONE;
     }
+    return CLI_DONE;
+}
+
+static int read_votes(struct plan *plan, struct votes *votes)
+{
+    int rc = votes_read(&plan->nodes, votes);
+
+    if (rc)
+        return cli_refuse("Corosync's quorum settings cannot be read: %s", strerror(-rc));
+    for (size_t i = 0; i < plan->nodes.count; i++)
+        plan->has.no_vote[i] = votes_is_proxy(votes, i);
+    plan->has.quorum_device = votes->device > 0;
+    plan->has_fence_race = plan->nodes.count == 2 && votes_split_brain_setting(votes);
     return CLI_DONE;
 }
 
@@ -136,7 +153,7 @@ static bool wants_haproxy(const struct plan *plan, const struct cli_args *args)
         return true;
     if (strlist_lookup(&args->options, "no-haproxy"))
         return false;
-    if (plan->wants_vrrp)
+    if (plan->wants_vrrp || plan->wants_load_balancer)
         return true;
     return is_new_cluster && plan->vip.ip;
 }
@@ -165,16 +182,15 @@ static const char *option_label(const struct plan *plan, const char *option, boo
 }
 
 /* Refuses --fast-failover unless at most one side of a network partition can run resources. */
-static int validate_fast_failover(const struct plan *plan)
+static int validate_fast_failover(const struct plan *plan, const struct votes *votes)
 {
     const char *option = option_label(plan, "--fast-failover", plan->profile.fast_failover);
-    const char *split;
-    struct votes votes;
-    int rc;
+    const char *split = votes_split_brain_setting(votes);
+    size_t voting_count = votes_count_voting(votes);
 
     if (!plan->wants_fast_failover)
         return CLI_DONE;
-    if (plan->nodes.count < 3)
+    if (voting_count < 3)
         return cli_refuse("%s needs at least three nodes, one of which may be a "
                           "--voter. With two nodes, only fencing prevents split-brain.",
                           option);
@@ -183,15 +199,11 @@ static int validate_fast_failover(const struct plan *plan)
                           "because a partitioned node would keep its resources. Set "
                           "no-quorum-policy=demote first.",
                           option);
-    rc = votes_read(&plan->nodes, &votes);
-    if (rc)
-        return cli_refuse("Corosync's quorum settings cannot be read: %s", strerror(-rc));
-    split = votes_split_brain_setting(&votes);
     if (split)
         return cli_refuse("%s cannot be combined with %s, because both sides of a "
                           "network partition could have quorum.",
                           option, split);
-    if (2 * (size_t)votes_smallest_quorum(&votes) <= plan->nodes.count)
+    if (2 * (size_t)votes_smallest_quorum(votes) <= voting_count)
         return cli_refuse("%s needs every quorum to include more than half of the "
                           "nodes. A quorum device, auto_tie_breaker or quorum_votes allows fewer "
                           "in this cluster.",
@@ -209,7 +221,7 @@ static int validate_vrrp(const struct plan *plan)
         return cli_refuse("%s cannot be combined with %s, because only HAProxy lets any node "
                           "hold the virtual IP.",
                           option, plan->second ? "--second" : "--no-haproxy");
-    if (!server_find_program("keepalived", NULL))
+    if (!plan_count_proxies(plan) && !server_find_program("keepalived", NULL))
         return cli_refuse("%s needs keepalived. Install that package on every node.", option);
     if (plan->has.vip && !plan->has.vrrp)
         return cli_refuse(
@@ -265,21 +277,23 @@ static bool can_split(const struct nodes *nodes)
 static int make_plan(struct plan *plan, const struct cli_args *args)
 {
     const char *profile = strlist_lookup(&args->options, "profile");
+    struct votes votes;
 
-    if (read_nodes(&plan->nodes))
+    if (read_nodes(&plan->nodes) || read_votes(plan, &votes))
         return CLI_NOT_DONE;
-    if (parse_second(plan, args) || parse_voters(plan, args))
+    if (parse_second(plan, args) || parse_nodes(&plan->nodes, args, "voter", plan->is_voter) ||
+        parse_nodes(&plan->nodes, args, "proxy", plan->is_proxy))
         return CLI_NOT_DONE;
     if (parse_address(plan, args, "address", &plan->vip) ||
         parse_address(plan, args, "readers", &plan->readers))
         return CLI_NOT_DONE;
-    plan->has_fence_race = plan->nodes.count == 2 && can_split(&plan->nodes);
     if (setup_survey_cluster(plan))
         return CLI_NOT_DONE;
 
     plan->uses_crmsh = strlist_lookup(&args->options, "crmsh");
     plan->wants_sentinel = strlist_lookup(&args->options, "sentinel");
     plan->wants_vrrp = strlist_lookup(&args->options, "vrrp");
+    plan->wants_load_balancer = strlist_lookup(&args->options, "load-balancer");
     plan->wants_haproxy = wants_haproxy(plan, args);
     plan->requests_haproxy = strlist_lookup(&args->options, "haproxy");
     plan->declines_haproxy = strlist_lookup(&args->options, "no-haproxy");
@@ -287,6 +301,10 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     plan->wants_synchronous = strlist_lookup(&args->options, "synchronous");
     if (profile && !plan_apply_profile(plan, profile))
         return cli_refuse("--profile: \"%s\"; expected standard, fast or durable.", profile);
+    if (plan_load_balancer_obstacle(plan))
+        return cli_refuse("--load-balancer %s.", plan_load_balancer_obstacle(plan));
+    if (plan_proxy_obstacle(plan))
+        return cli_refuse("%s.", plan_proxy_obstacle(plan));
     if (setup_choose_programs(plan, strlist_lookup(&args->options, "binary")))
         return CLI_NOT_DONE;
     if (setup_validate_second(plan))
@@ -294,7 +312,7 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     setup_survey_node(plan);
     if (plan_profile_obstacle(plan))
         return cli_refuse("--profile %s %s.", profile, plan_profile_obstacle(plan));
-    if (validate_fast_failover(plan) || validate_vrrp(plan) || validate_synchronous(plan))
+    if (validate_fast_failover(plan, &votes) || validate_vrrp(plan) || validate_synchronous(plan))
         return CLI_NOT_DONE;
     return validate_readers(plan);
 }
@@ -577,6 +595,7 @@ static void print_node_down_after_note(const struct plan *plan)
 
 static void print_fast_failover_note(const struct plan *plan)
 {
+    bool has_vip = !plan->wants_load_balancer;
     const char *safe_writes =
         plan->wants_synchronous
             ? "Writes through HAProxy are\n  safe without WAIT, because of --synchronous."
@@ -589,17 +608,19 @@ static void print_fast_failover_note(const struct plan *plan)
         "that.\nWhat you give up:\n"
         "- A frozen node, such as a paused virtual machine, that resumes before it is fenced may "
         "briefly\n  serve stale reads and acknowledge writes that are lost. %s\n"
-        "- Until it is fenced, a node may keep the virtual IP although another has taken it over."
-        "\nTo turn this off, set requires=fencing on the same resources.\n",
-        safe_writes);
+        "%sTo turn this off, set requires=fencing on the same resources.\n",
+        safe_writes,
+        has_vip ? "- Until it is fenced, a node may keep the virtual IP although another has taken "
+                  "it over.\n"
+                : "");
     print_node_down_after_note(plan);
-    if (plan->has.quorum_freezes)
+    if (plan->has.quorum_freezes && has_vip)
         fputs("With no-quorum-policy=freeze, a partitioned node keeps the virtual IP until it is "
               "fenced.\nPrefer no-quorum-policy=demote if your other services allow it.\n",
               stderr);
     if (plan_sets_load_threshold(plan))
         fputs("The configuration also sets the cluster property load-threshold=1000%.\n", stderr);
-    else
+    else if (has_vip)
         fputs("On a busy node, the virtual IP still waits for fencing, unless the cluster property"
               "\nload-threshold is 1000%. It affects all resources, so setup has not changed it.\n",
               stderr);
@@ -607,9 +628,10 @@ static void print_fast_failover_note(const struct plan *plan)
 
 static void print_vrrp_note(const struct plan *plan)
 {
-    fputs("With --vrrp, every node needs keepalived, and firewalls must pass IP protocol 112 "
-          "between them.\n",
-          stderr);
+    fprintf(stderr,
+            "With --vrrp, every %s needs keepalived, and firewalls must pass IP protocol 112 "
+            "between them.\n",
+            plan_count_proxies(plan) ? "proxy" : "node");
     if (plan->has_fence_race)
         fputs("With two nodes, both sides of a network partition hold the virtual IP until one is "
               "fenced.\n",
@@ -676,6 +698,23 @@ static void print_profile_note(const struct plan *plan)
         fputs("It also sets `appendonly yes` and `appendfsync always`.\n", stderr);
 }
 
+static void print_layout_notes(const struct plan *plan)
+{
+    if (!plan_adds_haproxy(plan))
+        return;
+    if (plan_count_proxies(plan))
+        fputs("The proxy nodes need HAProxy, and the other nodes need Redis. Firewalls must allow "
+              "TCP "
+              "and UDP\nbetween all nodes on the port number of Redis.\n",
+              stderr);
+    if (plan->wants_load_balancer)
+        fprintf(stderr,
+                "Let the load balancer forward to ports 6380 (writes) and 6381 (reads) of every "
+                "%s, and check\nGET /ready on port 6382 every second, with two results in a row "
+                "to change a node's state.\n",
+                plan_count_proxies(plan) ? "proxy" : "node");
+}
+
 static void print_instructions(const struct plan *plan, const char *lost_lines)
 {
     const char *file = output_file_name(plan);
@@ -720,6 +759,7 @@ static void print_instructions(const struct plan *plan, const char *lost_lines)
               "commands need\n--resource. Add it to OPTIONS of redis-ha-backup.service, or "
               "scheduled backups fail.\n",
               stderr);
+    print_layout_notes(plan);
     if (plan->profile.name)
         print_profile_note(plan);
     if (plan->wants_fast_failover)

@@ -136,7 +136,9 @@ int setup_require_tls_support(const struct plan *plan)
         return CLI_DONE;
     if (!plan->has.redis && require_tls(server, plan_server_name(plan), "tls-cert-file"))
         return CLI_NOT_DONE;
-    return plan_adds_haproxy(plan) ? require_tls(haproxy, "nobody", "+OPENSSL") : CLI_DONE;
+    if (!plan_adds_haproxy(plan) || plan_count_proxies(plan))
+        return CLI_DONE;
+    return require_tls(haproxy, "nobody", "+OPENSSL");
 }
 
 static void warn_if_too_old(enum software software, const char *program,
@@ -156,6 +158,8 @@ void setup_warn_of_old_programs(const struct plan *plan)
 
     warn_if_too_old(SOFTWARE_REDIS, plan->binary, geteuid() == 0 ? &user : NULL);
     warn_if_too_old(SOFTWARE_PACEMAKER, NULL, NULL);
+    if (plan_count_proxies(plan)) /* The other programs do not run on this node. */
+        return;
     if (plan_adds_haproxy(plan))
         warn_if_too_old(SOFTWARE_HAPROXY, NULL, NULL);
     if (plan->wants_vrrp && !plan->has.vrrp)

@@ -201,6 +201,25 @@ static void survey_requires(struct plan *plan, const struct cluster_status *cib)
                            text_format("%s | %s | (%s)" IS_VIP, services, readers, endpoints));
 }
 
+static bool is_banned(const struct cluster_status *cib, const char *clone, const char *node)
+{
+    return cluster_status_has(
+        cib,
+        CONFIGURATION "//rsc_location[@rsc='%s' and @node='%s' and @score='-INFINITY'][not(@role)]"
+                      "[not(starts-with(@id, 'cli-ban-'))]",
+        clone, node);
+}
+
+/* Recognizes the proxy nodes of an earlier run. plan->redis must still be the first Redis. */
+static void survey_proxies(struct plan *plan, const struct cluster_status *cib)
+{
+    for (size_t i = 0; i < plan->nodes.count; i++) {
+        plan->has.proxy[i] =
+            plan->has.no_vote[i] && is_banned(cib, plan->redis.clone, plan->nodes.node[i].name);
+        plan->is_proxy[i] |= plan->has.proxy[i];
+    }
+}
+
 /* Finds what decides whether an existing Redis gets node_down_after. */
 static void survey_node_down_after(struct plan *plan, const struct cluster_status *cib)
 {
@@ -214,12 +233,7 @@ static void survey_node_down_after(struct plan *plan, const struct cluster_statu
     plan->has.endpoint_on_primary = cluster_status_has(cib, "(%s)[param/@name='ip']",
                                                        text_own(cib_endpoints_xpath(redis, true)));
     for (size_t i = 0; i < plan->nodes.count; i++)
-        plan->has.ban[i] = cluster_status_has(
-            cib,
-            CONFIGURATION
-            "//rsc_location[@rsc='%s' and @node='%s' and @score='-INFINITY'][not(@role)]"
-            "[not(starts-with(@id, 'cli-ban-'))]",
-            plan->redis.clone, plan->nodes.node[i].name);
+        plan->has.ban[i] = is_banned(cib, plan->redis.clone, plan->nodes.node[i].name);
 }
 
 /* Returns a parameter of a resource that is a port number, or `fallback` if it is not set. */
@@ -326,6 +340,7 @@ static int survey_haproxy(struct plan *plan, const struct cluster_status *cib)
         (void)read_haproxy_files(extra, &extra_text, &is_directory);
     if (!haproxy_file_has_generated_backends(text_format("%s%s", text, extra_text)))
         plan->outdated_config = text;
+    plan->lacks_readiness = !haproxy_file_has_readiness(text_format("%s%s", text, extra_text));
     return CLI_DONE;
 }
 
@@ -346,6 +361,7 @@ int setup_survey_cluster(struct plan *plan)
         return cli_refuse("--second: the cluster has no Redis resource yet. Omit this option.");
 
     survey_settings(plan, cib);
+    survey_proxies(plan, cib);
     if (plan->second)
         survey_second_redis(plan, cib);
     else

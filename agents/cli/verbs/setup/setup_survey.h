@@ -9,7 +9,8 @@
 
 /*
  * Reads the CIB and fills in plan->has and the IDs of all resources. An existing resource keeps
- * its ID, and a new one gets an unused ID. plan->second and plan->readers must be set already.
+ * its ID, and a new one gets an unused ID. plan->second, plan->readers and
+ * plan->has.no_vote must be set already.
  * Returns an exit code and prints the reason if it is not CLI_DONE.
  */
 int setup_survey_cluster(struct plan *plan);

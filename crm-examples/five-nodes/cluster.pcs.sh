@@ -1,0 +1,70 @@
+# Run this script on one node: sh FILE. The cluster is not changed until its last line.
+set -eu
+cib=$(mktemp)
+trap 'rm -f "$cib" "$cib.before"' EXIT
+pcs cluster cib "$cib"
+cp "$cib" "$cib.before"
+
+# Fencing (STONITH). Replace each DEVICE with a fence agent and its parameters, for example:
+#   fence_ipmilan ip=192.0.2.21 username=fencing password_script=/etc/ipmi-password lanplus=1
+# `pcs stonith list` shows the available agents. The password script is a program that prints the
+# password. If one device can fence all nodes, keep one line and list them all in pcmk_host_list.
+# For a test cluster without a fence device, replace these lines with:
+#   pcs -f "$cib" property set stonith-enabled=false
+pcs -f "$cib" stonith create fence-n1 DEVICE pcmk_host_list=n1
+pcs -f "$cib" stonith create fence-n2 DEVICE pcmk_host_list=n2
+pcs -f "$cib" stonith create fence-n3 DEVICE pcmk_host_list=n3
+pcs -f "$cib" stonith create fence-p1 DEVICE pcmk_host_list=p1
+pcs -f "$cib" stonith create fence-p2 DEVICE pcmk_host_list=p2
+
+# These properties apply to all resources, so omit them if the cluster runs other services. A primary
+# that loses quorum is demoted. The transition delay lets Pacemaker fence a lost node immediately;
+# without it, Pacemaker often waits for a second first.
+pcs -f "$cib" property set no-quorum-policy=demote start-failure-is-fatal=false cluster-delay=10s
+CIB_file="$cib" crm_attribute --name transition-delay --update 50ms
+# On a busy node, Pacemaker would run one action at a time, and the virtual IP would wait for fencing.
+CIB_file="$cib" crm_attribute --name load-threshold --update 1000%
+
+# Fast failover: with requires=quorum, a resource is recovered without waiting until a lost node has
+# been fenced. Never use it with two nodes or with no-quorum-policy=ignore.
+
+# Redis runs on every node but the proxies, and Pacemaker promotes one instance to primary.
+pcs -f "$cib" resource create redis ocf:redis-ha:redis node_down_after=1000 meta requires=quorum \
+    op promote timeout=30s on-fail=demote \
+    op monitor interval=1s role=Promoted timeout=10s on-fail=demote \
+    op monitor interval=3s role=Unpromoted timeout=10s \
+    op monitor interval=15s role=Promoted on-fail=demote OCF_CHECK_LEVEL=10 \
+    op monitor interval=17s role=Unpromoted OCF_CHECK_LEVEL=10
+pcs -f "$cib" resource promotable redis redis-clone meta interleave=true \
+    resource-stickiness=100 migration-threshold=5 failure-timeout=5min
+pcs -f "$cib" -- constraint location add redis-not-on-p1 redis-clone p1 -INFINITY resource-discovery=never
+pcs -f "$cib" -- constraint location add redis-not-on-p2 redis-clone p2 -INFINITY resource-discovery=never
+
+# Sentinel lets clients discover the primary. It never performs a failover itself.
+pcs -f "$cib" resource create sentinel ocf:redis-ha:sentinel auth_file=/etc/redis-ha/auth meta requires=quorum
+pcs -f "$cib" resource clone sentinel sentinel-clone meta interleave=true \
+    resource-stickiness=100 migration-threshold=5 failure-timeout=5min
+pcs -f "$cib" constraint order promote redis-clone then start sentinel-clone kind=Optional symmetrical=false
+pcs -f "$cib" constraint order stop redis-clone then stop sentinel-clone kind=Optional symmetrical=false
+pcs -f "$cib" -- constraint location add sentinel-not-on-p1 sentinel-clone p1 -INFINITY resource-discovery=never
+pcs -f "$cib" -- constraint location add sentinel-not-on-p2 sentinel-clone p2 -INFINITY resource-discovery=never
+
+# HAProxy runs on every proxy node and routes writes to the primary.
+pcs -f "$cib" resource create haproxy ocf:redis-ha:haproxy backend=primary-in-sight meta requires=quorum
+pcs -f "$cib" resource clone haproxy haproxy-clone meta interleave=true \
+    resource-stickiness=100 migration-threshold=5 failure-timeout=5min
+pcs -f "$cib" -- constraint location add haproxy-not-on-n1 haproxy-clone n1 -INFINITY resource-discovery=never
+pcs -f "$cib" -- constraint location add haproxy-not-on-n2 haproxy-clone n2 -INFINITY resource-discovery=never
+pcs -f "$cib" -- constraint location add haproxy-not-on-n3 haproxy-clone n3 -INFINITY resource-discovery=never
+
+# keepalived runs next to HAProxy, and one of its instances holds the virtual IP for clients.
+pcs -f "$cib" resource create floating-ip ocf:redis-ha:vrrp ip=192.0.2.10 cidr_netmask=24 haproxy=haproxy meta requires=quorum
+pcs -f "$cib" resource clone floating-ip floating-ip-clone meta interleave=true \
+    resource-stickiness=100 migration-threshold=5 failure-timeout=5min
+pcs -f "$cib" constraint colocation add floating-ip-clone with haproxy-clone id=floating-ip-place
+pcs -f "$cib" constraint order start haproxy-clone then start floating-ip-clone id=floating-ip-order
+pcs -f "$cib" -- constraint location add floating-ip-not-on-n1 floating-ip-clone n1 -INFINITY resource-discovery=never
+pcs -f "$cib" -- constraint location add floating-ip-not-on-n2 floating-ip-clone n2 -INFINITY resource-discovery=never
+pcs -f "$cib" -- constraint location add floating-ip-not-on-n3 floating-ip-clone n3 -INFINITY resource-discovery=never
+
+pcs cluster cib-push "$cib" diff-against="$cib.before"
