@@ -34,7 +34,8 @@ class Lab:
     """A lab with the nodes n1 to nN. It is started by up(), or by entering it as a context manager."""
 
     def __init__(self, nodes=None, name="lab", install_dir=None, bare=False, ipv6=False, named=True, dump_dir=None,
-                 progress=None, patience=0.0, token=1, transport="knet", data_disks=False, systemd=False, proxies=0):
+                 progress=None, patience=0.0, token=1, transport="knet", data_disks=False, systemd=False, proxies=0,
+                 routed=False):
         """Describes a lab without starting it.
 
         nodes: the number of nodes, including the proxies (default: three more than those).
@@ -49,12 +50,15 @@ class Lab:
         data_disks: a power failure discards unsynced data of Redis and the agents. This needs loop devices.
         systemd: boot the nodes with the host's systemd. This needs cgroup2.
         proxies: how many of the nodes, the last ones, have no vote and no Redis. The others then have no HAProxy.
+        routed: give each node a subnet of its own, with a round trip of 2 ms to the others. This needs /dev/net/tun.
         """
         nodes = 3 + proxies if nodes is None else nodes
         if not 1 <= nodes <= 16:
             raise LabError(f"nodes {nodes}: expected 1 to 16")
         if not 0 <= proxies < nodes:
             raise LabError(f"proxies {proxies}: expected 0 to {nodes - 1}, because they are among the {nodes} nodes")
+        if routed and ipv6:
+            raise LabError("a routed lab has only IPv4 addresses")
         if not 0.4 <= token <= 60:
             raise LabError(f"token {token}: expected 0.4 to 60 seconds")
         if transport not in TRANSPORTS:
@@ -64,7 +68,7 @@ class Lab:
         self.settings = {
             "count": nodes, "bare": bare, "ipv6": ipv6, "named": named, "install_dir": _install_dir(install_dir), "hidden": HIDDEN,
             "token_ms": round(token * 1000), "transport": transport, "data_disks": data_disks, "systemd": systemd,
-            "proxies": [f"n{number}" for number in range(nodes - proxies + 1, nodes + 1)]}
+            "routed": routed, "proxies": [f"n{number}" for number in range(nodes - proxies + 1, nodes + 1)]}
         self.dump_dir = dump_dir
         self.patience = patience
         self.progress = progress or (lambda text: None)

@@ -22,7 +22,7 @@ def up(options):
 
     lab = Lab(nodes=options.nodes, name=options.name, install_dir=options.install_dir, ipv6=options.ipv6,
               named=not options.unnamed, progress=progress, token=options.token, transport=options.transport,
-              systemd=options.systemd, proxies=options.proxies)
+              systemd=options.systemd, proxies=options.proxies, routed=options.routed)
     lab.up()
     lab.detach()
     progress("all nodes online in one quorate partition")
@@ -154,6 +154,7 @@ def parser():
          argument("--token", type=float, default=1, metavar="SECONDS", help="corosync's token timeout (default: 1)"),
          argument("--transport", choices=TRANSPORTS, default="knet", help="corosync's transport (default: knet)"),
          argument("--ipv6", action="store_true", help="use IPv6 only"),
+         argument("--routed", action="store_true", help="put the nodes into separate subnets, 2 ms apart"),
          argument("--systemd", action="store_true", help="boot the nodes with the host's systemd"),
          argument("--unnamed", action="store_true", help="omit the node names from corosync.conf"),
          argument("--install-dir", metavar="DIR",

@@ -19,7 +19,7 @@ import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
 
-from . import corosync, data_disk, disk, kernel, switch
+from . import corosync, data_disk, disk, kernel, router, switch
 from .errors import LabError
 from .machine import Machine
 from .state import CLIENT, StateDir
@@ -75,14 +75,18 @@ class Daemon:
         self.state_dir, self.identity = state_dir, identity
         self.config = state_dir.config()
         nodes = list(self.config["nodes"])
-        self.machines = {n: Machine(state_dir, n, i) for i, n in enumerate(nodes, 1)}
-        self.client = Machine(state_dir, CLIENT, 250)
-        self.faults = switch.Faults(nodes)
+        routed = {**self.config["nodes"], CLIENT: self.config["client"]} if self.config["routed"] else {}
+        self.machines = {n: Machine(state_dir, n, i, routed.get(n)) for i, n in enumerate(nodes, 1)}
+        self.client = Machine(state_dir, CLIENT, 250, routed.get(CLIENT))
+        self.faults = switch.Faults(nodes, self.config["routed"])
         self.state_lock = threading.RLock()
         self.fence_delay, self.fence_fails = 0, False
 
     def run(self):
-        switch.create()
+        if self.config["routed"]:
+            router.create(self.config)
+        else:
+            switch.create()
         disks = disk.create_disks_dir(self.state_dir)
         (self.state_dir.path / "hosts").write_text(corosync.hosts(self.config))
         with ThreadPoolExecutor(16) as pool:

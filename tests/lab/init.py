@@ -45,7 +45,7 @@ def main(lab, name):
         socket.sethostname(name)
         if sys.stdin.readline() != "connected\n":
             return 1
-        switch.configure_inside(config["client"] if name == CLIENT else config["nodes"][name])
+        switch.configure_inside(config["client"] if name == CLIENT else config["nodes"][name], config["routed"])
     except (OSError, switch.LabError) as failure:
         _report(error=str(failure))
         return 1

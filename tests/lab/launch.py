@@ -62,7 +62,7 @@ def start(state_dir, settings, progress):
 
 def _addresses(slot, settings):
     prefix = f"fd00:{slot}::" if settings["ipv6"] else f"10.{slot}.0."
-    nodes = {f"n{i}": f"{prefix}{i}" for i in range(1, settings["count"] + 1)}
+    nodes = {f"n{i}": f"10.{slot}.{i}.{i}" if settings["routed"] else f"{prefix}{i}" for i in range(1, settings["count"] + 1)}
     return {"nodes": nodes, "client": f"{prefix}250"}
 
 

@@ -36,8 +36,9 @@ def python(*arguments):
 class Machine:
     """One node, or the client."""
 
-    def __init__(self, state_dir, name, number):
+    def __init__(self, state_dir, name, number, routed_address):
         self.state_dir, self.name, self.number = state_dir, name, number
+        self.routed_address = routed_address  # None if it is connected to the switch
         self.home = state_dir.node(name)
         self.lock = threading.RLock()
         self.process = None
@@ -72,7 +73,7 @@ class Machine:
 
     def _boot(self, deadline):
         self.pid = self._expect("pid", deadline)
-        switch.plug(self.name, self.number, self.pid)
+        switch.plug(self.name, self.number, self.pid, self.routed_address)
         self.process.stdin.write(b"connected\n")
         self.process.stdin.close()
         self._expect("booted", deadline)

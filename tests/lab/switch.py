@@ -29,12 +29,26 @@ def create():
          f"link set {BRIDGE} up\n")
 
 
-def plug(port, number, pid):
-    """Connects the network namespace of `pid` to the switch, as its eth0."""
+def gateway(address):
+    """Returns the router's address in the subnet of a member of a routed lab."""
+    return address.rpartition(".")[0] + ".254"
+
+
+def delayed(port):
+    """Returns the device from which the packets of a port come once the router has delayed them."""
+    return f"{port}-delayed"
+
+
+def plug(port, number, pid, routed_address=None):
+    """Connects the network namespace of `pid` to the switch, as its eth0. With its address, it is
+    connected to the router instead.
+    """
+    attach = f"address add {gateway(routed_address)}/24 dev {port}" if routed_address else f"link set {port} master {BRIDGE}"
     call(["ip", "-batch", "-"],
          f"link add {port} type veth peer name eth0 address 02:00:00:00:00:{number:02x}"
          f" netns /proc/{pid}/ns/net\n"
-         f"link set {port} master {BRIDGE} up\n")
+         f"{attach}\n"
+         f"link set {port} up\n")
 
 
 def unplug(port):
@@ -42,7 +56,7 @@ def unplug(port):
     subprocess.run(["ip", "link", "del", port], capture_output=True, timeout=10)
 
 
-def configure_inside(address):
+def configure_inside(address, is_routed):
     """Configures eth0 from inside a node.
 
     Duplicate address detection is skipped for IPv6, because lab addresses are unique.
@@ -51,6 +65,8 @@ def configure_inside(address):
          f"link set lo up\n"
          f"address add {f'{address}/64 nodad' if ':' in address else f'{address}/24'} dev eth0\n"
          f"link set eth0 up\n")
+    if is_routed:
+        call(["ip", "route", "add", "default", "via", gateway(address)])
 
 
 class Faults:
@@ -60,8 +76,9 @@ class Faults:
     A rule is {"nodes": NAMES, "port": BLOCKED_TCP_PORT}. The port is None for a full partition.
     """
 
-    def __init__(self, nodes):
+    def __init__(self, nodes, is_routed):
         self.nodes = nodes
+        self.family = "inet" if is_routed else "bridge"
         self.rules = []
         self.frozen = set()
         self.loss_percent = 0
@@ -90,22 +107,20 @@ class Faults:
         return any(node in rule["nodes"] and rule["port"] is None for rule in self.rules)
 
     def _replace(self, rules):
-        call(["nft", "-f", "-"], ruleset(rules, self.nodes, self.frozen, self.loss_percent))
+        call(["nft", "-f", "-"], ruleset(self.family, rules, self.nodes, self.frozen, self.loss_percent))
         self.rules = rules
 
 
-def ruleset(rules, nodes, frozen, loss_percent):
+def ruleset(family, rules, nodes, frozen, loss_percent):
     """Returns all rules as one nft script, which nft applies atomically."""
     lines = [line for rule in rules for line in _lines(rule, nodes)]
     lines += [f'{side} "{node}" drop' for node in frozen for side in ("iifname", "oifname")]
     if loss_percent:
-        ports = ", ".join(f'"{name}"' for name in nodes)
-        lines.append(f"iifname {{ {ports} }} oifname {{ {ports} }}"
-                     f" numgen random mod 10000 <= {round(loss_percent * 100) - 1} drop")
+        lines.append(f"{_between(nodes, nodes)} numgen random mod 10000 <= {round(loss_percent * 100) - 1} drop")
     body = "".join(f"    {line}\n" for line in lines)
-    return ("table bridge lab\n"
-            "delete table bridge lab\n"
-            "table bridge lab {\n"
+    return (f"table {family} lab\n"
+            f"delete table {family} lab\n"
+            f"table {family} lab {{\n"
             "  chain faults {\n"
             "    type filter hook forward priority 0; policy accept;\n"
             f"{body}"
@@ -113,11 +128,16 @@ def ruleset(rules, nodes, frozen, loss_percent):
             "}\n")
 
 
+def _between(sources, targets):
+    incoming, outgoing = (", ".join(f'"{name}"' for name in names) for names in ([*sources, *map(delayed, sources)], targets))
+    return f"iifname {{ {incoming} }} oifname {{ {outgoing} }}"
+
+
 def _lines(rule, nodes):
-    group, port = ", ".join(f'"{name}"' for name in rule["nodes"]), rule["port"]
-    others = ", ".join(f'"{name}"' for name in nodes if name not in rule["nodes"])
+    group, port = rule["nodes"], rule["port"]
+    others = [name for name in nodes if name not in group]
     if not group or not others:
         return []
     matches = [""] if port is None else [f"tcp dport {port} ", f"tcp sport {port} "]
-    return [f"iifname {{ {source} }} oifname {{ {target} }} {match}drop" for source, target in ((group, others), (others, group))
+    return [f"{_between(source, target)} {match}drop" for source, target in ((group, others), (others, group))
             for match in matches]

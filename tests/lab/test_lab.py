@@ -252,6 +252,23 @@ def test_frozen_node_and_packet_loss(bare):
     bare.wait(lambda: pings(n2, n1.address), 30, "the loss has ended")
 
 
+def test_routed_nodes_are_a_hop_and_a_delay_apart_and_can_be_partitioned():
+    with Lab(name=f"{RUN}-routed", bare=True, patience=PATIENCE, routed=True) as lab:
+        n1, n2, n3 = lab.nodes
+        assert " via " in n1.output(f"ip route get {n2.address}")
+        summary = n1.output(f"ping -q -c20 -i0.01 -w20 {n2.address}").splitlines()[-1]
+        print(summary)
+        assert float(summary.split()[3].split("/")[0]) >= 2
+        n1.cut()
+        assert is_silent(n1, n2.address) and is_silent(n3, n1.address)
+        assert pings(n3, n2.address) and pings(lab.client, n1.address)
+        lab.heal()
+        n1.power_off()
+        assert "error" not in n2.run(f"ping -c1 -W1 {n1.address}", check=False).stdout, "the router stays silent"
+        n1.power_on()
+        assert pings(n2, n1.address)
+
+
 def test_slow_and_failing_fence_device(bare):
     n1, n2, _ = bare.nodes
     bare.set_fencing(fails=True)
