@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Starts the programs `observe`, `visit` and `old_and_new`, collects their events, and requests their reports."""
+"""Starts the programs `observe`, `visit`, `old_and_new` and `poll_ready`, collects their events, and requests their reports."""
 
 import json
 import queue
@@ -11,6 +11,7 @@ from itertools import dropwhile
 from pathlib import Path
 
 OBSERVE, VISIT, OLD_AND_NEW = (Path(__file__).with_name(name) for name in ("observe", "visit", "old_and_new"))
+POLL_READY = Path(__file__).with_name("poll_ready")
 REPORT_TIMEOUT = 120.0    # `finish` reads all writes back, which takes a while.
 
 
@@ -240,6 +241,21 @@ class OldAndNew(Program):
 
     def have_written_after(self, moment):
         return all(times and times[-1] > moment for times in self.times().values())
+
+
+class Readiness(Program):
+    """Polls the readiness check of each node."""
+
+    def __init__(self, client, urls):
+        super().__init__(client, POLL_READY, *(f"{name}={url}" for name, url in urls.items()))
+
+    def changes(self, node):
+        """Returns (time, answer) for the first answer of a node, and for each that differed from the one before."""
+        with self._changed:
+            return [(event["t"], event["answer"]) for event in self.events if event["node"] == node]
+
+    def answers(self, node):
+        return [answer for _, answer in self.changes(node)]
 
 
 def _text(address):
