@@ -126,6 +126,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/verbs/setup/haproxy_file.c agents/cli/verbs/setup/haproxy_file.h \
 	agents/cli/support/restart_progress.c agents/cli/support/restart_progress.h \
 	agents/cli/verbs/setup/plan.c agents/cli/verbs/setup/plan.h \
+	agents/cli/verbs/setup/plan_layout.c agents/cli/verbs/setup/plan_layout.h \
 	agents/cli/verbs/setup/template.c agents/cli/verbs/setup/template.h \
 	agents/cli/facts/config.c \
 	agents/cli/facts/fencing.c \
@@ -402,6 +403,7 @@ templatedir = $(pkgdatadir)/templates
 dist_template_DATA = agents/cli/templates/auth.tmpl \
 	agents/cli/templates/cluster.crm.tmpl \
 	agents/cli/templates/cluster.pcs.tmpl \
+	agents/cli/templates/haproxy-second.cfg.tmpl \
 	agents/cli/templates/haproxy.cfg.tmpl \
 	agents/cli/templates/install.sh.tmpl \
 	agents/cli/templates/redis.conf.tmpl

@@ -120,6 +120,7 @@ nav:
       - Examples:
           - crm-examples/README.md
           - crm-examples/three-nodes/README.md
+          - crm-examples/five-nodes/README.md
           - crm-examples/addresses/README.md
           - crm-examples/rules/README.md
       - SECURITY.md

@@ -13,6 +13,7 @@
 #include <cmocka.h>
 
 #include "agents/cli/verbs/setup/haproxy_file.h"
+#include "agents/cli/verbs/setup/plan_layout.h"
 #include "agents/cli/verbs/setup/template.h"
 #include "lib/ha/text/format.h"
 #include <string.h>
@@ -448,6 +449,90 @@ static void test_load_balancer_excludes_virtual_ips(void **state)
     assert_contains(plan_load_balancer_obstacle(&plan), "--no-haproxy");
 }
 
+/* ---- A second Redis behind HAProxy ---- */
+
+static void plan_second(const char *profile)
+{
+    plan.second = "cache";
+    plan.second_port = 6390;
+    plan.gate_port = 16390;
+    plan.redis = (struct plan_ids){"cache", "cache-clone"};
+    plan.vip.ip = NULL;
+    plan.has.haproxy = plan.has.fencing = plan.has.custom_properties = true;
+    plan.front = (struct plan_front){.has_vip = true,
+                                     .shared_ip = "192.0.2.10",
+                                     .reload_token = "new",
+                                     .ports = {{6382, "haproxy"}},
+                                     .port_count = 1};
+    assert_true(plan_apply_profile(&plan, profile));
+    assert_null(plan_profile_obstacle(&plan));
+    assert_null(plan_extension_obstacle(&plan));
+}
+
+static void test_second_redis_shares_haproxy_and_the_vip(void **state)
+{
+    plan_second("durable");
+    assert_null(plan_synchronous_obstacle(&plan));
+    assert_contains(render_cluster(), "/cache.conf node_down_after=1000 synchronous=true meta ");
+    assert_contains(render_cluster(), " resource update haproxy reload_token=new\n");
+    assert_lacks(render_cluster(), "floating-ip");
+    assert_lacks(render_cluster(), "create haproxy");
+    assert_contains(render("haproxy-second.cfg"),
+                    ":::6391 v4v6 transparent\n    bind 192.0.2.10:6390 transparent\n");
+    assert_contains(render("haproxy-second.cfg"), " cache-reads:replicas-of:cache ");
+    assert_contains(render("redis.conf"), " -192.0.2.13\nport 6390\n");
+    assert_contains(render("redis.conf"), "\nappendfsync always\n");
+    plan.front.shared_ip = NULL;
+    assert_lacks(render("haproxy-second.cfg"), "6390");
+    assert_contains(render("redis.conf"), "bind * -::*\n");
+}
+
+static void test_second_redis_has_the_health_check_of_the_first(void **state)
+{
+    const char *check;
+
+    plan_second("fast");
+    plan.existing_tls = PLAN_TLS_ON;
+    plan.front.shared_ip = NULL;
+    check = strstr(render("haproxy-second.cfg"), "    balance ");
+    check = text_format("%.*s", (int)(strstr(check, "defaults ") - check), check);
+    assert_contains(check, "check-ssl");
+    assert_contains(render("haproxy.cfg"), check);
+}
+
+static void test_second_redis_avoids_the_proxies(void **state)
+{
+    add_proxies();
+    plan.has.proxy[3] = plan.has.proxy[4] = true;
+    plan_second("fast");
+    assert_null(plan_proxy_obstacle(&plan));
+    assert_contains(render_cluster(), " cache-not-on-p2 cache-clone p2 -INFINITY ");
+    assert_contains(render_cluster(), " sentinel-not-on-p2 sentinel-clone p2 -INFINITY ");
+    assert_contains(render("redis.conf"), "bind * -::*\n");
+}
+
+static void test_second_redis_is_refused_where_haproxy_cannot_serve_it(void **state)
+{
+    plan_second("fast");
+    plan.second_port = 6380;
+    assert_contains(plan_extension_obstacle(&plan), "port 6382, which is reserved for haproxy");
+    plan.second_port = 26390;
+    assert_contains(plan_extension_obstacle(&plan), "port 26390, which is reserved for cache");
+    plan.second_port = 65534;
+    assert_contains(plan_extension_obstacle(&plan), "port 65536");
+    plan.front.is_slow = true;
+    assert_contains(plan_extension_obstacle(&plan), "--profile standard");
+    plan.has_config_directory = true;
+    assert_contains(plan_extension_obstacle(&plan), "directory");
+    plan.outdated_config = "listen writes\n";
+    assert_contains(plan_extension_obstacle(&plan), "generated backends");
+    assert_false(plan_replaces_haproxy_config(&plan));
+    plan.vip.ip = "192.0.2.20";
+    assert_contains(plan_extension_obstacle(&plan), "--address");
+    plan.has.redis = true;
+    assert_contains(plan_extension_obstacle(&plan), "exists already");
+}
+
 /* ---- Other plans ---- */
 
 static void test_haproxy_declares_backends_and_lists_no_nodes(void **state)
@@ -755,6 +840,10 @@ int main(void)
         TEST(test_bad_proxy_layouts_are_refused),
         TEST(test_load_balancer_replaces_the_vip),
         TEST(test_load_balancer_excludes_virtual_ips),
+        TEST(test_second_redis_shares_haproxy_and_the_vip),
+        TEST(test_second_redis_has_the_health_check_of_the_first),
+        TEST(test_second_redis_avoids_the_proxies),
+        TEST(test_second_redis_is_refused_where_haproxy_cannot_serve_it),
         TEST(test_haproxy_declares_backends_and_lists_no_nodes),
         TEST(test_haproxy_takes_port_6379_of_the_vip_in_a_new_cluster),
         TEST(test_password_may_contain_any_characters),

@@ -72,6 +72,14 @@ bool haproxy_file_has_readiness(const char *text)
     return find_line(&lines, "defaults[ \t]*:readiness*");
 }
 
+bool haproxy_file_binds(const char *text, const char *ip, int port)
+{
+    cleanup_strlist struct strlist lines = split_directives(text);
+
+    return find_line(&lines, text_format("bind %s:%d", ip, port)) ||
+           find_line(&lines, text_format("bind %s:%d[ \t]*", ip, port));
+}
+
 /* ---- Merging ---- */
 
 /* Returns all bind lines of the first proxy that listens on `port`, or "" if there is none. */

@@ -14,6 +14,9 @@ bool haproxy_file_has_generated_backends(const char *text);
 /* Returns true if the configuration declares the generated backend behind /ready. */
 bool haproxy_file_has_readiness(const char *text);
 
+/* Returns true if a `bind` line has exactly this numeric address and this port. */
+bool haproxy_file_binds(const char *text, const char *ip, int port);
+
 /*
  * Returns `generated` with the settings of `previous` that the guides tell an operator to edit: the
  * bind lines of the proxies on our two ports, the stats socket, and the credentials and TLS

@@ -5,6 +5,7 @@
 #include "agents/cli/verbs/setup/plan.h"
 
 #include "agents/cli/rules/rules.h"
+#include "agents/cli/verbs/setup/plan_layout.h"
 #include "agents/cli/verbs/setup/template.h"
 #include "lib/ha/redis_resource/gate_status.h"
 #include "lib/ha/text/format.h"
@@ -12,9 +13,7 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-#define SENTINEL_PORT_OFFSET 20000 /* By convention, 6379 pairs with 26379. */
-#define VOTING_NODES_MIN     3     /* A cluster with proxy nodes needs this many. */
-#define ASSUMED_MAXMEMORY    (INT64_C(1) << 30)
+#define ASSUMED_MAXMEMORY (INT64_C(1) << 30)
 
 const char *plan_server_name(const struct plan *plan)
 {
@@ -36,7 +35,7 @@ bool plan_apply_profile(struct plan *plan, const char *name)
         if (!str_eq(profiles[i].name, name))
             continue;
         plan->profile = profiles[i];
-        plan->profile.vrrp &= !plan->wants_load_balancer;
+        plan->profile.vrrp &= !plan->wants_load_balancer && !plan->second;
         plan->wants_haproxy = plan->requests_haproxy = true;
         plan->wants_sentinel |= profiles[i].sentinel;
         plan->wants_fast_failover |= profiles[i].fast_failover;
@@ -62,7 +61,9 @@ const char *plan_profile_obstacle(const struct plan *plan)
     if (plan->declines_haproxy)
         return "includes HAProxy, so it cannot be combined with --no-haproxy";
     if (plan->second)
-        return "includes HAProxy, which setup does not configure for a --second Redis";
+        return plan->has.haproxy ? NULL
+                                 : "puts a --second Redis behind the HAProxy of the first, but the "
+                                   "cluster has none. Add it first, with --haproxy";
     if (!plan->vip.ip && !plan->has.vip && !plan->wants_load_balancer)
         return "needs a virtual IP, such as --address 192.0.2.10/24, or --load-balancer";
     if (has_unrequested_fast_failover(plan))
@@ -75,103 +76,6 @@ const char *plan_profile_obstacle(const struct plan *plan)
     return NULL;
 }
 
-/* ---- Where clients connect ---- */
-
-size_t plan_count_proxies(const struct plan *plan)
-{
-    size_t count = 0;
-
-    for (size_t i = 0; i < plan->nodes.count; i++)
-        count += plan->is_proxy[i];
-    return count;
-}
-
-static const char *node_obstacle(const struct plan *plan, size_t index)
-{
-    const char *name = plan->nodes.node[index].name;
-
-    if (!plan->is_proxy[index] && !plan->has.no_vote[index])
-        return NULL;
-    if (!plan->is_proxy[index])
-        return text_format("node %s has no vote in Corosync, so it can only be a proxy node. Name "
-                           "it with --proxy, or give it a vote",
-                           name);
-    if (plan->is_voter[index])
-        return text_format("--voter: %s is a proxy node, which must not vote", name);
-    if (plan->has.redis || plan->second)
-        return plan->has.proxy[index]
-                   ? NULL
-                   : text_format("--proxy: %s is not a proxy node yet, and setup assigns those "
-                                 "only in a new cluster. See \"Add a node\" in the documentation "
-                                 "of proxy nodes",
-                                 name);
-    return NULL;
-}
-
-/* Returns the names of the proxy nodes that have a vote, or "". */
-static const char *voting_proxies(const struct plan *plan)
-{
-    const char *names = "";
-
-    for (size_t i = 0; i < plan->nodes.count; i++) {
-        if (plan->is_proxy[i] && !plan->has.no_vote[i])
-            names = text_format("%s%s%s", names, *names ? ", " : "", plan->nodes.node[i].name);
-    }
-    return names;
-}
-
-const char *plan_proxy_obstacle(const struct plan *plan)
-{
-    size_t proxy_count = plan_count_proxies(plan), local = plan->nodes.local;
-
-    for (size_t i = 0; i < plan->nodes.count; i++) {
-        if (node_obstacle(plan, i))
-            return node_obstacle(plan, i);
-    }
-    if (!proxy_count)
-        return NULL;
-    if (plan->declines_haproxy && !plan->second)
-        return "proxy nodes run HAProxy, so they cannot be combined with --no-haproxy";
-    if (plan->nodes.count - proxy_count < VOTING_NODES_MIN)
-        return "--proxy needs at least three other nodes, because proxy nodes do not vote";
-    if (plan->has.quorum_device)
-        return "--proxy cannot be combined with a quorum device. Remove the device first";
-    if (!plan->has.haproxy && !plan->vip.ip && !plan->wants_load_balancer)
-        return "--proxy needs a virtual IP, such as --address 192.0.2.10/24, or --load-balancer";
-    if (plan->has.haproxy && !plan->has.redis && !plan->second)
-        return "--proxy: the cluster already has HAProxy, and setup does not move it";
-    if (*voting_proxies(plan))
-        return text_format("--proxy: a proxy node must not vote, or it could give one server a "
-                           "quorum. In /etc/corosync/corosync.conf on every node, add "
-                           "`quorum_votes: 0` to the node section of %s. Then run "
-                           "`corosync-cfgtool -R` on one node, and repeat this command",
-                           voting_proxies(plan));
-    if (local < plan->nodes.count && plan->is_proxy[local])
-        return "this is a proxy node, and setup examines the installed Redis. Run this command on "
-               "a server";
-    return NULL;
-}
-
-const char *plan_load_balancer_obstacle(const struct plan *plan)
-{
-    if (!plan->wants_load_balancer)
-        return NULL;
-    if (plan->declines_haproxy)
-        return "needs HAProxy, so it cannot be combined with --no-haproxy";
-    if (plan->vip.ip)
-        return "replaces the virtual IP, so it cannot be combined with --address";
-    if (plan->wants_vrrp)
-        return "replaces the virtual IP, so it cannot be combined with --vrrp";
-    if (plan->readers.ip)
-        return "cannot be combined with --readers. Let the balancer send reads to port 6381";
-    if (plan->has.vip)
-        return "replaces the virtual IP, but the cluster has one, and setup removes nothing";
-    if (plan->lacks_readiness)
-        return "needs the frontend for /ready, and setup does not add that to an existing "
-               "haproxy.cfg. See the documentation of load balancers";
-    return NULL;
-}
-
 /* ---- What is missing ---- */
 
 bool plan_adds_haproxy(const struct plan *plan)
@@ -181,7 +85,7 @@ bool plan_adds_haproxy(const struct plan *plan)
 
 bool plan_replaces_haproxy_config(const struct plan *plan)
 {
-    return plan->requests_haproxy && plan->outdated_config;
+    return plan->requests_haproxy && plan->outdated_config && !plan->second;
 }
 
 const char *plan_haproxy_config(const struct plan *plan)
@@ -244,10 +148,12 @@ bool plan_sets_load_threshold(const struct plan *plan)
 
 /*
  * Returns true if HAProxy and Redis use the same port. In a new cluster, HAProxy takes port 6379 of
- * the virtual IP, and Redis that of its own node.
+ * the virtual IP, and Redis that of its own node. A second Redis follows the first.
  */
 static bool shares_port(const struct plan *plan)
 {
+    if (plan_extends_haproxy(plan))
+        return plan->front.shared_ip;
     return plan_adds_haproxy(plan) && plan->vip.ip && !plan->has.redis;
 }
 
@@ -295,8 +201,8 @@ const char *plan_synchronous_obstacle(const struct plan *plan)
     if (plan_count_servers(plan) < SYNCHRONOUS_SERVERS_MIN)
         return "needs at least three Redis servers, and a voter does not count. With fewer, the "
                "failure of any one would stop all writes";
-    if (plan->second)
-        return "needs HAProxy, which setup does not configure for a --second Redis";
+    if (plan->second && !plan_extends_haproxy(plan))
+        return "needs HAProxy, which a --second Redis gets only with --profile or --haproxy";
     if (!uses_haproxy || plan->declines_haproxy)
         return "needs HAProxy, because only HAProxy sends clients through redis-gate. Use "
                "--haproxy";
@@ -474,6 +380,20 @@ static void add_instance(const struct plan *plan, struct strlist *variables)
     template_add(variables, "log_name", second);
 }
 
+static void add_extension(const struct plan *plan, struct strlist *variables)
+{
+    int port = plan->second_port;
+
+    if (!plan_extends_haproxy(plan))
+        return;
+    template_add_flag(variables, "extends_haproxy", true);
+    template_add(variables, "writes_port", text_format("%d", port + PLAN_WRITES_OFFSET));
+    template_add(variables, "reads_port", text_format("%d", port + PLAN_READS_OFFSET));
+    template_add(variables, "reload_token", plan->front.reload_token);
+    if (plan->front.shared_ip)
+        template_add(variables, "shared_ip", plan->front.shared_ip);
+}
+
 /* The user is given along with a program, because the agents would derive it from the path. */
 static const char *program_parameters(const struct plan *plan, const char *binary)
 {
@@ -492,12 +412,12 @@ static void add_parameters(const struct plan *plan, struct strlist *variables)
     const char *server = plan_server_name(plan), *second = plan->second;
     const char *redis = program_parameters(plan, plan->binary);
     const char *sentinel = program_parameters(plan, plan->sentinel_binary);
-    int sentinel_port = SENTINEL_PORT_OFFSET + plan->second_port % SENTINEL_PORT_OFFSET;
 
     if (second || plan->binary)
         redis = text_format("%s config=/etc/%s/%s.conf", redis, server, second ? second : server);
     if (second)
-        sentinel = text_format("%s redis=%s port=%d", sentinel, second, sentinel_port);
+        sentinel =
+            text_format("%s redis=%s port=%d", sentinel, second, plan_second_sentinel_port(plan));
     if (plan->binary && !plan->has.redis)
         template_add(variables, "program", shell_quoted(plan->binary));
     if (plan->sentinel_binary)
@@ -597,6 +517,7 @@ const char *plan_render(const struct plan *plan, const char *template, const cha
     add_virtual_ip(&variables, "vip", plan->vip_id, &plan->vip);
     add_virtual_ip(&variables, "readers", plan->readers_id, &plan->readers);
     add_instance(plan, &variables);
+    add_extension(plan, &variables);
     add_parameters(plan, &variables);
     add_memory(plan, &variables);
     add_coexistence(plan, &variables);

@@ -14,6 +14,12 @@
 #define PLAN_DEVICE "DEVICE"
 /* The port of the first Redis in a new cluster. */
 #define PLAN_REDIS_PORT 6379
+/* HAProxy's ports for writes and reads are this far above the port of their Redis. */
+#define PLAN_WRITES_OFFSET 1
+#define PLAN_READS_OFFSET  2
+#define PLAN_READY_PORT    6382
+/* This leaves room for the ports of 50 Redis resources. */
+#define PLAN_PORTS_MAX 256
 /* The most primitives that serve one Redis, including its virtual IPs. */
 #define PLAN_PRIMITIVES_MAX 16
 /* The value of node_down_after that --fast-failover sets, in milliseconds. */
@@ -43,6 +49,21 @@ enum plan_tls {
     PLAN_TLS_OFF,
     PLAN_TLS_ON,          /* It uses the files in PLAN_TLS_DIR. */
     PLAN_TLS_OTHER_FILES, /* The user of Redis may control these, so HAProxy must not load them. */
+};
+
+struct plan_port {
+    int number;
+    const char *owner; /* The ID of a resource. */
+};
+
+/* The existing HAProxy and its virtual IP, which a second Redis can share with the first. */
+struct plan_front {
+    bool has_vip;
+    const char *shared_ip; /* The virtual IP, if HAProxy serves the first Redis's own port on it. */
+    bool is_slow;          /* HAProxy waits for fencing, or its virtual IP does not use VRRP. */
+    const char *reload_token;               /* A value that the parameter does not have yet. */
+    struct plan_port ports[PLAN_PORTS_MAX]; /* These are taken or reserved. */
+    size_t port_count;
 };
 
 /* The plan does not own its strings. */
@@ -85,6 +106,8 @@ struct plan {
     bool has_config_directory;   /* That text is from the files of a directory. */
     bool lacks_readiness;        /* This node has a configuration, and that cannot answer /ready. */
 
+    struct plan_front front; /* It is set only for a second Redis. */
+
     bool has_fence_race; /* There are two nodes, and no third vote. */
     struct fence_race fence_race;
 
@@ -118,19 +141,12 @@ struct plan {
 };
 
 /*
- * Adds the options of a profile to the plan, in which wants_load_balancer must be set already.
+ * Adds the options of a profile to the plan, in which second and wants_load_balancer must be set.
  * Returns false if no profile has that name.
  */
 bool plan_apply_profile(struct plan *plan, const char *name);
 /* Returns why the result would not be the requested profile, or NULL. */
 const char *plan_profile_obstacle(const struct plan *plan);
-
-/* Returns the number of proxy nodes. All other nodes have a vote. */
-size_t plan_count_proxies(const struct plan *plan);
-/* Returns why the proxy nodes, or the nodes without a vote, would not work, or NULL. */
-const char *plan_proxy_obstacle(const struct plan *plan);
-/* Returns why --load-balancer would not work, or NULL. */
-const char *plan_load_balancer_obstacle(const struct plan *plan);
 
 /* Returns "redis" or "valkey", which is the name of a new server's user and directories. */
 const char *plan_server_name(const struct plan *plan);

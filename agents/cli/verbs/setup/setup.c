@@ -8,7 +8,7 @@
 #include "agents/cli/support/cli.h"
 
 #include "agents/cli/verbs/setup/haproxy_file.h"
-#include "agents/cli/verbs/setup/plan.h"
+#include "agents/cli/verbs/setup/plan_layout.h"
 #include "agents/cli/verbs/setup/setup_programs.h"
 #include "agents/cli/verbs/setup/setup_second.h"
 #include "agents/cli/verbs/setup/setup_survey.h"
@@ -244,6 +244,22 @@ static bool is_port_in_use(int port)
     return !proc_runs_binary(&owner, GATE_PROGRAM);
 }
 
+static int validate_extension(const struct plan *plan)
+{
+    int ports[PLAN_SECOND_PORTS_MAX];
+    size_t count = plan_extends_haproxy(plan) ? plan_second_ports(plan, ports) : 0;
+
+    if (plan_extension_obstacle(plan))
+        return cli_refuse("--second: %s.", plan_extension_obstacle(plan));
+    for (size_t i = 0; i < count; i++) {
+        if (is_port_in_use(ports[i]))
+            return cli_refuse("--second: it would need port %d, which is in use on this node; "
+                              "expected another port.",
+                              ports[i]);
+    }
+    return CLI_DONE;
+}
+
 static int validate_synchronous(const struct plan *plan)
 {
     const char *option = option_label(plan, "--synchronous", plan->profile.synchronous);
@@ -312,7 +328,9 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
     setup_survey_node(plan);
     if (plan_profile_obstacle(plan))
         return cli_refuse("--profile %s %s.", profile, plan_profile_obstacle(plan));
-    if (validate_fast_failover(plan, &votes) || validate_vrrp(plan) || validate_synchronous(plan))
+    if (validate_fast_failover(plan, &votes) || validate_vrrp(plan))
+        return CLI_NOT_DONE;
+    if (validate_extension(plan) || validate_synchronous(plan))
         return CLI_NOT_DONE;
     return validate_readers(plan);
 }
@@ -467,6 +485,8 @@ static int write_files(const struct plan *plan, const struct setup_tls *tls,
         return CLI_NOT_DONE;
     if (plan_adds_haproxy(plan) && write_file(plan, "haproxy.cfg", NULL))
         return CLI_NOT_DONE;
+    if (plan_extends_haproxy(plan) && write_file(plan, "haproxy-second.cfg", NULL))
+        return CLI_NOT_DONE;
     return write_file(plan, "install.sh", NULL);
 }
 
@@ -502,9 +522,20 @@ static void print_crmsh_requires(const struct plan *plan, int *step)
 }
 
 /*
- * Prints the steps that load the configuration. Pacemaker 2.1.5 restarts a resource instead of
- * reloading it while the result of a probe that found it running is on record.
+ * Pacemaker 2.1.5 restarts a resource instead of reloading it while the result of a probe that
+ * found it running is on record.
  */
+static void print_probe_step(const char *service, const char *id, int *step)
+{
+    print_step(
+        step,
+        text_format("So that Pacemaker 2.1 does not restart %s, run on one node: cibadmin "
+                    "--delete-all --force --xpath "
+                    "\"//lrm_rsc_op[@id='%s_last_failure_0'][@operation='monitor'][@interval='0']"
+                    "[@rc-code='0' or @rc-code='8']\"",
+                    service, id));
+}
+
 static void print_load_steps(const struct plan *plan, const char *file, int *step)
 {
     const char *command = plan->uses_crmsh ? "crm configure load update" : "sh";
@@ -513,16 +544,16 @@ static void print_load_steps(const struct plan *plan, const char *file, int *ste
     bool updates_mode = plan->has.redis && plan_sets_synchronous(plan);
 
     if (updates_timeout || updates_mode)
-        print_step(
-            step, text_format(
-                      "So that Pacemaker 2.1 does not restart Redis, run on one node: cibadmin "
-                      "--delete-all --force --xpath "
-                      "\"//lrm_rsc_op[@id='%s_last_failure_0'][@operation='monitor'][@interval='0']"
-                      "[@rc-code='0' or @rc-code='8']\"",
-                      redis));
+        print_probe_step("Redis", redis, step);
+    if (plan_extends_haproxy(plan))
+        print_probe_step("HAProxy", plan->haproxy.primitive, step);
     print_step(step, text_format("On one node, run: %s %s", command, file));
     if (!plan->uses_crmsh)
         return;
+    if (plan_extends_haproxy(plan))
+        print_step(step,
+                   text_format("On one node, run: crm_resource -r %s -p reload_token -v %s",
+                               shell_quoted(plan->haproxy.primitive), plan->front.reload_token));
     if (plan_changes_requires(plan))
         print_crmsh_requires(plan, step);
     if (plan->has.redis && plan_sets_priority(plan))
@@ -595,7 +626,7 @@ static void print_node_down_after_note(const struct plan *plan)
 
 static void print_fast_failover_note(const struct plan *plan)
 {
-    bool has_vip = !plan->wants_load_balancer;
+    bool has_vip = !plan->wants_load_balancer && !plan_extends_haproxy(plan);
     const char *safe_writes =
         plan->wants_synchronous
             ? "Writes through HAProxy are\n  safe without WAIT, because of --synchronous."
@@ -698,8 +729,23 @@ static void print_profile_note(const struct plan *plan)
         fputs("It also sets `appendonly yes` and `appendfsync always`.\n", stderr);
 }
 
+static void print_extension_note(const struct plan *plan)
+{
+    int port = plan->second_port;
+
+    fprintf(stderr, "HAProxy serves %s on ports %d (writes) and %d (reads)", plan->second,
+            port + PLAN_WRITES_OFFSET, port + PLAN_READS_OFFSET);
+    if (plan->front.shared_ip)
+        fprintf(stderr, ", and on port %d of the virtual IP", port);
+    fputs(".\n", stderr);
+    if (plan->wants_sentinel)
+        fprintf(stderr, "Its Sentinel listens on port %d.\n", plan_second_sentinel_port(plan));
+}
+
 static void print_layout_notes(const struct plan *plan)
 {
+    if (plan_extends_haproxy(plan))
+        print_extension_note(plan);
     if (!plan_adds_haproxy(plan))
         return;
     if (plan_count_proxies(plan))

@@ -6,6 +6,7 @@
 #include "agents/cli/verbs/setup/setup_programs.h"
 
 #include "agents/cli/support/cli.h"
+#include "agents/cli/verbs/setup/plan_layout.h"
 #include "lib/base/untrusted.h"
 #include "lib/ha/redis_resource/server.h"
 #include "lib/ha/resource/process.h"

@@ -18,8 +18,9 @@
 #include <glob.h>
 #include <string.h>
 
-#define PACEMAKER_MS 10000
-#define CONFIG_MAX   (1024 * 1024)
+#define PACEMAKER_MS  10000
+#define SENTINEL_PORT 26379
+#define CONFIG_MAX    (1024 * 1024)
 
 #define CONFIGURATION "/all/configuration"
 #define PROPERTY      CONFIGURATION "/property"
@@ -126,6 +127,29 @@ static void survey_first_redis(struct plan *plan, const struct cluster_status *c
     plan->vip_id = vip_id ? vip_id : unused_id(cib, "floating-ip");
 }
 
+/* Describes the existing HAProxy and its virtual IP for a second Redis. */
+static void survey_front(struct plan *plan, const struct cluster_status *cib)
+{
+    const char *haproxy = plan->haproxy.primitive;
+    const char *vip_id = text_own(cluster_status_text(cib, OUR_VIP_ID, "haproxy", "haproxy"));
+    const char *ip = vip_id ? pacemaker_param(cib, vip_id, "ip") : NULL;
+    const char *token = text_format("added-%s", plan->second);
+    bool is_fast = cluster_status_has(
+        cib, CONFIGURATION "//primitive[@id='%s'][self::*" CIB_REQUIRES_QUORUM "]", haproxy);
+    bool has_slow_vip =
+        vip_id && !cluster_status_has(cib, OUR_RESOURCE "[@id='%s']", "vrrp", vip_id);
+    bool has_vip_on_primary = cluster_status_has(cib, VIP_COLOCATION, "redis");
+
+    if (str_eq(token, pacemaker_param(cib, haproxy, "reload_token")))
+        token = text_format("%s-again", token);
+    plan->front = (struct plan_front){
+        .has_vip = vip_id || has_vip_on_primary,
+        .shared_ip = ip && address_is_numeric(ip) ? ip : NULL,
+        .is_slow = !is_fast || has_slow_vip || has_vip_on_primary,
+        .reload_token = token,
+    };
+}
+
 /*
  * Finds the existing resources of a second Redis. A second Redis has its own Sentinel and virtual
  * IP, whatever the first one has.
@@ -138,6 +162,7 @@ static void survey_second_redis(struct plan *plan, const struct cluster_status *
     plan->redis = new_ids(plan->second);
     plan->has.sentinel = find_resource(cib, "sentinel", monitors_it, &plan->sentinel);
     plan->vip_id = text_format("%s-ip", plan->second);
+    survey_front(plan, cib);
 }
 
 /* crmsh would replace whatever else has one of the IDs of a second Redis. */
@@ -249,7 +274,7 @@ static int port_param(const struct cluster_status *cib, const char *resource, co
 static void survey_synchronous(struct plan *plan, const struct cluster_status *cib)
 {
     const char *redis = plan->redis.primitive;
-    int port = port_param(cib, redis, "port", PLAN_REDIS_PORT);
+    int port = port_param(cib, redis, "port", plan->second ? plan->second_port : PLAN_REDIS_PORT);
 
     plan->has.synchronous = pacemaker_is_synchronous(cib, redis);
     plan->gate_port = port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET);
@@ -262,20 +287,76 @@ static bool names_installed_file(const struct redis_conf *conf, const char *key,
                   text_format(PLAN_TLS_DIR "/%s", setup_tls_name(file)));
 }
 
-/* Finds out whether an existing Redis uses TLS, by the rules of lib/ha/redis_resource/port.c. */
-static enum plan_tls survey_tls(const struct plan *plan, const struct cluster_status *cib,
-                                const char *redis)
+/* Reads this node's redis.conf of an existing Redis. Returns NULL if that fails. */
+static struct redis_conf *read_conf(const struct plan *plan, const struct cluster_status *cib,
+                                    const char *redis)
 {
     const char *path = pacemaker_param(cib, redis, "config");
     struct privileges user =
         privileges_of_user(server_user(plan->existing_user, plan->existing_binary));
     cleanup_redis_conf struct redis_conf *conf = NULL;
     cleanup_free char *problem = NULL;
-    int plain_port, tls_port;
-    bool is_forced, uses_tls_port;
 
     path = path ? path : redis_config_default();
     if (!path || redis_conf_read(path, &user, &conf, &problem) < 0)
+        return NULL;
+    return steal_pointer(&conf);
+}
+
+static void add_used_port(struct plan *plan, int port, const char *resource)
+{
+    struct plan_front *front = &plan->front;
+
+    if (front->port_count < ARRAY_SIZE(front->ports))
+        front->ports[front->port_count++] = (struct plan_port){port, text_format("%s", resource)};
+}
+
+/* Returns the port of an existing Redis, or 0 if it is not known on this node. */
+static int redis_port(const struct plan *plan, const struct cluster_status *cib, const char *redis)
+{
+    cleanup_redis_conf struct redis_conf *conf = read_conf(plan, cib, redis);
+    int port = conf ? redis_conf_number(conf, "port", 0, UINT16_MAX, PLAN_REDIS_PORT) : 0;
+
+    if (conf && !port)
+        port = redis_conf_number(conf, "tls-port", 0, UINT16_MAX, 0);
+    return port_param(cib, redis, "port", port);
+}
+
+/*
+ * Lists the ports of our resources. Each Redis reserves those of HAProxy and of its gate, even if
+ * it has none, because a server cannot see the haproxy.cfg of the proxy nodes.
+ */
+static void survey_ports(struct plan *plan, const struct cluster_status *cib)
+{
+    cleanup_strlist struct strlist servers = cluster_status_all(cib, OUR_RESOURCE "/@id", "redis"),
+                                   sentinels =
+                                       cluster_status_all(cib, OUR_RESOURCE "/@id", "sentinel");
+
+    add_used_port(plan, PLAN_READY_PORT, plan->haproxy.primitive);
+    for (size_t i = 0; i < sentinels.count; i++)
+        add_used_port(plan, port_param(cib, sentinels.item[i], "port", SENTINEL_PORT),
+                      sentinels.item[i]);
+    for (size_t i = 0; i < servers.count; i++) {
+        const char *redis = servers.item[i];
+        int port = redis_port(plan, cib, redis);
+
+        for (int offset = 0; port && offset <= PLAN_READS_OFFSET; offset++)
+            add_used_port(plan, port + offset, redis);
+        if (port)
+            add_used_port(plan, port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET),
+                          redis);
+    }
+}
+
+/* Finds out whether an existing Redis uses TLS, by the rules of lib/ha/redis_resource/port.c. */
+static enum plan_tls survey_tls(const struct plan *plan, const struct cluster_status *cib,
+                                const char *redis)
+{
+    cleanup_redis_conf struct redis_conf *conf = read_conf(plan, cib, redis);
+    int plain_port, tls_port;
+    bool is_forced, uses_tls_port;
+
+    if (!conf)
         return PLAN_TLS_UNKNOWN;
     plain_port = redis_conf_number(conf, "port", 0, UINT16_MAX, PLAN_REDIS_PORT);
     tls_port = redis_conf_number(conf, "tls-port", 0, UINT16_MAX, 0);
@@ -340,6 +421,8 @@ static int survey_haproxy(struct plan *plan, const struct cluster_status *cib)
         (void)read_haproxy_files(extra, &extra_text, &is_directory);
     if (!haproxy_file_has_generated_backends(text_format("%s%s", text, extra_text)))
         plan->outdated_config = text;
+    if (plan->front.shared_ip && !haproxy_file_binds(text, plan->front.shared_ip, PLAN_REDIS_PORT))
+        plan->front.shared_ip = NULL;
     plan->lacks_readiness = !haproxy_file_has_readiness(text_format("%s%s", text, extra_text));
     return CLI_DONE;
 }
@@ -373,7 +456,9 @@ int setup_survey_cluster(struct plan *plan)
     survey_node_down_after(plan, cib);
     survey_synchronous(plan, cib);
     plan->fence_race = pacemaker_fence_race(cib, plan->redis.primitive);
-    if (plan->has.haproxy && plan->has.redis && !plan->second && survey_haproxy(plan, cib))
+    if (plan->second)
+        survey_ports(plan, cib);
+    if (plan->has.haproxy && (plan->has.redis || plan->second) && survey_haproxy(plan, cib))
         return CLI_NOT_DONE;
     return plan->readers.ip ? survey_readers(plan, cib) : CLI_DONE;
 }

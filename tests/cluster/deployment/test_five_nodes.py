@@ -1,0 +1,91 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Deploys crm-examples/five-nodes, and follows the guide for proxy nodes. n4 and n5 are its p1 and p2."""
+
+import re
+import xml.etree.ElementTree as ElementTree
+
+import documents
+import pytest
+from cluster.helpers.example import REDIS, Example, with_fencing
+from cluster.helpers.harness import Cluster
+from cluster.helpers.labs import new_lab
+
+README, GUIDE = "crm-examples/five-nodes/README.md", "docs/how-to/proxy-nodes.md"
+COROSYNC_CONF = "/etc/corosync/corosync.conf"
+SETUP = "redis-ha setup --address {}/24 --profile fast --proxy n4 --proxy n5"
+
+
+class FiveNodes(Cluster):
+    writes_port = REDIS
+
+    def __init__(self, lab, directory, tool):
+        example = Example(lab, directory)
+        super().__init__(lab, example)
+        for name in ("haproxy.cfg", "cluster.pcs.sh", "cluster.crm"):
+            text = (documents.TOP / README).with_name(name).read_text().replace("192.0.2.10", example.vip)
+            text = re.sub(r"\bp([12])\b", lambda found: f"n{int(found[1]) + 3}", text)
+            (directory / name).write_text(text if name == "haproxy.cfg" else with_fencing(text, name, ["n4", "n5"]))
+            lab.node("n1").write(f"/tmp/five-nodes/{name}", example.text(name))
+        for node in lab.nodes:
+            example.install(node)
+        (command,) = {"pcs": documents.commands(README, "Deploy"),
+                      "crmsh": [documents.inline_command(README, "crm configure load update cluster.crm")]}[tool]
+        lab.node("n1").run(f"cd /tmp/five-nodes && {command}", timeout=300)
+
+    def bans(self, node):
+        constraints = ElementTree.fromstring(self.node("n1").output("cibadmin --query --scope constraints"))
+        return {(ban.get("rsc"), ban.get("score"), ban.get("resource-discovery"))
+                for ban in constraints.iterfind(f"rsc_location[@node='{node}']")}
+
+
+@pytest.mark.parametrize("tool", ["pcs", "crmsh"])
+def test_the_example_serves_clients_and_fails_over(pytestconfig, tmp_path, tool):
+    with new_lab(pytestconfig, "five-nodes", proxies=2) as lab:
+        cluster = FiveNodes(lab, tmp_path, tool)
+        old = cluster.wait_healthy()
+        assert cluster.vip_node() in ("n4", "n5")
+        cluster.wait(lambda: set(cluster.sentinel_master_field("quorum").values()) == {"2"}, 60, "Sentinel's quorum is 2")
+        assert cluster.failures() == []
+
+        cluster.via_vip("SET", "old", "data")
+        cluster.wait_replicated()
+        cluster.kill_redis(old)
+        cluster.wait_promoted_elsewhere(old)
+        cluster.wait_healthy()
+        assert cluster.via_vip("GET", "old") == "data"
+
+        for command in documents.commands(GUIDE, "Add a node"):
+            lab.node("n1").run(command.replace("n4", "n6"), timeout=120)
+        assert (cluster.bans("p3"), cluster.bans("n6")) == (cluster.bans("n5"), cluster.bans("n1"))
+
+
+def try_setup(node, options=""):
+    command = SETUP.format(re.sub(r"\d+$", "100", node.address))
+    return node.run(f"rm -rf /tmp/try; mkdir /tmp/try; cd /tmp/try; {command} {options}", check=False)
+
+
+def assert_refused(node, options, reason):
+    result = try_setup(node, options)
+    assert (result.returncode, result.stdout, result.stderr.count("\n")) == (1, "", 1), result.stderr
+    assert reason in result.stderr and node.output("ls -A /tmp/try") == ""
+
+
+def test_setup_accepts_proxies_once_they_have_no_vote(pytestconfig):
+    with new_lab(pytestconfig, "proxy-votes", nodes=5) as lab:
+        first = lab.node("n1")
+        (reload,) = documents.commands(GUIDE, "Take the votes from the proxies")
+        assert_refused(first, "", f"`quorum_votes: 0` to the node section of n4, n5. Then run `{reload}`")
+
+        for node in lab.nodes:
+            node.run(["sed", "-i", "/name: n[45]$/a quorum_votes: 0", COROSYNC_CONF])
+        first.run(reload)
+        lab.wait(lambda: all(re.search(r"^Quorum: +2\b", node.output("corosync-quorumtool -s"), re.M) for node in lab.nodes),
+                 30, "two servers are a quorum")
+
+        assert try_setup(first).returncode == 0
+        assert_refused(lab.node("n4"), "", "on a server")
+        assert_refused(first, "--proxy n9", "no node named n9")
+        assert_refused(first, "--proxy n3", "three other nodes")
+        assert_refused(first, "--voter n4", "must not vote")
+        assert_refused(first, "--no-haproxy", "--no-haproxy")
+        assert_refused(first, "--load-balancer", "--address")

@@ -1,0 +1,62 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Adds a `fast` cache to the cluster of a `durable` queue, behind the same HAProxy."""
+
+import re
+
+import documents
+import pytest
+from cluster.helpers.harness import HAPROXY_CFG, HEALTHY_WITHIN
+from cluster.helpers.labs import new_lab
+from cluster.helpers.proxies import ProxyCluster
+from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
+from cluster.helpers.setup_steps import SETUP_DIR, extend_setup
+
+GUIDE = "docs/how-to/setup.md"
+EDIT = "# The operator's own line\n"
+BLOCKED_REPLY = "/tmp/blocked"
+
+
+def cache(cluster, port, *args):
+    return cluster.lab.client.output(["timeout", "5", "redis-cli", "-e", "-h", cluster.address, "-p", str(port), *args],
+                                     env={"REDISCLI_AUTH": cluster.password})
+
+
+def refusal(cluster, options):
+    result = cluster.node("n1").run(f"cd $(mktemp -d) && ! redis-ha setup {options} && ls -A")
+    assert (result.stdout, result.stderr.count("\n")) == ("", 1), result.stderr
+    return result.stderr
+
+
+@pytest.mark.parametrize("proxies, option", [(0, ""), (2, "--crmsh")], ids=["three-nodes-pcs", "proxies-crmsh"])
+def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, proxies, option):
+    with new_lab(pytestconfig, "second", proxies=proxies, token=TOKEN) as lab:
+        cluster = (ProxyCluster if proxies else ProfileCluster)(lab, "durable")
+        primary = cluster.wait_healthy()
+        assert "port 6379, which is reserved for redis" in refusal(cluster, "--second cache:6377 --profile fast")
+        assert "port 6382" in refusal(cluster, "--second cache:6382 --profile fast")
+        assert "has one" in refusal(cluster, "--second cache:6390 --profile fast --load-balancer")
+        for node in cluster.fronts():
+            node.write(HAPROXY_CFG, node.read(HAPROXY_CFG) + EDIT, 0o644)
+        cluster.node("n1").run(f"timeout 600 redis-cli -h {cluster.address} BLPOP jobs 0 >{BLOCKED_REPLY} 2>&1 &",
+                               env={"REDISCLI_AUTH": cluster.password})
+        cluster.wait(lambda: "cmd=blpop" in cluster.redis(primary, "CLIENT", "LIST"), 30, "a worker is blocked")
+
+        (command,) = documents.commands(GUIDE, "Add a second instance behind HAProxy")
+        extend_setup(lab, f"{command} {option}")
+
+        cluster.wait(lambda: cache(cluster, 6390, "SET", "page", "1") == "OK", HEALTHY_WITHIN, "the cache accepts writes")
+        assert cache(cluster, 6391, "GET", "page") == "1"
+        cluster.wait(lambda: cache(cluster, 6392, "ROLE").startswith("slave"), 60, "a replica serves the reads")
+        assert cluster.via_vip("EXISTS", "page") == "0"
+        cluster.via_vip("RPUSH", "jobs", "first")
+        cluster.wait(lambda: cluster.node("n1").read(BLOCKED_REPLY), 30, "the worker has a reply")
+        assert cluster.node("n1").read(BLOCKED_REPLY).split() == ["jobs", "first"]
+
+        front = cluster.fronts()[-1]
+        extended = front.read(HAPROXY_CFG)
+        assert EDIT in extended and re.findall(r"^ +maxconn (\d+)", extended, re.M) == ["16384", "4096", "4096"]
+        front.run(f"sh {SETUP_DIR}/files/install.sh")
+        assert front.read(HAPROXY_CFG) == extended, "a second run has changed the file"
+        assert "reserved for cache" in refusal(cluster, "--second third:6392 --profile fast")
+        for resource in ("redis", "cache"):
+            cluster.wait(lambda: cluster.node("n1").output(f"redis-ha --resource {resource}"), HEALTHY_WITHIN, f"{resource} is OK", every=2)
