@@ -136,6 +136,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/facts/synchronous.c \
 	agents/cli/facts/failures.c \
 	agents/cli/facts/pacemaker.c \
+	agents/cli/facts/placement.c \
 	agents/cli/facts/private.h \
 	agents/cli/facts/save_fit.c \
 	agents/cli/facts/save_fit.h \
@@ -164,6 +165,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/rules/history.c \
 	agents/cli/rules/local.c \
 	agents/cli/rules/private.h \
+	agents/cli/rules/proxies.c \
 	agents/cli/rules/reachability.c \
 	agents/cli/rules/rules.c \
 	agents/cli/rules/rules.h \
@@ -375,6 +377,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/support/watch.c \
 	agents/cli/verbs/backup/write_pause.c agents/cli/verbs/backup/write_pause.h
 agents_redis_redis_selfcheck_SOURCES = agents/redis/selfcheck/main.c \
+	agents/redis/selfcheck/addresses.c agents/redis/selfcheck/addresses.h \
 	agents/redis/selfcheck/gate.c agents/redis/selfcheck/gate.h \
 	agents/redis/selfcheck/settings.c agents/redis/selfcheck/settings.h \
 	agents/redis/selfcheck/updates.c agents/redis/selfcheck/updates.h \

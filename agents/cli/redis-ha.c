@@ -118,6 +118,8 @@ static int run_verb(const struct verb *verb, int argc, char **argv)
         help_print_verb(verb);
         return finish_output();
     }
+    if (verb->needs_server && cli_require_server(verb->name))
+        return CLI_NOT_DONE;
     if (verb->needs_local_watch && !args.resource) {
         args.resource = cli_find_resource();
         if (!args.resource)

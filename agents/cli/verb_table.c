@@ -87,20 +87,24 @@ const struct verb verb_table[] = {
     {
         .name = "history",
         .run = cli_history,
+        .needs_server = true,
         .needs_local_watch = true,
         .summary = "List recent failovers and switchovers",
         .description =
             "Lists the last eight promotions, newest first, with the previous and the new "
             "primary, the write downtime, the amount of lost writes and the cause.\n"
             "The loss is a lower bound. Replication is asynchronous, so a failed primary may have "
-            "accepted writes that no other node knows about.",
+            "accepted writes that no other node knows about.\n"
+            "A proxy node does not keep the history, so run this on a server.",
         .options = {{.name = "json", .help = "Print the list as JSON."}, RESOURCE_OPTION},
-        .exit_codes = {"The list was printed.", "The local redis-watch does not respond."},
+        .exit_codes = {"The list was printed.",
+                       "The local redis-watch does not respond, or this is a proxy node."},
         .example = "redis-ha history --json",
     },
     {
         .name = "switchover",
         .run = cli_switchover,
+        .needs_server = true,
         .needs_ring = true,
         .operand = "NODE",
         .needs_local_watch = true,
@@ -135,6 +139,7 @@ const struct verb verb_table[] = {
     {
         .name = "sync",
         .run = cli_sync,
+        .needs_server = true,
         .needs_local_watch = true,
         .summary = "Copy run-time users and settings from one server to the others",
         .description =
@@ -193,7 +198,8 @@ const struct verb verb_table[] = {
                 {.name = "updated",
                  .help =
                      "Also skip the servers that no update has affected. A node that only votes "
-                     "is covered only if you run this there, with `--resource`."},
+                     "is covered only if you run this there, with `--resource`. On such a node or "
+                     "a proxy node, the command covers no other."},
                 {.name = "dry-run",
                  .help =
                      "With `--updated`, only print a line `NODE RESOURCE` for each restart that "
@@ -243,6 +249,7 @@ const struct verb verb_table[] = {
     {
         .name = "force-promote",
         .run = cli_force_promote,
+        .needs_server = true,
         .needs_ring = true,
         .operand = "NODE",
         .requires_operand = true,
@@ -267,6 +274,7 @@ const struct verb verb_table[] = {
     {
         .name = "backup",
         .run = cli_backup,
+        .needs_server = true,
         .operand = "DIR",
         .requires_operand = true,
         .summary = "Write a verified backup without stopping any server",
@@ -291,6 +299,7 @@ const struct verb verb_table[] = {
     {
         .name = "restore",
         .run = cli_restore,
+        .needs_server = true,
         .needs_ring = true,
         .operand = "FILE",
         .requires_operand = true,

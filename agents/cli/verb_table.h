@@ -26,6 +26,7 @@ struct verb {
     const char *operand;    /* The placeholder for the positional argument; NULL if it has none. */
     bool requires_operand;  /* The verb itself reports a missing operand, with advice. */
     bool needs_local_watch; /* --resource defaults to the resource of the only local redis-watch. */
+    bool needs_server;      /* It is refused on a proxy node. */
     bool needs_ring;        /* It is refused while Corosync delivers no messages. */
     bool reads_secret;      /* A surplus argument may be that secret, and is not repeated. */
     bool is_plugin;         /* A usage error exits with CLI_UNKNOWN, as in a monitoring plugin. */

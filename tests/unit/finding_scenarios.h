@@ -15,6 +15,7 @@
 static struct facts facts;
 static struct facts_node *const n1 = &facts.nodes[0], *const n2 = &facts.nodes[1],
                                 *const n3 = &facts.nodes[2];
+static struct facts_node *const p1 = &facts.nodes[3], *const p2 = &facts.nodes[4];
 static struct facts_endpoint *const vip = &facts.endpoints[0];
 static struct report_promotion *const promotion = &facts.report.promotions[0];
 
@@ -304,6 +305,47 @@ static void add_voter(const char *name)
 
     *node = (struct facts_node){.in_cib = true, .online = true};
     snprintf(node->name, sizeof(node->name), "%s", name);
+}
+
+/* Moves HAProxy and the virtual IP from the servers to the nodes p1 and p2, which have votes. */
+static void add_haproxy_hosts(int votes)
+{
+    for_each_node (node, &facts)
+        node->haproxy = (struct facts_service){.is_excluded = true};
+    add_voter("p1");
+    add_voter("p2");
+    for (struct facts_node *node = p1; node <= p2; node++) {
+        node->excludes_redis = node->sentinel.is_excluded = true;
+        node->redis = (struct report_node){.presence = REPORT_PRESENT, .since_s = NOW_S - 5000};
+        strcpy(node->haproxy.status, "up");
+    }
+    strcpy(vip->node, "p1");
+    report(n1,
+           text_format("quorum=%d\nvotes.n1=1\nvotes.n2=1\nvotes.n3=1\nvotes.p1=%d\nvotes.p2=%d",
+                       2 + votes, votes, votes));
+}
+
+static void add_proxies(void)
+{
+    add_haproxy_hosts(0);
+    for (struct facts_node *node = p1; node <= p2; node++) {
+        node->is_proxy = true;
+        report(node, "same.redis-ha=3.0.0\nend=");
+    }
+}
+
+static void use_load_balancer(void)
+{
+    add_proxies();
+    facts.endpoint_count = 0;
+}
+
+static void allow_vip_everywhere(void)
+{
+    vip->is_uniform_address = true;
+    for_each_node (node, &facts)
+        node->allowed_endpoints = 1;
+    report_everywhere("subnet.192.0.2.10=address\ninterface.eth0=1");
 }
 
 static void report_reason(const char *name, char *reason)
@@ -722,6 +764,38 @@ static void report_reason(const char *name, char *reason)
     X(resource_in_maintenance, DEGRADED, "resource-maintenance target=redis", \
       facts.managed = false; strcpy(facts.maintenance_resource, "redis")) \
     X(failover_banned, DEGRADED, "failover-constrained", strcpy(facts.failover.constraints, "ban")) \
+    X(proxies, OK, "", add_proxies()) \
+    X(seen_from_proxy, OK, "", add_proxies(); strcpy(facts.here, "p2")) \
+    X(partitioned_proxy, UNKNOWN, "no-quorum node=p2 is_read_only=", \
+      add_proxies(); strcpy(facts.here, "p2"); facts.report.state = REPORT_NO_QUORUM) \
+    X(proxy_offline, DEGRADED, "proxy-offline node=p2", add_proxies(); power_off(p2)) \
+    X(unused_proxy_offline, OK, "", add_proxies(); power_off(p2); p2->haproxy.is_excluded = true) \
+    X(proxy_in_standby, DEGRADED, "proxy-standby node=p2", add_proxies(); \
+      p2->standby = p2->has_permanent_standby = true; strcpy(p2->haproxy.status, "down")) \
+    X(proxy_silent, DEGRADED, "node-silent node=p2", add_proxies(); fall_silent(p2)) \
+    X(proxy_unreachable, DEGRADED, "node-unreachable node=p2", \
+      add_proxies(); block_path(p2, PATH_FRONTEND)) \
+    X(proxy_hears_nothing, DEGRADED, "proxy-heartbeats-blocked node=p2 peer=n1 port=6379", \
+      add_proxies(); strcpy(p2->redis.peer.unheard, "n1")) \
+    X(proxy_without_haproxy, DEGRADED, "haproxy-down node=p2", add_proxies(); \
+      p2->haproxy = (struct facts_service){.is_missing = true}; p2->redis.since_s = NOW_S) \
+    X(proxy_without_vrrp, DEGRADED, "vrrp-not-ready node=p2", \
+      add_proxies(); vip->vrrp.is_running = true; strcpy(vip->vrrp.unready_node, "p2")) \
+    X(both_proxies_offline, DOWN, \
+      "haproxy-unavailable has_no_host=yes | proxy-offline node=p1 | proxy-offline node=p2", \
+      add_proxies(); power_off(p1); power_off(p2)) \
+    X(both_proxies_silent, DOWN, "haproxy-unavailable | node-silent | node-silent", \
+      use_load_balancer(); fall_silent(p1); fall_silent(p2)) \
+    X(servers_in_standby, DOWN, "all-nodes-standby", add_proxies(); lose_primary(60); \
+      for_each_node (node, &facts) node->standby = node->has_permanent_standby = !node->is_proxy) \
+    X(load_balancer, OK, "", use_load_balancer()) \
+    X(load_balancer_without_proxies, OK, "", facts.endpoint_count = 0) \
+    X(balanced_proxies_miss_primary, DOWN, "node-unreachable node=p1 | node-unreachable node=p2", \
+      use_load_balancer(); block_path(p1, PATH_TO_PRIMARY); block_path(p2, PATH_TO_PRIMARY)) \
+    X(other_resource_has_no_primary, OK, "", \
+      set_all_haproxies("degraded"); facts_excuse_haproxy(&facts)) \
+    X(other_resource_hides_no_fault, DEGRADED, "haproxy-no-server node=n3", \
+      strcpy(n3->haproxy.status, "degraded"); facts_excuse_haproxy(&facts)) \
     X(voter_offline, DEGRADED, "voter-offline node=n4", \
       facts.nodes[facts.node_count++] = (struct facts_node){.name = "n4", .in_cib = true}) \
     /* History. */ \
@@ -928,6 +1002,32 @@ static void report_reason(const char *name, char *reason)
       enable_heartbeats(1000); report(n1, "obstacle=a ban")) \
     X(node_down_after_without_haproxy, OK, "routing-waits-for-corosync clients=192.0.2.10", \
       enable_heartbeats(1000); vip->with_primary = true) \
+    X(proxies_in_fast_profile, OK, "", enable_heartbeats(1000); add_proxies()) \
+    X(proxies_in_durable_profile, OK, "sentinel-bypasses-gate", enable_heartbeats(1000); \
+      enable_gates(); report(n2, "direct.count=0"); add_proxies()) \
+    X(proxy_does_not_bind_lease, DEGRADED, "proxy-heartbeats-blocked node=p1 peer=n2", \
+      enable_heartbeats(1000); add_proxies(); strcpy(n2->redis.peer.unheard, "p1")) \
+    X(units_of_absent_services, OK, "", add_proxies(); facts.config.has_haproxy = true; \
+      report(n3, "unit.haproxy=active\nversion.Redis=7.0.15\nversion.HAProxy=1.8.0"); \
+      report(p1, "unit.redis-server=active")) \
+    X(proxy_accepts_more_clients, OK, "maxclients-too-low node=n3", add_proxies(); \
+      report(p1, "haproxy.maxconn=4096"); report(n3, "setting.maxclients=4096")) \
+    X(proxy_watch_was_updated, OK, "update-needs-restart node=p1 target=haproxy-clone", \
+      add_proxies(); report(p1, "outdated.redis-watch.redis=/usr/libexec/redis-watch")) \
+    X(proxies_with_votes, DEGRADED, "proxy-has-vote 'nodes=p1 and p2'", add_haproxy_hosts(1)) \
+    X(two_servers_and_voters_with_haproxy, OK, "", \
+      add_haproxy_hosts(1); n3->has_redis = false; n3->excludes_redis = true) \
+    X(one_voter_with_haproxy, OK, "", add_haproxy_hosts(1); p2->haproxy.is_excluded = true) \
+    X(redis_allowed_on_proxy, DEGRADED, "server-lacks-vote node=p1", \
+      add_proxies(); p1->excludes_redis = false) \
+    X(vip_in_one_subnet, DEGRADED, "virtual-ip-unservable nodes=n3", \
+      allow_vip_everywhere(); report(n3, "subnet.192.0.2.10=none")) \
+    X(vip_banned_from_other_subnet, OK, "", \
+      allow_vip_everywhere(); report(n3, "subnet.192.0.2.10=none"); n3->allowed_endpoints = 0) \
+    X(vip_with_nic, OK, "", allow_vip_everywhere(); report(n3, "subnet.192.0.2.10=none"); \
+      strcpy(vip->nic, "eth0"); vip->has_netmask = true) \
+    X(vip_with_missing_nic, DEGRADED, "virtual-ip-unservable nodes=n3 nic=eth0", \
+      allow_vip_everywhere(); report(n3, "interface.eth0=0"); strcpy(vip->nic, "eth0")) \
     X(short_token, OK, "token-too-short token=3000", report_everywhere("ring-change=8500 1000")) \
     X(long_token, OK, "token-could-be-shorter token=1000 downtime=12.8 shorter_downtime=2.5", \
       report_everywhere("ring-change=12500 5000"); report(n3, "ticks=1040000 190")) \

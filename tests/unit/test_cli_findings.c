@@ -399,7 +399,7 @@ static void json_keeps_its_keys(void **unused)
         "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": null, \"differences\": null",
         "{\"name\": \"n3\", \"role\": \"replica\", \"link\": \"down\", \"behind_bytes\": 900, "
         "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": 0, \"differences\": 0",
-        "}], \"findings\": [{\"id\": \"replica-link-down\", "
+        "}], \"proxies\": [], \"findings\": [{\"id\": \"replica-link-down\", "
         "\"severity\": \"error\", \"applies\": \"now\", \"node\": \"n3\", \"text\": \"",
         "\", \"remedy\": \"",
         "\", \"remedy_pcs\": \"",
@@ -412,6 +412,18 @@ static void json_keeps_its_keys(void **unused)
     n3->redis.offset = 100;
     for (size_t i = 0; i < ARRAY_SIZE(parts); i++)
         assert_contains(render(print_json), parts[i]);
+}
+
+static void proxies_are_listed_apart_from_the_servers(void **unused)
+{
+    evaluate(proxy_offline);
+    assert_contains(render(print_json),
+                    "\"proxies\": [{\"name\": \"p1\", \"state\": \"up\", \"virtual_ips\": "
+                    "[\"192.0.2.10\"]}, {\"name\": \"p2\", \"state\": \"offline\", "
+                    "\"virtual_ips\": []}]");
+    assert_null(strstr(render(print_json), "\"name\": \"p1\", \"role\""));
+    assert_contains(render(print_status), "  p1    proxy    up        192.0.2.10\n"
+                                          "> p2    proxy    OFFLINE   -\n");
 }
 
 static void only_known_programs_of_this_redis_have_a_sample(void **unused)
@@ -512,6 +524,7 @@ int main(void)
         cmocka_unit_test(a_remedy_does_not_run_its_alternative),
         cmocka_unit_test(each_form_of_maintenance_warns_against_stopping_corosync),
         cmocka_unit_test(json_keeps_its_keys),
+        cmocka_unit_test(proxies_are_listed_apart_from_the_servers),
         cmocka_unit_test(json_has_an_info_value_only_if_it_is_valid),
         cmocka_unit_test(only_known_programs_of_this_redis_have_a_sample),
         cmocka_unit_test(metrics_keep_their_names),

@@ -407,6 +407,70 @@ static void a_voter_does_not_hide_a_stopped_fence_device(void **unused)
     }
 }
 
+#define BAN_RULE(attributes, body)                                                                 \
+    "<rsc_location id='l' rsc='lbs'><rule id='r' score='-INFINITY' " attributes ">" body           \
+    "</rule></rsc_location>"
+#define TERM(id, attribute, operation, value)                                                      \
+    "<expression id='" id "' attribute='" attribute "' operation='" operation "' value='" value    \
+    "'/>"
+#define MANUAL_BAN                                                                                 \
+    "<rsc_location id='cli-ban-lbs-on-n1' rsc='lbs' role='Started' node='n1' score='-INFINITY'/>"
+
+static void a_service_is_excluded_only_by_what_the_operator_has_fixed(void **unused)
+{
+    static const char xml[] = "<pacemaker-result><nodes>" NODE("n1", "true") NODE(
+        "n2",
+        "true") "</nodes>"
+                "<node_attributes><node name='n1'><attribute name='lb-status' value='down'/></node>"
+                "</node_attributes></pacemaker-result>";
+    static const struct {
+        bool is_excluded, has_proxy;
+        const char *constraint;
+    } cases[] = {
+        {false, true, ""},
+        {true, false, "<rsc_location id='l' rsc='lbs' node='n1' score='-INFINITY'/>"},
+        {false, false, "<rsc_location id='l' rsc='lbs' node='n2' score='-INFINITY'/>"},
+        {true, false,
+         "<rsc_location id='l' node='n1' score='-INFINITY'><resource_set id='s'>"
+         "<resource_ref id='lbs'/></resource_set></rsc_location>"},
+        {false, false, MANUAL_BAN},
+        {true, true, MANUAL_BAN},
+        {true, false,
+         BAN_RULE("boolean-op='or'",
+                  TERM("a", "#uname", "eq", "n0") TERM("b", "#uname", "eq", "n1"))},
+        {false, false,
+         BAN_RULE("", TERM("a", "#uname", "ne", "n0") TERM("b", "#uname", "ne", "n1"))},
+        {true, false, BAN_RULE("", TERM("a", "job", "ne", "proxy"))},
+        {false, false, BAN_RULE("", TERM("a", "pingd", "ne", "1"))},
+        {false, true,
+         BAN_RULE("", TERM("a", "#uname", "eq",
+                           "n1") "<date_expression id='d' operation='lt' end='2100-01-01'/>")},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_free char *cib = xasprintf(
+            "<configuration><nodes><node uname='n2'><instance_attributes>" PARAM(
+                "job", "proxy") "</instance_attributes></node></nodes><resources>"
+                                "<primitive id='redis' class='ocf' provider='redis-ha' "
+                                "type='redis'/><clone id='lbs'>"
+                                "<primitive id='lb' class='ocf' provider='redis-ha' "
+                                "type='haproxy'/></clone>"
+                                "</resources><constraints>%s</constraints></configuration>",
+            cases[i].constraint);
+        cleanup_cluster_status struct cluster_status *cluster = NULL;
+        struct facts facts = {.resource = "redis",
+                              .watch = FACTS_ABSENT,
+                              .node_count = 1,
+                              .nodes = {{.name = "n2", .is_proxy = cases[i].has_proxy}}};
+
+        assert_int_equal(cib_file_status(xml, cib, &cluster), 0);
+        pacemaker_add_facts(cluster, &facts);
+        if (!str_eq(facts_find(&facts, "n1")->haproxy.status, cases[i].is_excluded ? "" : "down"))
+            fail_msg("case %zu: %s", i, cases[i].constraint);
+        assert_int_equal(facts_find(&facts, "n2")->has_redis, !cases[i].has_proxy);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -422,6 +486,7 @@ int main(void)
         cmocka_unit_test(a_voter_does_not_hide_a_stopped_fence_device),
         cmocka_unit_test(a_second_resource_anywhere_requires_a_selector),
         cmocka_unit_test(a_read_only_ip_is_recognized_by_its_rule),
+        cmocka_unit_test(a_service_is_excluded_only_by_what_the_operator_has_fixed),
         cmocka_unit_test(invalid_xml_is_rejected),
     };
 

@@ -6,6 +6,7 @@
 
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
+#include <string.h>
 
 struct facts_node *facts_find(const struct facts *facts, const char *name)
 {
@@ -31,6 +32,55 @@ const struct facts_node *facts_primary(const struct facts *facts)
             return node;
     }
     return NULL;
+}
+
+bool facts_are_from_proxy(const struct facts *facts)
+{
+    const struct facts_node *local = facts_find(facts, facts->here);
+
+    return local && local->is_proxy;
+}
+
+bool facts_is_lost(const struct facts_node *node)
+{
+    if (node->redis.presence == REPORT_OFFLINE)
+        return true;
+    return node->in_cib && (!node->online || node->unclean);
+}
+
+const char *facts_proxy_state(const struct facts *facts, const struct facts_node *node)
+{
+    if (!facts_are_current(facts))
+        return NULL;
+    if (facts_is_lost(node))
+        return "offline";
+    if (*node->haproxy.status)
+        return node->haproxy.status;
+    return node->haproxy.is_missing ? "down" : NULL;
+}
+
+bool facts_holds_address(const struct facts_node *node, const struct facts_endpoint *endpoint)
+{
+    if (!*endpoint->ip || *endpoint->vrrp.duplicate_nodes)
+        return false;
+    return str_eq(endpoint->node, node->name) && !facts_is_lost(node);
+}
+
+void facts_excuse_haproxy(struct facts *facts)
+{
+    for_each_node (node, facts) {
+        if (str_eq(node->haproxy.status, "up") && !facts_is_lost(node))
+            return;
+    }
+    /* Only a resource that has a primary can have a failed check. */
+    if (*facts->haproxy_check)
+        return;
+    for_each_node (node, facts) {
+        bool has_own_fault = node->redis.path.blocked || node->redis.path.unfit;
+
+        if (str_eq(node->haproxy.status, "degraded") && !has_own_fault)
+            strcpy(node->haproxy.status, "up");
+    }
 }
 
 bool facts_are_current(const struct facts *facts)
@@ -226,12 +276,14 @@ void facts_clear(struct facts *facts)
 
 bool facts_has_watch(const struct facts *facts, const struct facts_node *node)
 {
-    if (!node->has_redis || !node->online)
+    if ((!node->has_redis && !node->is_proxy) || !node->online)
         return false;
     if (facts->watch == FACTS_RESPONDED)
         return node->redis.presence == REPORT_PRESENT;
     /* Without a local redis-watch, only Pacemaker knows where the others run. */
-    return node->runs && !str_eq(node->name, facts->here);
+    if (str_eq(node->name, facts->here))
+        return false;
+    return node->is_proxy ? str_eq(node->haproxy.status, "up") : node->runs;
 }
 
 bool facts_lack_selfcheck(const struct facts *facts)

@@ -35,16 +35,19 @@ struct facts_failure {
 
 /* The HAProxy or Sentinel instance of one node. */
 struct facts_service {
-    char status[16]; /* The value of its status attribute. */
-    bool is_missing; /* It should run on this node and does not. */
+    char status[16];  /* The value of its status attribute. */
+    bool is_excluded; /* It is deliberately absent from this node, so the rest is empty. */
+    bool is_missing;  /* It should run on this node and does not. */
     struct facts_failure failure;
 };
 
 struct facts_node {
     char name[REPORT_NAME_SIZE];
-    bool has_redis;           /* Redis runs, ran or should run there. Other nodes only vote. */
-    bool in_report;           /* redis-watch reported on it. */
-    struct report_node redis; /* If not `in_report`, this has only what Pacemaker knows. */
+    bool has_redis; /* Redis runs, ran or should run there. */
+    bool is_proxy;  /* It has no vote. A node that is neither of the two only votes. */
+    bool in_report; /* redis-watch reported on its server. */
+    /* If not `in_report`, this has only what the report has about a proxy, or Pacemaker knows. */
+    struct report_node redis;
 
     /* The following come from Pacemaker. */
     bool in_cib, online, standby, in_maintenance, unclean;
@@ -53,6 +56,8 @@ struct facts_node {
     bool is_unhealthy;                      /* Its health is red, and a health strategy is set. */
     bool is_joining, is_leaving;            /* Pacemaker is starting or shutting down there. */
     bool runs, promoted;                    /* The state of its Redis instance. */
+    bool excludes_redis;                    /* The configuration keeps Redis off this node. */
+    uint32_t allowed_endpoints;             /* A bit for each of the endpoints that may run here. */
     bool has_past_failure;                  /* A failed monitor of Redis is still in the history. */
     bool fencing_pending; /* A request to fence it has not ended, even if it has returned. */
     bool fencing_failed;  /* The last completed attempt to fence it failed. */
@@ -83,6 +88,10 @@ struct facts_endpoint {
     char failed_action[32], failed_node[REPORT_NAME_SIZE]; /* Its last failure. */
     char failure_reason[FACTS_TEXT_SIZE];
     bool lacks_interface; /* IPaddr2 found no matching interface. */
+
+    /* These are set if it is an IPaddr2 or vrrp with the same parameters on all nodes. */
+    bool is_uniform_address, has_netmask;
+    char nic[REPORT_NAME_SIZE];
 
     /* These are for ocf:redis-ha:vrrp, which runs on several nodes. `node` is then the holder. */
     struct {
@@ -218,6 +227,20 @@ struct facts {
 struct facts_node *facts_find(const struct facts *facts, const char *name);
 /* Returns the node that has the primary role, whether or not it accepts writes, or NULL. */
 const struct facts_node *facts_primary(const struct facts *facts);
+/* Returns true if the local node is known to be a proxy node. */
+bool facts_are_from_proxy(const struct facts *facts);
+/* Returns true if the node has left or does not respond, whatever its attributes still say. */
+bool facts_is_lost(const struct facts_node *node);
+/* Returns "offline", the status of the proxy's HAProxy, or NULL. These are values of the JSON. */
+const char *facts_proxy_state(const struct facts *facts, const struct facts_node *node);
+/* Returns true if the node has the endpoint's address, and is the only one that does. */
+bool facts_holds_address(const struct facts_node *node, const struct facts_endpoint *endpoint);
+/*
+ * To be called while another Redis resource behind the same HAProxy has no primary. The status of
+ * HAProxy follows one backend, so it may then be degraded on all nodes although they serve this
+ * resource. Such a status is changed to "up", unless a fault is known that concerns this resource.
+ */
+void facts_excuse_haproxy(struct facts *facts);
 /* Returns true if the local node has quorum and a current view of the resource. */
 bool facts_are_current(const struct facts *facts);
 /* Returns true if Corosync is waiting for a silent node, so that Pacemaker's status is stale. */
@@ -399,6 +422,8 @@ bool pacemaker_is_synchronous(const struct cluster_status *cluster, const char *
 struct fence_race pacemaker_fence_race(const struct cluster_status *cluster, const char *resource);
 /* Returns the IDs of all resources of ocf:redis-ha:redis. The caller clears them. */
 struct strlist pacemaker_resources(const struct cluster_status *cluster);
+/* Returns true if the status attribute of some node says that it has the resource's primary. */
+bool pacemaker_has_primary(const struct cluster_status *cluster, const char *resource);
 /* Returns the ID of the clone that contains the primitive, or `id` if there is none. */
 const char *pacemaker_clone(const struct cluster_status *cluster, const char *id);
 /* Returns a parameter on the local node, or NULL if it is not set. It need not be freed. */

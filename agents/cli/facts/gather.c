@@ -26,6 +26,8 @@
 /* After a demotion, the local watch may take this long to learn of the next primary. */
 #define SUCCESSOR_MS      500
 #define SUCCESSOR_POLL_MS 25
+/* The status of HAProxy may follow a promotion this much later. */
+#define HAPROXY_LAG_S     10
 #define NODE_NAME_MS      10000
 #define VOTES_MS          500
 #define COROSYNC_CONF     "/etc/corosync/corosync.conf"
@@ -64,6 +66,20 @@ static enum facts_source pacemaker_status(int rc)
 
 /* ---- redis-watch ---- */
 
+/* Marks the node as a proxy, and adds it if necessary. Returns NULL if there is no room. */
+static struct facts_node *add_proxy(struct facts *facts, const char *name)
+{
+    struct facts_node *node = facts_find(facts, name);
+
+    if (!node && facts->node_count < FACTS_NODES_MAX) {
+        node = &facts->nodes[facts->node_count++];
+        COPY_TEXT(node->name, name);
+    }
+    if (node)
+        node->is_proxy = true;
+    return node;
+}
+
 static void add_nodes_from_report(struct facts *facts)
 {
     COPY_TEXT(facts->here, facts->report.node);
@@ -76,6 +92,15 @@ static void add_nodes_from_report(struct facts *facts)
         COPY_TEXT(node->name, node->redis.name);
         node->has_redis = true;
         node->in_report = true;
+    }
+    for (size_t i = 0; i < facts->report.proxy_count; i++) {
+        struct facts_node *node = add_proxy(facts, facts->report.proxies[i].name);
+
+        /* The report may still list a server that the node had before it lost its vote. */
+        if (node) {
+            node->redis = facts->report.proxies[i];
+            node->has_redis = node->in_report = false;
+        }
     }
 }
 
@@ -249,7 +274,76 @@ static void add_local_facts(struct facts *facts)
         update_vrrp_holder(facts, endpoint);
 }
 
+/* ---- Corosync ---- */
+
+/* This runs only in a child process, because Corosync's library has no timeout. */
+static bool read_votes_in_child(struct nodes *nodes, struct votes *votes)
+{
+    const struct itimerval timeout = {.it_value.tv_usec = VOTES_MS * 1000L};
+
+    return !setitimer(ITIMER_REAL, &timeout, NULL) && !nodes_read(nodes) &&
+           !votes_read(nodes, votes);
+}
+
+static int write_proxy_names(const void *unused, FILE *out)
+{
+    struct nodes nodes;
+    struct votes votes;
+
+    if (!read_votes_in_child(&nodes, &votes))
+        return EXIT_FAILURE;
+    for (size_t i = 0; i < nodes.count; i++) {
+        if (votes_is_proxy(&votes, i) && !nodes.node[i].is_unnamed)
+            fprintf(out, "%s\n", nodes.node[i].name);
+    }
+    return EXIT_SUCCESS;
+}
+
+/* Without a report, only Corosync knows which nodes have no vote. */
+static void add_proxies_from_corosync(struct facts *facts)
+{
+    cleanup_strlist struct strlist names = {0};
+    cleanup_free char *text = NULL;
+
+    if (run_function_output(write_proxy_names, NULL, REPORT_TEXT_MAX, &text) || !text)
+        return;
+    strlist_split(text, &names);
+    for (size_t i = 0; i < names.count; i++)
+        add_proxy(facts, names.item[i]);
+}
+
 /* ---- All resources ---- */
+
+/* Returns true if another Redis resource may be the reason why the shared HAProxy is degraded. */
+static bool lacks_steady_primary(const struct cluster_status *cluster, const struct facts *facts,
+                                 const char *other)
+{
+    const struct report_node *primary;
+    struct report report;
+
+    if (report_query(other, REPORT_NOW, deadline_in(GATHER_WATCH_MS), &report) < 0)
+        return !pacemaker_has_primary(cluster, other);
+    if (!str_eq(report.haproxy, facts->haproxy.id))
+        return false;
+    primary = report_find(&report, report.primary);
+    if (report.state != REPORT_HAS_PRIMARY || !primary || primary->is_hung)
+        return true;
+    return facts->now_s < facts_last_promotion(&report)->when_s + HAPROXY_LAG_S;
+}
+
+static void consider_other_resources(const struct cluster_status *cluster, struct facts *facts)
+{
+    cleanup_strlist struct strlist ids = pacemaker_resources(cluster);
+    bool is_degraded = false;
+
+    for_each_node (node, facts)
+        is_degraded = is_degraded || str_eq(node->haproxy.status, "degraded");
+    for (size_t i = 0; is_degraded && i < ids.count; i++) {
+        if (!str_eq(ids.item[i], facts->resource) &&
+            lacks_steady_primary(cluster, facts, ids.item[i]))
+            facts_excuse_haproxy(facts);
+    }
+}
 
 static void add_resource(struct gathered *gathered, const char *resource)
 {
@@ -337,9 +431,13 @@ static void run_query(const struct query *query, struct gathered *gathered)
         facts->pacemaker = pacemaker_status(rc);
         facts_record_tool_failure(facts, rc);
         facts->is_one_of_several = has_other_resource(&local, facts->resource);
+        if (gathered->cluster && facts->watch != FACTS_RESPONDED)
+            add_proxies_from_corosync(facts);
         if (gathered->cluster)
             pacemaker_add_facts(gathered->cluster, facts);
         add_local_facts(facts);
+        if (gathered->cluster)
+            consider_other_resources(gathered->cluster, facts);
         qsort(facts->nodes, facts->node_count, sizeof(facts->nodes[0]), compare_nodes);
     }
     qsort(gathered->facts, gathered->count, sizeof(struct facts *), compare_resources);
@@ -350,15 +448,13 @@ void gather(const char *resource, int64_t watch_ms, int64_t pacemaker_ms, struct
     run_query(&(struct query){resource, watch_ms, pacemaker_ms, false}, gathered);
 }
 
-/* This runs in a child process, because Corosync's library has no timeout. */
 static int write_split_brain_setting(const void *unused, FILE *out)
 {
-    const struct itimerval timeout = {.it_value.tv_usec = VOTES_MS * 1000L};
     const char *setting;
     struct nodes nodes;
     struct votes votes;
 
-    if (setitimer(ITIMER_REAL, &timeout, NULL) || nodes_read(&nodes) || votes_read(&nodes, &votes))
+    if (!read_votes_in_child(&nodes, &votes))
         return EXIT_FAILURE;
     setting = votes_split_brain_setting(&votes);
     if (setting)
@@ -385,8 +481,11 @@ static void add_old_release(struct facts *facts)
     cleanup_free char *name = NULL;
     bool lacks_watch = facts->watch != FACTS_RESPONDED;
 
-    for_each_node (node, facts)
-        lacks_watch = lacks_watch || !node->in_report || node->redis.presence == REPORT_SILENT;
+    for_each_node (node, facts) {
+        bool is_reported = node->in_report || node->is_proxy;
+
+        lacks_watch = lacks_watch || !is_reported || node->redis.presence == REPORT_SILENT;
+    }
     if (lacks_watch)
         name = old_release_find(deadline_in(GATHER_WATCH_MS));
     if (name)

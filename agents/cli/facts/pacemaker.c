@@ -17,13 +17,9 @@
 /* Takes the ID of a primitive twice. Instances of a unique clone have a number after a colon. */
 #define ACTIVE_INSTANCES                                                                           \
     STATUS "/resources//resource[@id='%s' or starts-with(@id, '%s:')][@active='true']"
-/* Takes the ID of a primitive, and that of its clone. */
-#define LOCATIONS     CONFIGURATION "/constraints/rsc_location[@rsc='%s' or @rsc='%s']"
 #define UNCLEAN_NODES STATUS "/nodes/node[@unclean='true']/@name"
 /* Takes the ID of a primitive that is not cloned. */
 #define PLAIN_RESOURCE STATUS "/resources//resource[@id='%s']"
-/* The constraints that `move` and `ban` create are meant to be removed again. */
-#define IS_PERMANENT "[not(starts-with(@id, 'cli-'))]"
 
 struct reader {
     const struct cluster_status *cluster;
@@ -34,6 +30,15 @@ struct reader {
 struct strlist pacemaker_resources(const struct cluster_status *cluster)
 {
     return cluster_status_all(cluster, OUR_PRIMITIVES "/@id", "redis");
+}
+
+bool pacemaker_has_primary(const struct cluster_status *cluster, const char *resource)
+{
+    return cluster_status_has(cluster,
+                              STATUS "/node_attributes/node[not(@name = " UNCLEAN_NODES ")]"
+                                     "/attribute[@name='%s-status']"
+                                     "[@value='primary' or @value='paused']",
+                              resource);
 }
 
 const char *pacemaker_clone(const struct cluster_status *cluster, const char *id)
@@ -69,20 +74,13 @@ bool pacemaker_is_active_on(const struct cluster_status *cluster, const char *id
     return cluster_status_has(cluster, ACTIVE_INSTANCES "/node[@name='%s']", id, id, node);
 }
 
-static bool is_excluded_from(const struct cluster_status *cluster, const char *id,
-                             const char *clone, const char *node)
-{
-    return cluster_status_has(cluster, LOCATIONS IS_PERMANENT "[@node='%s' and @score='-INFINITY']",
-                              id, clone, node);
-}
-
 bool pacemaker_may_run_on(const struct cluster_status *cluster, const char *id, const char *node)
 {
     if (!*id)
         return false;
     if (pacemaker_is_active_on(cluster, id, node))
         return true;
-    return !is_excluded_from(cluster, id, pacemaker_clone(cluster, id), node);
+    return placement_on(cluster, id, node) != PLACEMENT_EXCLUDED;
 }
 
 bool pacemaker_is_unmanaged_on(const struct cluster_status *cluster, const char *id,
@@ -134,14 +132,15 @@ static void read_status_attribute(const struct reader *reader, struct facts_node
         xpath_text(reader->cluster, ATTRIBUTE, node->name, facts->resource, "-status");
 
     COPY_TEXT(node->redis.name, node->name);
-    node->redis.presence = node->online ? REPORT_PRESENT : REPORT_OFFLINE;
-    if (str_is_empty(status))
+    if (!node->is_proxy || facts->watch != FACTS_RESPONDED)
+        node->redis.presence = node->online ? REPORT_PRESENT : REPORT_OFFLINE;
+    if (node->is_proxy || str_is_empty(status))
         return;
     for (int i = PROTOCOL_STATUS_DOWN; i <= (int)PROTOCOL_STATUS_SEALED; i++) {
         if (str_eq(status, report_status_names[i]))
             node->redis.status = (enum protocol_status)i;
     }
-    if (!is_excluded_from(reader->cluster, facts->resource, facts->clone, node->name))
+    if (!node->excludes_redis)
         node->has_redis = true;
 }
 
@@ -217,13 +216,37 @@ static void read_membership(const struct reader *reader, struct facts_node *node
         node->name);
 }
 
-static void read_service(const struct reader *reader, const char *id, const char *node,
+static bool has_proxy(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        if (node->is_proxy)
+            return true;
+    }
+    return false;
+}
+
+/* Where proxy nodes run HAProxy, a server needs none, so even a manual ban is no fault. */
+static bool is_service_excluded(const struct reader *reader, const char *id,
+                                const struct facts_node *node)
+{
+    if (!pacemaker_may_run_on(reader->cluster, id, node->name))
+        return true;
+    if (!str_eq(id, reader->facts->haproxy.id) || node->is_proxy || !has_proxy(reader->facts))
+        return false;
+    return placement_has_manual_ban(reader->cluster, id, node->name) &&
+           !pacemaker_is_active_on(reader->cluster, id, node->name);
+}
+
+/* A probe leaves a status, and perhaps a failure, also on a node that the service may not run on.
+ */
+static void read_service(const struct reader *reader, const char *id, const struct facts_node *node,
                          struct facts_service *service)
 {
-    if (!*id)
+    service->is_excluded = is_service_excluded(reader, id, node);
+    if (service->is_excluded)
         return;
-    COPY_XPATH(service->status, reader->cluster, ATTRIBUTE, node, id, "-status");
-    service->failure = failed_actions_current(reader->cluster, &reader->failures, id, node);
+    COPY_XPATH(service->status, reader->cluster, ATTRIBUTE, node->name, id, "-status");
+    service->failure = failed_actions_current(reader->cluster, &reader->failures, id, node->name);
 }
 
 static void read_node(const struct reader *reader, const char *name)
@@ -241,14 +264,15 @@ static void read_node(const struct reader *reader, const char *name)
     }
     read_membership(reader, node);
     node->runs = pacemaker_is_active_on(cluster, id, name);
+    node->excludes_redis = !pacemaker_may_run_on(cluster, id, name);
     node->promoted = cluster_status_has(
         cluster, ACTIVE_INSTANCES "[@role='Promoted' or @role='Master']/node[@name='%s']", id, id,
         name);
     COPY_XPATH(node->score, cluster, ATTRIBUTE, name, "master-", id);
     node->redis_failure = failed_actions_current(cluster, &reader->failures, id, name);
     node->has_past_failure = failed_actions_may_restart(cluster, &reader->failures, id, name);
-    read_service(reader, facts->sentinel.id, name, &node->sentinel);
-    read_service(reader, facts->haproxy.id, name, &node->haproxy);
+    read_service(reader, facts->sentinel.id, node, &node->sentinel);
+    read_service(reader, facts->haproxy.id, node, &node->haproxy);
     read_sentinel_primary(reader, node);
     node->is_sentinel_out_of_sync = str_eq(
         xpath_text(reader->cluster, ATTRIBUTE, name, facts->sentinel.id, "-out-of-sync"), "true");
@@ -267,7 +291,7 @@ static void find_expected_servers(const struct reader *reader)
     for_each_node (node, facts) {
         if (vacancies <= 0 || node->has_redis || node->standby)
             continue;
-        if (is_excluded_from(reader->cluster, facts->resource, facts->clone, node->name))
+        if (node->is_proxy || node->excludes_redis)
             continue;
         node->has_redis = true;
         vacancies--;
@@ -275,8 +299,8 @@ static void find_expected_servers(const struct reader *reader)
 }
 
 /*
- * Returns true if an instance of the clone should run on a node, and does not. Where rules or an
- * opt-in cluster decide on the placement, that cannot be determined from the configuration.
+ * Returns true if an instance of the clone should run on a node, and does not. Where a rule
+ * about a passing state decides on the placement, that cannot be determined from the configuration.
  */
 static bool is_instance_missing(const struct reader *reader, const struct facts_clone *resource,
                                 const struct facts_node *node)
@@ -284,15 +308,11 @@ static bool is_instance_missing(const struct reader *reader, const struct facts_
     const struct cluster_status *cluster = reader->cluster;
     const char *id = resource->id;
     bool is_cloned = !str_eq(id, resource->clone);
+    bool is_expected = node->has_redis || (node->is_proxy && resource != &reader->facts->sentinel);
 
-    if (!is_cloned || !node->has_redis || pacemaker_is_active_on(cluster, id, node->name))
+    if (!is_cloned || !is_expected || pacemaker_is_active_on(cluster, id, node->name))
         return false;
-    if (is_reprobing(cluster) || is_excluded_from(cluster, id, resource->clone, node->name))
-        return false;
-    if (cluster_status_has(cluster,
-                           LOCATIONS IS_PERMANENT "/rule | " PROPERTY
-                                                  "[@name='symmetric-cluster']" CIB_IS_FALSE,
-                           id, resource->clone))
+    if (is_reprobing(cluster) || placement_on(cluster, id, node->name) != PLACEMENT_ALLOWED)
         return false;
     return cluster_status_find(cluster, NULL, xasprintf(ACTIVE_INSTANCES, id, id)) <
            clone_max(cluster, resource->clone);
@@ -309,7 +329,8 @@ static void read_nodes(const struct reader *reader)
     find_expected_servers(reader);
     for_each_node (node, facts) {
         node->sentinel.is_missing = is_instance_missing(reader, &facts->sentinel, node);
-        node->haproxy.is_missing = is_instance_missing(reader, &facts->haproxy, node);
+        node->haproxy.is_missing =
+            !node->haproxy.is_excluded && is_instance_missing(reader, &facts->haproxy, node);
     }
 }
 
@@ -484,6 +505,36 @@ static bool record_if_foreign(const struct reader *reader, const char *id)
     return false;
 }
 
+/* Returns true if Pacemaker could place the endpoint on that node after some failure. */
+static bool may_host(const struct reader *reader, const struct facts_endpoint *endpoint,
+                     const struct facts_node *node)
+{
+    bool is_promotable = node->has_redis && (!node->in_report || node->redis.priority > 0);
+
+    if (!pacemaker_may_run_on(reader->cluster, endpoint->id, node->name))
+        return false;
+    if (!endpoint->with_primary)
+        return !node->haproxy.is_excluded;
+    return is_promotable &&
+           !placement_excludes_primary(reader->cluster, reader->facts->resource, node->name);
+}
+
+static void read_address_needs(const struct reader *reader, struct facts_endpoint *endpoint)
+{
+    const struct cluster_status *cluster = reader->cluster;
+
+    endpoint->is_uniform_address = cluster_status_has(
+        cluster, PRIMITIVE "[@type='IPaddr2' or @type='vrrp'][not(param/@node)]", endpoint->id);
+    if (!endpoint->is_uniform_address)
+        return;
+    COPY_TEXT(endpoint->nic, pacemaker_param(cluster, endpoint->id, "nic"));
+    endpoint->has_netmask = !str_is_empty(pacemaker_param(cluster, endpoint->id, "cidr_netmask"));
+    for_each_node (node, reader->facts) {
+        if (may_host(reader, endpoint, node))
+            node->allowed_endpoints |= 1U << (endpoint - reader->facts->endpoints);
+    }
+}
+
 static void read_endpoints(const struct reader *reader, const char *resource, bool with_primary)
 {
     struct facts *facts = reader->facts;
@@ -530,14 +581,31 @@ static void read_clone(const struct cluster_status *cluster, const char *id,
         cluster_status_has(cluster, INSTANCES_OF "[@managed='false']", resource->clone);
 }
 
+/* Only a running HAProxy says which resources it serves. */
+static bool are_proxies_silent(const struct facts *facts)
+{
+    for (size_t i = 0; i < facts->report.proxy_count; i++) {
+        if (facts->report.proxies[i].presence == REPORT_PRESENT)
+            return false;
+    }
+    return has_proxy(facts);
+}
+
 static const char *find_haproxy(const struct cluster_status *cluster, const struct facts *facts)
 {
     const char *reported =
         xpath_text(cluster, OUR_PRIMITIVES "[@id='%s']/@id", "haproxy", facts->report.haproxy);
+    cleanup_free char *own_endpoints = cib_endpoints_xpath(facts->resource, true);
 
-    if (reported || cluster_status_has(cluster, "(" OUR_PRIMITIVES ")[2]", "redis"))
+    if (reported)
         return reported;
-    /* With only one Redis resource, an HAProxy can serve no other. */
+    /*
+     * With only one Redis resource, an HAProxy can serve no other. One of several that has no
+     * endpoint of its own must be assumed to depend on the proxy nodes.
+     */
+    if (cluster_status_has(cluster, "(" OUR_PRIMITIVES ")[2]", "redis") &&
+        (!are_proxies_silent(facts) || cluster_status_has(cluster, "%s", own_endpoints)))
+        return NULL;
     return xpath_text(cluster, OUR_PRIMITIVES "/@id", "haproxy");
 }
 
@@ -658,6 +726,8 @@ void pacemaker_add_facts(const struct cluster_status *cluster, struct facts *fac
     read_synchronous(&reader);
     read_endpoints(&reader, facts->resource, true);
     read_endpoints(&reader, facts->haproxy.id, false);
+    for_each_endpoint (endpoint, facts)
+        read_address_needs(&reader, endpoint);
     read_stopped_read_only_ip(&reader);
     failed_actions_clear(&reader.failures);
 }

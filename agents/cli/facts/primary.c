@@ -154,6 +154,9 @@ void gather_test_write(struct facts *facts)
 
     if (!primary || !*primary->host || !facts->reaches_primary)
         return;
+    /* A proxy node has no redis.conf that says how to connect safely. */
+    if (facts_are_from_proxy(facts))
+        return;
     context.deadline = deadline_in(CONNECT_MS);
     /* Only root can read the parameters and the password. */
     if (geteuid() != 0 || helper_params_read(&context, redis_param_table, &params) < 0)

@@ -42,6 +42,22 @@ static inline const char *pacemaker_param_on(const struct cluster_status *cluste
                       resource, name, node);
 }
 
+/* ---- placement.c: all functions take the ID of a primitive ---- */
+
+enum placement {
+    PLACEMENT_ALLOWED,
+    PLACEMENT_EXCLUDED, /* The configuration keeps the resource off the node permanently. */
+    PLACEMENT_UNKNOWN,  /* It depends on a rule whose result may change by itself. */
+};
+
+enum placement placement_on(const struct cluster_status *cluster, const char *id, const char *node);
+/* Returns true if a permanent ban keeps the resource, or its promoted role, off the node. */
+bool placement_excludes_primary(const struct cluster_status *cluster, const char *id,
+                                const char *node);
+/* Returns true if the command `ban` has created a constraint for that node. */
+bool placement_has_manual_ban(const struct cluster_status *cluster, const char *id,
+                              const char *node);
+
 /* ---- fencing.c ---- */
 
 /* Sets `disabled_device` and `lacks_fence_device` of every node. */

@@ -192,7 +192,7 @@ void gather_selfchecks(struct facts *facts)
 
     gather_recent_selfchecks(facts, 0, GATHER_SELFCHECKS_MS);
     /* The local node may have no redis-watch, for example because its server does not start. */
-    if (self && self->has_redis && !self->selfcheck.count)
+    if (self && (self->has_redis || self->is_proxy) && !self->selfcheck.count)
         gather_local_selfcheck(facts, self);
     refresh_comparisons(facts);
     facts->has_fresh_selfchecks = true;

@@ -31,6 +31,9 @@ bool facts_next_program(const struct facts *facts, const struct facts_node *node
 
         if (sscanf(line, "outdated.%31[a-z-].%63[^=]", program->name, program->resource) != 2)
             continue;
+        /* The redis-watch of a proxy node is started and stopped with its HAProxy. */
+        if (node->is_proxy && str_eq(program->resource, facts->resource))
+            snprintf(program->resource, sizeof(program->resource), "%s", facts->haproxy.id);
         program->clone = find_clone(facts, program->resource);
         if (!program->clone)
             continue;

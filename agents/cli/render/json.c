@@ -112,6 +112,32 @@ static void print_nodes(FILE *out, const struct facts *facts)
     fputc(']', out);
 }
 
+static void print_proxies_json(FILE *out, const struct facts *facts)
+{
+    const char *separator = "";
+
+    fputs(", \"proxies\": [", out);
+    for_each_node (node, facts) {
+        const char *comma = "";
+
+        if (!node->is_proxy)
+            continue;
+        fputs(separator, out);
+        print_json_text(out, "{\"name\": ", node->name);
+        print_json_text(out, ", \"state\": ", facts_proxy_state(facts, node));
+        fputs(", \"virtual_ips\": [", out);
+        for_each_endpoint (endpoint, facts) {
+            if (!facts_holds_address(node, endpoint))
+                continue;
+            print_json_text(out, comma, endpoint->ip);
+            comma = ", ";
+        }
+        fputs("]}", out);
+        separator = ", ";
+    }
+    fputc(']', out);
+}
+
 static void print_synchronous(FILE *out, const struct facts *facts)
 {
     enum synchronous_state state = facts_synchronous(facts);
@@ -162,6 +188,7 @@ void print_json(FILE *out, const struct view *view)
     print_json_number(out, ", \"replicas_linked\": ", (int64_t)facts_count_linked(facts));
     print_json_text(out, ", \"writes_off_since\": ", format_utc(view->findings->down_since_s));
     print_nodes(out, facts);
+    print_proxies_json(out, facts);
     print_findings(out, view);
     fputc('}', out);
 }

@@ -61,6 +61,12 @@ static double last_change_downtime_s(const struct view *view)
     return if_known(downtime_ms, downtime_ms / 1000.0);
 }
 
+/* A proxy node may have missed promotions, so it can report a loss, but cannot rule one out. */
+static bool has_full_history(const struct view *view)
+{
+    return !facts_are_from_proxy(view->facts);
+}
+
 /* Sums the known losses of the last hour, so that a later switchover hides none. */
 static double lost_bytes(const struct view *view)
 {
@@ -80,7 +86,7 @@ static double lost_bytes(const struct view *view)
         else if (promotion->lost < 0 && *promotion->from)
             may_have_lost = true;
     }
-    return if_known(lost > 0 || !may_have_lost, lost);
+    return if_known(lost > 0 || (!may_have_lost && has_full_history(view)), lost);
 }
 
 static double unproven_promotions(const struct view *view)
@@ -95,7 +101,7 @@ static double unproven_promotions(const struct view *view)
             view->facts->now_s < promotion->when_s + LOSS_WINDOW_S)
             count++;
     }
-    return if_known(report->quorum_servers || count > 0, count);
+    return if_known((report->quorum_servers && has_full_history(view)) || count > 0, count);
 }
 
 static double failovers(const struct view *view)

@@ -69,6 +69,8 @@ int node_column_width(const struct facts *facts);
 /* These print one row per node. `is_marked` is indexed like `facts->nodes`. */
 void print_replication(FILE *out, const struct facts *facts, const bool *is_marked);
 void print_datasets(FILE *out, const struct facts *facts, const bool *is_marked);
+/* Prints nothing if there are no proxy nodes. */
+void print_proxies(FILE *out, const struct facts *facts, const bool *is_marked);
 /* Prints everything that is known, with one column per node, for a bug report. */
 void print_all_facts(FILE *out, const struct facts *facts);
 

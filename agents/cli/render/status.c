@@ -75,6 +75,7 @@ static void print_nodes(FILE *out, const struct view *view)
         print_datasets(out, facts, is_marked);
     else
         print_replication(out, facts, is_marked);
+    print_proxies(out, facts, is_marked);
 }
 
 /* Returns true if the finding has the same advice as the previous one, which is printed once. */

@@ -89,6 +89,32 @@ void print_datasets(FILE *out, const struct facts *facts, const bool *is_marked)
     }
 }
 
+void print_proxies(FILE *out, const struct facts *facts, const bool *is_marked)
+{
+    static const char row[] = "%c %-*s  %-7s  %-8s  %s\n";
+    int width = node_column_width(facts);
+    bool has_title = false;
+
+    for_each_node (node, facts) {
+        const char *address = "-";
+
+        if (!node->is_proxy)
+            continue;
+        if (!has_title) {
+            fputc('\n', out);
+            fprintf(out, row, ' ', width, "NODE", "ROLE", "HAPROXY", "VIRTUAL IP");
+        }
+        has_title = true;
+        for_each_endpoint (endpoint, facts) {
+            if (facts_holds_address(node, endpoint))
+                address =
+                    *address == '-' ? endpoint->ip : text_format("%s %s", address, endpoint->ip);
+        }
+        fprintf(out, row, is_marked[node - facts->nodes] ? '>' : ' ', width, node->name, "proxy",
+                display_name(facts_proxy_state(facts, node)), address);
+    }
+}
+
 /* ---- One column per node ---- */
 
 static const char *const row_titles[] = {
@@ -111,11 +137,13 @@ static const char *pacemaker_role(const struct facts_node *node)
     return node->has_redis ? "Unpromoted" : "online";
 }
 
-static const char *watch_presence(const struct facts_node *node)
+static const char *watch_presence(const struct facts *facts, const struct facts_node *node)
 {
-    if (!node->has_redis)
+    if (!node->has_redis && !node->is_proxy)
         return NULL;
-    return node->in_report && node->redis.presence == REPORT_PRESENT ? "responds" : "silent";
+    if (facts->watch != FACTS_RESPONDED || (!node->in_report && !node->is_proxy))
+        return "silent";
+    return node->redis.presence == REPORT_PRESENT ? "responds" : "silent";
 }
 
 static struct column make_column(const struct facts *facts, const struct facts_node *node)
@@ -125,7 +153,7 @@ static struct column make_column(const struct facts *facts, const struct facts_n
                                 node->name,
                                 pacemaker_role(node),
                                 node->score,
-                                watch_presence(node),
+                                watch_presence(facts, node),
                                 node->has_redis ? report_status_names[server->status] : NULL,
                                 facts_is_replicating(node) ? facts->report.primary : NULL,
                                 node->has_redis ? facts_link(facts, node) : NULL,

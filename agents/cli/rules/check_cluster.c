@@ -352,6 +352,8 @@ const struct cluster_check cluster_checks[] = {
     {"no other fence device is stopped", check_devices, has_fence_devices},
     {"fencing does not depend on a node's power", check_device_power, has_fence_devices},
     {"the primary is set to win a fence race", check_fence_race, has_fence_race},
+    {"the votes suit the jobs of the nodes", check_votes, has_proxy_layout},
+    {"every node can serve its virtual IPs", check_address_subnets, has_uniform_address},
     {"Corosync's token timeout is suitable", check_token, knows_token},
     {"no constraint is left from a manual move", check_leftover_constraints, NULL},
     {"a failed promotion loses no data", check_promote_operation, NULL},

@@ -38,7 +38,8 @@ static void check_port(const struct facts *facts, struct findings *findings)
         const struct facts_node *peer = unheard_peer(facts, node);
         const char *pair;
 
-        if (!peer)
+        /* The lease does not depend on a proxy node, which has a rule of its own. */
+        if (!peer || peer->is_proxy)
             continue;
         pair = text_format("between %s and %s", MIN(node, peer)->name, MAX(node, peer)->name);
         if (!strlist_contains(&pairs, pair))
@@ -129,6 +130,8 @@ static bool routes_without_watch(const struct facts *facts, const struct facts_n
 {
     bool has_router = str_eq(node->haproxy.status, "up") || *node->sentinel.status;
 
+    if (node->is_proxy && node->redis.presence == REPORT_PRESENT)
+        return false;
     return has_router && node->online && !node->has_redis;
 }
 

@@ -18,7 +18,10 @@
 
 static bool is_in_service(const struct facts_node *node)
 {
-    return node->has_redis && node->online && !node->standby;
+    /* A proxy node is checked through a redis-watch that runs only beside its HAProxy. */
+    bool has_job = node->is_proxy ? !node->haproxy.is_excluded : node->has_redis;
+
+    return has_job && node->online && !node->standby;
 }
 
 /* Adds a finding that quotes the node's own text, unless that is empty. */
@@ -47,7 +50,7 @@ static void add_if_failed(struct findings *findings, const struct facts_node *no
 static void check_reply(const struct facts *facts, const struct facts_node *node,
                         struct findings *findings)
 {
-    if (node->standby && !node->has_redis)
+    if (node->standby && !node->has_redis && !node->is_proxy)
         add_standby(findings, FINDING_SPARE_NODE_STANDBY, node);
     if (!is_in_service(node))
         return;
@@ -57,6 +60,7 @@ static void check_reply(const struct facts *facts, const struct facts_node *node
         findings_add(findings, FINDING_NODE_CHECK_INCOMPLETE, node->name);
     add_if_failed(findings, node, "corosync-failed", "Corosync's settings");
     add_if_failed(findings, node, "users-failed", "its ACL users");
+    add_if_failed(findings, node, "addresses-failed", "the subnets of its virtual IPs");
     if (!facts->fencing_disabled)
         add_if_failed(findings, node, "fence-failed", "its fence devices");
 }
@@ -281,21 +285,33 @@ static void check_disk(const struct facts *facts, const struct facts_node *node,
                  format_bytes(available), "user", user);
 }
 
+/* A service that has no ID in the facts may still run on the node for another Redis resource. */
+static bool is_absent(const struct facts_clone *resource, const struct facts_service *service)
+{
+    return *resource->id && service->is_excluded;
+}
+
+static bool has_haproxy(const struct facts *facts, const struct facts_node *node)
+{
+    return facts->config.has_haproxy && !is_absent(&facts->haproxy, &node->haproxy);
+}
+
 static void check_units(const struct facts *facts, const struct facts_node *node,
                         struct findings *findings)
 {
     const struct facts_config *config = &facts->config;
+    bool has_sentinel = config->has_sentinel && !is_absent(&facts->sentinel, &node->sentinel);
     const struct {
         const char *name;
-        bool is_managed; /* Pacemaker runs that service. */
+        bool is_managed; /* Pacemaker runs that service on this node. */
     } units[] = {
-        {"redis-server", true},
-        {"redis", true},
-        {"valkey-server", true},
-        {"valkey", true},
-        {"redis-sentinel", config->has_sentinel},
-        {"valkey-sentinel", config->has_sentinel},
-        {"haproxy", config->has_haproxy && !config->haproxy_has_own_file},
+        {"redis-server", !node->is_proxy},
+        {"redis", !node->is_proxy},
+        {"valkey-server", !node->is_proxy},
+        {"valkey", !node->is_proxy},
+        {"redis-sentinel", has_sentinel},
+        {"valkey-sentinel", has_sentinel},
+        {"haproxy", has_haproxy(facts, node) && !config->haproxy_has_own_file},
     };
 
     add_if_failed(findings, node, "units-failed", "its systemd units");
@@ -313,7 +329,7 @@ static void check_versions(const struct facts *facts, const struct facts_node *n
         const char *version = facts_selfcheck(node, text_format("version.%s", name));
         const char *shortcoming = software_shortcoming(software, version);
 
-        if (shortcoming && (software != SOFTWARE_HAPROXY || facts->config.has_haproxy))
+        if (shortcoming && (software != SOFTWARE_HAPROXY || has_haproxy(facts, node)))
             findings_add(findings, FINDING_VERSION_TOO_OLD, node->name, "software", name, "version",
                          shell_quoted(version), "shortcoming", shortcoming, "minimum",
                          software_minimum(software));
@@ -404,5 +420,19 @@ const struct node_check node_checks[] = {
     {"the clock is synchronized", check_clock, "clock-off"},
     {"no new certificate was rejected", check_renewed_certificates, "certificate-unfit"},
     {"the certificate is valid for two more weeks", check_certificate_expiry, "certificate-end"},
+    {0},
+};
+
+const struct node_check proxy_checks[] = {
+    {"the node was checked", check_reply, NULL},
+    {"the gates of the servers are reachable", check_gate_ports, "gate-unreachable"},
+    {"HAProxy can reuse its ports", check_port_reuse, "ports.reuse"},
+    {"systemd leaves the servers to Pacemaker", check_units, "same.redis-ha"},
+    {"no program is known to be too old", check_versions, "version.HAProxy"},
+    {"HAProxy has reported no servers of its own", check_own_backends, NULL},
+    {"HAProxy holds new connections during a failover", check_holding, "not-holding"},
+    {"no program needs a restart after an update", check_updates, "same.redis-ha"},
+    {"the clock is synchronized", check_clock, "clock-off"},
+    {"no new certificate was rejected", check_renewed_certificates, "certificate-unfit"},
     {0},
 };

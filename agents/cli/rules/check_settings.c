@@ -113,7 +113,7 @@ void check_maxclients(const struct facts *facts, const struct facts_node *node,
                       struct findings *findings)
 {
     int64_t maxclients = setting(node, "maxclients");
-    int64_t maxconn = facts_selfcheck_number(node, "haproxy.maxconn");
+    int64_t maxconn = haproxy_number(facts, node, "haproxy.maxconn");
 
     if (maxclients <= 0 || maxconn > INT32_MAX || maxclients >= maxconn + RESERVED_CLIENTS)
         return;
@@ -126,7 +126,7 @@ void check_ping_period(const struct facts *facts, const struct facts_node *node,
                        struct findings *findings)
 {
     int64_t period_s = setting(node, "repl-ping-replica-period");
-    int64_t idle_s = facts_selfcheck_number(node, "haproxy.replica-idle-s");
+    int64_t idle_s = haproxy_number(facts, node, "haproxy.replica-idle-s");
 
     if (idle_s >= PING_PERIOD_S && period_s > idle_s)
         finding_set(add_with_setting(facts, node, findings, FINDING_PING_PERIOD_TOO_LONG,

@@ -214,7 +214,7 @@ void rule_voters(const struct facts *facts, struct findings *findings)
     if (!facts_are_current(facts))
         return;
     for_each_node (node, facts) {
-        bool is_voter = node->in_cib && !node->has_redis;
+        bool is_voter = node->in_cib && !node->has_redis && !node->is_proxy;
 
         if (is_voter && !node->online && !awaits_fencing(facts, node))
             findings_add(findings, FINDING_VOTER_OFFLINE, node->name);

@@ -34,6 +34,17 @@ const char *from_any_node(const struct facts *facts, const char *name)
     return NULL;
 }
 
+int64_t haproxy_number(const struct facts *facts, const struct facts_node *node, const char *name)
+{
+    int64_t number = facts_selfcheck_number(node, name);
+
+    for_each_node (other, facts) {
+        if (number < 0 && other->is_proxy)
+            number = facts_selfcheck_number(other, name);
+    }
+    return number;
+}
+
 void record_passed(struct findings *findings, const char *node, const char *title)
 {
     strlist_add(&findings->passed, xasprintf("%s=%s", node, title));

@@ -11,6 +11,8 @@ static bool are_all_in_standby(const struct facts *facts)
     bool has_standby = false;
 
     for_each_node (node, facts) {
+        if (node->is_proxy)
+            continue;
         if (node->has_permanent_standby && !*node->standby_failure)
             has_standby = true;
         else if (node->online)

@@ -9,7 +9,9 @@
 #include <errno.h>
 #include <string.h>
 
-#define READ_PORT 6381 /* In the haproxy.cfg of `setup` */
+/* In the haproxy.cfg of `setup`. A further instance has its read port this far above its own. */
+#define READ_PORT        6381
+#define READ_PORT_OFFSET 2
 
 enum reachability {
     REACHABLE,
@@ -111,6 +113,15 @@ static void read_probes(const struct facts *facts, struct assessment *result)
     }
 }
 
+static bool is_read_port(const struct facts *facts, int port)
+{
+    const struct facts_node *primary = facts_primary(facts);
+
+    if (port == READ_PORT)
+        return true;
+    return facts->is_one_of_several && primary && port == primary->redis.port + READ_PORT_OFFSET;
+}
+
 /* Returns false if the ports that still respond are known to lead only to replicas. */
 static bool may_serve_writes(const struct facts *facts, const struct assessment *result)
 {
@@ -123,7 +134,7 @@ static bool may_serve_writes(const struct facts *facts, const struct assessment 
     for (size_t i = 0; i < facts->report.endpoint_count; i++) {
         const struct report_endpoint_probe *probe = &facts->report.endpoints[i];
 
-        if (facts_probe_reaches(probe, endpoint) && probe->port != READ_PORT)
+        if (facts_probe_reaches(probe, endpoint) && !is_read_port(facts, probe->port))
             return true;
     }
     return false;
@@ -351,4 +362,48 @@ void rule_foreign_addresses(const struct facts *facts, struct findings *findings
     for (size_t i = 0; i < facts->foreign_count; i++)
         findings_add(findings, id, NULL, "endpoint", facts->foreign[i].id, "ip",
                      facts->foreign[i].ip);
+}
+
+/* ---- The next failure ---- */
+
+bool has_uniform_address(const struct facts *facts)
+{
+    for_each_endpoint (endpoint, facts) {
+        if (endpoint->is_uniform_address && !endpoint->disabled)
+            return true;
+    }
+    return false;
+}
+
+/* Returns true if the node's self-check shows that the agent would find no interface there. */
+static bool lacks_interface(const struct facts_node *node, const struct facts_endpoint *endpoint)
+{
+    const char *subnet = facts_selfcheck(node, text_format("subnet.%s", endpoint->ip));
+    bool is_vrrp = *endpoint->vrrp.clone;
+
+    if (*endpoint->nic) {
+        if (facts_selfcheck_number(node, text_format("interface.%s", endpoint->nic)) == 0)
+            return true;
+        if (is_vrrp || endpoint->has_netmask)
+            return false;
+    }
+    return str_eq(subnet, "none") || (is_vrrp && str_eq(subnet, "route"));
+}
+
+void check_address_subnets(const struct facts *facts, struct findings *findings)
+{
+    for_each_endpoint (endpoint, facts) {
+        const char *names[FACTS_NODES_MAX + 1] = {0};
+        uint32_t bit = 1U << (endpoint - facts->endpoints);
+        size_t count = 0;
+
+        for_each_node (node, facts) {
+            if ((node->allowed_endpoints & bit) && lacks_interface(node, endpoint))
+                names[count++] = node->name;
+        }
+        if (count && !endpoint->disabled)
+            findings_add(findings, FINDING_VIRTUAL_IP_UNSERVABLE, NULL, "endpoint", endpoint->id,
+                         "ip", endpoint->ip, "nic", endpoint->nic, "nodes",
+                         text_own(strlist_join(names, ", ", " and ")));
+    }
 }

@@ -30,7 +30,8 @@ static void report_no_quorum(const struct facts *facts, struct findings *finding
     enum finding_id id = has_lost_corosync ? FINDING_COROSYNC_STOPPED : FINDING_NO_QUORUM;
     struct finding *finding = findings_add(findings, id, facts->here);
 
-    finding_set(finding, is_writable ? "is_writable" : "is_read_only", finding_flag(true));
+    if (!facts_are_from_proxy(facts))
+        finding_set(finding, is_writable ? "is_writable" : "is_read_only", finding_flag(true));
     if (has_lost_corosync)
         return;
     finding_set(finding, "others", list_nodes(facts, is_other_node));
@@ -105,6 +106,8 @@ void rule_local_view(const struct facts *facts, struct findings *findings)
             report_pacemaker_only(facts, findings);
         else
             report_no_source(facts, findings);
+    } else if (facts_are_from_proxy(facts) && !facts->corosync_runs) {
+        report_no_source(facts, findings);
     } else if (!facts_are_current(facts)) {
         report_no_quorum(facts, findings);
     } else if (!has_pacemaker) {

@@ -28,9 +28,9 @@ struct node_check {
     const char *needs; /* The value of the self-check without which it does not apply, or NULL. */
 };
 
-/* Both lists end with an entry that has no title. */
+/* These lists end with an entry that has no title. */
 extern const struct cluster_check cluster_checks[];
-extern const struct node_check node_checks[];
+extern const struct node_check node_checks[], proxy_checks[];
 
 /* ---- local.c, election.c, writes.c, endpoints.c and history.c ---- */
 
@@ -39,6 +39,10 @@ rule_fn rule_stopped_on_purpose, rule_blocked_election, rule_no_primary;
 rule_fn rule_writes, rule_primary_reachable;
 rule_fn rule_endpoints, rule_read_only_ip, rule_foreign_addresses, rule_vrrp;
 rule_fn rule_reachability, rule_recent_promotion;
+rule_fn check_address_subnets;
+
+/* Returns true if there is a virtual IP that check_address_subnets() can judge. */
+bool has_uniform_address(const struct facts *facts);
 
 /* Returns the finding about a node that is blocked or unfit, and adds it if necessary. */
 struct finding *report_path(const struct facts_node *node, struct findings *findings);
@@ -74,6 +78,14 @@ struct finding *find_placement_constraints(const struct findings *findings);
 
 node_rule_fn rule_server_absent, rule_replication, rule_lag, rule_server_degraded;
 node_rule_fn rule_acl, rule_config_drift;
+
+/* ---- proxies.c ---- */
+
+node_rule_fn rule_proxy_absent, rule_proxy_heartbeats;
+rule_fn check_votes;
+
+/* Returns true if some node has no vote, or runs HAProxy without Redis. */
+bool has_proxy_layout(const struct facts *facts);
 
 /* ---- differences.c ---- */
 
@@ -130,6 +142,8 @@ const char *list_nodes(const struct facts *facts,
 const char *format_integer(int64_t number);
 /* Returns a value that is the same on all nodes, from the first node that reported it, or NULL. */
 const char *from_any_node(const struct facts *facts, const char *name);
+/* Returns a number about HAProxy from the node's self-check, or else from a proxy's, or -1. */
+int64_t haproxy_number(const struct facts *facts, const struct facts_node *node, const char *name);
 /* Records a check that has found nothing. `node` is empty for the whole cluster. */
 void record_passed(struct findings *findings, const char *node, const char *title);
 

@@ -33,16 +33,39 @@ static node_rule_fn *const node_rules[] = {
     rule_config_drift,  rule_differences, rule_haproxy, rule_sentinel,        rule_replica_gate,
 };
 
+static node_rule_fn *const proxy_rules[] = {rule_proxy_absent, rule_proxy_heartbeats, rule_haproxy,
+                                            rule_sentinel};
+
 /* These depend on whether anything else was found. */
 static rule_fn *const final_rules[] = {rule_no_primary, rule_recent_promotion};
+
+/* The settings of a server must also suit the HAProxy of the proxy nodes. */
+static bool has_fact(const struct facts *facts, const struct facts_node *node, const char *name)
+{
+    if (str_starts(name, "haproxy.") && facts_selfcheck(node, "port"))
+        return haproxy_number(facts, node, name) >= 0;
+    return facts_selfcheck(node, name);
+}
+
+static void run_node_rules(const struct facts *facts, const struct facts_node *node,
+                           struct findings *findings)
+{
+    node_rule_fn *const *rules = node->is_proxy ? proxy_rules : node_rules;
+    size_t count = node->is_proxy ? ARRAY_SIZE(proxy_rules) : ARRAY_SIZE(node_rules);
+
+    for (size_t i = 0; i < count; i++)
+        rules[i](facts, node, findings);
+}
 
 static void run_node_checks(const struct facts *facts, const struct facts_node *node,
                             struct findings *findings)
 {
-    for (const struct node_check *check = node_checks; check->title; check++) {
+    const struct node_check *checks = node->is_proxy ? proxy_checks : node_checks;
+
+    for (const struct node_check *check = checks; check->title; check++) {
         size_t before = findings->count;
 
-        if (check->needs && !facts_selfcheck(node, check->needs))
+        if (check->needs && !has_fact(facts, node, check->needs))
             continue;
         check->rule(facts, node, findings);
         if (findings->count == before && node->selfcheck.count)
@@ -78,10 +101,8 @@ void rules_evaluate(const struct facts *facts, struct findings *findings)
         cluster_rules[i](facts, findings);
     for_each_node (node, facts) {
         /* Whatever else is known about a silent node is out of date. */
-        if (node->redis.peer.stalls_ring)
-            continue;
-        for (size_t i = 0; i < ARRAY_SIZE(node_rules); i++)
-            node_rules[i](facts, node, findings);
+        if (!node->redis.peer.stalls_ring)
+            run_node_rules(facts, node, findings);
     }
     for (size_t i = 0; i < ARRAY_SIZE(final_rules); i++)
         final_rules[i](facts, findings);

@@ -27,6 +27,9 @@ static bool is_down(const struct facts *facts, const struct facts_node *node,
     /* The attribute of a Sentinel is deleted when it is stopped after a failure. */
     if (has_failed && (is_stopped || !*service->status))
         return true;
+    /* On a proxy node, nothing waits for a local server. */
+    if (node->is_proxy && service == &node->haproxy)
+        return is_stopped && !node->unclean;
     return is_stopped && facts_active_primary(facts) && is_settled(facts, node);
 }
 
@@ -105,17 +108,53 @@ struct finding *report_haproxy_outage(const struct facts *facts, const struct fa
     return report_no_server(facts, node, findings);
 }
 
-static bool is_no_haproxy_up(const struct facts *facts)
+/* Where a virtual IP exists, its probes decide whether a blocked path keeps clients out. */
+static bool can_serve(const struct facts *facts, const struct facts_node *node)
 {
-    bool has_haproxy = false;
+    if (!has_status(&node->haproxy, "up") || facts_is_lost(node))
+        return false;
+    return facts->endpoint_count || !(node->redis.path.blocked & PATHS_HOLDER);
+}
+
+/* A node that has left has no status, and without Pacemaker no node has one. */
+static bool have_all_hosts_left(const struct facts *facts)
+{
+    bool has_host = false;
 
     for_each_node (node, facts) {
-        if (has_status(&node->haproxy, "up"))
+        bool is_host = node->in_cib ? !node->haproxy.is_excluded : node->is_proxy;
+
+        if (is_host && !facts_is_lost(node))
             return false;
-        if (*node->haproxy.status)
-            has_haproxy = true;
+        has_host = has_host || is_host;
     }
-    return has_haproxy;
+    return has_host;
+}
+
+static bool is_no_haproxy_up(const struct facts *facts)
+{
+    bool has_haproxy = false, is_excluded_everywhere = *facts->haproxy.id;
+
+    for_each_node (node, facts) {
+        if (can_serve(facts, node))
+            return false;
+        if (*node->haproxy.status || (node->is_proxy && node->haproxy.is_missing))
+            has_haproxy = true;
+        if (!node->haproxy.is_excluded)
+            is_excluded_everywhere = false;
+    }
+    return has_haproxy || is_excluded_everywhere || have_all_hosts_left(facts);
+}
+
+/* Returns NULL for a node that has no HAProxy, or whose attributes are out of date. */
+static struct finding *explain_host(const struct facts *facts, const struct facts_node *node,
+                                    struct findings *findings)
+{
+    if (node->haproxy.is_excluded || facts_is_lost(node))
+        return NULL;
+    if (has_status(&node->haproxy, "up") && node->redis.path.blocked)
+        return report_path(node, findings);
+    return report_haproxy_outage(facts, node, findings);
 }
 
 /*
@@ -134,10 +173,10 @@ static struct finding *explain_no_haproxy(const struct facts *facts, struct find
     if (has_just_changed(facts))
         return NULL;
     if (local)
-        finding = report_haproxy_outage(facts, local, findings);
+        finding = explain_host(facts, local, findings);
     for_each_node (node, facts) {
         if (!finding)
-            finding = report_haproxy_outage(facts, node, findings);
+            finding = explain_host(facts, node, findings);
     }
     return finding;
 }
@@ -153,7 +192,8 @@ void rule_haproxy_available(const struct facts *facts, struct findings *findings
         finding_escalate(cause, SERVICE_DOWN);
     else
         findings_add(findings, FINDING_HAPROXY_UNAVAILABLE, NULL, "is_recent",
-                     finding_flag(has_just_changed(facts)));
+                     finding_flag(has_just_changed(facts)), "has_no_host",
+                     finding_flag(have_all_hosts_left(facts)));
 }
 
 /*

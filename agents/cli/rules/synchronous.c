@@ -200,14 +200,14 @@ void check_synchronous_layout(const struct facts *facts, struct findings *findin
 {
     const struct report_heartbeats *quorum = &facts->report.heartbeats;
     bool half_is_quorum = quorum->is_known && !quorum->needs_majority;
-    size_t smallest_quorum =
-        half_is_quorum ? (facts->node_count + 1) / 2 : facts->node_count / 2 + 1;
-    size_t copies = required_replicas(facts) + 1;
+    size_t copies = required_replicas(facts) + 1, voting = 0, smallest_quorum;
 
-    if (copies + smallest_quorum <= facts->node_count)
+    for_each_node (node, facts)
+        voting += !node->is_proxy;
+    smallest_quorum = half_is_quorum ? (voting + 1) / 2 : voting / 2 + 1;
+    if (copies + smallest_quorum <= voting)
         findings_add(findings, FINDING_SYNCHRONOUS_MINORITY, NULL, "copies",
-                     format_integer((int64_t)copies), "count",
-                     format_integer((int64_t)facts->node_count));
+                     format_integer((int64_t)copies), "count", format_integer((int64_t)voting));
 }
 
 void check_gate_ports(const struct facts *facts, const struct facts_node *node,

@@ -98,6 +98,12 @@ const char *cli_watch_request(const char *resource, const char *command, const c
  */
 int cli_require_ring(void);
 
+/*
+ * Refuses to continue on a proxy node, and names a server on which to run `verb`. Returns an exit
+ * code, which is CLI_DONE if no redis-watch responds.
+ */
+int cli_require_server(const char *verb);
+
 /* Queries the local redis-watch for its report. Prints an error and returns false on failure. */
 bool cli_query_report(const char *resource, struct report *report);
 

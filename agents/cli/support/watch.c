@@ -100,17 +100,70 @@ const char *cli_watch_request(const char *resource, const char *command, const c
     return text_format("%s", reply);
 }
 
+/* Returns true, and fills in the report, if the local redis-watch is that of a proxy node. */
+static bool query_proxy_report(const char *resource, struct report *report)
+{
+    if (report_query(resource, REPORT_NOW, deadline_in(RING_PROBE_MS), report) < 0)
+        return false;
+    for (size_t i = 0; i < report->proxy_count; i++) {
+        if (str_eq(report->proxies[i].name, report->node))
+            return true;
+    }
+    return false;
+}
+
+static const char *suggest_server(const struct report *report)
+{
+    if (*report->primary)
+        return report->primary;
+    for_each_node (node, report) {
+        if (node->presence == REPORT_PRESENT)
+            return node->name;
+    }
+    return report->node_count ? report->nodes[0].name : NULL;
+}
+
+int cli_require_server(const char *verb)
+{
+    cleanup_strlist struct strlist resources = cli_local_resources();
+    struct report report;
+    const char *server;
+
+    if (!resources.count || !query_proxy_report(resources.item[0], &report))
+        return CLI_DONE;
+    server = suggest_server(&report);
+    return cli_refuse("%s is a proxy node. Run `redis-ha %s` on a server%s%s.", report.node, verb,
+                      server ? ", such as " : "", server ? server : "");
+}
+
+static bool reports_stall(const struct report *report)
+{
+    for_each_node (node, report) {
+        if (node->peer.stalls_ring)
+            return true;
+    }
+    for (size_t i = 0; i < report->proxy_count; i++) {
+        if (report->proxies[i].peer.stalls_ring)
+            return true;
+    }
+    return false;
+}
+
 static bool is_ring_stalled(const struct strlist *resources)
 {
     for (size_t i = 0; i < resources->count; i++) {
         const struct ocf_context context = helper_context("redis", resources->item[i], "");
         char reply[REQUEST_LINE_SIZE];
         int rc = helper_request(&context, "ring 0", deadline_in(RING_PROBE_MS), reply);
+        struct report report;
 
         free((char *)context.run_dir);
         free((char *)context.state_dir);
-        if (rc == 0)
+        if (rc == 0 && str_starts(reply, REPLY_ACCEPTED))
             return str_starts(reply, REPLY_ACCEPTED " changing");
+        /* The redis-watch of a proxy node does not know that request. */
+        if (rc != -ETIMEDOUT && query_proxy_report(resources->item[i], &report))
+            return reports_stall(&report);
     }
     return false;
 }

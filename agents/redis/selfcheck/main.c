@@ -7,6 +7,7 @@
  */
 #include "agents/cli/support/scratch.h"
 #include "agents/cli/support/startable.h"
+#include "agents/redis/selfcheck/addresses.h"
 #include "agents/redis/selfcheck/gate.h"
 #include "agents/redis/selfcheck/settings.h"
 #include "agents/redis/selfcheck/updates.h"
@@ -147,9 +148,8 @@ static const char *configured_binary(const char *pattern)
 }
 
 /* `haproxy` is the ID of that resource, or empty. Only the VRRP agent creates its directory. */
-static void report_programs(const struct redis_server *server, const char *haproxy)
+static void report_programs(const char *haproxy)
 {
-    report_program(SOFTWARE_REDIS, server->binary, &server->privileges);
     report_program(SOFTWARE_PACEMAKER, NULL, NULL);
     report_program(SOFTWARE_HAPROXY,
                    configured_binary(text_format(HAPROXY_RUN_DIRS "%s", *haproxy ? haproxy : "*")),
@@ -652,6 +652,9 @@ static void report_corosync(struct nodes *nodes)
     }
     print_fact("ring-change", "%" PRIu32 " %" PRIu32, nodes->ring_change_ms, nodes->token_ms);
     print_owned("split-brain-setting", xstrdup(votes_split_brain_setting(&votes)));
+    print_fact("quorum", "%" PRIu32, votes.quorum);
+    for (size_t i = 0; i < nodes->count; i++)
+        print_fact(text_format("votes.%s", nodes->node[i].name), "%" PRIu32, votes.node[i]);
     rc = nodes_connected(nodes, is_connected);
     if (rc == 0 || rc == -ENOTSUP)
         print_fact("link-state", "%d", rc == 0);
@@ -696,8 +699,27 @@ static void report_redis(struct dump *dump, bool is_background)
     report_peers(server, &report);
     report_gate_ports(&report, PEER_MS);
     report_fence_devices(&nodes, dump->context.node, deadline_in(TOOL_MS));
-    /* This comes last, because it runs several programs and can only lead to a warning. */
-    report_programs(server, report.haproxy);
+    report_addresses(deadline_in(TOOL_MS));
+    /* These come last, because they run several programs and can only lead to a warning. */
+    report_program(SOFTWARE_REDIS, server->binary, &server->privileges);
+    report_programs(report.haproxy);
+}
+
+static void report_proxy(const struct ocf_context *context)
+{
+    struct report report = {0};
+    struct nodes nodes;
+
+    (void)report_query(context->instance, REPORT_NOW, deadline_in(RESPONSE_MS), &report);
+    print_owned("certificate-unfit", certificate_refusals(context->run_dir));
+    report_haproxy_limits(report.haproxy);
+    report_haproxy_backends();
+    report_corosync(&nodes);
+    report_units();
+    report_gate_ports(&report, PEER_MS);
+    report_fence_devices(&nodes, context->node, deadline_in(TOOL_MS));
+    report_addresses(deadline_in(TOOL_MS));
+    report_programs(report.haproxy);
 }
 
 int main(int argc, char **argv)
@@ -719,7 +741,10 @@ int main(int argc, char **argv)
     print_fact("same.redis-ha", "%s", PACKAGE_VERSION);
     report_machine();
     report_outdated_programs(argv[1]);
-    if (helper_params_read(&dump.context, redis_param_table, &dump.params) == 0) {
+    /* Corosync may hang, so it is not asked this early where a server has been started. */
+    if (!server_has_record(&dump.context) && votes_local_is_proxy()) {
+        report_proxy(&dump.context);
+    } else if (helper_params_read(&dump.context, redis_param_table, &dump.params) == 0) {
         redis_server_open(&dump.server, &dump.context, &dump.params);
         report_redis(&dump, is_background);
         redis_server_close(&dump.server);

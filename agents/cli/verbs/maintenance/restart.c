@@ -509,7 +509,7 @@ static int prepare(struct restart *run)
     const struct report *report = &run->lock.report;
     const struct report_node *named = run->only ? report_find(report, run->only) : NULL;
 
-    if (run->only && !named)
+    if (run->only && !named && !run->only_updated)
         return cli_refuse("%s does not run Redis.", run->only);
     if (named && named->presence == REPORT_OFFLINE)
         return cli_refuse("%s is offline.", run->only);
@@ -722,6 +722,8 @@ int cli_restart(const struct cli_args *args)
         rc = run_for_updates(&run, args->resource, is_dry_run);
     else if (is_dry_run)
         rc = cli_refuse("--dry-run requires --updated.");
+    else if (cli_require_server("restart"))
+        rc = CLI_NOT_DONE;
     else
         rc = run_on_server(&run, args->resource);
     lock_release(&run.lock);

@@ -67,6 +67,12 @@ static struct strlist find_services(const struct gathered *gathered, const char 
     return running;
 }
 
+/* Such a node has no redis-watch that could run its self-check. */
+static bool only_votes(const struct facts_node *node)
+{
+    return !node->has_redis && !node->is_proxy;
+}
+
 /* The self-check lists HAProxy before keepalived, which Pacemaker restarts together with it. */
 static const char *examine_node(struct updates *updates, const struct facts_node *node)
 {
@@ -75,7 +81,7 @@ static const char *examine_node(struct updates *updates, const struct facts_node
 
     if (!node->runs && !services.count)
         return NULL;
-    if (!node->has_redis && !updates->is_voter) {
+    if (only_votes(node) && !updates->is_voter) {
         add_note(updates, text_format("%s only votes, and was not examined. Run this there: "
                                       "redis-ha restart --updated --resource %s",
                                       node->name, shell_quoted(facts->resource)));
@@ -158,7 +164,7 @@ const char *updates_find(const char *resource, const char *only, struct updates 
             return text_format("%s is offline.", only);
         updates->is_voter = !self->has_redis;
         if (only && !str_eq(only, self->name) &&
-            (updates->is_voter || !facts_find(facts, only)->has_redis))
+            (updates->is_voter || only_votes(facts_find(facts, only))))
             return text_format("run this command on %s itself.", only);
         if (updates->is_voter)
             gather_local_selfcheck(facts, self);

@@ -7,6 +7,7 @@
 
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
+#include "lib/redis/tls.h"
 #include <errno.h>
 
 static const char *attribute_name(const struct password_run *run)
@@ -66,9 +67,13 @@ static const char *log_in(const struct password_run *run, const struct facts_nod
     const struct redis_server *local = &run->node.server;
     struct redis_endpoint endpoint = {
         .host = node->redis.host, .port = node->redis.port, .tls = local->endpoint.tls};
+    cleanup_tls_files struct redis_tls_files tls = {0};
     cleanup_free char *problem = NULL;
     int rc;
 
+    /* A proxy node has no redis.conf, so it connects as its HAProxy does. */
+    if (run->node.self->is_proxy)
+        endpoint.tls = password_find_haproxy_tls(run, &tls) ? &tls : NULL;
     if (!node->online || !report_has_dataset(&node->redis))
         return text_format("Redis on %s is down, loading or not responding, so its passwords are "
                            "not known. See redis-ha status",

@@ -145,6 +145,32 @@ static bool haproxy_config_has(const struct password_run *run, const char *text)
     return false;
 }
 
+bool password_find_haproxy_tls(const struct password_run *run, struct redis_tls_files *files)
+{
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+
+    haproxy_config_sections(&run->node.haproxy_params, &sections);
+    for (const struct haproxy_section *section = sections.first; section; section = section->next) {
+        for_each_line (line, section) {
+            if (files->ca_file || !strlist_contains(line, "check-ssl"))
+                continue;
+            for (size_t i = 0; i + 1 < line->count; i++) {
+                if (str_eq(line->item[i], "ca-file"))
+                    str_replace(&files->ca_file, line->item[i + 1]);
+                else if (str_eq(line->item[i], "crt"))
+                    str_replace(&files->cert_file, line->item[i + 1]);
+            }
+        }
+    }
+    if (files->cert_file) {
+        /* HAProxy takes the key from this file if the certificate's own has none. */
+        const char *key = text_format("%s.key", files->cert_file);
+
+        files->key_file = xstrdup(access(key, F_OK) == 0 ? key : files->cert_file);
+    }
+    return files->ca_file;
+}
+
 static bool haproxy_reads_auth_file(const struct password_run *run)
 {
     for (size_t i = 0; i < run->auth_files.count; i++) {
