@@ -2,9 +2,9 @@
 """Fixtures and options of the cluster tests.
 
 Most tests share a cluster made by `redis-ha setup --profile`. It has the `fast` profile, unless the
-mark `profiles` names others. It is healthy at the start of each test, and is replaced if the previous
-test failed or changed its configuration. When a test fails, logs and cluster state are saved to a
-directory that the report names.
+mark `profiles` names others, and three equal nodes, unless the mark `topologies` names others. It is healthy
+at the start of each test, and is replaced if the previous test failed or changed its configuration.
+When a test fails, logs and cluster state are saved to a directory that the report names.
 """
 
 import os
@@ -28,6 +28,7 @@ from cluster.helpers.example import REDIS  # noqa: E402
 from cluster.helpers.package import add_future_fields, build  # noqa: E402
 from cluster.helpers.labs import new_lab, undeployed_cluster  # noqa: E402
 from cluster.helpers.setup_cluster import PROFILES, TOKEN  # noqa: E402
+from cluster.helpers.topologies import TOPOLOGIES  # noqa: E402
 from demo.play import deploy  # noqa: E402
 from demo.screen import Screen  # noqa: E402
 from documents import commands  # noqa: E402
@@ -74,7 +75,19 @@ def profile_of(item):
     return parameters.get("profile", marked_profiles(item)[0])
 
 
+def marked_topologies(item):
+    mark = item.get_closest_marker("topologies")
+    return mark.args if mark else ("plain",)
+
+
+def topology_of(item):
+    parameters = item.callspec.params if hasattr(item, "callspec") else {}
+    return parameters.get("topology", marked_topologies(item)[0])
+
+
 def pytest_generate_tests(metafunc):
+    if len(topologies := marked_topologies(metafunc.definition)) > 1:
+        metafunc.parametrize("topology", topologies)
     first, *others = marked_profiles(metafunc.definition)
     if others:
         metafunc.parametrize("profile", [first, *(pytest.param(name, marks=pytest.mark.other_profile) for name in others)])
@@ -82,8 +95,10 @@ def pytest_generate_tests(metafunc):
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items):
-    """Runs the tests with their own lab first, and the others by profile, so that one lab runs at a time."""
-    items.sort(key=lambda item: PROFILES.index(profile_of(item)) if "_stage" in item.fixturenames else -1)
+    """Runs the tests with their own lab first, and the others by profile and topology, so that one lab runs at a time."""
+    def stage(item):
+        return PROFILES.index(profile_of(item)), list(TOPOLOGIES).index(topology_of(item))
+    items.sort(key=lambda item: stage(item) if "_stage" in item.fixturenames else ())
 
 
 @pytest.fixture(scope="module")
@@ -148,17 +163,19 @@ def machines(pytestconfig):
 
 
 class SharedCluster:
-    """The cluster that most tests share. It is deployed by the same code as in the demo."""
+    """The cluster that most tests share. The plain one is deployed by the same code as in the demo."""
 
     def __init__(self, config):
         self.config, self.lab, self.cluster = config, None, None
+        self.kind = None  # The profile and the topology
 
-    def ready(self, profile):
-        is_reusable = self.cluster and self.cluster.profile == profile and self.config.stash.get(PASSED, False)
+    def ready(self, profile, topology):
+        is_reusable = self.cluster and self.kind == (profile, topology) and self.config.stash.get(PASSED, False)
         if not (is_reusable and self.cluster.recovers()):
             self.close()
-            self.lab = new_lab(self.config, profile, token=TOKEN)
-            self.cluster = deploy(Screen(), self.lab, profile)
+            self.kind, layout = (profile, topology), TOPOLOGIES[topology]
+            self.lab = new_lab(self.config, profile, token=TOKEN, **layout.lab_options)
+            self.cluster = deploy(Screen(), self.lab, profile) if topology == "plain" else layout.deploy(self.lab, profile)
             self.cluster.record_baseline()
         self.config.stash[PASSED] = False
         return self.cluster
@@ -183,9 +200,15 @@ def profile(request):
 
 
 @pytest.fixture
-def cluster(_stage, profile, pytestconfig):
+def topology(request):
+    """The name of the shared cluster's topology. See helpers/topologies.py."""
+    return topology_of(request.node)
+
+
+@pytest.fixture
+def cluster(_stage, profile, topology, pytestconfig):
     """The shared cluster, healthy and unmodified. It must be healthy again after the test."""
-    ready = _stage.ready(profile)
+    ready = _stage.ready(profile, topology)
     yield ready
     if pytestconfig.stash[PASSED]:
         ready.wait_healthy()

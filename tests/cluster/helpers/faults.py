@@ -9,18 +9,20 @@ from cluster.helpers.sentinels import sentinel_killed, sentinel_stopped
 
 
 @contextmanager
-def node_lost(cluster, name, **fencing):
-    """Powers a node off while the fence device behaves as given. Afterwards the device works, and reboots it."""
+def node_lost(cluster, *names, **fencing):
+    """Powers nodes off while the fence device behaves as given. Afterwards the device works, and reboots them."""
     cluster.lab.set_fencing(**fencing)
-    cluster.node(name).power_off()
+    for name in names:
+        cluster.node(name).power_off()
     try:
         yield
     finally:
         cluster.lab.set_fencing()
-        cluster.wait(lambda: not is_being_fenced(cluster), 120, "no fencing is pending")
-        if is_unclean(cluster, name):  # Pacemaker has given up.
-            cluster.pcs("stonith", "fence", name)
-        cluster.wait(lambda: cluster.node(name) in cluster.lab.nodes_on(), 60, f"{name} has been rebooted")
+        for name in names:
+            cluster.wait(lambda: not is_being_fenced(cluster), 120, "no fencing is pending")
+            if is_unclean(cluster, name):  # Pacemaker has given up.
+                cluster.pcs("stonith", "fence", name)
+        cluster.wait(lambda: all(cluster.node(name).is_on for name in names), 60, f"{', '.join(names)} rebooted")
         cluster.lab.wait_online()
 
 

@@ -29,6 +29,7 @@ STATS_SOCKET = "/run/haproxy/admin.sock"
 RELOAD = "pcs resource update haproxy reload_token=2"
 RELOADED = "/run/redis-ha/haproxy/haproxy/instance"  # It has the token of the last reload.
 CRASH_HISTORY = "/run/redis-ha/redis/redis/crashes"  # A third crash within ten minutes leaves a server stopped.
+CRASH_HISTORIES = "/run/redis-ha/redis/*/crashes"  # Those of all Redis resources
 HEALTHY_WITHIN = 180.0
 # The exit reasons with which the deep monitors of HAProxy and Sentinel report a fault of other nodes or servers
 NO_PRIMARY_OR_QUORUM = re.compile(r"\[haproxy-no-server\] no usable server in .+: 0 of [1-9]"
@@ -513,7 +514,7 @@ class Cluster:
     def forget_faults(self):
         """Deletes the records of crashes and fencing, which the next test would take for its own."""
         for node in self.lab.nodes:
-            node.run(["rm", "-f", CRASH_HISTORY])
+            node.run(f"rm -f {CRASH_HISTORIES}")
         self.lab.nodes[0].run(["stonith_admin", "--history", "*", "--cleanup"])
 
     def matches_baseline(self):
