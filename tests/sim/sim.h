@@ -385,7 +385,8 @@ struct sim_scenario {
 struct sim_options {
     const struct sim_scenario *scenario; /* If set, the seed determines only the timing */
     int nodes;                           /* If 0, the seed determines `nodes` and `voters` */
-    int voters;                          /* This many of the last nodes only vote */
+    int voters;                          /* This many nodes after the servers only vote */
+    int proxies;                         /* This many of the last nodes have HAProxy, but no vote */
     uint64_t aim;                        /* Mask of preferred fault kinds; 0 for no preference */
     enum sim_mix mix;
     enum sim_profile profile;
@@ -399,7 +400,7 @@ struct sim {
     uint64_t seed, random;
     uint64_t now;
     int nodes, quorum;
-    int listed; /* Size of corosync's node list */
+    int listed; /* The nodes in corosync's list that have a vote */
     /* These are generated from the seed. */
     bool fencing, external_replica, demote_without_quorum;
     bool requires_quorum; /* The resource has requires=quorum */
@@ -486,8 +487,39 @@ struct sim {
 /* Returns the number of nodes that run Redis, which are the first ones. */
 static inline int sim_servers(const struct sim *sim)
 {
-    return sim->nodes - sim->options.voters;
+    return sim->nodes - sim->options.voters - sim->options.proxies;
 }
+
+/* Returns the number of nodes that have a vote, which are the first ones. */
+static inline int sim_voting(const struct sim *sim)
+{
+    return sim->nodes - sim->options.proxies;
+}
+
+/* Returns the number of votes of the nodes in a mask. */
+static inline int sim_votes(const struct sim *sim, unsigned mask)
+{
+    return __builtin_popcount(mask & ((1U << sim_voting(sim)) - 1));
+}
+
+static inline bool sim_is_proxy(const struct sim *sim, int node)
+{
+    return node >= sim_voting(sim);
+}
+
+/* HAProxy and the virtual IP run on the proxy nodes if there are any, and else on the servers. */
+static inline int sim_first_router(const struct sim *sim)
+{
+    return sim->options.proxies ? sim_voting(sim) : 0;
+}
+
+static inline int sim_routers(const struct sim *sim)
+{
+    return sim->options.proxies ? sim->options.proxies : sim_servers(sim);
+}
+
+#define for_each_router(sim, i)                                                                    \
+    for (int i = sim_first_router(sim); (i) < sim_first_router(sim) + sim_routers(sim); (i)++)
 
 /* Returns the number of servers that have not been removed from the cluster. */
 static inline int sim_listed_servers(const struct sim *sim)
@@ -499,8 +531,8 @@ static inline int sim_listed_servers(const struct sim *sim)
     return count;
 }
 
-/* Returns true if the node only votes. */
-static inline bool sim_is_voter(const struct sim *sim, int node)
+/* Returns true if the node only votes, or is a proxy node. */
+static inline bool sim_lacks_server(const struct sim *sim, int node)
 {
     return node >= sim_servers(sim);
 }

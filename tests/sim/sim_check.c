@@ -318,7 +318,7 @@ void check_pause(struct sim *sim, int node)
 
     bool one_node_died = sim->disturbing == 1 && sim->powered_off == 1;
     bool is_undisturbed = !n->disturbed_at && !n->disturbances;
-    bool must_keep_lease = !sim->fencing && sim->quorum < sim->nodes && !sim->device;
+    bool must_keep_lease = !sim->fencing && sim->quorum < sim_voting(sim) && !sim->device;
     if (!one_node_died || !is_undisturbed || !must_keep_lease)
         return;
     /*
@@ -729,7 +729,7 @@ void check_available(struct sim *sim)
     if (sim->now > fault->at + fault->length && sim->now < fault->at + fault->length + time_limit)
         return; /* The end of a partition is a disruption of its own. */
     bool is_server_fault = fault->kind == FAULT_CRASH || fault->kind == FAULT_HANG;
-    bool loses_quorum = sim->quorum == sim->nodes && !is_server_fault;
+    bool loses_quorum = sim->quorum == sim_voting(sim) && !is_server_fault;
     if (!survivable[fault->kind] || loses_quorum)
         return;
     int able = 0;
@@ -795,7 +795,7 @@ bool check_is_healthy(const struct sim *sim)
         return false;
     for (int i = 0; i < sim->nodes; i++) {
         const struct sim_server *server = &sim->node[i].server;
-        if (i == primary || sim_is_voter(sim, i) || sim->node[i].gone)
+        if (i == primary || sim_lacks_server(sim, i) || sim->node[i].gone)
             continue;
         bool replicates =
             server->up && server->link == MEMBER_LINK_UP && server->upstream == primary;
@@ -856,7 +856,7 @@ static bool is_reachable_replica(const struct sim *sim, const struct protocol_me
 /* Returns true if every daemon sends writes to the primary, and reads to all replicas. */
 bool check_routes_are_complete(const struct sim *sim)
 {
-    for (int i = 0; i < sim_servers(sim); i++) {
+    for (int i = 0; i < sim->nodes; i++) {
         const struct protocol *p = &sim->node[i].watch.protocol;
         uint32_t primary = protocol_newest_timeline(p)->primary;
         struct redis_route route;

@@ -42,7 +42,7 @@ void datagram_send(struct sim *sim, int node)
 {
     const struct protocol *p = &sim->node[node].watch.protocol;
 
-    for_each_member (p, m) {
+    for_each_with_proxies (p, m) {
         int to = (int)m->id - 1;
         struct protocol_event *stored = &sim->datagram[sim->datagram_next % SIM_DATAGRAMS];
 

@@ -300,7 +300,7 @@ static void restart_empty(struct sim *sim, int node)
 /* Promotes a server without Pacemaker's knowledge. */
 static void promote_manually(struct sim *sim, int node, bool start)
 {
-    if (!sim->node[node].up || sim_is_voter(sim, node))
+    if (!sim->node[node].up || sim_lacks_server(sim, node))
         return;
     if (start) {
         server_end(sim, node, sim_chance(sim, 50), false);
@@ -314,13 +314,16 @@ static void promote_manually(struct sim *sim, int node, bool start)
 static void lose_node(struct sim *sim, int node)
 {
     int nodes = 0, servers = 0;
+    bool has_proxy = !sim->options.proxies;
 
     for (int i = 0; i < sim->nodes; i++)
         if (i != node && !sim->node[i].gone) {
-            nodes++;
-            servers += !sim_is_voter(sim, i) && sim->node[i].server.priority;
+            nodes += !sim_is_proxy(sim, i);
+            has_proxy |= sim_is_proxy(sim, i);
+            servers += !sim_lacks_server(sim, i) && sim->node[i].server.priority;
         }
-    sim->node[node].gone = sim->node[node].gone || (nodes >= sim_majority(sim) && servers);
+    sim->node[node].gone =
+        sim->node[node].gone || (nodes >= sim_majority(sim) && servers && has_proxy);
     node_power_off(sim, node);
 }
 

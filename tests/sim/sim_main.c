@@ -32,7 +32,8 @@ static int usage(void)
 {
     fputs("usage: sim --seeds FROM-TO [--jobs N] [--keep-going] [--hashes] [OPTION...]\n"
           "       sim --schedule SEED [OPTION...]\n"
-          "options: --nodes 1-7|any [--voters N], --mix usual|single|dense|delays|partial,\n"
+          "options: --nodes 1-7|any [--voters N] [--proxies N],\n"
+          "         --mix usual|single|dense|delays|partial,\n"
           "         --mode asynchronous|synchronous|durable, --only-proofs,\n"
           "         --aim FAULT,..., --expect DEFECT,..., --scenario FILE\n",
           stderr);
@@ -85,6 +86,13 @@ static bool parse_nodes(const char *text, struct sim_options *options)
     return options->nodes >= 1 && options->nodes <= SIM_NODES && !text[1];
 }
 
+/* Parses the value of --voters or --proxies. Returns false unless a server remains. */
+static bool parse_part(const char *text, const struct sim_options *options, int *count)
+{
+    *count = text[0] - '0';
+    return *count >= 0 && options->voters + options->proxies < options->nodes && !text[1];
+}
+
 /* Runs one schedule and prints every step. */
 static int run_schedule(uint64_t seed, const struct sim_options *options)
 {
@@ -106,10 +114,10 @@ static bool parse_option(const char *name, const char *value, struct sim_campaig
         return parse_seeds(value, campaign);
     if (strcmp(name, "--nodes") == 0)
         return parse_nodes(value, options);
-    if (strcmp(name, "--voters") == 0) {
-        options->voters = value[0] - '0';
-        return options->voters >= 0 && options->voters < options->nodes && !value[1];
-    }
+    if (strcmp(name, "--voters") == 0)
+        return parse_part(value, options, &options->voters);
+    if (strcmp(name, "--proxies") == 0)
+        return parse_part(value, options, &options->proxies);
     if (strcmp(name, "--jobs") == 0)
         return parse_jobs(value, campaign);
     if (strcmp(name, "--aim") == 0) {

@@ -87,7 +87,7 @@ static void clear_blocking_ban(struct sim *sim)
 /* Requests a switchover through the first available daemon. */
 void operator_switchover(struct sim *sim, int to)
 {
-    for (int i = 0; i < sim->nodes; i++) {
+    for (int i = 0; i < sim_servers(sim); i++) {
         const struct sim_watch *watch = &sim->node[i].watch;
         if (!watch->running || watch->frozen || !protocol_quorate(&watch->protocol))
             continue;
@@ -107,7 +107,7 @@ static void fix_refusals(struct sim *sim)
 {
     bool waits = !gate_counts_all_servers(sim);
 
-    for (int i = 0; i < sim->nodes; i++) {
+    for (int i = 0; i < sim_servers(sim); i++) {
         const struct protocol *p = &sim->node[i].watch.protocol;
         bool is_read_only = protocol_is_primary(p) && protocol_is_interim_primary(p);
         if (election_is_blocked(p) || is_read_only)

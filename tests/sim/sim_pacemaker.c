@@ -105,6 +105,14 @@ bool pacemaker_awaits_fencing(const struct sim *sim, int node)
     return n->quorate && sim->now > n->ring_at + 2 * SECOND;
 }
 
+/* Returns true if the node runs Redis or, as a proxy node, HAProxy. */
+static bool runs_resource(const struct sim *sim, int node)
+{
+    const struct sim_node *n = &sim->node[node];
+
+    return n->started || (sim_is_proxy(sim, node) && n->up && !n->standby);
+}
+
 /*
  * Fences absent nodes that ran the resource. Returns true while that is pending: Pacemaker starts
  * no new transition then, even with requires=quorum. It does act between failed attempts.
@@ -121,7 +129,7 @@ static bool fence_lost(struct sim *sim, int dc)
             n->unclean = n->unclean && !n->up;
             continue;
         }
-        if (!n->started && !n->promoted && !n->unclean)
+        if (!runs_resource(sim, i) && !n->promoted && !n->unclean)
             continue;
         if (!sim->fencing || sim->now < n->fence_retry_at)
             continue;
@@ -148,7 +156,7 @@ static bool repair(struct sim *sim, int dc)
             act = ACT_DEMOTE;
         else if (must_stop)
             act = n->promoted && !n->failed ? ACT_DEMOTE : ACT_STOP;
-        else if (!n->started && !n->standby && !sim_is_voter(sim, i))
+        else if (!n->started && !n->standby && !sim_lacks_server(sim, i))
             act = ACT_START;
         if (act == ACT_NONE)
             continue;
@@ -371,6 +379,21 @@ static bool awaits_promote_action(const struct sim_node *n)
     return promoted_early && !n->promoted && n->server.role == MEMBER_ROLE_PRIMARY;
 }
 
+/* On a proxy node, haproxy-watch keeps the daemon running for as long as HAProxy does. */
+static void supervise_proxy(struct sim *sim, int node)
+{
+    struct sim_node *n = &sim->node[node];
+    bool is_outdated = (int)n->watch.protocol.config.node_count != sim->listed;
+
+    sim_at(sim, sim->now + SECOND, EV_MONITOR, node);
+    if (!node_runs(n) || !n->corosync)
+        return;
+    if (n->watch.running && (n->standby || is_outdated))
+        watch_end(sim, node);
+    else if (!n->watch.running && !n->standby && sim->now > n->watch.ended_at + 5 * MS)
+        watch_start(sim, node);
+}
+
 /* Runs the recurring monitor, which also restarts the daemon, and schedules the next one. */
 static void monitor(struct sim *sim, int node)
 {
@@ -418,7 +441,7 @@ void node_power_off(struct sim *sim, int node)
         n->sequence = n->sequence_on_disk;
     server_end(sim, node, false, true);
     gate_end(sim, node);
-    n->unclean = n->started && sim->fence_device != FENCE_QUICK;
+    n->unclean = runs_resource(sim, node) && sim->fence_device != FENCE_QUICK;
     n->up = n->corosync = n->frozen = false;
     n->started = n->promoted = n->failed = n->demotes = false;
     n->current_ring = 0;
@@ -503,7 +526,10 @@ bool pacemaker_event(struct sim *sim, const struct sim_event *event)
         agent_step(sim, event);
         return true;
     case EV_MONITOR:
-        monitor(sim, event->node);
+        if (sim_is_proxy(sim, event->node))
+            supervise_proxy(sim, event->node);
+        else
+            monitor(sim, event->node);
         return true;
     case EV_FENCE:
         fence(sim, event);

@@ -80,7 +80,7 @@ static bool start_round(struct sim *sim, int node)
     unsigned unanswered = 0;
 
     c->peer_count = 0;
-    for_each_member (&watch->protocol, m) {
+    for_each_with_proxies (&watch->protocol, m) {
         const struct redis_probe_targets *targets = &m->last.reachability.targets;
         struct path_probes probes = {.node = m->id};
 
@@ -110,9 +110,16 @@ static void finish_round(struct sim *sim, int node)
     c->local.no_carrier = n->filter.no_carrier;
     c->local.excused = has_full_queue(sim, node) ? PATH_BIT(PATH_SERVER) : 0;
     c->local.vip_follows_primary = sim->vip.layout == LAYOUT_DIRECT;
-    c->targets.port[PATH_SERVER] = c->targets.port[PATH_FRONTEND] = c->targets.port[PATH_VIP] =
-        6379;
-    c->targets.port[PATH_GATE] = sim->vip.uses_gate ? 16379 : 0;
+    if (sim_is_proxy(sim, node) || !sim->options.proxies)
+        c->targets.port[PATH_FRONTEND] = c->targets.port[PATH_VIP] = 6379;
+    else
+        c->local.no_carrier &= ~PATHS_CLIENT;
+    if (sim_is_proxy(sim, node)) {
+        c->local.no_carrier &= PATHS_CLIENT;
+    } else {
+        c->targets.port[PATH_SERVER] = 6379;
+        c->targets.port[PATH_GATE] = sim->vip.uses_gate ? SIM_GATE_PORT : 0;
+    }
     c->targets.has_open_gate = sim->vip.uses_gate && is_listening(sim, node, PATH_GATE);
     strcpy(c->targets.vip, vip_is_on(sim, node) ? "192.0.2.10" : "");
     watch_event(sim, node, &event);

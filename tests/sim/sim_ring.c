@@ -309,7 +309,7 @@ static void rejoin_group(struct sim *sim, int node)
 static bool is_quorate(struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
-    int votes = __builtin_popcount(n->ring_members);
+    int votes = sim_votes(sim, n->ring_members);
 
     return sim->device ? votes + device_votes(sim, n->ring) > sim->quorum : votes >= sim->quorum;
 }
@@ -349,7 +349,7 @@ static void on_ring(struct sim *sim, const struct sim_event *event)
             break;
         }
     uint64_t wait = sim_chance(sim, 10) ? sim_below(sim, 800 * MS) : sim_below(sim, 50 * MS);
-    n->saw_all = n->saw_all || __builtin_popcount(members) == sim->listed;
+    n->saw_all = n->saw_all || sim_votes(sim, members) == sim->listed;
     bool waits_for_all = !n->saw_all && sim->quorum != sim_majority(sim) && !sim->device;
     ring_notify_quorum(sim, event->node, wait, is_quorate(sim, event->node) && !waits_for_all);
     pacemaker_ring(sim, event->node);
@@ -392,9 +392,9 @@ static void on_quorum(struct sim *sim, const struct sim_event *event)
     input.ring = event->a;
     input.quorate = event->b;
     input.stayed = 0;
-    for (int i = 0; i < sim->nodes; i++)
+    for (int i = 0; i < sim_voting(sim); i++)
         input.stayed += (n->ring_members >> i & 1) && came_along(sim, event->node, i);
-    input.joined = (uint32_t)__builtin_popcount(n->ring_members) - input.stayed;
+    input.joined = (uint32_t)sim_votes(sim, n->ring_members) - input.stayed;
     sim_trace(sim, event->node, "quorum callback: ring %llu %s", (unsigned long long)event->a,
               input.quorate ? "quorate" : "not quorate");
     watch_event(sim, event->node, &input);
@@ -406,7 +406,7 @@ void ring_remove_node(struct sim *sim, int node)
 {
     sim->node[node].removed = true;
     loss_record_write_off(sim, node);
-    sim_list_nodes(sim, sim->listed - 1);
+    sim_list_nodes(sim, sim->listed - !sim_is_proxy(sim, node));
     for (int i = 0; i < sim->nodes; i++) {
         if (sim->node[i].ring)
             ring_notify_quorum(sim, i, sim_below(sim, 50 * MS), is_quorate(sim, i));

@@ -56,8 +56,9 @@ static void draw_cluster(struct sim *sim)
     sim->fencing = sim_chance(sim, 30) && sim->options.mix != MIX_DELAYS;
     sim->impatient_operator = sim->options.mix != MIX_DELAYS;
     sim->sentinel = sim->seed % 2;
-    sim->device = !sim->fencing && sim->nodes % 2 == 0 && sim_chance(sim, 30);
-    sim_list_nodes(sim, sim->nodes);
+    sim->device =
+        !sim->fencing && sim->nodes % 2 == 0 && !sim->options.proxies && sim_chance(sim, 30);
+    sim_list_nodes(sim, sim_voting(sim));
     sim->external_replica = sim_chance(sim, 10);
     sim->demote_without_quorum = sim_chance(sim, 60);
     sim->external_replica_of = (int)sim_below(sim, (uint64_t)sim->nodes);
@@ -90,7 +91,7 @@ static void draw_requires(struct sim *sim)
 
     sim->random = ~sim->seed * 5;
     sim->requires_quorum = sim_chance(sim, sim->fencing ? 70 : 45);
-    if (sim->requires_quorum && sim->fencing && sim->nodes > 2)
+    if (sim->requires_quorum && sim->fencing && sim_voting(sim) > 2)
         sim->fence_device = (enum sim_fence_device)sim_below(sim, FENCE_FAILS + 1);
     sim->random = random;
 }
@@ -133,6 +134,11 @@ static void draw_schedule(struct sim *sim)
     draw_timing(sim);
     if (sim->options.mix == MIX_PARTIAL)
         draw_layout(sim);
+    if (sim->options.proxies && sim->vip.layout == LAYOUT_DIRECT) {
+        sim->vip.layout = LAYOUT_VRRP;
+        sim->demote_without_quorum = true;
+        sim->no_heartbeats = 0;
+    }
     if (sim->options.profile != PROFILE_ASYNCHRONOUS) {
         sim->vip.uses_gate = true;
         sim->no_heartbeats = 0;

@@ -84,6 +84,7 @@ static void read_cluster(struct sim *sim, struct fields *fields)
 {
     sim->nodes = sim->options.nodes = take_int(fields, "nodes", 3, 1, SIM_NODES);
     sim->options.voters = take_int(fields, "voters", 0, 0, sim->nodes - 1);
+    sim->options.proxies = take_int(fields, "proxies", 0, 0, sim->nodes - 1 - sim->options.voters);
     sim->persistence = (enum sim_persistence)take_name(fields, "persistence", persistence_names,
                                                        LENGTH_OF(persistence_names));
     sim->fence_device = (enum sim_fence_device)take_name(fields, "fence_device", fence_device_names,
@@ -114,7 +115,7 @@ static void read_cluster(struct sim *sim, struct fields *fields)
     sim->checks_vip = take_flag(fields, "checks_vip");
     sim->sentinel = take_flag(fields, "sentinel");
     sim->impatient_operator = take_flag(fields, "impatient_operator");
-    sim_list_nodes(sim, sim->nodes);
+    sim_list_nodes(sim, sim_voting(sim));
     sim_reset_nodes(sim);
 }
 
@@ -219,6 +220,7 @@ static void print_cluster(const struct sim *sim)
 {
     printf("cluster: nodes=%d", sim->nodes);
     print_field("voters", sim->options.voters, 0);
+    print_field("proxies", sim->options.proxies, 0);
     printf(" persistence=%s token=%g", persistence_names[sim->persistence],
            (double)sim->token / SECOND);
     print_field("node_down_after", (double)sim->node_down_after / SECOND, 0);

@@ -23,7 +23,7 @@ bool vip_is_on(const struct sim *sim, int node)
 {
     if (sim->vip.layout == LAYOUT_DIRECT)
         return sim->node[node].promoted && sim->node[node].server.role == MEMBER_ROLE_PRIMARY;
-    return sim->router[node].holds;
+    return (sim_is_proxy(sim, node) || !sim->options.proxies) && sim->router[node].holds;
 }
 
 /* Returns the mask of the running nodes that have the address. */
@@ -31,7 +31,7 @@ unsigned vip_holders(const struct sim *sim)
 {
     unsigned holders = 0;
 
-    for (int i = 0; i < sim_servers(sim); i++)
+    for_each_router (sim, i)
         holders |= (unsigned)(node_runs(&sim->node[i]) && vip_is_on(sim, i)) << i;
     return holders;
 }
@@ -99,8 +99,9 @@ static void place_address(struct sim *sim)
 {
     int holder = -1, best = -1;
 
-    for (int k = 0; k < sim_servers(sim); k++) {
-        int i = (int)((sim->seed + (uint64_t)k) % (uint64_t)sim_servers(sim));
+    for (int k = 0; k < sim_routers(sim); k++) {
+        int i =
+            sim_first_router(sim) + (int)((sim->seed + (uint64_t)k) % (uint64_t)sim_routers(sim));
 
         if (!sim->router[i].is_quorate)
             set_holds(sim, i, false);
@@ -122,7 +123,7 @@ static void place_address(struct sim *sim)
 
     if (sim->now < sim->vip.misplaced_since + TRANSITION + (is_dampened ? DAMPENING : 0))
         return;
-    for (int i = 0; i < sim_servers(sim); i++)
+    for_each_router (sim, i)
         set_holds(sim, i, i == best);
 }
 
@@ -136,7 +137,7 @@ static uint64_t skew(const struct sim *sim, int node)
 
 static void advertise(struct sim *sim, int from, bool resigns)
 {
-    for (int to = 0; to < sim_servers(sim); to++) {
+    for_each_router (sim, to) {
         struct sim_router *router = &sim->router[to];
 
         if (to == from || !network_delivers(sim, from, to, SERVICE_VRRP))
@@ -177,15 +178,11 @@ static struct vrrp_member *find_peer(struct vrrp_view *view, int node)
     return NULL;
 }
 
-static void update_group(struct sim *sim, int node)
+static void apply_group(struct sim *sim, int node, unsigned group)
 {
-    struct sim_router *router = &sim->router[node];
-    struct vrrp_view *view = &router->view;
-    unsigned ring = ring_of(sim, node)->members, group = 0;
+    struct vrrp_view *view = &sim->router[node].view;
 
-    for (int i = 0; i < sim_servers(sim); i++)
-        group |= ring & (unsigned)sim->router[i].is_running << i;
-    for (int i = 0; i < sim_servers(sim) && group != router->group; i++) {
+    for_each_router (sim, i) {
         struct vrrp_member *peer = find_peer(view, i);
 
         if (peer && !(group >> i & 1))
@@ -194,7 +191,19 @@ static void update_group(struct sim *sim, int node)
             view->peers[view->peer_count++] = (struct vrrp_member){.node = (uint32_t)i + 1};
         sim->router[i].must_send |= group >> i & 1; /* All members see a daemon rejoin. */
     }
-    router->group = group;
+    sim->router[node].group = group;
+}
+
+static void update_group(struct sim *sim, int node)
+{
+    struct sim_router *router = &sim->router[node];
+    struct vrrp_view *view = &router->view;
+    unsigned ring = ring_of(sim, node)->members, group = 0;
+
+    for_each_router (sim, i)
+        group |= ring & (unsigned)sim->router[i].is_running << i;
+    if (group != router->group)
+        apply_group(sim, node, group);
     view->is_joined = true;
 }
 
@@ -205,7 +214,7 @@ static void send_state(struct sim *sim, int node)
     router->must_send = false;
     router->sent = router->view.self;
     router->sent.reported_ms = (int64_t)(sim->now / MS);
-    for (int i = 0; i < sim_servers(sim); i++) {
+    for_each_router (sim, i) {
         struct vrrp_member *peer =
             router->group >> i & 1 ? find_peer(&sim->router[i].view, node) : NULL;
 
@@ -267,16 +276,16 @@ static void run_vrrp(struct sim *sim)
 {
     unsigned senders = 0;
 
-    for (int i = 0; i < sim_servers(sim); i++) {
+    for_each_router (sim, i) {
         if (!sim->router[i].is_running || !has_working_ring(sim, i))
             continue;
         update_group(sim, i);
         senders |= (unsigned)sim->router[i].must_send << i;
     }
-    for (int i = 0; i < sim_servers(sim); i++)
+    for_each_router (sim, i)
         if (senders >> i & 1)
             send_state(sim, i);
-    for (int i = 0; i < sim_servers(sim); i++) {
+    for_each_router (sim, i) {
         if (!sim->router[i].is_running || sim->node[i].frozen)
             continue;
         run_watch(sim, i);
@@ -299,17 +308,18 @@ void vip_enable(struct sim *sim)
 {
     if (sim->vip.layout == LAYOUT_DIRECT)
         return;
-    for (int i = 0; i < sim_servers(sim); i++)
+    for_each_router (sim, i)
         reset_router(sim, i, false);
     sim_at(sim, STEP, EV_VIP, 0);
 }
 
 void vip_step(struct sim *sim)
 {
-    for (int i = 0; i < sim_servers(sim); i++) {
+    for_each_router (sim, i) {
         const struct sim_node *n = &sim->node[i];
         /* One node starts first, so that each of them is the first holder in some schedules. */
-        bool is_first = (uint64_t)i == sim->seed % (uint64_t)sim_servers(sim);
+        bool is_first =
+            (uint64_t)(i - sim_first_router(sim)) == sim->seed % (uint64_t)sim_routers(sim);
         bool should_run = n->up && !n->standby && (is_first || sim->now > 4 * SECOND);
 
         if (should_run != sim->router[i].is_running)
@@ -334,7 +344,7 @@ bool vip_leads_to(const struct sim *sim, int server)
     unsigned holders = vip_holders(sim);
     bool is_served = false;
 
-    for (int i = 0; i < sim_servers(sim); i++) {
+    for_each_router (sim, i) {
         const struct sim_filter *filter = &sim->node[i].filter;
 
         if (!(holders >> i & 1) || filter->has_no_address)

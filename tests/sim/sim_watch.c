@@ -120,6 +120,21 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     sim_wake(sim, wake, node);
 }
 
+static void list_nodes(const struct sim *sim, struct protocol_config *config)
+{
+    for (int i = 0; i < sim->nodes; i++) {
+        if (sim->node[i].removed)
+            continue;
+
+        struct protocol_node *listed = sim_is_proxy(sim, i)
+                                           ? &config->proxies[config->proxy_count++]
+                                           : &config->nodes[config->node_count++];
+
+        listed->id = (uint32_t)i + 1;
+        snprintf(listed->name, sizeof(listed->name), "n%d", i + 1);
+    }
+}
+
 /* Starts a daemon, which then loads its epoch file, polls Redis and joins the CPG group. */
 void watch_start(struct sim *sim, int node)
 {
@@ -142,14 +157,7 @@ void watch_start(struct sim *sim, int node)
                                      .current_ring = n->current_ring};
     uint64_t generation = watch->generation + 1;
 
-    for (int i = 0; i < sim->nodes; i++) {
-        struct protocol_node *listed = &config.nodes[config.node_count];
-        if (sim->node[i].removed)
-            continue;
-        listed->id = (uint32_t)i + 1;
-        snprintf(listed->name, sizeof(listed->name), "n%d", i + 1);
-        config.node_count++;
-    }
+    list_nodes(sim, &config);
     if (watch->frozen_until > sim->now) {
         n->stale_at = watch->frozen_until + 1;
         ring_catch_up(sim, node);
@@ -165,8 +173,10 @@ void watch_start(struct sim *sim, int node)
     protocol_init(&watch->protocol, &config);
     sim_trace(sim, node, "watch starts");
     struct protocol_event event;
-    sim_at(sim, sim->now + sim_delay(sim, MS, 100 * MS), EV_WATCH_LOAD, node)->a = generation;
-    sim_at(sim, sim->now + MS, EV_WATCH_POLL, node)->a = generation;
+    if (!sim_is_proxy(sim, node)) {
+        sim_at(sim, sim->now + sim_delay(sim, MS, 100 * MS), EV_WATCH_LOAD, node)->a = generation;
+        sim_at(sim, sim->now + MS, EV_WATCH_POLL, node)->a = generation;
+    }
     if (config.session) /* The session also sets the phase of the probes. */
         sim_at(sim, sim->now + config.session % SECOND, EV_PROBE, node)->a = generation;
     if (!n->corosync || !n->ring)

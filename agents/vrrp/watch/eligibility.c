@@ -155,7 +155,9 @@ static bool misses_live_holder(struct eligibility *state, const struct vrrp_view
 /*
  * Returns true if another holder should keep the address rather than this one. The one that more
  * nodes hear is more likely to be reachable for clients. Without a third node in the client
- * network, the two cannot determine which of them has lost it, so both keep the address.
+ * network, the two cannot determine which of them has lost it, so both keep the address. Servers
+ * that probe the address serve as such a node: they find out if the remaining holder is the wrong
+ * one.
  */
 static bool is_outranked_by(const struct vrrp_view *view, const struct vrrp_member *peer)
 {
@@ -168,7 +170,7 @@ static bool is_outranked_by(const struct vrrp_view *view, const struct vrrp_memb
         if (third != peer && third->verdict != VIP_UNFIT)
             return peer->node < view->self.node;
     }
-    return false;
+    return view->peer_count == 1 && peer->verdict == VIP_OBSERVED && peer->node < view->self.node;
 }
 
 /*

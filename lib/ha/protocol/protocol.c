@@ -19,6 +19,8 @@ void protocol_init(struct protocol *p, const struct protocol_config *config)
     p->early.interim = config->was_promoted_early;
     p->reachability.verified = PATHS_BACKEND; /* The cluster requires these to work. */
     protocol_cluster_init(p);
+    if (protocol_runs_on_proxy(p)) /* It has no epoch file to wait for. */
+        protocol_on_file_loaded(p, &(struct protocol_record){0});
 }
 
 void protocol_confirm_promotion(struct protocol *p)
@@ -252,6 +254,17 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_heartbeat(p);
 }
 
+/* A proxy node has no server. It ranks the others only to explain an election to the operator. */
+static void reconcile_proxy(struct protocol *p)
+{
+    p->config.synchronous = newest_servers(p)->count;
+    protocol_reconcile_peers(p);
+    protocol_reconcile_election(p);
+    protocol_reconcile_route(p);
+    protocol_reconcile_state_message(p);
+    protocol_reconcile_heartbeat(p);
+}
+
 /* Most events are ticks and heartbeats, which change nothing in that judgment. */
 static bool concerns_reachability(const struct protocol_event *event)
 {
@@ -282,7 +295,9 @@ void protocol_event(struct protocol *p, const struct protocol_event *event,
         protocol_judge_reachability(p);
         protocol_judge_isolation(p);
     }
-    if (p->file.loaded)
+    if (protocol_runs_on_proxy(p))
+        reconcile_proxy(p);
+    else if (p->file.loaded)
         reconcile(p);
     p->effects = NULL;
 }

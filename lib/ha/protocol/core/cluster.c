@@ -6,6 +6,9 @@
  * CPG delivers the same messages in the same order to all nodes of a ring, so anything derived from
  * messages alone is identical on all of them. For that reason even the local state counts here only
  * as CPG has delivered it back.
+ *
+ * A proxy node only listens. The members take nothing from its messages that an election depends
+ * on, and it draws no conclusion that a member has not reported.
  */
 #include "lib/ha/protocol/core/core.h"
 
@@ -24,16 +27,22 @@ const struct protocol_member *protocol_find_member(const struct protocol *p, uin
     return find_member(p, m, m->id == id);
 }
 
+const struct protocol_member *protocol_find_node(const struct protocol *p, uint32_t id)
+{
+    return id ? find_with_proxies(p, m, m->id == id) : NULL;
+}
+
 /*
- * Returns the entry for a node, adding it if necessary, or NULL if `id` is 0 or the table is full.
+ * Returns the entry for a node, adding it as a member if necessary, or NULL if `id` is 0 or the
+ * table is full.
  */
 static struct protocol_member *add_member(struct protocol *p, uint32_t id)
 {
-    struct protocol_member *m = (struct protocol_member *)protocol_find_member(p, id);
+    struct protocol_member *m = (struct protocol_member *)protocol_find_node(p, id);
 
     if (m)
         return m;
-    if (!id || p->member_count == REDIS_NODES_MAX)
+    if (!id || p->member + p->member_count == first_proxy(p))
         return NULL;
     m = &p->member[p->member_count++];
     m->id = id;
@@ -43,6 +52,12 @@ static struct protocol_member *add_member(struct protocol *p, uint32_t id)
 /* Fills the member table from corosync's node list. */
 void protocol_cluster_init(struct protocol *p)
 {
+    for_each_proxy (p, m) {
+        const struct protocol_node *node = &p->config.proxies[m - first_proxy(p)];
+
+        m->id = node->id;
+        snprintf(m->name, sizeof(m->name), "%s", node->name);
+    }
     for (size_t i = 0; i < p->config.node_count; i++) {
         struct protocol_member *m = add_member(p, p->config.nodes[i].id);
 
@@ -90,11 +105,13 @@ static bool was_disconnected_too_long(const struct protocol *p)
 /* Records a new ring. Reports from earlier rings may be outdated and must be sent again. */
 void protocol_on_ring(struct protocol *p, const struct protocol_members *members)
 {
+    p->ring.count = (uint32_t)members->count;
     for (size_t i = 0; i < members->count; i++)
         add_member(p, members->id[i]);
-    for_each_member (p, m) {
+    for_each_with_proxies (p, m) {
         bool present = is_listed(members, m->id);
 
+        p->ring.count -= present && protocol_is_proxy(p, m);
         m->fresh = false;
         if (present != m->in_ring)
             m->has_reported = false;
@@ -109,7 +126,6 @@ void protocol_on_ring(struct protocol *p, const struct protocol_members *members
         p->ring.current = false;
     p->ring.connected = true;
     p->ring.number = members->ring;
-    p->ring.count = (uint32_t)members->count;
     p->ring.since_ms = p->now_ms;
     p->ring.quorum = members->quorum;
 }
@@ -119,7 +135,7 @@ void protocol_on_group(struct protocol *p, const struct protocol_members *member
 {
     for (size_t i = 0; i < members->count; i++)
         add_member(p, members->id[i]);
-    for_each_member (p, m) {
+    for_each_with_proxies (p, m) {
         bool present = is_listed(members, m->id);
 
         if (present == m->in_group)
@@ -144,7 +160,7 @@ void protocol_on_group_lost(struct protocol *p)
     if (p->ring.connected)
         p->ring.lost_ms = p->now_ms;
     p->ring.connected = false;
-    for_each_member (p, m) {
+    for_each_with_proxies (p, m) {
         m->has_reported = false;
         m->fresh = false;
     }
@@ -366,6 +382,19 @@ static bool is_overtaken(const struct protocol_member *m, const struct redis_sta
     return state->heartbeat.sequence < m->last.heartbeat.sequence;
 }
 
+/*
+ * Keeps a proxy node's record in line with the members' reports. It starts afresh if none of them
+ * knows its newest epoch, as after the resource has been created again.
+ */
+static void follow_members(struct protocol *p)
+{
+    if (!find_member(p, m, m->last.newest.epoch >= newest_epoch(p)))
+        p->record = (struct protocol_record){0};
+    for_each_member (p, m)
+        if (m->has_state)
+            merge_report(p, m);
+}
+
 /* Records a state message from `node`, which may be the local node. */
 void protocol_on_state_message(struct protocol *p, uint32_t node,
                                const struct redis_state_message *state)
@@ -397,9 +426,13 @@ void protocol_on_state_message(struct protocol *p, uint32_t node,
         m->fresh = true;
     }
     update_primary(p);
-    merge_report(p, m);
-    record_claim(p, m);
-    check_primary_report(p, m);
+    if (protocol_runs_on_proxy(p)) {
+        follow_members(p);
+    } else if (!protocol_is_proxy(p, m)) {
+        merge_report(p, m);
+        record_claim(p, m);
+        check_primary_report(p, m);
+    }
 }
 
 /*
@@ -667,5 +700,5 @@ bool protocol_is_coordinator(const struct protocol *p)
     for_each_member (p, m)
         if (m->in_group && m != primary)
             return is_self(p, m);
-    return true;
+    return !protocol_runs_on_proxy(p);
 }

@@ -166,7 +166,9 @@ void protocol_reconcile_election(struct protocol *p)
     }
 
     /* The primary of the newest epoch must not end it merely because it has not reported yet. */
-    if (!protocol_is_primary(p) || p->own.epoch < newest_epoch(p))
+    bool is_newest_primary = protocol_is_primary(p) && p->own.epoch >= newest_epoch(p);
+
+    if (!is_newest_primary && !protocol_runs_on_proxy(p))
         protocol_end_epoch(p, newest_epoch(p));
     if (!was_in_progress)
         p->election.since_ms = p->now_ms;

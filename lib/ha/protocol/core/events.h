@@ -43,8 +43,12 @@ struct protocol_config {
     bool was_promoted_early; /* Pacemaker had not promoted it yet */
     bool requires_quorum;    /* The resource has requires=quorum and need not wait for fencing */
     bool has_equal_votes;    /* Any set of nodes as large as the smallest quorum is quorate */
-    size_t node_count;       /* Size of corosync's node list; others are added without a name */
+    /* The nodes of corosync's list that have a vote. Others are added without a name. */
+    size_t node_count;
     struct protocol_node nodes[REDIS_NODES_MAX];
+    /* Those that have none. The two counts add up to REDIS_NODES_MAX at most. */
+    size_t proxy_count;
+    struct protocol_node proxies[REDIS_NODES_MAX];
 };
 
 /* A position in the replication stream. */
@@ -145,6 +149,7 @@ struct info_snapshot {
     uint64_t stored_s;        /* Unix time at which the loaded data was saved, or 0 */
     bool full;                /* Disk or memory is full */
     uint64_t memory_capacity; /* Memory limit in bytes; 0 if the disk prevents writes */
+    uint8_t other_primaries;  /* Primaries of other Redis resources on this node */
 };
 
 /* The state of the local redis-gate. All of this is zero while synchronous mode is off. */
@@ -257,8 +262,8 @@ struct protocol_event {
         struct {
             uint64_t ring;
             bool quorate;    /* The ring is quorate */
-            uint32_t stayed; /* Members from this node's previous ring, including itself */
-            uint32_t joined; /* Members from other rings */
+            uint32_t stayed; /* Voting members from this node's previous ring, including itself */
+            uint32_t joined; /* Voting members from other rings */
         };
         struct {
             uint32_t suspect; /* The probed node; 0 for Sentinel's view of the local server */

@@ -7,6 +7,9 @@
  * works, the replica reports through CPG that it is armed, and the primary then depends on grants.
  * If heartbeats stop although the ring still works, the cause is a firewall or a daemon and not a
  * lost node. The replica then disarms, and the lease depends on corosync alone again.
+ *
+ * A proxy node exchanges heartbeats with the members too, but grants nothing. They show it the
+ * primary of an interim ring, and whether it is in a minority.
  */
 #include "lib/ha/protocol/core/core.h"
 
@@ -31,6 +34,8 @@
 static bool is_peer(const struct protocol *p, const struct protocol_member *m)
 {
     if (is_self(p, m) || !m->last.heartbeat.session || !p->config.session)
+        return false;
+    if (protocol_runs_on_proxy(p) && protocol_is_proxy(p, m))
         return false;
     return p->ring.connected && (m->in_group || m->id == p->interim_ring.lost);
 }
@@ -79,7 +84,7 @@ bool protocol_is_in_minority(const struct protocol *p)
 /* Resets a peer whose daemon has been replaced. This runs before its state message is applied. */
 void protocol_on_session(struct protocol *p, uint32_t node, uint64_t session)
 {
-    for_each_member (p, m)
+    for_each_with_proxies (p, m)
         if (m->id == node && m->last.heartbeat.session != session)
             m->peer = (struct protocol_peer){.disconnected_ms = p->now_ms};
 }
@@ -120,11 +125,12 @@ static void record_silence(struct protocol *p, const struct protocol_member *m)
 /* Records an authenticated heartbeat. Returns false if it must be ignored. */
 bool protocol_on_heartbeat(struct protocol *p, const struct redis_heartbeat *heartbeat)
 {
-    struct protocol_member *m = (struct protocol_member *)protocol_find_member(p, heartbeat->from);
+    struct protocol_member *m = (struct protocol_member *)protocol_find_node(p, heartbeat->from);
 
     if (!m || !is_acceptable(p, m, heartbeat))
         return false;
-    record_silence(p, m);
+    if (!protocol_is_proxy(p, m))
+        record_silence(p, m);
     m->peer.number = heartbeat->number;
     m->peer.heard_ms = p->now_ms;
     m->peer.sent_ms = heartbeat->sent_ms;
@@ -162,7 +168,7 @@ void protocol_on_probe_tick(struct protocol *p, uint64_t sent_ms)
         return;
     p->heartbeat.probe_since_ms = 0;
     p->heartbeat.probe_due_ms = p->now_ms + PROBE_GAP_MS;
-    for_each_member (p, m) {
+    for_each_with_proxies (p, m) {
         if (!m->peer.connected || sent_ms < late_at(p, m))
             continue;
         if (++m->peer.probes_returned >= PROBES_TO_DISCONNECT)
@@ -192,7 +198,7 @@ void protocol_reconcile_peers(struct protocol *p)
     bool has_late_peer = false;
 
     p->heartbeat.unheard_node = 0;
-    for_each_member (p, m) {
+    for_each_with_proxies (p, m) {
         if (!is_peer(p, m)) {
             disconnect(p, m, 0);
         } else if (m->peer.connected) {
@@ -281,9 +287,9 @@ static uint64_t next_heartbeat_ms(const struct protocol *p)
 {
     uint64_t due_ms = p->heartbeat.sent_ms + INTERVAL_MS;
 
-    if (p->heartbeat.granted_epoch)
+    if (p->heartbeat.granted_epoch || protocol_runs_on_proxy(p))
         due_ms += JITTER_MS;
-    for_each_member (p, m)
+    for_each_with_proxies (p, m)
         if (m->peer.connected)
             due_ms = MIN(due_ms, m->peer.heard_ms + INTERVAL_MS + JITTER_MS);
     return MAX(due_ms, p->heartbeat.sent_ms + RETRY_MS);
@@ -294,7 +300,7 @@ void protocol_reconcile_heartbeat(struct protocol *p)
 {
     bool is_due = p->now_ms >= next_heartbeat_ms(p);
 
-    if (!find_member(p, m, is_peer(p, m)))
+    if (!find_with_proxies(p, m, is_peer(p, m)))
         return;
     if (is_due || p->heartbeat.is_awaited) {
         p->heartbeat.number++;

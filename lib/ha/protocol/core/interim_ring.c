@@ -29,15 +29,15 @@ static void switch_ring(struct protocol *p, uint32_t lost, bool includes_lost)
     struct protocol_members group = {0};
     struct protocol_event quorum = {.ring = ring.ring, .quorate = true};
 
-    for_each_member (p, m) {
+    for_each_with_proxies (p, m) {
         if (m->id == lost ? includes_lost : m->in_ring)
             ring.id[ring.count++] = m->id;
         if (m->id == lost ? includes_lost : m->in_group)
             group.id[group.count++] = m->id;
     }
-    quorum.stayed = (uint32_t)ring.count;
     protocol_on_ring(p, &ring);
     protocol_on_group(p, &group);
+    quorum.stayed = p->ring.count;
     protocol_on_quorum(p, &quorum);
 }
 
@@ -173,11 +173,20 @@ static void deliver_own_messages(struct protocol *p)
         protocol_on_state_message(p, p->config.self, sent);
 }
 
-/* Handles the state message in a heartbeat that protocol_on_heartbeat() has accepted. */
+/*
+ * Handles the state message in a heartbeat that protocol_on_heartbeat() has accepted. A proxy node
+ * stays in corosync's ring, and learns the new route from these messages.
+ */
 void protocol_on_interim_state(struct protocol *p, const struct redis_heartbeat *heartbeat)
 {
     const struct protocol_member *m = protocol_find_member(p, heartbeat->from);
 
+    if (!m)
+        return;
+    if (protocol_runs_on_proxy(p)) {
+        protocol_on_state_message(p, m->id, &heartbeat->state);
+        return;
+    }
     if (!is_inside(p, m)) {
         /* The lost primary has returned, and must not wait for corosync to step down. */
         if (protocol_is_primary(p))

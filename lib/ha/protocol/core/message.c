@@ -220,6 +220,8 @@ static void walk_state(struct cursor *c, struct redis_message *message)
     NUMBER(c, state->route.serial);
     ENUM(c, state->route.state, ROUTE_OPEN);
     NUMBER(c, state->route.gate_port);
+    ENUM(c, state->reachability.targets.clients, CLIENTS_BY_LOAD_BALANCER);
+    NUMBER(c, state->other_primaries);
 }
 
 static void walk_message(struct cursor *c, struct redis_message *message)

@@ -21,7 +21,7 @@
 
 #define REDIS_MESSAGE_VERSION 11
 #define REDIS_MEMBERS_MAX     16   /* Servers of one resource */
-#define REDIS_PROXIES_MAX     8    /* Nodes without a vote */
+#define REDIS_PROXIES_MAX     8    /* Nodes without a vote that a report describes */
 #define REDIS_NODES_MAX       128  /* Cluster nodes, including those without a server */
 #define REDIS_MESSAGE_SIZE    1116 /* The most bytes that fit into a heartbeat */
 #define REDIS_HEARTBEAT_SIZE  (REDIS_MESSAGE_SIZE + 80) /* The most that fit into a datagram */
@@ -175,6 +175,7 @@ struct redis_state_message {
     bool has_failed_gate;
     bool is_busy; /* The server is not considered hung, but has not answered INFO in time */
     bool rejects_replicas;    /* The primary replies with BUSY, so no replica can connect */
+    uint8_t other_primaries;  /* Primaries of other resources on its node; fewer win a tie */
     struct redis_route route; /* Set only by the primary of `newest` */
     uint8_t holder_count;
     struct redis_holder holders[REDIS_MEMBERS_MAX];

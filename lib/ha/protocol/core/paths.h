@@ -10,7 +10,7 @@
 #include <stdint.h>
 
 #define PATH_CLIENT_PORTS 2  /* The lowest ones; those of `setup` are both for writes. */
-#define PATH_PEERS_MAX    15 /* The other servers of one resource */
+#define PATH_PEERS_MAX    15 /* The other servers of one resource, and then the proxy nodes */
 #define PATH_HOST_SIZE    46 /* INET6_ADDRSTRLEN */
 
 /* These values are part of the wire format. */
@@ -33,12 +33,20 @@ enum redis_path {
 #define PATHS_HOLDER                                                                               \
     (PATHS_CLIENT | PATH_BIT(PATH_TO_PRIMARY)) /* A VIP with HAProxy needs these. */
 
+/* What sends clients to a node. These values are part of the wire format. */
+enum client_access {
+    CLIENTS_BY_PACEMAKER, /* A VIP that Pacemaker places, or nothing that is known */
+    CLIENTS_BY_VRRP,
+    CLIENTS_BY_LOAD_BALANCER, /* All such nodes have clients. */
+};
+
 /* Where a node asks to be probed. The server and the gate are at the server's address. */
 struct redis_probe_targets {
     uint16_t port[PATHS_PROBED];   /* 0 if the node has no such path */
     char frontend[PATH_HOST_SIZE]; /* A numeric address, or empty */
     char vip[PATH_HOST_SIZE];      /* Empty unless the node holds a VIP */
     bool has_open_gate;
+    enum client_access clients;
 };
 
 /* The latest probes of one node. Nothing is known about a path that is in neither mask. */

@@ -91,6 +91,8 @@ bool rank_is_higher(const struct rank_candidate *a, const struct rank_candidate 
         return b->last->full;
     if (a->last->priority != b->last->priority)
         return a->last->priority < b->last->priority;
+    if (a->last->other_primaries != b->last->other_primaries)
+        return a->last->other_primaries < b->last->other_primaries;
 
     int by_name = strcmp(a->name, b->name);
     return by_name ? by_name < 0 : a->node < b->node;

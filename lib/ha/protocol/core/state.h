@@ -146,7 +146,10 @@ struct protocol {
         bool in_service;    /* It is the cluster's primary or a connected replica */
     } event;
 
-    /* Membership (cluster.c). */
+    /*
+     * Membership (cluster.c). The first `member_count` entries are the members, which are the nodes
+     * that have a vote. The proxy nodes are at the end of the table.
+     */
     size_t self; /* Index of the local node in `member` */
     size_t member_count;
     struct protocol_member member[REDIS_NODES_MAX];
@@ -155,7 +158,7 @@ struct protocol {
     struct {
         uint64_t number;
         uint64_t since_ms;      /* When the ring was announced */
-        uint32_t count;         /* Number of members */
+        uint32_t count;         /* Number of members, which excludes proxy nodes */
         uint32_t quorum;        /* Smallest number of members that can be quorate */
         uint64_t quorum_number; /* Ring of the last quorum notification, or 0 */
         bool connected;         /* The CPG connection is up */
@@ -419,19 +422,44 @@ struct protocol {
     } published;
 };
 
-/* Iterates over all known nodes. */
+/* Iterates over all known nodes that have a vote. No rule of the election sees any other. */
 #define for_each_member(p, m)                                                                      \
     for (__auto_type m = (p)->member; m < (p)->member + (p)->member_count; m++)
 
-/* Evaluates to the first member that satisfies `condition`, or to NULL. */
-#define find_member(p, m, condition)                                                               \
+#define first_proxy(p) ((p)->member + REDIS_NODES_MAX - (p)->config.proxy_count)
+
+/* Iterates over the proxy nodes. */
+#define for_each_proxy(p, m)                                                                       \
+    for (__auto_type m = first_proxy(p); m < (p)->member + REDIS_NODES_MAX; m++)
+
+/* Iterates over the members, of which there is at least one, and then over the proxy nodes. */
+#define for_each_with_proxies(p, m)                                                                \
+    for (__auto_type m = (p)->member; m < (p)->member + REDIS_NODES_MAX;                           \
+         m = m + 1 == (p)->member + (p)->member_count ? first_proxy(p) : m + 1)
+
+#define find_first(for_each, p, m, condition)                                                      \
     ({                                                                                             \
         const struct protocol_member *found_ = NULL;                                               \
-        for_each_member (p, m)                                                                     \
-            if (!found_ && (condition))                                                            \
-                found_ = m;                                                                        \
+        for_each(p, m) if (!found_ && (condition)) found_ = m;                                     \
         found_;                                                                                    \
     })
+
+/* These evaluate to the first entry that satisfies `condition`, or to NULL. */
+#define find_member(p, m, condition)       find_first(for_each_member, p, m, condition)
+#define find_with_proxies(p, m, condition) find_first(for_each_with_proxies, p, m, condition)
+
+/* Returns true if `m` is a proxy node, which has neither a vote nor a server. */
+static inline bool protocol_is_proxy(const struct protocol *protocol,
+                                     const struct protocol_member *m)
+{
+    return m >= first_proxy(protocol);
+}
+
+/* Returns true if the local node is a proxy node. */
+static inline bool protocol_runs_on_proxy(const struct protocol *protocol)
+{
+    return protocol_is_proxy(protocol, &protocol->member[protocol->self]);
+}
 
 /* Returns true from the claim of an epoch until writes are allowed in it. */
 static inline bool protocol_is_claiming(const struct protocol *protocol)
@@ -488,8 +516,11 @@ bool protocol_is_coordinator(const struct protocol *protocol);
  * not be freed, and what they point to may change with the next event.
  */
 
-/* Returns the entry for a node ID, or NULL if the node is unknown. */
+/* Returns the entry for a node ID, or NULL if the node is unknown or a proxy node. */
 const struct protocol_member *protocol_find_member(const struct protocol *protocol, uint32_t node);
+
+/* Returns the entry of a member or of a proxy node, or NULL if the node is unknown. */
+const struct protocol_member *protocol_find_node(const struct protocol *protocol, uint32_t node);
 
 /* Returns true if the present ring is known to be quorate (rule 1). */
 bool protocol_quorate(const struct protocol *protocol);

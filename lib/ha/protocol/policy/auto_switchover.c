@@ -7,11 +7,13 @@
 
 #include <string.h>
 
-/* Compares two replicas with the same data by replica-priority and then by node name. */
+/* Compares two replicas with the same data by the last criteria of rank_is_higher(). */
 static bool has_better_priority(const struct protocol_member *a, const struct protocol_member *b)
 {
     if (a->last.priority != b->last.priority)
         return a->last.priority < b->last.priority;
+    if (a->last.other_primaries != b->last.other_primaries)
+        return a->last.other_primaries < b->last.other_primaries;
     return strcmp(a->name, b->name) < 0;
 }
 

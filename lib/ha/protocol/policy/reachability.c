@@ -6,6 +6,9 @@
  * A path is blocked if at least two nodes fail on it and none succeeds. That makes the node unfit
  * only if another node is free of the fault, so nothing moves when all have it. The node's own view
  * counts in two cases: a lost carrier is certain, and a port that is merely busy is excused.
+ *
+ * A proxy node is observed by all nodes, and compared with the other proxy nodes. What it observes
+ * never counts against a member, so that it cannot move the primary.
  * docs/dev/reachability.md gives the reasons.
  */
 #include "lib/ha/protocol/policy/policy.h"
@@ -22,13 +25,19 @@
 #define REPORT_MS     900   /* While a probe fails, a working ring delivers a report this often. */
 
 #define for_each_peer_report(p, m)                                                                 \
-    for_each_member (p, m)                                                                         \
-        if (m->fresh && !is_self(p, m))
+    for_each_with_proxies (p, m)                                                                   \
+        if (m->fresh && !is_self(p, m) && is_observer(p, m))
 
 /* The number of probes that have had each result. */
 struct tally {
     unsigned reached, failed;
 };
+
+/* Returns true if the reports of `m` count in the judgment of the local node. */
+static bool is_observer(const struct protocol *p, const struct protocol_member *m)
+{
+    return !protocol_is_proxy(p, m) || protocol_runs_on_proxy(p);
+}
 
 /* ---- This node's probes of the others ---- */
 
@@ -71,7 +80,7 @@ void protocol_on_connectivity(struct protocol *p, const struct connectivity *con
     state->result_count = 0;
     for (size_t i = 0; i < connectivity->peer_count; i++) {
         const struct path_probes *probes = &connectivity->peers[i];
-        const struct protocol_member *m = protocol_find_member(p, probes->node);
+        const struct protocol_member *m = protocol_find_node(p, probes->node);
 
         if (!m || !m->in_group)
             continue;
@@ -108,7 +117,7 @@ static void require_new_verification(struct protocol *p)
 {
     unsigned unfit = 0;
 
-    for_each_member (p, m)
+    for_each_with_proxies (p, m)
         if (m->in_group)
             unfit |= m->last.reachability.unfit & (PATHS_VIP | PATH_BIT(PATH_GATE));
     p->reachability.verified &= ~(unfit & ~p->reachability.unfit_anywhere);
@@ -158,6 +167,8 @@ static bool has_healthy_peer(const struct protocol *p, enum redis_path path)
     for_each_peer_report (p, m) {
         struct tally tally = tally_probes_of(p, m, paths);
 
+        if (protocol_is_proxy(p, m) != protocol_runs_on_proxy(p))
+            continue;
         if (!(m->last.reachability.unfit & paths) && (tally.reached || !tally.failed))
             return true;
     }
@@ -226,7 +237,9 @@ static unsigned primary_paths(const struct protocol *p)
 static bool has_job(const struct protocol *p, enum redis_path path)
 {
     /* Pacemaker stops a colocated VIP before it demotes, which must not end the verdict. */
-    return primary_paths(p) & ~PATHS_VIP & PATH_BIT(path) ? protocol_is_primary(p) : holds_vip(p);
+    if (primary_paths(p) & ~PATHS_VIP & PATH_BIT(path))
+        return protocol_is_primary(p);
+    return holds_vip(p) || p->reachability.state.targets.clients == CLIENTS_BY_LOAD_BALANCER;
 }
 
 /* Tracks a condition in *since_ms, and returns true once it has lasted for `duration_ms`. */
@@ -262,9 +275,11 @@ static bool is_fault_confirmed(struct protocol *p, enum redis_path path,
     bool is_inbound = path < PATHS_PROBED;
     unsigned convinced = 0;
 
-    for_each_member (p, m) {
+    for_each_with_proxies (p, m) {
         struct protocol_observation *seen = &p->reachability.path[path].observer[m - p->member];
 
+        if (!is_observer(p, m))
+            continue;
         if (p->reachability.local.excused & PATH_BIT(path))
             seen->penalty = 0;
         else if (seen->was_at_fault)
@@ -296,8 +311,9 @@ static bool has_recovered(const struct protocol *p, enum redis_path path, bool i
 static bool reports_are_outdated(const struct protocol *p)
 {
     bool expects_reports =
-        find_member(p, m, m->fresh && protocol_reports_failure(&m->last.reachability));
-    bool has_recent_report = find_member(p, m, m->fresh && !has_elapsed(p, m->last_ms, REPORT_MS));
+        find_with_proxies(p, m, m->fresh && protocol_reports_failure(&m->last.reachability));
+    bool has_recent_report =
+        find_with_proxies(p, m, m->fresh && !has_elapsed(p, m->last_ms, REPORT_MS));
 
     return (expects_reports && !has_recent_report) || protocol_ring_is_stalled(p, STALL_MS);
 }
@@ -359,7 +375,7 @@ unsigned protocol_failing_paths(const struct protocol *p)
     for_each_peer_report (p, m)
         paths |= redis_probe_result_for(&m->last.reachability, p->config.self).failed;
     for (enum redis_path path = 0; path < PATHS; path++)
-        if (find_member(p, m, p->reachability.path[path].observer[m - p->member].penalty))
+        if (find_with_proxies(p, m, p->reachability.path[path].observer[m - p->member].penalty))
             paths |= PATH_BIT(path);
     return paths;
 }
@@ -379,7 +395,7 @@ static bool is_vip_observed(const struct protocol *p)
         return false;
     if (has_healthy_peer(p, PATH_VIP))
         return true;
-    return !find_member(p, m, m->fresh && (m->last.reachability.unfit & PATHS_CLIENT));
+    return !find_with_proxies(p, m, m->fresh && (m->last.reachability.unfit & PATHS_CLIENT));
 }
 
 enum vip_verdict protocol_vip_verdict(const struct protocol *p)

@@ -19,6 +19,8 @@
 /* Returns false until it is known whether this node's clients have to pass a gate. */
 static bool knows_mode(const struct protocol *p)
 {
+    if (protocol_runs_on_proxy(p))
+        return p->route.reported_epoch;
     return !p->config.synchronous || p->gate.is_known;
 }
 
@@ -28,9 +30,9 @@ static bool knows_mode(const struct protocol *p)
  */
 static bool knows_servers(const struct protocol *p)
 {
-    const struct protocol_member *self = protocol_find_member(p, p->config.self);
+    const struct protocol_member *self = local_member(p);
 
-    if (!self || !self->joined_ms)
+    if (!self->joined_ms)
         return false;
     for_each_member (p, m)
         if (m != self && m->in_group && !m->has_state)
@@ -179,6 +181,6 @@ bool protocol_route(const struct protocol *p, struct redis_route *route)
         return false;
     if (route->state != ROUTE_NONE)
         return true;
-    route->gate_port = p->gate.port;
+    route->gate_port = protocol_runs_on_proxy(p) ? p->route.reported.gate_port : p->gate.port;
     return knows_mode(p);
 }

@@ -48,8 +48,6 @@ static void fill_server(const struct protocol *p, struct redis_state_message *st
     state->server = reported_server_state(p);
     state->ended = p->record.ended;
     state->eligible = is_eligible(p);
-    state->reachability = p->reachability.state;
-    state->reachability.is_isolated = p->isolation.is_isolated;
     state->is_busy = is_busy(p);
     state->rejects_replicas = protocol_is_primary(p) && p->server.replies_busy;
     state->has_failed_gate = p->gate.has_failed;
@@ -68,6 +66,8 @@ static void fill_server(const struct protocol *p, struct redis_state_message *st
     state->live = p->server.answered && p->server.live;
     state->current = state->live && p->ring.current && protocol_quorate(p);
     state->yields = p->handover.yields;
+    if (!state->final) /* The last message has not entered the server in an election. */
+        state->other_primaries = snapshot->other_primaries;
     state->forced = p->election.forced_ms && !has_elapsed(p, p->election.forced_ms, FORCED_MS);
 }
 
@@ -136,13 +136,17 @@ static void build_message(struct protocol *p)
     struct redis_state_message *state = &p->outgoing;
 
     state->ring = p->ring.number;
+    state->reachability = p->reachability.state;
+    state->reachability.is_isolated = p->isolation.is_isolated;
+    fill_heartbeat(p, &state->heartbeat);
+    if (protocol_runs_on_proxy(p))
+        return;
     fill_server(p, state);
     protocol_yield_to_better_dataset(p, state);
     protocol_describe_vote(p, &state->vote);
     fill_role(p, state);
     fill_record(p, state);
     protocol_describe_route(p, state);
-    fill_heartbeat(p, &state->heartbeat);
     state->claim = protocol_is_claiming(p) ? p->claim.epoch : 0;
     state->early = p->early.promoted && protocol_is_primary(p);
     state->promote_requested = p->claim.request_pending && p->role.state < PROTOCOL_PRIMARY;
@@ -203,6 +207,7 @@ static bool has_urgent_change(const struct protocol *p)
     if (state->reachability.unfit & PATH_BIT(PATH_TO_PRIMARY))
         urgent.reachability.targets = state->reachability.targets;
     urgent.memory_capacity = sent->memory_capacity;
+    urgent.other_primaries = sent->other_primaries;
     /* The primary of an ended epoch is paused anyway, so it is not waiting to be released. */
     if (!state->heartbeat.armed_epoch && state->ended >= sent->heartbeat.armed_epoch)
         urgent.heartbeat.armed_epoch = sent->heartbeat.armed_epoch;
