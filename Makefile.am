@@ -188,6 +188,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/resource/state_file.c lib/ha/resource/state_file.h \
 	lib/ha/resource/process.c lib/ha/resource/process.h \
 	lib/ha/routing/haproxy_diagnostics.c lib/ha/routing/haproxy_diagnostics.h \
+	lib/ha/routing/proxy_watch.h \
 	lib/ha/routing/relay.c lib/ha/routing/relay.h \
 	lib/ha/resource/old_release.c lib/ha/resource/old_release.h \
 	lib/ha/resource/risk.c lib/ha/resource/risk.h \
@@ -313,6 +314,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/haproxy/server/lifecycle.c agents/haproxy/server/lifecycle.h \
 	agents/haproxy/server/params.c agents/haproxy/server/params.h \
 	agents/haproxy/server/ports.c agents/haproxy/server/ports.h \
+	agents/haproxy/server/proxy.c agents/haproxy/server/proxy.h \
 	agents/haproxy/server/sections.c agents/haproxy/server/sections.h \
 	agents/haproxy/server/server.c agents/haproxy/server/server.h \
 	agents/haproxy/server/stats.c agents/haproxy/server/stats.h \
@@ -320,6 +322,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/haproxy/watch/diagnostics.c agents/haproxy/watch/diagnostics.h \
 	agents/haproxy/watch/own_backends.c agents/haproxy/watch/own_backends.h \
 	agents/haproxy/watch/plan.c agents/haproxy/watch/plan.h \
+	agents/haproxy/watch/readiness.c agents/haproxy/watch/readiness.h \
 	agents/haproxy/watch/receiver.c agents/haproxy/watch/receiver.h \
 	agents/haproxy/watch/sessions.c agents/haproxy/watch/sessions.h \
 	agents/haproxy/watch/writer.c agents/haproxy/watch/writer.h

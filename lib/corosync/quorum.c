@@ -39,13 +39,23 @@ static struct quorum *quorum_from_handle(quorum_handle_t handle)
     return quorum_context_get(handle, &context) == CS_OK ? (struct quorum *)context : NULL;
 }
 
+static size_t count_nodes(const struct quorum *quorum, const uint32_t *nodes, uint32_t count)
+{
+    size_t counted = 0;
+
+    for (uint32_t i = 0; i < count; i++)
+        counted += !quorum->events.counts || quorum->events.counts(quorum->data, nodes[i]);
+    return counted;
+}
+
 static void on_quorum(quorum_handle_t handle, uint32_t quorate, struct quorum_ring_id ring,
                       uint32_t count, const uint32_t *nodes)
 {
     struct quorum *quorum = quorum_from_handle(handle);
 
-    quorum->view = (struct quorum_view){
-        .quorate = quorate != 0, .ring = ring_number(ring.nodeid, ring.seq), .count = count};
+    quorum->view = (struct quorum_view){.quorate = quorate != 0,
+                                        .ring = ring_number(ring.nodeid, ring.seq),
+                                        .count = count_nodes(quorum, nodes, count)};
     report_change(quorum);
 }
 
@@ -56,11 +66,12 @@ static void on_node_list(quorum_handle_t handle, struct quorum_ring_id ring, uin
     struct quorum *quorum = quorum_from_handle(handle);
     uint64_t listed_ring = ring_number(ring.nodeid, ring.seq);
     bool is_new_ring = listed_ring != quorum->listed_ring;
+    size_t joining = count_nodes(quorum, joined, joined_count);
 
     quorum->listed_ring = listed_ring;
     /* An interrupted sync may have listed joining nodes that the next one does not list again. */
-    if (quorum->reported || joined_count > quorum->joined)
-        quorum->joined = joined_count;
+    if (quorum->reported || joining > quorum->joined)
+        quorum->joined = joining;
     quorum->reported = false;
     if (is_new_ring)
         report_change(quorum);

@@ -18,7 +18,7 @@
 struct quorum_view {
     bool quorate;
     uint64_t ring; /* The same number that the CPG group reports for this ring. */
-    size_t count;  /* Number of nodes in the ring. */
+    size_t count;  /* Number of nodes in the ring that count. */
     /*
      * The number of members, including this node, that came directly from this node's previous
      * ring. A member that was in another ring in between is not counted.
@@ -39,6 +39,8 @@ struct quorum_events {
      * provider and is therefore never quorate. Attempts continue until `change` is called.
      */
     void (*unknown)(void *data, int rc);
+    /* Returns true if a view counts this node. If this is NULL, it counts all. */
+    bool (*counts)(void *data, uint32_t node);
 };
 
 /* Tracks the quorum until the process exits. No callback runs before this function returns. */

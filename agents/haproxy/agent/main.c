@@ -10,6 +10,7 @@
 #include "agents/haproxy/server/instance.h"
 #include "agents/haproxy/server/lifecycle.h"
 #include "agents/haproxy/server/ports.h"
+#include "agents/haproxy/server/proxy.h"
 #include "agents/haproxy/server/status.h"
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
@@ -17,10 +18,12 @@
 #include "lib/ha/resource/lost_monitor.h"
 #include "lib/ha/resource/old_release.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
+#include "lib/ha/routing/relay.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define POLL_MS     20
 #define RESTART_MS  5000 /* The time for haproxy-watch to restart an HAProxy that has exited. */
@@ -93,6 +96,17 @@ static void delete_routing_attributes(const struct ocf_context *context)
 
         (void)attr_set(name, NULL, deadline_in(deadline_left_ms(context->deadline) / 8));
     }
+}
+
+/* Tells haproxy-watch that the node must not be ready until this time, or 0. */
+static void announce_stop(const struct ocf_context *context, int64_t until_ms)
+{
+    struct haproxy_instance instance;
+    struct state_edit edit = haproxy_instance_edit(context->run_dir, &instance);
+
+    instance.stop_until_ms = until_ms;
+    (void)state_edit_commit(&edit);
+    relay_send(RELAY_READINESS_NEWS, strlen(RELAY_READINESS_NEWS));
 }
 
 /* ---- reload ---- */
@@ -413,6 +427,7 @@ static enum ocf_exit haproxy_start(const struct ocf_context *context, const void
     if (outcome)
         return outcome;
     haproxy_server_open(&server, context, params);
+    announce_stop(context, 0);
     if (find_master(&server) != PROC_ALIVE) {
         outcome = validate_all(&server);
         if (outcome)
@@ -433,13 +448,32 @@ static enum ocf_exit haproxy_start(const struct ocf_context *context, const void
 
 /* ---- stop ---- */
 
+/*
+ * Fails the checks of a load balancer for drain_timeout, while HAProxy still accepts the clients
+ * that it sends. At least half of the action's time remains for the stop itself.
+ */
+static void leave_load_balancer(struct haproxy_server *server)
+{
+    const struct ocf_context *context = server->context;
+    cleanup_free struct backends *backends = backends_load(context->run_dir);
+    int64_t left_ms = deadline_left_ms(context->deadline);
+    int64_t wait_ms = MIN(server->params->drain_timeout_s * 1000, left_ms / 2);
+
+    if (!*backends->readiness || !helper_is_running(context) ||
+        server_recorded(context, &server->process) != PROC_ALIVE)
+        return;
+    announce_stop(context, clock_ms() + left_ms);
+    (void)proc_wait_gone(&server->process, deadline_in(wait_ms));
+}
+
 static enum ocf_exit haproxy_stop(const struct ocf_context *context, const void *params)
 {
     cleanup_haproxy_server struct haproxy_server server = {0};
     enum ocf_exit outcome;
 
-    (void)helper_terminate(context); /* It would restart HAProxy. */
     haproxy_server_open(&server, context, params);
+    leave_load_balancer(&server);
+    (void)helper_terminate(context); /* It would restart HAProxy. */
     if (server_recorded(context, &server.process) == PROC_GONE)
         server.process.pid = 0;
     /*
@@ -448,6 +482,7 @@ static enum ocf_exit haproxy_stop(const struct ocf_context *context, const void 
      */
     publish_status(&server, server.process.pid ? "draining" : "down");
     outcome = haproxy_terminate(&server);
+    proxy_watches_stop(context);
     if (outcome)
         return outcome;
     publish_status(&server, "down");

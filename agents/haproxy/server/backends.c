@@ -4,6 +4,7 @@
  */
 #include "agents/haproxy/server/backends.h"
 
+#include "agents/haproxy/server/stats.h"
 #include "lib/base/util.h"
 #include "lib/corosync/nodes.h"
 #include "lib/ha/resource/state_file.h"
@@ -17,6 +18,9 @@
 
 /* A route's message follows on the same line, with tabs in place of its newlines. */
 #define ROUTE_COMMENT "# route: "
+
+#define READINESS_KEYWORD "readiness"
+#define READY_LINE        "    server " HAPROXY_READINESS_SERVER " 127.0.0.1:1 no-check"
 
 #define HOLD_RULES                                                                                 \
     ".if defined(REDIS_HA_HOLD)\n"                                                                 \
@@ -88,8 +92,11 @@ static void declare(struct backends *backends, const char *defaults)
 {
     struct backend backend;
     char keyword[16];
+    int parts = sscanf(defaults, "%255[^:]:%15[^:]:%255s", backend.name, keyword, backend.resource);
 
-    if (sscanf(defaults, "%255[^:]:%15[^:]:%255s", backend.name, keyword, backend.resource) != 3)
+    if (parts == 2 && str_eq(keyword, READINESS_KEYWORD))
+        memcpy(backends->readiness, backend.name, sizeof(backend.name));
+    if (parts != 3)
         return;
     /* Both branches of a conditional block may declare the same backend. */
     if (backends->count == BACKENDS_MAX || backends_find(backends, backend.name))
@@ -104,9 +111,49 @@ static void declare(struct backends *backends, const char *defaults)
 void backends_declare(struct backends *backends, const struct haproxy_sections *sections)
 {
     backends->count = 0;
+    *backends->readiness = '\0';
     for (const struct haproxy_section *section = sections->first; section; section = section->next)
         if (str_eq(section->kind, "defaults") && section->name)
             declare(backends, section->name);
+}
+
+/* ---- Ports ---- */
+
+/* Adds the ports of a section's `bind` lines, each of which has a list of ADDRESS:PORT. */
+static void add_ports(const struct haproxy_section *section, const char *resource,
+                      struct strlist *pairs)
+{
+    for_each_line (line, section) {
+        cleanup_free char *list = str_eq(line->item[0], "bind") ? xstrdup(line->item[1]) : NULL;
+        char *rest = list, *address;
+
+        while ((address = strsep(&rest, ","))) {
+            const char *colon = strrchr(address, ':');
+            cleanup_free char *pair = xasprintf("%d=%s", colon ? atoi(colon + 1) : 0, resource);
+
+            if (*pair != '0' && !strlist_contains(pairs, pair))
+                strlist_add(pairs, steal_pointer(&pair));
+        }
+    }
+}
+
+char *backends_list_ports(const struct backends *backends, const struct haproxy_sections *sections)
+{
+    cleanup_strlist struct strlist pairs = {0};
+
+    for (const struct haproxy_section *section = sections->first; section;
+         section = section->next) {
+        for_each_line (line, section) {
+            bool forwards =
+                str_eq(line->item[0], "default_backend") || str_eq(line->item[0], "use_backend");
+            const struct backend *backend =
+                forwards ? backends_find(backends, line->item[1]) : NULL;
+
+            if (backend && backend->kind != BACKEND_HEALTH)
+                add_ports(section, backend->resource, &pairs);
+        }
+    }
+    return strlist_join((const char *const *)pairs.item, " ", " ");
 }
 
 /* ---- The file ---- */
@@ -160,6 +207,11 @@ char *backends_format(const struct backends *backends)
         format_route(&backends->routes.route[i], &lines);
     for_each_backend (backend, backends)
         format_backend(backend, route_table_find(&backends->routes, backend->resource), &lines);
+    if (*backends->readiness)
+        strlist_add(&lines,
+                    xasprintf("\nbackend %s from %s:" READINESS_KEYWORD "\n" READY_LINE "%s\n",
+                              backends->readiness, backends->readiness,
+                              backends->is_ready ? "" : " disabled"));
     return strlist_join((const char *const *)lines.item, "", "");
 }
 
@@ -183,6 +235,8 @@ struct backends *backends_parse(const char *text)
             parse_route(line + strlen(ROUTE_COMMENT), &backends->routes);
         else if (str_starts(line, "backend "))
             declare(backends, strrchr(line, ' ') + 1);
+        else if (str_eq(line, READY_LINE))
+            backends->is_ready = true;
     }
     return backends;
 }

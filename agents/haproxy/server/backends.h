@@ -4,6 +4,9 @@
  * named BACKEND:KIND:RESOURCE, which has its health checks. Its servers and their states follow
  * from the route of that Redis resource.
  *
+ * The section BACKEND:readiness declares a backend for the checks of a load balancer. Its only
+ * server gets no traffic, and is enabled while this node can serve clients.
+ *
  * They are written to a file that HAProxy loads after the user's. The routes are in its comments,
  * so it is all the routing state that a node has, and a reload cannot undo a change.
  */
@@ -33,7 +36,9 @@ struct backend {
 struct backends {
     size_t count;
     struct backend backend[BACKENDS_MAX];
-    struct route_table routes; /* This includes resources without a generated backend. */
+    struct route_table routes;       /* This includes resources without a generated backend. */
+    char readiness[ROUTE_NAME_SIZE]; /* The name of the readiness backend, or empty. */
+    bool is_ready;
 };
 #define for_each_backend(cursor, backends)                                                         \
     for (const struct backend *cursor = (backends)->backend;                                       \
@@ -63,6 +68,12 @@ bool backends_route_writes(const struct backends *backends, const char *resource
 
 /* Replaces the list of backends by those that a configuration declares. The routes remain. */
 void backends_declare(struct backends *backends, const struct haproxy_sections *sections);
+
+/*
+ * Returns PORT=RESOURCE, separated by spaces, for each `bind` of a section that passes its clients
+ * to a generated backend. The caller frees the text.
+ */
+char *backends_list_ports(const struct backends *backends, const struct haproxy_sections *sections);
 
 /* These convert between the text of the file and a struct. The caller frees the result. */
 char *backends_format(const struct backends *backends);

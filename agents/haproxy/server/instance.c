@@ -12,6 +12,7 @@ static const struct field instance_fields[] = {
     FIELD("checksum", struct haproxy_instance, checksum),
     FIELD("unbound-vip", struct haproxy_instance, unbound_vip),
     FIELD("outage-since-ms", struct haproxy_instance, outage_since_ms, .omits_zero = true),
+    FIELD("stop-until-ms", struct haproxy_instance, stop_until_ms, .omits_zero = true),
     {0},
 };
 

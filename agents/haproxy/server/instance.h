@@ -15,6 +15,7 @@ struct haproxy_instance {
     char *checksum;          /* The checksum of the configuration that HAProxy has loaded. */
     char *unbound_vip;       /* A virtual IP on which HAProxy does not listen. */
     int64_t outage_since_ms; /* The monotonic time since which it cannot serve clients. */
+    int64_t stop_until_ms;   /* The monotonic time by which a stop that has begun will be over. */
 };
 
 /* Returns the record, in which anything that is missing is 0 or NULL. The caller clears it. */

@@ -240,6 +240,23 @@ static enum ocf_exit report_failed_start(const struct haproxy_server *server, of
                     alert ? alert : server->log_path);
 }
 
+/* Tells redis-watch how clients reach the generated backends. */
+static void record_frontends(const struct haproxy_server *server)
+{
+    cleanup_free struct backends *backends = backends_load(server->context->run_dir);
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_free char *ports = NULL;
+    struct haproxy_diagnostics diagnostics;
+    struct state_edit edit;
+
+    haproxy_config_sections(server->params, &sections);
+    ports = backends_list_ports(backends, &sections);
+    edit = haproxy_diagnostics_edit(server->context->run_dir, &diagnostics);
+    str_replace(&diagnostics.ports, *ports ? ports : NULL);
+    diagnostics.has_readiness = *backends->readiness;
+    (void)state_edit_commit(&edit);
+}
+
 /* Records that HAProxy has loaded the configuration with this checksum. */
 static void record_loaded(const struct haproxy_server *server, const char *checksum, bool is_start)
 {
@@ -250,6 +267,7 @@ static void record_loaded(const struct haproxy_server *server, const char *check
     if (is_start)
         str_replace(&instance.reload_error, NULL);
     (void)state_edit_commit(&edit);
+    record_frontends(server);
 }
 
 static enum ocf_exit start_master(struct haproxy_server *server, const struct listeners *others)

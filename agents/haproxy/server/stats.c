@@ -158,7 +158,12 @@ char *haproxy_row_name(const struct haproxy_row *row)
 
 bool haproxy_row_is_server(const struct haproxy_row *row)
 {
-    return str_eq(row->field[HAPROXY_TYPE], "2");
+    return str_eq(row->field[HAPROXY_TYPE], "2") && !haproxy_row_is_readiness(row);
+}
+
+bool haproxy_row_is_readiness(const struct haproxy_row *row)
+{
+    return str_eq(row->field[HAPROXY_NAME], HAPROXY_READINESS_SERVER);
 }
 
 bool haproxy_row_has_status(const struct haproxy_row *row, const char *prefix)

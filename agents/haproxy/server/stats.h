@@ -55,6 +55,9 @@ void haproxy_stat_clear(struct haproxy_stat *stat);
 /* Returns "BACKEND/SERVER", as used in runtime API commands. The caller frees it. */
 char *haproxy_row_name(const struct haproxy_row *row);
 bool haproxy_row_is_server(const struct haproxy_row *row);
+/* The server of the readiness backend (backends.h) is only a flag, and does not count as one. */
+#define HAPROXY_READINESS_SERVER "redis-ha-ready"
+bool haproxy_row_is_readiness(const struct haproxy_row *row);
 /* Returns false for a server that is down or in maintenance mode. */
 bool haproxy_row_is_up(const struct haproxy_row *row);
 /* Returns true if the server's status begins with `prefix`, such as "MAINT". */

@@ -2,7 +2,8 @@
 /*
  * haproxy-watch is the helper daemon that runs next to each HAProxy in a cluster. It restarts a
  * failed HAProxy in about 100 ms. Pacemaker would need a second or more, because it also moves the
- * virtual IP. The daemon also maintains <haproxy>-status and applies the route (receiver.h).
+ * virtual IP. The daemon also maintains <haproxy>-status and applies the route (receiver.h). On a
+ * proxy node, it also keeps redis-watch running.
  *
  * The agent starts the daemon before HAProxy, and terminates it before it stops HAProxy. The daemon
  * exits by itself when it hands the recovery over to Pacemaker.
@@ -10,10 +11,12 @@
 #include "agents/haproxy/server/certificates.h"
 #include "agents/haproxy/server/configuration.h"
 #include "agents/haproxy/server/lifecycle.h"
+#include "agents/haproxy/server/proxy.h"
 #include "agents/haproxy/server/status.h"
 #include "agents/haproxy/watch/receiver.h"
 #include "lib/base/log.h"
 #include "lib/ha/resource/helper.h"
+#include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/ha/routing/vip_clients.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
@@ -39,6 +42,8 @@ struct haproxy_watch {
     struct worker *worker;
     struct receiver *receiver;
     char *status_name;
+    struct worker *proxy_worker; /* Reading the votes blocks if Corosync hangs. */
+    struct loop_timer *proxy_timer;
 
     /* The worker thread owns the following fields. */
     struct haproxy_params params;
@@ -49,6 +54,7 @@ struct haproxy_watch {
     uint64_t cpu_time_ns;       /* Its CPU time at the last failed poll. */
     int failed_polls;           /* Consecutive failures. */
     struct rate_limit restarts;
+    bool is_outdone;
     bool needs_reload;
     int64_t next_reload_ms;
 };
@@ -135,6 +141,20 @@ static void update_status(struct haproxy_watch *watch, const struct haproxy_serv
     watch->release_ms = watch->dampening_ms ? clock_ms() + RELEASE_MS : 0;
 }
 
+/* Returns true if a load balancer would do better with another node. An unknown state does not. */
+static bool is_outdone(const struct haproxy_watch *watch, const struct haproxy_server *server)
+{
+    cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics = {0};
+    bool is_up_elsewhere = false;
+
+    if (!server->service_problem || server->is_unreachable)
+        return false;
+    diagnostics = haproxy_diagnostics_read(watch->context.run_dir);
+    if (diagnostics.has_readiness)
+        (void)attr_is_anywhere(watch->status_name, "up", deadline_in(ATTRD_MS), &is_up_elsewhere);
+    return is_up_elsewhere;
+}
+
 /* Keeps attrd from holding the status back indefinitely. A failure is retried later. */
 static void release_overdue_status(struct haproxy_watch *watch)
 {
@@ -192,6 +212,7 @@ static int watch_once(struct haproxy_watch *watch, struct haproxy_server *server
     watch->failed_polls = 0;
     update_status(watch, server);
     release_overdue_status(watch);
+    watch->is_outdone = is_outdone(watch, server);
     watch->last_worker = (struct proc_id){.pid = server->worker};
     add_servers(watch, server);
     return 0;
@@ -220,11 +241,34 @@ static void schedule_poll(void *data, int rc)
 
     if (watch->status && !rc)
         attr_manager_set(watch->manager, watch->status_name, watch->status, watch->dampening_ms);
+    receiver_set_outdone(watch->receiver, watch->is_outdone);
     watch->needs_reload = receiver_needs_reload(watch->receiver);
     if (rc)
         loop_stop(watch->loop);
     else
         (void)worker_start(watch->worker, watch_run, schedule_poll);
+}
+
+static int update_proxy_watches(void *data)
+{
+    const struct haproxy_watch *watch = data;
+
+    proxy_watches_update(&watch->context);
+    return 0;
+}
+
+static void schedule_proxy_update(void *data, int rc)
+{
+    const struct haproxy_watch *watch = data;
+
+    loop_timer_start(watch->proxy_timer, POLL_MS);
+}
+
+static void on_proxy_timer(void *data)
+{
+    const struct haproxy_watch *watch = data;
+
+    (void)worker_start(watch->proxy_worker, update_proxy_watches, schedule_proxy_update);
 }
 
 /* ---- startup and exit ---- */
@@ -242,6 +286,9 @@ static int watch_open(void *data)
     vip_clients_monitor(watch->loop);
     watch->worker = worker_new(watch->loop, watch);
     schedule_poll(watch, 0);
+    watch->proxy_worker = worker_new(watch->loop, watch);
+    watch->proxy_timer = loop_timer_new(watch->loop, on_proxy_timer, watch);
+    schedule_proxy_update(watch, 0);
     return 0;
 }
 

@@ -26,6 +26,7 @@ struct receiver {
     bool has_news;      /* That was after the last pass began. */
     bool has_warned;    /* The passes are failing, and the log says so. */
     bool needs_reload;
+    bool is_outdone;
     struct route_table routes;
     struct resource_state { /* These are indexed like `routes`. */
         char finishing[ROUTE_NAME_SIZE];
@@ -119,6 +120,7 @@ static void start_pass(void *data)
         return;
     receiver->has_news = false;
     writer->is_settled = clock_ms() >= receiver->changed_ms + RECEIVER_INTERVAL_MS;
+    writer->readiness.is_outdone = receiver->is_outdone;
     route_table_copy(&writer->routes, &receiver->routes);
     for (size_t i = 0; i < receiver->routes.count; i++) {
         struct resource_state *state = &receiver->resource[i];
@@ -176,6 +178,14 @@ static void handle_route(void *data, const void *bytes, size_t length)
         on_news(receiver);
 }
 
+static void on_relayed(void *receiver, const void *bytes, size_t length)
+{
+    if (length == strlen(RELAY_READINESS_NEWS) && memcmp(bytes, RELAY_READINESS_NEWS, length) == 0)
+        on_news(receiver);
+    else
+        handle_route(receiver, bytes, length);
+}
+
 static void on_message(void *receiver, struct cpg_group_member from, const void *bytes,
                        size_t length)
 {
@@ -197,6 +207,14 @@ bool receiver_needs_reload(const struct receiver *receiver)
     return receiver->needs_reload;
 }
 
+void receiver_set_outdone(struct receiver *receiver, bool is_outdone)
+{
+    if (receiver->is_outdone == is_outdone)
+        return;
+    receiver->is_outdone = is_outdone;
+    on_news(receiver);
+}
+
 struct receiver *receiver_open(struct loop *loop, const struct ocf_context *context,
                                const struct haproxy_params *params, struct attr_manager *attributes)
 {
@@ -211,7 +229,7 @@ struct receiver *receiver_open(struct loop *loop, const struct ocf_context *cont
     receiver->worker = worker_new(loop, receiver);
     receiver->timer = loop_timer_new(loop, start_pass, receiver);
     receiver->group = cpg_group_open(loop, HELPER_CPG_GROUP, &events, receiver);
-    relay_listen(loop, context->run_dir, handle_route, receiver);
+    relay_listen(loop, context->run_dir, on_relayed, receiver);
     on_news(receiver);
     return receiver;
 }

@@ -23,4 +23,7 @@ struct receiver *receiver_open(struct loop *loop, const struct ocf_context *cont
 /* Returns true if a route has a server that HAProxy gets only from a reload. */
 bool receiver_needs_reload(const struct receiver *receiver);
 
+/* Says whether the local HAProxy is degraded while that of another node is not. */
+void receiver_set_outdone(struct receiver *receiver, bool is_outdone);
+
 #endif

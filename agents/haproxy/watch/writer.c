@@ -106,6 +106,8 @@ static int converge(struct pass *pass)
         for (size_t i = 0; !rc && i < pass->writer->routes.count; i++)
             plan_resource(pass, i, &plan);
         if (!rc)
+            readiness_plan(&pass->writer->readiness, &plan, &pass->stat, pass->backends);
+        if (!rc)
             rc = execute(pass, &plan);
         if (rc)
             return rc;
@@ -186,6 +188,7 @@ int writer_apply(struct writer *writer)
     haproxy_server_open(&pass.server, writer->context, writer->params);
     pass.backends = backends_load(run_dir);
     route_table_copy(&pass.backends->routes, &writer->routes);
+    readiness_update(&writer->readiness, run_dir, pass.backends);
     saved = lock < 0 ? lock : backends_save(run_dir, pass.backends);
     rc = converge(&pass);
     if (rc || saved)

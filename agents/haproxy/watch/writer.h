@@ -8,6 +8,7 @@
 #define RHA_HAPROXY_WATCH_WRITER_H
 
 #include "agents/haproxy/server/server.h"
+#include "agents/haproxy/watch/readiness.h"
 #include "lib/ha/routing/route.h"
 
 /* What the writer knows about one Redis resource. All zero is the initial state. */
@@ -38,6 +39,7 @@ struct writer {
     struct writer_resource resource[ROUTE_RESOURCES_MAX]; /* Indexed like `routes`. */
     bool needs_reload;                                    /* A backend lacks a server. */
     bool was_mixed;
+    struct readiness readiness;
 };
 
 /* Runs one pass. Returns 0 if HAProxy was seen to match all routes, or else -errno. */

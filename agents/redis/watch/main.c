@@ -2,7 +2,8 @@
 /*
  * redis-watch INSTANCE NODE is the helper daemon of ocf:redis-ha:redis, which starts, queries and
  * stops it. This file opens the modules, passes their events to the protocol, and dispatches the
- * protocol's effects to them.
+ * protocol's effects to them. On a proxy node, haproxy-watch starts it, and it opens only the
+ * modules that need no server.
  */
 #include "agents/redis/watch/api/agent_socket.h"
 #include "agents/redis/watch/api/decision_log.h"
@@ -34,7 +35,9 @@
 #include "agents/redis/watch/server/witness.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/ha/routing/proxy_watch.h"
 #include "lib/process/proc.h"
+#include <errno.h>
 #include <string.h>
 #include <time.h>
 
@@ -121,6 +124,21 @@ static void pass_on_requests(struct history *history, struct protocol *machine)
     history->needs_send = PROTOCOL_SEND_PERIODIC;
 }
 
+/* These modules follow the effects, because they act on what the server has been told. */
+static void update_after_effects(struct watch *watch)
+{
+    gate_mode_update(watch->gate_mode);
+    drain_update(watch->drain);
+    route_publisher_update(watch->route_publisher);
+    epoch_store_update(watch->epoch_store);
+    membership_update(watch->membership);
+    if (early_promotion_is_confirmed(watch->early_promotion))
+        protocol_confirm_promotion(machine_of(watch));
+    early_promotion_update(watch->early_promotion);
+    fencing_monitor_update(watch->fencing_monitor);
+    lost_nodes_update(watch->lost_nodes);
+}
+
 static void dispatch_event(struct watch *watch, struct protocol_event *event)
 {
     struct protocol_effects effects;
@@ -134,8 +152,10 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     history_update(&watch->history, watch->protocol);
     past_names_update(&watch->past_names, watch->protocol, &watch->history, &watch->nodes);
     lag_log_update(&watch->lag_log, watch->protocol);
-    attributes_update_status(watch->attributes);
-    failure_reporter_update(watch->failure_reporter);
+    if (!watch->proxy_owner) {
+        attributes_update_status(watch->attributes);
+        failure_reporter_update(watch->failure_reporter);
+    }
     decision_log_update(watch->decision_log);
 
     /* An effect can raise a nested event, whose later wakeup time must not be overwritten. */
@@ -143,22 +163,33 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     for (size_t i = 0; i < effects.count; i++)
         apply_effect(watch, &effects.effect[i]);
 
-    gate_mode_update(watch->gate_mode);
-    drain_update(watch->drain);
-    route_publisher_update(watch->route_publisher);
-    epoch_store_update(watch->epoch_store);
-    membership_update(watch->membership);
-    if (early_promotion_is_confirmed(watch->early_promotion))
-        protocol_confirm_promotion(machine_of(watch));
-    early_promotion_update(watch->early_promotion);
-    fencing_monitor_update(watch->fencing_monitor);
+    if (watch->proxy_owner)
+        route_publisher_update(watch->route_publisher);
+    else
+        update_after_effects(watch);
     verdict_publisher_update(watch->verdict_publisher);
-    lost_nodes_update(watch->lost_nodes);
 }
 
 static void on_wake_timer(void *watch)
 {
     watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
+}
+
+static void open_server_modules(struct watch *watch)
+{
+    watch->commands = commands_open(watch);
+    watch->attributes = attributes_open(watch);
+    watch->failure_reporter = failure_reporter_open(watch);
+    watch->witness = witness_open(watch);
+    watch->process_monitor = process_monitor_open(watch);
+    watch->snapshots = snapshots_open(watch);
+    watch->poller = poller_open(watch);
+    watch->certificate_monitor = certificate_monitor_open(watch);
+    watch->early_promotion = early_promotion_open(watch);
+    watch->fencing_monitor = fencing_monitor_open(watch);
+    watch->release_guard = release_guard_open(watch);
+    watch->drain = drain_open(watch);
+    watch->lost_nodes = lost_nodes_open(watch);
 }
 
 /*
@@ -171,12 +202,14 @@ static int open_modules(void *data)
     int rc = watch_config_load(watch);
 
     if (rc) {
-        log_error("redis-watch cannot start: could not read the node list: %s", strerror(-rc));
+        log_error("redis-watch cannot start: could not read the node list: %s",
+                  rc == -EPERM && watch->proxy_owner ? "this is not a proxy node" : strerror(-rc));
         return rc;
     }
     watch->heartbeats = heartbeats_open(watch); /* This adds the session to the configuration. */
     protocol_init(machine_of(watch), &watch->config);
-    rc = agent_socket_open(watch, &watch->agent_socket);
+    rc = watch->proxy_owner ? helper_serve_pings(watch->loop, &watch->context)
+                            : agent_socket_open(watch, &watch->agent_socket);
     if (rc) {
         log_error("redis-watch cannot start: could not open its socket: %s", strerror(-rc));
         return rc;
@@ -184,25 +217,18 @@ static int open_modules(void *data)
     watch->wake_timer = loop_timer_new(watch->loop, on_wake_timer, watch);
     watch->decision_log = decision_log_open(watch);
     watch->node_map = node_map_open(watch);
-    watch->commands = commands_open(watch);
-    watch->attributes = attributes_open(watch);
-    watch->failure_reporter = failure_reporter_open(watch);
-    watch->witness = witness_open(watch);
-    watch->process_monitor = process_monitor_open(watch);
-    watch->snapshots = snapshots_open(watch);
-    watch->poller = poller_open(watch);
-    watch->certificate_monitor = certificate_monitor_open(watch);
-    watch->early_promotion = early_promotion_open(watch);
-    watch->fencing_monitor = fencing_monitor_open(watch);
+    if (watch->proxy_owner)
+        snprintf(watch->server.address, sizeof(watch->server.address), "%s",
+                 watch->nodes.node[watch->nodes.local].address);
+    else
+        open_server_modules(watch);
     watch->membership = membership_open(watch);
     watch->ticks = ticks_open(watch);
-    watch->release_guard = release_guard_open(watch);
     watch->route_publisher = route_publisher_open(watch);
     watch->path_prober = path_prober_open(watch);
     watch->verdict_publisher = verdict_publisher_open(watch);
-    watch->lost_nodes = lost_nodes_open(watch);
     watch->report_socket = report_socket_open(watch);
-    return epoch_store_open(watch, &watch->epoch_store);
+    return watch->proxy_owner ? 0 : epoch_store_open(watch, &watch->epoch_store);
 }
 
 int main(int argc, char **argv)
@@ -216,7 +242,11 @@ int main(int argc, char **argv)
         return 2;
     if (helper_params_read(&watch->context, redis_param_table, &watch->params) < 0)
         return 1;
-    redis_server_open(&watch->server, &watch->context, &watch->params);
+    watch->proxy_owner = proxy_watch_owner(&watch->context);
+    if (watch->proxy_owner)
+        watch->server = (struct redis_server){.context = &watch->context, .params = &watch->params};
+    else
+        redis_server_open(&watch->server, &watch->context, &watch->params);
     rc = helper_run(&watch->loop, open_modules, watch);
     if (watch->must_restart) {
         /* The restart keeps the process ID, which the agent has recorded. */

@@ -17,7 +17,7 @@
 #include "config.h"
 #include "lib/base/log.h"
 #include "lib/corosync/cpg_group.h"
-#include "lib/corosync/nodes.h"
+#include "lib/corosync/votes.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/routing/relay.h"
 #include "lib/ha/routing/route.h"
@@ -81,7 +81,8 @@ struct feed {
     int failed_probes;
 
     struct worker *worker; /* Queries Corosync, which may block. */
-    struct nodes nodes;    /* Owned by the worker while it runs. */
+    struct nodes nodes;    /* The worker owns these two while it runs. */
+    struct votes votes;
     int64_t nodes_ms;
 };
 
@@ -414,13 +415,14 @@ static void on_membership(void *data, const uint32_t *nodes, size_t count)
 static int count_nodes(void *data)
 {
     struct feed *feed = data;
+    int rc = nodes_read(&feed->nodes);
 
-    return nodes_read(&feed->nodes);
+    return rc ? rc : votes_read(&feed->nodes, &feed->votes);
 }
 
 /*
- * Resets Sentinel if it has more peers than there are nodes. Each node has at most one Sentinel, so
- * any surplus belongs to removed nodes. SENTINEL RESET drops all peers, and the live ones are
+ * Resets Sentinel if it has more peers than there are voting nodes. Each has at most one Sentinel,
+ * so any surplus belongs to removed nodes. SENTINEL RESET drops all peers, and the live ones are
  * reintroduced immediately.
  */
 static void on_nodes_counted(void *data, int rc)
@@ -430,7 +432,7 @@ static void on_nodes_counted(void *data, int rc)
 
     if (rc || !feed->is_connected)
         return;
-    if (primary->other_sentinels < (int)feed->nodes.count || primary->is_sdown)
+    if (primary->other_sentinels < (int)votes_count_voting(&feed->votes) || primary->is_sdown)
         return;
     log_notice("Resetting Sentinel to drop the Sentinels of removed nodes");
     reset_sentinel(feed, primary);

@@ -48,6 +48,8 @@ static const struct field server_fields[] = {
     SPARSE("longest-silence", diagnostics.longest_silence_ms),
     SPARSE("interim", diagnostics.is_interim),
     SPARSE("last-copy", diagnostics.is_last_copy),
+    SPARSE("tls", uses_tls),
+    SPARSE("haproxy", haproxy),
     {0},
 };
 

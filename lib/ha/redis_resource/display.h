@@ -81,6 +81,8 @@ struct display_record {
     uint64_t until_s;  /* The data has all writes up to this time; 0 while in service */
     uint64_t keys;     /* At the offset in the state message */
     bool killed;       /* Killed by redis-watch (rule 5); no server here has been live since */
+    bool uses_tls;
+    char haproxy[64]; /* The HAProxy resource of a proxy node; empty on any other */
     struct protocol_diagnostics diagnostics;
     struct promotion_details promotion; /* Of the newest timeline in the state message */
     uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */

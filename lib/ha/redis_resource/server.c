@@ -4,6 +4,7 @@
  * `validate-all`. The port and the TLS settings are validated in port.c.
  */
 #include "lib/ha/redis_resource/server.h"
+#include "lib/corosync/votes.h"
 
 #include "lib/ha/redis_resource/state_files.h"
 #include "lib/ha/resource/address.h"
@@ -403,7 +404,7 @@ static enum ocf_exit validate_bind(const struct redis_server *server)
 
 /*
  * Rejects a server beyond the number that the protocol supports, which leaves the running ones
- * undisturbed. Nodes that only provide a quorum vote do not count.
+ * undisturbed. Nodes that only provide a quorum vote do not count. A proxy node has no server.
  */
 static enum ocf_exit validate_server_count(const struct redis_server *server)
 {
@@ -412,6 +413,10 @@ static enum ocf_exit validate_server_count(const struct redis_server *server)
     struct nodes nodes;
     size_t others = 0;
 
+    if (redis_server_is_watched(server) && votes_local_is_proxy())
+        return ocf_fail(OCF_ERR_INSTALLED,
+                        "%s has no vote, so it is a proxy node; ban %s from it, or give it a vote",
+                        context->node, context->instance);
     if (context->in_cluster && nodes_read(&nodes) == 0 && nodes.count > REDIS_MEMBERS_MAX)
         (void)attr_count_others(context->node, status, "down", context->deadline, &others);
     if (others < REDIS_MEMBERS_MAX)

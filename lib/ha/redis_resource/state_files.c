@@ -4,8 +4,10 @@
  * redis-watch clears it too, and must never wait for a lock.
  */
 #include "lib/ha/redis_resource/state_files.h"
+#include "config.h"
 
 #include "lib/ha/resource/process.h"
+#include <glob.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -89,6 +91,19 @@ bool redis_is_promoted(const struct redis_server *server)
     struct promotion promotion;
 
     return read_promotion(server, PROMOTED_FILE, &promotion);
+}
+
+size_t redis_count_other_primaries(const struct ocf_context *context)
+{
+    cleanup_free char *own = xasprintf("%s/", context->run_dir);
+    glob_t files = {0};
+    size_t count = 0;
+
+    (void)glob(REDIS_RUN_DIRS "*/" PROMOTED_FILE, 0, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc; i++)
+        count += !str_starts(files.gl_pathv[i], own);
+    globfree(&files);
+    return count;
 }
 
 void redis_set_promoted(const struct redis_server *server, bool is_promoted)

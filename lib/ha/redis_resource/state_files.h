@@ -15,6 +15,8 @@
 
 /* Returns true if the agent's last role change was a promotion. */
 bool redis_is_promoted(const struct redis_server *server);
+/* Returns the number of other Redis resources that Pacemaker has promoted on this node. */
+size_t redis_count_other_primaries(const struct ocf_context *context);
 /* Records a role change. A failure is logged. */
 void redis_set_promoted(const struct redis_server *server, bool is_promoted);
 

@@ -84,5 +84,6 @@ void attribute_publish_with(const struct ocf_context *context, const char *name,
 char *certificate_refusals(const char *redis_run_dir);
 
 #define HAPROXY_RUN_DIRS RHA_RUN_DIR "/haproxy/"
+#define REDIS_RUN_DIRS   RHA_RUN_DIR "/redis/"
 
 #endif

@@ -11,6 +11,8 @@ static const struct field diagnostics_fields[] = {
     FIELD("failed-check", struct haproxy_diagnostics, failed_check),
     FIELD("mixed", struct haproxy_diagnostics, mixed),
     FIELD("not-holding", struct haproxy_diagnostics, not_holding),
+    FIELD("ports", struct haproxy_diagnostics, ports),
+    FIELD("readiness", struct haproxy_diagnostics, has_readiness, .omits_zero = true),
     {0},
 };
 

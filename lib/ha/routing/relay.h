@@ -18,6 +18,9 @@ typedef void (*relay_fn)(void *data, const void *bytes, size_t length);
  */
 void relay_listen(struct loop *loop, const char *run_dir, relay_fn fn, void *data);
 
+/* This message tells haproxy-watch that a file on which its readiness depends has changed. */
+#define RELAY_READINESS_NEWS "readiness"
+
 /* Sends a message to every receiver on this node. It never blocks, and skips a dead or hung one. */
 void relay_send(const void *bytes, size_t length);
 

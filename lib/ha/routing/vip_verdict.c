@@ -5,6 +5,8 @@
 #include "lib/ha/routing/vip_verdict.h"
 
 #include "lib/ha/resource/state_file.h"
+#include <glob.h>
+#include <string.h>
 
 #define VERDICT_FILE "reachability"
 #define EXPIRY_MS    (3 * VIP_VERDICT_REFRESH_MS) /* This outlasts a restart of redis-watch. */
@@ -26,22 +28,40 @@ static const struct field judgment_fields[] = {
     FIELD("verdict", struct saved_judgment, judgment.verdict, FIELD_KEYWORDS(vip_verdict_names)),
     FIELD("vip", struct saved_judgment, judgment.vip),
     FIELD("reason", struct saved_judgment, judgment.reason),
+    FIELD("cut-off", struct saved_judgment, judgment.is_cut_off, .omits_zero = true),
     {0},
 };
 
-void vip_judgment_write(const char *haproxy_run_dir, const struct vip_judgment *judgment)
+void vip_judgment_write(const char *haproxy_run_dir, const char *resource,
+                        const struct vip_judgment *judgment)
 {
     const struct saved_judgment saved = {.expires_ms = clock_ms() + EXPIRY_MS,
                                          .judgment = *judgment};
+    cleanup_free char *name = xasprintf(VERDICT_FILE ".%s", resource);
 
-    (void)state_record_write(haproxy_run_dir, VERDICT_FILE, judgment_fields, &saved);
+    (void)state_record_write(haproxy_run_dir, name, judgment_fields, &saved);
 }
 
 struct vip_judgment vip_judgment_read(const char *haproxy_run_dir)
 {
-    const struct vip_judgment unjudged = {.verdict = VIP_UNJUDGED};
-    struct saved_judgment saved = {.judgment = unjudged};
+    cleanup_free char *pattern = xasprintf("%s/" VERDICT_FILE ".*", haproxy_run_dir);
+    struct vip_judgment worst = {.verdict = VIP_UNJUDGED};
+    bool is_cut_off = false;
+    glob_t files = {0};
 
-    (void)state_record_read(haproxy_run_dir, VERDICT_FILE, judgment_fields, &saved);
-    return saved.expires_ms >= clock_ms() ? saved.judgment : unjudged;
+    (void)glob(pattern, 0, NULL, &files);
+    for (size_t i = 0; i < files.gl_pathc; i++) {
+        const char *name = strrchr(files.gl_pathv[i], '/') + 1;
+        struct saved_judgment saved = {0};
+
+        (void)state_record_read(haproxy_run_dir, name, judgment_fields, &saved);
+        if (saved.expires_ms < clock_ms())
+            continue;
+        if (saved.judgment.verdict >= worst.verdict)
+            worst = saved.judgment;
+        is_cut_off |= saved.judgment.is_cut_off;
+    }
+    globfree(&files);
+    worst.is_cut_off = is_cut_off;
+    return worst;
 }

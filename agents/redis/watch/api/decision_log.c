@@ -165,7 +165,7 @@ static void log_silent_nodes(struct decision_log *log)
 {
     const struct protocol *p = log->watch->protocol;
 
-    for_each_member (p, m) {
+    for_each_with_proxies (p, m) {
         bool *is_silent = &log->is_silent[m - p->member];
 
         if (!*is_silent && stall_is_caused_by(p, m)) {

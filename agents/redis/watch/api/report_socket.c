@@ -195,6 +195,28 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
     (void)node_map_get_address(watch->node_map, m->id, node->host, &node->port);
 }
 
+static void add_proxy(const struct watch *watch, const struct protocol_member *m,
+                      struct report *report)
+{
+    struct report_node *node = &report->proxies[report->proxy_count++];
+    const struct history_member *known = history_of(&watch->history, watch->protocol, m);
+    int unused;
+
+    copy_node_name(watch, m->id, node->name);
+    node->presence = m->in_group && m->has_reported ? REPORT_PRESENT : REPORT_SILENT;
+    if (!m->in_ring) {
+        node->presence = REPORT_OFFLINE;
+        node->since_s = known->left_s;
+    }
+    node->peer.sends_heartbeats = m->last.heartbeat.session != 0;
+    add_peer(watch, m, &known->display.diagnostics, node);
+    if (node->presence == REPORT_PRESENT)
+        node->path = reachability_describe(watch, m);
+    (void)node_map_get_address(watch->node_map, m->id, node->host, &unused);
+    if (!*report->haproxy)
+        snprintf(report->haproxy, sizeof(report->haproxy), "%s", known->display.haproxy);
+}
+
 /*
  * Returns the bytes of writes that a promotion lost at least, or -1 if that is unknown. Only a
  * handover or the promotion quorum proves that nothing was lost: a primary that fails cannot report
@@ -239,11 +261,11 @@ static void add_promotion(const struct watch *watch, size_t index, struct report
 static struct report_heartbeats describe_heartbeats(const struct watch *watch)
 {
     return (struct report_heartbeats){
-        .is_known = true,
+        .is_known = !watch->proxy_owner, /* A proxy node does not know the parameters. */
         .node_down_after_ms = (uint32_t)watch->params.node_down_after_ms,
         .early_promotion = watch->params.early_promotion,
         .can_bind = protocol_can_bind(watch->protocol),
-        .needs_majority = 2 * (size_t)watch->smallest_quorum > watch->nodes.count,
+        .needs_majority = 2 * (size_t)watch->smallest_quorum > watch->config.node_count,
         .has_equal_votes = watch->protocol->config.has_equal_votes,
     };
 }
@@ -291,6 +313,10 @@ static void build_report(const struct watch *watch, struct report *report)
     for_each_member (p, m) {
         if (node_map_runs_redis(watch->node_map, m) || m->id == awaited)
             add_node(watch, m, report, awaited);
+    }
+    for_each_proxy (p, m) {
+        if (report->proxy_count < REDIS_PROXIES_MAX)
+            add_proxy(watch, m, report);
     }
     for (size_t i = 0; p->file.loaded && i < p->record.timeline_count; i++)
         add_promotion(watch, i, report);

@@ -3,9 +3,9 @@
  * Runs endpoint probes and collects the results of all nodes.
  *
  * Every node probes when a round is requested, and a few seconds after a promotion. The coordinator
- * also probes once a minute. A probe connects as a client would, but sends no password. Addresses
- * in other nodes' results are only passed on to redis-ha and are never connected to. While
- * Corosync is stalled, a round consists of this node's probes alone.
+ * and the proxy nodes also probe once a minute. A probe connects as a client would, but sends no
+ * password. Addresses in other nodes' results are only passed on to redis-ha and are never
+ * connected to. While Corosync is stalled, a round consists of this node's probes alone.
  *
  * Any machine can claim a virtual IP, so redis-inspect makes the connections, without privileges.
  */
@@ -126,7 +126,9 @@ static enum inspect_transport transport_of(const struct endpoint_probes *probes,
         return INSPECT_PLAINTEXT;
     if (endpoint->is_direct)
         return INSPECT_ANONYMOUS_TLS;
-    return endpoint->is_plaintext ? INSPECT_PLAINTEXT : INSPECT_TLS;
+    if (endpoint->is_plaintext)
+        return INSPECT_PLAINTEXT;
+    return probes->watch->proxy_owner ? INSPECT_ANONYMOUS_TLS : INSPECT_TLS;
 }
 
 /* Records the result of a connection. Returns true if it is to be repeated without TLS. */
@@ -147,7 +149,8 @@ static bool record_result(const struct endpoint_probes *probes, struct endpoint 
     if (probe->last_success_s)
         return false;
     /* Until a frontend has responded, probes alternate between TLS and plaintext. */
-    endpoint->is_plaintext = transport_of(probes, endpoint) == INSPECT_TLS;
+    endpoint->is_plaintext =
+        !endpoint->is_direct && transport_of(probes, endpoint) != INSPECT_PLAINTEXT;
     return endpoint->is_plaintext && rc != -ETIMEDOUT;
 }
 
@@ -225,13 +228,14 @@ static bool adopt_endpoints(struct endpoint_probes *probes)
     for (size_t i = 0; i < found->count; i++) {
         struct endpoint *endpoint = &found->endpoint[i];
         const struct endpoint *known = endpoint_list_find(&probes->endpoints, &endpoint->probe);
-        bool may_bind = endpoint->may_bind;
+        bool may_bind = endpoint->may_bind, is_generated = endpoint->is_generated;
 
         if (known)
             *endpoint = *known;
         else
             has_new = true;
         endpoint->may_bind = may_bind;
+        endpoint->is_generated = is_generated;
     }
     probes->endpoints = *found;
     return has_new;
@@ -301,7 +305,7 @@ static void on_discovery_timer(void *data)
         return;
     if (is_period_over) {
         probes->next_periodic_ms = clock_ms() + PERIODIC_PROBE_MS;
-        if (protocol_is_coordinator(probes->watch->protocol))
+        if (probes->watch->proxy_owner || protocol_is_coordinator(probes->watch->protocol))
             probes->is_probe_due = true;
     }
     endpoint_discovery_prepare(&probes->discovery, probes->watch);
@@ -319,7 +323,7 @@ static void start_round(struct endpoint_probes *probes, bool is_local)
     probes->is_local_round = is_local;
     watch->diagnostics.endpoint_count = 0;
     probes->awaited_nodes = 0;
-    for_each_member (watch->protocol, m)
+    for_each_with_proxies (watch->protocol, m)
         probes->awaited_nodes += m->in_group;
     probe_all(probes);
 }

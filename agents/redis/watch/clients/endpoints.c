@@ -22,13 +22,19 @@
 enum haproxy_match {
     HAPROXY_UNRELATED,
     HAPROXY_RUNNING_UNASSIGNED, /* It is running and has not identified any Redis resource. */
-    HAPROXY_STOPPED_ASSIGNED,   /* haproxy-watch has recorded that it serves only this resource. */
+    HAPROXY_STOPPED_ASSIGNED,   /* haproxy-watch has recorded that it serves this resource. */
     HAPROXY_RUNNING_ASSIGNED,
 };
 
 bool endpoint_is_other_service(const struct endpoint *endpoint)
 {
-    return endpoint->probe.error == EPROTO && !endpoint->probe.last_success_s;
+    return endpoint->probe.error == EPROTO && !endpoint->probe.last_success_s &&
+           !endpoint->is_generated;
+}
+
+bool endpoint_is_proven(const struct endpoint *endpoint)
+{
+    return endpoint->is_direct || endpoint->is_generated || endpoint->probe.last_success_s;
 }
 
 static void endpoint_list_add(struct endpoint_list *list, const char *host, int port,
@@ -59,9 +65,17 @@ static void add_client_endpoints(struct endpoint_list *list, const struct strlis
         endpoint_list_add(list, addresses->item[i], port, is_direct);
 }
 
+static bool has_word(const char *text, const char *word)
+{
+    cleanup_strlist struct strlist words = {0};
+
+    strlist_split(text ? text : "", &words);
+    return strlist_contains(&words, word);
+}
+
 static enum haproxy_match match_haproxy(const char *served, const char *resource, bool is_running)
 {
-    if (str_eq(served, resource))
+    if (has_word(served, resource))
         return is_running ? HAPROXY_RUNNING_ASSIGNED : HAPROXY_STOPPED_ASSIGNED;
     if (!served && is_running)
         return HAPROXY_RUNNING_UNASSIGNED;
@@ -92,24 +106,56 @@ static void find_haproxy(const char *resource, char id[REPORT_NAME_SIZE], struct
     globfree(&directories);
 }
 
-/* Adds each port on which HAProxy's newest worker listens. The ports are the same on all nodes. */
+/*
+ * Adds each port on which HAProxy's newest worker listens. The ports are the same on all nodes. If
+ * it serves several Redis resources, a response would not show which of them a port leads to.
+ */
 static void add_haproxy_endpoints(struct endpoint_list *list, const struct strlist *addresses,
-                                  pid_t master)
+                                  pid_t master, const struct haproxy_diagnostics *diagnostics,
+                                  const char *resource)
 {
     cleanup_listeners struct listeners listeners = {0};
+    bool is_shared = diagnostics->resources && strchr(diagnostics->resources, ' ');
     pid_t workers[HAPROXY_WORKERS_MAX];
     size_t count = proc_children(master, workers, ARRAY_SIZE(workers));
 
     if (!count || listeners_read(&listeners))
         return;
     listeners_keep(&listeners, workers[count - 1]);
-    for (size_t i = 0; i < listeners.count; i++)
-        add_client_endpoints(list, addresses, listeners.listener[i].port, false);
+    for (size_t i = 0; i < listeners.count; i++) {
+        int port = listeners.listener[i].port;
+        cleanup_free char *pair = xasprintf("%d=%s", port, resource);
+        bool is_generated = has_word(diagnostics->ports, pair);
+        size_t first = list->count;
+
+        if (is_generated || !is_shared)
+            add_client_endpoints(list, addresses, port, false);
+        while (first < list->count)
+            list->endpoint[first++].is_generated = is_generated;
+    }
+}
+
+static void discover_haproxy(struct endpoint_discovery *discovery, const char *resource,
+                             pid_t master)
+{
+    struct endpoint_list *found = &discovery->found;
+    cleanup_free char *run_dir = xasprintf(HAPROXY_RUN_DIRS "%s", found->haproxy);
+    cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics =
+        haproxy_diagnostics_read(run_dir);
+    cleanup_strlist struct strlist own = {0};
+
+    found->is_balanced =
+        diagnostics.has_readiness && !found->count && !discovery->haproxy_vips.count;
+    strlist_add(&own, xstrdup(discovery->own_address));
+    if (found->is_balanced || discovery->haproxy_vips.count)
+        add_haproxy_endpoints(found, found->is_balanced ? &own : &discovery->haproxy_vips, master,
+                              &diagnostics, resource);
 }
 
 void endpoint_discovery_prepare(struct endpoint_discovery *discovery, const struct watch *watch)
 {
     discovery->redis_port = watch->server.port;
+    memcpy(discovery->own_address, watch->server.address, sizeof(discovery->own_address));
     discovery->vips.config = watch->server.config;
     discovery->vips.privileges = watch->server.privileges;
     discovery->vips.server = watch->local.process.pid;
@@ -129,7 +175,8 @@ int endpoint_discovery_run(struct endpoint_discovery *discovery, const struct wa
         int settings_rc = cluster_settings_read(&discovery->settings, watch, deadline);
 
         strlist_clear(&discovery->haproxy_vips);
-        rc = vip_list_query(&discovery->vips, watch->context.instance, deadline);
+        if (!watch->proxy_owner)
+            rc = vip_list_query(&discovery->vips, watch->context.instance, deadline);
         if (!rc && *haproxy)
             rc = cib_addresses_of(haproxy, false, deadline, &discovery->haproxy_vips);
         found->cib_stamp = rc || settings_rc ? -1 : cib_stamp;
@@ -142,7 +189,8 @@ int endpoint_discovery_run(struct endpoint_discovery *discovery, const struct wa
     for (size_t i = 0; i < found->count; i++)
         found->endpoint[i].may_bind = true;
     add_client_endpoints(found, &discovery->vips.covered, discovery->redis_port, true);
-    if (discovery->haproxy_vips.count && master.pid)
-        add_haproxy_endpoints(found, &discovery->haproxy_vips, master.pid);
+    found->is_balanced = false;
+    if (master.pid)
+        discover_haproxy(discovery, watch->context.instance, master.pid);
     return rc;
 }

@@ -2,6 +2,7 @@
 /*
  * Discovers the client endpoints of this resource. A client endpoint is a virtual IP (VIP) and a
  * port. The VIP is colocated either with the primary or with an HAProxy that routes to it.
+ * Behind a load balancer there is no VIP, and the node's own address takes its place.
  */
 #ifndef RHA_REDIS_WATCH_CLIENTS_ENDPOINTS_H
 #define RHA_REDIS_WATCH_CLIENTS_ENDPOINTS_H
@@ -16,18 +17,21 @@ struct endpoint {
     bool is_direct;                     /* It connects to Redis itself, rather than to HAProxy. */
     bool is_plaintext; /* The HAProxy frontend does not use TLS, although Redis does. */
     bool may_bind;     /* The address is configured for Redis. */
+    bool is_generated; /* HAProxy's configuration leads it to a generated backend of this Redis. */
 };
 
 struct endpoint_list {
     size_t count;
     struct endpoint endpoint[CLIENT_ENDPOINTS_MAX];
     char haproxy[REPORT_NAME_SIZE]; /* The ID of the HAProxy resource, or empty. */
+    bool is_balanced;               /* A load balancer sends clients to this node's own address. */
     int64_t cib_stamp;              /* See cib_change_stamp(); -1 if the CIB must be read again. */
 };
 
 /* The inputs and results of a discovery, which also caches what it has read from the CIB. */
 struct endpoint_discovery {
     int redis_port;
+    char own_address[REDIS_ADDRESS_SIZE];
     struct vip_list vips;
     struct strlist haproxy_vips;
     struct cluster_settings settings;
@@ -36,6 +40,9 @@ struct endpoint_discovery {
 
 /* Returns true if another protocol has responded on this port. It is not probed again. */
 bool endpoint_is_other_service(const struct endpoint *endpoint);
+
+/* Returns true if the endpoint is known to lead to Redis. */
+bool endpoint_is_proven(const struct endpoint *endpoint);
 
 /* Returns the client endpoint with the probe's host and port, or NULL. */
 const struct endpoint *endpoint_list_find(const struct endpoint_list *list,

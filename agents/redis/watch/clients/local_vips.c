@@ -7,9 +7,12 @@
 
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/server/commands.h"
+#include "config.h"
 #include "lib/base/log.h"
 #include "lib/base/strlist.h"
+#include "lib/ha/routing/vrrp.h"
 #include "lib/process/sockets.h"
+#include <glob.h>
 #include <string.h>
 
 /* The write downtime of a promotion lasts until clients can connect to the virtual IP. */
@@ -111,10 +114,10 @@ static int next_port(const struct endpoint_list *list, const char *vip, int afte
     int port = 0;
 
     for (size_t i = 0; i < list->count; i++)
-        has_responded |= !list->endpoint[i].is_direct && list->endpoint[i].probe.last_success_s;
+        has_responded |= !list->endpoint[i].is_direct && endpoint_is_proven(&list->endpoint[i]);
     for (size_t i = 0; i < list->count; i++) {
         const struct endpoint *endpoint = &list->endpoint[i];
-        bool is_proven = endpoint->is_direct || endpoint->probe.last_success_s;
+        bool is_proven = endpoint_is_proven(endpoint);
 
         if (!str_eq(endpoint->probe.host, vip) || endpoint_is_other_service(endpoint))
             continue;
@@ -136,14 +139,28 @@ static void set_client_targets(const struct endpoint_list *list, const char *vip
     for (size_t i = 0; i < list->count; i++)
         all_vips[i] = list->endpoint[i].probe.host;
     /* An address that has disappeared stays a target, so that the other nodes notice its loss. */
-    (void)address_find_in_subnet(vip, all_vips, targets->frontend);
+    if (list->is_balanced)
+        snprintf(targets->frontend, sizeof(targets->frontend), "%.45s", vip);
+    else
+        (void)address_find_in_subnet(vip, all_vips, targets->frontend);
     memset(targets->vip, 0, sizeof(targets->vip));
-    if (address_is_local(vip))
+    if (!list->is_balanced && address_is_local(vip))
         snprintf(targets->vip, sizeof(targets->vip), "%.45s", vip);
     for (int i = 0; i < PATH_CLIENT_PORTS; i++) {
         targets->port[PATH_FRONTEND + i] = targets->port[PATH_VIP + i] = (uint16_t)port;
         port = port ? next_port(list, vip, port) : 0;
     }
+}
+
+static enum client_access find_client_access(const struct endpoint_list *list)
+{
+    glob_t files = {0};
+    bool runs_vrrp = glob(VRRP_RUN_DIRS "*/" VRRP_ROUTER_FILE, 0, NULL, &files) == 0;
+
+    globfree(&files);
+    if (list->is_balanced)
+        return CLIENTS_BY_LOAD_BALANCER;
+    return runs_vrrp ? CLIENTS_BY_VRRP : CLIENTS_BY_PACEMAKER;
 }
 
 void local_vips_update(struct local_vips *vips)
@@ -155,9 +172,10 @@ void local_vips_update(struct local_vips *vips)
     for (size_t i = 0; i < vips->endpoints->count && !has_carrier; i++)
         has_carrier = !address_has_no_carrier(vips->endpoints->endpoint[i].probe.host);
     connectivity->local.no_carrier = has_carrier ? 0 : PATH_BIT(PATH_FRONTEND);
-    if (has_server_lost_carrier(vips->watch))
+    if (!vips->watch->proxy_owner && has_server_lost_carrier(vips->watch))
         connectivity->local.no_carrier |= PATH_BIT(PATH_SERVER);
     connectivity->local.vip_follows_primary = endpoint && endpoint->is_direct;
+    connectivity->targets.clients = find_client_access(vips->endpoints);
     set_client_targets(vips->endpoints, endpoint ? endpoint->probe.host : "",
                        &connectivity->targets);
     watch_signal_connectivity(vips->watch);

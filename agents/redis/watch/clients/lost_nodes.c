@@ -3,9 +3,9 @@
  * A node's connections are closed when its clients are about to resume elsewhere, and no earlier,
  * because they survive a pause that moves nothing. That is so in three cases:
  *
- * - The node holds a VRRP address, and has been silent for as long as keepalived waits.
- * - The node has given up its virtual IP because it cannot reach the primary, which then has not
- *   seen its clients being drained either.
+ * - The node has clients, and has been silent for as long as keepalived or a load balancer waits.
+ * - The node has given up its clients because it cannot reach the primary, which then has not seen
+ *   them being drained either.
  * - The node has left the ring, and its kernel does not answer. One that has merely stopped its
  *   cluster services may still run applications.
  *
@@ -15,14 +15,13 @@
 
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/server/commands.h"
-#include "config.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/gate_control.h"
 #include "lib/ha/redis_resource/own_clients.h"
+#include "lib/ha/routing/vip_verdict.h"
 #include "lib/ha/routing/vrrp.h"
 #include "lib/process/sockets.h"
 #include <errno.h>
-#include <glob.h>
 #include <string.h>
 
 #define PROBE_MS   100
@@ -34,6 +33,7 @@ struct peer {
     const struct node *node;
     bool was_in_ring;
     char vip[PATH_HOST_SIZE]; /* The virtual IP that it last reported, or empty. */
+    bool was_ready;           /* It was fit to serve the clients of a load balancer. */
     bool is_closed;           /* Its connections were closed, and it has not returned since. */
     struct strlist hosts;     /* The addresses whose connections were closed last. */
     struct strlist ids;       /* The clients that the server had from those. */
@@ -159,7 +159,7 @@ static void close_gate_clients(struct peer *peer)
 static bool is_last_holder(const struct protocol *p, const struct protocol_member *lost,
                            const char *vip)
 {
-    for_each_member (p, m)
+    for_each_with_proxies (p, m)
         if (m != lost && m->in_ring && str_eq(m->last.reachability.targets.vip, vip))
             return false;
     return *vip;
@@ -168,7 +168,7 @@ static bool is_last_holder(const struct protocol *p, const struct protocol_membe
 static void close_connections(struct peer *peer)
 {
     struct watch *watch = peer->watch;
-    const struct protocol_member *m = protocol_find_member(watch->protocol, peer->node->id);
+    const struct protocol_member *m = protocol_find_node(watch->protocol, peer->node->id);
     char host[REDIS_HOST_SIZE];
     int port;
 
@@ -219,36 +219,45 @@ static void on_left_ring(struct peer *peer)
         start_probe(peer);
 }
 
-/* ---- A holder that is still in the ring ---- */
-
-static bool runs_vrrp(void)
-{
-    glob_t files = {0};
-    bool is_found = glob(VRRP_RUN_DIRS "*/" VRRP_ROUTER_FILE, 0, NULL, &files) == 0;
-
-    globfree(&files);
-    return is_found;
-}
+/* ---- A node with clients that is still in the ring ---- */
 
 static bool is_holder(const struct protocol_member *m)
 {
     return *m->last.reachability.targets.vip;
 }
 
-static bool is_losing_vip(const struct protocol *p, const struct protocol_member *m)
+static bool is_ready(const struct protocol_member *m)
 {
-    if (!is_holder(m) || !protocol_is_silent(p, m))
+    const struct redis_reachability *state = &m->last.reachability;
+
+    return state->targets.clients == CLIENTS_BY_LOAD_BALANCER &&
+           !(state->unfit & PATH_BIT(PATH_TO_PRIMARY));
+}
+
+/* Returns the silence after which the clients of `m` go elsewhere, or 0 if they wait for it. */
+static uint64_t client_patience_ms(const struct protocol_member *m)
+{
+    enum client_access clients = m->last.reachability.targets.clients;
+
+    if (clients == CLIENTS_BY_LOAD_BALANCER)
+        return BALANCED_NODE_DOWN_MS;
+    return clients == CLIENTS_BY_VRRP && is_holder(m) ? VRRP_HOLDER_DOWN_MS : 0;
+}
+
+static bool is_losing_clients(const struct protocol *p, const struct protocol_member *m)
+{
+    uint64_t patience_ms = client_patience_ms(m);
+
+    if (!patience_ms || !protocol_is_silent(p, m))
         return false;
-    if (p->now_ms < protocol_unheard_since(p, m) + VRRP_HOLDER_DOWN_MS)
-        return false;
-    return !protocol_is_in_minority(p) && runs_vrrp();
+    return p->now_ms >= protocol_unheard_since(p, m) + patience_ms && !protocol_is_in_minority(p);
 }
 
 static bool has_withdrawn(const struct peer *peer, const struct protocol_member *m)
 {
     bool misses_primary = m->last.reachability.unfit & PATH_BIT(PATH_TO_PRIMARY);
 
-    return *peer->vip && !is_holder(m) && misses_primary;
+    return misses_primary && (peer->was_ready || (*peer->vip && !is_holder(m)));
 }
 
 /* ---- All nodes ---- */
@@ -263,14 +272,14 @@ static void update_member(struct peer *peer, const struct protocol_member *m, bo
     }
     if (has_joined || p->now_ms < m->peer.heard_ms + VRRP_HOLDER_DOWN_MS)
         peer->is_closed = false;
-    else if (!peer->is_closed && is_losing_vip(p, m))
+    else if (!peer->is_closed && is_losing_clients(p, m))
         close_connections(peer);
 }
 
 static void update_peer(struct peer *peer)
 {
     const struct protocol *p = peer->watch->protocol;
-    const struct protocol_member *m = protocol_find_member(p, peer->node->id);
+    const struct protocol_member *m = protocol_find_node(p, peer->node->id);
     bool is_in_ring = m && m->in_ring, was_in_ring = peer->was_in_ring;
 
     peer->was_in_ring = is_in_ring;
@@ -278,6 +287,7 @@ static void update_peer(struct peer *peer)
         update_member(peer, m, !was_in_ring);
     else if (was_in_ring)
         on_left_ring(peer);
+    peer->was_ready = is_in_ring && is_ready(m);
     if (is_in_ring)
         memcpy(peer->vip, m->last.reachability.targets.vip, sizeof(peer->vip));
 }

@@ -73,7 +73,7 @@ static void finish_round(struct path_prober *prober)
     struct watch *watch = prober->watch;
     struct connectivity *connectivity = &watch->connectivity;
 
-    connectivity->targets.port[PATH_SERVER] = (uint16_t)watch->server.port;
+    connectivity->targets.port[PATH_SERVER] = watch->proxy_owner ? 0 : (uint16_t)watch->server.port;
     connectivity->local.excused = find_excused_paths(prober);
     connectivity->peer_count = prober->peer_count;
     memcpy(connectivity->peers, prober->peers, sizeof(prober->peers));
@@ -147,7 +147,7 @@ static void start_round(struct path_prober *prober)
 
     prober->started_ms = clock_ms();
     prober->peer_count = 0;
-    for_each_member (p, m) {
+    for_each_with_proxies (p, m) {
         size_t i = prober->peer_count;
 
         if (!m->in_group || m->id == p->config.self || i == PATH_PEERS_MAX)

@@ -6,6 +6,7 @@
 
 #include "agents/redis/watch/clients/path_prober.h"
 #include "lib/base/log.h"
+#include "lib/ha/routing/relay.h"
 #include "lib/ha/routing/vip_verdict.h"
 #include <string.h>
 
@@ -13,7 +14,7 @@ struct verdict_publisher {
     struct watch *watch;
     unsigned unfit; /* The paths and the flag that were logged last. */
     bool is_isolated;
-    enum vip_verdict verdict;
+    struct vip_judgment written;
     int64_t written_ms;
 };
 
@@ -33,6 +34,9 @@ static int outbound_port(const struct protocol *p, const struct protocol_member 
     unsigned failed = primary ? redis_probe_result_for(state, primary->id).failed : 0;
     bool is_gate = (failed & PATHS_BACKEND) == PATH_BIT(PATH_GATE);
 
+    /* A proxy node has no such ports of its own. */
+    if (primary && protocol_is_proxy(p, m))
+        state = &primary->last.reachability;
     return state->targets.port[is_gate ? PATH_GATE : PATH_SERVER];
 }
 
@@ -111,24 +115,35 @@ static void log_changes(struct verdict_publisher *publisher)
     publisher->is_isolated = p->isolation.is_isolated;
 }
 
+/* The last notification counts, because every change of the ring precedes the next one. */
+static bool is_cut_off(const struct protocol *p)
+{
+    return (p->ring.quorum_number && !p->ring.quorate) || protocol_is_in_minority(p);
+}
+
 void verdict_publisher_update(struct verdict_publisher *publisher)
 {
     const struct watch *watch = publisher->watch;
     const struct protocol *p = watch->protocol;
     const struct redis_reachability *state = &p->reachability.state;
-    struct vip_judgment judgment = {.verdict = protocol_vip_verdict(p)};
+    struct vip_judgment judgment = {.verdict = protocol_vip_verdict(p),
+                                    .is_cut_off = is_cut_off(p)};
+    bool has_changed = judgment.verdict != publisher->written.verdict ||
+                       judgment.is_cut_off != publisher->written.is_cut_off;
     bool is_refresh_due = (int64_t)p->now_ms >= publisher->written_ms + VIP_VERDICT_REFRESH_MS;
 
     log_changes(publisher);
-    if (!watch->haproxy_run_dir || (judgment.verdict == publisher->verdict && !is_refresh_due))
+    if (!watch->haproxy_run_dir || (!has_changed && !is_refresh_due))
         return;
-    publisher->verdict = judgment.verdict;
+    publisher->written = judgment;
     publisher->written_ms = (int64_t)p->now_ms;
     memcpy(judgment.vip, state->targets.vip, sizeof(judgment.vip));
     if (judgment.verdict >= VIP_BLOCKED)
         explain(p, judgment.verdict == VIP_UNFIT ? state->unfit & PATHS_HOLDER : state->blocked,
                 judgment.reason, sizeof(judgment.reason));
-    vip_judgment_write(watch->haproxy_run_dir, &judgment);
+    vip_judgment_write(watch->haproxy_run_dir, watch->context.instance, &judgment);
+    if (has_changed)
+        relay_send(RELAY_READINESS_NEWS, strlen(RELAY_READINESS_NEWS));
 }
 
 struct verdict_publisher *verdict_publisher_open(struct watch *watch)

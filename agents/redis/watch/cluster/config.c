@@ -22,6 +22,22 @@ static void apply_reloadable_params(struct protocol_config *config,
     config->max_lag = (uint64_t)params->max_lag_bytes;
 }
 
+/* The daemon of a server counts itself as a member in any case, and then never has quorum. */
+static void list_nodes(const struct watch *watch, const struct votes *votes,
+                       struct protocol_config *config)
+{
+    const struct nodes *nodes = &watch->nodes;
+
+    for (size_t i = 0; i < nodes->count; i++) {
+        bool is_proxy = i == nodes->local ? watch->proxy_owner != NULL : votes_is_proxy(votes, i);
+        struct protocol_node *node = is_proxy ? &config->proxies[config->proxy_count++]
+                                              : &config->nodes[config->node_count++];
+
+        node->id = nodes->node[i].id;
+        snprintf(node->name, sizeof(node->name), "%.63s", nodes->node[i].name);
+    }
+}
+
 static int load_nodes(struct watch *watch, struct protocol_config *config)
 {
     struct votes votes;
@@ -39,7 +55,13 @@ static int load_nodes(struct watch *watch, struct protocol_config *config)
         return -ENOENT;
     watch->smallest_quorum = votes_smallest_quorum(&votes);
     config->has_equal_votes = votes_are_equal(&votes);
-    log_info("a quorum needs at least %u of %zu nodes", watch->smallest_quorum, watch->nodes.count);
+    watch->lacks_vote = votes_is_proxy(&votes, watch->nodes.local);
+    list_nodes(watch, &votes, config);
+    if (watch->proxy_owner && (!watch->lacks_vote || !config->node_count))
+        return -EPERM;
+    if (watch->lacks_vote && !watch->proxy_owner)
+        log_error("this node has no vote, so its server can neither be promoted nor accept writes");
+    log_info("a quorum needs at least %u of %zu nodes", watch->smallest_quorum, config->node_count);
     return 0;
 }
 
@@ -57,11 +79,6 @@ int watch_config_load(struct watch *watch)
     apply_reloadable_params(&config, &watch->params);
     config.self = nodes->node[nodes->local].id;
     config.ring_change_ms = nodes->ring_change_ms;
-    config.node_count = nodes->count;
-    for (size_t i = 0; i < nodes->count; i++) {
-        config.nodes[i].id = nodes->node[i].id;
-        snprintf(config.nodes[i].name, sizeof(config.nodes[i].name), "%.63s", nodes->node[i].name);
-    }
     watch->config = config;
     return 0;
 }

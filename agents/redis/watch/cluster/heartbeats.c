@@ -191,7 +191,7 @@ void heartbeats_send(struct heartbeats *heartbeats)
     heartbeats->logged_rc = rc;
     if (rc)
         return;
-    for_each_member (watch->protocol, member)
+    for_each_with_proxies (watch->protocol, member)
         send_to(heartbeats, member);
 }
 

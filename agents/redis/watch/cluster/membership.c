@@ -104,7 +104,9 @@ static void on_ring_changed(void *data, uint64_t ring, const uint32_t *nodes, si
      * Attributes are at risk only if a node has joined or left. That is not the case in the first
      * ring that this watch sees, or when Corosync forms the same ring repeatedly under load.
      */
-    if (previous.count && memcmp(previous.id, membership->ring.id, sizeof(previous.id)) != 0)
+    if (!watch->attributes || !previous.count)
+        return;
+    if (memcmp(previous.id, membership->ring.id, sizeof(previous.id)) != 0)
         attributes_on_membership_change(watch->attributes);
 }
 
@@ -118,6 +120,17 @@ static void on_group_changed(void *data, const uint32_t *nodes, size_t count)
 }
 
 /* ---- Messages ---- */
+
+/* A proxy node has no redis.conf, so it takes the port for its heartbeats from a server. */
+static void learn_from_server(struct watch *watch, const struct redis_message *message,
+                              const struct display_record *display)
+{
+    watch->server.uses_tls = display->uses_tls;
+    if (watch->server.port || !message->address.port)
+        return;
+    watch->server.port = (int)message->address.port;
+    watch->history.needs_send = PROTOCOL_SEND_NOW;
+}
 
 static void on_message(void *data, struct cpg_group_member from, const void *bytes, size_t length)
 {
@@ -137,8 +150,11 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
     case REDIS_MESSAGE_STATE:
         node_map_set_address(map, from.node, &message->address);
         heartbeats_set_peer_key(watch->heartbeats, from.node, &message->key);
-        if (display_read((const uint8_t *)bytes + rc, length - (size_t)rc, &display))
-            history_receive(&watch->history, watch->protocol, from.node, &message->state, &display);
+        if (!display_read((const uint8_t *)bytes + rc, length - (size_t)rc, &display))
+            break;
+        history_receive(&watch->history, watch->protocol, from.node, &message->state, &display);
+        if (watch->proxy_owner && node_map_has_vote(map, from.node))
+            learn_from_server(watch, message, &display);
         break;
     case REDIS_MESSAGE_GIVE_UP:
         log_notice("operator request: discard the data of %s", node_map_name(map, message->node));
@@ -166,6 +182,10 @@ void membership_send_state(struct membership *membership)
                                     .state = watch->protocol->outgoing};
 
     snprintf(message.address.host, sizeof(message.address.host), "%.63s", watch->server.address);
+    watch->history.display.uses_tls = watch->server.uses_tls;
+    if (watch->proxy_owner)
+        snprintf(watch->history.display.haproxy, sizeof(watch->history.display.haproxy), "%s",
+                 watch->proxy_owner);
     watch->history.needs_send = PROTOCOL_SEND_PERIODIC;
     if (send_protocol_message(membership->group, &message, &watch->history.display) == -EAGAIN)
         loop_timer_start(membership->resend_timer, SEND_RETRY_MS);
@@ -189,9 +209,10 @@ int membership_send_request(struct membership *membership, enum redis_message_ki
 static void on_quorum_changed(void *data, const struct quorum_view *view)
 {
     struct membership *membership = data;
+    bool may_be_quorate = !membership->watch->lacks_vote || membership->watch->proxy_owner;
     struct protocol_event event = {.kind = PROTOCOL_EVENT_QUORUM,
                                    .ring = view->ring,
-                                   .quorate = view->quorate,
+                                   .quorate = view->quorate && may_be_quorate,
                                    .stayed = (uint32_t)view->from_previous_ring,
                                    .joined = (uint32_t)(view->count - view->from_previous_ring)};
 
@@ -215,6 +236,13 @@ static void on_quorum_unknown(void *data, int rc)
     watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM,
                                                 .ring = protocol_corosync_ring(watch->protocol),
                                                 .quorate = false});
+}
+
+static bool has_vote(void *data, uint32_t node)
+{
+    const struct membership *membership = data;
+
+    return node_map_has_vote(membership->watch->node_map, node);
 }
 
 /* Reads which nodes are connected. This runs on the worker's thread. */
@@ -249,8 +277,8 @@ void membership_poll_links(struct membership *membership)
 
 struct membership *membership_open(struct watch *watch)
 {
-    static const struct quorum_events quorum_events = {.change = on_quorum_changed,
-                                                       .unknown = on_quorum_unknown};
+    static const struct quorum_events quorum_events = {
+        .change = on_quorum_changed, .unknown = on_quorum_unknown, .counts = has_vote};
     static const struct cpg_group_events group_events = {
         .down = on_group_lost,
         .ring = on_ring_changed,

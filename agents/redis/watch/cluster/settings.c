@@ -31,11 +31,13 @@ static void update_address(struct watch *watch, const char address[REDIS_ADDRESS
     if (!*address || str_eq(address, server->address))
         return;
     /* A server that does not listen on the new address keeps the one that works. */
-    if (!server->conf || redis_conf_bind(server->conf, address) != REDIS_BIND_COVERED)
+    if (!watch->proxy_owner &&
+        (!server->conf || redis_conf_bind(server->conf, address) != REDIS_BIND_COVERED))
         return;
-    log_notice("advertising %s as the new address of this server", address);
+    log_notice("advertising %s as the new address of this node", address);
     snprintf(server->address, sizeof(server->address), "%s", address);
-    (void)redis_save_endpoint(server);
+    if (!watch->proxy_owner)
+        (void)redis_save_endpoint(server);
     membership_send_state(watch->membership);
 }
 
@@ -43,7 +45,7 @@ void cluster_settings_apply(const struct cluster_settings *settings, struct watc
 {
     watch->has_fencing = settings->risk.is_fenced;
     /* An outdated requires=quorum can end an epoch, but only the scheduler allows a promotion. */
-    if (!settings->rc) {
+    if (!settings->rc && !watch->proxy_owner) {
         watch->config.requires_quorum = settings->risk.requires_quorum;
         watch_signal_config(watch);
         attributes_set_warning(watch->attributes, WARNING_CLUSTER_SETTINGS, settings->risk.reason);

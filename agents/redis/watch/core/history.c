@@ -29,7 +29,7 @@ static const struct display_record *display_of(const struct history *h, const st
 void history_receive(struct history *h, const struct protocol *p, uint32_t node,
                      const struct redis_state_message *state, const struct display_record *display)
 {
-    const struct protocol_member *m = protocol_find_member(p, node);
+    const struct protocol_member *m = protocol_find_node(p, node);
     const struct redis_heartbeat_state *sender = &state->heartbeat;
     struct history_member *known;
 
@@ -45,7 +45,7 @@ void history_receive(struct history *h, const struct protocol *p, uint32_t node,
 
 static void track_ring(struct history *h, const struct protocol *p)
 {
-    for_each_member (p, m) {
+    for_each_with_proxies (p, m) {
         struct history_member *known = &h->members[m - p->member];
 
         if (known->was_in_ring && !m->in_ring)

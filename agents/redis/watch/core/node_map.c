@@ -114,6 +114,16 @@ static int read_node_list(void *data)
     return cib_name_nodes(&map->current_nodes, deadline_in(CIB_TIMEOUT_MS));
 }
 
+bool node_map_has_vote(const struct node_map *map, uint32_t id)
+{
+    const struct protocol *p = map->watch->protocol;
+    const struct protocol_member *m = protocol_find_node(p, id);
+
+    if (id == p->config.self)
+        return !map->watch->lacks_vote;
+    return !m || !protocol_is_proxy(p, m);
+}
+
 static bool has_node_list_changed(const struct node_map *map)
 {
     const struct nodes *current = &map->current_nodes;
@@ -125,7 +135,7 @@ static bool has_node_list_changed(const struct node_map *map)
     for (size_t i = 0; i < current->count; i++) {
         const struct node *known = node_map_find(map, current->node[i].id);
 
-        if (!known)
+        if (!known || node_map_has_vote(map, known->id) == votes_is_proxy(&map->current_votes, i))
             return true;
         if (!current->node[i].is_unnamed && !str_eq(known->name, current->node[i].name))
             return true;

@@ -44,6 +44,9 @@ int node_map_get_address(const struct node_map *map, uint32_t id, char host[REDI
  */
 uint32_t node_map_lookup(const struct node_map *map, const char *host, int port);
 
+/* Returns false for a node that had no vote at startup. */
+bool node_map_has_vote(const struct node_map *map, uint32_t id);
+
 /* Returns false for a node that only votes, which has neither a watch nor data on record. */
 bool node_map_runs_redis(const struct node_map *map, const struct protocol_member *m);
 

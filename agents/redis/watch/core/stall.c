@@ -28,5 +28,6 @@ bool stall_excludes_local_node(const struct protocol *p)
 
 bool stall_is_in_progress(const struct protocol *p)
 {
-    return stall_excludes_local_node(p) || find_member(p, m, stall_is_caused_by(p, m)) != NULL;
+    return stall_excludes_local_node(p) ||
+           find_with_proxies(p, m, stall_is_caused_by(p, m)) != NULL;
 }

@@ -42,6 +42,9 @@ struct watch {
     struct redis_server server; /* The local server's address, configuration and credentials. */
     struct nodes nodes;         /* The node list at startup. */
     uint32_t smallest_quorum;   /* In nodes, at startup; see votes_smallest_quorum(). */
+    /* On a proxy node, the HAProxy resource whose haproxy-watch has started this daemon. */
+    char *proxy_owner;
+    bool lacks_vote; /* The local node had no vote at startup. */
     struct loop *loop;
     struct loop_timer *wake_timer;   /* Delivers PROTOCOL_EVENT_WAKE when the protocol needs it. */
     struct protocol_config config;   /* A change takes effect with watch_signal_config(). */
@@ -59,7 +62,10 @@ struct watch {
     bool must_restart;         /* The loop was stopped because the node list has changed. */
     void (*dispatch)(struct watch *watch, struct protocol_event *event);
 
-    /* Each of these structs is private to the module of the same name. */
+    /*
+     * Each of these structs is private to the module of the same name. On a proxy node, those that
+     * need a server are NULL.
+     */
     struct node_map *node_map;
     struct commands *commands;
     struct process_monitor *process_monitor;

@@ -150,6 +150,8 @@ void gate_mode_on_message(struct gate_mode *mode, uint32_t node, const char *tex
 /* Even GATE_OFF is sent, because a node that was partitioned may remember another state. */
 void gate_mode_on_group_changed(struct gate_mode *mode)
 {
+    if (mode->watch->proxy_owner)
+        return;
     mode->needs_sending = true;
     if (!loop_timer_is_running(mode->timer))
         loop_timer_start(mode->timer, POLL_MS);
@@ -343,6 +345,7 @@ struct gate_mode *gate_mode_open(struct watch *watch, struct cpg_group *group)
     mode->worker = worker_new(watch->loop, mode);
     mode->timer = loop_timer_new(watch->loop, on_timer, mode);
     gate_supervisor_open(&mode->supervisor, &watch->context);
-    loop_timer_start(mode->timer, 0);
+    if (!watch->proxy_owner) /* A proxy node only collects the status of the gates. */
+        loop_timer_start(mode->timer, 0);
     return mode;
 }

@@ -33,6 +33,8 @@ struct snapshots {
     char *temporary_aof;     /* The path of that file if it matters, or NULL. */
     pid_t loading_pid;       /* The server that was loading or syncing at its last reply, or 0. */
     uint64_t incomplete_run; /* The last server that has had load errors. */
+    uint8_t other_primaries;
+    int64_t counted_ms; /* When those were counted. */
 };
 
 /* ---- Conversion ---- */
@@ -278,6 +280,17 @@ static void on_ping_reply(void *data, const struct redis_reply *reply)
         snapshots->cannot_save = has_disk_error;
 }
 
+/* A handover takes a snapshot every few milliseconds, which need not search the run directory. */
+static uint8_t count_other_primaries(struct snapshots *snapshots)
+{
+    if (clock_ms() >= snapshots->counted_ms + PROTOCOL_STATE_INTERVAL_MS) {
+        snapshots->counted_ms = clock_ms();
+        snapshots->other_primaries =
+            (uint8_t)redis_count_other_primaries(&snapshots->watch->context);
+    }
+    return snapshots->other_primaries;
+}
+
 static void on_info_reply(void *data, const struct redis_reply *reply)
 {
     struct snapshots *snapshots = data;
@@ -304,6 +317,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     watch->history.display.keys = (uint64_t)info.keys;
     info_values_extract(reply->text, &watch->history.display.info);
     event.snapshot = make_snapshot(snapshots, &info);
+    event.snapshot.other_primaries = count_other_primaries(snapshots);
     track_load_errors(snapshots, &info, &event.snapshot);
     rejected_writes_update(snapshots->rejected_writes, &info, &event.snapshot);
     watch_event(watch, &event);

@@ -64,7 +64,7 @@ void failure_reporter_set_score(struct failure_reporter *reporter, int score)
 static bool expects_early_successor(const struct watch *watch, const struct failure_rules *rules)
 {
     const struct protocol *p = watch->protocol;
-    bool quorums_overlap = 2 * (size_t)watch->smallest_quorum > watch->nodes.count;
+    bool quorums_overlap = 2 * (size_t)watch->smallest_quorum > watch->config.node_count;
 
     if (!watch->params.early_promotion || rules->monitors.any_other)
         return false;

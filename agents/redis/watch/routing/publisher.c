@@ -114,7 +114,8 @@ static void on_group_changed(void *data, const uint32_t *nodes, size_t count)
 {
     struct route_publisher *publisher = data;
 
-    drain_on_group_changed(publisher->watch->drain);
+    if (publisher->watch->drain)
+        drain_on_group_changed(publisher->watch->drain);
     publisher->local_due_ms = publisher->group_due_ms = 0;
     route_publisher_update(publisher);
     gate_mode_on_group_changed(publisher->watch->gate_mode);
@@ -139,10 +140,11 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
     struct watch *watch = publisher->watch;
     cleanup_free char *text = strndup(bytes, length);
 
-    if (from.node != watch->protocol->config.self)
+    if (watch->witness && from.node != watch->protocol->config.self)
         handle_witness_report(watch, text);
     endpoint_probes_on_message(watch->endpoint_probes, text);
-    drain_on_message(watch->drain, from, text);
+    if (watch->drain)
+        drain_on_message(watch->drain, from, text);
     gate_mode_on_message(watch->gate_mode, from.node, text);
     comparison_on_message(watch->comparison, from.node, text);
     selfchecks_on_message(watch->selfchecks, from.node, text);
@@ -158,7 +160,6 @@ struct route_publisher *route_publisher_open(struct watch *watch)
     publisher->group = cpg_group_open(watch->loop, HELPER_CPG_GROUP, &events, publisher);
     watch->endpoint_probes = endpoint_probes_open(watch, publisher->group);
     watch->gate_mode = gate_mode_open(watch, publisher->group);
-    watch->drain = drain_open(watch);
     watch->comparison = comparison_open(watch, publisher->group);
     watch->selfchecks = selfchecks_open(watch, publisher->group);
     return publisher;

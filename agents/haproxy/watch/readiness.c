@@ -1,0 +1,90 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A fault that all nodes share leaves them ready, since no other node could do better.
+ */
+#include "agents/haproxy/watch/readiness.h"
+
+#include "agents/haproxy/server/instance.h"
+#include "lib/base/log.h"
+#include "lib/ha/routing/vip_verdict.h"
+
+#define CONFIRM_MS 3000 /* This exceeds the spread of the nodes' HAProxy health checks. */
+
+/* Tracks a condition in *since_ms, and returns true once it has lasted for `duration_ms`. */
+static bool has_lasted(int64_t *since_ms, bool condition, int64_t duration_ms)
+{
+    if (!condition)
+        *since_ms = 0;
+    else if (!*since_ms)
+        *since_ms = clock_ms();
+    return condition && clock_ms() - *since_ms >= duration_ms;
+}
+
+static bool are_all_open(const struct route_table *routes)
+{
+    for (size_t i = 0; i < routes->count; i++)
+        if (routes->route[i].state != ROUTE_OPEN &&
+            !route_table_is_abandoned(routes, i, clock_ms()))
+            return false;
+    return true;
+}
+
+static const char *find_obstacle(struct readiness *readiness, const char *run_dir,
+                                 const struct route_table *routes)
+{
+    cleanup_haproxy_instance struct haproxy_instance instance = haproxy_instance_read(run_dir);
+    struct vip_judgment judgment = vip_judgment_read(run_dir);
+    bool is_outdone = has_lasted(&readiness->outdone_ms,
+                                 readiness->is_outdone && are_all_open(routes), CONFIRM_MS);
+
+    if (!has_lasted(&readiness->unreachable_ms,
+                    judgment.is_cut_off || judgment.verdict == VIP_UNFIT, 0))
+        readiness->has_evicted = false;
+    if (clock_ms() < instance.stop_until_ms)
+        return "HAProxy is about to stop";
+    if (judgment.is_cut_off)
+        return "it is cut off from the majority";
+    if (judgment.verdict == VIP_UNFIT)
+        return "it is unreachable, or cannot reach a primary";
+    if (is_outdone)
+        return "its HAProxy is degraded, and that of another node is not";
+    return routes->count ? NULL : "it has no route yet";
+}
+
+void readiness_update(struct readiness *readiness, const char *run_dir, struct backends *backends)
+{
+    const char *obstacle;
+
+    /* Until HAProxy has been started, the file does not show whether it has such a backend. */
+    if (backends->count && !*backends->readiness)
+        return;
+    obstacle = find_obstacle(readiness, run_dir, &backends->routes);
+    backends->is_ready = !obstacle;
+    if (obstacle == readiness->obstacle || !*backends->readiness)
+        return;
+    readiness->obstacle = obstacle;
+    if (obstacle)
+        log_notice("this node is not ready for clients: %s", obstacle);
+    else
+        log_notice("this node is ready for clients");
+}
+
+void readiness_plan(struct readiness *readiness, struct plan *plan, const struct haproxy_stat *stat,
+                    const struct backends *backends)
+{
+    bool must_evict = *backends->readiness && readiness->unreachable_ms &&
+                      !readiness->has_evicted &&
+                      clock_ms() >= readiness->unreachable_ms + BALANCED_NODE_DOWN_MS;
+
+    readiness->has_evicted |= must_evict;
+    for_each_row (row, stat) {
+        const struct backend *backend = backends_find(backends, row->field[HAPROXY_PROXY]);
+        cleanup_free char *name = haproxy_row_name(row);
+
+        if (haproxy_row_is_readiness(row) && haproxy_row_is_up(row) != backends->is_ready)
+            strlist_add(&plan->enable, xasprintf("set server %s state %s;", name,
+                                                 backends->is_ready ? "ready" : "maint"));
+        if (must_evict && backend && backend->kind == BACKEND_PRIMARY && haproxy_row_is_server(row))
+            strlist_add(&plan->to_disconnect, steal_pointer(&name));
+    }
+}

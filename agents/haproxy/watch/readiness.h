@@ -1,0 +1,33 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Decides whether a load balancer should send clients to this node. That does not depend on whether
+ * there is a primary, so a failover never waits for the balancer.
+ */
+#ifndef RHA_HAPROXY_WATCH_READINESS_H
+#define RHA_HAPROXY_WATCH_READINESS_H
+
+#include "agents/haproxy/watch/plan.h"
+
+/* All zero is the initial state. */
+struct readiness {
+    /* The caller sets this while HAProxy is degraded and that of another node is not. */
+    bool is_outdone;
+
+    /* The rest is private. */
+    const char *obstacle;   /* Why the node is not ready, or NULL. */
+    int64_t outdone_ms;     /* Since when it has been outdone although all routes are open, or 0. */
+    int64_t unreachable_ms; /* Since when it has been cut off or unfit, or 0. */
+    bool has_evicted;       /* Its clients have been disconnected since then. */
+};
+
+/* Sets `backends->is_ready` from the routes and the files in the run directory. */
+void readiness_update(struct readiness *readiness, const char *run_dir, struct backends *backends);
+
+/*
+ * Adds the change of the readiness backend. Established clients are disconnected once if the node
+ * stays out of reach, because many balancers leave them on a node that has failed its checks.
+ */
+void readiness_plan(struct readiness *readiness, struct plan *plan, const struct haproxy_stat *stat,
+                    const struct backends *backends);
+
+#endif

@@ -1,0 +1,23 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * On a proxy node, haproxy-watch runs a redis-watch without a server for each Redis resource that
+ * its HAProxy has a generated backend for (docs/dev/proxies.md). Such a daemon has the usual run
+ * directory. Its parameter file has one line, which names that HAProxy resource.
+ */
+#ifndef RHA_LIB_HA_ROUTING_PROXY_WATCH_H
+#define RHA_LIB_HA_ROUTING_PROXY_WATCH_H
+
+#include "lib/base/util.h"
+#include "lib/ha/resource/helper.h"
+
+#define PROXY_WATCH_OWNER "haproxy" /* The name of that parameter. */
+
+/* Returns that HAProxy resource, which the caller frees, or NULL for the daemon of a server. */
+static inline char *proxy_watch_owner(const struct ocf_context *redis)
+{
+    cleanup_free char *path = helper_path(redis, "params");
+
+    return helper_params_value(path, PROXY_WATCH_OWNER);
+}
+
+#endif
