@@ -403,8 +403,13 @@ static void check_partial_fault(struct sim *sim, const struct sim_fault *fault)
     /* A node that corosync loses too is simply lost, and check_heartbeats() has its limits. */
     if (fault_stalls_ring(sim, fault) && (had_job || (sim->udpu && !layout_binds(sim))))
         settled_at = MAX(fault->at, sim->vip.fencing_at) + sim->ring_change + RECOVERY_LIMIT;
-    /* A firewall that answers with RST looks like a closed port, until one move has shown it. */
-    if (is_everywhere && (fault->mask & (PARTIAL_REJECTS | SERVICE_REDIS)) == PARTIAL_REJECTS)
+    /*
+     * A firewall that answers with RST looks like a closed port, until one move has shown it. Only
+     * the port of a server is known to be open, and a proxy node has none.
+     */
+    bool rejects_known_port = (fault->mask & SERVICE_REDIS) && !sim->options.proxies;
+
+    if (is_everywhere && (fault->mask & PARTIAL_REJECTS) && !rejects_known_port)
         settled_at += RECOVERY_LIMIT;
     if (moved_at > settled_at)
         sim_violation(sim, "comes to rest", "the role or the virtual IP has moved");
