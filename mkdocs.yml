@@ -130,6 +130,7 @@ nav:
       - dev/protocol.md
       - dev/state-files.md
       - Routing: dev/routing.md
+      - Proxy nodes and load balancers: dev/proxies.md
       - dev/verdict.md
       - dev/holding.md
       - dev/reachability.md

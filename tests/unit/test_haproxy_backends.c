@@ -65,6 +65,23 @@ static void only_writes_use_the_port_of_the_gate(void **state)
     assert_servers("defaults h:health-of:redis", &route, ENABLED("2") ENABLED("1") ENABLED("3"));
 }
 
+static void readiness_survives_a_reload_and_is_no_backend_of_a_resource(void **state)
+{
+    cleanup_free struct backends *backends = sample_backends("defaults ready:readiness\n", NULL);
+
+    assert_int_equal(backends->count, 0);
+    for (int is_ready = 0; is_ready <= 1; is_ready++) {
+        backends->is_ready = is_ready;
+
+        cleanup_free char *text = backends_format(backends);
+        cleanup_free struct backends *loaded = backends_parse(text);
+
+        assert_string_equal(loaded->readiness, "ready");
+        assert_int_equal(loaded->is_ready, is_ready);
+        assert_int_equal(strstr(text, " disabled\n") == NULL, is_ready);
+    }
+}
+
 static void a_backend_without_a_route_has_a_disabled_placeholder(void **state)
 {
     assert_servers(WRITES, NULL, "    server unassigned 127.0.0.1:1 check port 1 disabled\n");
@@ -222,6 +239,8 @@ int main(void)
                                scratch_empty),
         cmocka_unit_test_setup(only_writes_use_the_port_of_the_gate, scratch_empty),
         cmocka_unit_test_setup(a_backend_without_a_route_has_a_disabled_placeholder, scratch_empty),
+        cmocka_unit_test_setup(readiness_survives_a_reload_and_is_no_backend_of_a_resource,
+                               scratch_empty),
         cmocka_unit_test_setup(names_and_hosts_cannot_inject_directives, scratch_empty),
         cmocka_unit_test_setup(routes_and_backends_are_read_back, scratch_empty),
         cmocka_unit_test_setup(the_file_of_the_largest_cluster_is_read_back, scratch_empty),

@@ -230,6 +230,66 @@ static void a_replica_outside_the_ring_is_stale_at_once(void **state)
     assert_true(is_stale(3));
 }
 
+/* ---- A proxy node ---- */
+
+/* Restarts the local node without a vote. The members are 2, 3 and the absent node 4. */
+static void start_as_proxy(void)
+{
+    start_as_replica();
+    config.nodes[0] = (struct protocol_node){4, "n4"};
+    config.proxy_count = 1;
+    config.proxies[0] = (struct protocol_node){SELF, "n1"};
+    start_watch();
+    inject_ring(2000, 1, 3, true);
+    inject_state(2000, 3, &peer[3]);
+    report_route(2, 5, ROUTE_OPEN);
+}
+
+static void a_proxy_node_ends_no_epoch_by_itself(void **state)
+{
+    start_as_proxy();
+    assert_int_equal(machine.ring.count, 2);
+    assert_int_equal(current_route().state, ROUTE_OPEN);
+    peer[2].server = MEMBER_SERVER_GONE;
+    inject_state(2010, 2, &peer[2]);
+    assert_int_equal(machine.record.ended, 0);
+    seal_node_3(2020);
+    assert_int_equal(current_route().state, ROUTE_NONE);
+    assert_false(protocol_is_coordinator(&machine));
+    assert_int_equal(seen, 1U << PROTOCOL_EFFECT_SEND_STATE);
+}
+
+static void a_proxy_node_forgets_an_epoch_that_no_member_knows(void **state)
+{
+    start_as_proxy();
+    for (uint64_t epoch = 9; epoch >= 8; epoch--) {
+        peer[2].epoch = peer[2].newest.epoch = peer[3].newest.epoch = epoch;
+        inject_state(machine.now_ms, 3, &peer[3]);
+        report_route(2, 5, ROUTE_OPEN);
+        assert_int_equal(newest_epoch(), epoch);
+        assert_int_equal(current_route().state, ROUTE_OPEN);
+    }
+}
+
+static void a_member_ignores_what_a_proxy_node_says_about_epochs(void **state)
+{
+    struct protocol_event record;
+
+    start_as_replica();
+    config.node_count = 2;
+    config.proxy_count = 1;
+    config.proxies[0] = config.nodes[2];
+    record = restart_watch();
+    inject(2000, record);
+    inject_ring(2000, 1, 3, true);
+    peer[3].ended = peer[3].claim = 7;
+    report_route(2, 5, ROUTE_OPEN);
+    inject_state(2000, 3, &peer[3]);
+    assert_null(protocol_find_member(&machine, 3));
+    assert_true(machine.record.ended < 7);
+    assert_int_equal(machine.claimed, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -247,6 +307,9 @@ int main(void)
         cmocka_unit_test(a_replica_is_stale_after_three_seconds_behind),
         cmocka_unit_test(a_busy_replica_keeps_its_readers),
         cmocka_unit_test(a_replica_outside_the_ring_is_stale_at_once),
+        cmocka_unit_test(a_proxy_node_ends_no_epoch_by_itself),
+        cmocka_unit_test(a_proxy_node_forgets_an_epoch_that_no_member_knows),
+        cmocka_unit_test(a_member_ignores_what_a_proxy_node_says_about_epochs),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -173,6 +173,19 @@ static struct rank_input two_replicas(void)
     return input;
 }
 
+static void other_primaries_count_after_the_priority_and_before_the_name(void **unused)
+{
+    struct rank_input input = two_replicas();
+
+    lasts[0].offset = lasts[1].offset;
+    lasts[0].priority = lasts[1].priority = 100;
+    assert_true(rank_is_higher(&input.candidate[0], &input.candidate[1]));
+    lasts[0].other_primaries = 1;
+    assert_true(rank_is_higher(&input.candidate[1], &input.candidate[0]));
+    lasts[0].priority = 10;
+    assert_true(rank_is_higher(&input.candidate[0], &input.candidate[1]));
+}
+
 static void highest_offset_wins_regardless_of_priority(void **unused)
 {
     struct rank_input input = two_replicas();
@@ -274,6 +287,7 @@ int main(void)
         cmocka_unit_test(at_most_one_positive_score),
         cmocka_unit_test(older_server_never_beats_newer),
         cmocka_unit_test(candidate_order_does_not_matter),
+        cmocka_unit_test(other_primaries_count_after_the_priority_and_before_the_name),
         cmocka_unit_test(highest_offset_wins_regardless_of_priority),
         cmocka_unit_test(outdated_replica_waits_for_absent_primary),
         cmocka_unit_test(force_promote_ends_wait_for_seal),

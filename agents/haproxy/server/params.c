@@ -85,7 +85,10 @@ const struct param haproxy_param_table[] = {
         .shortdesc = "Time allowed for draining sessions on stop (s)",
         .longdesc =
             "Maximum time, in seconds, that established sessions may continue when the resource is "
-            "stopped. HAProxy stops accepting new connections immediately. Draining always ends "
+            "stopped. HAProxy stops accepting new connections immediately, unless it has a "
+            "readiness "
+            "backend: it then fails the checks of the load balancer for this long first. Draining "
+            "always ends "
             "before the stop operation times out. Set to 0 to close all sessions at once.",
     },
     {

@@ -38,12 +38,12 @@ static const char *find_obstacle(struct readiness *readiness, const char *run_di
                                  readiness->is_outdone && are_all_open(routes), CONFIRM_MS);
 
     if (!has_lasted(&readiness->unreachable_ms,
-                    judgment.is_cut_off || judgment.verdict == VIP_UNFIT, 0))
+                    judgment.lacks_majority || judgment.verdict == VIP_UNFIT, 0))
         readiness->has_evicted = false;
     if (clock_ms() < instance.stop_until_ms)
         return "HAProxy is about to stop";
-    if (judgment.is_cut_off)
-        return "it is cut off from the majority";
+    if (judgment.lacks_majority)
+        return "it has no quorum, or receives no heartbeats from a majority";
     if (judgment.verdict == VIP_UNFIT)
         return "it is unreachable, or cannot reach a primary";
     if (is_outdone)

@@ -16,7 +16,7 @@ struct readiness {
     /* The rest is private. */
     const char *obstacle;   /* Why the node is not ready, or NULL. */
     int64_t outdone_ms;     /* Since when it has been outdone although all routes are open, or 0. */
-    int64_t unreachable_ms; /* Since when it has been cut off or unfit, or 0. */
+    int64_t unreachable_ms; /* Since when it has been partitioned or unfit, or 0. */
     bool has_evicted;       /* Its clients have been disconnected since then. */
 };
 

@@ -28,7 +28,7 @@ static const struct field judgment_fields[] = {
     FIELD("verdict", struct saved_judgment, judgment.verdict, FIELD_KEYWORDS(vip_verdict_names)),
     FIELD("vip", struct saved_judgment, judgment.vip),
     FIELD("reason", struct saved_judgment, judgment.reason),
-    FIELD("cut-off", struct saved_judgment, judgment.is_cut_off, .omits_zero = true),
+    FIELD("no-majority", struct saved_judgment, judgment.lacks_majority, .omits_zero = true),
     {0},
 };
 
@@ -46,7 +46,7 @@ struct vip_judgment vip_judgment_read(const char *haproxy_run_dir)
 {
     cleanup_free char *pattern = xasprintf("%s/" VERDICT_FILE ".*", haproxy_run_dir);
     struct vip_judgment worst = {.verdict = VIP_UNJUDGED};
-    bool is_cut_off = false;
+    bool lacks_majority = false;
     glob_t files = {0};
 
     (void)glob(pattern, 0, NULL, &files);
@@ -59,9 +59,9 @@ struct vip_judgment vip_judgment_read(const char *haproxy_run_dir)
             continue;
         if (saved.judgment.verdict >= worst.verdict)
             worst = saved.judgment;
-        is_cut_off |= saved.judgment.is_cut_off;
+        lacks_majority |= saved.judgment.lacks_majority;
     }
     globfree(&files);
-    worst.is_cut_off = is_cut_off;
+    worst.lacks_majority = lacks_majority;
     return worst;
 }

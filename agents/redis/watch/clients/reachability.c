@@ -116,7 +116,7 @@ static void log_changes(struct verdict_publisher *publisher)
 }
 
 /* The last notification counts, because every change of the ring precedes the next one. */
-static bool is_cut_off(const struct protocol *p)
+static bool lacks_majority(const struct protocol *p)
 {
     return (p->ring.quorum_number && !p->ring.quorate) || protocol_is_in_minority(p);
 }
@@ -127,9 +127,9 @@ void verdict_publisher_update(struct verdict_publisher *publisher)
     const struct protocol *p = watch->protocol;
     const struct redis_reachability *state = &p->reachability.state;
     struct vip_judgment judgment = {.verdict = protocol_vip_verdict(p),
-                                    .is_cut_off = is_cut_off(p)};
+                                    .lacks_majority = lacks_majority(p)};
     bool has_changed = judgment.verdict != publisher->written.verdict ||
-                       judgment.is_cut_off != publisher->written.is_cut_off;
+                       judgment.lacks_majority != publisher->written.lacks_majority;
     bool is_refresh_due = (int64_t)p->now_ms >= publisher->written_ms + VIP_VERDICT_REFRESH_MS;
 
     log_changes(publisher);
