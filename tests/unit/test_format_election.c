@@ -14,7 +14,7 @@
 static const struct piece state_sample[] = {
     FIXED(MAGIC_AND_VERSION),
     VALUE("01", kind, REDIS_MESSAGE_STATE),
-    LENGTH("8e01"),
+    LENGTH("9001"),
     VALUE("0a3139322e302e322e3131", address.host, "192.0.2.11"),
     VALUE("1280", address.port, 0x8012),
     VALUE("13000000000000000000000000000000000000000000000000000000000000ff",
@@ -142,6 +142,10 @@ static const struct piece state_sample[] = {
     OR("01", state.route.state, ROUTE_DRAINING),
     OR("00", state.route.state, ROUTE_NONE),
     VALUE("7380", state.route.gate_port, 0x8073),
+    VALUE("02", state.reachability.targets.clients, CLIENTS_BY_LOAD_BALANCER),
+    OR("01", state.reachability.targets.clients, CLIENTS_BY_VRRP),
+    OR("00", state.reachability.targets.clients, CLIENTS_BY_PACEMAKER),
+    VALUE("76", state.other_primaries, 0x76),
     {0},
 };
 #undef RECORD

@@ -142,6 +142,9 @@ static const struct piece display_sample[] = {
     OR("", diagnostics.is_interim, false),
     VALUE(" last-copy=1", diagnostics.is_last_copy, true),
     OR("", diagnostics.is_last_copy, false),
+    VALUE(" tls=1", uses_tls, true),
+    OR("", uses_tls, false),
+    VALUE(" haproxy=proxy", haproxy, "proxy"),
     FIXED("\npromotion"),
     VALUE(" epoch=2010", promotion.epoch, 2010),
     VALUE(" time=2011", promotion.unix_s, 2011),
@@ -382,12 +385,34 @@ static void display_record_is_never_cut_within_a_line(void **unused)
     }
 }
 
+static void proxy_nodes_are_not_mixed_up_with_servers(void **state)
+{
+    static struct report report = {
+        .resource = "redis",
+        .node = "n1",
+        .node_count = 1,
+        .nodes = {{.name = "n1", .path = {.unfit = 1, .port = 6379}}},
+        .proxy_count = 2,
+        .proxies = {{.name = "p1"}, {.name = "p2", .path = {.unfit = 4, .port = 6380}}},
+    };
+    static struct report decoded;
+    cleanup_free char *text = report_write(&report);
+
+    assert_non_null(strstr(text, "\nproxy name=p2 "));
+    assert_int_equal(report_read(text, &decoded), 0);
+    assert_int_equal(decoded.node_count, 1);
+    assert_int_equal(decoded.proxy_count, 2);
+    assert_int_equal(decoded.nodes[0].path.port, 6379);
+    assert_int_equal(decoded.proxies[1].path.port, 6380);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         TEXT_TEST(epochs, struct epoch_file),
         TEXT_TEST(display, struct display_record),
         TEXT_TEST(report, struct report),
+        cmocka_unit_test(proxy_nodes_are_not_mixed_up_with_servers),
         cmocka_unit_test(missing_info_value_is_unknown),
         cmocka_unit_test(display_record_is_never_cut_within_a_line),
     };
