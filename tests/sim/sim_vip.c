@@ -396,20 +396,21 @@ static void check_partial_fault(struct sim *sim, const struct sim_fault *fault)
     bool was_overtaken = sim->vip.moved_at >= end &&
                          sim->vip.moved_at < end + HAPROXY_POLL + WATCH_POLL + MASTER_DOWN;
 
-    if (!needs_local_haproxy || !(was_overtaken || vip_is_on(sim, sim->faulted_primary)))
+    /* A proxy node has no port that is known to be open, so only a move shows such a firewall. */
+    bool rejects_clients = (fault->mask & PARTIAL_REJECTS) && (fault->mask & SERVICE_CLIENTS);
+    bool may_try_other_proxy = sim->options.proxies && is_everywhere && rejects_clients &&
+                               sim->vip.moved_at < fault->at + RECOVERY_LIMIT;
+    bool follows_primary = was_overtaken || vip_is_on(sim, sim->faulted_primary);
+
+    if (!may_try_other_proxy && !(needs_local_haproxy && follows_primary))
         moved_at = MAX(moved_at, sim->vip.moved_at);
     if (had_job && !is_everywhere)
         settled_at += RECOVERY_LIMIT;
     /* A node that corosync loses too is simply lost, and check_heartbeats() has its limits. */
     if (fault_stalls_ring(sim, fault) && (had_job || (sim->udpu && !layout_binds(sim))))
         settled_at = MAX(fault->at, sim->vip.fencing_at) + sim->ring_change + RECOVERY_LIMIT;
-    /*
-     * A firewall that answers with RST looks like a closed port, until one move has shown it. Only
-     * the port of a server is known to be open, and a proxy node has none.
-     */
-    bool rejects_known_port = (fault->mask & SERVICE_REDIS) && !sim->options.proxies;
-
-    if (is_everywhere && (fault->mask & PARTIAL_REJECTS) && !rejects_known_port)
+    /* A firewall that answers with RST looks like a closed port, until one move has shown it. */
+    if (is_everywhere && (fault->mask & (PARTIAL_REJECTS | SERVICE_REDIS)) == PARTIAL_REJECTS)
         settled_at += RECOVERY_LIMIT;
     if (moved_at > settled_at)
         sim_violation(sim, "comes to rest", "the role or the virtual IP has moved");
