@@ -271,6 +271,53 @@ static void a_proxy_node_forgets_an_epoch_that_no_member_knows(void **state)
     }
 }
 
+static void a_proxy_node_reopens_an_epoch_that_only_a_lost_member_had_ended(void **state)
+{
+    start_as_proxy();
+    seal_node_3(2020);
+    assert_int_equal(current_route().state, ROUTE_NONE);
+    assert_int_equal(current_route().serial, 5);
+    inject_ring(2030, 2, 2, true);
+    peer[2].ring = 2;
+    report_route(2, 5, ROUTE_OPEN);
+    assert_int_equal(current_route().state, ROUTE_OPEN);
+}
+
+/* Lets the local proxy node fail on the primary for 4 s, while node 3 reaches it. */
+static void miss_primary(bool other_proxy_reaches_it)
+{
+    struct protocol_event probes = {.kind = PROTOCOL_EVENT_CONNECTIVITY};
+    struct redis_state_message other = {.ring = 1, .reachability.result_count = 1};
+    const struct redis_probe_result reached = {.node = 2, .reached = PATH_BIT(PATH_SERVER)};
+    const struct redis_probe_result failed = {.node = 2, .failed = PATH_BIT(PATH_SERVER)};
+
+    start_as_proxy();
+    config.nodes[0] = (struct protocol_node){5, "n5"};
+    config.proxies[config.proxy_count++] = (struct protocol_node){4, "n4"};
+    start_watch();
+    inject_ring(2000, 1, 4, true);
+    probes.connectivity.peer_count = 1;
+    probes.connectivity.peers[0] = (struct path_probes){2, .unanswered = PATH_BIT(PATH_SERVER)};
+    peer[3].reachability = (struct redis_reachability){.result_count = 1, .results = {reached}};
+    other.reachability.results[0] = other_proxy_reaches_it ? reached : failed;
+    for (uint64_t now = 2000; now < 6000; now += 500) {
+        inject_state(now, 2, &peer[2]);
+        inject_state(now, 3, &peer[3]);
+        inject_state(now, 4, &other);
+        inject(now, probes);
+        deliver_own_state(now);
+    }
+    assert_int_equal(machine.reachability.state.blocked, PATH_BIT(PATH_TO_PRIMARY));
+}
+
+static void a_proxy_node_is_unfit_only_if_another_one_reaches_the_primary(void **state)
+{
+    miss_primary(true);
+    assert_int_equal(protocol_vip_verdict(&machine), VIP_UNFIT);
+    miss_primary(false);
+    assert_int_equal(protocol_vip_verdict(&machine), VIP_UNJUDGED);
+}
+
 static void a_member_ignores_what_a_proxy_node_says_about_epochs(void **state)
 {
     struct protocol_event record;
@@ -309,6 +356,8 @@ int main(void)
         cmocka_unit_test(a_replica_outside_the_ring_is_stale_at_once),
         cmocka_unit_test(a_proxy_node_ends_no_epoch_by_itself),
         cmocka_unit_test(a_proxy_node_forgets_an_epoch_that_no_member_knows),
+        cmocka_unit_test(a_proxy_node_reopens_an_epoch_that_only_a_lost_member_had_ended),
+        cmocka_unit_test(a_proxy_node_is_unfit_only_if_another_one_reaches_the_primary),
         cmocka_unit_test(a_member_ignores_what_a_proxy_node_says_about_epochs),
     };
 

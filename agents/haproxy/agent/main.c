@@ -356,6 +356,7 @@ static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const vo
     state = find_master(&server);
     if (state == PROC_GONE) {
         (void)helper_terminate(context); /* Pacemaker may not call stop after this. */
+        proxy_watches_stop(context);
         publish_status(&server, "down");
     }
     if (state != PROC_ALIVE)

@@ -69,14 +69,13 @@ void readiness_update(struct readiness *readiness, const char *run_dir, struct b
         log_notice("this node is ready for clients");
 }
 
-void readiness_plan(struct readiness *readiness, struct plan *plan, const struct haproxy_stat *stat,
-                    const struct backends *backends)
+bool readiness_plan(const struct readiness *readiness, struct plan *plan,
+                    const struct haproxy_stat *stat, const struct backends *backends)
 {
     bool must_evict = *backends->readiness && readiness->unreachable_ms &&
                       !readiness->has_evicted &&
                       clock_ms() >= readiness->unreachable_ms + BALANCED_NODE_DOWN_MS;
 
-    readiness->has_evicted |= must_evict;
     for_each_row (row, stat) {
         const struct backend *backend = backends_find(backends, row->field[HAPROXY_PROXY]);
         cleanup_free char *name = haproxy_row_name(row);
@@ -87,4 +86,5 @@ void readiness_plan(struct readiness *readiness, struct plan *plan, const struct
         if (must_evict && backend && backend->kind == BACKEND_PRIMARY && haproxy_row_is_server(row))
             strlist_add(&plan->to_disconnect, steal_pointer(&name));
     }
+    return must_evict;
 }

@@ -12,12 +12,12 @@
 struct readiness {
     /* The caller sets this while HAProxy is degraded and that of another node is not. */
     bool is_outdone;
+    bool has_evicted; /* See readiness_plan(). */
 
     /* The rest is private. */
     const char *obstacle;   /* Why the node is not ready, or NULL. */
     int64_t outdone_ms;     /* Since when it has been outdone although all routes are open, or 0. */
     int64_t unreachable_ms; /* Since when it has been partitioned or unfit, or 0. */
-    bool has_evicted;       /* Its clients have been disconnected since then. */
 };
 
 /* Sets `backends->is_ready` from the routes and the files in the run directory. */
@@ -26,8 +26,9 @@ void readiness_update(struct readiness *readiness, const char *run_dir, struct b
 /*
  * Adds the change of the readiness backend. Established clients are disconnected once if the node
  * stays out of reach, because many balancers leave them on a node that has failed its checks.
+ * Returns true if the plan does that. The caller then sets `has_evicted` once it has been executed.
  */
-void readiness_plan(struct readiness *readiness, struct plan *plan, const struct haproxy_stat *stat,
-                    const struct backends *backends);
+bool readiness_plan(const struct readiness *readiness, struct plan *plan,
+                    const struct haproxy_stat *stat, const struct backends *backends);
 
 #endif

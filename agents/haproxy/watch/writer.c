@@ -102,15 +102,17 @@ static int converge(struct pass *pass)
     for (int round = 0; round < ROUNDS; round++) {
         cleanup_plan struct plan plan = {0};
         int rc = read_state(pass);
+        bool evicts;
 
-        for (size_t i = 0; !rc && i < pass->writer->routes.count; i++)
-            plan_resource(pass, i, &plan);
-        if (!rc)
-            readiness_plan(&pass->writer->readiness, &plan, &pass->stat, pass->backends);
-        if (!rc)
-            rc = execute(pass, &plan);
         if (rc)
             return rc;
+        for (size_t i = 0; i < pass->writer->routes.count; i++)
+            plan_resource(pass, i, &plan);
+        evicts = readiness_plan(&pass->writer->readiness, &plan, &pass->stat, pass->backends);
+        rc = execute(pass, &plan);
+        if (rc)
+            return rc;
+        pass->writer->readiness.has_evicted |= evicts;
         pass->writer->needs_reload = plan.lacks_server;
         if (plan_is_empty(&plan))
             return 0;

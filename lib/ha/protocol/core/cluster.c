@@ -384,7 +384,8 @@ static bool is_overtaken(const struct protocol_member *m, const struct redis_sta
 
 /*
  * Keeps a proxy node's record in line with the members' reports. It starts afresh if none of them
- * knows its newest epoch, as after the resource has been created again.
+ * knows its newest epoch, as after the resource has been created again. The others may continue in
+ * an epoch that only a lost member had ended, because a proxy node would never tell them.
  */
 static void follow_members(struct protocol *p)
 {
@@ -393,6 +394,10 @@ static void follow_members(struct protocol *p)
     for_each_member (p, m)
         if (m->has_state)
             merge_report(p, m);
+    p->record.ended = 0;
+    for_each_member (p, m)
+        if (m->in_ring)
+            protocol_end_epoch(p, m->last.ended);
 }
 
 /* Records a state message from `node`, which may be the local node. */

@@ -200,6 +200,16 @@ static struct evidence weigh_inbound(const struct protocol *p, enum redis_path p
     return evidence;
 }
 
+static bool is_reached_by_proxy(const struct protocol *p, const struct protocol_member *target)
+{
+    struct tally tally = {0};
+
+    for_each_proxy (p, m)
+        if (m->fresh && !is_self(p, m))
+            add_result(&tally, m, target, PATHS_BACKEND);
+    return tally.reached;
+}
+
 /*
  * Weighs the local node's connections to the primary, which its HAProxy needs, or to all other
  * servers, which its gate needs. A failure counts if a third node reaches the same target.
@@ -220,6 +230,9 @@ static struct evidence weigh_outbound(const struct protocol *p, enum redis_path 
             evidence.works_elsewhere = true;
     }
     evidence.is_blocked = evidence.works_elsewhere && !evidence.tally.reached;
+    /* Only another proxy node could take over the clients of this one. */
+    if (evidence.works_elsewhere && protocol_runs_on_proxy(p))
+        evidence.works_elsewhere = is_reached_by_proxy(p, protocol_writable_primary(p));
     return evidence;
 }
 

@@ -170,12 +170,15 @@ void protocol_describe_route(const struct protocol *p, struct redis_state_messag
 
 bool protocol_route(const struct protocol *p, struct redis_route *route)
 {
+    bool has_ended = newest_epoch(p) <= p->record.ended;
+
     *route = (struct redis_route){.state = ROUTE_NONE};
     if (p->route.reported_epoch == newest_epoch(p))
         *route = p->route.reported;
-    if (newest_epoch(p) <= p->record.ended)
-        *route = (struct redis_route){.serial = ROUTE_SERIAL_FINAL, .state = ROUTE_NONE};
-    if (!is_in_sight(p, protocol_last_primary(p)))
+    /* What a proxy node knows about the end of an epoch is not final. */
+    if (has_ended && !protocol_runs_on_proxy(p))
+        route->serial = ROUTE_SERIAL_FINAL;
+    if (has_ended || !is_in_sight(p, protocol_last_primary(p)))
         route->state = ROUTE_NONE;
     if (!p->file.loaded || !p->ring.number || !knows_servers(p))
         return false;
