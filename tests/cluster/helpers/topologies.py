@@ -14,7 +14,7 @@ from cluster.helpers.second_instance import add_cache
 from cluster.helpers.setup_cluster import ProfileCluster
 
 QUEUE, WORKERS, JOBS = "topologies:jobs", 4, 20
-LAB_FINDINGS = ()
+LAB_FINDINGS = ("overcommit-disabled",)  # The nodes cannot change the settings of the shared kernel.
 
 
 @dataclass
@@ -66,7 +66,7 @@ def assert_no_layout_finding(cluster, *options):
         assert check["state"] != "unknown"
         found = [(name, each["id"], each["text"]) for each in status["findings"] + check["findings"]
                  if each["severity"] in ("warning", "error") and each["id"] not in LAB_FINDINGS]
-        assert found == []
+        assert not found, "\n".join(map(str, found))
 
 
 def wait_writes(observer):
