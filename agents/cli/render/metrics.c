@@ -61,7 +61,7 @@ static double last_change_downtime_s(const struct view *view)
     return if_known(downtime_ms, downtime_ms / 1000.0);
 }
 
-/* A proxy node may have missed promotions, so it can report a loss, but cannot rule one out. */
+/* A proxy node may have missed promotions, so it can neither count them nor rule out a loss. */
 static bool has_full_history(const struct view *view)
 {
     return !facts_are_from_proxy(view->facts);
@@ -108,21 +108,23 @@ static double failovers(const struct view *view)
 {
     const struct report *report = &view->facts->report;
 
-    return if_known(report->has_totals, (double)report->totals.failovers);
+    return if_known(report->has_totals && has_full_history(view), (double)report->totals.failovers);
 }
 
 static double switchovers(const struct view *view)
 {
     const struct report *report = &view->facts->report;
 
-    return if_known(report->has_totals, (double)report->totals.switchovers);
+    return if_known(report->has_totals && has_full_history(view),
+                    (double)report->totals.switchovers);
 }
 
 static double total_downtime_s(const struct view *view)
 {
     const struct report *report = &view->facts->report;
 
-    return if_known(report->has_totals, (double)report->totals.downtime_ms / 1000);
+    return if_known(report->has_totals && has_full_history(view),
+                    (double)report->totals.downtime_ms / 1000);
 }
 
 static double last_backup_time_s(const struct view *view)

@@ -56,7 +56,7 @@ static const char *open_resources(struct local_node *node)
     node->sentinel_context = make_context(node, "sentinel", sentinel);
     node->haproxy_context = make_context(node, "haproxy", haproxy);
     redis_server_open(&node->server, &node->redis_context, &node->redis_params);
-    if (*sentinel)
+    if (!node->self->sentinel.is_excluded || local_node_runs(node, &node->sentinel_context))
         sentinel_server_open(&node->sentinel, &node->sentinel_context, &node->sentinel_params);
     return NULL;
 }
