@@ -471,6 +471,37 @@ static void a_service_is_excluded_only_by_what_the_operator_has_fixed(void **unu
     }
 }
 
+static const char *sentinel_of(const char *resource, int port)
+{
+    static const char xml[] =
+        "<pacemaker-result><node_attributes><node name='n1'>"
+        "<attribute name='first-master' "
+        "value='192.0.2.11:6379'/></node></node_attributes></pacemaker-result>";
+    static const char cib[] =
+        "<configuration><resources>"
+        "<primitive id='redis' class='ocf' provider='redis-ha' type='redis'/>"
+        "<primitive id='cache' class='ocf' provider='redis-ha' type='redis'/>"
+        "<primitive id='queue' class='ocf' provider='redis-ha' type='redis'/>"
+        "<primitive id='first' class='ocf' provider='redis-ha' type='sentinel'/>"
+        "<primitive id='second' class='ocf' provider='redis-ha' "
+        "type='sentinel'><instance_attributes>" PARAM(
+            "redis", "cache") "</instance_attributes></primitive></resources></configuration>";
+    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    struct facts facts = {.report = {.node_count = 1, .nodes = {{.port = port}}}};
+
+    snprintf(facts.resource, sizeof(facts.resource), "%s", resource);
+    assert_int_equal(cib_file_status(xml, cib, &cluster), 0);
+    pacemaker_add_facts(cluster, &facts);
+    return text_format("%s", facts.sentinel.id);
+}
+
+static void a_sentinel_belongs_to_one_of_several_resources(void **unused)
+{
+    assert_string_equal(sentinel_of("redis", 6379), "first");
+    assert_string_equal(sentinel_of("cache", 6390), "second");
+    assert_string_equal(sentinel_of("queue", 6400), "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -487,6 +518,7 @@ int main(void)
         cmocka_unit_test(a_second_resource_anywhere_requires_a_selector),
         cmocka_unit_test(a_read_only_ip_is_recognized_by_its_rule),
         cmocka_unit_test(a_service_is_excluded_only_by_what_the_operator_has_fixed),
+        cmocka_unit_test(a_sentinel_belongs_to_one_of_several_resources),
         cmocka_unit_test(invalid_xml_is_rejected),
     };
 

@@ -609,12 +609,34 @@ static const char *find_haproxy(const struct cluster_status *cluster, const stru
     return xpath_text(cluster, OUR_PRIMITIVES "/@id", "haproxy");
 }
 
+/* Returns true if the Sentinel announces a server, and always at a port that is not ours. */
+static bool watches_other_port(const struct cluster_status *cluster, const struct facts *facts,
+                               const char *sentinel)
+{
+    const char *announced = text_format(
+        STATUS "/node_attributes/node/attribute[@name='%s-master'][@value!='']", sentinel);
+    bool knows_port = false;
+
+    for_each_node (server, &facts->report) {
+        if (cluster_status_has(cluster, "%s[contains(concat(@value, '$'), ':%d$')]", announced,
+                               server->port))
+            return false;
+        knows_port = knows_port || server->port;
+    }
+    return knows_port && cluster_status_has(cluster, "%s", announced);
+}
+
+/* A Sentinel without the parameter `redis` stays with the resource that was once the only one. */
 static const char *find_sentinel(const struct cluster_status *cluster, const struct facts *facts)
 {
-    return xpath_text(cluster,
-                      OUR_PRIMITIVES "[not(param[@name='redis']) or "
-                                     "param[@name='redis'][@value='%s' or @value='%s']]/@id",
-                      "sentinel", facts->resource, facts->clone);
+    const char *id =
+        xpath_text(cluster, OUR_PRIMITIVES "[param[@name='redis'][@value='%s' or @value='%s']]/@id",
+                   "sentinel", facts->resource, facts->clone);
+
+    if (id)
+        return id;
+    id = xpath_text(cluster, OUR_PRIMITIVES "[not(param[@name='redis'])]/@id", "sentinel");
+    return id && facts->is_one_of_several && watches_other_port(cluster, facts, id) ? NULL : id;
 }
 
 /*

@@ -112,14 +112,16 @@ def test_a_second_instance_is_ok_while_the_first_has_no_primary(five):
     add_cache(five)
     five.wait(lambda: report(five, "n1", "status", *CACHE)["state"] == "ok", 90, "the cache is OK", every=1)
     five.pcs("resource", "disable", "redis-clone")
-    five.wait(lambda: [five.attributes("haproxy-status").get(name) for name in PROXIES] == ["degraded"] * 2, 90,
-              "both HAProxies are degraded")
-    for name in ("n1", "n5"):
-        shell(five, name, "redis-ha")
-        shell(five, name, "redis-ha --resource cache")
-        assert [report(five, name, "status", *options)["state"] for options in (FIRST, CACHE)] == ["down", "ok"]
-    assert five.cache.call(*five.cache.writes, "SET", "key", "value") == "OK"
-    five.pcs("resource", "enable", "redis-clone")
+    try:
+        five.wait(lambda: [five.attributes("haproxy-status").get(name) for name in PROXIES] == ["degraded"] * 2, 90,
+                  "both HAProxies are degraded")
+        for name in ("n1", "n5"):
+            shell(five, name, "redis-ha")
+            shell(five, name, "redis-ha --resource cache")
+            assert [report(five, name, "status", *options)["state"] for options in (FIRST, CACHE)] == ["down", "ok"]
+        assert five.cache.call(*five.cache.writes, "SET", "key", "value") == "OK"
+    finally:
+        five.pcs("resource", "enable", "redis-clone")
 
 
 def test_one_lost_proxy_degrades_and_two_are_an_outage(five):
