@@ -8,7 +8,7 @@ import subprocess
 
 from cluster.helpers.setup_cluster import SetupCluster
 from documents import TOP
-from observer import Readiness
+from observer import Readiness, Visits
 
 GUIDE, HEADING = "docs/how-to/load-balancer.md", "Generate the configuration"
 READY_PORT = 6382
@@ -63,6 +63,11 @@ class BalancedCluster(SetupCluster):
     def readiness(self):
         """Returns a poller of /ready that is not started yet."""
         return Readiness(self.lab.client, {node.name: f"http://{node.address}:{READY_PORT}/ready" for node in self.fronts()})
+
+    def visits(self, **numbers):
+        """The balancer accepts writes only on Redis's own port."""
+        return Visits(self.lab.client, (self.address, self.writes_port), (self.address, self.reads_port),
+                      self.example.password_file, **numbers)
 
     def _vip_problem(self):
         status = self.balancer.statistics("status")
