@@ -9,7 +9,7 @@ from cluster.helpers.harness import HAPROXY_CFG, HEALTHY_WITHIN
 from cluster.helpers.labs import new_lab
 from cluster.helpers.proxies import ProxyCluster
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
-from cluster.helpers.setup_steps import SETUP_DIR, extend_setup
+from cluster.helpers.setup_steps import SETUP_DIR, extend_setup, run_setup
 
 GUIDE = "docs/how-to/setup.md"
 EDIT = "# The operator's own line\n"
@@ -63,3 +63,21 @@ def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, pr
         assert "reserved for cache" in refusal(cluster, "--second third:6392 --profile fast")
         for resource in ("redis", "cache"):
             cluster.wait(lambda: cluster.node("n1").output(f"redis-ha --resource {resource}"), HEALTHY_WITHIN, f"{resource} is OK", every=2)
+
+
+def test_proxies_behind_a_load_balancer_serve_both_instances(pytestconfig):
+    with new_lab(pytestconfig, "second-balanced", proxies=2, token=TOKEN) as lab:
+        password = run_setup(lab, "redis-ha setup --profile durable --load-balancer --proxy n4 --proxy n5 >redis.sh").password
+
+        def wait_writable(port):
+            for proxy in lab.proxies:
+                command = ["timeout", "5", "redis-cli", "-e", "-h", proxy.address, "-p", str(port), "SET", "key", "1"]
+                lab.wait(lambda: lab.client.output(command, env={"REDISCLI_AUTH": password}) == "OK",
+                         HEALTHY_WITHIN, f"{proxy.name} accepts writes on port {port}")
+
+        wait_writable(6380)
+        extend_setup(lab, "redis-ha setup --second cache:6390 --profile fast >cache.sh")
+        wait_writable(6391)
+        wait_writable(6380)
+        for resource in ("redis", "cache"):
+            lab.wait(lambda: lab.node("n1").output(f"redis-ha --resource {resource}"), HEALTHY_WITHIN, f"{resource} is OK", every=2)
