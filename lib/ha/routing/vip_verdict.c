@@ -4,6 +4,7 @@
  */
 #include "lib/ha/routing/vip_verdict.h"
 
+#include "config.h"
 #include "lib/ha/resource/state_file.h"
 #include <glob.h>
 #include <string.h>
@@ -20,11 +21,13 @@ const char *const vip_verdict_names[VIP_VERDICTS] = {
 
 struct saved_judgment {
     int64_t expires_ms;
+    char haproxy[64];
     struct vip_judgment judgment;
 };
 
 static const struct field judgment_fields[] = {
     FIELD("expires-ms", struct saved_judgment, expires_ms),
+    FIELD("haproxy", struct saved_judgment, haproxy),
     FIELD("verdict", struct saved_judgment, judgment.verdict, FIELD_KEYWORDS(vip_verdict_names)),
     FIELD("vip", struct saved_judgment, judgment.vip),
     FIELD("reason", struct saved_judgment, judgment.reason),
@@ -32,36 +35,35 @@ static const struct field judgment_fields[] = {
     {0},
 };
 
-void vip_judgment_write(const char *haproxy_run_dir, const char *resource,
+void vip_judgment_write(const char *redis_run_dir, const char *haproxy,
                         const struct vip_judgment *judgment)
 {
-    const struct saved_judgment saved = {.expires_ms = clock_ms() + EXPIRY_MS,
-                                         .judgment = *judgment};
-    cleanup_free char *name = xasprintf(VERDICT_FILE ".%s", resource);
+    struct saved_judgment saved = {.expires_ms = clock_ms() + EXPIRY_MS, .judgment = *judgment};
 
-    (void)state_record_write(haproxy_run_dir, name, judgment_fields, &saved);
+    snprintf(saved.haproxy, sizeof(saved.haproxy), "%s", haproxy);
+    (void)state_record_write(redis_run_dir, VERDICT_FILE, judgment_fields, &saved);
 }
 
 struct vip_judgment vip_judgment_read(const char *haproxy_run_dir)
 {
-    cleanup_free char *pattern = xasprintf("%s/" VERDICT_FILE ".*", haproxy_run_dir);
+    const char *slash = strrchr(haproxy_run_dir, '/');
+    const char *haproxy = slash ? slash + 1 : haproxy_run_dir;
     struct vip_judgment worst = {.verdict = VIP_UNJUDGED};
     bool lacks_majority = false;
-    glob_t files = {0};
+    glob_t directories = {0};
 
-    (void)glob(pattern, 0, NULL, &files);
-    for (size_t i = 0; i < files.gl_pathc; i++) {
-        const char *name = strrchr(files.gl_pathv[i], '/') + 1;
+    (void)glob(REDIS_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &directories);
+    for (size_t i = 0; i < directories.gl_pathc; i++) {
         struct saved_judgment saved = {0};
 
-        (void)state_record_read(haproxy_run_dir, name, judgment_fields, &saved);
-        if (saved.expires_ms < clock_ms())
+        (void)state_record_read(directories.gl_pathv[i], VERDICT_FILE, judgment_fields, &saved);
+        if (saved.expires_ms < clock_ms() || !str_eq(saved.haproxy, haproxy))
             continue;
         if (saved.judgment.verdict >= worst.verdict)
             worst = saved.judgment;
         lacks_majority |= saved.judgment.lacks_majority;
     }
-    globfree(&files);
+    globfree(&directories);
     worst.lacks_majority = lacks_majority;
     return worst;
 }

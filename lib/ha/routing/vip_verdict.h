@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Passes redis-watch's judgment of this node's reachability to the programs that place the virtual
- * IP or answer a load balancer: HAProxy's agent and haproxy-watch, and vrrp-watch for VRRP.
- * HAProxy's run directory has a file for each Redis resource. It expires, so that a stopped
+ * IP or answer a load balancer: HAProxy's agent, haproxy-watch and vrrp-watch. It is a file in the
+ * run directory of each Redis resource, which names its HAProxy. It expires, so that a stopped
  * redis-watch leaves no verdict behind.
  */
 #ifndef RHA_LIB_HA_ROUTING_VIP_VERDICT_H
@@ -25,11 +25,11 @@ struct vip_judgment {
     bool lacks_majority;      /* The node has no quorum, or is in a minority. */
 };
 
-/* Replaces the file of a Redis resource. A failure is logged. */
-void vip_judgment_write(const char *haproxy_run_dir, const char *resource,
+/* Replaces the file of a Redis resource whose HAProxy has that ID. A failure is logged. */
+void vip_judgment_write(const char *redis_run_dir, const char *haproxy,
                         const struct vip_judgment *judgment);
 
-/* Returns the worst of all files. One that is malformed or expired counts as VIP_UNJUDGED. */
+/* Returns the worst judgment for an HAProxy. A malformed or expired one is VIP_UNJUDGED. */
 struct vip_judgment vip_judgment_read(const char *haproxy_run_dir);
 
 #endif

@@ -246,15 +246,12 @@ static void publish_discovery(struct endpoint_probes *probes)
     const struct strlist *foreign = &probes->discovery.vips.foreign;
     const char *haproxy = probes->endpoints.haproxy;
     struct report *report = &probes->watch->diagnostics;
-    struct watch *watch = probes->watch;
 
     report->foreign_count = 0;
     for (size_t i = 0; i < foreign->count && i < ARRAY_SIZE(report->foreign); i++)
         snprintf(report->foreign[report->foreign_count++], sizeof(report->foreign[0]), "%s",
                  foreign->item[i]);
     memcpy(report->haproxy, haproxy, sizeof(report->haproxy));
-    free(watch->haproxy_run_dir);
-    watch->haproxy_run_dir = *haproxy ? xasprintf(HAPROXY_RUN_DIRS "%s", haproxy) : NULL;
 }
 
 static int run_discovery(void *data)

@@ -156,11 +156,10 @@ static void close_gate_clients(struct peer *peer)
  * Linux prefers its newest IPv6 address as the source of a connection, so those of a holder may
  * come from the virtual IP. They are the next holder's once there is one.
  */
-static bool is_last_holder(const struct protocol *p, const struct protocol_member *lost,
-                           const char *vip)
+static bool is_last_holder(const struct protocol *p, uint32_t lost, const char *vip)
 {
     for_each_with_proxies (p, m)
-        if (m != lost && m->in_ring && str_eq(m->last.reachability.targets.vip, vip))
+        if (m->id != lost && m->in_ring && str_eq(m->last.reachability.targets.vip, vip))
             return false;
     return *vip;
 }
@@ -179,7 +178,7 @@ static void close_connections(struct peer *peer)
         strlist_add(&peer->hosts, xstrdup(host));
     if (m && *m->last.reachability.targets.frontend)
         strlist_add(&peer->hosts, xstrdup(m->last.reachability.targets.frontend));
-    if (is_last_holder(watch->protocol, m, peer->vip))
+    if (is_last_holder(watch->protocol, peer->node->id, peer->vip))
         strlist_add(&peer->hosts, xstrdup(peer->vip));
     close_gate_clients(peer);
     (void)commands_send(watch->commands, on_client_list, peer, COMMAND("CLIENT", "LIST"));

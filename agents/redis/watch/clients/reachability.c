@@ -133,7 +133,7 @@ void verdict_publisher_update(struct verdict_publisher *publisher)
     bool is_refresh_due = (int64_t)p->now_ms >= publisher->written_ms + VIP_VERDICT_REFRESH_MS;
 
     log_changes(publisher);
-    if (!watch->haproxy_run_dir || (!has_changed && !is_refresh_due))
+    if (!*watch->diagnostics.haproxy || (!has_changed && !is_refresh_due))
         return;
     publisher->written = judgment;
     publisher->written_ms = (int64_t)p->now_ms;
@@ -141,7 +141,7 @@ void verdict_publisher_update(struct verdict_publisher *publisher)
     if (judgment.verdict >= VIP_BLOCKED)
         explain(p, judgment.verdict == VIP_UNFIT ? state->unfit & PATHS_HOLDER : state->blocked,
                 judgment.reason, sizeof(judgment.reason));
-    vip_judgment_write(watch->haproxy_run_dir, watch->context.instance, &judgment);
+    vip_judgment_write(watch->context.run_dir, watch->diagnostics.haproxy, &judgment);
     if (has_changed)
         relay_send(RELAY_READINESS_NEWS, strlen(RELAY_READINESS_NEWS));
 }

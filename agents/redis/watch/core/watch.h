@@ -54,7 +54,6 @@ struct watch {
     struct lag_log lag_log;
     struct local_server local;
     struct connectivity connectivity;
-    char *haproxy_run_dir;     /* The run directory of this Redis's HAProxy, or NULL. */
     int64_t minority_sent_ms;  /* See minority_notify(). */
     struct report diagnostics; /* The report's probe results, tick latency and certificate. */
     bool has_fencing;          /* Pacemaker fences a lost node before it promotes a replica. */
