@@ -16,24 +16,13 @@ void effective_set_program(const char *path)
     snprintf(program, sizeof(program), "%s", path);
 }
 
-static bool is_in_path(void)
-{
-    cleanup_free char *path = xstrdup(getenv("PATH"));
-    char *rest = path, *directory;
-
-    while ((directory = strsep(&rest, ":"))) {
-        cleanup_free char *candidate = xasprintf("%s/" EFFECTIVE_PROGRAM, directory);
-
-        if (access(candidate, F_OK) == 0)
-            return true;
-    }
-    return false;
-}
-
-/* If the program is nowhere, the error names the place where it belongs. */
 const char *effective_program(void)
 {
-    return access(program, F_OK) == 0 || !is_in_path() ? program : EFFECTIVE_PROGRAM;
+    /* If the other helpers are installed, an error names the place where this one belongs. */
+    bool is_installed =
+        access(program, F_OK) == 0 || access(RHA_LIBEXEC_DIR "/redis-watch", F_OK) == 0;
+
+    return is_installed ? program : EFFECTIVE_PROGRAM;
 }
 
 int effective_values(const char *xpath, struct deadline deadline, struct strlist *values)
