@@ -195,7 +195,8 @@ int main(int argc, char **argv)
 {
     static const struct cpg_group_events cpg_group_events = {group_up, group_down, group_ring,
                                                              group_members, group_message};
-    static const struct quorum_events quorum_events = {quorum_change, quorum_unknown};
+    static const struct quorum_events quorum_events = {.change = quorum_change,
+                                                       .unknown = quorum_unknown};
     static const struct attr_manager_events attr_events = {attributes_down, attribute_written};
     struct loop_watch *input;
 
