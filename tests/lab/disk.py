@@ -8,6 +8,7 @@ system of the state directory cannot be the upper layer of an overlay, a tmpfs i
 
 import contextlib
 import os
+import re
 import shutil
 import tempfile
 from pathlib import Path
@@ -19,7 +20,8 @@ NOT_INHERITED = ("var/lib/corosync", "var/lib/pacemaker", "var/lib/pcsd", "var/l
                  "var/lib/valkey", "etc/corosync", "etc/pacemaker", "etc/systemd/system")
 AGENT_STATE = "var/upper/lib/redis-ha"
 PROGRAMS = {"fence_lab": "usr/sbin", "systemctl": "usr/bin"}
-# In a lab with proxies, each node lacks the packages of the other kind of node. These are their users and their files.
+# In a lab with proxies, each node lacks the packages of the other kind of node, with their users and their files.
+SERVER_PACKAGES, PROXY_PACKAGES = "(redis|valkey)-(server|sentinel|tools)", "haproxy|keepalived"
 SERVER_USERS, PROXY_USERS = ("redis", "valkey"), ("haproxy",)
 SERVER_FILES = tuple(pattern.format(name) for name in SERVER_USERS for pattern in (
     "usr/bin/{}-server", "usr/bin/{}-sentinel", "usr/bin/{}-cli", "usr/bin/{}-benchmark", "usr/bin/{}-check-*", "etc/{}",
@@ -71,14 +73,14 @@ def create(disks, config, name):
     for program in (path for pattern in config["hidden"] for path in root.glob(pattern)):
         program.unlink()
     if name in config["proxies"]:
-        _uninstall(root, SERVER_USERS, SERVER_FILES)
+        _uninstall(root, SERVER_PACKAGES, SERVER_USERS, SERVER_FILES)
     elif config["proxies"]:
-        _uninstall(root, PROXY_USERS, PROXY_FILES)
+        _uninstall(root, PROXY_PACKAGES, PROXY_USERS, PROXY_FILES)
     _personalise(root, config, name)
     return root
 
 
-def _uninstall(root, users, patterns):
+def _uninstall(root, packages, users, patterns):
     for path in [path for pattern in patterns for path in root.glob(pattern)]:
         if path.is_dir():
             shutil.rmtree(path)
@@ -88,6 +90,14 @@ def _uninstall(root, users, patterns):
         if table.exists():
             lines = table.read_text().splitlines(keepends=True)
             table.write_text("".join(line for line in lines if line.partition(":")[0] not in users))
+    _unregister(root / "var/lib/dpkg", users, packages)
+
+
+def _unregister(dpkg, users, packages):
+    """Tells dpkg that the packages are not installed. It would fail on the name of a missing user."""
+    for name, pattern in (("status", rf"^Package: ({packages})\n(.+\n)*\n"), ("statoverride", rf"^({'|'.join(users)}) .*\n")):
+        if (dpkg / name).exists():
+            (dpkg / name).write_text(re.sub(pattern, "", (dpkg / name).read_text(), flags=re.M))
 
 
 def _make_opaque(upper):
