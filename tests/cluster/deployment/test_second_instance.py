@@ -37,6 +37,8 @@ def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, pr
         assert "has one" in refusal(cluster, "--second cache:6390 --profile fast --load-balancer")
         for node in cluster.fronts():
             node.write(HAPROXY_CFG, node.read(HAPROXY_CFG).replace("maxconn 8192", f"maxconn {maxconn}") + EDIT, 0o644)
+        if proxies:  # A server may have an HAProxy that is not the cluster's.
+            cluster.node("n1").run(f"install -D -m 644 /dev/stdin {HAPROXY_CFG}", input="global\n")
         cluster.node("n1").run(f"timeout 600 redis-cli -h {cluster.address} BLPOP jobs 0 >{BLOCKED_REPLY} 2>&1 &",
                                env={"REDISCLI_AUTH": cluster.password})
         cluster.wait(lambda: "cmd=blpop" in cluster.redis(primary, "CLIENT", "LIST"), 30, "a worker is blocked")
@@ -52,6 +54,7 @@ def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, pr
         cluster.wait(lambda: cluster.node("n1").read(BLOCKED_REPLY), 30, "the worker has a reply")
         assert cluster.node("n1").read(BLOCKED_REPLY).split() == ["jobs", "first"]
 
+        assert not proxies or cluster.node("n1").read(HAPROXY_CFG) == "global\n"
         front = cluster.fronts()[-1]
         extended = front.read(HAPROXY_CFG)
         # A container may not allow two descriptors for each of the additional connections.

@@ -8,6 +8,7 @@
 #include "agents/cli/facts/facts.h"
 #include "agents/cli/support/cli.h"
 #include "agents/cli/verbs/setup/haproxy_file.h"
+#include "agents/cli/verbs/setup/plan_layout.h"
 #include "agents/cli/verbs/setup/setup_tls.h"
 #include "lib/ha/redis_resource/server.h"
 #include "lib/ha/resource/process.h"
@@ -412,6 +413,8 @@ static int survey_haproxy(struct plan *plan, const struct cluster_status *cib)
 
     plan->haproxy_config = pacemaker_param(cib, id, "config");
     plan->haproxy_backend = pacemaker_param(cib, id, "backend");
+    if (plan_count_proxies(plan)) /* A file on this server is not the one that they use. */
+        return CLI_DONE;
     rc = read_haproxy_files(plan_haproxy_config(plan), &text, &plan->has_config_directory);
     if (rc == -ENOENT) /* HAProxy does not run on this node. */
         return CLI_DONE;
