@@ -35,6 +35,20 @@ bool deadline_passed(struct deadline deadline);
  */
 bool deadline_sleep(struct deadline deadline, int64_t ms);
 
+/*
+ * Returns true if the condition has been true in every call for at least `duration_ms`. *since_ms
+ * keeps the time at which it became true, and is 0 at first and while it is false.
+ */
+static inline bool condition_has_lasted(int64_t *since_ms, bool condition, int64_t now_ms,
+                                        int64_t duration_ms)
+{
+    if (!condition)
+        *since_ms = 0;
+    else if (!*since_ms)
+        *since_ms = now_ms;
+    return condition && now_ms - *since_ms >= duration_ms;
+}
+
 #define RATE_LIMIT_MAX 8
 
 /* The times of the most recent events, such as restarts. A zeroed structure has no events. */

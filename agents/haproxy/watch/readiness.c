@@ -10,16 +10,6 @@
 
 #define CONFIRM_MS 3000 /* This exceeds the spread of the nodes' HAProxy health checks. */
 
-/* Tracks a condition in *since_ms, and returns true once it has lasted for `duration_ms`. */
-static bool has_lasted(int64_t *since_ms, bool condition, int64_t duration_ms)
-{
-    if (!condition)
-        *since_ms = 0;
-    else if (!*since_ms)
-        *since_ms = clock_ms();
-    return condition && clock_ms() - *since_ms >= duration_ms;
-}
-
 static bool are_all_open(const struct route_table *routes)
 {
     for (size_t i = 0; i < routes->count; i++)
@@ -34,11 +24,12 @@ static const char *find_obstacle(struct readiness *readiness, const char *run_di
 {
     cleanup_haproxy_instance struct haproxy_instance instance = haproxy_instance_read(run_dir);
     struct vip_judgment judgment = vip_judgment_read(run_dir);
-    bool is_outdone = has_lasted(&readiness->outdone_ms,
-                                 readiness->is_outdone && are_all_open(routes), CONFIRM_MS);
+    bool is_outdone =
+        condition_has_lasted(&readiness->outdone_ms, readiness->is_outdone && are_all_open(routes),
+                             clock_ms(), CONFIRM_MS);
+    bool is_unreachable = judgment.lacks_majority || judgment.verdict == VIP_UNFIT;
 
-    if (!has_lasted(&readiness->unreachable_ms,
-                    judgment.lacks_majority || judgment.verdict == VIP_UNFIT, 0))
+    if (!condition_has_lasted(&readiness->unreachable_ms, is_unreachable, clock_ms(), 0))
         readiness->has_evicted = false;
     if (clock_ms() < instance.stop_until_ms)
         return "HAProxy is about to stop";

@@ -8,6 +8,7 @@
  */
 #include "agents/vrrp/watch/eligibility.h"
 
+#include "lib/base/clock.h"
 #include "lib/ha/routing/vrrp.h"
 
 #define FRESH_MS    (3 * STATE_REPEAT_MS)
@@ -17,16 +18,6 @@
 static bool is_fresh(const struct vrrp_member *peer, int64_t now_ms)
 {
     return peer->reported_ms && now_ms - peer->reported_ms < FRESH_MS;
-}
-
-/* Tracks a condition in *since_ms, and returns true once it has lasted for CONFIRM_MS. */
-static bool is_confirmed(int64_t *since_ms, bool condition, int64_t now_ms)
-{
-    if (!condition)
-        *since_ms = 0;
-    else if (!*since_ms)
-        *since_ms = now_ms;
-    return condition && now_ms - *since_ms >= CONFIRM_MS;
 }
 
 size_t eligibility_count_other_holders(const struct vrrp_view *view)
@@ -96,7 +87,8 @@ static bool has_fitter_peer(const struct vrrp_view *view, int64_t now_ms)
 static bool must_give_way_as_degraded(struct eligibility *state, const struct vrrp_view *view,
                                       int64_t now_ms)
 {
-    if (is_confirmed(&state->less_fit_ms, has_fitter_peer(view, now_ms), now_ms))
+    if (condition_has_lasted(&state->less_fit_ms, has_fitter_peer(view, now_ms), now_ms,
+                             CONFIRM_MS))
         return true;
     return !view->self.holds && state->less_fit_ms && now_ms - state->less_fit_ms > FRESH_MS;
 }
@@ -189,11 +181,11 @@ static bool arbitrate(struct eligibility *state, const struct vrrp_view *view, i
     }
     if (eligibility_count_other_holders(view))
         state->takeover_until_ms = now_ms + TAKEOVER_MS;
-    if (is_confirmed(&state->outranked_ms, is_outranked, now_ms))
+    if (condition_has_lasted(&state->outranked_ms, is_outranked, now_ms, CONFIRM_MS))
         state->is_deferring = true;
     else if (view->self.hears || (is_first_in_line(view) && now_ms >= state->takeover_until_ms))
         state->is_deferring = false;
-    return is_confirmed(&state->duplicate_ms, is_duplicate, now_ms);
+    return condition_has_lasted(&state->duplicate_ms, is_duplicate, now_ms, CONFIRM_MS);
 }
 
 void eligibility_update(struct eligibility *state, const struct vrrp_view *view, int64_t now_ms)
@@ -202,7 +194,7 @@ void eligibility_update(struct eligibility *state, const struct vrrp_view *view,
     bool is_duplicate = arbitrate(state, view, now_ms);
     bool is_less_fit = must_give_way_as_degraded(state, view, now_ms);
     bool misses_adverts = !is_unfit && !view->self.hears && eligibility_count_other_holders(view);
-    bool is_blocked = is_confirmed(&state->blocked_ms, misses_adverts, now_ms);
+    bool is_blocked = condition_has_lasted(&state->blocked_ms, misses_adverts, now_ms, CONFIRM_MS);
     bool misses_holder = misses_live_holder(state, view, now_ms);
 
     /* Nodes that hear nothing would all take the address once it is free, so they take turns. */
