@@ -397,8 +397,7 @@ const struct verb verb_table[] = {
                  .help =
                      "Add another Redis resource, with its own redis.conf and data directory. With "
                      "`--profile` or `--haproxy`, the existing HAProxy serves it on PORT+1 for "
-                     "writes "
-                     "and PORT+2 for reads. Otherwise its virtual IP, if any, runs on its "
+                     "writes and PORT+2 for reads. Otherwise its virtual IP, if any, runs on its "
                      "primary."},
                 {.name = "fast-failover",
                  .help = "Do not wait for fencing when a node is lost: set `requires=quorum` on "

@@ -86,10 +86,9 @@ const struct param haproxy_param_table[] = {
         .longdesc =
             "Maximum time, in seconds, that established sessions may continue when the resource is "
             "stopped. HAProxy stops accepting new connections immediately, unless it has a "
-            "readiness "
-            "backend: it then fails the checks of the load balancer for this long first. Draining "
-            "always ends "
-            "before the stop operation times out. Set to 0 to close all sessions at once.",
+            "readiness backend: it then fails the checks of the load balancer for this long first. "
+            "Draining always ends before the stop operation times out. Set to 0 to close all "
+            "sessions at once.",
     },
     {
         .name = "max_old_workers",

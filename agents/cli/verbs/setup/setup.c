@@ -750,8 +750,7 @@ static void print_layout_notes(const struct plan *plan)
         return;
     if (plan_count_proxies(plan))
         fputs("The proxy nodes need HAProxy, and the other nodes need Redis. Firewalls must allow "
-              "TCP "
-              "and UDP\nbetween all nodes on the port number of Redis.\n",
+              "TCP and UDP\nbetween all nodes on the port number of Redis.\n",
               stderr);
     if (plan->wants_load_balancer)
         fprintf(stderr,
