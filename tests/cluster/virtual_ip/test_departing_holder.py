@@ -12,10 +12,10 @@ from contextlib import contextmanager
 
 import pytest
 
-from cluster.helpers.faults import is_unclean, node_lost
 from cluster.helpers.labs import new_lab
 from cluster.helpers.role_change_clients import Clients, idle, late_reader
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
+from cluster.helpers.topologies import powered_off
 from cluster.helpers.vrrp import wait_moved
 
 pytestmark = pytest.mark.release
@@ -107,15 +107,6 @@ def test_a_planned_move_closes_the_workers_before_the_next_job(cluster, roles, c
     assert [worker.outcome() for worker in workers] == ["closed"] * WORKERS
     cluster.settle()
     cluster.pcs(*undo)
-
-
-@contextmanager
-def powered_off(cluster, name):
-    """Fencing fails until Pacemaker has noticed the loss, unless the profile has to wait for it."""
-    needs_fencing = cluster.profile == "standard"
-    with node_lost(cluster, name, fails=not needs_fencing):
-        yield
-        cluster.wait(lambda: needs_fencing or is_unclean(cluster, name), 60, f"Pacemaker has noticed the loss of {name}")
 
 
 @contextmanager
