@@ -212,3 +212,21 @@ def test_clients_get_past_a_firewall_reload_on_a_proxy(cluster, primary, report_
     report_figure(f"proxies, {cluster.profile}, firewall reload on the {job} proxy: {old:.2f} s for old clients, {new:.2f} s for new ones")
     assert outcome.before[:2] == outcome.during[:2] and outcome.after == outcome.during
     assert (outcome.verdict.lost_acknowledged, outcome.verdict.two_at_once) == ([], [])
+
+
+@pytest.mark.profiles("fast")
+def test_redis_watch_runs_on_a_proxy_exactly_as_long_as_haproxy(cluster, primary):
+    """Pacemaker does not call stop for an unmanaged resource, so the monitor must end the daemon."""
+    name = proxy(cluster, "idle")
+    (old,) = cluster.processes(name, "redis-watch")
+    cluster.signal(name, "redis-watch")
+    cluster.wait(lambda: set(cluster.processes(name, "redis-watch")) - {old}, 30, "redis-watch was restarted")
+    wait_ok(cluster)
+    assert cluster.failures() == []
+
+    cluster.discard_after_test()
+    cluster.pcs("resource", "unmanage", "haproxy-clone")
+    cluster.settle()
+    for program in ("haproxy-watch", "haproxy"):
+        cluster.signal(name, program)
+    cluster.wait(lambda: not cluster.processes(name, "redis-watch"), 60, "redis-watch has exited")

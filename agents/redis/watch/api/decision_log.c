@@ -113,7 +113,8 @@ static void log_election(const struct watch *watch, const struct decisions *now)
     uint64_t epoch = protocol_newest_timeline(p)->epoch;
 
     if (now->is_electing)
-        log_notice("no healthy primary in epoch %" PRIu64 "; starting an election", epoch);
+        log_notice("no healthy primary in epoch %" PRIu64 "; %s", epoch,
+                   watch->proxy_owner ? "waiting for the servers" : "starting an election");
     else if (now->primary)
         log_notice("%s is primary in epoch %" PRIu64, node_map_name(watch->node_map, now->primary),
                    epoch);
@@ -247,7 +248,7 @@ void decision_log_update(struct decision_log *log)
         log_interim_ring(watch, now.lost_node);
     if (now.is_electing != log->last.is_electing || now.primary != log->last.primary)
         log_election(watch, &now);
-    if (now.is_electing && !is_same_ranking(&now.rank, &log->last.rank))
+    if (now.is_electing && !watch->proxy_owner && !is_same_ranking(&now.rank, &log->last.rank))
         log_ranking(watch, &now.rank);
     log_local_server(log, &now);
     if (watch->history.data_loss_index)
