@@ -27,6 +27,7 @@ from cluster.helpers.data_files import set_persistence  # noqa: E402
 from cluster.helpers.example import REDIS  # noqa: E402
 from cluster.helpers.package import add_future_fields, build  # noqa: E402
 from cluster.helpers.labs import new_lab, undeployed_cluster  # noqa: E402
+from cluster.helpers.role_cluster import RoleClusters  # noqa: E402
 from cluster.helpers.setup_cluster import PROFILES, TOKEN  # noqa: E402
 from cluster.helpers.topologies import TOPOLOGIES  # noqa: E402
 from demo.play import deploy  # noqa: E402
@@ -140,6 +141,12 @@ def next_package(pytestconfig):
     with builds.copy() as clone:
         add_future_fields(clone)
         yield build(clone)
+
+
+@pytest.fixture(scope="module")
+def role_clusters(pytestconfig, package, tmp_path_factory):
+    with RoleClusters(pytestconfig, package, tmp_path_factory, lambda: pytestconfig.stash[PASSED]) as clusters:
+        yield clusters
 
 
 @pytest.fixture(scope="module")

@@ -1,59 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Adds, replaces and removes nodes by editing the inventory. test_membership_plan.py has more layouts."""
 
-import itertools
 import re
 import time
-from contextlib import ExitStack
 
 import pytest
 
-from cluster.conftest import PASSED
 from cluster.helpers.node_guide import exchange_nodes, prepare_node, remove_live_node
 from cluster.helpers.package import install
-from cluster.helpers.role_cluster import role_cluster
-
-NEW_NAMES = (f"new{number}" for number in itertools.count(1))
-
-
-class Clusters:
-    """Runs one cluster of three nodes at a time, and keeps it for the next test with the same profile."""
-
-    def __init__(self, config, package, directories, stack):
-        self.config, self.package, self.directories, self.stack = config, package, directories, stack
-        self.cluster = self.profile = None
-
-    def get(self, profile):
-        if profile != self.profile or not self.config.stash[PASSED]:
-            self.stack.close()
-            self.profile = None
-            self.cluster = self.stack.enter_context(
-                role_cluster(self.config, self.directories.mktemp("ansible"), self.package, profile))
-            self.cluster.apply()
-            self.profile = profile
-        return self.cluster
-
-
-@pytest.fixture(scope="module")
-def clusters(pytestconfig, package, tmp_path_factory):
-    with ExitStack() as stack:
-        yield Clusters(pytestconfig, package, tmp_path_factory, stack)
+from cluster.helpers.role_cluster import NEW_NAMES, assert_refused, with_profile
 
 
 @pytest.fixture
-def machines(clusters, request):
-    return clusters.get(getattr(request, "param", "durable"))
-
-
-def with_profile(name):
-    return pytest.mark.parametrize("machines", [name], indirect=True)
-
-
-def assert_refused(machines, failure, **options):
-    before = machines.playbook.snapshot()
-    assert machines.run(failure=failure, **options) == 0
-    assert machines.playbook.output.count("FAILED!") == 1
-    assert machines.playbook.snapshot() == before
+def machines(role_clusters, request):
+    return role_clusters.get(getattr(request, "param", "durable"))
 
 
 def server_processes(machines):

@@ -20,25 +20,30 @@ def members():
     return runpy.run_path(ROLE / "library/redis_ha_members.py")
 
 
+PROXY_A, PROXY_B, PROXY_C, PROXY_D = range(21, 25)  # Lower numbers stand for nodes with a vote.
+
+
 def entry(number):
-    return {"name": f"n{number}", "id": number, "address": f"192.0.2.{number}"}
+    return {"name": f"n{number}", "id": number, "address": f"192.0.2.{number}", "votes": int(number < PROXY_A)}
 
 
-def plan(listed, inventory, dead=(), addresses=None, replaced=(), wanted_voters=None, **view):
+def plan(listed, inventory, dead=(), addresses=None, replaced=(), voters=(), wanted_voters=None, wanted_votes=None, **view):
     """Nodes are given by their numbers. Those that the inventory lacks are named for removal."""
+    without_redis = [*voters, *(f"n{each}" for each in listed if each >= PROXY_A)]
     view = {"nodes": list(map(entry, listed)), "alive": [each for each in listed if each not in dead], "stale": [],
-            "unfenced": [], "voters": [], "servers": [f"n{each}" for each in listed if f"n{each}" not in view.get("voters", [])],
-            "has_quorum": True, "two_node": len(listed) == 2, "has_fencing": True,
-            "skips_fencing": False, "fence_targets": [None], "is_synchronous": False, "sentinel_quorum": 0, "files": [],
+            "unfenced": [], "without_redis": without_redis, "servers": [f"n{each}" for each in listed if f"n{each}" not in without_redis],
+            "has_quorum": True, "two_node": len(listed) == 2, "has_fencing": True, "replaces_haproxy_cfg": False,
+            "skips_fencing": False, "fence_targets": [None], "is_synchronous": False, "sentinel_quorum": 0,
             "obstacle": "", "obstacle_to_adding": "", "last_id": 0, "ids_in_file": sorted(listed), **view}
     hosts, views = [], []
     for number in inventory:
         is_member = number in listed and number not in replaced
         hosts.append({"host": f"n{number}", "name": f"n{number}", "address": entry((addresses or {}).get(number, number))["address"],
+                      "votes": (wanted_votes or {}).get(number, entry(number)["votes"]), "config": "redis.conf",
                       "cluster": "running" if is_member else "none", "resource": "redis" * is_member})
         views.append({**view, "id": number} if is_member else {"id": 0, "last_id": 0, "ids_in_file": []})
     return make_plan(hosts, views, removed=[f"n{each}" for each in listed if each not in inventory],
-                     replaced=[f"n{each}" for each in replaced], voters=view["voters"] if wanted_voters is None else wanted_voters,
+                     replaced=[f"n{each}" for each in replaced], voters=list(voters) if wanted_voters is None else wanted_voters,
                      devices={}, routes={})
 
 
@@ -89,7 +94,7 @@ def test_a_running_node_is_stopped_before_another_machine_gets_its_name():
     result = plan([1, 2, 3], [1, 2, 3], addresses={3: 9}, replaced=[3])
     (stop,) = (action for action in result["actions"] if action["action"] == "retire")
     assert stop["route"] == "192.0.2.3"
-    assert node_lists(result) == [[entry(1), entry(2), {"name": "n3", "id": 4, "address": "192.0.2.9"}]]
+    assert node_lists(result) == [[entry(1), entry(2), {"name": "n3", "id": 4, "address": "192.0.2.9", "votes": 1}]]
 
 
 def test_the_device_of_a_name_changes_between_the_stop_of_one_machine_and_the_start_of_the_next():
@@ -116,6 +121,63 @@ def test_the_device_of_a_name_changes_between_the_stop_of_one_machine_and_the_st
 ])
 def test_refusals(refusal, inventory, arguments):
     result = plan([1, 2, 3], inventory, **arguments)
+    assert refusal in result["refusal"] and result["actions"] == []
+
+
+def layouts_with_proxies():
+    """Each of a server and two proxies stays, is dead or is retired. New nodes may have the address of a dead one."""
+    listed = [1, 2, 3, PROXY_A, PROXY_B]
+    for fates in itertools.product(("stays", "is dead", "is retired"), repeat=3):
+        staying, dead = ([each for each, fate in zip(listed[2:], fates) if fate == wanted] for wanted in ("stays", "is dead"))
+        if not {PROXY_A, PROXY_B} <= set(dead):
+            for new in itertools.permutations([4, PROXY_C, PROXY_D]):
+                yield listed, [1, 2, *staying, *new], dead, dict(zip(new, dead))
+
+
+def test_no_plan_with_proxies_loses_a_vote_or_the_last_proxy():
+    for listed, inventory, dead, addresses in layouts_with_proxies():
+        result = plan(listed, inventory, dead, addresses, is_synchronous=True, skips_fencing=True)
+        assert result["refusal"] == ""
+        nodes, running = list(map(entry, listed)), {f"n{each}" for each in listed if each not in dead}
+        serving, restricted = set(running), set(running)
+        for action in result["actions"]:
+            arguments = action["arguments"]
+            if action["action"] == "load_list":
+                nodes = arguments["nodes"]
+                assert {node["name"] for node in nodes} - {f"n{each}" for each in dead} <= restricted
+                assert len({node["address"] for node in nodes}) == len(nodes)
+            elif action["action"] == "ban":
+                restricted.add(arguments["name"])
+            elif action["action"] == "start":
+                running.add(action["host"])
+            elif action["action"] == "serve":
+                serving.update(arguments["names"])
+            elif action["action"] == "retire":
+                running.remove(f"n{arguments['id']}")
+            voting = {node["name"] for node in nodes if node["votes"]}
+            assert len(voting) >= 3 and 2 * len(running & voting) > len(voting) and (running & serving) - voting
+        assert {node["name"]: node["votes"] for node in nodes} == {f"n{each}": entry(each)["votes"] for each in inventory}
+
+
+def test_a_new_node_gets_the_files_of_a_running_one_with_its_job():
+    preparations = plan([1, 2, 3, PROXY_A, PROXY_B], [PROXY_C, 1, 2, 3, 4], dead=[PROXY_A])["preparations"]
+    assert {host: each["export"]["arguments"] for host, each in preparations.items()} == {
+        "n4": {"id": 1, "config": "redis.conf"}, f"n{PROXY_C}": {"id": PROXY_B, "config": ""}}
+
+
+@pytest.mark.parametrize("refusal, listed, inventory, arguments", [
+    ("only to a cluster that has some", [], [1, 2, 3, PROXY_A], {}),
+    ("No proxy node would remain", [PROXY_A], [1, 2, 3], {}),
+    ("at least three other nodes", [PROXY_A], [1, 2, PROXY_A], {}),
+    ("No proxy node is running", [PROXY_A, PROXY_B], [1, 2, 3, PROXY_C], {"dead": [PROXY_A, PROXY_B]}),
+    ("n21 is the only running proxy", [PROXY_A], [1, 2, 3, PROXY_A], {"addresses": {PROXY_A: 9}, "replaced": [PROXY_A]}),
+    ("makes n4 a proxy node", [4, PROXY_A], [1, 2, 3, 4, PROXY_A], {"wanted_votes": {4: 0}}),
+    ("n21 has no vote in Corosync", [PROXY_A, PROXY_B], [1, 2, 3, PROXY_A, PROXY_B], {"wanted_votes": {PROXY_A: 1}}),
+    ("n21 has no vote in Corosync", [PROXY_A, PROXY_B], [1, 2, 3, PROXY_A, PROXY_B], {"wanted_votes": {PROXY_A: 1}, "dead": [PROXY_A], "replaced": [PROXY_A]}),
+    ("both a voter and a proxy node", [PROXY_A], [1, 2, 3, PROXY_A], {"wanted_voters": ["n21"]}),
+])
+def test_refusals_with_proxies(refusal, listed, inventory, arguments):
+    result = plan([1, 2, 3, *listed], inventory, **arguments)
     assert refusal in result["refusal"] and result["actions"] == []
 
 

@@ -12,10 +12,11 @@ NEW_ADDRESS = "192.0.2.14"
 
 
 def prepare_node(member, machine):
-    *copies, bind = commands(GUIDE, "Prepare a new node")
-    for command in copies:
-        run_with_fake_ssh(member.lab, member.name, command.replace(NEW_ADDRESS, machine.name))
-    machine.run(bind.replace(NEW_ADDRESS, machine.address))
+    shared, redis_conf, bind = commands(GUIDE, "Prepare a new node")
+    run_with_fake_ssh(member.lab, member.name, shared.replace(NEW_ADDRESS, machine.name))
+    if not machine.is_proxy:
+        run_with_fake_ssh(member.lab, member.name, redis_conf.replace(NEW_ADDRESS, machine.name))
+        machine.run(bind.replace(NEW_ADDRESS, machine.address))
 
 
 def exchange_nodes(members, old=None, new=None):
@@ -28,6 +29,8 @@ def exchange_nodes(members, old=None, new=None):
         (entry,) = sample_output(GUIDE, "Change the node list")
         next_id = max(map(int, re.findall(r"nodeid: (\d+)", before))) + 1
         entry = entry.replace(NEW_ADDRESS, machine.address).replace("n4", name).replace("nodeid: 4", f"nodeid: {next_id}")
+        if machine.is_proxy:
+            entry = entry.replace("    }", "        quorum_votes: 0\n    }")
         conf = conf.replace("nodelist {\n", "nodelist {\n" + entry)
         others.append(machine)
     first.write(CONF, conf)

@@ -6,19 +6,25 @@ lab, and need not have the name that the cluster knows it by. Each has a fence d
 off, so a node that is fenced by mistake does not go unnoticed.
 """
 
+import itertools
 import json
 import re
 import time
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
+
+import pytest
 
 from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.labs import new_lab
-from cluster.helpers.playbook import COROSYNC_CONF, Playbook
+from cluster.helpers.playbook import COROSYNC_CONF, GUIDE, Playbook
+from documents import TOP
 from observer import Observer
+
+NEW_NAMES = (f"new{number}" for number in itertools.count(1))
 
 
 class RoleCluster:
-    """`hosts` has the machine of each node name in the inventory."""
+    """`hosts` has the machine of each node name in the inventory. A machine without Redis is a proxy node."""
 
     def __init__(self, lab, home, package, profile):
         self.lab, self.home = lab, home
@@ -27,7 +33,7 @@ class RoleCluster:
         self.playbook = Playbook(lab, home, package)
         self.variables = self.playbook.variables
         self.variables.update(redis_ha_profile=profile, redis_ha_settings=[], redis_ha_removed_nodes=[])
-        self.hosts = {machine.name: machine for machine in lab.nodes[:3]}
+        self.hosts = {machine.name: machine for machine in lab.servers[:3] + lab.proxies[:2]}
         self.certificates = None  # The directory with the client's files, if the cluster uses TLS
 
     @staticmethod
@@ -43,15 +49,24 @@ class RoleCluster:
         self._make_bare(machine)
         return machine
 
-    def spare(self):
+    def spare(self, is_proxy=False):
         """Returns a new machine that is not in the inventory."""
-        return self.reinstall(next(machine for machine in self.lab.nodes if machine not in self.hosts.values()))
+        machines = self.lab.proxies if is_proxy else self.lab.servers
+        return self.reinstall(next(machine for machine in machines if machine not in self.hosts.values()))
 
     # The inventory
 
+    def proxies(self):
+        return sorted(name for name, machine in self.hosts.items() if machine.is_proxy)
+
     def write_inventory(self):
+        """The proxy nodes come first, so that a task which runs once would run on one of them."""
         path = self.playbook.directory / "inventory.yml"
-        hosts = "".join(f"    {name}: {{ansible_host: {machine.address}}}\n" for name, machine in self.hosts.items())
+        hosts = "".join(f"    {name}: {{ansible_host: {machine.address}}}\n"
+                        for name, machine in sorted(self.hosts.items(), key=lambda host: not host[1].is_proxy))
+        if self.proxies():
+            hosts += re.search(r"^  children:\n.*\n +hosts:\n", (TOP / GUIDE).read_text(), re.M)[0]
+            hosts += "".join(f"        {name}:\n" for name in self.proxies())
         path.write_text(re.sub(r"(?s)(?<=  hosts:\n).*?(?=  vars:)", hosts, path.read_text()))
         self.variables["redis_ha_fence_devices"] = {
             f"fence-{name}": f"fence_lab plug={machine.name} pcmk_host_list={name} pcmk_reboot_action=off"
@@ -75,7 +90,7 @@ class RoleCluster:
 
     def member(self):
         return next(machine for machine in self.hosts.values()
-                    if machine.is_on and machine.run("pidof redis-watch", check=False).stdout)
+                    if machine.is_on and not machine.is_proxy and machine.run("pidof redis-watch", check=False).stdout)
 
     def status(self):
         return json.loads(self.member().run("redis-ha --json", check=False).stdout)
@@ -95,7 +110,9 @@ class RoleCluster:
 
     def assert_matches_inventory(self):
         names, status = sorted(self.hosts), self.status()
-        servers = sorted(set(names) - set(self.variables.get("redis_ha_voters", [])))
+        voting = set(names) - set(self.proxies())
+        servers = sorted(voting - set(self.variables.get("redis_ha_voters", [])))
+        assert [(proxy["name"], proxy["state"]) for proxy in status["proxies"]] == [(name, "up") for name in self.proxies()]
         assert (status["state"], status["replicas_linked"]) == ("ok", len(servers) - 1), status
         assert sorted(node["name"] for node in status["nodes"]) == servers
         assert not status["synchronous"] or status["replicas_required"] == len(servers) // 2
@@ -103,7 +120,7 @@ class RoleCluster:
             assert machine.online() == names
             assert sorted(re.findall(r"^ +name: (\S+)", machine.read(COROSYNC_CONF), re.M)) == names
             quorum = machine.output("corosync-quorumtool -s")
-            assert f"Expected votes:   {len(names)}\n" in quorum and ("2Node" in quorum) == (len(names) == 2)
+            assert f"Expected votes:   {len(voting)}\n" in quorum and ("2Node" in quorum) == (len(names) == 2)
         cib = self.member().output("cibadmin --query --scope configuration")
         assert sorted(re.findall(r'<node id="\d+" uname="([^"]+)"', cib)) == names
         assert sorted(re.findall(r'name="plug" value="([^"]+)"', cib)) == sorted(each.name for each in self.hosts.values())
@@ -115,7 +132,7 @@ class RoleCluster:
         password_file = self.home / f"password-{time.monotonic_ns()}"
         password_file.write_text(self.variables["redis_ha_password"] + "\n")
         observer = Observer(self.lab.client, (self.playbook.vip, WRITES),
-                            {machine.name: (machine.address, REDIS) for machine in self.lab.nodes}, password_file,
+                            {machine.name: (machine.address, REDIS) for machine in self.lab.servers}, password_file,
                             patience=self.lab.patience)
         observer.argv += ["--tls", str(self.certificates)] if self.certificates else []
         return observer
@@ -133,7 +150,44 @@ class RoleCluster:
 
 
 @contextmanager
-def role_cluster(config, home, package, profile, machines=4):
-    """Yields a RoleCluster with three hosts in its inventory. The playbook has not run yet."""
-    with new_lab(config, "role", nodes=machines, bare=True, install_dir=None, systemd=True) as lab:
+def role_cluster(config, home, package, profile, machines=4, proxies=0):
+    """Yields a RoleCluster with three servers in its inventory, and two proxy nodes if there are machines for them.
+
+    The playbook has not run yet.
+    """
+    with new_lab(config, "role", nodes=machines + proxies, proxies=proxies, bare=True, install_dir=None, systemd=True) as lab:
         yield RoleCluster(lab, home, package, profile)
+
+
+class RoleClusters(ExitStack):
+    """Runs one deployed cluster at a time, and keeps it for the next test with the same profile if `has_passed()`."""
+
+    def __init__(self, config, package, directories, has_passed):
+        super().__init__()
+        self.config, self.package, self.directories, self.has_passed = config, package, directories, has_passed
+        self.cluster = self.profile = None
+
+    def close(self):
+        self.profile = None
+        super().close()
+
+    def get(self, profile, **options):
+        if profile != self.profile or not self.has_passed():
+            self.close()
+            self.cluster = self.enter_context(
+                role_cluster(self.config, self.directories.mktemp("ansible"), self.package, profile, **options))
+            self.cluster.apply()
+            self.profile = profile
+        return self.cluster
+
+
+def with_profile(name):
+    """Passes a profile to the module's fixture `machines`."""
+    return pytest.mark.parametrize("machines", [name], indirect=True)
+
+
+def assert_refused(machines, failure, **options):
+    before = machines.playbook.snapshot()
+    assert machines.run(failure=failure, **options) == 0
+    assert machines.playbook.output.count("FAILED!") == 1
+    assert machines.playbook.snapshot() == before

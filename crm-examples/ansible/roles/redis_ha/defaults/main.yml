@@ -1,5 +1,6 @@
 # See meta/argument_specs.yml for descriptions. redis_ha_vip is required.
 redis_ha_group: redis
+redis_ha_proxy_group: "{{ redis_ha_group }}_proxies"
 redis_ha_cluster_name: redis
 redis_ha_node_name: "{{ inventory_hostname }}"
 redis_ha_node_address: "{{ ansible_facts.default_ipv4.address | default('') }}"

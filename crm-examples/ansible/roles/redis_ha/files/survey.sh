@@ -1,11 +1,11 @@
 #!/bin/sh
 # SPDX-License-Identifier: GPL-2.0-or-later
 # Prints the state of this node as JSON, and changes nothing. It also works on a bare machine.
-# SERVER, BINARY and SENTINEL are the role's variables of those names. PACKAGES lists the required
-# packages apart from those of the server, and SETTINGS_FILE is the file for redis_ha_settings.
-# SECRET_PATTERN matches the settings that must not be shown.
+# SERVER, BINARY, SENTINEL, IS_PROXY and IS_BEHIND_PROXIES are the role's variables of those names.
+# PACKAGES lists the required packages apart from those of the server, and SETTINGS_FILE is the file
+# for redis_ha_settings. SECRET_PATTERN matches the settings that must not be shown.
 set -u
-: "${SERVER?}" "${BINARY?}"
+: "${SERVER?}" "${BINARY?}" "${IS_PROXY?}"
 
 cib_file=/var/lib/pacemaker/cib/cib.xml
 corosync_conf=/etc/corosync/corosync.conf
@@ -78,7 +78,7 @@ cluster_state() {
 
 # Prints the first program of redis_ha_binary that a user other than root can replace, if any.
 untrusted_program() {
-    [ -n "$BINARY" ] || return 0
+    [ -n "$BINARY" ] && ! $IS_PROXY || return 0
     for file in "$BINARY" "${BINARY%server}sentinel" "${BINARY%server}check-rdb"; do
         [ -e "$file" ] || continue
         namei -l "$file" | grep -qEv '^f:|^ *([-d]....[^w]..[^w].|d........t|l.{9}) root ' && echo "$file" && return
@@ -101,6 +101,8 @@ conflict() {
         echo "$server-server.service is running"
     elif [ -n "$(ss -Hltn 'sport = :6379 or sport = :26379')" ]; then
         echo "port 6379 or 26379 is in use"
+    elif $IS_PROXY; then
+        return
     elif has_data; then
         echo "/var/lib/$server contains data"
     elif is_foreign "$config"; then
@@ -110,13 +112,15 @@ conflict() {
     fi
 }
 
+# Succeeds if the cluster's HAProxy would replace another one on this node.
 has_own_haproxy() {
+    ! $IS_BEHIND_PROXIES || return
     systemctl is-active haproxy >/dev/null 2>&1 || is_foreign /etc/haproxy/haproxy.cfg
 }
 
 # Another server's package could change which program an existing resource runs.
 server_packages() {
-    [ -z "$binary" ] || return 0
+    [ -z "$binary" ] && ! $IS_PROXY || return 0
     [ -n "$resource" ] || echo "$server-server"
     [ "$SENTINEL" != true ] || [ -x "${program%server}sentinel" ] || echo "$server-sentinel"
 }
@@ -126,6 +130,12 @@ missing_packages() {
         dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null | grep -qx installed ||
             printf '%s ' "$package"
     done
+}
+
+# Prints the group that may read the key for TLS. A server's group may not have been created yet.
+server_group() {
+    id -gn "$user" 2>/dev/null && return
+    if $IS_PROXY; then echo root; else echo "$user"; fi
 }
 
 node_info() {
@@ -154,7 +164,7 @@ cat <<END
   "server": "$server",
   "program": "$program",
   "user": "$user",
-  "group": "$(id -gn "$user" 2>/dev/null || echo "$user")",
+  "group": "$(server_group)",
   "config": "$config",
   "has_secret_settings": $(grep -qsiE "$SECRET_PATTERN" "$SETTINGS_FILE" && echo true || echo false),
   "has_agents": $(command -v redis-ha >/dev/null && echo true || echo false),

@@ -23,6 +23,15 @@ def names(nodes):
     return [node["name"] for node in nodes]
 
 
+def proxies(nodes):
+    """As in corosync.conf, a proxy node is one without a vote."""
+    return [node for node in nodes if not node["votes"]]
+
+
+def count_votes(nodes):
+    return sum(node["votes"] for node in nodes)
+
+
 def identity(node):
     return node["name"], node["id"]
 
@@ -56,7 +65,7 @@ class Change:
 
     def is_server(self, name):
         is_new_voter = name in self.wanted["voters"] and name not in names(self.members)
-        return name not in self.view["voters"] and not is_new_voter
+        return name not in self.view["without_redis"] + names(proxies(self.hosts + self.listed)) and not is_new_voter
 
     def is_alive(self, node):
         return node["id"] in self.view["alive"]
@@ -86,10 +95,11 @@ class Change:
         namesakes = [node["name"] for node in self.leaving if node["name"] in in_inventory and self.is_alive(node)]
         if len(namesakes) > 1:  # A shared fence device cannot reach the old machine of one and the new one of another.
             raise Refusal(f"{', '.join(namesakes)} are running. Replace only one of them under its name in each run.")
-        voters, members = set(self.wanted["voters"]), set(names(self.members))
+        check_votes(self.hosts, self.listed)
+        voters, members = set(self.wanted["voters"]), set(names(self.members)) - set(names(proxies(self.members)))
         refuse_if(members & voters & set(self.view["servers"]),
                   "Redis runs on {}, contrary to redis_ha_voters. The role does not turn a server into a voter.")
-        refuse_if(members & set(self.view["voters"]) - voters,
+        refuse_if(members & set(self.view["without_redis"]) - voters,
                   "A constraint keeps Redis off {}. Delete it, or list the node in redis_ha_voters.")
         in_use = [node["address"] for node in self.listed if node not in self.leaving or self.is_alive(node)]
         in_use += [address for address, count in Counter(host["address"] for host in self.new).items() if count > 1]
@@ -108,7 +118,7 @@ class Change:
 
     def check_result(self):
         """Refuses a set of nodes that would be unsafe, or on which Redis would not run."""
-        count, servers = len(self.hosts), sum(map(self.is_server, names(self.hosts)))
+        count, servers = count_votes(self.hosts), sum(map(self.is_server, names(self.hosts)))
         least = 3 if self.view["is_synchronous"] else 2
         if servers < least and self.leaving:
             raise Refusal(f"Too few Redis servers would remain: {servers}, and this cluster needs {least}. "
@@ -118,16 +128,21 @@ class Change:
                           "and must not use fast failover (requires=quorum). Add a replacement to the inventory.")
         if count < self.view["sentinel_quorum"]:
             raise Refusal(f"Sentinel has quorum={self.view['sentinel_quorum']}, but {count} nodes would remain.")
+        if proxies(self.hosts) and not proxies(self.listed):
+            raise Refusal("HAProxy runs on the servers, and the role adds proxy nodes only to a cluster that has some.")
+        if proxies(self.listed) and not proxies(self.hosts):
+            raise Refusal("No proxy node would remain, so clients could not connect. Add a replacement to the inventory.")
         if self.new:
             self._check_new_nodes()
 
     def _check_new_nodes(self):
-        if self.view["obstacle_to_adding"]:
-            raise Refusal(f"The role cannot add a node, because {self.view['obstacle_to_adding']}.")
+        for host in self.members:
+            if obstacle := host["view"].get("obstacle_to_adding"):
+                raise Refusal(f"The role cannot add a node, because {obstacle}.")
         if self.view["has_fencing"] and None not in self.view["fence_targets"]:
             refuse_if(set(names(self.new)) - set(self.view["fence_targets"]),
                       "No fence device covers {}. Add one to redis_ha_fence_devices.")
-        if "/etc/haproxy/haproxy.cfg" in self.view["files"]:
+        if self.view["replaces_haproxy_cfg"]:
             refuse_if([host["name"] for host in self.new if host["cluster"] == "none" and host["has_own_haproxy"]],
                       "haproxy.cfg would be replaced on {}, but it has been edited or haproxy.service is running.")
 
@@ -143,7 +158,7 @@ class Plan:
                            *(host["view"]["last_id"] for host in change.members))
         self.running = list(change.members)
         self.retiring = [node for node in change.leaving if change.is_alive(node)]
-        # A voter knows too little about the servers.
+        # A voter or a proxy node knows too little about the servers.
         self.driver = max(change.members, key=lambda host: change.is_server(host["name"]))
         self.checks = [self._settling(is_strict=False)]
         self.checks += [self._action(f"Reach {node['name']}", node, "identify", id=node["id"]) for node in self.retiring]
@@ -164,6 +179,22 @@ class Plan:
         count = sum(map(self.change.is_server, names(self.listed)))
         return self._action(f"Wait until {', '.join(servers)} replicate", self.driver, "settle", names=servers,
                             count=count if is_strict else 0)
+
+    def _await_proxies(self, hosts):
+        self._add(f"Wait until HAProxy is up on {', '.join(names(hosts))}", self.driver, "serve", names=names(hosts))
+
+    def _preparation(self, host):
+        """Only a proxy node has haproxy.cfg, so one that is about to leave may have to provide it."""
+        change = self.change
+        if host["votes"]:
+            source, redis = self.driver, {key: value for key, value in self.driver.items() if key != "view"}
+        elif running := proxies(change.members + list(filter(change.is_alive, change.leaving))):
+            source, redis = running[0], {}
+        else:
+            raise Refusal(f"No proxy node is running from which {host['name']} could get haproxy.cfg. Start one, or add "
+                          'one by hand, as under "Add a node" in docs/how-to/proxy-nodes.md.')
+        export = self._action("", source, "export", id=source.get("view", source)["id"], config=redis.get("config", ""))
+        return {"export": export, "redis": redis, "node_list": self._node_list()}
 
     def _node_list(self):
         """A cluster that has two nodes already keeps its setting."""
@@ -188,28 +219,41 @@ class Plan:
                   removed=change.wanted["removed"], names=names(change.new + change.pending), retiring=names(self.retiring))
 
     def start(self, host):
-        self.preparations[host["host"]] = self._node_list()
+        self.preparations[host["host"]] = self._preparation(host)
         self._add(f"Start {host['name']}", host, "start")
         self.running.append(host)
+        if not host["votes"]:
+            self._await_proxies([host])
         self.actions.append(self._settling())
 
     def retire(self, node):
         """Takes the primary role and all resources from a running node, and stops it."""
         self.actions.append(self._settling(is_strict=False))
-        self._add(f"Move the primary away from {node['name']}", self.driver, "vacate", name=node["name"],
-                  names=list(filter(self.change.is_server, names(self.running))))
+        if node["votes"]:
+            self._add(f"Move the primary away from {node['name']}", self.driver, "vacate", name=node["name"],
+                      names=list(filter(self.change.is_server, names(self.running))))
+        elif others := proxies(self.running) or proxies([other for other in self.retiring if other is not node]):
+            self._await_proxies(others)
+        else:
+            raise Refusal(f"{node['name']} is the only running proxy node, so clients could not connect while it is "
+                          "replaced. Give the new machine another name.")
         self._add(f"Stop {node['name']}", node, "retire", id=node["id"])
         self.retiring.remove(node)
+
+    def _restrict(self, host):
+        job = {"is_proxy": not host["votes"], "is_voter": host["name"] in self.change.wanted["voters"],
+               "is_behind_proxies": bool(host["votes"] and proxies(self.change.hosts))}
+        if any(job.values()):
+            self._add(f"Restrict {host['name']} to its job", self.driver, "ban", name=host["name"], **job)
 
     def exchange(self, old, host=None):
         """Takes stopped nodes off the node list and puts a host on it, in one step."""
         self.listed = [node for node in self.listed if node not in old]
         if host:
             self.last_id += 1
-            self.listed.append({"name": host["name"], "id": self.last_id, "address": host["address"]})
-            if not self.change.is_server(host["name"]):
-                self._add(f"Keep Redis off {host['name']}", self.driver, "ban", name=host["name"])
-        if 2 * len(self.running + self.retiring) <= len(self.listed) and not self._node_list()["two_node"]:
+            self.listed.append({"name": host["name"], "id": self.last_id, "address": host["address"], "votes": host["votes"]})
+            self._restrict(host)
+        if 2 * count_votes(self.running + self.retiring) <= count_votes(self.listed) and not self._node_list()["two_node"]:
             raise Refusal(f"The running nodes would lose quorum among {', '.join(names(self.listed))}.")
         self.publish_list()
         self.forget(old)
@@ -243,8 +287,10 @@ class Plan:
         """Returns the hosts that have replaced none. Beside a dead node, one more vote could cost the quorum."""
         dead = [node for node in self.change.leaving if node not in self.retiring]
         candidates = [host for host in new if host["name"] not in names(self.retiring)]
-        for host in sorted(candidates, key=lambda host: not any(clashes(node, host) for node in dead)):
-            old = [node for node in dead if clashes(node, host)] or dead[:1]
+        for host in sorted(candidates, key=lambda host: (-host["votes"], not any(clashes(node, host) for node in dead))):
+            old, alike = [node for node in dead if clashes(node, host)], [node for node in dead if node["votes"] == host["votes"]]
+            if not any(node in alike for node in old):
+                old += alike[:1]
             if old:
                 self.exchange(old, host)
                 dead = [node for node in dead if node not in old]
@@ -254,6 +300,16 @@ class Plan:
         return new
 
 
+def check_votes(hosts, listed):
+    """A name keeps its job, because a replacement inherits the constraints of that name."""
+    votes = {node["name"]: node["votes"] for node in listed}
+    changed = [host for host in hosts if votes.get(host["name"], host["votes"]) != host["votes"]]
+    refuse_if(names(proxies(changed)), "The inventory makes {} a proxy node, but it has a vote in Corosync. The role "
+              "does not change the job of a node.")
+    refuse_if(names(changed), "{} has no vote in Corosync, so it must be in the inventory's group of proxy nodes "
+              "(redis_ha_proxy_group).")
+
+
 def check_cluster_without_redis(hosts):
     """A cluster that the role is still creating has no "none" among its states."""
     for host in hosts:
@@ -261,11 +317,15 @@ def check_cluster_without_redis(hosts):
         if host["cluster"] == "running" and (members != sorted(names(hosts)) or any(h["cluster"] == "none" for h in hosts)):
             raise Refusal(f"{host['host']} belongs to a cluster of {', '.join(members)}, which has no Redis yet. "
                           "The first run must have exactly these nodes in the inventory.")
+        check_votes(hosts, host["view"].get("nodes", []))
 
 
 def make_plan(hosts, wanted):
     refuse_if([name for name, count in Counter(names(hosts)).items() if count > 1], "Several hosts have the node name {}.")
     refuse_if(set(wanted["removed"]) & set(wanted["replaced"]), "{} cannot be both removed and replaced.")
+    refuse_if(set(wanted["voters"]) & set(names(proxies(hosts))), "{} cannot be both a voter and a proxy node.")
+    if proxies(hosts) and count_votes(hosts) < 3:
+        raise Refusal("Proxy nodes do not vote, so the cluster needs at least three other nodes.")
     if not any(host["resource"] for host in hosts):
         refuse_if({*wanted["removed"], *wanted["replaced"]},
                   "No host of the inventory belongs to a cluster with Redis, so {} cannot be removed or replaced. Keep "
@@ -279,7 +339,7 @@ def make_plan(hosts, wanted):
     change.check_cluster()
     change.check_result()
     plan = Plan(change).build()
-    return {"checks": plan.checks, "actions": plan.actions, "preparations": plan.preparations, "source": plan.driver["host"]}
+    return {"checks": plan.checks, "actions": plan.actions, "preparations": plan.preparations}
 
 
 def redis_ha_membership_plan(hosts, views, **wanted):
@@ -289,8 +349,8 @@ def redis_ha_membership_plan(hosts, views, **wanted):
     role's variables removed, replaced, voters and devices. Its `routes` has the host and the SSH address of each
     node name in the inventory.
 
-    The result has a refusal, or else the checks and actions to run. Its preparations have the node list for each
-    host that gets a copy of the files of the host `source`.
+    The result has a refusal, or else the checks and actions to run. Its preparations have, for each joining
+    host, the action that exports the files of another node, and the arguments for installing them.
     """
     routes = {entry["host"]: entry["route"] for entry in wanted["routes"].values()}
     hosts = [{**host, "view": view, "route": routes.get(host["host"])} for host, view in zip(hosts, views)]

@@ -24,9 +24,11 @@ from xml.etree import ElementTree
 from ansible.module_utils.basic import AnsibleModule
 
 COROSYNC_CONF = "/etc/corosync/corosync.conf"
+HAPROXY_CFG = "/etc/haproxy/haproxy.cfg"
 LAST_ID = "# The highest node ID that the Ansible role redis_ha has seen: "
 NODE_LIST = re.compile(r"^\s*nodelist\s*\{(?:[^{}]|\{[^{}]*\})*\}\n", re.M)
-NODE = "    node {{\n        name: {name}\n        nodeid: {id}\n        ring0_addr: {address}\n    }}\n"
+NODE = "    node {{\n        name: {name}\n        nodeid: {id}\n        ring0_addr: {address}\n{no_vote}    }}\n"
+NO_VOTE = "        quorum_votes: 0\n"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 SECRET = re.compile(r"(passw(or)?d|secret|token|community|(secret|api)[_-]?key)$", re.I)
 TRUE = ("true", "yes", "y", "on", "1")
@@ -90,8 +92,14 @@ def corosync_keys():
 def listed_nodes(keys):
     """Returns the node list that Corosync has loaded. A name is None if only Pacemaker knows it."""
     prefixes = [key[:-len("nodeid")] for key in keys if re.fullmatch(r"nodelist\.node\.\d+\.nodeid", key)]
-    return [{"name": keys.get(prefix + "name"), "id": int(keys[prefix + "nodeid"]), "address": keys[prefix + "ring0_addr"]}
-            for prefix in prefixes]
+    return [{"name": keys.get(prefix + "name"), "id": int(keys[prefix + "nodeid"]), "address": keys[prefix + "ring0_addr"],
+             "votes": int(keys.get(prefix + "quorum_votes", 1))} for prefix in prefixes]
+
+
+def is_behind_proxies(keys):
+    """Returns true if the cluster has proxy nodes, and this is not one of them."""
+    proxies = [node["id"] for node in listed_nodes(keys) if not node["votes"]]
+    return bool(proxies) and int(keys["runtime.votequorum.this_node_id"]) not in proxies
 
 
 def alive_ids(keys):
@@ -104,7 +112,7 @@ def quorum():
 
 def with_node_list(conf, nodes, last_id, two_node):
     """Returns corosync.conf with another node list. The comment keeps IDs from being used twice."""
-    entries = "".join(NODE.format(**node) for node in nodes)
+    entries = "".join(NODE.format(**node, no_vote="" if node["votes"] else NO_VOTE) for node in nodes)
     conf, count = NODE_LIST.subn(lambda _: f"\nnodelist {{\n    {LAST_ID}{last_id}\n{entries}}}\n", conf)
     if count != 1:
         raise Failure(f"{COROSYNC_CONF} has {count} node lists; expected one.")
@@ -118,13 +126,13 @@ def write_list(nodes, last_id, two_node):
 
 def load_list(nodes):
     """Makes all nodes load their corosync.conf. The expected votes show whether all have done so."""
-    ids = {node["id"] for node in nodes}
+    ids, votes = {node["id"] for node in nodes}, sum(node["votes"] for node in nodes)
 
     def problem():
         if {node["id"] for node in listed_nodes(corosync_keys())} != ids:
             return "Corosync has not loaded the node list. See its log."
         expected = quorum().get("Highest expected")
-        return expected != str(len(ids)) and f"Corosync expects {expected} votes instead of {len(ids)}."
+        return expected != str(votes) and f"Corosync expects {expected} votes instead of {votes}."
 
     if returned := set(alive_ids(corosync_keys())) - ids:
         raise Failure(f"The node with the ID {min(returned)} has rejoined the cluster. Run the playbook again.")
@@ -163,13 +171,26 @@ def banned_nodes(cib, clone):
             if each.get("rsc") == clone.get("id") and each.get("role", "Started") == "Started"]
 
 
-def ban(name):
-    """Makes a node a voter, with the constraints that `redis-ha setup --voter` creates."""
+def front_resources(cib):
+    """Returns HAProxy and what must run beside it, such as the virtual IP."""
+    clones = our_clones(cib, "haproxy")
+    followers = [each.get("rsc") for each in cib.iterfind(".//rsc_colocation[@score='INFINITY']")
+                 if each.get("with-rsc") in [clone.get("id") for clone in clones]]
+    return clones + [each for each in cib.iterfind("configuration/resources/*") if each.get("id") in followers]
+
+
+def ban(name, is_proxy, is_voter, is_behind_proxies):
+    """Keeps off a node what is not its job, as `redis-ha setup` does. Programs that it lacks are not probed."""
     cib = query_cib()
-    for clone in our_clones(cib, "redis") + our_clones(cib, "vrrp"):
-        if name not in banned_nodes(cib, clone):
-            constraint = ElementTree.Element("rsc_location", id=f"{clone.get('id')}-not-on-{name}", rsc=clone.get("id"),
+    absent = our_clones(cib, "redis") + our_clones(cib, "sentinel") if is_proxy else []
+    absent += front_resources(cib) if is_behind_proxies else []
+    unused = our_clones(cib, "redis") + our_clones(cib, "vrrp") if is_voter else []
+    for resource in dict.fromkeys(absent + unused):
+        if name not in banned_nodes(cib, resource):
+            constraint = ElementTree.Element("rsc_location", id=f"{resource.get('id')}-not-on-{name}", rsc=resource.get("id"),
                                              node=name, score="-INFINITY")
+            if resource in absent:
+                constraint.set("resource-discovery", "never")
             run("cibadmin", "--create", "--scope", "constraints", "--xml-text", ElementTree.tostring(constraint, "unicode"))
 
 
@@ -283,9 +304,11 @@ def fence(devices, removed, names=(), retiring=(), is_dry_run=False):
 
 def find_obstacle(keys, cib, status):
     """Returns why the role cannot change the nodes of this cluster, or nothing."""
-    unsupported = r"quorum\.(device\.model|expected_votes)|nodelist\.node\.\d+\.(ring[1-7]_addr|quorum_votes)"
+    unsupported = r"quorum\.(device\.model|expected_votes)|nodelist\.node\.\d+\.ring[1-7]_addr"
     if key := next((key for key in keys if re.fullmatch(unsupported, key)), None):
         return f"corosync.conf sets {key}"
+    if any(node["votes"] > 1 for node in listed_nodes(keys)):
+        return "a node has several votes in corosync.conf"
     if len(our_primitives(cib, "redis")) > 1:
         return "the cluster has several Redis resources"
     if quorum().get("Quorate") != "Yes":
@@ -295,28 +318,31 @@ def find_obstacle(keys, cib, status):
     return ""
 
 
-def haproxy_configs(cib):
-    return [parameters(each).get("config", "/etc/haproxy/haproxy.cfg") for each in our_primitives(cib, "haproxy")]
+def haproxy_configs(keys, cib):
+    """Returns the paths of the cluster's HAProxy on this node."""
+    if is_behind_proxies(keys):
+        return []
+    return [parameters(each).get("config", HAPROXY_CFG) for each in our_primitives(cib, "haproxy")]
 
 
-def find_obstacle_to_adding(cib):
+def find_obstacle_to_adding(keys, cib):
     if values(cib, ".//cluster_property_set").get("have-watchdog") in TRUE:
         return "the cluster uses sbd"
     for clone in our_clones(cib):
         if "clone-max" in values(clone, "meta_attributes"):
             return f"{clone.get('id')} is limited by clone-max"
-    for path in haproxy_configs(cib):
+    for path in haproxy_configs(keys, cib):
         if run("grep", "-rq", ":primary-of:", path, check=False).returncode == 1:
             return f"{path} has its own list of servers"
     return ""
 
 
-def shared_files(cib):
-    """Returns the paths that a new node needs, apart from the directory of redis.conf."""
+def shared_files(keys, cib):
+    """Returns the paths that a new node with this one's job needs, apart from the directory of redis.conf."""
     named = [value for each in our_primitives(cib) for name, value in parameters(each).items()
-             if name == "config" or name.endswith("_file")]
+             if (name == "config" and each.get("type") != "haproxy") or name.endswith("_file")]
     return ["/etc/redis-ha", "/etc/redis-tls", "/etc/sysctl.d/redis-ha.conf", "/etc/corosync/authkey",
-            *haproxy_configs(cib), *named]
+            *haproxy_configs(keys, cib), *named]
 
 
 def survey_cluster(devices):
@@ -336,7 +362,7 @@ def survey_cluster(devices):
         "alive": alive_ids(keys),
         "stale": [{"name": name, "id": id} for id, name in known.items() if id not in [node["id"] for node in nodes]],
         "unfenced": unclean if has_fencing else [id for id in known if id not in off],
-        "voters": [name for clone in managed for name in banned_nodes(cib, clone)],
+        "without_redis": [name for clone in managed for name in banned_nodes(cib, clone)],
         "servers": [node.get("name") for clone in managed for node in status.iterfind(f".//clone[@id='{clone.get('id')}']//node")],
         "has_quorum": quorum().get("Quorate") == "Yes",
         "two_node": keys.get("quorum.two_node") == "1",
@@ -345,9 +371,10 @@ def survey_cluster(devices):
         "fence_targets": list({node for _, settings in fence_devices.values() for node in targets(settings)}),
         "is_synchronous": any(parameters(each).get("synchronous", "").lower() in TRUE for each in our_primitives(cib, "redis")),
         "sentinel_quorum": max([int(parameters(each).get("quorum", 0)) for each in our_primitives(cib, "sentinel")], default=0),
-        "files": shared_files(cib),
+        "replaces_haproxy_cfg": any(parameters(each).get("config", HAPROXY_CFG) == HAPROXY_CFG
+                                    for each in our_primitives(cib, "haproxy")),
         "obstacle": find_obstacle(keys, cib, status),
-        "obstacle_to_adding": find_obstacle_to_adding(cib),
+        "obstacle_to_adding": find_obstacle_to_adding(keys, cib),
     }
 
 
@@ -363,10 +390,14 @@ def survey(name, state, devices):
 
 # ---- Joining ----
 
-def export(config):
-    """Returns what prepare() needs. The archive has secrets. tar follows no link of the Redis user."""
+def export(id, config):
+    """Returns what prepare() needs from the node with that ID. `config` is its redis.conf, or empty on a proxy node.
+
+    The archive has secrets. tar follows no link of the Redis user.
+    """
+    identify(id)
     keys, directory = corosync_keys(), os.path.dirname(config)
-    paths = [directory if directory in ("/etc/redis", "/etc/valkey") else config, COROSYNC_CONF, *shared_files(query_cib())]
+    paths = [directory if directory in ("/etc/redis", "/etc/valkey") else config, COROSYNC_CONF, *shared_files(keys, query_cib())]
     archive = run("tar", "-c", "-C", "/", *(path.lstrip("/") for path in paths if os.path.lexists(path)), text=False).stdout
     address = keys[f"nodelist.node.{keys['nodelist.local_node_pos']}.ring0_addr"]
     return {"changed": False, "archive": base64.b64encode(archive).decode(),
@@ -398,19 +429,20 @@ def create_user(redis):
 
 
 def prepare(archive, redis, address, source_address, node_list):
-    """Gives a new node the files of a member, whose result of survey.sh is `redis`."""
+    """Gives a new node the files of a member, whose result of survey.sh is `redis`. That is empty for a proxy node."""
     def tar(*arguments):
         return run("tar", "-x", "-C", "/", *arguments, input=base64.b64decode(archive), text=False).stdout
 
-    if not (config := redis["info"].get("config")):
+    if redis and not (config := redis["info"].get("config")):
         raise Failure(f"{redis['config']} cannot be read on {redis['name']}. Run `redis-ha check`.")
     run("systemctl", "disable", "--now", "pacemaker", "corosync")
     state_directory = json.loads(run("redis-ha", "node-info").stdout)["state_directory"]
     set_aside("/var/lib/pacemaker/cib/*", state_directory + "/*")
     write(COROSYNC_CONF, with_node_list(tar("-O", COROSYNC_CONF[1:]).decode(), **node_list))
-    create_user(redis)
+    if redis:
+        create_user(redis)
     tar("--exclude", COROSYNC_CONF[1:])
-    if (addresses := with_bind_address(config["bind"], address, source_address)) != config["bind"]:
+    if redis and (addresses := with_bind_address(config["bind"], address, source_address)) != config["bind"]:
         run("redis-ha", "append-config", "--file", config["path"], " ".join(["bind", *addresses]))
     run("sysctl", "-q", "-p", "/etc/sysctl.d/redis-ha.conf", check=False)  # `redis-ha check` reports a failure.
     os.sync()
@@ -465,6 +497,18 @@ def settle(names, count):
     return {"changed": False}
 
 
+def serve(names):
+    """Waits until these proxy nodes could take over the clients of another."""
+    def problem():
+        states = {proxy["name"]: proxy["state"] for proxy in redis_status().get("proxies", [])}
+        late = [name for name in names if states.get(name) != "up"]
+        return late and f"HAProxy is not up on {', '.join(late)}.\n{run('redis-ha', 'status', check=False).stdout}"
+
+    wait(problem)
+    run("crm_resource", "--wait")  # Pacemaker starts keepalived after HAProxy.
+    return {"changed": False}
+
+
 # ---- Leaving ----
 
 def vacate(name, names):
@@ -499,7 +543,7 @@ def retire(id):
 
 
 ACTIONS = {action.__name__: action for action in (
-    survey, fence, export, prepare, ban, write_list, load_list, start, settle, identify, vacate, retire, forget)}
+    survey, fence, export, prepare, ban, write_list, load_list, start, settle, serve, identify, vacate, retire, forget)}
 
 
 def main():
@@ -511,7 +555,7 @@ def main():
     if module.check_mode and action is fence:
         arguments["is_dry_run"] = True
     elif module.check_mode and action is not survey:
-        module.exit_json(changed=action not in (settle, identify))
+        module.exit_json(changed=action not in (settle, serve, identify))
     try:
         module.exit_json(**(action(**arguments) or {"changed": True}))
     except (Failure, OSError, ValueError, subprocess.TimeoutExpired) as failure:

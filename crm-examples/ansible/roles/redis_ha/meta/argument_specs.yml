@@ -9,6 +9,9 @@ argument_specs:
       redis_ha_group:
         description: The inventory group that contains all nodes of the cluster.
         type: str
+      redis_ha_proxy_group:
+        description: The group of those nodes that run only HAProxy and the virtual IP, if there are any.
+        type: str
       redis_ha_cluster_name:
         description: The name of a new cluster.
         type: str

@@ -1,6 +1,6 @@
 # Every server takes its own backups, so that they continue when any node is lost.
 - name: Schedule the backups
-  when: redis_ha_backup_schedule != '' and redis_ha_node.name not in redis_ha_voters
+  when: redis_ha_backup_schedule != '' and redis_ha_is_server
   block:
     - name: Create the directories for the settings of the backup units
       ansible.builtin.file:
@@ -43,4 +43,4 @@
       rm -f {{ redis_ha_backup_files.service }} {{ redis_ha_backup_files.timer }}
       systemctl daemon-reload
     removes: "{{ redis_ha_backup_files.timer }}"
-  when: redis_ha_backup_schedule == '' or redis_ha_node.name in redis_ha_voters
+  when: redis_ha_backup_schedule == '' or not redis_ha_is_server

@@ -2,6 +2,7 @@
 # `redis-ha setup` prints only what the cluster lacks and applies nothing, so check mode runs it too.
 - name: Generate the configuration
   run_once: true
+  delegate_to: "{{ redis_ha_server_host }}"
   check_mode: false
   block:
     # Setup reuses the password that it finds in files/auth.

@@ -32,7 +32,7 @@
         fi
     done
   vars:
-    haproxy: "{{ 'haproxy' if redis_ha_haproxy | bool and not redis_ha_node.has_own_haproxy else '' }}"
+    haproxy: "{{ 'haproxy' if redis_ha_runs_haproxy and not redis_ha_node.has_own_haproxy else '' }}"
   register: redis_ha_units
   check_mode: false
   changed_when: redis_ha_units.stdout != ''

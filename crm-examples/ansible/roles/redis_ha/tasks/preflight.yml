@@ -12,6 +12,17 @@
   run_once: true
   when: difference != []
 
+- name: Require valid proxy nodes
+  ansible.builtin.fail:
+    msg: >-
+      The group {{ redis_ha_proxy_group }} (redis_ha_proxy_group)
+      {{ 'has hosts that are not in the group ' ~ redis_ha_group ~ ': ' ~ strangers | join(', ') if strangers
+         else 'needs HAProxy, but redis_ha_haproxy is false' }}. Nothing was changed.
+  vars:
+    strangers: "{{ redis_ha_proxy_hosts | difference(ansible_play_batch) | sort }}"
+  run_once: true
+  when: strangers != [] or (redis_ha_proxy_hosts != [] and not redis_ha_haproxy | bool)
+
 - name: Leave a stopped node alone
   ansible.builtin.fail:
     msg: This node belongs to a cluster, but Pacemaker is not running. Start it, and try again.
@@ -30,8 +41,8 @@
 - name: Protect an existing Redis
   ansible.builtin.fail:
     msg: >-
-      Redis cannot be set up on this node, because {{ redis_ha_node.conflict }}. Nothing was changed.
-      See "Existing data" in docs/how-to/ansible.md.
+      {{ 'HAProxy' if redis_ha_is_proxy else 'Redis' }} cannot be set up on this node, because
+      {{ redis_ha_node.conflict }}. Nothing was changed. See "Existing data" in docs/how-to/ansible.md.
   when:
     - redis_ha_node.conflict != ''
     - redis_ha_node.cluster == 'none' or inventory_hostname not in redis_ha_plan.preparations

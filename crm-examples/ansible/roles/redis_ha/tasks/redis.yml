@@ -15,7 +15,7 @@
   check_mode: false
   changed_when: false
   failed_when: "'not listen anywhere' not in redis_ha_scratch.stdout"
-  when: redis_ha_settings != []
+  when: redis_ha_settings != [] and not redis_ha_is_proxy
 
 - name: Configure the fence devices
   redis_ha_members:
@@ -50,7 +50,9 @@
 
 - name: Apply the settings
   ansible.builtin.include_tasks: settings.yml
-  when: redis_ha_resource != '' or not ansible_check_mode
+  when:
+    - not redis_ha_is_proxy
+    - redis_ha_resource != '' or not ansible_check_mode
 
 - name: Change the Pacemaker configuration
   run_once: true

@@ -45,7 +45,9 @@
   failed_when: false
 
 - name: Apply the changed configuration
-  when: ansible_play_hosts | map('extract', hostvars, 'redis_ha_pending') | select('changed') | list != []
+  when: >-
+    ansible_play_hosts | difference(redis_ha_proxy_hosts) | map('extract', hostvars, 'redis_ha_pending')
+    | select('changed') | list != []
   block:
     - name: Read the record of the last restart
       ansible.builtin.shell: "[ ! -e {{ redis_ha_checksum_file }} ] || cat {{ redis_ha_checksum_file }}"

@@ -6,6 +6,8 @@
     SERVER: "{{ redis_ha_server }}"
     BINARY: "{{ redis_ha_binary }}"
     SENTINEL: "{{ redis_ha_sentinel | bool | lower }}"
+    IS_PROXY: "{{ redis_ha_is_proxy | lower }}"
+    IS_BEHIND_PROXIES: "{{ redis_ha_is_behind_proxies | lower }}"
     SETTINGS_FILE: "{{ redis_ha_settings_file }}"
     SECRET_PATTERN: "{{ redis_ha_secret_pattern }}"
     PACKAGES: "{{ redis_ha_packages | join(' ') }}"
@@ -17,4 +19,5 @@
   ansible.builtin.set_fact:
     redis_ha_node: >-
       {{ redis_ha_survey.stdout | from_json
-         | combine({'host': inventory_hostname, 'name': redis_ha_node_name, 'address': redis_ha_node_address}) }}
+         | combine({'host': inventory_hostname, 'name': redis_ha_node_name, 'address': redis_ha_node_address,
+                    'votes': 0 if redis_ha_is_proxy else 1}) }}

@@ -15,7 +15,7 @@
       redis_ha_tls_dir is set, but the existing Redis does not use TLS with the files in
       /etc/redis-tls. Nothing was changed. See "Convert a running cluster" in docs/how-to/tls.md.
   when:
-    - redis_ha_node.resource != '' and redis_ha_node.name not in redis_ha_voters
+    - redis_ha_node.resource != '' and redis_ha_is_server
     - redis_ha_config.tls_cert_file | default('') != '/etc/redis-tls/redis.crt'
 
 # With redis_ha_binary, no package has created it.

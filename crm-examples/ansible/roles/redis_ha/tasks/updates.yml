@@ -1,5 +1,5 @@
 # The running processes say what needs a restart, so it does not matter who installed the update.
-- name: Restart updated programs from one server, which covers all servers, and from each voter
+- name: Restart updated programs from one server, which covers all servers and proxy nodes, and from each voter
   when: inventory_hostname == redis_ha_server_host or redis_ha_node.name in redis_ha_voters
   block:
     - name: Find the programs that an update has replaced

@@ -8,7 +8,7 @@ redis_ha_backup_files:
   timer: /etc/systemd/system/redis-ha-backup.timer.d/ansible.conf
   service: /etc/systemd/system/redis-ha-backup.service.d/ansible.conf
 
-# redis_ha_node is the result of files/survey.sh, with the node's host, name and address.
+# redis_ha_node is the result of files/survey.sh, with the node's host, name, address and votes.
 redis_ha_nodes: "{{ ansible_play_hosts | map('extract', hostvars, 'redis_ha_node') | list }}"
 redis_ha_states: "{{ redis_ha_nodes | map(attribute='cluster') | unique | list }}"
 redis_ha_resource: "{{ redis_ha_node.resource }}"
@@ -27,15 +27,21 @@ redis_ha_routes: >-
 redis_ha_removed_hosts: >-
   {{ redis_ha_removed_nodes | select('in', redis_ha_routes) | map('extract', redis_ha_routes, 'host') | list }}
 
-# A voter knows too little about the servers to check or restart them.
-redis_ha_server_host: "{{ (redis_ha_nodes | rejectattr('name', 'in', redis_ha_voters) | first).host }}"
+redis_ha_proxy_hosts: "{{ groups.get(redis_ha_proxy_group, []) | difference(redis_ha_removed_hosts) }}"
+redis_ha_is_proxy: "{{ inventory_hostname in redis_ha_proxy_hosts }}"
+redis_ha_is_behind_proxies: "{{ redis_ha_proxy_hosts != [] and not redis_ha_is_proxy }}"
+redis_ha_runs_haproxy: "{{ redis_ha_haproxy | bool and not redis_ha_is_behind_proxies }}"
+redis_ha_is_server: "{{ not redis_ha_is_proxy and redis_ha_node_name not in redis_ha_voters }}"
+
+# A voter or a proxy node knows too little about the servers to set them up, check or restart them.
+redis_ha_server_host: "{{ (redis_ha_nodes | selectattr('votes') | rejectattr('name', 'in', redis_ha_voters) | first).host }}"
 
 # The survey adds the packages of the server and of Sentinel.
 redis_ha_packages: >-
   {{ ['corosync', 'pacemaker', 'pacemaker-cli-utils', 'pcs', 'resource-agents']
      + redis_ha_fence_packages
-     + (['haproxy'] if redis_ha_haproxy | bool else [])
-     + (['keepalived'] if redis_ha_vrrp | bool else [])
+     + (['haproxy'] if redis_ha_runs_haproxy else [])
+     + (['keepalived'] if redis_ha_vrrp | bool and not redis_ha_is_behind_proxies else [])
      + ([] if redis_ha_package_file else ['redis-ha-agents']) }}
 
 # --haproxy is never passed, because converting a running cluster changes the ports of its clients.
@@ -49,6 +55,7 @@ redis_ha_setup_options: >-
   {{ '--binary ' ~ redis_ha_binary | quote if redis_ha_binary and not redis_ha_resource else '' }}
   {{ '--tls /etc/redis-tls' if redis_ha_tls_dir and not redis_ha_resource and not ansible_check_mode else '' }}
   {% for name in redis_ha_voters %} --voter {{ name | quote }}{% endfor %}
+  {% for node in redis_ha_nodes | rejectattr('votes') %} --proxy {{ node.name | quote }}{% endfor %}
 
 # The first of these names that exists in redis_ha_tls_dir is used. Each result is a list of one path, or empty.
 redis_ha_tls_names:
