@@ -6,6 +6,7 @@ import re
 import socket
 import subprocess
 
+from cluster.helpers.second_instance import CACHE_PORT
 from cluster.helpers.setup_cluster import SetupCluster
 from documents import TOP
 from observer import Readiness, Visits
@@ -15,7 +16,7 @@ READY_PORT = 6382
 
 
 class Balancer:
-    """Runs the guide's configuration, with the given nodes as its servers. It ends with the lab."""
+    """Runs the guide's configuration, with the given nodes as its servers, and forwards a cache's writes too. It ends with the lab."""
 
     def __init__(self, lab, nodes):
         self.socket, config = lab.state_dir.path / "balancer.sock", lab.state_dir.path / "balancer.cfg"
@@ -23,6 +24,7 @@ class Balancer:
 
         def servers(block):
             return "".join(f"    server {node.name} {node.address}:{block[1]}\n" for node in nodes)
+        text += f"listen cache\n    bind :{CACHE_PORT + 1}\n    server n1 192.0.2.11:{CACHE_PORT + 1}\n"
         text = re.sub(r"(?:^ +server n\d 192\.0\.2\.\d+:(\d+)\n)+", servers, text, flags=re.M)
         config.write_text(f"global\n    maxconn 500\n    stats socket {self.socket}\n{text}")
         self.process = lab.client.popen(["haproxy", "-db", "-f", config], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
