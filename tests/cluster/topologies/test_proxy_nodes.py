@@ -230,3 +230,4 @@ def test_redis_watch_runs_on_a_proxy_exactly_as_long_as_haproxy(cluster, primary
     for program in ("haproxy-watch", "haproxy"):
         cluster.signal(name, program)
     cluster.wait(lambda: not cluster.processes(name, "redis-watch"), 60, "redis-watch has exited")
+    cluster.pcs("resource", "manage", "haproxy-clone")
