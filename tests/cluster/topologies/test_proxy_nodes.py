@@ -107,6 +107,20 @@ def test_loss_of_the_active_proxy_moves_only_the_virtual_ip(cluster, primary, ob
     assert (promotions(cluster, primary), verdict.lost_acknowledged) == (before, [])
 
 
+def test_planned_restart_of_the_active_proxy_moves_only_the_virtual_ip(cluster, primary, observed, report_figure):
+    node, successor, before = cluster.node(proxy(cluster, "active")), proxy(cluster, "idle"), promotions(cluster, primary)
+    began = time.monotonic()
+    node.cluster_stop(120)
+    wait_writes(observed)
+    stopped = time.monotonic()
+    node.power_off()
+    node.power_on()
+    cluster.lab.wait_online()
+    verdict = finish(cluster, observed)
+    report_figure(f"proxies, {cluster.profile}, active proxy restarted: {describe_downtime(verdict, began, stopped)}")
+    assert (promotions(cluster, primary), cluster.vip_node(), verdict.lost_acknowledged) == (before, successor, [])
+
+
 def test_loss_of_the_idle_proxy_closes_no_connection(cluster, primary, observed, report_figure):
     active, before, began = proxy(cluster, "active"), promotions(cluster, primary), time.monotonic()
     with powered_off(cluster, proxy(cluster, "idle")):
