@@ -114,6 +114,7 @@ def test_the_device_of_a_name_changes_between_the_stop_of_one_machine_and_the_st
     ("Another node uses the address of n4", [1, 2, 4], {"addresses": {4: 3}}),
     ("No host of the inventory belongs to a cluster with Redis", [4, 5, 6], {}),
     ("No host of the inventory belongs to a cluster with Redis", [1, 2, 3], {"replaced": [1, 2, 3]}),
+    ("No Redis server would stay", [3, 4, 5], {"voters": ["n3"]}),
     ("n2, n3 are running", [1, 2, 3], {"addresses": {2: 8, 3: 9}, "replaced": [2, 3]}),
     ("Redis runs on n2", [1, 2, 3], {"wanted_voters": ["n2"]}),
     ("keeps Redis off n2", [1, 2, 3], {"voters": ["n2"], "wanted_voters": []}),
@@ -166,6 +167,7 @@ def test_a_new_node_gets_the_files_of_a_running_one_with_its_job():
 
 
 @pytest.mark.parametrize("refusal, listed, inventory, arguments", [
+    ("No Redis server would stay", [PROXY_A], [4, 5, 6, PROXY_A], {}),
     ("only to a cluster that has some", [], [1, 2, 3, PROXY_A], {}),
     ("No proxy node would remain", [PROXY_A], [1, 2, 3], {}),
     ("at least three other nodes", [PROXY_A], [1, 2, PROXY_A], {}),

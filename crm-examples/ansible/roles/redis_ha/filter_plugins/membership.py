@@ -119,6 +119,8 @@ class Change:
     def check_result(self):
         """Refuses a set of nodes that would be unsafe, or on which Redis would not run."""
         count, servers = count_votes(self.hosts), sum(map(self.is_server, names(self.hosts)))
+        if not any(map(self.is_server, names(self.members))):
+            raise Refusal("No Redis server would stay in the cluster. Keep one until the new nodes have the data.")
         least = 3 if self.view["is_synchronous"] else 2
         if servers < least and self.leaving:
             raise Refusal(f"Too few Redis servers would remain: {servers}, and this cluster needs {least}. "
