@@ -84,11 +84,29 @@ static struct facts_simulation simulate(const struct cluster_status *cluster, st
     return result;
 }
 
+static bool is_available(const struct facts_node *node)
+{
+    return node->online && !node->standby && !node->is_leaving;
+}
+
 static bool is_stopped_without_cause(const struct facts_node *node)
 {
-    bool is_available = node->online && !node->standby && !node->is_leaving;
+    return node->has_redis && is_available(node) && !node->runs && !*node->redis_failure.reason;
+}
 
-    return node->has_redis && is_available && !node->runs && !*node->redis_failure.reason;
+/* The simulation would then blame the constraints that keep HAProxy off the other nodes. */
+static bool are_haproxy_hosts_unavailable(const struct facts *facts)
+{
+    bool has_host = false;
+
+    for_each_node (node, facts) {
+        if (node->haproxy.is_excluded)
+            continue;
+        if (is_available(node))
+            return false;
+        has_host = true;
+    }
+    return has_host;
 }
 
 static bool is_misplaced_without_cause(const struct facts_endpoint *endpoint, const char *primary)
@@ -119,6 +137,8 @@ static bool find_goal(const struct facts *facts, struct simulate_goal *goal)
         }
     }
     for_each_endpoint (endpoint, facts) {
+        if (!endpoint->with_primary && are_haproxy_hosts_unavailable(facts))
+            continue;
         if (primary && is_misplaced_without_cause(endpoint, primary->name)) {
             *goal = (struct simulate_goal){.resource = endpoint->id,
                                            .node = endpoint->with_primary ? primary->name : NULL,

@@ -94,6 +94,17 @@ def test_a_virtual_ip_in_the_subnet_of_one_proxy_is_an_error(five):
         five.node("n4").run("ip address delete 198.51.100.4/24 dev eth0")
 
 
+def test_no_constraint_is_blamed_while_both_proxies_are_in_standby(five):
+    five.pcs("node", "standby", *PROXIES)
+    try:
+        five.settle()
+        for name in ("n1", "n4"):
+            assert shell(five, name, "redis-ha").returncode == 2
+            assert "proxy-standby" in (ids := finding_ids(five, name)) and "placement-constrained" not in ids
+    finally:
+        five.pcs("node", "unstandby", *PROXIES)
+
+
 def change_password(cluster, password):
     for step in ("add", "use", "finish"):
         for name in (*PROXIES, *SERVERS):
