@@ -156,6 +156,22 @@ char *backends_list_ports(const struct backends *backends, const struct haproxy_
     return strlist_join((const char *const *)pairs.item, " ", " ");
 }
 
+int backends_find_readiness_port(const struct backends *backends,
+                                 const struct haproxy_sections *sections)
+{
+    cleanup_free char *fetch = xasprintf("nbsrv(%s)", backends->readiness);
+    cleanup_strlist struct strlist pairs = {0};
+
+    for (const struct haproxy_section *section = sections->first; section;
+         section = section->next) {
+        for_each_line (line, section) {
+            if (strlist_contains(line, fetch))
+                add_ports(section, backends->readiness, &pairs);
+        }
+    }
+    return pairs.count ? atoi(pairs.item[0]) : 0;
+}
+
 /* ---- The file ---- */
 
 static void replace_all(char *text, char from, char to)

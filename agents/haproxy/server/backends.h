@@ -75,6 +75,10 @@ void backends_declare(struct backends *backends, const struct haproxy_sections *
  */
 char *backends_list_ports(const struct backends *backends, const struct haproxy_sections *sections);
 
+/* Returns the port of the first section that tests nbsrv() of the readiness backend, or 0. */
+int backends_find_readiness_port(const struct backends *backends,
+                                 const struct haproxy_sections *sections);
+
 /* These convert between the text of the file and a struct. The caller frees the result. */
 char *backends_format(const struct backends *backends);
 struct backends *backends_parse(const char *text);

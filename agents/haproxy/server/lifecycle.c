@@ -254,6 +254,7 @@ static void record_frontends(const struct haproxy_server *server)
     edit = haproxy_diagnostics_edit(server->context->run_dir, &diagnostics);
     str_replace(&diagnostics.ports, *ports ? ports : NULL);
     diagnostics.has_readiness = *backends->readiness;
+    diagnostics.readiness_port = backends_find_readiness_port(backends, &sections);
     (void)state_edit_commit(&edit);
 }
 

@@ -13,6 +13,7 @@ static const struct field diagnostics_fields[] = {
     FIELD("not-holding", struct haproxy_diagnostics, not_holding),
     FIELD("ports", struct haproxy_diagnostics, ports),
     FIELD("readiness", struct haproxy_diagnostics, has_readiness, .omits_zero = true),
+    FIELD("readiness-port", struct haproxy_diagnostics, readiness_port, .omits_zero = true),
     {0},
 };
 

@@ -18,9 +18,10 @@ struct haproxy_diagnostics {
     /* A backend that mixes the primary and replicas, if no backend routes to the primary only. */
     char *mixed;
     char *not_holding; /* A write backend of the user's that does not hold new connections. */
-    /* These two describe the configuration that HAProxy has loaded. */
+    /* These describe the configuration that HAProxy has loaded. */
     char *ports;        /* PORT=RESOURCE for each port that leads to a generated backend. */
     bool has_readiness; /* It answers the readiness checks of a load balancer. */
+    int readiness_port; /* The port of those checks, or 0 if it is not known. */
 };
 
 /* Returns the record, in which anything that is missing is 0 or NULL. The caller clears it. */

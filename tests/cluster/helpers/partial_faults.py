@@ -134,3 +134,13 @@ def observe_fault(cluster, fault, while_broken):
         after, ended = placement(cluster), time.monotonic()
         times, verdict = clients.times(), observer.finish()
     return Outcome(began, healed, ended, before, during, after, status, times | verdict.times, verdict)
+
+
+@contextmanager
+def port_blocked(node, port):
+    node.run(["nft", f"table inet port {{ chain input {{ type filter hook input priority 0;"
+                     f" iifname eth0 tcp dport {port} tcp flags syn / syn,ack drop; }}; }}"])
+    try:
+        yield
+    finally:
+        node.run("nft delete table inet port")

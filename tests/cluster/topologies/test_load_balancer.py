@@ -8,13 +8,15 @@ reported.
 """
 
 import time
+from contextlib import ExitStack
 
 import pytest
 
 from cluster.helpers.balancer import READY_PORT
 from cluster.helpers.example import WRITES
+from cluster.helpers.findings import wait_finding
 from cluster.helpers.heartbeats import promotions
-from cluster.helpers.partial_faults import broken
+from cluster.helpers.partial_faults import broken, port_blocked
 from cluster.helpers.role_change_clients import Clients
 from cluster.helpers.setup_cluster import PROFILES
 from cluster.helpers.topologies import (Ring, assert_no_job_is_swallowed, assert_no_layout_finding, describe_downtime, has_workers,
@@ -90,6 +92,20 @@ def test_node_that_cannot_reach_the_primary_is_taken_out(cluster, topology, prim
     assert readiness.answers(name) == [200, 503, 200]
     assert_always_ready(readiness, fronts(cluster, name))
     assert promotions(cluster, primary) == before
+
+
+@pytest.mark.profiles("fast")
+@pytest.mark.parametrize("port", [WRITES, READY_PORT])
+def test_port_that_is_blocked_on_all_nodes_is_an_outage(cluster, primary, report_figure, port):
+    with ExitStack() as faults:
+        for node in cluster.fronts():
+            faults.enter_context(port_blocked(node, port))
+        began = time.monotonic()
+        finding = wait_finding(cluster, "n2", "node-unreachable", state="down")
+        report_figure(f"port {port} blocked on all nodes: DOWN after {time.monotonic() - began:.1f} s")
+        assert f"port {port}" in finding["text"]
+    wait_ok(cluster)
+    assert cluster.wait_healthy() == primary
 
 
 @pytest.mark.parametrize("role", ["other", "primary"])

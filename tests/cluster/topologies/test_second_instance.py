@@ -10,7 +10,7 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from cluster.helpers.example import WRITES
-from cluster.helpers.partial_faults import BROKEN, broken, track_connections
+from cluster.helpers.partial_faults import BROKEN, broken, port_blocked, track_connections
 from cluster.helpers.role_change_clients import Clients, idle
 from cluster.helpers.topologies import (Ring, assert_no_layout_finding, describe_downtime, powered_off, wait_ok, wait_replaced,
                                         wait_writes)
@@ -123,16 +123,6 @@ def test_half_broken_node_loses_both_primaries_and_the_virtual_ip(cluster, repor
             resumed = time.monotonic()
     report_both(report_figure, f"{fault} on the node with every job", observers, began, resumed)
     assert BROKEN not in (cluster.queue.promoted(), cluster.cache.promoted(), cluster.vip_node())
-
-
-@contextmanager
-def port_blocked(node, port):
-    node.run(["nft", f"table inet port {{ chain input {{ type filter hook input priority 0;"
-                     f" iifname eth0 tcp dport {port} tcp flags syn / syn,ack drop; }}; }}"])
-    try:
-        yield
-    finally:
-        node.run("nft delete table inet port")
 
 
 def test_blocked_port_of_the_cache_moves_only_its_primary(cluster):

@@ -146,6 +146,7 @@ static void discover_haproxy(struct endpoint_discovery *discovery, const char *r
 
     found->is_balanced =
         diagnostics.has_readiness && !found->count && !discovery->haproxy_vips.count;
+    found->readiness_port = diagnostics.readiness_port;
     strlist_add(&own, xstrdup(discovery->own_address));
     if (found->is_balanced || discovery->haproxy_vips.count)
         add_haproxy_endpoints(found, found->is_balanced ? &own : &discovery->haproxy_vips, master,

@@ -25,6 +25,7 @@ struct endpoint_list {
     struct endpoint endpoint[CLIENT_ENDPOINTS_MAX];
     char haproxy[REPORT_NAME_SIZE]; /* The ID of the HAProxy resource, or empty. */
     bool is_balanced;               /* A load balancer sends clients to this node's own address. */
+    int readiness_port;             /* The port that it checks, or 0 if that is not known. */
     int64_t cib_stamp;              /* See cib_change_stamp(); -1 if the CIB must be read again. */
 };
 

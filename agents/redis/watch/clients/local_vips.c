@@ -150,6 +150,9 @@ static void set_client_targets(const struct endpoint_list *list, const char *vip
         targets->port[PATH_FRONTEND + i] = targets->port[PATH_VIP + i] = (uint16_t)port;
         port = port ? next_port(list, vip, port) : 0;
     }
+    /* A load balancer sends no client to a node whose readiness it cannot check. */
+    if (list->is_balanced && list->readiness_port)
+        targets->port[PATH_FRONTEND + PATH_CLIENT_PORTS - 1] = (uint16_t)list->readiness_port;
 }
 
 static enum client_access find_client_access(const struct endpoint_list *list)

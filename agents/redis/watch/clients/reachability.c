@@ -57,8 +57,9 @@ static bool fails_outbound(const struct protocol_member *m, enum redis_path path
 struct report_path reachability_describe(const struct watch *watch, const struct protocol_member *m)
 {
     const struct redis_reachability *state = &m->last.reachability;
-    /* No client uses a node's own address, so a firewall may well close that on all nodes. */
-    unsigned blocked = state->blocked & (state->unfit | ~PATHS_FRONTEND);
+    /* Only a load balancer uses a node's own address. A firewall may otherwise close it on all. */
+    unsigned unused = state->targets.clients == CLIENTS_BY_LOAD_BALANCER ? 0 : PATHS_FRONTEND;
+    unsigned blocked = state->blocked & (state->unfit | ~unused);
     struct report_path result = {.blocked = blocked, .unfit = state->unfit};
     enum redis_path path;
 
