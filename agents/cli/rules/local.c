@@ -4,9 +4,10 @@
  */
 #include "agents/cli/rules/private.h"
 
-static bool is_other_node(const struct facts *facts, const struct facts_node *node)
+/* A node without quorum may well be connected to the proxy nodes. */
+static bool is_other_voting_node(const struct facts *facts, const struct facts_node *node)
 {
-    return !str_eq(node->name, facts->here);
+    return !str_eq(node->name, facts->here) && !node->is_proxy;
 }
 
 /* Returns when the last of the nodes that Corosync is waiting for fell silent, or 0. */
@@ -34,7 +35,7 @@ static void report_no_quorum(const struct facts *facts, struct findings *finding
         finding_set(finding, is_writable ? "is_writable" : "is_read_only", finding_flag(true));
     if (has_lost_corosync)
         return;
-    finding_set(finding, "others", list_nodes(facts, is_other_node));
+    finding_set(finding, "others", list_nodes(facts, is_other_voting_node));
     if (facts_ring_is_stalled(facts))
         finding_set(finding, "time", format_time(silent_since_s(facts), facts->now_s));
     else if (local && local->since_s)
