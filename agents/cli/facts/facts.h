@@ -236,8 +236,8 @@ const char *facts_proxy_state(const struct facts *facts, const struct facts_node
 /* Returns true if the node has the endpoint's address, and is the only one that does. */
 bool facts_holds_address(const struct facts_node *node, const struct facts_endpoint *endpoint);
 /*
- * To be called while another Redis resource behind the same HAProxy has no primary. The status of
- * HAProxy follows one backend, so it may then be degraded on all nodes although they serve this
+ * To be called while another Redis resource behind the same HAProxy has no primary, or an unfit
+ * node. HAProxy has one status, so it may then be degraded on all nodes although they serve this
  * resource. Such a status is changed to "up", unless a fault is known that concerns this resource.
  */
 void facts_excuse_haproxy(struct facts *facts);

@@ -314,9 +314,22 @@ static void add_proxies_from_corosync(struct facts *facts)
 
 /* ---- All resources ---- */
 
+static bool has_unfit_node(const struct report *report)
+{
+    for_each_node (node, report) {
+        if (node->path.unfit & PATHS_HOLDER)
+            return true;
+    }
+    for (size_t i = 0; i < report->proxy_count; i++) {
+        if (report->proxies[i].path.unfit & PATHS_HOLDER)
+            return true;
+    }
+    return false;
+}
+
 /* Returns true if another Redis resource may be the reason why the shared HAProxy is degraded. */
-static bool lacks_steady_primary(const struct cluster_status *cluster, const struct facts *facts,
-                                 const char *other)
+static bool may_degrade_haproxy(const struct cluster_status *cluster, const struct facts *facts,
+                                const char *other)
 {
     const struct report_node *primary;
     struct report report;
@@ -325,6 +338,8 @@ static bool lacks_steady_primary(const struct cluster_status *cluster, const str
         return !pacemaker_has_primary(cluster, other);
     if (!str_eq(report.haproxy, facts->haproxy.id))
         return false;
+    if (has_unfit_node(&report))
+        return true;
     primary = report_find(&report, report.primary);
     if (report.state != REPORT_HAS_PRIMARY || !primary || primary->is_hung)
         return true;
@@ -340,7 +355,7 @@ static void consider_other_resources(const struct cluster_status *cluster, struc
         is_degraded = is_degraded || str_eq(node->haproxy.status, "degraded");
     for (size_t i = 0; is_degraded && i < ids.count; i++) {
         if (!str_eq(ids.item[i], facts->resource) &&
-            lacks_steady_primary(cluster, facts, ids.item[i]))
+            may_degrade_haproxy(cluster, facts, ids.item[i]))
             facts_excuse_haproxy(facts);
     }
 }

@@ -9,7 +9,7 @@ import pytest
 from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.proxies import PROXIES, SERVERS, proxy_cluster
-from cluster.helpers.second_instance import add_cache
+from cluster.helpers.second_instance import CACHE_PORT, add_cache
 from cluster.helpers.setup_cluster import TOKEN
 from cluster.helpers.setup_steps import run_setup
 from cluster.helpers.tls import GUIDE as TLS_GUIDE
@@ -133,6 +133,22 @@ def test_a_second_instance_is_ok_while_the_first_has_no_primary(five):
         assert five.cache.call(*five.cache.writes, "SET", "key", "value") == "OK"
     finally:
         five.pcs("resource", "enable", "redis-clone")
+
+
+def test_the_first_instance_is_not_down_while_the_last_proxy_cannot_reach_the_second(five):
+    five.node("n5").run(["nft", f"table inet cache {{ chain output {{ type filter hook output priority 0; tcp dport {CACHE_PORT} drop; }}; }}"])
+    try:
+        wait_finding(five, "n1", "node-unreachable", "status", *CACHE, on="n5")
+        five.pcs("node", "standby", "n4")
+        five.settle()
+        five.wait(lambda: five.vip_holders() == ["n5"], 60, "n5 has the virtual IP")
+        wait_finding(five, "n1", "node-unreachable", "status", *CACHE, on="n5", state="down")
+        assert five.via_vip("SET", "key", "value") == "OK"
+        for name in ("n1", "n5"):
+            wait_finding(five, name, "proxy-standby", "status", *FIRST, on="n4", state="degraded")
+    finally:
+        five.node("n5").run("nft delete table inet cache")
+        five.pcs("node", "unstandby", "n4")
 
 
 def test_one_lost_proxy_degrades_and_two_are_an_outage(five):
