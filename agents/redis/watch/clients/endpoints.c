@@ -106,6 +106,21 @@ static void find_haproxy(const char *resource, char id[REPORT_NAME_SIZE], struct
     globfree(&directories);
 }
 
+/* Just after a start, only the ports show a resource from which no route has arrived yet. */
+static bool serves_others(const struct haproxy_diagnostics *diagnostics, const char *resource)
+{
+    cleanup_strlist struct strlist pairs = {0};
+
+    strlist_split(diagnostics->ports ? diagnostics->ports : "", &pairs);
+    for (size_t i = 0; i < pairs.count; i++) {
+        const char *equals = strchr(pairs.item[i], '=');
+
+        if (equals && !str_eq(equals + 1, resource))
+            return true;
+    }
+    return diagnostics->resources && strchr(diagnostics->resources, ' ');
+}
+
 /*
  * Adds each port on which HAProxy's newest worker listens. The ports are the same on all nodes. If
  * it serves several Redis resources, a response would not show which of them a port leads to.
@@ -115,7 +130,7 @@ static void add_haproxy_endpoints(struct endpoint_list *list, const struct strli
                                   const char *resource)
 {
     cleanup_listeners struct listeners listeners = {0};
-    bool is_shared = diagnostics->resources && strchr(diagnostics->resources, ' ');
+    bool is_shared = serves_others(diagnostics, resource);
     pid_t workers[HAPROXY_WORKERS_MAX];
     size_t count = proc_children(master, workers, ARRAY_SIZE(workers));
 
