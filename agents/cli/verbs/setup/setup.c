@@ -755,8 +755,7 @@ static void print_layout_notes(const struct plan *plan)
     if (plan->wants_load_balancer)
         fprintf(stderr,
                 "Let the load balancer forward to ports 6380 (writes) and 6381 (reads) of every "
-                "%s, and check\nGET /ready on port 6382 every second, with two results in a row "
-                "to change a node's state.\n",
+                "%s, and check\nGET /ready on port 6382 every second.\n",
                 plan_count_proxies(plan) ? "proxy" : "node");
 }
 
