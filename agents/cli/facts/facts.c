@@ -41,6 +41,11 @@ bool facts_are_from_proxy(const struct facts *facts)
     return local && local->is_proxy;
 }
 
+bool facts_is_available(const struct facts_node *node)
+{
+    return node->online && !node->standby && !node->is_leaving;
+}
+
 bool facts_is_lost(const struct facts_node *node)
 {
     if (node->redis.presence == REPORT_OFFLINE)

@@ -229,6 +229,8 @@ struct facts_node *facts_find(const struct facts *facts, const char *name);
 const struct facts_node *facts_primary(const struct facts *facts);
 /* Returns true if the local node is known to be a proxy node. */
 bool facts_are_from_proxy(const struct facts *facts);
+/* Returns true if the node is online, and is neither in standby nor shutting down. */
+bool facts_is_available(const struct facts_node *node);
 /* Returns true if the node has left or does not respond, whatever its attributes still say. */
 bool facts_is_lost(const struct facts_node *node);
 /* Returns "offline", the status of the proxy's HAProxy, or NULL. These are values of the JSON. */

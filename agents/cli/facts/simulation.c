@@ -84,14 +84,10 @@ static struct facts_simulation simulate(const struct cluster_status *cluster, st
     return result;
 }
 
-static bool is_available(const struct facts_node *node)
-{
-    return node->online && !node->standby && !node->is_leaving;
-}
-
 static bool is_stopped_without_cause(const struct facts_node *node)
 {
-    return node->has_redis && is_available(node) && !node->runs && !*node->redis_failure.reason;
+    return node->has_redis && facts_is_available(node) && !node->runs &&
+           !*node->redis_failure.reason;
 }
 
 /* The simulation would then blame the constraints that keep HAProxy off the other nodes. */
@@ -102,7 +98,7 @@ static bool are_haproxy_hosts_unavailable(const struct facts *facts)
     for_each_node (node, facts) {
         if (node->haproxy.is_excluded)
             continue;
-        if (is_available(node))
+        if (facts_is_available(node))
             return false;
         has_host = true;
     }

@@ -64,7 +64,7 @@ bool is_recent(const struct facts *facts, const struct facts_node *node)
 
 bool is_settled(const struct facts *facts, const struct facts_node *node)
 {
-    if (!node->online || node->is_leaving || node->standby)
+    if (!facts_is_available(node))
         return false;
     return !has_just_changed(facts) && !is_recent(facts, node);
 }

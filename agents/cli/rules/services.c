@@ -22,7 +22,7 @@ static bool is_down(const struct facts *facts, const struct facts_node *node,
     bool has_failed = *service->failure.reason && !service->failure.is_degraded;
     bool is_stopped = service->is_missing || has_status(service, "down");
 
-    if (!node->online || node->standby || node->is_leaving)
+    if (!facts_is_available(node))
         return false;
     /* The attribute of a Sentinel is deleted when it is stopped after a failure. */
     if (has_failed && (is_stopped || !*service->status))
