@@ -9,7 +9,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define PATH_CLIENT_PORTS 2  /* The lowest ones; those of `setup` are both for writes. */
+#define PATH_CLIENT_PORTS 2  /* The lowest ones, or the lowest and that of /ready. */
 #define PATH_PEERS_MAX    15 /* The other servers of one resource, and then the proxy nodes */
 #define PATH_HOST_SIZE    46 /* INET6_ADDRSTRLEN */
 
