@@ -23,6 +23,8 @@ def node_lost(cluster, *names, **fencing):
             if is_unclean(cluster, name):  # Pacemaker has given up.
                 cluster.pcs("stonith", "fence", name)
         cluster.wait(lambda: all(cluster.node(name).is_on for name in names), 60, f"{', '.join(names)} rebooted")
+        # Another lost node may be rebooting now, and wait_online() would expect it to stay away.
+        cluster.wait(lambda: not is_being_fenced(cluster), 120, "no fencing is pending")
         cluster.lab.wait_online()
 
 
