@@ -562,6 +562,7 @@ tests_sim_sim_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sou
 	tests/sim/sim_effect.c \
 	tests/sim/sim_fault.c tests/sim/sim_fault.h \
 	tests/sim/sim_gate.c \
+	tests/sim/sim_liveness.c \
 	tests/sim/sim_loss.c tests/sim/sim_loss.h \
 	tests/sim/sim_main.c \
 	tests/sim/sim_operator.c \

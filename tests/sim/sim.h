@@ -324,6 +324,7 @@ struct sim_node {
     bool is_in_cib;
     uint64_t epoch_in_cib, epoch_due_at; /* The <redis>-epoch attribute and its update time */
     bool written_off;
+    bool has_intact_disk; /* It has had the cluster's data on disk, and no damage since */
     struct sim_decision decision;
     uint64_t forced_run; /* Process named by force-promote, or 0 */
     /* corosync */
@@ -467,6 +468,7 @@ struct sim {
     uint64_t gate_random, gate_queries;
     uint32_t last_acknowledged; /* The number of the latest write that a gate released, plus 1 */
     uint64_t gate_idle_since;   /* Since when an acknowledgment has been due */
+    uint64_t resume_due_since;  /* Likewise, from a majority of a durable cluster */
     uint64_t events;
     uint64_t action_hash;  /* Hash of all actions on servers, scores and clients */
     const char *violation; /* The violated invariant, or NULL */
@@ -535,6 +537,12 @@ static inline int sim_listed_servers(const struct sim *sim)
 static inline bool sim_lacks_server(const struct sim *sim, int node)
 {
     return node >= sim_servers(sim);
+}
+
+/* Returns true in synchronous mode with `appendfsync always`. */
+static inline bool sim_is_durable(const struct sim *sim)
+{
+    return sim->vip.uses_gate && sim->syncs_every_write;
 }
 
 /* Returns true if the node is powered on and not frozen. */
@@ -660,6 +668,11 @@ void gate_observe_write(struct sim *sim, uint32_t number);
 void gate_close_connections(struct sim *sim, int server);
 void gate_on_step_down(struct sim *sim, int server);
 bool gate_event(struct sim *sim, const struct sim_event *event);
+
+/* sim_liveness.c */
+void liveness_on_acknowledgment(struct sim *sim, uint32_t number);
+bool liveness_forbids_operator(const struct sim *sim);
+void liveness_check(struct sim *sim);
 
 /* sim_probe.c */
 bool network_delivers(const struct sim *sim, int from, int to, enum sim_service service);

@@ -139,6 +139,10 @@ static enum sim_fault_kind draw_kind(struct sim *sim)
         return draw_aimed(sim);
     if (sim->options.mix == MIX_SINGLE || sim->options.mix == MIX_DELAYS)
         return (enum sim_fault_kind)sim_below(sim, FAULT_NO_RECEIVE);
+    if (sim->options.mix == MIX_DOUBLE && sim_chance(sim, 30))
+        return sim_chance(sim, 50) ? FAULT_OUTAGE : FAULT_GONE;
+    if (sim->options.mix == MIX_DOUBLE && sim_chance(sim, 50))
+        return (enum sim_fault_kind)sim_below(sim, FAULT_NO_RECEIVE);
     if (sim->options.mix == MIX_PARTIAL && sim_chance(sim, sim->fault_count == 1 ? 95 : 50))
         return FAULT_NO_RECEIVE +
                (enum sim_fault_kind)sim_below(sim, FAULT_KINDS - FAULT_NO_RECEIVE);
@@ -164,7 +168,7 @@ static uint64_t draw_gap(struct sim *sim)
 }
 
 /* Returns true if the fault takes whole nodes out of service. */
-static bool takes_node_down(enum sim_fault_kind kind)
+bool fault_takes_node_down(enum sim_fault_kind kind)
 {
     switch ((int)kind) {
     case FAULT_POWER:
@@ -180,6 +184,12 @@ static bool takes_node_down(enum sim_fault_kind kind)
     }
 }
 
+/* Returns the second fault that comes with a full outage, or 0. */
+enum sim_outage_victim fault_outage_victim(const struct sim *sim, const struct sim_fault *fault)
+{
+    return fault->kind == FAULT_OUTAGE && sim_is_durable(sim) ? fault->mask & OUTAGE_TORN_AOF : 0;
+}
+
 /* Returns true for the faults that should sometimes outlast even a long token. */
 static bool stalls_ring(enum sim_fault_kind kind)
 {
@@ -190,6 +200,8 @@ static bool stalls_ring(enum sim_fault_kind kind)
 /* Returns a random duration that suits the kind of fault. */
 static uint64_t draw_length(struct sim *sim, enum sim_fault_kind kind)
 {
+    if (sim->options.mix == MIX_DOUBLE && kind != FAULT_OUTAGE && sim_chance(sim, 25))
+        return sim_delay(sim, 35 * SECOND, 45 * SECOND);
     if (kind == FAULT_COROSYNC_STOP && sim_chance(sim, 50))
         return 6 * SECOND;
     if (kind == FAULT_FREEZE && sim_chance(sim, 50))
@@ -204,7 +216,7 @@ static uint64_t draw_length(struct sim *sim, enum sim_fault_kind kind)
         return sim_delay(sim, 11 * SECOND, 30 * SECOND);
     if (kind == FAULT_STANDBY && sim_chance(sim, 30))
         return sim_delay(sim, 10 * SECOND, 20 * SECOND);
-    if (takes_node_down(kind))
+    if (fault_takes_node_down(kind))
         return sim_delay(sim, 2 * SECOND, 10 * SECOND);
     if (sim_chance(sim, 40))
         return sim_delay(sim, 3 * SECOND, 6 * SECOND);
@@ -273,6 +285,8 @@ static bool belongs_to_mix(const struct sim *sim, const struct sim_fault *fault)
 {
     if (sim->options.mix == MIX_SINGLE)
         return fault_is_single(sim, fault);
+    if (sim->options.mix == MIX_DOUBLE)
+        return fault == sim->fault || !fault_outage_victim(sim, fault);
     return sim->options.mix != MIX_DELAYS || fault_only_delays(fault->kind);
 }
 
@@ -280,6 +294,8 @@ static size_t draw_count(struct sim *sim)
 {
     if (sim->options.mix == MIX_SINGLE)
         return 1;
+    if (sim->options.mix == MIX_DOUBLE)
+        return 2;
     if (sim->options.mix == MIX_PARTIAL)
         return sim_chance(sim, 70) ? 1 : 2 + sim_below(sim, 4);
     return is_dense(sim) ? 8 + sim_below(sim, 13) : 1 + sim_below(sim, 7);
@@ -293,12 +309,16 @@ void fault_generate(struct sim *sim)
 
     if (sim->options.mix == MIX_PARTIAL) /* The virtual IP comes up after Redis. */
         at += 5 * SECOND;
+    if (sim->options.mix == MIX_DOUBLE)
+        at += 9 * SECOND;
     while (sim->fault_count < count && at < 28 * SECOND) {
         struct sim_fault *fault = &sim->fault[sim->fault_count++];
 
         do
             draw_fault(sim, fault, at);
         while (!belongs_to_mix(sim, fault));
+        if (sim->options.mix == MIX_DOUBLE && fault_outage_victim(sim, fault))
+            break;
         at += sim_chance(sim, 70) ? draw_gap(sim) : sim_delay(sim, SECOND, 8 * SECOND);
     }
     if (sim->options.mix == MIX_USUAL || sim->options.mix == MIX_DENSE)

@@ -217,22 +217,6 @@ static void freeze_watch(struct sim *sim, int node, uint64_t until)
     sim->node[node].watch.frozen_until = until;
 }
 
-/* Powers off all nodes, sometimes during the promotion that follows a crash. */
-static void full_outage(struct sim *sim, struct sim_fault *fault)
-{
-    uint64_t at = sim->now;
-
-    if (fault->mask & 1) {
-        server_end(sim, fault->node, false, false);
-        at += sim_below(sim, 200 * MS);
-    }
-    for (int i = 0; i < sim->nodes; i++) {
-        uint64_t off = sim_below(sim, fault->length);
-        sim_at(sim, at, EV_POWER_OFF, i);
-        sim_at(sim, at + SECOND + off * (uint64_t)(1 + i % 2), EV_BOOT, i);
-    }
-}
-
 /* Powers a node off and erases its data, its epoch file and its ring sequence. */
 static void replace(struct sim *sim, int node)
 {
@@ -240,7 +224,7 @@ static void replace(struct sim *sim, int node)
 
     node_power_off(sim, node);
     n->server.disk_stream = -1;
-    n->server.files_lost = n->server.is_truncated = false;
+    n->server.files_lost = n->server.is_truncated = n->has_intact_disk = false;
     n->disk = (struct protocol_record){0};
     n->sequence = n->sequence_on_disk = 0;
 }
@@ -282,6 +266,7 @@ static void lose_files(struct sim *sim, int node, bool all)
         server->disk_stream = -1;
     server->disk_length = all ? 0 : server->disk_length / 2;
     server->is_truncated = true;
+    sim->node[node].has_intact_disk = false;
     server->files_lost = misses_data(sim, server, &sim->node[node].disk) &&
                          (!runs || misses_data(sim, server, &watch->protocol.record));
     sim_trace(sim, node, "its files have only %d:%u", server->disk_stream, server->disk_length);
@@ -325,6 +310,44 @@ static void lose_node(struct sim *sim, int node)
     sim->node[node].gone =
         sim->node[node].gone || (nodes >= sim_majority(sim) && servers && has_proxy);
     node_power_off(sim, node);
+}
+
+/*
+ * Damages the end of an AOF, in writes that are too recent for the agent's monitor to have seen.
+ * The agent cuts garbage off, so only the readable part of a torn file is modeled.
+ */
+static void damage_tail(struct sim *sim, int node, bool is_torn)
+{
+    struct sim_server *server = &sim->node[node].server;
+    uint32_t lost = is_torn && sim_chance(sim, 50) ? 0 : 1 + (uint32_t)sim_below(sim, 8);
+
+    node_power_off(sim, node);
+    if (server->disk_stream < 0)
+        return;
+    server->disk_length -= MIN(lost, server->disk_length);
+    sim->node[node].has_intact_disk = false;
+    sim_trace(sim, node, "its AOF ends at %d:%u", server->disk_stream, server->disk_length);
+}
+
+/* Powers off all nodes, sometimes during the promotion that follows a crash. */
+static void full_outage(struct sim *sim, struct sim_fault *fault)
+{
+    enum sim_outage_victim victim = fault_outage_victim(sim, fault);
+    uint64_t at = sim->now;
+
+    if (fault->mask & 1) {
+        server_end(sim, fault->node, false, false);
+        at += sim_below(sim, 200 * MS);
+    }
+    if (victim == OUTAGE_NO_BOOT)
+        lose_node(sim, fault->node);
+    else if (victim)
+        damage_tail(sim, fault->node, victim == OUTAGE_TORN_AOF);
+    for (int i = 0; i < sim->nodes; i++) {
+        uint64_t off = sim_below(sim, fault->length);
+        sim_at(sim, at, EV_POWER_OFF, i);
+        sim_at(sim, at + SECOND + off * (uint64_t)(1 + i % 2), EV_BOOT, i);
+    }
 }
 
 /* Injects a fault that affects a single node or one of its processes. */

@@ -39,7 +39,7 @@ enum sim_fault_kind {
     FAULT_STANDBY,
     FAULT_STOP_ALL, /* `pcs resource disable`, later followed by `enable` */
     FAULT_ABANDON,  /* The agent dies between announcing and doing a stop */
-    FAULT_OUTAGE,
+    FAULT_OUTAGE,   /* Mask bit 1 crashes the server first. See also enum sim_outage_victim. */
     FAULT_RESTART_EMPTY,
     FAULT_FALSE_SILENCE,
     FAULT_FILE,  /* The epoch file cannot be written */
@@ -71,6 +71,13 @@ enum sim_fault_kind {
     FAULT_NO_CONNECT, /* Only established flows leave */
     FAULT_NO_ADDRESS, /* The node's own address in the clients' network is gone */
     FAULT_KINDS
+};
+
+/* What else happens to the node of FAULT_OUTAGE in a durable cluster, as bits of the mask. */
+enum sim_outage_victim {
+    OUTAGE_SHORT_AOF = 2, /* Its disk loses the last writes, although they were synced. */
+    OUTAGE_NO_BOOT = 4,
+    OUTAGE_TORN_AOF = 6, /* Garbage follows the last writes, or replaces them. */
 };
 
 #define PARTIAL_SERVICES   15 /* The affected bits of enum sim_service */
@@ -107,6 +114,7 @@ enum sim_mix {
     MIX_DENSE,   /* Up to 20 faults of any kind */
     MIX_DELAYS,  /* Up to 20 partitions, pauses and delays, without fencing */
     MIX_PARTIAL, /* A half-broken node, sometimes with up to 4 more faults; at least 3 servers */
+    MIX_DOUBLE,  /* Two faults of any kind, often long, after all servers have been filled */
     MIXES
 };
 
@@ -114,6 +122,8 @@ bool fault_is_single(const struct sim *sim, const struct sim_fault *fault);
 bool fault_is_partial(enum sim_fault_kind kind);
 bool fault_is_everywhere(const struct sim_fault *fault);
 bool fault_stalls_ring(const struct sim *sim, const struct sim_fault *fault);
+bool fault_takes_node_down(enum sim_fault_kind kind);
+enum sim_outage_victim fault_outage_victim(const struct sim *sim, const struct sim_fault *fault);
 bool fault_only_delays(enum sim_fault_kind kind);
 void fault_generate(struct sim *sim);
 extern const char *const fault_names[FAULT_KINDS];

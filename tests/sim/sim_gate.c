@@ -124,6 +124,7 @@ static void acknowledge(struct sim *sim, const struct sim_gate *gate, uint32_t n
             holders &= ~(1U << i);
     loss_record_acknowledgment(sim, MODE_GATE, number, holders, write->copied_at);
     sim->last_acknowledged = number + 1;
+    liveness_on_acknowledgment(sim, number);
     write->members = members_of(sim, write->server, gate->barrier.orders.epoch);
     if (2 * __builtin_popcount(holders & write->members) <= __builtin_popcount(write->members))
         sim_violation(sim, "acknowledged write is on a majority",
@@ -465,11 +466,12 @@ static void poll_gates(struct sim *sim)
 {
     for (int i = 0; i < sim_servers(sim); i++)
         poll_gate(sim, i);
+    liveness_check(sim);
     if (!must_acknowledge(sim))
         sim->gate_idle_since = sim->now;
     else if (sim->now > sim->gate_idle_since + RECOVERY_LIMIT)
         sim_violation(sim, "gate liveness", "no write is acknowledged in a healthy cluster");
-    else if (sim->now > sim->gate_idle_since + SECOND)
+    else if (sim->now > sim->gate_idle_since + SECOND && !liveness_forbids_operator(sim))
         operator_restore_votes(sim);
     sim_at(sim, sim->now + POLL_INTERVAL, EV_GATE_POLL, 0);
 }

@@ -224,7 +224,8 @@ static const char *find_violation(const struct sim *sim, const struct loss *loss
 static bool have_disks_survived(const struct sim *sim)
 {
     for (const struct sim_fault *f = sim->fault; f < sim->fault + sim->fault_count; f++) {
-        bool loses_files = f->kind == FAULT_OLD_DISK || f->kind == FAULT_RESTART_EMPTY;
+        bool loses_files = f->kind == FAULT_OLD_DISK || f->kind == FAULT_RESTART_EMPTY ||
+                           fault_outage_victim(sim, f);
 
         if (!f->dropped && (loses_files || f->kind == FAULT_REPLACE || f->kind == FAULT_GONE))
             return false;
@@ -235,9 +236,7 @@ static bool have_disks_survived(const struct sim *sim)
 /* Returns true if the cluster is durable, has all its files, and was never overridden. */
 bool loss_must_recover_alone(const struct sim *sim)
 {
-    bool is_durable = sim->vip.uses_gate && sim->syncs_every_write;
-
-    return is_durable && !sim->loss_accepted && have_disks_survived(sim);
+    return sim_is_durable(sim) && !sim->loss_accepted && have_disks_survived(sim);
 }
 
 /*
@@ -255,7 +254,7 @@ static const char *find_synchronous_violation(const struct sim *sim, const struc
         return PROOF_INVARIANT;
     if (loss->class == LOSS_FORCED)
         return NULL;
-    if (sim->syncs_every_write && have_disks_survived(sim))
+    if (sim->syncs_every_write && (have_disks_survived(sim) || liveness_forbids_operator(sim)))
         return "durable write survives";
     if (loss->class == LOSS_COPY_EXISTED)
         return loss->in_memory ? "promotion waits for a majority" : "copy on disk survives";

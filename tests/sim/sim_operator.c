@@ -174,7 +174,7 @@ void operator_visit(struct sim *sim)
     } else {
         sim_at(sim, sim->now + 4 * SECOND, EV_OPERATOR, 0);
     }
-    if (node < 0 || (sim->healed && loss_must_recover_alone(sim)))
+    if (node < 0 || liveness_forbids_operator(sim) || (sim->healed && loss_must_recover_alone(sim)))
         return;
     const struct protocol *p = &sim->node[node].watch.protocol;
     int about = (int)p->election.rank.node - 1;
