@@ -12,7 +12,8 @@
  * These are defined on the command line:
  *   NODES, EPOCHS   The size of the model. Epoch 1 has begun, on the servers 0 to SERVERS - 1.
  *   CRASHES         How often a server may lose its memory.
- *   DISKS           If 1, servers restart from an AOF with `appendfsync always`.
+ *   DISKS           If 1, servers restart from an AOF with `appendfsync always`, which may be
+ *                   damaged, and their gates write watermarks.
  *   REPLACEMENTS    If 1, a crash may also erase the node's epoch file.
  *   CLAIMANTS       The set of nodes that may claim, in one hexadecimal digit per epoch from 2 on.
  *   CHANGES         The set of servers that an epoch may add or remove, likewise. If it has
@@ -22,7 +23,8 @@
  */
 mtype = {
     nothing, majority, comparison, recheck, promise, seal, open, catch_up, flush, last_word,
-    epoch_file, fresh_reads, fsync, first_aof, one_server, committed, one_change
+    epoch_file, fresh_reads, fsync, first_aof, one_server, committed, one_change,
+    record, own_record, reread, promise_first, extent, no_rewrite
 }
 #define RULE(name) (WITHOUT != name)
 
@@ -61,13 +63,21 @@ byte confirmers[EPOCHS + 1], copies[EPOCHS + 1], closed, acknowledged;
 #if DISKS
 byte aof[NODES];      /* The position that the file really has. Nobody can read that from it. */
 bool loaded[NODES];   /* The server has that data, but does not know its position. */
-byte complete[NODES]; /* The last epoch of which the node was the primary. */
-#define IS_ON_DISK(i) (loaded[i] || aof[i] == position[i] || !RULE(first_aof))
-#define OFFER(i)      (loaded[i] && complete[i] -> OPEN(complete[i]) : position[i])
+bool damaged[NODES];  /* The file was found to lack some of the watermark's extent. */
+byte watermark[NODES];  /* The position that its gate has last synced. */
+#define IS_ON_DISK(i) (loaded[i] || aof[i] == position[i])
+#define OFFER(i)      (loaded[i] && !damaged[i] -> watermark[i] : position[i])
+#define HAS_WATERMARK(i, e) (watermark[i] == WRITTEN(e) || (!RULE(record) && aof[i] == WRITTEN(e)))
+#define IS_HELPING(i, e)  (HAS_WATERMARK(i, e) && (promised[i] == (e) || !RULE(reread)))
+#define MAY_CONFIRM(i, e) ((HAS(confirmers[e], i) || primary[e] == i) && IS_HELPING(i, e))
+#define HAS_PRIMARY(e)    (HAS(copies[e], primary[e]) || !RULE(own_record))
 #define DATASET(i)    (loaded[i] -> DATA(aof[i]) : DATA(position[i]))
 #else
 #define IS_ON_DISK(i) true
 #define OFFER(i)      position[i]
+#define IS_HELPING(i, e)  (upstream[i] == primary[e] && accepted[i] == OPEN(e))
+#define MAY_CONFIRM(i, e) (HAS(confirmers[e], i) && IS_REPLICA(i) && position[i] == WRITTEN(e))
+#define HAS_PRIMARY(e)    true
 #define DATASET(i)    DATA(position[i])
 #endif
 
@@ -207,11 +217,10 @@ inline promise_and_vote(i, e) {
 /* ---- The gate ---- */
 
 inline confirm(i, e) {
-    IS_SERVING(e) && HAS(confirmers[e], i) && IS_REPLICA(i) && position[i] == WRITTEN(e) &&
-        IS_ON_DISK(i) ->
+    IS_SERVING(e) && !HAS(acknowledged, e) && MAY_CONFIRM(i, e) ->
     copies[e] = copies[e] | BIT(i);
     if
-    :: MAJORITY(copies[e] | BIT(primary[e]), e) ->
+    :: MAJORITY(copies[e] | BIT(primary[e]), e) && HAS_PRIMARY(e) ->
         acknowledged = acknowledged | BIT(e);
         copies[e] = 0;
         confirmers[e] = 0;
@@ -219,6 +228,30 @@ inline confirm(i, e) {
     :: else
     fi
 }
+
+#if DISKS
+/* A gate may be late, and write a watermark for an epoch that its node has ended since. */
+inline write_watermark(i) {
+    position[i] > watermark[i] && EPOCH(position[i]) == EPOCH(accepted[i]) &&
+        (aof[i] == position[i] || IS_PRIMARY(i) || !RULE(first_aof)) ->
+    watermark[i] = position[i];
+    damaged[i] = false
+}
+
+/* This needs neither the server nor its gate. */
+inline close_by_watermark(i) {
+    watermark[i] < accepted[i] && (promised[i] > EPOCH(accepted[i]) || !RULE(promise_first)) ->
+    accepted[i] = watermark[i]
+}
+
+/* The file loses its last write, or everything. A damaged server still votes. */
+inline damage_aof(i, p) {
+    crashes && aof[i] > p ->
+    restart_at(i, 0);
+    damaged[i] = p < watermark[i] && RULE(extent);
+    aof[i] = (damaged[i] -> 0 : p) /* Nothing uses what is left, so forgetting it saves states. */
+}
+#endif
 
 /* The gate outlives its server. It stops for good, and reports what it has released. */
 inline close_gate(i, e) {
@@ -234,7 +267,7 @@ inline read(i, e) {
     IS_SERVING(e) && IS_PRIMARY(i) && position[i] == WRITTEN(e) && proven == begun ->
     found = BIT(i);
     for (k : 0 .. NODES - 1) {
-        found = found | (upstream[k] == i && accepted[k] == OPEN(e)) << k
+        found = found | IS_HELPING(k, e) << k
     }
     found = (HAS(acknowledged, e) && !RULE(fresh_reads) -> EVERYONE : found);
     assert(!MAJORITY(found, e) || (acknowledged & ~DATASET(i)) == 0)
@@ -288,7 +321,7 @@ inline begin_epoch(i, e) {
 #if DISKS
     aof[i] = (loaded[i] || DATA(aof[i]) == inherited[e] -> START(e) + RULE(fsync) : aof[i]);
     loaded[i] = false;
-    complete[i] = e;
+    crashes = (begun == BIT(EPOCHS + 1) - 2 -> 0 : crashes); /* No claim could use their results. */
 #endif
     check_guarantee()
 }
@@ -323,6 +356,11 @@ proctype server(byte i) {
     :: d_step { crashes -> restart_at(i, 0) }
 #if DISKS
     :: d_step { IS_REPLICA(i) && position[i] -> aof[i] = position[i] } /* The file catches up. */
+    :: d_step { !RULE(no_rewrite) && !position[i] && !loaded[i] -> aof[i] = 0 }
+    :: d_step { write_watermark(i) }
+    :: d_step { close_by_watermark(i) }
+    :: d_step { damage_aof(i, START(EPOCH(aof[i]))) }
+    :: d_step { damage_aof(i, 0) }
 #else
     :: d_step { crashes -> restart_at(i, position[i]) }
     :: d_step { crashes -> restart_at(i, START(EPOCH(position[i]))) }
@@ -365,7 +403,7 @@ init {
             intact[i] = true;
 #if DISKS
             aof[i] = (RULE(fsync) -> position[i] : START(1));
-            complete[i] = i == 0;
+            watermark[i] = START(1);
 #endif
             run server(i);
             for (e : 1 .. EPOCHS) { run server_in_epoch(i, e) }

@@ -15,14 +15,14 @@ SMALL = {
     "CRASHES=2": "majority comparison seal fresh_reads last_word recheck catch_up flush",
     "EPOCHS=3": "promise open",
     "CRASHES=2 REPLACEMENTS=1": "epoch_file",
-    "CRASHES=2 DISKS=1": "fsync",
+    "CRASHES=1 DISKS=1": "fsync first_aof record own_record reread promise_first extent",
     "EPOCHS=3 CHANGES=0xff": "one_server",
     "EPOCHS=3 SWITCHES=1": "",
 }
 LARGE = {
-    "CRASHES=3 DISKS=1": "",
+    "CRASHES=3 DISKS=1": "no_rewrite",
     "EPOCHS=3 CRASHES=1": "",
-    "EPOCHS=3 CRASHES=1 DISKS=1": "first_aof",
+    "EPOCHS=3 CRASHES=1 DISKS=1": "",
 }
 # These take too long in full, so spin searches a sample of their states. In the last two, epoch 2 adds or removes
 # node 3, and epoch 3 removes node 2.
