@@ -86,6 +86,8 @@ protocol_sources = \
 	lib/ha/protocol/core/core.h \
 	lib/ha/protocol/core/effects.c \
 	lib/ha/protocol/core/election.c \
+	lib/ha/protocol/core/latecomer.c \
+	lib/ha/protocol/core/startup_wait.c \
 	lib/ha/protocol/core/epochs.c \
 	lib/ha/protocol/core/events.h \
 	lib/ha/protocol/core/file.c \
@@ -277,6 +279,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/pacemaker/attribute_repair.c agents/redis/watch/pacemaker/attribute_repair.h \
 	agents/redis/watch/pacemaker/attributes.c agents/redis/watch/pacemaker/attributes.h \
 	agents/redis/watch/pacemaker/early_promotion.c agents/redis/watch/pacemaker/early_promotion.h \
+	agents/redis/watch/pacemaker/disconnected.c agents/redis/watch/pacemaker/disconnected.h \
 	agents/redis/watch/pacemaker/epochs.c agents/redis/watch/pacemaker/epochs.h \
 	agents/redis/watch/pacemaker/failure.c agents/redis/watch/pacemaker/failure.h \
 	agents/redis/watch/pacemaker/fencing.c agents/redis/watch/pacemaker/fencing.h \
@@ -285,6 +288,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/routing/drain.c agents/redis/watch/routing/drain.h \
 	agents/redis/watch/server/commands.c agents/redis/watch/server/commands.h \
 	agents/redis/watch/server/process.c agents/redis/watch/server/process.h \
+	agents/redis/watch/server/file_keeper.c agents/redis/watch/server/file_keeper.h \
 	agents/redis/watch/server/witness.c agents/redis/watch/server/witness.h \
 	agents/redis/gate/poller.c agents/redis/gate/poller.h \
 	agents/redis/gate/query.c agents/redis/gate/query.h \
@@ -574,6 +578,7 @@ tests_sim_sim_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sou
 	tests/sim/sim_report.c \
 	tests/sim/sim_ring.c \
 	tests/sim/sim_run.c \
+	tests/sim/sim_startup.c \
 	tests/sim/sim_scenario.c \
 	tests/sim/sim_vip.c tests/sim/sim_vip.h \
 	tests/sim/sim_watch.c

@@ -24,6 +24,7 @@ ha_cluster_resource_primitives:
     instance_attrs:
       - attrs:
           - {name: node_down_after, value: 1000}
+          - {name: startup_wait, value: 300}
     meta_attrs: &fast_failover
       - attrs:
           - {name: requires, value: quorum}

@@ -29,7 +29,9 @@ CIB_file="$cib" crm_attribute --name load-threshold --update 1000%
 # been fenced. Never use it with two nodes or with no-quorum-policy=ignore.
 
 # Redis runs on every node but the proxies, and Pacemaker promotes one instance to primary.
-pcs -f "$cib" resource create redis ocf:redis-ha:redis node_down_after=1000 meta requires=quorum \
+# After an outage of all servers, a majority of them waits startup_wait seconds for the others. It then
+# resumes without the writes that only those have. With 0 it waits until they return.
+pcs -f "$cib" resource create redis ocf:redis-ha:redis node_down_after=1000 startup_wait=300 meta requires=quorum \
     op promote timeout=30s on-fail=demote \
     op monitor interval=1s role=Promoted timeout=10s on-fail=demote \
     op monitor interval=3s role=Unpromoted timeout=10s \

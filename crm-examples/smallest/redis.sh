@@ -22,7 +22,9 @@ pcs -f "$cib" property set no-quorum-policy=demote start-failure-is-fatal=false 
 CIB_file="$cib" crm_attribute --name transition-delay --update 50ms
 
 # Redis runs on every node, and Pacemaker promotes one instance to primary.
-pcs -f "$cib" resource create redis ocf:redis-ha:redis \
+# After an outage of all servers, a majority of them waits startup_wait seconds for the others. It then
+# resumes without the writes that only those have. With 0 it waits until they return.
+pcs -f "$cib" resource create redis ocf:redis-ha:redis startup_wait=300 \
     op promote timeout=30s on-fail=demote \
     op monitor interval=1s role=Promoted timeout=10s on-fail=demote \
     op monitor interval=3s role=Unpromoted timeout=10s \

@@ -387,6 +387,13 @@ int attr_get(const char *node, const char *name, struct deadline deadline, char 
     return rc;
 }
 
+int attr_get_all(const char *name, struct deadline deadline, struct strlist *values)
+{
+    cleanup_free char *path = xasprintf("//*[@uname]//nvpair[@name='%s' and @value!='']", name);
+
+    return cib_values(path, "nvpair", "value", deadline, values);
+}
+
 int attr_count_others(const char *node, const char *name, const char *ignored_value,
                       struct deadline deadline, size_t *count)
 {

@@ -116,6 +116,8 @@ int attr_set_permanent(const char *node, const char *name, const char *value,
  * *value is NULL if neither is set. The caller frees it.
  */
 int attr_get(const char *node, const char *name, struct deadline deadline, char **value);
+/* Appends the values that such an attribute has on all nodes to *values. */
+int attr_get_all(const char *name, struct deadline deadline, struct strlist *values);
 /*
  * Counts the nodes other than `node` on which a transient attribute has a value other than
  * `ignored_value`.

@@ -56,6 +56,7 @@ enum sim_event_kind {
     EV_INFO,
     EV_GONE,
     EV_FILE,
+    EV_SET_ASIDE,
     EV_WITNESS,
     EV_PLAN,
     EV_PROBE,
@@ -298,6 +299,17 @@ enum sim_act {
     ACT_DEMOTE
 };
 
+/* What sim_startup.c knows about a node. */
+struct sim_startup {
+    uint64_t off_until;      /* It does not boot before then */
+    uint64_t missed_at;      /* Since when a primary has visibly worked without its server, or 0 */
+    bool was_disconnected;   /* That had lasted long enough for the cluster to know */
+    struct sim_data newer;   /* Its files when startup_wait passed over them, until they are safe */
+    uint64_t passed_over_in; /* The epoch of that promotion */
+    struct protocol_disconnected in_cib;
+    uint64_t cib_due_at;
+};
+
 struct sim_node {
     bool up, frozen, corosync, corosync_stopped, standby, fence_wanted;
     bool clock_stops; /* The clock stops during a freeze, as in a paused VM */
@@ -326,6 +338,7 @@ struct sim_node {
     bool written_off;
     bool has_intact_disk; /* It has had the cluster's data on disk, and no damage since */
     struct sim_decision decision;
+    struct sim_startup startup;
     uint64_t forced_run; /* Process named by force-promote, or 0 */
     /* corosync */
     uint64_t ring, ring_before, ring_at;
@@ -411,6 +424,7 @@ struct sim {
     int external_replica_of;
     uint64_t ring_change, token;
     uint64_t node_down_after; /* 0 if it is off */
+    uint64_t startup_wait;    /* 0 for no limit */
     bool sentinel;            /* Sentinel is a witness */
     bool stale_cib;           /* An older CIB replaces every epoch attribute before it is read */
     bool impatient_operator;  /* The operator intervenes before the faults have ended */
@@ -734,6 +748,13 @@ bool check_is_single_failure(const struct sim *sim);
 bool check_lacks_successor(const struct sim *sim);
 bool check_is_forced(const struct sim_node *n);
 bool check_is_healthy(const struct sim *sim);
+
+/* sim_startup.c */
+void startup_observe(struct sim *sim);
+void startup_write_cib(struct sim *sim, int node);
+void startup_on_decision(struct sim *sim, int node);
+void startup_set_aside(struct sim *sim, const struct sim_event *event);
+void startup_check_full_sync(struct sim *sim, int node, int primary);
 
 /* sim_report.c */
 void totals_add(struct sim_totals *sum, const struct sim_totals *more);

@@ -250,6 +250,9 @@ static void print_summary(const struct campaign *campaign)
            (unsigned long long)run, (unsigned long long)broken, (double)run / elapsed,
            (double)run / cpu, (double)events / (run ? (double)run : 1.0),
            (unsigned long long)totals.promotions, (unsigned long long)totals.interim_rings);
+    if (totals.ended_waits)
+        printf("%llu promotions at the end of startup_wait\n",
+               (unsigned long long)totals.ended_waits);
     report_losses(&totals, config->options.expected);
     if (campaign->signal)
         printf("interrupted: resume with --seeds %llu-%llu\n",

@@ -301,12 +301,39 @@ static size_t draw_count(struct sim *sim)
     return is_dense(sim) ? 8 + sim_below(sim, 13) : 1 + sim_below(sim, 7);
 }
 
+/* Generates a full outage after which some nodes are late, with other faults at any time. */
+static void generate_outage(struct sim *sim)
+{
+    uint64_t at = sim_delay(sim, 12 * SECOND, 30 * SECOND);
+    struct sim_fault *fault = sim->fault;
+
+    draw_fault(sim, fault, at);
+    fault->kind = sim_chance(sim, 70) ? FAULT_OUTAGE : FAULT_STOP_ALL;
+    fault->length = sim_delay(sim, 2 * SECOND, 4 * SECOND);
+    for (uint64_t late = sim_delay(sim, 1, (uint64_t)sim->nodes / 2); late; late--) {
+        draw_fault(sim, ++fault, at + sim_below(sim, 2 * SECOND));
+        fault->kind = FAULT_POWER;
+        fault->length = sim_delay(sim, 5 * SECOND, 30 * SECOND);
+        fault->stays_off = true;
+    }
+    for (uint64_t more = sim_below(sim, 5); more; more--) {
+        draw_fault(sim, ++fault, sim_delay(sim, 5 * SECOND, at + 20 * SECOND));
+        if (fault->at < at && sim_chance(sim, 50))
+            fault->length = at - fault->at + SECOND;
+    }
+    sim->fault_count = (size_t)(fault - sim->fault) + 1;
+}
+
 /* Generates the faults of a schedule. Most follow each other closely, so that they overlap. */
 void fault_generate(struct sim *sim)
 {
     uint64_t at = sim_delay(sim, 3500 * MS, 7 * SECOND);
     size_t count = draw_count(sim);
 
+    if (sim->options.mix == MIX_OUTAGE) {
+        generate_outage(sim);
+        return;
+    }
     if (sim->options.mix == MIX_PARTIAL) /* The virtual IP comes up after Redis. */
         at += 5 * SECOND;
     if (sim->options.mix == MIX_DOUBLE)

@@ -29,6 +29,15 @@ static void write_file(struct sim *sim, int node)
     sim_at(sim, sim->now + length, EV_FILE, node)->a = watch->generation;
 }
 
+static void set_aside(struct sim *sim, int node, uint64_t epoch)
+{
+    struct sim_event *event =
+        sim_at(sim, sim->now + sim_delay(sim, MS, 500 * MS), EV_SET_ASIDE, node);
+
+    event->a = sim->node[node].watch.generation;
+    event->b = epoch;
+}
+
 /* Schedules the reply to an INFO, link or witness query. */
 static void schedule_query(struct sim *sim, int node, const struct protocol_effect *effect)
 {
@@ -97,6 +106,9 @@ void effect_execute(struct sim *sim, int node, const struct protocol_effect *eff
         break;
     case PROTOCOL_EFFECT_WRITE_FILE:
         write_file(sim, node);
+        break;
+    case PROTOCOL_EFFECT_SET_ASIDE:
+        set_aside(sim, node, effect->number);
         break;
     case PROTOCOL_EFFECT_SEND_STATE:
         ring_send_state(sim, node, &watch->protocol.outgoing);

@@ -370,6 +370,8 @@ static void begin_process_fault(struct sim *sim, struct sim_fault *fault)
         freeze_watch(sim, fault->node, until);
         break;
     case FAULT_POWER:
+        if (fault->stays_off)
+            n->startup.off_until = until;
         node_power_off(sim, fault->node);
         break;
     case FAULT_OLD_DISK:

@@ -104,6 +104,7 @@ struct sim_fault {
     unsigned mask;
     uint64_t phase;
     bool awaits_promotion; /* It begins at the first promotion of its node from `at` on */
+    bool stays_off;        /* Nothing else boots the node of a FAULT_POWER before its end */
     bool dropped;          /* Removed while minimizing the schedule */
 };
 
@@ -115,6 +116,7 @@ enum sim_mix {
     MIX_DELAYS,  /* Up to 20 partitions, pauses and delays, without fencing */
     MIX_PARTIAL, /* A half-broken node, sometimes with up to 4 more faults; at least 3 servers */
     MIX_DOUBLE,  /* Two faults of any kind, often long, after all servers have been filled */
+    MIX_OUTAGE,  /* A full outage with late nodes and startup_wait, and up to 4 more faults */
     MIXES
 };
 

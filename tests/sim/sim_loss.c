@@ -56,6 +56,7 @@ void loss_record_decision(struct sim *sim, int node)
         if (m->last.reachability.is_isolated)
             decision->isolated |= 1U << (m->id - 1);
     }
+    startup_on_decision(sim, node);
 }
 
 /* Returns true if the election on `node` had the position of `other`, or could have had it. */

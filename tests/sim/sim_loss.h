@@ -51,6 +51,7 @@ struct sim_mode_totals {
 /* The results of one schedule, or the sum of many. */
 struct sim_totals {
     uint64_t promotions, interim_rings;
+    uint64_t ended_waits; /* Promotions at the end of startup_wait */
     uint64_t
         needed_operator; /* Schedules that an operator had to resume after all faults had ended */
     struct sim_mode_totals mode[MODES];

@@ -9,8 +9,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const mix_names[MIXES] = {"usual",  "single",  "dense",
-                                             "delays", "partial", "double"};
+static const char *const mix_names[MIXES] = {"usual",   "single", "dense", "delays",
+                                             "partial", "double", "outage"};
 
 static const char *const profile_names[PROFILES] = {"asynchronous", "synchronous", "durable"};
 
@@ -34,7 +34,7 @@ static int usage(void)
     fputs("usage: sim --seeds FROM-TO [--jobs N] [--keep-going] [--hashes] [OPTION...]\n"
           "       sim --schedule SEED [OPTION...]\n"
           "options: --nodes 1-7|any [--voters N] [--proxies N],\n"
-          "         --mix usual|single|dense|delays|partial|double,\n"
+          "         --mix usual|single|dense|delays|partial|double|outage,\n"
           "         --mode asynchronous|synchronous|durable, --only-proofs,\n"
           "         --aim FAULT,..., --expect DEFECT,..., --scenario FILE\n",
           stderr);

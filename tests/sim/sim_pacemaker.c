@@ -459,7 +459,7 @@ void node_boot(struct sim *sim, int node)
 {
     struct sim_node *n = &sim->node[node];
 
-    if (n->up || n->gone)
+    if (n->up || n->gone || sim->now < n->startup.off_until)
         return;
     sim_trace(sim, node, "boots");
     n->up = n->corosync = true;

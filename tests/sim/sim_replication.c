@@ -81,6 +81,7 @@ static void connect_to(struct sim *sim, const struct sim_event *event)
         link_up(sim, node, primary, true);
         return;
     }
+    startup_check_full_sync(sim, node, primary);
     replica->link = MEMBER_LINK_SYNCING;
     struct sim_event *synced =
         sim_at(sim, sim->now + sim_delay(sim, 50 * MS, 1500 * MS), EV_SYNCED, node);

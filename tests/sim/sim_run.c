@@ -22,8 +22,8 @@ static void draw_shape(struct sim *sim)
     sim->options.voters =
         sim_chance(sim, 50) ? 0 : (int)sim_below(sim, (uint64_t)sim->options.nodes);
 
-    bool needs_three =
-        sim->options.mix == MIX_PARTIAL || sim->options.profile != PROFILE_ASYNCHRONOUS;
+    bool needs_three = sim->options.mix == MIX_PARTIAL || sim->options.mix == MIX_OUTAGE ||
+                       sim->options.profile != PROFILE_ASYNCHRONOUS;
     if (needs_three && sim->options.nodes - sim->options.voters < 3) {
         sim->options.nodes = 3;
         sim->options.voters = 0;
@@ -134,6 +134,10 @@ static void draw_schedule(struct sim *sim)
     draw_timing(sim);
     if (sim->options.mix == MIX_PARTIAL)
         draw_layout(sim);
+    if (sim->options.mix == MIX_OUTAGE) {
+        sim->startup_wait = sim_delay(sim, 1, 6) * SECOND;
+        sim->impatient_operator = false;
+    }
     if (sim->options.proxies && sim->vip.layout == LAYOUT_DIRECT) {
         sim->vip.layout = LAYOUT_VRRP;
         sim->demote_without_quorum = true;
@@ -182,6 +186,7 @@ static void schedule_initial_events(struct sim *sim)
 static void client(struct sim *sim)
 {
     server_client(sim);
+    startup_observe(sim);
     check_available(sim);
     check_deposed(sim);
     check_heartbeats(sim);

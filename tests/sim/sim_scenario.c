@@ -92,6 +92,7 @@ static void read_cluster(struct sim *sim, struct fields *fields)
     sim->token = take_time(fields, "token", 1);
     sim->ring_change = sim->token * 22 / 10;
     sim->node_down_after = take_time(fields, "node_down_after", 0);
+    sim->startup_wait = take_time(fields, "startup_wait", 0);
     sim->aof_delay = take_time(fields, "aof_delay", 0);
     sim->score_delay = take_time(fields, "score_delay", 0);
     sim->heal_at = take_time(fields, "heal_at", 0);
@@ -143,6 +144,7 @@ static void read_fault(struct sim *sim, enum sim_fault_kind kind, struct fields 
     fault->kind = kind;
     fault->at = take_time(fields, "at", 0);
     fault->awaits_promotion = take_flag(fields, "on_promotion");
+    fault->stays_off = take_flag(fields, "stays_off");
     fault->length = take_time(fields, "for", 0);
     fault->node = take_int(fields, "node", 1, 1, sim->nodes) - 1;
     fault->other = take_int(fields, "other", 1, 1, sim->nodes) - 1;
@@ -224,6 +226,7 @@ static void print_cluster(const struct sim *sim)
     printf(" persistence=%s token=%g", persistence_names[sim->persistence],
            (double)sim->token / SECOND);
     print_field("node_down_after", (double)sim->node_down_after / SECOND, 0);
+    print_field("startup_wait", (double)sim->startup_wait / SECOND, 0);
     print_field("aof_delay", (double)sim->aof_delay / SECOND, 0);
     print_field("score_delay", (double)sim->score_delay / SECOND, 0);
     print_field("heal_at", (double)sim->heal_at / SECOND, 0);
@@ -263,7 +266,7 @@ void scenario_print(const struct sim *sim)
     }
     for (const struct sim_fault *f = sim->fault; f < sim->fault + sim->fault_count; f++)
         if (!f->dropped)
-            printf("%s: node=%d at=%.3f for=%.3f other=%d mask=%#x\n", fault_names[f->kind],
+            printf("%s: node=%d at=%.3f for=%.3f other=%d mask=%#x%s\n", fault_names[f->kind],
                    f->node + 1, (double)f->at / SECOND, (double)f->length / SECOND, f->other + 1,
-                   f->mask);
+                   f->mask, f->stays_off ? " stays_off=1" : "");
 }

@@ -111,6 +111,7 @@ void watch_event(struct sim *sim, int node, struct protocol_event *event)
     for (size_t i = 0; i < effects.count; i++)
         effect_execute(sim, node, &effects.effect[i]);
     write_cib(sim, node);
+    startup_write_cib(sim, node);
     gate_after_event(sim, node);
     uint64_t wake = effects.wake_ms == UINT64_MAX
                         ? sim->now + SECOND
@@ -145,6 +146,7 @@ void watch_start(struct sim *sim, int node)
     struct protocol_config config = {.self = (uint32_t)node + 1,
                                      .down_after_ms = 1000,
                                      .node_down_after_ms = (uint32_t)(sim->node_down_after / MS),
+                                     .startup_wait_ms = (uint32_t)(sim->startup_wait / MS),
                                      .session =
                                          sim->no_heartbeats >> node & 1 ? 0 : sim_random(sim),
                                      .synchronous = sim->vip.uses_gate,
@@ -446,6 +448,8 @@ static void load_record(struct sim *sim, int node)
         record->holders[at] = (struct redis_holder){.node = id, .epoch = epoch};
         record->holder_count += at == record->holder_count;
     }
+    for (int i = 0; i < sim->nodes && !sim->stale_cib; i++)
+        protocol_merge_disconnected(&event.record, &sim->node[i].startup.in_cib);
     watch_event(sim, node, &event);
 }
 
@@ -474,6 +478,9 @@ static void own_event(struct sim *sim, const struct sim_event *event)
         break;
     case EV_FILE:
         on_file_written(sim, event);
+        break;
+    case EV_SET_ASIDE:
+        startup_set_aside(sim, event);
         break;
     case EV_WITNESS:
         on_probe_result(sim, event);
@@ -544,6 +551,7 @@ bool watch_sim_event(struct sim *sim, const struct sim_event *event)
     case EV_INFO:
     case EV_SIGNAL:
     case EV_FILE:
+    case EV_SET_ASIDE:
     case EV_WITNESS:
     case EV_LINKS:
     case EV_PLAN:

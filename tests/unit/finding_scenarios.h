@@ -456,6 +456,14 @@ static void report_reason(const char *name, char *reason)
           .attribute = "pingd", .ping = "ping", .ping_hosts = "192.0.2.1"}) \
     X(awaited_node_offline, DOWN, "newest-data-unavailable node=n2 is_offline=yes candidate=n1", \
       block_election(RANK_REASON_HOLDER_ABSENT); power_off(n2)) \
+    X(startup_wait_counts_down, DOWN, "newest-data-unavailable wait_obstacle=", \
+      block_election(RANK_REASON_HOLDER_ABSENT); power_off(n2); \
+      facts.report.startup_wait = STARTUP_WAIT_APPLIES; facts.report.wait_left_s = 280) \
+    X(startup_wait_has_no_candidate, DOWN, "newest-data-unavailable time_left=", \
+      block_election(RANK_REASON_HOLDER_ABSENT); power_off(n2); \
+      facts.report.startup_wait = STARTUP_WAIT_DISCONNECTED) \
+    X(files_were_set_aside, OK, "files-set-aside node=n2 directory=before-epoch-7", \
+      n2->redis.set_aside_epoch = 7) \
     X(awaited_node_fails, DOWN, "newest-data-unavailable is_offline= | redis-failed node=n2", \
       block_election(RANK_REASON_HOLDER_ABSENT); stop_redis(n2); facts.report.is_down_since_exact = false; \
       strcpy(n2->redis_failure.reason, "move the files away")) \

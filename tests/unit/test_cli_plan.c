@@ -618,8 +618,9 @@ static void test_fast_failover_is_set_on_every_primitive_and_on_no_clone(void **
     for (int uses_crmsh = 0; uses_crmsh <= 1; uses_crmsh++) {
         plan.uses_crmsh = uses_crmsh;
         assert_int_equal(count_of(render_cluster(), "requires=quorum"), 4);
-        assert_contains(render_cluster(),
-                        "ocf:redis-ha:redis node_down_after=1000 meta requires=quorum");
+        assert_contains(
+            render_cluster(),
+            "ocf:redis-ha:redis node_down_after=1000 startup_wait=300 meta requires=quorum");
         assert_contains(render_cluster(), "/etc/redis-ha/auth meta requires=quorum");
         assert_contains(render_cluster(), "primary-in-sight meta requires=quorum");
         assert_contains(render_cluster(), "=24 \\\n    meta requires=quorum");

@@ -14,7 +14,7 @@
 static const struct piece state_sample[] = {
     FIXED(MAGIC_AND_VERSION),
     VALUE("01", kind, REDIS_MESSAGE_STATE),
-    LENGTH("9001"),
+    LENGTH("b201"),
     VALUE("0a3139322e302e322e3131", address.host, "192.0.2.11"),
     VALUE("1280", address.port, 0x8012),
     VALUE("13000000000000000000000000000000000000000000000000000000000000ff",
@@ -146,6 +146,11 @@ static const struct piece state_sample[] = {
     OR("01", state.reachability.targets.clients, CLIENTS_BY_VRRP),
     OR("00", state.reachability.targets.clients, CLIENTS_BY_PACEMAKER),
     VALUE("76", state.other_primaries, 0x76),
+    VALUE("a100000000000080", state.newest.resumption.epoch, 0x80000000000000a1),
+    VALUE("a200000000000080", state.newest.resumption.from.epoch, 0x80000000000000a2),
+    VALUE("a300000000000080", state.newest.resumption.from.offset, 0x80000000000000a3),
+    VALUE("a400000000000080", state.disconnected.offset, 0x80000000000000a4),
+    VALUE("a580", state.disconnected.holders, 0x80a5),
     {0},
 };
 #undef RECORD

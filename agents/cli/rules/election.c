@@ -125,6 +125,22 @@ static bool has_returned_before_fencing(const struct facts *facts, const struct 
     return node->fencing_pending && !node->unclean;
 }
 
+static void describe_startup_wait(struct finding *finding, const struct report *report)
+{
+    static const char *const obstacles[] = {
+        [STARTUP_WAIT_MINORITY] = "no majority of the servers is running",
+        [STARTUP_WAIT_LOADING] = "a server is still loading its data",
+        [STARTUP_WAIT_EMPTY] = "the best server here is empty",
+        [STARTUP_WAIT_SUPERSEDED] = "the data here was saved before the last promotion",
+        [STARTUP_WAIT_DISCONNECTED] = "the best server here was disconnected before the outage",
+    };
+
+    if (report->startup_wait == STARTUP_WAIT_APPLIES)
+        finding_set(finding, "time_left", text_format("%u s", report->wait_left_s));
+    else
+        finding_set(finding, "wait_obstacle", obstacles[report->startup_wait]);
+}
+
 void rule_blocked_election(const struct facts *facts, struct findings *findings)
 {
     const char *awaited = list_nodes(facts, is_awaited);
@@ -149,6 +165,8 @@ void rule_blocked_election(const struct facts *facts, struct findings *findings)
         describe_divergence(finding, facts);
         return;
     }
+    if (id == FINDING_NEWEST_DATA_UNAVAILABLE)
+        describe_startup_wait(finding, &facts->report);
     if (!node && is_about_one_node(id))
         finding_set(finding, "is_offline", finding_flag(true));
     else if (is_about_one_node(id))

@@ -4,6 +4,7 @@
  */
 #include "agents/cli/rules/private.h"
 
+#include "lib/ha/redis_resource/set_aside.h"
 #include <time.h>
 
 #define RECENT_S 3600
@@ -145,11 +146,21 @@ static void report_unproven(const struct facts *facts, struct findings *findings
     }
 }
 
+static void report_files_set_aside(const struct facts *facts, struct findings *findings)
+{
+    for_each_node (node, facts) {
+        if (node->redis.set_aside_epoch)
+            findings_add(findings, FINDING_FILES_SET_ASIDE, node->name, "directory",
+                         text_format(SET_ASIDE_EPOCH_NAME, node->redis.set_aside_epoch));
+    }
+}
+
 void rule_recent_promotion(const struct facts *facts, struct findings *findings)
 {
     const struct report_promotion *last = facts_last_promotion(&facts->report);
 
     report_unproven(facts, findings);
+    report_files_set_aside(facts, findings);
     while (last->cause == REDIS_CAUSE_RECONFIGURED && last > facts->report.promotions)
         last--;
     if (!facts_active_primary(facts) || !last->when_s || facts->now_s >= last->when_s + RECENT_S)

@@ -133,9 +133,12 @@ static void explain_replica(const struct facts *facts, const struct facts_node *
                      finding_flag(true));
     } else {
         bool is_transient = is_recent(facts, node) || status == PROTOCOL_STATUS_PAUSED;
+        bool has_reason =
+            !is_transient && node->redis_failure.is_degraded && id == FINDING_ID_COUNT;
 
         findings_add(findings, FINDING_REPLICA_DETACHED, node->name, "is_recent",
-                     finding_flag(is_transient));
+                     finding_flag(is_transient), "reason",
+                     has_reason ? node->redis_failure.reason : NULL);
     }
 }
 

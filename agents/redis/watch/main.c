@@ -24,6 +24,7 @@
 #include "agents/redis/watch/monitor/poller.h"
 #include "agents/redis/watch/monitor/snapshot.h"
 #include "agents/redis/watch/pacemaker/attributes.h"
+#include "agents/redis/watch/pacemaker/disconnected.h"
 #include "agents/redis/watch/pacemaker/early_promotion.h"
 #include "agents/redis/watch/pacemaker/epochs.h"
 #include "agents/redis/watch/pacemaker/failure.h"
@@ -31,6 +32,7 @@
 #include "agents/redis/watch/routing/drain.h"
 #include "agents/redis/watch/routing/publisher.h"
 #include "agents/redis/watch/server/commands.h"
+#include "agents/redis/watch/server/file_keeper.h"
 #include "agents/redis/watch/server/process.h"
 #include "agents/redis/watch/server/witness.h"
 #include "lib/base/clock.h"
@@ -84,6 +86,9 @@ static void apply_effect(struct watch *watch, const struct protocol_effect *effe
     case PROTOCOL_EFFECT_WRITE_FILE:
         epoch_store_write(watch->epoch_store);
         break;
+    case PROTOCOL_EFFECT_SET_ASIDE:
+        file_keeper_set_aside(watch->file_keeper, effect->number);
+        break;
     case PROTOCOL_EFFECT_SEND_STATE:
         membership_send_state(watch->membership);
         break;
@@ -131,6 +136,7 @@ static void update_after_effects(struct watch *watch)
     drain_update(watch->drain);
     route_publisher_update(watch->route_publisher);
     epoch_store_update(watch->epoch_store);
+    disconnected_store_update(watch->disconnected_store);
     membership_update(watch->membership);
     if (early_promotion_is_confirmed(watch->early_promotion))
         protocol_confirm_promotion(machine_of(watch));
@@ -180,6 +186,8 @@ static void open_server_modules(struct watch *watch)
     watch->commands = commands_open(watch);
     watch->attributes = attributes_open(watch);
     watch->failure_reporter = failure_reporter_open(watch);
+    watch->disconnected_store = disconnected_store_open(watch);
+    watch->file_keeper = file_keeper_open(watch);
     watch->witness = witness_open(watch);
     watch->process_monitor = process_monitor_open(watch);
     watch->snapshots = snapshots_open(watch);

@@ -43,6 +43,7 @@ static void reconfigure(struct protocol *p, const struct protocol_config *config
 {
     p->config.down_after_ms = config->down_after_ms;
     p->config.node_down_after_ms = config->node_down_after_ms;
+    p->config.startup_wait_ms = config->startup_wait_ms;
     p->config.max_lag = config->max_lag;
     p->config.synchronous = config->synchronous;
     p->config.requires_quorum = config->requires_quorum;
@@ -157,6 +158,17 @@ static void dispatch_corosync(struct protocol *p, const struct protocol_event *e
         dispatch_message(p, event);
 }
 
+/* Passes on the result of an effect. */
+static void dispatch_completion(struct protocol *p, const struct protocol_event *event)
+{
+    if (event->kind == PROTOCOL_EVENT_FILE)
+        protocol_on_file_written(p, event->number);
+    else if (event->kind == PROTOCOL_EVENT_SET_ASIDE)
+        protocol_on_set_aside(p, event->number);
+    else
+        protocol_on_confirmed(p, event->number);
+}
+
 /* Passes an event to the module that handles its kind. */
 static void dispatch(struct protocol *p, const struct protocol_event *event)
 {
@@ -202,10 +214,9 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         protocol_on_links(p, &event->members, event->at_ms);
         break;
     case PROTOCOL_EVENT_FILE:
-        protocol_on_file_written(p, event->number);
-        break;
+    case PROTOCOL_EVENT_SET_ASIDE:
     case PROTOCOL_EVENT_CONFIRMED:
-        protocol_on_confirmed(p, event->number);
+        dispatch_completion(p, event);
         break;
     case PROTOCOL_EVENT_WITNESS:
         protocol_on_witness(p, event->suspect, event->answer);
@@ -231,6 +242,7 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_current(p);
     protocol_reconcile_configuration(p);
     protocol_reconcile_vote(p);
+    protocol_reconcile_startup(p);
     protocol_reconcile_election(p);
     /* This precedes the claim module so that no claim starts in the event that ends another. */
     protocol_consider_early_promotion(p);

@@ -34,6 +34,16 @@ const char *const redis_cause_names[] = {
     [REDIS_CAUSE_RECONFIGURED] = "reconfigured",
 };
 
+const char *const startup_wait_names[] = {
+    [STARTUP_WAIT_OFF] = "off",
+    [STARTUP_WAIT_APPLIES] = "applies",
+    [STARTUP_WAIT_MINORITY] = "minority",
+    [STARTUP_WAIT_LOADING] = "loading",
+    [STARTUP_WAIT_EMPTY] = "empty",
+    [STARTUP_WAIT_SUPERSEDED] = "superseded",
+    [STARTUP_WAIT_DISCONNECTED] = "disconnected",
+};
+
 static const struct field server_fields[] = {
     FIELD("status", struct display_record, status, FIELD_KEYWORDS(report_status_names)),
     SPARSE("since", since_s),
@@ -50,6 +60,10 @@ static const struct field server_fields[] = {
     SPARSE("last-copy", diagnostics.is_last_copy),
     SPARSE("tls", uses_tls),
     SPARSE("haproxy", haproxy),
+    FIELD("startup-wait", struct display_record, diagnostics.startup_wait, .omits_zero = true,
+          FIELD_KEYWORDS(startup_wait_names)),
+    SPARSE("wait-left", diagnostics.wait_left_s),
+    SPARSE("set-aside", set_aside_epoch),
     {0},
 };
 

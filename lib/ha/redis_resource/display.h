@@ -41,10 +41,10 @@ enum redis_cause {
 };
 #define REDIS_CAUSE_LAST REDIS_CAUSE_RECONFIGURED
 
-/* The keywords of these two enumerations. Those of a status are also the node attribute's values.
- */
+/* The keywords of the enumerations. Those of a status are also the node attribute's values. */
 extern const char *const report_status_names[PROTOCOL_STATUS_SEALED + 1];
 extern const char *const redis_cause_names[REDIS_CAUSE_LAST + 1];
+extern const char *const startup_wait_names[STARTUP_WAIT_DISCONNECTED + 1];
 
 /* The last write of an epoch. Whatever the next epoch lacks up to this point is lost. */
 struct redis_last_offset {
@@ -82,7 +82,8 @@ struct display_record {
     uint64_t keys;     /* At the offset in the state message */
     bool killed;       /* Killed by redis-watch (rule 5); no server here has been live since */
     bool uses_tls;
-    char haproxy[64]; /* The HAProxy resource of a proxy node; empty on any other */
+    char haproxy[64];         /* The HAProxy resource of a proxy node; empty on any other */
+    uint64_t set_aside_epoch; /* Its files from before this epoch were set aside recently, or 0 */
     struct protocol_diagnostics diagnostics;
     struct promotion_details promotion; /* Of the newest timeline in the state message */
     uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */

@@ -124,6 +124,25 @@ const struct param redis_param_table[] = {
             "that would have been safe so far.",
     },
     {
+        .name = "startup_wait",
+        .type = PARAM_SECONDS,
+        .offset = OFFSET(startup_wait_s),
+        .default_text = "0",
+        .min = 0,
+        .max = 604800,
+        .reloadable = true,
+        .shortdesc = "Time to wait for absent servers after an outage of all (s)",
+        .longdesc =
+            "The time in seconds for which a majority of the servers waits for the others after "
+            "all were down. It then promotes the one with the newest data, and reports a possible "
+            "loss. By setting this parameter, you accept the loss of writes that only the absent "
+            "servers have. If one of them returns with newer data, its files are set aside in its "
+            "data directory. The value 0 disables the limit.\n\nThe cluster always waits for a "
+            "server that is loading, and for required fencing. The limit never promotes an empty "
+            "server, data from before the last known promotion, or a replica that is known to have "
+            "been disconnected before the outage. It has no effect in synchronous mode.",
+    },
+    {
         .name = "max_lag",
         .type = PARAM_BYTES,
         .offset = OFFSET(max_lag_bytes),

@@ -18,6 +18,7 @@ struct redis_params {
     const char *auth_file;
     int64_t down_after_ms;
     int64_t node_down_after_ms; /* 0 leaves the detection of a lost node to Corosync. */
+    int64_t startup_wait_s;     /* 0 disables the limit. */
     int64_t max_lag_bytes;      /* 0 disables the limit. */
     bool early_promotion;
     bool synchronous;

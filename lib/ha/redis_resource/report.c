@@ -90,6 +90,8 @@ static const struct field header_fields[] = {
     FIELD("haproxy", struct report, haproxy),
     FIELD_LIST("foreign", struct report, foreign, foreign_count),
     FIELD("obstacle", struct report, obstacle),
+    FIELD("startup-wait", struct report, startup_wait, FIELD_KEYWORDS(startup_wait_names)),
+    FIELD("wait-left", struct report, wait_left_s),
     {0},
 };
 
@@ -122,6 +124,7 @@ static const struct field node_fields[] = {
     FIELD("interim", struct report_node, is_interim),
     FIELD("busy", struct report_node, is_busy),
     FIELD("last-copy", struct report_node, is_last_copy),
+    FIELD("set-aside", struct report_node, set_aside_epoch),
     {0},
 };
 

@@ -147,8 +147,9 @@ struct report_node {
     struct report_path path;
     struct gate_status gate;
     enum report_vote vote;
-    bool is_busy;      /* The server has not answered for a second. */
-    bool is_last_copy; /* The server is hung, but is not killed. */
+    bool is_busy;             /* The server has not answered for a second. */
+    bool is_last_copy;        /* The server is hung, but is not killed. */
+    uint64_t set_aside_epoch; /* See struct display_record. */
 };
 
 struct report_promotion {
@@ -180,6 +181,8 @@ struct report {
     char node[REPORT_NAME_SIZE]; /* The node that produced the report. */
     enum report_state state;
     enum rank_reason reason; /* Valid with REPORT_BLOCKED. */
+    enum startup_wait startup_wait;
+    uint32_t wait_left_s; /* With STARTUP_WAIT_APPLIES, the time until the promotion. */
     /* The start of the write downtime. This is 0 if writes are accepted, or never have been. */
     uint64_t down_since_s;
     /* True if redis-watch saw writes stop. Otherwise they may have continued after that time. */

@@ -7,15 +7,20 @@
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/state_files.h"
 #include "lib/pacemaker/cib.h"
+#include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <time.h>
 
 #define DIRECTORIES_MAX 10000
 #define CIB_MS          5000
 #define STATE_FILE      "set-aside"
+#define COPY_BYTES      (1 << 30)
+
+static const char *const keys[] = {"dbfilename", "appenddirname", "appendfilename"};
 
 int set_aside_make_directory(const struct redis_server *server, char **path)
 {
@@ -38,7 +43,6 @@ int set_aside_make_directory(const struct redis_server *server, char **path)
  */
 static int move_files(const struct redis_server *server, const char *from, const char *to)
 {
-    static const char *const keys[] = {"dbfilename", "appenddirname", "appendfilename"};
     cleanup_strlist struct strlist settings = {0};
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_close int source = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -133,4 +137,104 @@ enum ocf_exit set_aside_if_requested(const struct redis_server *server)
     log_notice("restore: the previous data files were moved to %s", directory);
     confirm(server->context, request, directory);
     return OCF_SUCCESS;
+}
+
+/* ---- A running server. These functions take descriptors of directories. ---- */
+
+static int copy_file(int from, int to, const char *name)
+{
+    cleanup_close int source = openat(from, name, O_RDONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC);
+    cleanup_close int target =
+        source < 0 ? -1 : openat(to, name, O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
+    ssize_t copied;
+    int rc;
+
+    if (target < 0)
+        return -errno;
+    do
+        copied = sendfile(target, source, NULL, COPY_BYTES);
+    while (copied > 0);
+    if (copied == 0 && fsync(target) == 0)
+        return 0;
+    rc = -errno;
+    (void)unlinkat(to, name, 0); /* A partial copy must not keep the disk full. */
+    return rc;
+}
+
+/* Keeps a regular file. A hard link is enough, because a full sync only renames and deletes. */
+static int keep_file(int from, int to, const char *name)
+{
+    struct stat status;
+
+    if (fstatat(from, name, &status, 0) < 0)
+        return errno == ENOENT ? 0 : -errno;
+    if (!S_ISREG(status.st_mode))
+        return 0;
+    (void)unlinkat(to, name, 0); /* An interrupted attempt may have left it. */
+    return linkat(from, name, to, name, AT_SYMLINK_FOLLOW) == 0 ? 0 : copy_file(from, to, name);
+}
+
+/* Opens a subdirectory, which is created if necessary. Returns -1 and sets errno on failure. */
+static int open_subdirectory(int parent, const char *name)
+{
+    if (mkdirat(parent, name, 0700) < 0 && errno != EEXIST)
+        return -1;
+    return openat(parent, name, O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC);
+}
+
+/* Keeps a file, or the files of a directory. */
+static int keep_entry(int from, int to, const char *name)
+{
+    int source = openat(from, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    cleanup_closedir DIR *files = NULL;
+    cleanup_close int target = -1;
+    const struct dirent *entry;
+
+    if (source < 0)
+        return errno == ENOTDIR || errno == ENOENT ? keep_file(from, to, name) : -errno;
+    files = fdopendir(source);
+    if (!files)
+        abort();
+    target = open_subdirectory(to, name);
+    if (target < 0)
+        return -errno;
+    for (errno = 0; (entry = readdir(files)); errno = 0) {
+        int rc = keep_file(source, target, entry->d_name);
+
+        if (rc)
+            return rc;
+    }
+    return errno || fsync(target) < 0 ? -errno : 0;
+}
+
+/* The directory gets its name only when it is complete, so that a crash can interrupt this. */
+int set_aside_running(const struct privileges *user, const struct strlist *settings, uint64_t epoch)
+{
+    cleanup_privileges struct privileges before = privileges_assume(user);
+    cleanup_free char *name = xasprintf(SET_ASIDE_EPOCH_NAME, epoch);
+    cleanup_free char *partial = xasprintf("%s.partial", name);
+    const char *path = strlist_lookup(settings, "dir");
+    cleanup_close int data = open(path ? path : "", O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    cleanup_close int target = -1;
+    struct stat status;
+
+    if (data < 0)
+        return -errno;
+    if (fstatat(data, name, &status, 0) == 0)
+        return S_ISDIR(status.st_mode) ? 0 : -ENOTDIR;
+    target = open_subdirectory(data, partial);
+    if (target < 0)
+        return -errno;
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+        const char *file = strlist_lookup(settings, keys[i]);
+        int rc = file && !strchr(file, '/') ? keep_entry(data, target, file) : -EINVAL;
+
+        if (rc)
+            return rc;
+    }
+    if (unlinkat(data, partial, AT_REMOVEDIR) == 0)
+        return -ENODATA;
+    if (fsync(target) < 0 || renameat(data, partial, data, name) < 0)
+        return -errno;
+    return fsync(data) < 0 ? -errno : 0;
 }

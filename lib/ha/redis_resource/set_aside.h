@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Moves the data files of a stopped server into a subdirectory, so that `redis-ha restore` does not
- * overwrite them. All files are accessed with the privileges of the server's user.
+ * overwrite them, or keeps those of a running server there before a full sync. All files are
+ * accessed with the privileges of the server's user.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_SET_ASIDE_H
 #define RHA_LIB_HA_REDIS_RESOURCE_SET_ASIDE_H
 
 #include "lib/ha/redis_resource/server.h"
+#include <inttypes.h>
 
 /* The name of the directory, which gets a number appended if it is taken. */
 #define SET_ASIDE_NAME "before-restore"
@@ -38,5 +40,16 @@ int set_aside_mark_done(const struct redis_server *server, const char *request);
  * reason.
  */
 enum ocf_exit set_aside_if_requested(const struct redis_server *server);
+
+/* The directory for the files that a server had before it joined an epoch. */
+#define SET_ASIDE_EPOCH_NAME "before-epoch-%" PRIu64
+
+/*
+ * Keeps the data files of a running server in that directory, unless it exists already. They also
+ * stay in place. `settings` are the pairs of REDIS_DATA_FILE. Returns 0, -ENODATA if there are no
+ * files, or another -errno. This may block for as long as it takes to copy them.
+ */
+int set_aside_running(const struct privileges *user, const struct strlist *settings,
+                      uint64_t epoch);
 
 #endif

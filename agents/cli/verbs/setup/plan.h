@@ -175,6 +175,11 @@ bool plan_sets_node_down_after(const struct plan *plan);
 const char *plan_synchronous_obstacle(const struct plan *plan);
 /* Returns true if the new or existing Redis resource is to get synchronous=true. */
 bool plan_sets_synchronous(const struct plan *plan);
+
+#define PLAN_STARTUP_WAIT "300" /* Seconds. */
+
+/* Returns true for a new asynchronous resource. An existing one keeps its operator's choice. */
+bool plan_sets_startup_wait(const struct plan *plan);
 /* Returns true if the output gives Redis a priority, so that its primary wins a fence race. */
 bool plan_sets_priority(const struct plan *plan);
 /* Returns true if the output sets the cluster property priority-fencing-delay. */

@@ -659,6 +659,15 @@ static void print_fast_failover_note(const struct plan *plan)
               stderr);
 }
 
+static void print_startup_wait_note(void)
+{
+    fputs("With startup_wait=" PLAN_STARTUP_WAIT
+          ", a majority of the servers resumes that many seconds after an outage of all,\n"
+          "without the writes that only the absent ones have. To wait for them instead, set it to "
+          "0.\n",
+          stderr);
+}
+
 static void print_vrrp_note(const struct plan *plan)
 {
     fprintf(stderr,
@@ -853,6 +862,8 @@ static void print_instructions(const struct plan *plan, const char *lost_lines)
         print_fast_failover_note(plan);
     if (plan->wants_vrrp)
         print_vrrp_note(plan);
+    if (plan_sets_startup_wait(plan))
+        print_startup_wait_note();
     if (plan->wants_synchronous)
         print_synchronous_note(plan);
     if (can_split(&plan->nodes))

@@ -7,6 +7,7 @@
 #include "agents/redis/watch/api/explain.h"
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/core/stall.h"
+#include "agents/redis/watch/server/file_keeper.h"
 #include "lib/base/log.h"
 #include <inttypes.h>
 #include <time.h>
@@ -131,6 +132,9 @@ static void log_ranking(const struct watch *watch, const struct rank_result *ran
 
     if (rank->verdict == RANK_DECIDED) {
         log_notice("%s has won the election", watch->protocol->member[rank->winner].name);
+        if (watch->protocol->startup.has_expired)
+            log_warning("startup_wait has expired; writes that only the absent servers have will "
+                        "be lost");
         return;
     }
     explain_election(watch, text, sizeof(text));
@@ -272,6 +276,9 @@ static void explain_replication_failure(const struct decision_log *log, char *re
     if (p->file.failed_ms)
         snprintf(reason, size, "cannot write %s/%s; check the disk and the file permissions",
                  watch->context.state_dir, REDIS_WATCH_EPOCHS);
+    else if (file_keeper_error(watch->file_keeper))
+        snprintf(reason, size, "cannot set the data files aside before a full sync: %s",
+                 strerror(-file_keeper_error(watch->file_keeper)));
     else if (p->full_sync.failed >= PROTOCOL_SYNC_ATTEMPTS &&
              p->full_sync.node == log->last.primary)
         snprintf(reason, size, "full sync from %s keeps failing",

@@ -78,8 +78,9 @@ void explain_absent_node(const struct watch *watch, uint32_t node, char *text, s
 
     snprintf(text, size,
              "start %s%s, or if it is lost, run redis-ha force-promote %s. No primary: %s may have "
-             "newer data",
-             is_online ? "Redis on " : "", name, successor_or_placeholder(watch), name);
+             "newer data%s",
+             is_online ? "Redis on " : "", name, successor_or_placeholder(watch), name,
+             watch->protocol->startup.left_s ? "; waiting for startup_wait" : "");
 }
 
 static void explain_missing_files(const struct watch *watch, uint32_t node, char *text, size_t size)

@@ -185,6 +185,7 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
     if (node->presence == REPORT_PRESENT) {
         node->gate = gate_mode_status(watch->gate_mode, m->id);
         node->vote = describe_vote(watch->protocol, m);
+        node->set_aside_epoch = display->set_aside_epoch;
         node->is_busy = state->is_busy;
         node->is_last_copy = display->diagnostics.is_last_copy;
         node->path = reachability_describe(watch, m);
@@ -288,6 +289,19 @@ static void withdraw_silent_primary(const struct protocol *p, struct report *rep
     report->is_down_since_exact = true;
 }
 
+/* A proxy node does not know the parameter, so it repeats what a server says. */
+static void add_startup_wait(const struct watch *watch, struct report *report)
+{
+    const struct protocol *p = watch->protocol;
+    const struct protocol_member *server = find_member(p, m, m->fresh);
+    const struct protocol_diagnostics *found = &p->diagnostics;
+
+    if (watch->proxy_owner && server)
+        found = &history_of(&watch->history, p, server)->display.diagnostics;
+    report->startup_wait = found->startup_wait;
+    report->wait_left_s = found->wait_left_s;
+}
+
 static void build_report(const struct watch *watch, struct report *report)
 {
     const struct protocol *p = watch->protocol;
@@ -321,6 +335,7 @@ static void build_report(const struct watch *watch, struct report *report)
     for (size_t i = 0; p->file.loaded && i < p->record.timeline_count; i++)
         add_promotion(watch, i, report);
     report->heartbeats = describe_heartbeats(watch);
+    add_startup_wait(watch, report);
     withdraw_silent_primary(p, report);
 }
 

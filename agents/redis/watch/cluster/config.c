@@ -18,6 +18,7 @@ static void apply_reloadable_params(struct protocol_config *config,
     config->down_after_ms = (uint32_t)params->down_after_ms;
     /* Without early promotion, an interim ring could depose a primary but never replace it. */
     config->node_down_after_ms = params->early_promotion ? (uint32_t)params->node_down_after_ms : 0;
+    config->startup_wait_ms = (uint32_t)params->startup_wait_s * 1000;
     config->synchronous = params->synchronous;
     config->max_lag = (uint64_t)params->max_lag_bytes;
 }
@@ -96,9 +97,10 @@ int watch_config_reload(struct watch *watch)
     watch->params.synchronous = params.synchronous;
     (void)redis_server_reload(&watch->server);
     log_notice("reloaded parameters: down_after is %lld ms, max_lag %lld bytes, early_promotion "
-               "%s, node_down_after %lld ms",
+               "%s, node_down_after %lld ms, startup_wait %lld s",
                (long long)params.down_after_ms, (long long)params.max_lag_bytes,
-               params.early_promotion ? "true" : "false", (long long)params.node_down_after_ms);
+               params.early_promotion ? "true" : "false", (long long)params.node_down_after_ms,
+               (long long)params.startup_wait_s);
     watch_signal_config(watch);
     return 0;
 }

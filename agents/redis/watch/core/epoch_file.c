@@ -94,6 +94,21 @@ static const struct field quorum_fields[] = {
     {0},
 };
 
+/* This line follows the other lines of a timeline. */
+static const struct field resumption_fields[] = {
+    FIELD("epoch", struct redis_resumption, epoch, .is_required = true),
+    FIELD("from", struct redis_resumption, from.epoch, .is_required = true),
+    FIELD("offset", struct redis_resumption, from.offset, .is_required = true),
+    {0},
+};
+
+static const struct field disconnected_fields[] = {
+    FIELD("epoch", struct protocol_record, disconnected_epoch, .is_required = true),
+    FIELD("offset", struct protocol_record, disconnected.offset, .is_required = true),
+    FIELD("holders", struct protocol_record, disconnected.holders, .is_required = true),
+    {0},
+};
+
 static const struct field vote_fields[] = {
     FIELD("epoch", struct protocol_record, vote.accepted.epoch, .is_required = true),
     FIELD("offset", struct protocol_record, vote.accepted.offset, .is_required = true),
@@ -152,9 +167,13 @@ char *epoch_file_write(const struct epoch_file *file)
         print_values(out, "timeline", timeline_fields, &line);
         if (line.timeline.servers.count)
             fields_print(out, "quorum", quorum_fields, &line.timeline);
+        if (line.timeline.resumption.epoch)
+            fields_print(out, "resumption", resumption_fields, &line.timeline.resumption);
     }
     for (size_t i = 0; i < record->holder_count; i++)
         print_values(out, "held", held_fields, &record->holders[i]);
+    if (record->disconnected_epoch)
+        fields_print(out, "disconnected", disconnected_fields, record);
     print_values(out, "totals", totals_fields, &file->history.totals);
     if (record->vote.is_valid)
         fields_print(out, "vote", vote_fields, record);
@@ -224,6 +243,21 @@ static int parse_quorum(const char *line, struct protocol_record *record)
     return 0;
 }
 
+static int parse_resumption(const char *line, struct protocol_record *record)
+{
+    struct redis_timeline *timeline;
+
+    if (!record->timeline_count)
+        return -EBADMSG;
+    timeline = &record->timelines[record->timeline_count - 1];
+    if (fields_parse(line, resumption_fields, &timeline->resumption))
+        return -EBADMSG;
+    /* An asynchronous epoch has no line "quorum" that would say so. */
+    if (!timeline->servers.count && timeline->resumption.epoch == timeline->epoch)
+        timeline->proof = REDIS_PROOF_MISSING;
+    return 0;
+}
+
 /* Entries beyond REDIS_MEMBERS_MAX are ignored. */
 static int parse_holder(const char *line, struct protocol_record *record)
 {
@@ -257,6 +291,10 @@ static int parse_line(const char *line, struct epoch_file *file)
         return parse_timeline(line, file);
     if (str_starts(line, "quorum "))
         return parse_quorum(line, record);
+    if (str_starts(line, "resumption "))
+        return parse_resumption(line, record);
+    if (str_starts(line, "disconnected "))
+        return fields_parse(line, disconnected_fields, record);
     if (str_starts(line, "held "))
         return parse_holder(line, record);
     if (str_starts(line, "totals "))

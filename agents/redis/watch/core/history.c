@@ -667,6 +667,8 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
 
     if (p->outgoing.forced)
         return REDIS_CAUSE_FORCED;
+    if (p->startup.has_expired)
+        return REDIS_CAUSE_STARTED;
     if (newest->epoch && protocol_find_holder(p, newest->primary)->written_off)
         return REDIS_CAUSE_FORCED;
     if (!previous)
@@ -736,6 +738,7 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
                                      .until_s = recovery_point_s,
                                      .keys = h->display.keys,
                                      .killed = h->was_killed,
+                                     .set_aside_epoch = h->display.set_aside_epoch,
                                      .diagnostics = p->diagnostics,
                                      .totals = h->record.totals};
 

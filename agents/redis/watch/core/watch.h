@@ -68,12 +68,14 @@ struct watch {
     struct node_map *node_map;
     struct commands *commands;
     struct process_monitor *process_monitor;
+    struct file_keeper *file_keeper;
     struct witness *witness;
     struct attributes *attributes;
     struct failure_reporter *failure_reporter;
     struct early_promotion *early_promotion;
     struct fencing_monitor *fencing_monitor;
     struct epoch_store *epoch_store;
+    struct disconnected_store *disconnected_store;
     struct heartbeats *heartbeats;
     struct membership *membership;
     struct ticks *ticks;

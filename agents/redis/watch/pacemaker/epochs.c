@@ -8,6 +8,7 @@
 #include "agents/redis/watch/core/epoch_file.h"
 #include "agents/redis/watch/core/stall.h"
 #include "agents/redis/watch/pacemaker/attributes.h"
+#include "agents/redis/watch/pacemaker/disconnected.h"
 #include "lib/base/dual_file.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
@@ -39,6 +40,7 @@ struct epoch_store {
     struct worker *cib_worker;
     struct loop_timer *read_retry_timer, *write_timer;
     bool has_read_cib;
+    struct protocol_disconnected disconnected; /* What the CIB had at startup. */
     int64_t node_epochs[NODES_MAX]; /* The values at startup, in the order of watch->nodes. */
     int64_t published_epoch;        /* The local value that was written or is being written. */
     int64_t scheduled_ms;           /* When the next write became necessary. */
@@ -140,7 +142,7 @@ static void on_startup_timeout(void *data)
         start_protocol(store);
 }
 
-/* Reads the epoch attribute of every node. This runs on the worker's thread. */
+/* Reads the attributes of every node. This runs on the worker's thread. */
 static int read_attributes(void *data)
 {
     struct epoch_store *store = data;
@@ -156,7 +158,7 @@ static int read_attributes(void *data)
         if (!value || parse_int64(value, 0, INT64_MAX, &store->node_epochs[i]) < 0)
             store->node_epochs[i] = EPOCH_UNKNOWN;
     }
-    return 0;
+    return disconnected_read(store->watch->context.instance, &store->disconnected);
 }
 
 /*
@@ -178,6 +180,7 @@ static void on_attributes_read(void *data, int rc)
             merge_node_epoch(&store->initial_record.record, nodes->node[i].id,
                              (uint64_t)store->node_epochs[i]);
     }
+    protocol_merge_disconnected(&store->initial_record.record, &store->disconnected);
     store->published_epoch = store->node_epochs[nodes->local];
     store->has_read_cib = true;
     start_protocol(store);

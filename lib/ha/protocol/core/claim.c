@@ -115,6 +115,8 @@ bool protocol_may_claim(const struct protocol *p)
 void protocol_start_claim(struct protocol *p)
 {
     protocol_transition(p, PROTOCOL_CLAIMING);
+    if (p->startup.has_expired && protocol_missing_node(p))
+        protocol_claim_above_absent(p);
     p->claim.epoch = next_epoch(p);
     p->claim.since_ms = p->now_ms;
 }
@@ -366,11 +368,14 @@ static void step_preparing(struct protocol *p)
     if (!protocol_check_claim(p, &proof) || !protocol_require_recent_snapshot(p))
         return;
 
+    if (p->startup.has_expired)
+        proof = REDIS_PROOF_MISSING;
     /* The new primary would otherwise stay paused for a node that the election did without. */
     if (proof != REDIS_PROOF_NOT_NEEDED && protocol_missing_node(p))
         protocol_mark_current(p);
     p->claim.timeline =
         (struct redis_timeline){.from = protocol_newest_timeline(p)->primary, .proof = proof};
+    p->claim.timeline.resumption = protocol_next_resumption(p, p->startup.has_expired);
     protocol_configure_epoch(p, &p->claim.timeline);
     if (protocol_is_primary(p))
         renew_epoch(p);

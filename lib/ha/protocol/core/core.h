@@ -158,6 +158,11 @@ void protocol_on_interim_state(struct protocol *p, const struct redis_heartbeat 
 void protocol_leave_interim_ring(struct protocol *p);
 void protocol_reconcile_interim_ring(struct protocol *p);
 
+/* latecomer.c keeps the files of a server that the cluster has resumed without. */
+struct redis_resumption protocol_next_resumption(const struct protocol *p, bool passes_over_files);
+void protocol_on_set_aside(struct protocol *p, uint64_t epoch);
+bool protocol_require_set_aside(struct protocol *p);
+
 /* role.c holds the role state machine and points a replica at its primary. */
 void protocol_transition(struct protocol *p, enum protocol_role to);
 void protocol_become_idle(struct protocol *p);
@@ -189,6 +194,10 @@ bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof);
 bool protocol_wants_quorum(const struct protocol *p);
 bool protocol_can_be_durable(const struct protocol *p, const struct quorum_servers *servers);
 void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *timeline);
+
+/* startup_wait.c limits the wait for absent servers after an outage of all. */
+void protocol_reconcile_startup(struct protocol *p);
+void protocol_limit_wait(struct protocol *p, struct rank_input *input, struct rank_result *rank);
 
 /* election.c ranks the servers while there is no primary. */
 bool protocol_has_stream(const struct protocol_member *m);

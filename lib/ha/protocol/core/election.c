@@ -128,6 +128,7 @@ static void rank_members(struct protocol *p)
             input.primary_offset = m->last.offset;
     }
     rank_candidates(&input, &p->election.rank);
+    protocol_limit_wait(p, &input, &p->election.rank);
     p->election.waives_proof = protocol_require_proof(p, &input, &p->election.rank);
 }
 

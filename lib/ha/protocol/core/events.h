@@ -19,6 +19,7 @@
 #define PROTOCOL_CLOSE_MS           500   /* Highest lag at which a handover pauses writes */
 #define PROTOCOL_PROBE_INTERVAL_MS  1000  /* Interval between path probes while all succeed */
 #define PROTOCOL_PROBE_TIMEOUT_MS   500   /* Their time limit, and the interval after a failure */
+#define PROTOCOL_DISCONNECTED_MS    3000  /* Delay until disconnected servers go into the CIB */
 #define PROTOCOL_SYNC_ATTEMPTS      3     /* Failed full syncs before a replica backs off */
 #define PROTOCOL_PROMOTIONS_BITS    16    /* Epoch bits for promotions within one ring */
 #define PROTOCOL_TIMELINES          8
@@ -33,6 +34,7 @@ struct protocol_config {
     uint32_t self;               /* Corosync ID of the local node */
     uint32_t down_after_ms;      /* The down_after parameter */
     uint32_t node_down_after_ms; /* The node_down_after parameter; 0 for no interim ring */
+    uint32_t startup_wait_ms;    /* The startup_wait parameter; 0 for no limit */
     uint64_t session;        /* Random and unique to this run of the daemon; 0 for no heartbeats */
     uint32_t priority;       /* The configured replica-priority */
     uint64_t max_lag;        /* In bytes; 0 for no limit */
@@ -71,6 +73,8 @@ struct protocol_record {
     struct redis_timeline timelines[PROTOCOL_TIMELINES]; /* In ascending order of epoch */
     size_t holder_count;
     struct redis_holder holders[REDIS_MEMBERS_MAX];
+    uint64_t disconnected_epoch; /* The epoch in which `disconnected` was observed */
+    struct redis_disconnected disconnected;
     /*
      * The position that the server's data files are known to have reached. `exact` means that it
      * was recorded at a stop and the server has not run since.
@@ -83,6 +87,13 @@ struct protocol_record {
         /* The `run` of the process that was last the primary of a durable epoch here, or 0 */
         uint64_t primary_run;
     } vote;
+};
+
+/* The disconnected servers as the CIB has them, for nodes whose daemons were not running. */
+struct protocol_disconnected {
+    uint64_t epoch, offset; /* The primary's position at the time */
+    size_t count;
+    uint32_t node[REDIS_MEMBERS_MAX];
 };
 
 /* The state of the data files, as found by the agent before it started the server. */
@@ -219,6 +230,7 @@ enum protocol_event_kind {
     PROTOCOL_EVENT_MESSAGE,        /* A CPG message from `node`, which may be the local node */
     PROTOCOL_EVENT_LINKS,          /* `members` lists the knet links that were up at `at_ms` */
     PROTOCOL_EVENT_FILE,           /* `number` is 1 if the epoch file was written, and 0 if not */
+    PROTOCOL_EVENT_SET_ASIDE,      /* The effect of that name has succeeded for `number` */
     /* The PAUSE, RESUME or MIN_REPLICAS command `number` succeeded */
     PROTOCOL_EVENT_CONFIRMED,
     PROTOCOL_EVENT_WITNESS, /* The result of probing a server */
@@ -316,6 +328,8 @@ enum protocol_effect_kind {
     PROTOCOL_EFFECT_SEND_HEARTBEATS, /* Send each member what protocol_make_heartbeat() returns */
     /* Send a tick now, even if another daemon supplies the usual ones */
     PROTOCOL_EFFECT_PROBE_RING,
+    /* Keep the data files from before the epoch `number`. This is repeated until it succeeds. */
+    PROTOCOL_EFFECT_SET_ASIDE,
 };
 
 struct protocol_effect {

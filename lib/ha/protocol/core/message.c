@@ -222,6 +222,11 @@ static void walk_state(struct cursor *c, struct redis_message *message)
     NUMBER(c, state->route.gate_port);
     ENUM(c, state->reachability.targets.clients, CLIENTS_BY_LOAD_BALANCER);
     NUMBER(c, state->other_primaries);
+    NUMBER(c, state->newest.resumption.epoch);
+    NUMBER(c, state->newest.resumption.from.epoch);
+    NUMBER(c, state->newest.resumption.from.offset);
+    NUMBER(c, state->disconnected.offset);
+    NUMBER(c, state->disconnected.holders);
 }
 
 static void walk_message(struct cursor *c, struct redis_message *message)

@@ -66,7 +66,13 @@ enum member_answer {
 enum redis_proof {
     REDIS_PROOF_NOT_NEEDED, /* The mode was off before it, or is off since */
     REDIS_PROOF_GIVEN,
-    REDIS_PROOF_MISSING,
+    REDIS_PROOF_MISSING, /* This also marks a promotion at the end of startup_wait */
+};
+
+/* A promotion after an outage that has passed over files which may have had newer data. */
+struct redis_resumption {
+    uint64_t epoch;              /* The epoch that it began, or 0 if there has been none */
+    struct quorum_position from; /* The new primary had at least this */
 };
 
 /* A completed promotion. */
@@ -81,6 +87,8 @@ struct redis_timeline {
     bool is_durable;   /* Its writes are acknowledged only when they are on disk */
     enum redis_proof proof;
     uint32_t from; /* Node ID of the previous primary, or 0 */
+    /* The latest one so far. Later epochs inherit it, because only the newest is announced. */
+    struct redis_resumption resumption;
 };
 
 /* The epoch of the data that a node was last known to have. */
@@ -88,6 +96,12 @@ struct redis_holder {
     uint32_t node;
     uint64_t epoch;
     bool written_off; /* The operator has given up its data up to that epoch */
+};
+
+/* The servers that were not replicating when a node last saw the primary accept writes. */
+struct redis_disconnected {
+    uint64_t offset;  /* That of the primary, which dates the observation within its epoch */
+    uint16_t holders; /* One bit for each entry in that node's list of holders */
 };
 
 /* The part of a state message that concerns heartbeats. */
@@ -177,6 +191,7 @@ struct redis_state_message {
     bool rejects_replicas;    /* The primary replies with BUSY, so no replica can connect */
     uint8_t other_primaries;  /* Primaries of other resources on its node; fewer win a tie */
     struct redis_route route; /* Set only by the primary of `newest` */
+    struct redis_disconnected disconnected; /* In the epoch `newest`; zero while `live` */
     uint8_t holder_count;
     struct redis_holder holders[REDIS_MEMBERS_MAX];
 };

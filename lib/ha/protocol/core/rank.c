@@ -7,6 +7,7 @@
 #include "lib/ha/protocol/core/rank.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #define for_each_candidate(input, c)                                                               \
     for (const struct rank_candidate *c = (input)->candidate;                                      \
@@ -335,7 +336,7 @@ static void score_equals(const struct rank_input *input, const struct rank_candi
     for_each_candidate (input, c) {
         bool promotable = is_contender(c, best->epoch) && c->last->priority;
 
-        if (promotable && has_same_data(c, best))
+        if (promotable && !c->was_disconnected && has_same_data(c, best))
             result->score[c - input->candidate] = RANK_SCORE_EQUAL;
     }
 }
@@ -432,4 +433,59 @@ void rank_candidates(const struct rank_input *input, struct rank_result *result)
     }
     score_equals(input, best, result);
     set_winner(input, best, result);
+}
+
+/*
+ * Rule 3: returns the contender that most probably has the newest data, or NULL. Without the last
+ * primary, append-only files are compared by the offsets that they are known to have reached.
+ */
+static const struct rank_candidate *best_by_estimate(const struct rank_input *input, uint64_t top)
+{
+    const struct rank_candidate *best = best_after_restart(input, top);
+
+    if (best && !best->was_disconnected)
+        return best;
+    best = NULL;
+    for_each_candidate (input, c)
+        if (is_contender(c, top) && !c->was_disconnected && (!best || rank_is_higher(c, best)))
+            best = c;
+    return best;
+}
+
+/* Returns true if `c` had stopped replicating, and yet has more than `best` (may be NULL). */
+static bool is_disconnected_and_ahead(const struct rank_candidate *c, uint64_t top,
+                                      const struct rank_candidate *best)
+{
+    if (!is_contender(c, top) || !c->was_disconnected)
+        return false;
+    return !best || c->last->offset > best->last->offset;
+}
+
+enum startup_wait rank_without_absent(struct rank_input *input, uint64_t newest,
+                                      struct rank_result *result)
+{
+    uint64_t top = MAX(top_epoch(input), newest);
+    const struct rank_candidate *best = best_by_estimate(input, top);
+    uint32_t unused;
+
+    if (find_node(input, c, c->has_reported && c->last->server == MEMBER_SERVER_LOADING))
+        return STARTUP_WAIT_LOADING;
+    if (best ? best->last->empty : !find_node(input, c, is_responding(c) && !c->last->empty))
+        return STARTUP_WAIT_EMPTY;
+    if (!find_node(input, c, is_responding(c) && c->epoch == top))
+        return STARTUP_WAIT_SUPERSEDED;
+    if (find_node(input, c, is_disconnected_and_ahead(c, top, best)))
+        return STARTUP_WAIT_DISCONNECTED;
+
+    for (size_t i = 0; i < input->count; i++)
+        input->candidate[i].written_off = !is_responding(&input->candidate[i]);
+    if (!best || find_node(input, c, may_have_unloaded_writes(c, top, best)))
+        return STARTUP_WAIT_OFF;
+    if (find_missing_files(input, top, best) || check_best(input, top, best, &unused))
+        return STARTUP_WAIT_OFF;
+    result->reason = RANK_REASON_NONE;
+    result->node = 0;
+    score_equals(input, best, result);
+    set_winner(input, best, result);
+    return STARTUP_WAIT_APPLIES;
 }

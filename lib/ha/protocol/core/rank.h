@@ -28,6 +28,7 @@ struct rank_candidate {
     bool has_recorded_data; /* It cannot be queried, and the epoch file says that it has data */
     bool last_primary;      /* It was the primary of the newest epoch and has data of it */
     bool passed_over;       /* It is isolated, and has given up the writes that only it has */
+    bool was_disconnected;  /* The last primary is known to have continued without it */
     uint64_t epoch;         /* Epoch of its data */
     const struct redis_state_message *last;
 };
@@ -72,8 +73,27 @@ struct rank_result {
     int score[REDIS_NODES_MAX]; /* RANK_SCORE_* of each candidate */
 };
 
+/* Whether startup_wait ends the wait for absent servers, or why it does not. */
+enum startup_wait {
+    STARTUP_WAIT_OFF,          /* It is not set, or the election is blocked for other reasons */
+    STARTUP_WAIT_APPLIES,      /* There is a winner once the time is up */
+    STARTUP_WAIT_MINORITY,     /* Too few servers are running */
+    STARTUP_WAIT_LOADING,      /* A server is still loading */
+    STARTUP_WAIT_EMPTY,        /* The best server has no keys */
+    STARTUP_WAIT_SUPERSEDED,   /* No server here has data of the newest epoch */
+    STARTUP_WAIT_DISCONNECTED, /* The best server had stopped replicating before the outage */
+};
+
 /* Ranks the candidates. Exactly one score is positive for RANK_DECIDED, and none otherwise. */
 void rank_candidates(const struct rank_input *input, struct rank_result *result);
+
+/*
+ * Rule 3: ranks the sealed servers after an outage of all, and writes the others off in `input`.
+ * `newest` is the epoch of the last known promotion. `result` must be a blocked one, and is changed
+ * only for STARTUP_WAIT_APPLIES.
+ */
+enum startup_wait rank_without_absent(struct rank_input *input, uint64_t newest,
+                                      struct rank_result *result);
 
 /* Rule 3: compares two servers of the same epoch. The offset always comes first. */
 bool rank_is_higher(const struct rank_candidate *a, const struct rank_candidate *b);

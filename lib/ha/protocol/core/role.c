@@ -245,7 +245,7 @@ void protocol_reconcile_role(struct protocol *p)
     if (is_managed_replica(p)) {
         if (must_be_sealed(p))
             protocol_detach(p);
-        else if (primary && may_replicate_from(p, primary))
+        else if (primary && may_replicate_from(p, primary) && protocol_require_set_aside(p))
             replicate_from(p, primary->id);
     }
     if (!protocol_is_in_transition(p))

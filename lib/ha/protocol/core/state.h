@@ -122,6 +122,8 @@ struct protocol_diagnostics {
     uint32_t longest_silence_ms; /* Longest past gap in a peer's heartbeats; 0 if unknown */
     bool is_interim;             /* The server is a read-only interim primary */
     bool is_last_copy;           /* The server is hung, but is spared */
+    enum startup_wait startup_wait;
+    uint32_t wait_left_s; /* With STARTUP_WAIT_APPLIES, the time until the promotion */
 };
 
 /* How soon a state message is needed. */
@@ -326,6 +328,23 @@ struct protocol {
     } pause;
     struct protocol_setting paused;   /* CLIENT PAUSE: 1 or 0 */
     struct protocol_setting replicas; /* min-replicas-to-write */
+
+    /* The limited wait after an outage of all servers (startup_wait.c). */
+    struct {
+        enum startup_wait state;
+        uint64_t since_ms; /* Since when a majority of the servers has been waiting */
+        uint32_t left_s;   /* See struct protocol_diagnostics */
+        bool has_expired;  /* The election has a winner only because the time is up */
+        /* Since when a primary has worked without each server, in the order of the holders */
+        uint64_t disconnected_ms[REDIS_MEMBERS_MAX];
+        uint64_t changed_offset; /* The offset of the primary at the latest of those times */
+    } startup;
+
+    /* The local data files that a resumption has passed over (latecomer.c). */
+    struct {
+        uint64_t epoch; /* The resumption for which they have been set aside */
+        uint64_t requested_ms;
+    } set_aside;
 
     /* The election (election.c). */
     struct {
@@ -552,6 +571,9 @@ struct redis_holder *protocol_holder_slot(struct protocol_record *record, uint32
  */
 bool protocol_is_interim_primary(const struct protocol *protocol);
 
+/* Returns true if the local server must not replicate until its files have been set aside. */
+bool protocol_must_set_aside(const struct protocol *protocol);
+
 /* Returns true while the local replica backs off after repeated full sync failures. */
 bool protocol_full_sync_is_delayed(const struct protocol *protocol);
 
@@ -610,6 +632,18 @@ enum vip_verdict protocol_vip_verdict(const struct protocol *protocol);
 
 /* Returns true if the epoch of the local data is not about to change, and may go into the CIB. */
 bool protocol_may_publish_epoch(const struct protocol *protocol);
+
+/*
+ * Returns true, and fills in `now`, if the local primary must record the disconnected servers in
+ * the CIB, because a majority could otherwise resume without knowing of them.
+ */
+bool protocol_must_publish_disconnected(const struct protocol *protocol,
+                                        const struct protocol_disconnected *published,
+                                        struct protocol_disconnected *now);
+
+/* Adopts what the CIB says about disconnected servers, if that is later than `record`. */
+void protocol_merge_disconnected(struct protocol_record *record,
+                                 const struct protocol_disconnected *published);
 
 /* Returns true if the primary's gate may count the server of `m`. Nothing else decides that. */
 bool protocol_may_confirm(const struct protocol *protocol, const struct protocol_member *m);

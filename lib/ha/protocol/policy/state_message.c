@@ -110,6 +110,11 @@ static void fill_record(const struct protocol *p, struct redis_state_message *st
         state->newest = *protocol_newest_in(on_disk);
     state->holder_count = (uint8_t)on_disk->holder_count;
     memcpy(state->holders, on_disk->holders, sizeof(state->holders));
+
+    /* This matters only after an outage, and its offset would cause a message with every write. */
+    bool is_relevant = !state->live && on_disk->disconnected_epoch == state->newest.epoch;
+    state->disconnected.offset = is_relevant ? on_disk->disconnected.offset : 0;
+    state->disconnected.holders = is_relevant ? on_disk->disconnected.holders : 0;
 }
 
 /* Fills in the heartbeat fields, except for the sequence number, which changes when it is sent. */
@@ -129,6 +134,8 @@ static void fill_diagnostics(const struct protocol *p, struct protocol_diagnosti
     found->longest_silence_ms = p->heartbeat.longest_silence_ms;
     found->is_interim = p->outgoing.early && protocol_is_interim_primary(p);
     found->is_last_copy = p->hang.is_last_copy;
+    found->startup_wait = p->startup.state;
+    found->wait_left_s = p->startup.left_s;
 }
 
 static void build_message(struct protocol *p)
@@ -245,6 +252,8 @@ static enum protocol_urgency urgency_for_caller(const struct protocol *p)
         return PROTOCOL_SEND_NOW;
     if (now->unheard_node != sent->unheard_node ||
         now->longest_silence_ms != sent->longest_silence_ms)
+        return PROTOCOL_SEND_BATCHED;
+    if (now->startup_wait != sent->startup_wait || now->wait_left_s != sent->wait_left_s)
         return PROTOCOL_SEND_BATCHED;
     return p->sent.requested;
 }

@@ -1,0 +1,85 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The files are linked or copied on a worker's thread, because the disk may be slow.
+ */
+#include "agents/redis/watch/server/file_keeper.h"
+
+#include "lib/base/log.h"
+#include "lib/ha/redis_resource/set_aside.h"
+#include <errno.h>
+#include <string.h>
+
+#define DISPLAY_MS 3600000 /* The status mentions the files for this long. */
+
+struct file_keeper {
+    struct watch *watch;
+    struct worker *worker;
+    struct loop_timer *display_timer;
+    int error; /* The result of the last attempt. */
+
+    /* These belong to the worker while it is busy. */
+    struct privileges user;
+    uint64_t epoch;
+};
+
+/* This runs on the worker's thread. */
+static int keep_files(void *data)
+{
+    const struct file_keeper *keeper = data;
+    cleanup_strlist struct strlist settings = {0};
+
+    state_file_read_pairs(keeper->watch->context.state_dir, REDIS_DATA_FILE, &settings);
+    return set_aside_running(&keeper->user, &settings, keeper->epoch);
+}
+
+static void on_files_kept(void *data, int rc)
+{
+    struct file_keeper *keeper = data;
+
+    if (!rc) {
+        log_warning("this server may have writes that the cluster has resumed without; its files "
+                    "were set aside in " SET_ASIDE_EPOCH_NAME " in its data directory",
+                    keeper->epoch);
+        keeper->watch->history.display.set_aside_epoch = keeper->epoch;
+        loop_timer_start(keeper->display_timer, DISPLAY_MS);
+    } else if (rc != -ENODATA && rc != keeper->error) {
+        log_error("cannot set the data files aside: %s; this server does not replicate until that "
+                  "succeeds",
+                  strerror(-rc));
+    }
+    keeper->error = rc == -ENODATA ? 0 : rc;
+    if (!keeper->error)
+        watch_event(keeper->watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_SET_ASIDE,
+                                                            .number = keeper->epoch});
+}
+
+static void on_display_timer(void *data)
+{
+    struct file_keeper *keeper = data;
+
+    keeper->watch->history.display.set_aside_epoch = 0;
+}
+
+void file_keeper_set_aside(struct file_keeper *keeper, uint64_t epoch)
+{
+    if (worker_busy(keeper->worker))
+        return;
+    keeper->user = keeper->watch->server.privileges;
+    keeper->epoch = epoch;
+    (void)worker_start(keeper->worker, keep_files, on_files_kept);
+}
+
+int file_keeper_error(const struct file_keeper *keeper)
+{
+    return keeper && protocol_must_set_aside(keeper->watch->protocol) ? keeper->error : 0;
+}
+
+struct file_keeper *file_keeper_open(struct watch *watch)
+{
+    struct file_keeper *keeper = xcalloc(1, sizeof(*keeper));
+
+    keeper->watch = watch;
+    keeper->worker = worker_new(watch->loop, keeper);
+    keeper->display_timer = loop_timer_new(watch->loop, on_display_timer, keeper);
+    return keeper;
+}
