@@ -39,6 +39,13 @@ def unshare(flags):
         raise OSError(code, f"unshare: {os.strerror(code)}")
 
 
+def setns(file):
+    """Moves the calling thread into the namespace of an open file."""
+    if _libc.setns(file.fileno(), 0) != 0:
+        code = ctypes.get_errno()
+        raise OSError(code, f"setns: {os.strerror(code)}")
+
+
 def hide(directory):
     """Makes a directory appear empty to this process and its future children, and to no others."""
     unshare(CLONE_NEWNS)

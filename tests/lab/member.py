@@ -10,12 +10,13 @@ import os
 import shutil
 import subprocess
 import sys
+from contextlib import contextmanager
 from pathlib import Path
 from xml.etree import ElementTree
 
 from valkey import named
 
-from . import launch
+from . import kernel, launch
 from .errors import LabError
 from .init import ENVIRONMENT
 
@@ -84,6 +85,17 @@ class Client(Member):
         """Returns the caller's environment, plus the mark by which `lab down` finds the process."""
         key, _, value = self.mark.partition("=")
         return dict(os.environ, **(env or {}), **{key: value})
+
+    @contextmanager
+    def network(self):
+        """The sockets that the calling thread creates in this context are the client's for good."""
+        pid = self.lab.state_dir.require_state()["client"]
+        with open("/proc/thread-self/ns/net") as own, open(f"/proc/{pid}/ns/net") as clients:
+            kernel.setns(clients)
+            try:
+                yield
+            finally:
+                kernel.setns(own)
 
 
 class Node(Member):
@@ -182,6 +194,11 @@ class Node(Member):
 
     def read(self, path):
         return self.run(["cat", str(path)]).stdout
+
+    def on_disk(self, path):
+        """Returns the host's path to a file under the node's /usr, /etc or /var, even if the node is off."""
+        state_dir = self.lab.state_dir
+        return Path(f"/proc/{state_dir.require_state()['pid']}/root{state_dir.path}/disks/{self.name}/root{path}")
 
     def crm_mon(self):
         """Returns crm_mon's XML on this node as an element. Raises LabError if Pacemaker is not
