@@ -12,6 +12,7 @@ from cluster.helpers.heartbeats import ring_changes
 from cluster.helpers.proxies import ProxyCluster
 from cluster.helpers.second_instance import add_cache
 from cluster.helpers.setup_cluster import ProfileCluster
+from cluster.helpers.site_outage import DiskCluster
 
 QUEUE, WORKERS, JOBS = "topologies:jobs", 4, 20
 LAB_FINDINGS = ("overcommit-disabled",)  # The nodes cannot change the settings of the shared kernel.
@@ -40,6 +41,7 @@ TOPOLOGIES = {
     "balancer-proxies": Topology(BalancedCluster, {"routed": True, "proxies": 2}),
     "cache": Topology(ProfileCluster, has_cache=True),
     "balancer-cache": Topology(BalancedCluster, {"routed": True}, has_cache=True),
+    "disks": Topology(DiskCluster, {"data_disks": True}),
 }
 
 
