@@ -53,6 +53,8 @@ def pytest_addoption(parser):
     parser.addoption("--package-2-0", type=Path, help="package of release 2.0.0 (default: build it)")
     parser.addoption("--next-package", type=Path, help="package of a simulated future release (default: build it)")
     parser.addoption("--events", type=int, default=3, help="number of events in tests with random faults (default: 3)")
+    parser.addoption("--seed", type=int, default=1, help="seed of the power failures of the site (default: 1)")
+    parser.addoption("--outages", default="", help="regular expression that selects among those, such as 'primary absent'")
     parser.addoption("--moves", type=int, default=3, help="number of consecutive moves by pcs (default: 3)")
     parser.addoption("--join-crashes", type=int, default=2, help="number of crashes shortly after a node has joined (default: 2)")
     parser.addoption("--minutes", type=float, default=1, help="duration of the test on a busy machine (default: 1)")

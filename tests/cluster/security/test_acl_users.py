@@ -11,16 +11,13 @@ from hashlib import sha256
 
 import pytest
 
+from cluster.helpers.acl_guide import ACL_LINES, AUTH, DOCUMENT, HAPROXY_EDIT
 from cluster.helpers.backup_kit import assert_round_trip
 from cluster.helpers.example import WATCH_LOG
-from documents import TOP, commands
+from documents import commands
 
 NODES = ("n1", "n2", "n3")
-DOCUMENT = (TOP / "docs/how-to/acl-users.md").read_text()
-ACL_LINES = re.search(r"^```\n(user .*?)^```$", DOCUMENT, re.M | re.S)[1]
 PERMISSIONS = {fields[1]: fields[4:] for fields in map(str.split, ACL_LINES.splitlines()) if fields[0] == "user"}
-HAPROXY_EDIT = re.search(r"replace `(.*?)` with `(.*?)`", DOCUMENT).groups()
-AUTH = "/etc/redis-ha/auth-of-redis"
 
 
 @pytest.fixture(scope="module")

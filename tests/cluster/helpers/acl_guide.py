@@ -1,0 +1,11 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The configuration in docs/how-to/acl-users.md."""
+
+import re
+
+from documents import TOP
+
+DOCUMENT = (TOP / "docs/how-to/acl-users.md").read_text()
+ACL_LINES = re.search(r"^```\n(user .*?)^```$", DOCUMENT, re.M | re.S)[1]
+HAPROXY_EDIT = re.search(r"replace `(.*?)` with `(.*?)`", DOCUMENT).groups()
+AUTH = "/etc/redis-ha/auth-of-redis"

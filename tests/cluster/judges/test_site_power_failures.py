@@ -1,0 +1,98 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""One `durable` cluster loses power again and again, under writers and with a lagging replica.
+
+Each time, one node stays off until the others accept writes, or boots with a damaged AOF. `--events` sets the number
+of rounds, `--seed` their order, and `--outages` which kinds are drawn.
+"""
+
+import itertools
+import random
+import re
+import time
+from contextlib import nullcontext
+from hashlib import sha256
+from statistics import median
+
+import pytest
+
+from cluster.helpers.acl_guide import ACL_LINES, AUTH, DOCUMENT, HAPROXY_EDIT
+from cluster.helpers.harness import HAPROXY_CFG
+from cluster.helpers.labs import new_lab
+from cluster.helpers.ledger import Ledger
+from cluster.helpers.setup_cluster import CONF, TOKEN
+from cluster.helpers.site_outage import (DiskCluster, assert_nothing_lost, boot, damage, is_set_aside, power_failure,
+                                         wait_majority_listens, wait_ok)
+from cluster.helpers.synchronous_kit import lagging, wait_counted
+
+MAXMEMORY = 32 << 20
+ROLES = ("primary", "confirming", "lagging")
+FAULTS = ("absent", "absent", "short", "block-zeroed", "zeros-appended")
+LOADS = ("plain", "flushall", "maxmemory")
+
+
+class AclCluster(DiskCluster):
+    """It has the users of the guide, with `default` off. The test inspects it as one more user."""
+
+    login = ()
+
+    def __init__(self, lab):
+        super().__init__(lab)
+        lines = "\n".join([ACL_LINES, *re.findall("`(user (?:app|default) .*?)`", DOCUMENT), "user test on #HASH ~* +@all",
+                           f"maxmemory {MAXMEMORY}", "maxmemory-policy noeviction\n"])
+        lines = lines.replace("HASH", sha256(self.password.encode()).hexdigest()).replace("PASSWORD", self.password)
+        self.pcs("resource", "disable", "redis-clone", "--wait=60")
+        for node in lab.nodes:
+            node.write(CONF, re.sub("(?m)^(requirepass|masterauth) .*", "", node.read(CONF)) + lines, 0o640, "root:redis")
+            node.write(HAPROXY_CFG, node.read(HAPROXY_CFG).replace(*HAPROXY_EDIT))
+            node.write(AUTH, f"username ha\npassword {self.password}\n", 0o600)
+        self.login = ("--user", "test")
+        self.pcs("resource", "update", "redis", f"auth_file={AUTH}")
+        self.reload_haproxy("acl")
+        self.pcs("resource", "enable", "redis-clone")
+        wait_counted(self)
+
+    def _cli(self, host, port, args, password=True):
+        return super()._cli(host, port, (*self.login, *args), password)
+
+
+@pytest.fixture
+def durable(pytestconfig):
+    with new_lab(pytestconfig, "site", token=TOKEN, data_disks=True) as lab:
+        yield AclCluster(lab)
+
+
+def run_round(cluster, ledger, draw, role, fault, load):
+    """Returns the seconds from the start of Redis on a majority to the first write."""
+    names = dict(zip(ROLES, [cluster.promoted(), *draw.sample(cluster.replicas(), 2)]))
+    victim = cluster.node(names[role])
+    ledger.write(20)
+    with ledger.memory_full(MAXMEMORY) if load == "maxmemory" else nullcontext():
+        with lagging(cluster, names["primary"], names["lagging"]):
+            if load == "flushall":
+                ledger.flush()
+            with ledger.writing():
+                ledger.wait_writes(draw.randint(10, 100))
+                power_failure(cluster.lab)
+        remains = None if fault == "absent" else damage(victim, fault)
+        first = len(ledger.times)
+        boot(cluster.lab, absent=victim.name if fault == "absent" else None)
+        running = wait_majority_listens(cluster.lab, cluster.redis_port)
+        ledger.write(10)
+    assert_nothing_lost(cluster, ledger)
+    # The lagging replica need not have confirmed what it has lost.
+    assert remains is None or role == "lagging" or is_set_aside(victim, remains)
+    return ledger.times[first] - running
+
+
+def test_power_failures_of_the_site_lose_nothing(durable, pytestconfig, report_figure):
+    draw, ledger, delays = random.Random(pytestconfig.getoption("--seed")), Ledger(durable, "app"), []
+    kinds = [kind for kind in itertools.product(ROLES, FAULTS, LOADS) if re.search(pytestconfig.getoption("--outages"), " ".join(kind))]
+    draw.shuffle(kinds)
+    for number, kind in zip(range(pytestconfig.getoption("--events")), itertools.cycle(kinds)):
+        print(f"\n{time.strftime('%T')} round {number + 1}, {' '.join(kind)}: ", end="", flush=True)
+        delays.append(run_round(durable, ledger, draw, *kind))
+        print(f"{delays[-1]:.1f} s", end="", flush=True)
+        report_figure(f"{' '.join(kind)}: first write {delays[-1]:.1f} s after Redis ran on a majority")
+    wait_ok(durable)
+    report_figure(f"{len(delays)} power failures lost none of {len(ledger.times)} acknowledged writes; the first write took"
+                  f" {median(delays):.1f} s ({min(delays):.1f} to {max(delays):.1f})")
