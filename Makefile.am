@@ -66,6 +66,7 @@ lib_librha_a_SOURCES = \
 	lib/pacemaker/scheduler.c lib/pacemaker/scheduler.h \
 	lib/pacemaker/simulate.c \
 	lib/pacemaker/transition.c lib/pacemaker/transition.h \
+	lib/redis/aof.c lib/redis/aof.h \
 	lib/redis/async.c lib/redis/async.h \
 	lib/redis/client.c lib/redis/client.h \
 	lib/redis/wire.c lib/redis/wire.h \
@@ -113,12 +114,14 @@ protocol_sources = \
 	lib/ha/protocol/policy/reconfiguration.c \
 	lib/ha/protocol/policy/rejected_writes.c \
 	lib/ha/protocol/policy/auto_switchover.c \
+	lib/ha/protocol/policy/reload.c \
 	lib/ha/protocol/policy/route.c \
 	lib/ha/protocol/policy/score.c \
 	lib/ha/protocol/policy/state_message.c
 
-# The barrier is shared by redis-gate and the simulation.
-barrier_sources = agents/redis/gate/core/barrier.c agents/redis/gate/core/barrier.h
+# The barrier and the recorder are shared by redis-gate and the simulation.
+barrier_sources = agents/redis/gate/core/barrier.c agents/redis/gate/core/barrier.h \
+	agents/redis/gate/core/recorder.c agents/redis/gate/core/recorder.h
 
 # So are the rules of vrrp-watch.
 eligibility_sources = agents/vrrp/watch/eligibility.c agents/vrrp/watch/eligibility.h
@@ -199,8 +202,10 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/routing/vip_clients.c lib/ha/routing/vip_clients.h \
 	lib/ha/routing/vip_verdict.c lib/ha/routing/vip_verdict.h \
 	lib/ha/routing/vrrp.h \
+	lib/ha/redis_resource/watermark.c lib/ha/redis_resource/watermark.h \
 	lib/ha/redis_resource/watch_client.c lib/ha/redis_resource/watch_client.h \
 	agents/redis/agent/crash_report.c \
+	lib/ha/redis_resource/aof_check.c lib/ha/redis_resource/aof_check.h \
 	lib/ha/redis_resource/data_files.c lib/ha/redis_resource/data_files.h \
 	lib/ha/redis_resource/file_conflicts.c lib/ha/redis_resource/file_conflicts.h \
 	lib/ha/redis_resource/dataset.c lib/ha/redis_resource/dataset.h \
@@ -290,9 +295,12 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/server/process.c agents/redis/watch/server/process.h \
 	agents/redis/watch/server/file_keeper.c agents/redis/watch/server/file_keeper.h \
 	agents/redis/watch/server/witness.c agents/redis/watch/server/witness.h \
+	agents/redis/gate/channel.c agents/redis/gate/channel.h \
 	agents/redis/gate/poller.c agents/redis/gate/poller.h \
 	agents/redis/gate/query.c agents/redis/gate/query.h \
 	agents/redis/gate/relay.c agents/redis/gate/relay.h \
+	agents/redis/gate/responder.c agents/redis/gate/responder.h \
+	agents/redis/gate/writer.c agents/redis/gate/writer.h \
 	agents/vrrp/watch/adverts.c agents/vrrp/watch/adverts.h \
 	agents/vrrp/watch/connections.c agents/vrrp/watch/connections.h \
 	agents/vrrp/watch/fitness.c agents/vrrp/watch/fitness.h \
@@ -459,6 +467,9 @@ unit_tests = \
 	tests/unit/test_clock \
 	tests/unit/test_dual_file \
 	tests/unit/test_gate_barrier \
+	tests/unit/test_gate_channel \
+	tests/unit/test_gate_recorder \
+	tests/unit/test_watermark \
 	tests/unit/test_quorum \
 	tests/unit/test_format_election \
 	tests/unit/test_format_helpers \

@@ -41,6 +41,8 @@ struct redis_info {
     bool loading, aof_enabled;
     /* After a full resynchronization, the AOF is stale until it has been rewritten. */
     bool aof_rewriting, aof_rewrite_scheduled;
+    int64_t aof_size, aof_base_size; /* aof_current_size and aof_base_size, in bytes. */
+    int64_t aof_buffered; /* aof_buffer_length: the bytes that are written before the reply. */
     char aof_rewrite_status[8], aof_write_status[8]; /* "ok" or "err". */
     char rdb_save_status[8];
     bool rdb_saving;

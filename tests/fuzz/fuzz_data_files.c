@@ -1,11 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Uses the input as the header of an RDB file and as an AOF manifest. The measured size must be
- * explained by the files in the data directory, so that no file outside it can have been counted.
+ * Uses the input as the header of an RDB file, as an AOF and as its manifest. The measured size
+ * must be explained by the files in the data directory, so that no file outside it can have been
+ * counted.
  */
 #include "replay.h"
 
 #include "lib/ha/redis_resource/state_files.h"
+#include "lib/redis/aof.h"
 #include <ftw.h>
 #include <sys/stat.h>
 
@@ -51,6 +53,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     extent = redis_stored_extent(&server, &settings);
     /* A manifest has at most 65536 bytes, and each of its lines has at least ten. */
     if (extent.size > 65536 / 10 * (7 + 2 * size))
+        abort();
+
+    size_t complete = aof_complete_length((const char *)data, size);
+    if (complete > size || aof_complete_length((const char *)data, complete) != complete)
         abort();
     return 0;
 }

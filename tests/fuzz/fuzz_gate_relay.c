@@ -166,13 +166,18 @@ static void take_step(struct world *world, uint8_t code, uint8_t argument)
     }
 }
 
+static bool never_divert(void *data, int fd)
+{
+    return false;
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct world world = {.base = event_base_new(), .barrier.has_session = true};
 
     signal(SIGPIPE, SIG_IGN);
-    world.relay =
-        gate_relay_open(world.base, &world.barrier, CLIENTS + 2, connect_to_server, &world);
+    world.relay = gate_relay_open(world.base, &world.barrier, CLIENTS + 2, connect_to_server,
+                                  never_divert, &world);
     for (size_t i = 0; i < CLIENTS; i++)
         world.pair[i] = (struct pair){.client.fd = -1, .server.fd = -1};
     for (size_t i = 0; i < size / 2 && i < STEPS_MAX; i++) {

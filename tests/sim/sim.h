@@ -8,7 +8,7 @@
 #ifndef RHA_SIM_H
 #define RHA_SIM_H
 
-#include "agents/redis/gate/core/barrier.h"
+#include "agents/redis/gate/core/recorder.h"
 #include "lib/ha/protocol/protocol.h"
 #include "sim_fault.h"
 #include "sim_loss.h"
@@ -89,6 +89,7 @@ enum sim_event_kind {
     EV_GATE_READ,
     EV_GATE_QUERY,
     EV_GATE_REPLY,
+    EV_GATE_SYNC,
     EV_END,
 };
 
@@ -194,6 +195,7 @@ struct sim_promotion {
 
 enum sim_gate_reply {
     GATE_REPLY_POSITION,
+    GATE_REPLY_CONFIRMATION,
     GATE_REPLY_BUSY,
     GATE_REPLY_CLOSED
 };
@@ -203,9 +205,19 @@ struct sim_gate_connection {
     bool is_configured, is_connected;
     bool is_closed; /* The server has closed it, and the gate has yet to notice */
     bool awaits_poll;
-    uint64_t query; /* Number of the outstanding query, or 0 */
+    uint64_t query;               /* Number of the outstanding query, or 0 */
+    struct recorder_mark request; /* For a replica's gate; the epoch is 0 for a server */
+    bool awaits_sync;             /* That gate has the request, and is writing its watermark */
     enum sim_gate_reply reply;
     struct barrier_position position;
+};
+
+/* A node's watermark file. */
+struct sim_watermark {
+    uint64_t ended;
+    struct quorum_position position;
+    uint32_t extent; /* The length of the AOF in stream entries */
+    bool is_damaged; /* The AOF has lost some of those */
 };
 
 struct sim_gate {
@@ -215,6 +227,9 @@ struct sim_gate {
     uint64_t outdated_at; /* Since when its daemon has had other orders, or 0 */
     struct sim_gate_connection connection[SIM_NODES];
     struct barrier barrier;
+    struct recorder recorder;
+    uint32_t shift;   /* That of the stream which the recorder has last seen */
+    uint64_t syncing; /* Identifies the write of the watermark that is in progress */
     /* The replies to these writes are held from `first` on, and in transit from `unread` on. */
     size_t first, unread, end;
     uint16_t pending[SIM_WRITES];
@@ -235,7 +250,8 @@ struct sim_server {
     uint64_t script_since;
     uint64_t rejects_aof_until; /* A process that starts earlier loads only half of its AOF */
     bool has_load_errors;
-    uint64_t responsive_since; /* End of the last hang, SIGSTOP or script */
+    struct sim_watermark watermark; /* As found by the agent */
+    uint64_t responsive_since;      /* End of the last hang, SIGSTOP or script */
     enum member_role role;
     enum member_link link;
     int upstream; /* Its primary, or -1 */
@@ -331,6 +347,7 @@ struct sim_node {
     struct sim_watch watch;
     struct sim_gate gate;
     struct protocol_record disk;
+    struct sim_watermark watermark;
     uint64_t file_fails_until;
     uint64_t wall_clock_ahead;
     bool is_in_cib;

@@ -181,6 +181,12 @@ static bool has_given_up_writes(const struct sim *sim, int other, int node)
     return sim->node[node].decision.isolated >> other & 1;
 }
 
+/* An AOF has no offset. A watermark says only which of its writes may have been acknowledged. */
+static bool has_offset(const struct sim_node *n)
+{
+    return n->watch.protocol.own.exact && !n->watch.protocol.own.from_watermark;
+}
+
 /* Checks that no visible server has newer data than the new primary. */
 static void check_newest(struct sim *sim, int node)
 {
@@ -196,7 +202,7 @@ static void check_newest(struct sim *sim, int node)
         if (!other->live && sim->node[i].watch.protocol.outgoing.epoch == 0)
             continue;
         /* Servers without an offset cannot be compared; the last primary is preferred. */
-        if (!sim->node[i].watch.protocol.own.exact || !sim->node[node].watch.protocol.own.exact)
+        if (!has_offset(&sim->node[i]) || !has_offset(&sim->node[node]))
             continue;
         /* One of them was force-promoted with older data and accepted no write. */
         if (sim->loss_accepted && other->length == server->length)
@@ -237,7 +243,8 @@ static void check_reported(struct sim *sim, int node)
         if (has_given_up_writes(sim, other, node))
             continue;
         /* The epoch and offset of a server that has loaded an AOF are only a lower limit. */
-        bool is_complete_aof = !own->exact && p->claim.timeline.proof == REDIS_PROOF_GIVEN;
+        bool is_complete_aof =
+            !has_offset(&sim->node[node]) && p->claim.timeline.proof == REDIS_PROOF_GIVEN;
         struct sim_server reported = sim->node[other].server;
         reported.length =
             MIN(reported.length, (uint32_t)report->offset + sim->stream[reported.stream].shift);
@@ -501,12 +508,14 @@ static void dump(struct sim *sim)
                                            ? p->record.timelines[p->record.timeline_count - 1].epoch
                                            : 0));
         const struct redis_vote *vote = &p->outgoing.vote;
-        sim_trace(sim, i,
-                  "  vote: valid %d ended %llu accepted %llu:%lld intact %d aof %llu; %u servers",
-                  vote->is_valid, (unsigned long long)vote->ended,
-                  (unsigned long long)vote->accepted.epoch, (long long)vote->accepted.offset,
-                  vote->is_intact, (unsigned long long)vote->epoch_in_aof,
-                  protocol_newest_timeline(p)->servers.count);
+        sim_trace(
+            sim, i,
+            "  vote: valid %d ended %llu accepted %llu:%lld intact %d mark %llu:%llu; %u servers",
+            vote->is_valid, (unsigned long long)vote->ended,
+            (unsigned long long)vote->accepted.epoch, (long long)vote->accepted.offset,
+            vote->is_intact, (unsigned long long)n->watermark.position.epoch,
+            (unsigned long long)n->watermark.position.offset,
+            protocol_newest_timeline(p)->servers.count);
         for (size_t j = 0; j < p->member_count; j++) {
             const struct protocol_member *m = &p->member[j];
             sim_trace(sim, i,

@@ -226,6 +226,7 @@ static void replace(struct sim *sim, int node)
     n->server.disk_stream = -1;
     n->server.files_lost = n->server.is_truncated = n->has_intact_disk = false;
     n->disk = (struct protocol_record){0};
+    n->watermark = (struct sim_watermark){0};
     n->sequence = n->sequence_on_disk = 0;
 }
 
@@ -250,6 +251,13 @@ static bool misses_data(const struct sim *sim, const struct sim_server *server,
                         (uint32_t)stored->offset) < 0;
 }
 
+/* Records that the files have just become shorter. */
+static void record_damage(struct sim_node *n)
+{
+    n->has_intact_disk = false;
+    n->watermark.is_damaged |= n->server.disk_length < n->watermark.extent;
+}
+
 /*
  * Simulates an unmounted volume or a restored old backup. A running daemon relies on its memory
  * rather than its epoch file.
@@ -266,7 +274,7 @@ static void lose_files(struct sim *sim, int node, bool all)
         server->disk_stream = -1;
     server->disk_length = all ? 0 : server->disk_length / 2;
     server->is_truncated = true;
-    sim->node[node].has_intact_disk = false;
+    record_damage(&sim->node[node]);
     server->files_lost = misses_data(sim, server, &sim->node[node].disk) &&
                          (!runs || misses_data(sim, server, &watch->protocol.record));
     sim_trace(sim, node, "its files have only %d:%u", server->disk_stream, server->disk_length);
@@ -325,7 +333,7 @@ static void damage_tail(struct sim *sim, int node, bool is_torn)
     if (server->disk_stream < 0)
         return;
     server->disk_length -= MIN(lost, server->disk_length);
-    sim->node[node].has_intact_disk = false;
+    record_damage(&sim->node[node]);
     sim_trace(sim, node, "its AOF ends at %d:%u", server->disk_stream, server->disk_length);
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Models redis-gate around the real barrier, in synchronous schedules.
+ * Models redis-gate around the real barrier and recorder, in synchronous schedules.
  *
  * Each write also counts as sent through its server's gate without WAIT, provided that the gate
  * admits clients. A client also reads through every gate at each poll.
@@ -146,6 +146,38 @@ static void release_replies(struct sim *sim, struct sim_gate *gate)
     }
 }
 
+/* ---- The watermark ---- */
+
+/* Starts a write if one is due, and tells the barrier what the local node confirms. */
+static void update_watermark(struct sim *sim, int node)
+{
+    struct sim_node *n = &sim->node[node];
+    struct sim_gate *gate = &n->gate;
+
+    if (recorder_begin_write(&gate->recorder)) {
+        uint64_t done = draw_arrival(sim) + draw(sim, sim->slow_file);
+        struct sim_event *event = sim_at(sim, done, EV_GATE_SYNC, node);
+
+        event->b = gate->syncing = ++sim->gate_queries;
+        event->c = (uint64_t)gate->recorder.on_disk.offset + gate->shift;
+    }
+    barrier_on_watermark(&gate->barrier, recorder_confirm(&gate->recorder, n->watermark.ended));
+    release_replies(sim, gate);
+}
+
+/* The files may have been lost since the write began. */
+static void complete_write(struct sim *sim, int node, uint32_t extent)
+{
+    struct sim_node *n = &sim->node[node];
+    struct recorder_mark mark = n->gate.recorder.written;
+
+    n->watermark.position = (struct quorum_position){mark.epoch, (uint64_t)mark.offset};
+    n->watermark.extent = extent;
+    n->watermark.is_damaged = !n->server.live && n->server.disk_length < extent;
+    recorder_on_written(&n->gate.recorder, true);
+    update_watermark(sim, node);
+}
+
 /* ---- Queries ---- */
 
 static void schedule_message(struct sim *sim, enum sim_event_kind kind, int node, int target)
@@ -161,6 +193,10 @@ static void send_query(struct sim *sim, int node, int target)
     struct sim_gate *gate = &sim->node[node].gate;
 
     gate->connection[target].query = ++sim->gate_queries;
+    gate->connection[target].awaits_sync = false;
+    gate->connection[target].request = gate->recorder.requested;
+    if (target == node || !gate->barrier.orders.is_durable)
+        gate->connection[target].request.epoch = 0;
     if (target == node)
         barrier_ask_primary(&gate->barrier);
     else
@@ -193,6 +229,8 @@ void gate_close_connections(struct sim *sim, int server)
 
         connection->is_closed = connection->is_connected;
     }
+    if (gate_runs(sim, server))
+        recorder_on_position(&sim->node[server].gate.recorder, NULL);
     /* This is the worst moment for a freeze, since the gate may then hear a replica first. */
     if (sim->node[server].gate.first < sim->node[server].gate.end && draw(sim, 2))
         freeze(sim, server);
@@ -236,6 +274,16 @@ static void record_copies(struct sim *sim, const struct sim_gate *gate, int repl
     }
 }
 
+/* Records what a server shows its own gate, which may confirm that to a durable primary later. */
+static void observe_locally(struct sim *sim, int node)
+{
+    const struct sim_server *server = &sim->node[node].server;
+
+    sim->node[node].gate.shift = sim->stream[server->stream].shift;
+    if (server->upstream >= 0 && sim->node[node].gate.barrier.orders.is_durable)
+        record_copies(sim, &sim->node[server->upstream].gate, node);
+}
+
 /* Lets a server answer INFO. Returns false if the query has to wait in its socket. */
 static bool execute_query(struct sim *sim, int node, int target)
 {
@@ -252,8 +300,67 @@ static bool execute_query(struct sim *sim, int node, int target)
         connection->is_connected = true;
         connection->reply = server->script ? GATE_REPLY_BUSY : GATE_REPLY_POSITION;
         connection->position = position_of(sim, server);
-        if (target != node && !server->script)
+        if (target == node)
+            observe_locally(sim, node);
+        else if (!server->script)
             record_copies(sim, gate, target);
+    }
+    schedule_message(sim, EV_GATE_REPLY, node, target);
+    return true;
+}
+
+/* Lets a replica's gate query its server. Returns false if it must wait. */
+static bool query_for_primary(struct sim *sim, int target)
+{
+    const struct sim_server *server = &sim->node[target].server;
+    struct sim_gate *gate = &sim->node[target].gate;
+    struct sim_gate_connection *local = &gate->connection[target];
+    struct barrier_position position = position_of(sim, server);
+    bool is_connected = local->is_connected && !local->is_closed;
+
+    if (!server->up || (!is_connected && sim->now < server->refuses_until)) {
+        recorder_on_position(&gate->recorder, NULL);
+        return true;
+    }
+    if (!server_runs(sim, target) || local->query)
+        return false;
+    if (!is_connected)
+        recorder_on_position(&gate->recorder, NULL);
+    local->is_connected = true;
+    local->is_closed = false;
+    if (server->script)
+        return true;
+    observe_locally(sim, target);
+    recorder_on_position(&gate->recorder, &position);
+    update_watermark(sim, target);
+    return true;
+}
+
+/* Lets a replica's gate answer a request. Returns false if that has to wait. */
+static bool execute_request(struct sim *sim, int node, int target)
+{
+    struct sim_gate_connection *connection = &sim->node[node].gate.connection[target];
+    struct sim_node *replica = &sim->node[target];
+    struct recorder *recorder = &replica->gate.recorder;
+
+    if (replica->gate.running && !gate_runs(sim, target))
+        return false;
+    connection->reply = GATE_REPLY_CONFIRMATION;
+    connection->position.offset = BARRIER_NO_OFFSET;
+    if (connection->request.epoch == replica->gate.barrier.orders.epoch) {
+        int64_t confirmed = recorder_confirm(recorder, replica->watermark.ended);
+
+        recorder_request(recorder, connection->request.offset);
+        if (confirmed < connection->request.offset && !connection->awaits_sync) {
+            if (!query_for_primary(sim, target))
+                return false;
+            connection->awaits_sync = true;
+        }
+        if (recorder->is_writing) {
+            schedule_message(sim, EV_GATE_QUERY, node, target);
+            return true;
+        }
+        connection->position.offset = recorder_confirm(recorder, replica->watermark.ended);
     }
     schedule_message(sim, EV_GATE_REPLY, node, target);
     return true;
@@ -268,6 +375,10 @@ static void on_primary_reply(struct sim *sim, int node, const struct barrier_pos
                   gate->end - gate->first);
         discard_replies(gate);
     }
+    recorder_on_position(&gate->recorder, position);
+    if (position && gate->barrier.has_session)
+        recorder_request(&gate->recorder, position->offset);
+    update_watermark(sim, node);
 }
 
 /* Passes a reply to the barrier. A query without progress is repeated only at the next poll. */
@@ -292,7 +403,10 @@ static void receive_reply(struct sim *sim, int node, int target)
         int64_t previous = gate->barrier.replica[target].offset;
         uint64_t released = gate->barrier.released;
 
-        barrier_on_replica(&gate->barrier, (size_t)target, position);
+        if (connection->reply == GATE_REPLY_CONFIRMATION)
+            barrier_on_confirmation(&gate->barrier, (size_t)target, connection->position.offset);
+        else
+            barrier_on_replica(&gate->barrier, (size_t)target, position);
         connection->awaits_poll =
             gate->barrier.replica[target].offset <= previous && gate->barrier.released == released;
     }
@@ -312,7 +426,7 @@ void gate_end(struct sim *sim, int node)
         return;
     sim_trace(sim, node, "gate exits");
     gate->running = false;
-    gate->frozen_until = 0;
+    gate->frozen_until = gate->syncing = 0;
     discard_replies(gate);
     memset(&gate->barrier, 0, sizeof(gate->barrier));
     memset(gate->connection, 0, sizeof(gate->connection));
@@ -327,15 +441,13 @@ static void apply_orders(struct sim *sim, int node)
                                     .epoch = given->epoch,
                                     .replid = {(char)given->replid.byte[0]},
                                     .is_durable = given->is_durable,
-                                    .required = given->required};
+                                    .required = given->required,
+                                    .on_disk = (int64_t)given->on_disk};
     unsigned targets = 1U << node;
 
-    for (int i = 0; i < SIM_NODES; i++) {
-        if (!given->replica[i])
-            continue;
-        targets |= 1U << (given->replica[i] - 1);
-        orders.on_disk[given->replica[i] - 1] = (int64_t)given->on_disk[i];
-    }
+    for (int i = 0; i < SIM_NODES; i++)
+        if (given->replica[i])
+            targets |= 1U << (given->replica[i] - 1);
     if (barrier_configure(&gate->barrier, &orders))
         discard_replies(gate);
     for (int i = 0; i < sim_servers(sim); i++) {
@@ -364,6 +476,10 @@ static void configure(struct sim *sim, int node)
             return;
         gate_end(sim, node);
     }
+    if (!gate->running)
+        gate->recorder = (struct recorder){
+            .orders = &gate->barrier.orders,
+            .written = {n->watermark.position.epoch, (int64_t)n->watermark.position.offset}};
     gate->running = true;
     gate->outdated_at = 0;
     protocol_gate_orders(p, &gate->orders);
@@ -373,8 +489,10 @@ static void configure(struct sim *sim, int node)
         .is_known = true,
         .port = SIM_GATE_PORT,
         .ended = gate->barrier.orders.ended,
+        .watermark_epoch = gate->recorder.synced.epoch,
         .released = {gate->barrier.released_epoch, (uint64_t)gate->barrier.released_offset}};
     if (!p->gate.is_known || p->gate.ended != event.gate.ended ||
+        p->gate.watermark_epoch != event.gate.watermark_epoch ||
         p->gate.released.offset != event.gate.released.offset)
         watch_event(sim, node, &event);
 }
@@ -409,6 +527,8 @@ static void poll_gate(struct sim *sim, int node)
     struct sim_gate *gate = &n->gate;
 
     configure(sim, node);
+    if (gate->recorder.synced.epoch && !sim->healed && draw(sim, 4 * FAULT_POLLS) == 0)
+        inject_fault(sim, node); /* The gate of a durable epoch's replica matters too. */
     if (!gate_runs(sim, node) ||
         (!gate->barrier.has_session && n->server.role != MEMBER_ROLE_PRIMARY))
         return;
@@ -417,6 +537,10 @@ static void poll_gate(struct sim *sim, int node)
     read_data(sim, node);
     if (!gate->connection[node].query)
         send_query(sim, node, node);
+    for (int i = 0; i < sim_servers(sim) && gate->barrier.has_session; i++)
+        if (gate->barrier.orders.is_durable && gate->connection[i].is_configured &&
+            !gate->connection[i].query && gate->barrier.replica[i].offset == BARRIER_NO_OFFSET)
+            send_query(sim, node, i); /* This gives it its first watermark. */
     send_needed_queries(sim, node);
     if (!sim->healed && draw(sim, FAULT_POLLS) == 0)
         inject_fault(sim, node);
@@ -495,11 +619,17 @@ static bool deliver(struct sim *sim, const struct sim_event *event)
         if (!gate_runs(sim, node))
             return !gate->running;
         read_replies(sim, gate, event->a);
+    } else if (event->kind == EV_GATE_SYNC) {
+        if (gate->syncing != event->b || !gate_runs(sim, node))
+            return gate->syncing != event->b;
+        complete_write(sim, node, (uint32_t)event->c);
     } else {
         if (gate->connection[target].query != event->b)
             return true;
         if (!redis_connected(sim, node, target))
             return false;
+        if (event->kind == EV_GATE_QUERY && gate->connection[target].request.epoch)
+            return execute_request(sim, node, target);
         if (event->kind == EV_GATE_QUERY)
             return execute_query(sim, node, target);
         if (!gate_runs(sim, node))
@@ -523,6 +653,7 @@ bool gate_event(struct sim *sim, const struct sim_event *event)
     case EV_GATE_READ:
     case EV_GATE_QUERY:
     case EV_GATE_REPLY:
+    case EV_GATE_SYNC:
         if (!deliver(sim, event))
             sim_again(sim, event, sim->now + MS + draw(sim, 2 * POLL_INTERVAL));
         return true;

@@ -153,6 +153,7 @@ void server_start(struct sim *sim, int node)
     if (server->has_load_errors)
         server->length /= 2;
     server->rewrites_until = 0;
+    server->watermark = sim->node[node].watermark;
     server->files = sim->persistence == SIM_AOF && server->files_lost ? PROTOCOL_FILES_TRUNCATED
                     : server->saved                                   ? PROTOCOL_FILES_CLEAN
                                                                       : PROTOCOL_FILES_UNCLEAN;
@@ -454,6 +455,8 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->backlog_start = server->backlog_start - stream->shift + 1;
     snapshot->saved_s = server->saved_at;
     snapshot->files = server->files;
+    snapshot->watermark = server->watermark.position;
+    snapshot->has_loaded_watermark = server->had_files && !server->watermark.is_damaged;
     snapshot->has_load_errors = server->has_load_errors;
     snapshot->eligible = sim->now >= server->rejects_until && !pacemaker_awaits_fencing(sim, node);
     snapshot->full = server_is_full(sim, node);

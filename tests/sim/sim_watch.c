@@ -391,6 +391,13 @@ static void deliver_signal(struct sim *sim, const struct sim_event *event)
     }
 }
 
+/* Shows the gate which epochs have ended on disk, and then reads its watermark. */
+static struct quorum_position read_watermark(struct sim_node *n)
+{
+    n->watermark.ended = protocol_ended_in(&n->disk);
+    return n->watermark.position;
+}
+
 /* Completes a write of the epoch file and reports success or failure. */
 static void on_file_written(struct sim *sim, const struct sim_event *event)
 {
@@ -400,6 +407,7 @@ static void on_file_written(struct sim *sim, const struct sim_event *event)
 
     if (input.number)
         n->disk = n->watch.protocol.file.writing;
+    input.watermark = read_watermark(n);
     watch_event(sim, event->node, &input);
 }
 
@@ -436,6 +444,7 @@ static void load_record(struct sim *sim, int node)
     struct protocol_event event = {.kind = PROTOCOL_EVENT_RECORD, .record = sim->node[node].disk};
     struct protocol_record *record = &event.record;
 
+    event.watermark = read_watermark(&sim->node[node]);
     for (int i = 0; i < sim->nodes && !sim->stale_cib; i++) {
         uint32_t id = (uint32_t)i + 1;
         size_t at = 0;

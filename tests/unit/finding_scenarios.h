@@ -462,6 +462,7 @@ static void report_reason(const char *name, char *reason)
     X(startup_wait_has_no_candidate, DOWN, "newest-data-unavailable time_left=", \
       block_election(RANK_REASON_HOLDER_ABSENT); power_off(n2); \
       facts.report.startup_wait = STARTUP_WAIT_DISCONNECTED) \
+    X(aof_was_damaged, OK, "aof-damaged node=n2 directory=damaged-7", n2->redis.damaged = 7) \
     X(files_were_set_aside, OK, "files-set-aside node=n2 directory=before-epoch-7", \
       n2->redis.set_aside_epoch = 7) \
     X(awaited_node_fails, DOWN, "newest-data-unavailable is_offline= | redis-failed node=n2", \

@@ -7,6 +7,7 @@
 #include "format_samples.h"
 
 #include "agents/redis/gate/poller.c"
+#include "agents/redis/watch/cluster/heartbeats.h"
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/gate/settings.h"
 #include "lib/ha/redis_resource/inspect.h"
@@ -31,7 +32,8 @@ static struct strlist split(const char *text)
 struct gate_request {
     struct redis_address server, replica;
     struct privileges owner;
-    char username[16], password[16];
+    char username[16], password[16], manifest[16];
+    uint8_t key[2][GATE_KEY_SIZE];
     struct protocol_gate_orders orders;
 };
 
@@ -44,10 +46,14 @@ static const struct piece gate_sample[] = {
     VALUE("\nreplid=f3000000000000000000000000000000000000ff",
           orders.replid.byte, [0] = 0xf3, [19] = 0xff),
     BOOLEAN("\ndurable=", orders.is_durable),
+    BOOLEAN("\naof-abandoned=", orders.has_abandoned_aof),
     VALUE("\nrequired=1012", orders.required, 1012),
+    VALUE("\non-disk=1014", orders.on_disk, 1014),
+    VALUE("\nmanifest=/a.manifest", manifest, "/a.manifest"),
+    VALUE("\nkey=f400000000000000000000000000000000000000000000000000000000000000", key[0], 0xf4),
     VALUE("\nreplica1=192.0.2.12", replica.host, "192.0.2.12"),
     VALUE(" 1013", replica.port, 1013),
-    VALUE("\non-disk1=1014", orders.on_disk[1], 1014),
+    VALUE("\nkey1=f500000000000000000000000000000000000000000000000000000000000000", key[1], 0xf5),
     VALUE("\nowner=1015", owner.uid, 1015),
     VALUE("\nusername=agent", username, "agent"),
     VALUE("\npassword=secret", password, "secret"),
@@ -55,9 +61,18 @@ static const struct piece gate_sample[] = {
 };
 #undef RECORD
 
+static const struct gate_request *gate_being_written;
+
+/* This replaces the derivation, whose result no sample could choose. */
+void heartbeats_gate_key(struct heartbeats *heartbeats, uint32_t node, uint8_t key[GATE_KEY_SIZE])
+{
+    memcpy(key, gate_being_written->key[node == 2], GATE_KEY_SIZE);
+}
+
 static char *write_gate(const void *record)
 {
-    static struct watch watch = {.nodes = {.count = 1, .node[0].id = 2}};
+    static struct protocol protocol = {.member_count = 1, .member[0].id = 2};
+    static struct watch watch = {.protocol = &protocol, .nodes = {.count = 1, .node[0].id = 2}};
     const struct gate_request *sample = record;
     struct protocol_gate_orders orders = sample->orders;
     cleanup_strlist struct strlist settings = {0};
@@ -71,6 +86,9 @@ static char *write_gate(const void *record)
                                                     .user = &sample->owner,
                                                     .username = sample->username,
                                                     .password = sample->password};
+    gate_being_written = sample;
+    strcpy(watch.local.aof_manifest, sample->manifest);
+    protocol.member[0].last.reachability.targets.port[PATH_GATE] = (uint16_t)sample->replica.port;
     orders.replica[1] = 2;
     node_map_set_address(watch.node_map, 2, &sample->replica);
     gate_settings_collect(&watch, &orders, &settings);
@@ -82,11 +100,16 @@ static bool read_gate(const char *wire, void *record)
     struct gate_request *read = record;
     struct barrier barrier = {0};
     struct event_base *base = event_base_new();
-    struct gate_poller *poller = gate_poller_open(base, &barrier, NULL);
+    struct gate_poller *poller = gate_poller_open(base, &barrier, NULL, NULL);
+    struct gate_settings values = {0};
     struct strlist settings = split(wire);
     struct login login;
 
-    gate_poller_configure(poller, &settings);
+    assert_int_equal(fields_from_list(&settings, gate_setting_fields, &values), 0);
+    gate_poller_configure(poller, &values, &settings);
+    strcpy(read->manifest, values.manifest);
+    memcpy(read->key[0], values.key, GATE_KEY_SIZE);
+    memcpy(read->key[1], poller->replica[1].key, GATE_KEY_SIZE);
     login_open(&login, &poller->settings);
     strcpy(read->server.host, poller->local.host);
     strcpy(read->replica.host, poller->replica[1].host);
@@ -98,8 +121,9 @@ static bool read_gate(const char *wire, void *record)
     read->orders.ended = barrier.orders.ended;
     read->orders.epoch = barrier.orders.epoch;
     read->orders.is_durable = barrier.orders.is_durable;
+    read->orders.has_abandoned_aof = values.has_abandoned_aof;
     read->orders.required = (uint32_t)barrier.orders.required;
-    read->orders.on_disk[1] = (uint64_t)barrier.orders.on_disk[1];
+    read->orders.on_disk = (uint64_t)barrier.orders.on_disk;
     login_close(&login);
     gate_poller_close(poller);
     event_base_free(base);

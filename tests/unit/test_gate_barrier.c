@@ -118,28 +118,18 @@ static void durable_session_ends_without_an_aof(void **state)
     assert_true(query(primary));
 }
 
-static void first_aof_after_a_full_sync_confirms_nothing(void **state)
+static void durable_release_needs_watermarks_of_both(void **state)
 {
     struct barrier_position *replica = REPLICA("a", 10);
 
-    barrier.orders.is_durable = true;
+    barrier.orders.is_durable = replica->has_aof = true;
+    barrier_on_watermark(&barrier, 10);
     assert_false(confirm(0, replica));
-    replica->has_aof = replica->is_rewriting = true;
-    assert_false(confirm(0, replica));
-    replica->is_rewriting = false;
-    assert_true(confirm(0, replica));
-
-    replica->is_rewriting = true;
-    hold_at(replica->offset = 20);
-    assert_true(confirm(0, replica));
-    confirm(0, NULL); /* It restarts, and joins a snapshot that had begun at an earlier offset. */
-    hold_at(20);
-    assert_false(confirm(0, replica));
-    barrier.orders.on_disk[0] = 20;
-    assert_true(confirm(0, replica));
-    replica->backlog_start = 21;
-    hold_at(replica->offset = 30);
-    assert_false(confirm(0, replica));
+    barrier_on_watermark(&barrier, 9);
+    barrier_on_confirmation(&barrier, 0, 10);
+    assert_false(is_released());
+    barrier_on_watermark(&barrier, 10);
+    assert_true(is_released());
 }
 
 static void replica_needs_replid_link_and_offset(void **state)
@@ -243,7 +233,7 @@ int main(void)
         cmocka_unit_test_setup(ended_epoch_is_never_served_again, setup),
         cmocka_unit_test_setup(released_offset_allows_for_an_earlier_gate, setup),
         cmocka_unit_test_setup(durable_session_ends_without_an_aof, setup),
-        cmocka_unit_test_setup(first_aof_after_a_full_sync_confirms_nothing, setup),
+        cmocka_unit_test_setup(durable_release_needs_watermarks_of_both, setup),
         cmocka_unit_test_setup(replica_needs_replid_link_and_offset, setup),
         cmocka_unit_test_setup(each_replica_counts_once, setup),
         cmocka_unit_test_setup(nothing_is_released_without_settings, setup),

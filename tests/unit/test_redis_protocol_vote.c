@@ -47,67 +47,90 @@ static void claim_of_unknown_age_gives_no_vote(void **unused)
     assert_false(machine.record.vote.is_valid);
 }
 
-static uint64_t epoch_of_gate(void)
-{
-    struct protocol_gate_orders orders;
+static const struct quorum_position watermark = {1, 90};
 
-    protocol_gate_orders(&machine, &orders);
-    return orders.epoch;
-}
-
-static void gate_waits_until_a_lost_aof_is_recorded(void **unused)
+/* Restarts the daemon in a durable epoch that it has opened, beside a new server process. */
+static void restart_in_durable_epoch(void)
 {
-    start_as_primary();
+    struct protocol_event event;
+
     disk.timelines[0].servers = next.servers;
     disk.timelines[0].is_durable = disk.vote.is_valid = true;
     disk.vote.accepted = (struct quorum_position){1, QUORUM_ALL};
     config.synchronous = snapshot.aof = snapshot.syncs_every_write = true;
     snapshot.run = PROTOCOL_RUN_UNKNOWN + 1;
-    inject(1010, restart_watch());
-    inject_snapshot(1010);
-    write_file(1010);
-    assert_int_equal(epoch_of_gate(), 1);
-
-    snapshot.syncs_every_write = false;
-    inject_snapshot(1020);
-    assert_int_equal(epoch_of_gate(), 0);
-    write_file(1030);
-    assert_int_equal(epoch_of_gate(), 1);
+    event = restart_watch();
+    event.watermark = watermark;
+    inject(1010, event);
 }
 
-/*
- * Returns the epoch up to which the AOF counts as lost, after a daemon has found the durable
- * primary to be a replica. That process had loaded an RDB file, and `run` identifies the present
- * one.
- */
-static uint64_t aof_lost_after_unseen_demotion(uint64_t run)
+static bool gate_knows_abandoned_aof(void)
+{
+    struct protocol_gate_orders orders;
+
+    protocol_gate_orders(&machine, &orders);
+    return orders.has_abandoned_aof;
+}
+
+static void gate_learns_of_a_first_rewrite(void **unused)
 {
     start_as_primary();
-    disk.timelines[0].servers = next.servers;
-    disk.timelines[0].is_durable = disk.vote.is_valid = true;
-    config.synchronous = snapshot.aof = snapshot.syncs_every_write = true;
-    snapshot.stored_s = 1;
-    snapshot.run = 10;
-    inject(1010, restart_watch());
+    restart_in_durable_epoch();
     inject_snapshot(1010);
-    write_file(1010);
-
-    snapshot.role = MEMBER_ROLE_REPLICA;
-    snapshot.link = MEMBER_LINK_DOWN;
-    snapshot.run = run;
-    inject(1020, restart_watch());
+    assert_false(gate_knows_abandoned_aof());
+    snapshot.rewrite = PROTOCOL_REWRITE_FIRST;
     inject_snapshot(1020);
-    return machine.record.vote.aof_lost;
+    assert_true(gate_knows_abandoned_aof());
 }
 
-static void demoted_primary_keeps_its_aof(void **unused)
+/* Returns the offset of the vote, after the gate has confirmed 95 while the epoch was ending. */
+static uint64_t vote_after_end_of_epoch(uint64_t unmarked)
 {
-    assert_int_equal(aof_lost_after_unseen_demotion(10), 0);
+    start_as_replica();
+    disk.vote.unmarked = unmarked;
+    restart_in_durable_epoch();
+    peer[2].ended = 1;
+    inject_state(1020, 2, &peer[2]);
+    assert_int_equal(machine.record.vote.accepted.offset, QUORUM_ALL);
+    while (machine.file.write_pending)
+        inject(1030, (struct protocol_event){
+                         .kind = PROTOCOL_EVENT_FILE, .number = 1, .watermark = {1, 95}});
+    return machine.record.vote.accepted.offset;
 }
 
-static void restart_from_an_rdb_file_loses_the_aof(void **unused)
+static void watermark_closes_the_vote_after_the_promise(void **unused)
 {
-    assert_int_equal(aof_lost_after_unseen_demotion(11), 1);
+    assert_int_equal(vote_after_end_of_epoch(0), 95);
+}
+
+static void watermark_does_not_cover_an_epoch_without_any(void **unused)
+{
+    assert_int_equal(vote_after_end_of_epoch(1), QUORUM_ALL);
+}
+
+static void only_a_loaded_extent_gives_a_position(void **unused)
+{
+    start_as_replica();
+    disk.vote.unmarked = 0;
+    restart_in_durable_epoch();
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.replid = (struct redis_replid){0};
+    snapshot.watermark = watermark;
+    snapshot.from_aof = snapshot.has_loaded_watermark = snapshot.empty =
+        true; /* As after FLUSHALL */
+    inject_snapshot(1010);
+    assert_true(machine.outgoing.vote.has_position);
+    assert_int_equal(machine.outgoing.offset, watermark.offset);
+
+    snapshot.aof = false; /* A full sync has failed. */
+    inject_snapshot(1020);
+    assert_false(machine.outgoing.vote.has_position);
+
+    snapshot.aof = true;
+    snapshot.from_aof = snapshot.has_loaded_watermark = snapshot.empty = false;
+    inject_snapshot(1030);
+    assert_false(machine.outgoing.vote.has_position);
+    assert_false(machine.outgoing.eligible);
 }
 
 /* Node 2 was the durable primary and has loaded its AOF. Node 3 is absent. */
@@ -125,7 +148,7 @@ static void proof_waits_for_a_forced_epoch(void **unused)
     peer[2].role = MEMBER_ROLE_REPLICA;
     peer[2].final = true;
     peer[2].ended = 1;
-    peer[2].vote = (struct redis_vote){.is_valid = true, .is_on_disk = true, .epoch_in_aof = 1};
+    peer[2].vote = (struct redis_vote){.is_valid = true, .is_on_disk = true, .has_position = true};
     inject_state(1030, 2, &peer[2]);
     assert_int_equal(machine.election.rank.verdict, RANK_BLOCKED);
     assert_int_equal(machine.election.rank.node, 3);
@@ -141,9 +164,10 @@ int main(void)
         cmocka_unit_test(unknown_epoch_needs_a_majority),
         cmocka_unit_test(witnessed_claim_gives_a_vote),
         cmocka_unit_test(claim_of_unknown_age_gives_no_vote),
-        cmocka_unit_test(gate_waits_until_a_lost_aof_is_recorded),
-        cmocka_unit_test(demoted_primary_keeps_its_aof),
-        cmocka_unit_test(restart_from_an_rdb_file_loses_the_aof),
+        cmocka_unit_test(gate_learns_of_a_first_rewrite),
+        cmocka_unit_test(watermark_closes_the_vote_after_the_promise),
+        cmocka_unit_test(watermark_does_not_cover_an_epoch_without_any),
+        cmocka_unit_test(only_a_loaded_extent_gives_a_position),
         cmocka_unit_test(proof_waits_for_a_forced_epoch),
     };
 

@@ -61,7 +61,7 @@ static struct protocol_record full(void)
     record.stored.offset = 123456789012345;
     record.stored.exact = true;
     record.vote.is_valid = true;
-    record.vote.primary_run = UINT64_MAX - 1;
+    record.vote.unmarked = UINT64_MAX - 1;
     return record;
 }
 
@@ -76,7 +76,7 @@ static void record_round_trip(void **state)
     assert_string_equal(text, again);
     assert_int_equal(after.stored.offset, before.stored.offset);
     assert_int_equal(after.ended, 7);
-    assert_int_equal(after.vote.primary_run, before.vote.primary_run);
+    assert_int_equal(after.vote.unmarked, before.vote.unmarked);
     assert_memory_equal(&after.timelines[3].replid, &before.timelines[3].replid,
                         sizeof(struct redis_replid));
     assert_true(strlen(text) < DUAL_FILE_TEXT_MAX);

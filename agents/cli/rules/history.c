@@ -152,6 +152,9 @@ static void report_files_set_aside(const struct facts *facts, struct findings *f
         if (node->redis.set_aside_epoch)
             findings_add(findings, FINDING_FILES_SET_ASIDE, node->name, "directory",
                          text_format(SET_ASIDE_EPOCH_NAME, node->redis.set_aside_epoch));
+        if (node->redis.damaged)
+            findings_add(findings, FINDING_AOF_DAMAGED, node->name, "directory",
+                         text_format(SET_ASIDE_DAMAGED_NAME, node->redis.damaged));
     }
 }
 

@@ -100,6 +100,21 @@ static char *find_damaged_path(const struct redis_server *server, const char *ca
 }
 
 /*
+ * Has the next start move an AOF aside that the server could not load, since the other servers can
+ * do without it. A cause that all of them may have in common is left to the operator.
+ */
+static void record_unloadable(const struct redis_server *server, const char *cause)
+{
+    struct redis_stored stored = redis_stored_load(server->context);
+    bool needs_other_program =
+        strstr(cause, "Unknown command") || strcasestr(cause, "module") || strstr(cause, "version");
+
+    if (stored.from_aof && stored.watermark.epoch && !needs_other_program &&
+        redis_flag_is_set(server, REDIS_FLAG_OVERRIDES))
+        redis_flag_set(server, REDIS_FLAG_UNLOADABLE, true);
+}
+
+/*
  * Returns the exit reason if `cause` shows that the data files are damaged, or NULL. It applies
  * only to a clone, where another node may still have the data. The caller frees the text.
  */
@@ -112,6 +127,7 @@ static char *format_corruption_advice(const struct redis_server *server, const c
 
     if (server->mode != REDIS_MODE_PROMOTABLE || !error)
         return NULL;
+    record_unloadable(server, cause);
     user = server_user(server->params->user, server->binary);
     path = find_damaged_path(server, cause);
     reason = finding_reason(FINDING_DATA_FILES_DAMAGED, "user", user, "path", path, "error", error);
@@ -276,8 +292,8 @@ static enum ocf_exit wait_for_port(const struct redis_server *server, struct dea
                                  : "the kernel is writing its core dump or freeing its memory");
 }
 
-enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct deadline deadline,
-                                    struct redis_view *view)
+static enum ocf_exit launch_once(const struct redis_server *server, struct deadline deadline,
+                                 struct redis_view *view)
 {
     off_t log_end = find_log_end(server);
     struct proc_id id;
@@ -289,7 +305,16 @@ enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct de
     rc = redis_launch(server, &id);
     if (rc)
         return rc;
-    rc = wait_for_response(server, &id, log_end, deadline, view);
+    return wait_for_response(server, &id, log_end, deadline, view);
+}
+
+enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct deadline deadline,
+                                    struct redis_view *view)
+{
+    enum ocf_exit rc = launch_once(server, deadline, view);
+
+    if (rc && redis_flag_is_set(server, REDIS_FLAG_UNLOADABLE))
+        rc = launch_once(server, deadline, view);
     if (rc)
         return rc;
     redis_set_replication_credentials(server, view, deadline);

@@ -2,9 +2,11 @@
 /*
  * redis-gate SOCKET UID GID PORT ADDRESS... relays the clients of synchronous mode. redis-watch
  * starts it as root. It listens on PORT at each ADDRESS and on the Unix socket SOCKET, and becomes
- * the given user before it reads any input. Everything else arrives on that socket.
+ * the given user before it reads any input. Standard input is the watermark file.
+ * Everything else arrives on that socket.
  */
 #include "agents/redis/gate/poller.h"
+#include "agents/redis/gate/responder.h"
 #include "lib/base/log.h"
 #include "lib/process/child.h"
 #include "lib/process/sockets.h"
@@ -19,7 +21,7 @@
 
 #define FIRST_ADDRESS     5  /* The index in argv. */
 #define LISTENERS_MAX     17 /* Redis binds up to 16 addresses, and one is the Unix socket. */
-#define OWN_DESCRIPTORS   24 /* Apart from the listeners, these are not available to clients. */
+#define OWN_DESCRIPTORS   36 /* Apart from the listeners, these are not available to clients. */
 #define REQUEST_TIMEOUT_S 5
 #define KEEPALIVE_S       60
 
@@ -28,6 +30,8 @@ struct gate {
     struct barrier barrier;
     struct gate_relay *relay;
     struct gate_poller *poller;
+    struct gate_writer *writer;
+    struct gate_responder *responder;
     struct evconnlistener *listener[LISTENERS_MAX]; /* The Unix socket is the last. */
     size_t listener_count;
     int port;
@@ -44,6 +48,13 @@ static int connect_to_server(void *data, int client_fd)
     int rc = connection_local_host(client_fd, host);
 
     return rc ? rc : fd_tcp_connect(host, gate_poller_server_port(gate->poller), false);
+}
+
+static bool divert_gate(void *data, int fd)
+{
+    const struct gate *gate = data;
+
+    return gate_responder_adopt(gate->responder, fd);
 }
 
 static void on_client(struct evconnlistener *listener, evutil_socket_t fd, struct sockaddr *address,
@@ -100,13 +111,19 @@ static void on_request(struct bufferevent *connection, void *data)
     const struct gate *gate = data;
     cleanup_secret char *body = complete_request(bufferevent_get_input(connection));
     struct gate_status status = {.port = gate->port};
+    struct gate_settings values = {0};
     struct strlist settings = {0};
     cleanup_free char *reply = NULL;
 
     if (!body)
         return;
     strlist_split(body, &settings);
-    gate_poller_configure(gate->poller, &settings);
+    /* A malformed request has no epoch, so nothing is confirmed. */
+    (void)fields_from_list(&settings, gate_setting_fields, &values);
+    gate_writer_configure(gate->writer, &values);
+    gate_responder_configure(gate->responder, values.key);
+    gate_poller_configure(gate->poller, &values, &settings);
+    status.watermark_epoch = gate_writer_epoch(gate->writer);
     gate_poller_describe(gate->poller, &status);
     gate_relay_describe(gate->relay, &status);
     reply = gate_status_write(&status);
@@ -190,7 +207,26 @@ static void on_signal(evutil_socket_t number, short what, void *base)
     event_base_loopbreak(base);
 }
 
-/* Serves until SIGTERM. Queries are sent between batches of events, so that one serves many. */
+/*
+ * Acts on a batch of events, so that one query or watermark serves many. Returns false if the gate
+ * must exit. After a failed sync, only a new process with a new descriptor can try again.
+ */
+static bool update(struct gate *gate)
+{
+    int rc = gate_writer_update(gate->writer);
+
+    if (rc) {
+        log_error("cannot write the watermark file: %s", strerror(-rc));
+        return false;
+    }
+    barrier_on_watermark(&gate->barrier, gate_writer_confirm(gate->writer));
+    gate_responder_update(gate->responder);
+    gate_relay_update(gate->relay);
+    gate_poller_update(gate->poller);
+    return follow_server_port(gate);
+}
+
+/* Serves until SIGTERM. */
 static void serve(struct gate *gate)
 {
     struct event *terminate = evsignal_new(gate->base, SIGTERM, on_signal, gate->base);
@@ -199,16 +235,19 @@ static void serve(struct gate *gate)
     if (!terminate || evsignal_add(terminate, NULL))
         abort();
     log_notice("listening on port %d for up to %zu clients", gate->port, clients_max);
-    gate->relay = gate_relay_open(gate->base, &gate->barrier, clients_max, connect_to_server, gate);
-    gate->poller = gate_poller_open(gate->base, &gate->barrier, gate->relay);
+    gate->relay = gate_relay_open(gate->base, &gate->barrier, clients_max, connect_to_server,
+                                  divert_gate, gate);
+    gate->writer = gate_writer_open(gate->base, &gate->barrier.orders, STDIN_FILENO);
+    gate->responder = gate_responder_open(gate->base, &gate->barrier.orders, gate->writer);
+    gate->poller = gate_poller_open(gate->base, &gate->barrier, gate->relay, gate->writer);
     while (event_base_loop(gate->base, EVLOOP_ONCE) == 0 && !event_base_got_break(gate->base)) {
-        gate_relay_update(gate->relay);
-        gate_poller_update(gate->poller);
-        if (!follow_server_port(gate))
+        if (!update(gate))
             break;
     }
     gate_poller_close(gate->poller);
     gate_relay_close(gate->relay);
+    gate_responder_close(gate->responder);
+    gate_writer_close(gate->writer);
     event_free(terminate);
 }
 

@@ -29,6 +29,7 @@ struct server {
     struct query query;
     char host[INET6_ADDRSTRLEN];
     int port; /* 0 if there is no such server. */
+    uint8_t key[GATE_KEY_SIZE];
     int64_t offset;
     int64_t misses, failures;
 };
@@ -36,6 +37,7 @@ struct server {
 struct gate_poller {
     struct barrier *barrier;
     struct gate_relay *relay;
+    struct gate_writer *writer;
     struct event *timer;
     struct strlist settings;
     struct privileges owner; /* Only the user ID is used. */
@@ -76,6 +78,7 @@ static void on_local_result(void *data, int rc, const struct barrier_position *p
         poller->refused_since_us = 0;
     else if (!poller->refused_since_us)
         poller->refused_since_us = clock_us();
+    gate_writer_on_position(poller->writer, position, server->query.started_us);
     if (rc == -EBUSY)
         return;
 
@@ -89,6 +92,8 @@ static void on_local_result(void *data, int rc, const struct barrier_position *p
     } else if (was_stalled && !poller->barrier->is_stalled) {
         log_notice("accepting clients again: the replicas have caught up");
     }
+    if (poller->barrier->has_session && poller->barrier->orders.is_durable)
+        gate_writer_request(poller->writer, server->offset);
     gate_relay_update(poller->relay);
 }
 
@@ -99,14 +104,17 @@ static void on_replica_result(void *data, int rc, const struct barrier_position 
     size_t index = (size_t)(server - poller->replica);
 
     record_result(server, position);
-    barrier_on_replica(poller->barrier, index, position);
+    if (position && server->query.is_to_gate)
+        barrier_on_confirmation(poller->barrier, index, position->offset);
+    else
+        barrier_on_replica(poller->barrier, index, position);
     if (poller->barrier->replica[index].offset >= poller->local.offset) /* It may confirm reads. */
         server->misses = 0;
 }
 
 /* ---- Connections ---- */
 
-static void connect_to(struct server *server)
+static void log_in_to(struct server *server)
 {
     struct gate_poller *poller = server->poller;
     cleanup_login struct login login = {0};
@@ -119,6 +127,16 @@ static void connect_to(struct server *server)
     if (server == &poller->local)
         endpoint.user = &poller->owner;
     query_connect(&server->query, &endpoint);
+}
+
+static void connect_to(struct server *server)
+{
+    const struct gate_poller *poller = server->poller;
+
+    if (server != &poller->local && poller->barrier->orders.is_durable)
+        query_connect_gate(&server->query, server->host, server->port, server->key);
+    else
+        log_in_to(server);
 }
 
 static void disconnect_from(struct server *server)
@@ -155,7 +173,11 @@ static void send_query(struct server *server)
         barrier_ask_primary(poller->barrier);
     else
         barrier_ask_replica(poller->barrier, (size_t)(server - poller->replica));
-    query_send(&server->query, poller->barrier->orders.is_durable);
+    if (server->query.is_to_gate)
+        query_request(&server->query,
+                      (struct recorder_mark){poller->barrier->orders.epoch, poller->local.offset});
+    else
+        query_send(&server->query, poller->barrier->orders.is_durable);
 }
 
 /* Takes the server's next step if it is due. Returns the time of the next check. */
@@ -179,10 +201,11 @@ static int64_t advance(struct server *server, bool is_needed, int64_t now_us)
 static int64_t advance_local(struct gate_poller *poller, int64_t now_us)
 {
     uint64_t activity = gate_relay_activity(poller->relay);
-    bool is_needed =
-        barrier_needs_primary(poller->barrier) || gate_relay_has_waiting_clients(poller->relay);
+    bool needs_position = gate_writer_needs_position(poller->writer);
+    bool is_needed = needs_position || barrier_needs_primary(poller->barrier) ||
+                     gate_relay_has_waiting_clients(poller->relay);
 
-    if (activity != poller->activity)
+    if (activity != poller->activity || needs_position)
         poller->local.misses = 0;
     poller->activity = activity;
     return poller->local.port ? advance(&poller->local, is_needed, now_us) : INT64_MAX;
@@ -240,12 +263,15 @@ static void apply_orders(struct gate_poller *poller, const struct gate_settings 
         .epoch = values->epoch,
         .is_durable = values->is_durable,
         .required = values->required,
+        .on_disk = values->on_disk,
     };
 
     snprintf(orders.replid, sizeof(orders.replid), "%s", values->replid);
-    memcpy(orders.on_disk, values->on_disk, sizeof(orders.on_disk));
-    if (orders.epoch > poller->barrier->orders.epoch)
+    if (orders.epoch > poller->barrier->orders.epoch) {
         poller->local.misses = 0;
+        for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) /* An answer is valid for one epoch. */
+            disconnect_from(&poller->replica[i]);
+    }
     if (barrier_configure(poller->barrier, &orders)) {
         log_notice("closing all clients: the epoch has ended");
         gate_relay_update(poller->relay);
@@ -253,20 +279,19 @@ static void apply_orders(struct gate_poller *poller, const struct gate_settings 
     }
 }
 
-void gate_poller_configure(struct gate_poller *poller, struct strlist *settings)
+void gate_poller_configure(struct gate_poller *poller, const struct gate_settings *values,
+                           struct strlist *settings)
 {
-    struct gate_settings values = {0};
-
     strlist_clear(&poller->settings);
     poller->settings = *settings;
     *settings = (struct strlist){0};
 
-    /* A malformed request has no epoch, so nothing is confirmed. */
-    (void)fields_from_list(&poller->settings, gate_setting_fields, &values);
-    apply_orders(poller, &values);
-    set_address(&poller->local, values.server);
-    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++)
-        set_address(&poller->replica[i], values.replica[i]);
+    apply_orders(poller, values);
+    set_address(&poller->local, values->server);
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {
+        set_address(&poller->replica[i], values->replica[i]);
+        memcpy(poller->replica[i].key, values->replica_key[i], GATE_KEY_SIZE);
+    }
 }
 
 int gate_poller_server_port(const struct gate_poller *poller)
@@ -315,12 +340,13 @@ static void server_init(struct server *server, struct gate_poller *poller, struc
 }
 
 struct gate_poller *gate_poller_open(struct event_base *base, struct barrier *barrier,
-                                     struct gate_relay *relay)
+                                     struct gate_relay *relay, struct gate_writer *writer)
 {
     struct gate_poller *poller = xcalloc(1, sizeof(*poller));
 
     poller->barrier = barrier;
     poller->relay = relay;
+    poller->writer = writer;
     poller->timer = evtimer_new(base, on_timer, NULL);
     if (!poller->timer)
         abort();
@@ -332,7 +358,7 @@ struct gate_poller *gate_poller_open(struct event_base *base, struct barrier *ba
 
 void gate_poller_close(struct gate_poller *poller)
 {
-    gate_poller_configure(poller, &(struct strlist){0});
+    gate_poller_configure(poller, &(struct gate_settings){0}, &(struct strlist){0});
     event_free(poller->timer);
     free(poller);
 }

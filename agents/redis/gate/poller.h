@@ -7,20 +7,22 @@
 #define RHA_REDIS_GATE_POLLER_H
 
 #include "agents/redis/gate/relay.h"
-#include "lib/base/strlist.h"
+#include "agents/redis/gate/writer.h"
+#include "lib/ha/redis_resource/gate_settings.h"
 
 struct gate_poller;
 
 /* The arguments must outlive the poller, which does nothing until it is configured. */
 struct gate_poller *gate_poller_open(struct event_base *base, struct barrier *barrier,
-                                     struct gate_relay *relay);
+                                     struct gate_relay *relay, struct gate_writer *writer);
 void gate_poller_close(struct gate_poller *poller);
 
 /*
- * Applies the settings of lib/ha/redis_resource/gate_control.h, and takes over the list's contents.
- * Only connections to servers whose address has changed are closed.
+ * Applies a request of redis-watch, and takes over the contents of its list, which has the login.
+ * Within an epoch, only connections to servers whose address has changed are closed.
  */
-void gate_poller_configure(struct gate_poller *poller, struct strlist *settings);
+void gate_poller_configure(struct gate_poller *poller, const struct gate_settings *values,
+                           struct strlist *settings);
 
 /* Sends the queries that are due. This must be called after each batch of events. */
 void gate_poller_update(struct gate_poller *poller);

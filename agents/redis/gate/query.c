@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Drives a struct redis_wire, which handles TLS and the protocol, with libevent.
+ * Drives a struct redis_wire, which handles TLS and the protocol, or a struct channel with
+ * libevent.
  */
 #include "agents/redis/gate/query.h"
 
@@ -16,7 +17,10 @@ static void fail(struct query *query, int rc, const char *problem)
         event_free(steal_pointer(&query->writable));
     }
     free(steal_pointer(&query->replication));
-    redis_wire_close(&query->wire);
+    if (query->is_to_gate)
+        channel_close(&query->channel);
+    else
+        redis_wire_close(&query->wire);
     query->state = QUERY_CLOSED;
     query->done(query->data, rc, NULL);
 }
@@ -24,8 +28,27 @@ static void fail(struct query *query, int rc, const char *problem)
 void query_close(struct query *query, int rc)
 {
     if (query->state != QUERY_CLOSED)
-        fail(query, rc, redis_wire_problem(&query->wire, rc));
+        fail(query, rc, query->is_to_gate ? strerror(-rc) : redis_wire_problem(&query->wire, rc));
 }
+
+/* Waits for a new connection. `fd` may be a negative errno value. */
+static void await_connection(struct query *query, int fd, event_callback_fn on_event)
+{
+    query->state = QUERY_CONNECTING;
+    query->started_us = clock_us();
+    if (fd < 0) {
+        query_close(query, fd);
+        return;
+    }
+    query->readable = event_new(query->base, fd, EV_READ | EV_PERSIST, on_event, query);
+    query->writable = event_new(query->base, fd, EV_WRITE, on_event, query);
+    if (!query->readable || !query->writable)
+        abort();
+    if (event_add(query->readable, NULL) || event_add(query->writable, NULL))
+        query_close(query, -ENOMEM);
+}
+
+/* ---- A server ---- */
 
 static void handle_info(struct query *query, const char *text)
 {
@@ -42,6 +65,8 @@ static void handle_info(struct query *query, const char *text)
     position.has_aof = info.aof_enabled;
     position.is_rewriting = info.aof_rewriting || info.aof_rewrite_scheduled;
     position.backlog_start = info.has_backlog ? info.backlog_start : INT64_MAX;
+    position.aof_size = (int64_t)((uint64_t)info.aof_size + (uint64_t)info.aof_buffered);
+    position.aof_base_size = info.aof_base_size;
     memcpy(position.replid, info.replid, sizeof(position.replid));
     query->problem[0] = '\0';
     query->done(query->data, 0, &position);
@@ -105,19 +130,9 @@ void query_connect(struct query *query, const struct redis_endpoint *endpoint)
 {
     int rc = redis_wire_open(&query->wire, endpoint, false);
 
-    query->state = QUERY_CONNECTING;
-    query->started_us = clock_us();
+    query->is_to_gate = false;
     query->has_password = endpoint->password;
-    if (rc) {
-        query_close(query, rc);
-        return;
-    }
-    query->readable = event_new(query->base, query->wire.fd, EV_READ | EV_PERSIST, on_ready, query);
-    query->writable = event_new(query->base, query->wire.fd, EV_WRITE, on_ready, query);
-    if (!query->readable || !query->writable)
-        abort();
-    if (event_add(query->readable, NULL) || event_add(query->writable, NULL))
-        query_close(query, -ENOMEM);
+    await_connection(query, rc ? rc : query->wire.fd, on_ready);
 }
 
 /* Before Redis 7, INFO takes only one section. */
@@ -130,4 +145,52 @@ void query_send(struct query *query, bool wants_persistence)
     if (wants_persistence)
         redis_wire_queue(&query->wire, (const char *const[]){"INFO", "persistence", NULL});
     on_ready(query->wire.fd, EV_WRITE, query);
+}
+
+/* ---- Another gate ---- */
+
+/* Returns 0, or the -errno with which the connection must be closed. */
+static int receive_from_gate(struct query *query)
+{
+    struct recorder_mark answer = {0};
+    /* Our greeting must be the first line. */
+    int rc = query->channel.lines ? channel_receive(&query->channel, &answer) : -EAGAIN;
+
+    if (query->state == QUERY_CONNECTING && query->channel.is_established)
+        query->state = QUERY_IDLE;
+    if (rc)
+        return rc == -EAGAIN ? 0 : rc;
+    if (query->state != QUERY_PENDING)
+        return -EPROTO;
+    query->state = QUERY_IDLE;
+    query->problem[0] = '\0';
+    query->done(query->data, 0, &(struct barrier_position){.offset = answer.offset});
+    return 0;
+}
+
+static void on_gate_ready(evutil_socket_t fd, short what, void *data)
+{
+    struct query *query = data;
+    int rc = what & EV_WRITE ? channel_greet(&query->channel) : receive_from_gate(query);
+
+    if (rc)
+        query_close(query, rc);
+}
+
+void query_connect_gate(struct query *query, const char *host, int port,
+                        const uint8_t key[GATE_KEY_SIZE])
+{
+    query->is_to_gate = true;
+    channel_open(&query->channel, fd_tcp_connect(host, port, false), key);
+    await_connection(query, query->channel.fd, on_gate_ready);
+}
+
+void query_request(struct query *query, struct recorder_mark request)
+{
+    int rc = channel_send(&query->channel, request);
+
+    query->state = QUERY_PENDING;
+    query->started_us = clock_us();
+    if (rc)
+        query_close(query, rc);
 }

@@ -45,6 +45,7 @@ struct client {
     struct gate_relay *relay;
     int fd, server_fd; /* The latter is -1 unless the client is connected. */
     int64_t accepted_us;
+    struct event *first_input; /* This exists only while the client waits for a session. */
     struct stream requests, replies;
     /* The older hold keeps its ticket, so that a steady flow of replies cannot postpone it. */
     struct hold holds[2];
@@ -54,6 +55,7 @@ struct gate_relay {
     struct event_base *base;
     struct barrier *barrier;
     gate_connect_fn connect;
+    gate_divert_fn divert;
     void *data;
     struct client_list waiting, connected, closing;
     size_t clients, clients_max;
@@ -202,6 +204,8 @@ static void abandon_holds(struct client *client)
 
 static void client_move(struct client *client, struct client_list *list)
 {
+    if (client->first_input)
+        event_free(steal_pointer(&client->first_input));
     if (client->list)
         TAILQ_REMOVE(client->list, client, entry);
     client->list = list;
@@ -215,8 +219,8 @@ static void client_close(struct client *client)
     stream_close(client->relay, &client->requests);
     stream_close(client->relay, &client->replies);
     cleanup_closep(&client->server_fd);
-    close(client->fd);
     client_move(client, NULL);
+    close(client->fd);
     client->relay->clients--;
     free(client);
 }
@@ -331,13 +335,15 @@ static void for_each_client(struct client_list *list, void (*visit)(struct clien
 }
 
 struct gate_relay *gate_relay_open(struct event_base *base, struct barrier *barrier,
-                                   size_t clients_max, gate_connect_fn connect, void *data)
+                                   size_t clients_max, gate_connect_fn connect,
+                                   gate_divert_fn divert, void *data)
 {
     struct gate_relay *relay = xcalloc(1, sizeof(*relay));
 
     *relay = (struct gate_relay){.base = base,
                                  .barrier = barrier,
                                  .connect = connect,
+                                 .divert = divert,
                                  .data = data,
                                  .clients_max = clients_max};
     TAILQ_INIT(&relay->waiting);
@@ -355,6 +361,14 @@ void gate_relay_close(struct gate_relay *relay)
     free(relay);
 }
 
+static void on_first_input(evutil_socket_t fd, short what, void *data)
+{
+    struct client *client = data;
+
+    if (client->relay->divert(client->relay->data, fd))
+        client_close(client);
+}
+
 void gate_relay_add(struct gate_relay *relay, int client_fd)
 {
     struct client *client;
@@ -368,6 +382,12 @@ void gate_relay_add(struct gate_relay *relay, int client_fd)
         .relay = relay, .fd = client_fd, .server_fd = -1, .accepted_us = clock_us()};
     relay->clients++;
     client_move(client, &relay->waiting);
+    if (relay->barrier->has_session)
+        return;
+    client->first_input = event_new(relay->base, client_fd, EV_READ, on_first_input, client);
+    if (!client->first_input)
+        abort();
+    set_event(client->first_input, true, NULL);
 }
 
 bool gate_relay_has_waiting_clients(const struct gate_relay *relay)

@@ -20,14 +20,18 @@ struct gate_relay;
 /* Starts a connection to the server for a client. Returns a non-blocking socket or -errno. */
 typedef int (*gate_connect_fn)(void *data, int client_fd);
 
+/* Returns true if the first input on a socket shows that it is no client's. It is then closed. */
+typedef bool (*gate_divert_fn)(void *data, int fd);
+
 /* `base` and `barrier` must outlive the relay. Further clients beyond `clients_max` are closed. */
 struct gate_relay *gate_relay_open(struct event_base *base, struct barrier *barrier,
-                                   size_t clients_max, gate_connect_fn connect, void *data);
+                                   size_t clients_max, gate_connect_fn connect,
+                                   gate_divert_fn divert, void *data);
 void gate_relay_close(struct gate_relay *relay);
 
 /*
  * Takes ownership of a client's non-blocking socket. The client waits up to BARRIER_LIMIT_US for a
- * session, because a promotion may not have been noticed yet.
+ * session, because a promotion may not have been noticed yet. It can be diverted only in that time.
  */
 void gate_relay_add(struct gate_relay *relay, int client_fd);
 bool gate_relay_has_waiting_clients(const struct gate_relay *relay);

@@ -20,7 +20,7 @@ void protocol_init(struct protocol *p, const struct protocol_config *config)
     p->reachability.verified = PATHS_BACKEND; /* The cluster requires these to work. */
     protocol_cluster_init(p);
     if (protocol_runs_on_proxy(p)) /* It has no epoch file to wait for. */
-        protocol_on_file_loaded(p, &(struct protocol_record){0});
+        protocol_on_file_loaded(p, &(struct protocol_record){0}, (struct quorum_position){0});
 }
 
 void protocol_confirm_promotion(struct protocol *p)
@@ -51,9 +51,9 @@ static void reconfigure(struct protocol *p, const struct protocol_config *config
 }
 
 /* The reports that have arrived so far are merged into what the epoch file contains. */
-static void dispatch_record(struct protocol *p, const struct protocol_record *record)
+static void dispatch_record(struct protocol *p, const struct protocol_event *event)
 {
-    protocol_on_file_loaded(p, record);
+    protocol_on_file_loaded(p, &event->record, event->watermark);
     protocol_restore_server(p);
     protocol_restore_cluster(p);
 }
@@ -162,7 +162,7 @@ static void dispatch_corosync(struct protocol *p, const struct protocol_event *e
 static void dispatch_completion(struct protocol *p, const struct protocol_event *event)
 {
     if (event->kind == PROTOCOL_EVENT_FILE)
-        protocol_on_file_written(p, event->number);
+        protocol_on_file_written(p, event->number, event->watermark);
     else if (event->kind == PROTOCOL_EVENT_SET_ASIDE)
         protocol_on_set_aside(p, event->number);
     else
@@ -176,7 +176,7 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
     case PROTOCOL_EVENT_WAKE:
         break;
     case PROTOCOL_EVENT_RECORD:
-        dispatch_record(p, &event->record);
+        dispatch_record(p, event);
         break;
     case PROTOCOL_EVENT_CONFIG:
         reconfigure(p, event->config);
@@ -253,6 +253,7 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_early_primary(p);
     protocol_reconcile_deposed(p);
     protocol_reconcile_server(p);
+    protocol_reconcile_reload(p);
     protocol_reconcile_handover(p);
     protocol_reconcile_pause(p, protocol_role_pause_reasons(p));
     protocol_reconcile_role(p);

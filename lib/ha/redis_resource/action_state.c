@@ -20,6 +20,7 @@ static const struct field action_fields[] = {
     OPTIONAL("check-history", flags[REDIS_FLAG_CHECK_HISTORY]),
     OPTIONAL("restart", flags[REDIS_FLAG_RESTART]),
     OPTIONAL("overrides", flags[REDIS_FLAG_OVERRIDES]),
+    OPTIONAL("unloadable", flags[REDIS_FLAG_UNLOADABLE]),
     OPTIONAL("load-errors", incomplete_run),
     TIMER("link-down", REDIS_CONDITION_LINK_DOWN),
     TIMER("unresponsive", REDIS_CONDITION_UNRESPONSIVE),

@@ -19,6 +19,8 @@ enum redis_flag {
     REDIS_FLAG_RESTART,
     /* The start has overridden settings of redis.conf until the server has loaded its data. */
     REDIS_FLAG_OVERRIDES,
+    /* The last server has exited because it could not load an AOF that has a watermark. */
+    REDIS_FLAG_UNLOADABLE,
     REDIS_FLAGS
 };
 

@@ -8,6 +8,7 @@
 
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
+#include "lib/ha/redis_resource/aof_check.h"
 #include "lib/ha/redis_resource/state_files.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -393,6 +394,32 @@ static bool protects_files(const struct redis_server *server)
     return server->mode == REDIS_MODE_PROMOTABLE;
 }
 
+/*
+ * Determines whether the server will load all that its node has confirmed. If not, that is
+ * remembered until the next watermark. Files may be set aside, so *times is updated.
+ */
+static void check_watermark(const struct redis_server *server, const struct strlist *recorded,
+                            struct strlist *configured, struct file_times *times,
+                            struct redis_stored *stored)
+{
+    struct watermark mark = aof_check_watermark(server);
+    cleanup_free char *sequence = xasprintf("%" PRIu64, mark.sequence);
+    bool was_damaged = str_eq(strlist_lookup(recorded, "damaged"), sequence);
+
+    if (!mark.epoch)
+        return;
+    stored->watermark = (struct quorum_position){mark.epoch, mark.offset};
+    stored->has_loaded_watermark = aof_check(server, configured, &mark, was_damaged) &&
+                                   should_load_aof(times, recorded, configured);
+    redis_flag_set(server, REDIS_FLAG_UNLOADABLE, false);
+    if (stored->has_loaded_watermark)
+        return;
+    strlist_assign(configured, xasprintf("damaged=%s", sequence));
+    stored->damaged = aof_check_has_kept_files(server, &mark) ? mark.sequence : 0;
+    if (!redis_stored_in_aof(server, configured))
+        *times = read_file_times(server, configured);
+}
+
 enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strlist *options)
 {
     cleanup_strlist struct strlist recorded = {0}, configured = {0};
@@ -415,6 +442,7 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
     if (rc)
         return rc;
 
+    check_watermark(server, &recorded, &configured, &times, &stored);
     loads_aof = should_load_aof(&times, &recorded, &configured);
     stored.from_aof = loads_aof && times.aof_ms;
     needs_override = loads_aof != is_aof_enabled(&configured);
@@ -428,7 +456,6 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
 
     stored.until_s = (loads_aof ? times.aof_ms : times.rdb_ms) / 1000;
     stored.files = classify_files(server, &recorded, &configured);
-    stored.was_aof_abandoned = redis_stored_aof_is_abandoned(server, &configured, times.aof_ms);
     redis_stored_save(server, &stored);
     copy_pair(&recorded, "extent", &configured);
     copy_pair(&recorded, "ended", &configured);

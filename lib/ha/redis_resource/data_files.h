@@ -16,10 +16,11 @@ struct redis_view;
 /*
  * This file in the state directory has the file settings with which the server last ran, as
  * KEY=VALUE lines. The server's user controls these values, so root must not trust them as paths.
- * There are three more keys:
+ * There are four more keys:
  *   newest  "aof" or "rdb", whichever has all writes
  *   extent  "BASE LAST SIZE" of the append-only files (struct redis_extent)
  *   ended   "saved" after a clean shutdown, otherwise "no"
+ *   damaged The sequence number of a watermark whose extent the last start has not loaded
  */
 #define REDIS_DATA_FILE "data"
 

@@ -64,6 +64,7 @@ static const struct field server_fields[] = {
           FIELD_KEYWORDS(startup_wait_names)),
     SPARSE("wait-left", diagnostics.wait_left_s),
     SPARSE("set-aside", set_aside_epoch),
+    SPARSE("damaged", damaged),
     {0},
 };
 

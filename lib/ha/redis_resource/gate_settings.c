@@ -6,7 +6,7 @@
 
 #define REPLICA(i)                                                                                 \
     FIELD("replica" #i, struct gate_settings, replica[i], .omits_zero = true),                     \
-        FIELD("on-disk" #i, struct gate_settings, on_disk[i], .omits_zero = true)
+        FIELD("key" #i, struct gate_settings, replica_key[i], .omits_zero = true)
 
 const struct field gate_setting_fields[] = {
     FIELD("server", struct gate_settings, server),
@@ -14,7 +14,11 @@ const struct field gate_setting_fields[] = {
     FIELD("epoch", struct gate_settings, epoch),
     FIELD("replid", struct gate_settings, replid),
     FIELD("durable", struct gate_settings, is_durable),
+    FIELD("aof-abandoned", struct gate_settings, has_abandoned_aof),
     FIELD("required", struct gate_settings, required),
+    FIELD("on-disk", struct gate_settings, on_disk),
+    FIELD("manifest", struct gate_settings, manifest),
+    FIELD("key", struct gate_settings, key, .omits_zero = true),
     REPLICA(0),
     REPLICA(1),
     REPLICA(2),

@@ -31,6 +31,7 @@ static const struct field status_fields[] = {
     STATUS("ended", ended),
     STATUS("released-epoch", released_epoch),
     STATUS("released-offset", released_offset),
+    FIELD("watermark-epoch", struct gate_status, watermark_epoch),
     STATUS("problem", problem),
     {0},
 };

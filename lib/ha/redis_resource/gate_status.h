@@ -40,7 +40,7 @@ struct gate_status {
     uint64_t age_ms;
     bool misses_primary; /* The primary's gate is open, but this node cannot connect to it. */
     /* These are as in struct protocol_gate. */
-    uint64_t ended, released_epoch, released_offset;
+    uint64_t ended, released_epoch, released_offset, watermark_epoch;
     /* Why the gate has failed, or why it cannot query a replica. This may be empty. */
     char problem[GATE_PROBLEM_SIZE];
 };

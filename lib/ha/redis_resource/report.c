@@ -125,6 +125,7 @@ static const struct field node_fields[] = {
     FIELD("busy", struct report_node, is_busy),
     FIELD("last-copy", struct report_node, is_last_copy),
     FIELD("set-aside", struct report_node, set_aside_epoch),
+    FIELD("damaged", struct report_node, damaged),
     {0},
 };
 

@@ -147,9 +147,9 @@ struct report_node {
     struct report_path path;
     struct gate_status gate;
     enum report_vote vote;
-    bool is_busy;             /* The server has not answered for a second. */
-    bool is_last_copy;        /* The server is hung, but is not killed. */
-    uint64_t set_aside_epoch; /* See struct display_record. */
+    bool is_busy;                      /* The server has not answered for a second. */
+    bool is_last_copy;                 /* The server is hung, but is not killed. */
+    uint64_t set_aside_epoch, damaged; /* See struct display_record. */
 };
 
 struct report_promotion {

@@ -22,17 +22,17 @@
 
 static const char *const keys[] = {"dbfilename", "appenddirname", "appendfilename"};
 
-int set_aside_make_directory(const struct redis_server *server, char **path)
+int set_aside_make_directory(const struct redis_server *server, const char *name, char **path)
 {
     const char *data = redis_conf_data_dir(server->conf);
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
 
-    *path = xasprintf("%s/" SET_ASIDE_NAME, data);
+    *path = xasprintf("%s/%s", data, name);
     for (int number = 2; mkdir(*path, 0700) < 0; number++) {
         if (errno != EEXIST || number > DIRECTORIES_MAX)
             return -errno;
         free(*path);
-        *path = xasprintf("%s/" SET_ASIDE_NAME "-%d", data, number);
+        *path = xasprintf("%s/%s-%d", data, name, number);
     }
     return 0;
 }
@@ -126,7 +126,7 @@ enum ocf_exit set_aside_if_requested(const struct redis_server *server)
 
     if (!request)
         return OCF_SUCCESS;
-    rc = set_aside_make_directory(server, &directory);
+    rc = set_aside_make_directory(server, SET_ASIDE_NAME, &directory);
     if (!rc)
         rc = set_aside_files(server, directory);
     if (!rc)
@@ -139,7 +139,7 @@ enum ocf_exit set_aside_if_requested(const struct redis_server *server)
     return OCF_SUCCESS;
 }
 
-/* ---- A running server. These functions take descriptors of directories. ---- */
+/* ---- Files that stay in use. These functions take descriptors of directories. ---- */
 
 static int copy_file(int from, int to, const char *name)
 {
@@ -208,10 +208,9 @@ static int keep_entry(int from, int to, const char *name)
 }
 
 /* The directory gets its name only when it is complete, so that a crash can interrupt this. */
-int set_aside_running(const struct privileges *user, const struct strlist *settings, uint64_t epoch)
+int set_aside_links(const struct privileges *user, const struct strlist *settings, const char *name)
 {
     cleanup_privileges struct privileges before = privileges_assume(user);
-    cleanup_free char *name = xasprintf(SET_ASIDE_EPOCH_NAME, epoch);
     cleanup_free char *partial = xasprintf("%s.partial", name);
     const char *path = strlist_lookup(settings, "dir");
     cleanup_close int data = open(path ? path : "", O_RDONLY | O_DIRECTORY | O_CLOEXEC);

@@ -23,7 +23,7 @@
 #define SET_ASIDE_ATTRIBUTE "%s-set-aside"
 
 /* Creates a new directory in the data directory. Returns 0 or -errno. The caller frees *path. */
-int set_aside_make_directory(const struct redis_server *server, char **path);
+int set_aside_make_directory(const struct redis_server *server, const char *name, char **path);
 
 /*
  * Moves the RDB file and the append-only files to `directory`, or back from there. Missing files
@@ -44,12 +44,15 @@ enum ocf_exit set_aside_if_requested(const struct redis_server *server);
 /* The directory for the files that a server had before it joined an epoch. */
 #define SET_ASIDE_EPOCH_NAME "before-epoch-%" PRIu64
 
+/* That for damaged files. The number is the sequence number of the watermark. */
+#define SET_ASIDE_DAMAGED_NAME "damaged-%" PRIu64
+
 /*
- * Keeps the data files of a running server in that directory, unless it exists already. They also
+ * Keeps the data files in the subdirectory `name`, unless it exists already. They also
  * stay in place. `settings` are the pairs of REDIS_DATA_FILE. Returns 0, -ENODATA if there are no
  * files, or another -errno. This may block for as long as it takes to copy them.
  */
-int set_aside_running(const struct privileges *user, const struct strlist *settings,
-                      uint64_t epoch);
+int set_aside_links(const struct privileges *user, const struct strlist *settings,
+                    const char *name);
 
 #endif

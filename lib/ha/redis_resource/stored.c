@@ -8,15 +8,14 @@
 
 #include "lib/ha/redis_resource/server.h"
 #include "lib/ha/resource/state_file.h"
+#include "lib/redis/aof.h"
 #include <errno.h>
 #include <fcntl.h>
-#include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#define HEADER_SIZE  256
-#define FILES_MAX    10000
-#define MANIFEST_MAX 65536
+#define HEADER_SIZE 256
+#define FILES_MAX   10000
 
 /* Returns the path of the file that the setting `name` refers to. The caller frees it. */
 static char *path_of(const struct strlist *settings, const char *name)
@@ -24,6 +23,14 @@ static char *path_of(const struct strlist *settings, const char *name)
     const char *dir = strlist_lookup(settings, "dir"), *file = strlist_lookup(settings, name);
 
     return xasprintf("%s/%s", dir ? dir : "", file ? file : "");
+}
+
+char *redis_stored_manifest(const struct strlist *settings)
+{
+    cleanup_free char *directory = path_of(settings, "appenddirname");
+    const char *name = strlist_lookup(settings, "appendfilename");
+
+    return xasprintf("%s/%s.manifest", directory, name ? name : "");
 }
 
 /*
@@ -59,7 +66,7 @@ uint64_t redis_stored_in_aof(const struct redis_server *server, const struct str
 
     if (!name)
         return 0;
-    manifest = xasprintf("%s/%s.manifest", directory, name);
+    manifest = redis_stored_manifest(settings);
     newest_ms = file_time(single);
     manifest_ms = file_time(manifest);
     if (manifest_ms)
@@ -80,19 +87,6 @@ uint64_t redis_stored_in_aof(const struct redis_server *server, const struct str
     return newest_ms;
 }
 
-bool redis_stored_aof_is_abandoned(const struct redis_server *server,
-                                   const struct strlist *settings, uint64_t appended_ms)
-{
-    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    cleanup_free char *directory = path_of(settings, "appenddirname"), *temporary = NULL;
-
-    if (!appended_ms)
-        return false;
-    temporary =
-        xasprintf("%s/" REDIS_TEMPORARY_AOF, directory, strlist_lookup(settings, "appendfilename"));
-    return file_time(temporary) >= appended_ms;
-}
-
 /* Flushes a regular file to disk and returns its size in bytes, or 0 on any error. */
 static uint64_t synced_size(const char *path)
 {
@@ -106,39 +100,16 @@ static uint64_t synced_size(const char *path)
     return (uint64_t)status.st_size;
 }
 
-/*
- * The manifest has one line per file: `file NAME seq NUMBER type b|i|h`. The types are base,
- * incremental, and history (about to be deleted). Each rewrite creates a base with a higher number.
- */
 struct redis_extent redis_stored_extent(const struct redis_server *server,
                                         const struct strlist *settings)
 {
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    cleanup_free char *directory = path_of(settings, "appenddirname");
-    const char *name = strlist_lookup(settings, "appendfilename");
-    cleanup_free char *manifest = xasprintf("%s/%s.manifest", directory, name ? name : "");
-    struct redis_extent extent = {0};
-    cleanup_free char *text = NULL;
-    char *line, *rest;
+    cleanup_free char *path = redis_stored_manifest(settings);
+    cleanup_aof_manifest struct aof_manifest manifest = aof_manifest_read(path);
+    struct redis_extent extent = {.base = manifest.base, .last = manifest.last};
 
-    if (file_time(manifest) && file_read(manifest, MANIFEST_MAX, &text) < 0)
-        return extent;
-    rest = text;
-    while ((line = strsep(&rest, "\n"))) {
-        char file[256], type;
-        uint64_t number;
-
-        if (sscanf(line, "file %255s seq %" SCNu64 " type %c", file, &number, &type) != 3)
-            continue;
-        if (type == 'h' || strchr(file, '/'))
-            continue;
-
-        cleanup_free char *path = xasprintf("%s/%s", directory, file);
-        if (type == 'b')
-            extent.base = number;
-        extent.last = number;
-        extent.size += synced_size(path);
-    }
+    for (size_t i = 0; i < manifest.paths.count; i++)
+        extent.size += synced_size(manifest.paths.item[i]);
     return extent;
 }
 
@@ -193,7 +164,10 @@ static const struct field startup_fields[] = {
     FIELD("until", struct startup, stored.until_s, .is_required = true),
     FIELD("files", struct startup, stored.files, FIELD_KEYWORDS(files_names), .is_required = true),
     FIELD("from-aof", struct startup, stored.from_aof, .is_required = true),
-    FIELD("aof-abandoned", struct startup, stored.was_aof_abandoned),
+    FIELD("watermark-epoch", struct startup, stored.watermark.epoch, .omits_zero = true),
+    FIELD("watermark-offset", struct startup, stored.watermark.offset, .omits_zero = true),
+    FIELD("watermark-loaded", struct startup, stored.has_loaded_watermark, .omits_zero = true),
+    FIELD("damaged", struct startup, stored.damaged, .omits_zero = true),
     FIELD("users", struct startup, users),
     {0},
 };

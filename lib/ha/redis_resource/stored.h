@@ -24,6 +24,9 @@ struct redis_server;
 uint64_t redis_stored_in_aof(const struct redis_server *server, const struct strlist *settings);
 uint64_t redis_stored_in_rdb(const struct redis_server *server, const struct strlist *settings);
 
+/* Returns the path of the manifest of the append-only files. The caller frees it. */
+char *redis_stored_manifest(const struct strlist *settings);
+
 /* The extent of the append-only files. All fields are 0 if there are none. */
 struct redis_extent {
     uint64_t base; /* Sequence number of the base file. */
@@ -40,8 +43,11 @@ struct redis_stored {
     bool is_recorded; /* True if the state file exists and is valid. */
     uint64_t until_s; /* The files contain every write up to this time; 0 if there are none. */
     enum protocol_files files;
-    bool from_aof;          /* True if the server loads the append-only files. */
-    bool was_aof_abandoned; /* See redis_stored_aof_is_abandoned(). */
+    bool from_aof; /* True if the server loads the append-only files. */
+    /* These are as in struct info_snapshot. */
+    struct quorum_position watermark;
+    bool has_loaded_watermark;
+    uint64_t damaged; /* The number in SET_ASIDE_DAMAGED_NAME if that directory exists, or 0. */
 };
 
 /*
@@ -53,13 +59,5 @@ struct redis_stored redis_stored_load(const struct ocf_context *context);
 /* Appends the redis_conf_user_hash() of each of those users. */
 void redis_stored_users(const struct ocf_context *context, struct strlist *hashes);
 void redis_stored_remove(const struct ocf_context *context);
-
-/*
- * Returns true if the last writes went to the temporary file of a first rewrite, which Redis does
- * not load. Servers before Redis 7 leave no such trace. `appended_ms` is the result of
- * redis_stored_in_aof().
- */
-bool redis_stored_aof_is_abandoned(const struct redis_server *server,
-                                   const struct strlist *settings, uint64_t appended_ms);
 
 #endif

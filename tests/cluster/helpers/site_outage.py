@@ -90,7 +90,7 @@ def damage(node, kind):
 
 
 def is_set_aside(node, contents):
-    return any(path.read_bytes() == contents for path in node.on_disk(named(DATA)).glob("before-restore*/appendonlydir/*"))
+    return any(path.read_bytes() == contents for path in node.on_disk(named(DATA)).glob("damaged-*/appendonlydir/*"))
 
 
 def rejoin(cluster, node):

@@ -10,7 +10,7 @@ from cluster.helpers.outages import power_cycle_all
 from cluster.helpers.synchronous_kit import force_promote, lagging, last_promotion, wait_counted
 
 pytestmark = [pytest.mark.release, pytest.mark.profiles("durable")]
-AOF_LOST = "grep -rhao 'aof-lost=[0-9]*' /var/lib/redis-ha | sort -u"
+WATERMARKS = "grep -ao 'aof-size=[0-9]*' /var/lib/redis-ha/redis/redis/watermark"
 MONITORS_S = 12  # A monitor would have restarted a hung server by then.
 
 
@@ -22,11 +22,9 @@ def assert_proven(cluster):
     cluster.via_vip("DEL", "overlapping")
 
 
-def assert_only_an_operator_recovers(cluster, primary):
-    wait_finding(cluster, primary, "position-unknown")
-    force_promote(cluster, next(name for name in cluster.names if name != primary))
-    cluster.wait_healthy()
-    assert cluster.via_vip("GET", "overlapping") == "acknowledged"
+def assert_another_server_is_proven(cluster, primary):
+    assert wait_counted(cluster) != primary
+    assert_proven(cluster)
 
 
 def test_the_election_waits_for_the_paused_replica_that_has_a_write(cluster):
@@ -164,14 +162,13 @@ def test_an_aof_that_was_turned_off_and_on_proves_nothing(cluster, first):
     primary = wait_counted(cluster)
     cluster.discard_after_test()
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
-    before = cluster.node(primary).output(AOF_LOST)
     cluster.node(primary).run(["redis-cli"], env={"REDISCLI_AUTH": cluster.password},
                               input=f"{first}\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n")
-    cluster.wait(lambda: cluster.node(primary).output(AOF_LOST) != before, 30, "the epoch file records that")
+    cluster.wait(lambda: str(2 ** 63 - 1) in cluster.node(primary).output(WATERMARKS), 30, "the watermark records that")
     cluster.via_vip("SET", "overlapping", "acknowledged")
     for name in (*cluster.replicas(), primary):
         cluster.signal(name, "redis-server")
-    assert_only_an_operator_recovers(cluster, primary)
+    assert_another_server_is_proven(cluster, primary)
 
 
 def test_an_aof_that_was_turned_off_and_on_unnoticed_proves_nothing(cluster):
@@ -183,7 +180,7 @@ def test_an_aof_that_was_turned_off_and_on_unnoticed_proves_nothing(cluster):
                               f"timeout 10 redis-cli -e -h {cluster.address} SET overlapping acknowledged",
                               env={"REDISCLI_AUTH": cluster.password})
     power_cycle_all(cluster, (*replicas, primary))
-    assert_only_an_operator_recovers(cluster, primary)
+    assert_another_server_is_proven(cluster, primary)
 
 
 def test_an_ordinary_rewrite_that_is_scheduled_keeps_the_proof(cluster):

@@ -163,7 +163,7 @@ const char *restore_make_kept_dir(struct restore *run)
 {
     cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
     char *path = NULL;
-    int rc = set_aside_make_directory(&run->dump.server, &path);
+    int rc = set_aside_make_directory(&run->dump.server, SET_ASIDE_NAME, &path);
 
     if (rc)
         return describe_error(text_own(path), -rc);

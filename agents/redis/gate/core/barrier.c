@@ -16,16 +16,18 @@ static bool has_epoch(const struct barrier *barrier)
     return barrier->orders.epoch > barrier->orders.ended;
 }
 
-static bool is_of_epoch(const struct barrier *barrier, const struct barrier_position *position)
+bool barrier_is_of_epoch(const struct barrier_orders *orders,
+                         const struct barrier_position *position)
 {
-    if (!position || !has_epoch(barrier) || (barrier->orders.is_durable && !position->has_aof))
+    if (!position || orders->epoch <= orders->ended || (orders->is_durable && !position->has_aof))
         return false;
-    return position->offset >= 0 && strcmp(position->replid, barrier->orders.replid) == 0;
+    return position->offset >= 0 && strcmp(position->replid, orders->replid) == 0;
 }
 
 static void begin_session(struct barrier *barrier, int64_t offset)
 {
     barrier->has_session = true;
+    barrier->watermark = BARRIER_NO_OFFSET;
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++)
         barrier->replica[i] = (struct barrier_replica){.offset = BARRIER_NO_OFFSET};
     if (barrier->released_epoch == barrier->orders.epoch)
@@ -126,6 +128,8 @@ static void release(struct barrier *barrier)
 
         if (count_confirmations(barrier, oldest) < barrier->orders.required)
             return;
+        if (barrier->orders.is_durable && barrier->watermark < oldest->offset)
+            return;
         barrier->released = oldest->ticket;
         barrier->released_offset = MAX(barrier->released_offset, oldest->offset);
         barrier->first = (barrier->first + 1) % BARRIER_BATCHES_MAX;
@@ -148,7 +152,8 @@ static void stamp(struct barrier *barrier, int64_t offset, int64_t now_us)
 bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *position,
                         int64_t now_us)
 {
-    if (!is_of_epoch(barrier, position) || !position->is_primary || !barrier->asked)
+    if (!barrier_is_of_epoch(&barrier->orders, position) || !position->is_primary ||
+        !barrier->asked)
         return end_session(barrier);
     if (!barrier->has_session)
         begin_session(barrier, position->offset);
@@ -160,28 +165,26 @@ bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *
     return false;
 }
 
-/*
- * Returns true if the replica's AOF has its offset. The first rewrite after a full sync looks like
- * any other, but a full sync also begins a new backlog.
- */
-static bool is_on_disk(const struct barrier_position *position, int64_t known_offset)
+void barrier_on_confirmation(struct barrier *barrier, size_t replica, int64_t offset)
 {
-    return !position->is_rewriting || (known_offset && position->backlog_start <= known_offset);
+    struct barrier_replica *state = &barrier->replica[replica];
+
+    state->answered = state->asked;
+    state->offset = offset;
+    release(barrier);
 }
 
 void barrier_on_replica(struct barrier *barrier, size_t replica,
                         const struct barrier_position *position)
 {
-    struct barrier_replica *state = &barrier->replica[replica];
-    int64_t known_offset = MAX(state->on_disk, barrier->orders.on_disk[replica]);
+    bool counts = barrier_is_of_epoch(&barrier->orders, position) && position->is_linked &&
+                  !barrier->orders.is_durable;
 
-    state->offset = BARRIER_NO_OFFSET;
-    state->on_disk = 0;
-    if (!is_of_epoch(barrier, position) || !position->is_linked)
-        return;
-    if (barrier->orders.is_durable && !is_on_disk(position, known_offset))
-        return;
-    state->answered = state->asked;
-    state->offset = state->on_disk = position->offset;
+    barrier_on_confirmation(barrier, replica, counts ? position->offset : BARRIER_NO_OFFSET);
+}
+
+void barrier_on_watermark(struct barrier *barrier, int64_t offset)
+{
+    barrier->watermark = offset;
     release(barrier);
 }

@@ -6,10 +6,10 @@
  * A reply is released once queries that were sent after it was read have shown two things. Each
  * query serves all clients at once.
  *
- * 1. The local server is the primary of the epoch, at some offset. In a durable epoch, it has an
- *    AOF.
- * 2. Enough replicas are linked to it, and have at least that offset. In a durable epoch, they have
- *    it on disk.
+ * 1. The local server is the primary of the epoch, at some offset. In a durable epoch, its
+ *    node's watermark has that offset.
+ * 2. Enough replicas are linked to it, and have at least that offset. In a durable epoch, their
+ *    gates are asked instead, and confirm it by their watermarks (recorder.h).
  *
  * A session lasts while the first is true, on one connection. Clients may be connected to the
  * server only within a session, and must be closed at its end. Times are in microseconds of a
@@ -28,7 +28,7 @@
 #define BARRIER_LIMIT_US     4000000 /* Replicas have this long to show an offset. */
 #define BARRIER_NO_OFFSET    (-1)
 
-/* A server's reply to INFO. The last three fields matter only in a durable epoch. */
+/* A server's reply to INFO. The fields from `has_aof` on matter only in a durable epoch. */
 struct barrier_position {
     bool is_primary;
     bool is_linked; /* The server is a replica, and its link is up. */
@@ -37,6 +37,8 @@ struct barrier_position {
     bool has_aof;
     bool is_rewriting; /* A rewrite of the AOF is running or scheduled. */
     int64_t backlog_start;
+    int64_t aof_size;      /* The bytes of all files, once they have `offset`. */
+    int64_t aof_base_size; /* This changes with a rewrite. */
 };
 
 /* What redis-watch allows. See struct protocol_gate_orders. */
@@ -46,7 +48,7 @@ struct barrier_orders {
     char replid[BARRIER_REPLID_SIZE];
     bool is_durable;
     size_t required;
-    int64_t on_disk[BARRIER_REPLICAS_MAX];
+    int64_t on_disk;
 };
 
 /* All replies up to `ticket` depend only on writes up to `offset`. */
@@ -59,7 +61,6 @@ struct barrier_batch {
 struct barrier_replica {
     uint64_t asked, answered; /* The numbers of its last query, and of its last valid reply. */
     int64_t offset;           /* The offset in that reply, or BARRIER_NO_OFFSET. */
-    int64_t on_disk;          /* An offset at which its AOF was complete, or 0. */
 };
 
 /*
@@ -78,10 +79,15 @@ struct barrier {
     uint64_t queries;
     uint64_t issued;         /* The latest ticket. */
     uint64_t asked, stamped; /* The local server's last query, and its last with an offset. */
+    int64_t watermark;       /* What the local node confirms in a durable epoch. */
     struct barrier_replica replica[BARRIER_REPLICAS_MAX];
     size_t first, count; /* The unconfirmed batches, in a ring buffer. */
     struct barrier_batch batch[BARRIER_BATCHES_MAX];
 };
+
+/* Returns true if a server has data of the epoch that is served. `position` may be NULL. */
+bool barrier_is_of_epoch(const struct barrier_orders *orders,
+                         const struct barrier_position *position);
 
 /*
  * Applies new orders. An epoch that has ended is never served again. Returns true if a session has
@@ -110,9 +116,13 @@ void barrier_ask_replica(struct barrier *barrier, size_t replica);
 bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *position,
                         int64_t now_us);
 
-/* Records a replica's reply. NULL means that its position is no longer known. */
+/* Records a replica's reply outside a durable epoch. NULL means that its position is unknown. */
 void barrier_on_replica(struct barrier *barrier, size_t replica,
                         const struct barrier_position *position);
+
+/* These record a result of recorder_confirm() on a replica's node, and on the local one. */
+void barrier_on_confirmation(struct barrier *barrier, size_t replica, int64_t offset);
+void barrier_on_watermark(struct barrier *barrier, int64_t offset);
 
 /* Returns the number of replicas whose last reply in this session could confirm writes. */
 size_t barrier_linked_replicas(const struct barrier *barrier);

@@ -156,6 +156,8 @@ static enum report_vote describe_vote(const struct protocol *p, const struct pro
         return REPORT_VOTE_INCOMPLETE;
     if (newest->is_durable && !vote->is_on_disk)
         return vote->lacks_fsync ? REPORT_VOTE_NO_FSYNC : REPORT_VOTE_WRITING_AOF;
+    if (newest->is_durable && !vote->has_watermark)
+        return REPORT_VOTE_JOINING;
     return protocol_may_confirm(p, m) && vote->is_intact ? REPORT_VOTE_COUNTS : REPORT_VOTE_JOINING;
 }
 
@@ -186,6 +188,7 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
         node->gate = gate_mode_status(watch->gate_mode, m->id);
         node->vote = describe_vote(watch->protocol, m);
         node->set_aside_epoch = display->set_aside_epoch;
+        node->damaged = display->damaged;
         node->is_busy = state->is_busy;
         node->is_last_copy = display->diagnostics.is_last_copy;
         node->path = reachability_describe(watch, m);

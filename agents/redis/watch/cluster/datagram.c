@@ -52,12 +52,25 @@ uint32_t datagram_sender(const uint8_t *bytes, size_t length)
     return le32toh(sender);
 }
 
-static bool is_authentic(const uint8_t *bytes, size_t length, const struct redis_heartbeat_key *key)
+static bool is_zero(const struct redis_heartbeat_key *key)
 {
     static const struct redis_heartbeat_key no_key;
+
+    return CRYPTO_memcmp(key, &no_key, sizeof(no_key)) == 0;
+}
+
+void datagram_derive_key(const struct redis_heartbeat_key *key, const char *purpose,
+                         uint8_t derived[sizeof(key->byte)])
+{
+    if (!is_zero(key))
+        (void)compute_code(key, (const uint8_t *)purpose, strlen(purpose), derived);
+}
+
+static bool is_authentic(const uint8_t *bytes, size_t length, const struct redis_heartbeat_key *key)
+{
     uint8_t code[CODE_SIZE];
 
-    if (CRYPTO_memcmp(key, &no_key, sizeof(no_key)) == 0)
+    if (is_zero(key))
         return false;
     if (!compute_code(key, bytes, length - CODE_SIZE, code))
         return false;

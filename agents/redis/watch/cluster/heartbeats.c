@@ -70,6 +70,15 @@ void heartbeats_set_peer_key(struct heartbeats *heartbeats, uint32_t node,
         *known = *key;
 }
 
+void heartbeats_gate_key(struct heartbeats *heartbeats, uint32_t node, uint8_t key[GATE_KEY_SIZE])
+{
+    const struct redis_heartbeat_key *known =
+        node == heartbeats->watch->config.self ? &heartbeats->key : find_peer_key(heartbeats, node);
+
+    if (known)
+        datagram_derive_key(known, "redis-gate", key);
+}
+
 static void store_display(struct watch *watch, const struct datagram *datagram)
 {
     if (datagram->has_display)

@@ -8,6 +8,7 @@
 #define RHA_REDIS_WATCH_CLUSTER_HEARTBEATS_H
 
 #include "agents/redis/watch/core/watch.h"
+#include "lib/ha/redis_resource/gate_settings.h"
 
 /*
  * Generates the key and the protocol's session. The socket is opened with the first heartbeat.
@@ -21,6 +22,9 @@ const struct redis_heartbeat_key *heartbeats_key(const struct heartbeats *heartb
 /* Records the key that Corosync has delivered from `node`. */
 void heartbeats_set_peer_key(struct heartbeats *heartbeats, uint32_t node,
                              const struct redis_heartbeat_key *key);
+
+/* Sets the key for connections to the gate of `node`, unless that is unknown. */
+void heartbeats_gate_key(struct heartbeats *heartbeats, uint32_t node, uint8_t key[GATE_KEY_SIZE]);
 
 /* Sends a heartbeat to each peer without blocking. Theirs arrive as PROTOCOL_EVENT_HEARTBEAT. */
 void heartbeats_send(struct heartbeats *heartbeats);

@@ -10,6 +10,7 @@
 
 #include "lib/base/fields.h"
 #include <errno.h>
+#include <inttypes.h>
 #include <string.h>
 
 #define MAGIC          "redis-ha-epochs"
@@ -112,9 +113,7 @@ static const struct field disconnected_fields[] = {
 static const struct field vote_fields[] = {
     FIELD("epoch", struct protocol_record, vote.accepted.epoch, .is_required = true),
     FIELD("offset", struct protocol_record, vote.accepted.offset, .is_required = true),
-    FIELD("aof-lost", struct protocol_record, vote.aof_lost, .is_required = true),
-    FIELD("primary-run", struct protocol_record, vote.primary_run, .is_required = true,
-          .is_hex = true),
+    FIELD("unmarked", struct protocol_record, vote.unmarked),
     {0},
 };
 
@@ -147,6 +146,15 @@ static void print_values(FILE *out, const char *keyword, const struct field *tab
     fputc('\n', out);
 }
 
+/* Release 2.0.0 requires two more fields. These make it trust no AOF after a crash. */
+static void print_vote(FILE *out, const struct protocol_record *record)
+{
+    cleanup_free char *fields = fields_format(vote_fields, record);
+
+    fprintf(out, "vote %s aof-lost=%" PRIu64 " primary-run=0\n", fields,
+            record->vote.accepted.epoch);
+}
+
 char *epoch_file_write(const struct epoch_file *file)
 {
     const struct protocol_record *record = &file->protocol;
@@ -176,7 +184,7 @@ char *epoch_file_write(const struct epoch_file *file)
         fields_print(out, "disconnected", disconnected_fields, record);
     print_values(out, "totals", totals_fields, &file->history.totals);
     if (record->vote.is_valid)
-        fields_print(out, "vote", vote_fields, record);
+        print_vote(out, record);
     fputs("end\n", out);
     for (size_t i = 0; i < file->names.count; i++) {
         struct promotion_names names = file->names.promotions[i];
@@ -275,6 +283,15 @@ static int parse_stored(const char *line, struct protocol_record *record)
     return rc;
 }
 
+/* Release 2.0.0 has written no watermark in any of the epochs, which precede this line. */
+static int parse_vote(const char *line, struct protocol_record *record)
+{
+    record->vote.is_valid = true;
+    if (record->timeline_count)
+        record->vote.unmarked = record->timelines[record->timeline_count - 1].epoch;
+    return fields_parse(line, vote_fields, record);
+}
+
 static int parse_line(const char *line, struct epoch_file *file)
 {
     struct protocol_record *record = &file->protocol;
@@ -299,10 +316,7 @@ static int parse_line(const char *line, struct epoch_file *file)
         return parse_holder(line, record);
     if (str_starts(line, "totals "))
         return parse_values(line, totals_fields, &file->history.totals);
-    if (!str_starts(line, "vote "))
-        return 0;
-    record->vote.is_valid = true;
-    return fields_parse(line, vote_fields, record);
+    return str_starts(line, "vote ") ? parse_vote(line, record) : 0;
 }
 
 /* Names are only displayed, so a malformed line is skipped. */

@@ -30,6 +30,7 @@
 struct local_server {
     struct proc_id process;         /* The pid is 0 if no process is known. */
     struct redis_stored stored;     /* The data files that the agent found at startup. */
+    char aof_manifest[PATH_MAX];    /* Its path, or empty if the server has not named one. */
     struct redis_async *connection; /* NULL unless connected or connecting. */
     bool is_connected;              /* The connection is ready for commands. */
     int64_t last_response_ms;       /* The start of the period that counts as unresponsive. */

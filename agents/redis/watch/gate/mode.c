@@ -108,7 +108,8 @@ static bool has_changed(const struct protocol_gate *a, const struct protocol_gat
 {
     if (a->is_known != b->is_known || a->port != b->port || a->has_failed != b->has_failed)
         return true;
-    return a->ended != b->ended || memcmp(&a->released, &b->released, sizeof(a->released)) != 0;
+    return a->ended != b->ended || a->watermark_epoch != b->watermark_epoch ||
+           memcmp(&a->released, &b->released, sizeof(a->released)) != 0;
 }
 
 static void set_local_status(struct gate_mode *mode, const struct gate_status *status)
@@ -121,6 +122,7 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
                  .port = client_port(status),
                  .has_failed = status->state == GATE_FAILED,
                  .ended = status->ended,
+                 .watermark_epoch = status->watermark_epoch,
                  .released = {status->released_epoch, status->released_offset}},
     };
 
@@ -286,7 +288,7 @@ static void on_timer(void *data)
         (void)worker_start(mode->worker, run_stop, on_stopped);
 }
 
-/* The offsets change all the time, and can wait for the next poll. */
+/* The offset changes all the time, and can wait for the next poll. */
 void gate_mode_update(struct gate_mode *mode)
 {
     struct protocol_gate_orders orders;

@@ -4,11 +4,21 @@
  */
 #include "agents/redis/watch/gate/settings.h"
 
+#include "agents/redis/watch/cluster/heartbeats.h"
 #include "agents/redis/watch/core/node_map.h"
 #include "lib/ha/redis_resource/gate_control.h"
 #include "lib/ha/redis_resource/login.h"
 
 _Static_assert(GATE_REPLICAS_MAX >= QUORUM_SERVERS_MAX, "The gate has a slot for each server.");
+
+/* A node that has not reported its port yet most likely has the same as this one. */
+static int gate_port_on(const struct watch *watch, uint32_t node)
+{
+    const struct protocol_member *m = protocol_find_member(watch->protocol, node);
+    int reported = m ? m->last.reachability.targets.port[PATH_GATE] : 0;
+
+    return reported ? reported : gate_port_of(&watch->server);
+}
 
 void gate_settings_collect(const struct watch *watch, const struct protocol_gate_orders *orders,
                            struct strlist *settings)
@@ -17,10 +27,14 @@ void gate_settings_collect(const struct watch *watch, const struct protocol_gate
     struct gate_settings values = {.ended = orders->ended,
                                    .epoch = orders->epoch,
                                    .is_durable = orders->is_durable,
-                                   .required = orders->required};
+                                   .has_abandoned_aof = orders->has_abandoned_aof,
+                                   .required = orders->required,
+                                   .on_disk = (int64_t)orders->on_disk};
 
     snprintf(values.server, sizeof(values.server), "%s %d", local->host, local->port);
     (void)redis_replid_format(&orders->replid, values.replid);
+    snprintf(values.manifest, sizeof(values.manifest), "%s", watch->local.aof_manifest);
+    heartbeats_gate_key(watch->heartbeats, watch->config.self, values.key);
     for (size_t i = 0; i < QUORUM_SERVERS_MAX; i++) {
         char host[REDIS_HOST_SIZE];
         int port;
@@ -28,8 +42,10 @@ void gate_settings_collect(const struct watch *watch, const struct protocol_gate
         if (!orders->replica[i] ||
             node_map_get_address(watch->node_map, orders->replica[i], host, &port))
             continue;
+        if (orders->is_durable)
+            port = gate_port_on(watch, orders->replica[i]);
         snprintf(values.replica[i], sizeof(values.replica[i]), "%s %d", host, port);
-        values.on_disk[i] = (int64_t)orders->on_disk[i];
+        heartbeats_gate_key(watch->heartbeats, orders->replica[i], values.replica_key[i]);
     }
     fields_to_list(gate_setting_fields, &values, settings);
     login_export(local, settings);

@@ -6,6 +6,7 @@
 #include "agents/redis/watch/gate/supervisor.h"
 
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/watermark.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/ha/routing/route.h"
@@ -40,6 +41,7 @@ int gate_supervisor_stop(struct gate_supervisor *supervisor)
 
     (void)state_file_write(supervisor->context->state_dir, ACCEPTED_FILE, NULL);
     (void)state_file_write(supervisor->context->state_dir, POSTPONED_FILE, NULL);
+    (void)state_file_write(supervisor->context->state_dir, WATERMARK_FILE, NULL);
     cleanup_closep(&supervisor->reservation);
     gate_supervisor_open(supervisor, supervisor->context);
     return rc;
@@ -168,12 +170,15 @@ static bool make_command_line(const struct gate_supervisor *supervisor,
 static int launch(struct gate_supervisor *supervisor, const struct gate_task *task,
                   const struct strlist *argv, const char *log)
 {
-    const struct proc_spec spec = {
-        .argv = (const char *const *)argv->item, .changes_user = true, .log_path = log};
+    cleanup_close int watermark = watermark_open(supervisor->context->state_dir, true);
+    const struct proc_spec spec = {.argv = (const char *const *)argv->item,
+                                   .changes_user = true,
+                                   .input = watermark,
+                                   .log_path = log};
     cleanup_free char *record = gate_path(supervisor->context, "process");
     struct deadline deadline = deadline_in(START_MS);
     struct proc_id process;
-    int rc = proc_start(&spec, &process);
+    int rc = watermark < 0 ? watermark : proc_start(&spec, &process);
 
     if (rc)
         return rc;

@@ -98,10 +98,10 @@ static enum protocol_rewrite rewrite_state(const struct snapshots *snapshots,
         return PROTOCOL_REWRITE_NONE;
     if (!snapshots->temporary_aof)
         return PROTOCOL_REWRITE_ANY;
-    if (info->aof_rewriting)
-        is_first = access(snapshots->temporary_aof, F_OK) == 0;
-    else
-        is_first = !proc_has_open_file(snapshots->watch->local.process.pid, "*.incr.aof");
+    /* This only saves the search, because an earlier process may have left such a file. */
+    if (info->aof_rewriting && access(snapshots->temporary_aof, F_OK) != 0)
+        return PROTOCOL_REWRITE_ANY;
+    is_first = !proc_has_open_file(snapshots->watch->local.process.pid, "*.incr.aof");
     return is_first ? PROTOCOL_REWRITE_FIRST : PROTOCOL_REWRITE_ANY;
 }
 
@@ -158,7 +158,8 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .replicas_late = count_replicas(info, INT64_MAX) && !count_replicas(info, max_lag_s - 1),
         .stored_s = stored->until_s,
         .files = stored->files,
-        .was_aof_abandoned = stored->was_aof_abandoned,
+        .watermark = stored->watermark,
+        .has_loaded_watermark = stored->has_loaded_watermark,
         .from_aof = stored->is_recorded ? stored->from_aof : info->aof_enabled,
         .changes = info->changes,
         .memory_capacity = memory_capacity(snapshots, info),
@@ -243,9 +244,12 @@ static void on_aof_reply(void *data, const struct redis_reply *reply)
     directory = redis_field(reply->elements, "appenddirname");
     name = redis_field(reply->elements, "appendfilename");
     free(steal_pointer(&snapshots->temporary_aof));
-    if (snapshots->syncs_every_write && conf && directory && name)
-        snapshots->temporary_aof =
-            xasprintf("%s/%s/" REDIS_TEMPORARY_AOF, redis_conf_data_dir(conf), directory, name);
+    if (!snapshots->syncs_every_write || !conf || !directory || !name)
+        return;
+    snprintf(snapshots->watch->local.aof_manifest, PATH_MAX, "%s/%s/%s.manifest",
+             redis_conf_data_dir(conf), directory, name);
+    snapshots->temporary_aof =
+        xasprintf("%s/%s/" REDIS_TEMPORARY_AOF, redis_conf_data_dir(conf), directory, name);
 }
 
 /*
@@ -315,6 +319,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
         return;
     }
     watch->history.display.keys = (uint64_t)info.keys;
+    watch->history.display.damaged = watch->local.stored.damaged;
     info_values_extract(reply->text, &watch->history.display.info);
     event.snapshot = make_snapshot(snapshots, &info);
     event.snapshot.other_primaries = count_other_primaries(snapshots);

@@ -11,6 +11,7 @@
 #include "agents/redis/watch/pacemaker/disconnected.h"
 #include "lib/base/dual_file.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/watermark.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -31,8 +32,10 @@ struct epoch_store {
 
     /* The epoch file. */
     char *path;
-    char *pending_text;         /* The contents that are being written. */
-    struct worker *disk_worker; /* fsync() can take arbitrarily long. */
+    char *pending_text;               /* The contents that are being written. */
+    struct protocol_record pending;   /* The record in those. */
+    struct quorum_position watermark; /* What was read after that write. */
+    struct worker *disk_worker;       /* fsync() can take arbitrarily long. */
     struct loop_timer *slow_write_timer;
 
     /* The attribute. */
@@ -48,12 +51,29 @@ struct epoch_store {
 
 /* ---- The epoch file ---- */
 
+/* Shows the gate which epochs `record` has ended, and reads its watermark. Returns 0 or -errno. */
+static int read_watermark(const struct epoch_store *store, const struct protocol_record *record,
+                          struct quorum_position *position)
+{
+    const char *directory = store->watch->context.state_dir;
+    bool is_durable =
+        record->timeline_count && record->timelines[record->timeline_count - 1].is_durable;
+    cleanup_close int fd = watermark_open(directory, is_durable);
+    struct watermark mark;
+    int rc = fd < 0 ? fd : watermark_end_epochs(fd, protocol_ended_in(record), &mark);
+
+    *position =
+        rc ? (struct quorum_position){0} : (struct quorum_position){mark.epoch, mark.offset};
+    return rc == -ENOENT ? 0 : rc;
+}
+
 /* Writes the epoch file. This runs on the worker's thread. */
 static int write_file(void *data)
 {
-    const struct epoch_store *store = data;
+    struct epoch_store *store = data;
+    int rc = dual_file_write(store->path, store->pending_text, 0600);
 
-    return dual_file_write(store->path, store->pending_text, 0600);
+    return rc ? rc : read_watermark(store, &store->pending, &store->watermark);
 }
 
 static void on_file_written(void *data, int rc)
@@ -65,7 +85,9 @@ static void on_file_written(void *data, int rc)
     if (rc)
         log_error("could not write %s: %s; this server cannot be promoted until that is fixed",
                   store->path, strerror(-rc));
-    watch_event(store->watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_FILE, .number = !rc});
+    watch_event(store->watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_FILE,
+                                                       .number = !rc,
+                                                       .watermark = store->watermark});
 }
 
 static void on_slow_write(void *data)
@@ -83,6 +105,7 @@ void epoch_store_write(struct epoch_store *store)
                                     .names = watch->past_names};
 
     store->pending_text = epoch_file_write(&file);
+    store->pending = file.protocol;
     watch->history.needs_write = false;
     loop_timer_start(store->slow_write_timer, SLOW_WRITE_MS);
     (void)worker_start(store->disk_worker, write_file, on_file_written);
@@ -94,8 +117,9 @@ static int read_file(struct epoch_store *store)
     struct epoch_file file;
     int rc = dual_file_read(store->path, &text);
 
-    if (rc == -ENOENT) /* This is the first start on this node. */
-        return 0;
+    /* This is the first start on this node. A watermark would be that of another cluster. */
+    if (rc == -ENOENT)
+        return state_file_write(store->watch->context.state_dir, WATERMARK_FILE, NULL);
     if (!rc)
         rc = epoch_file_read(text, &file);
     if (rc) {
@@ -105,6 +129,7 @@ static int read_file(struct epoch_store *store)
         return rc;
     }
     store->initial_record.record = file.protocol;
+    (void)read_watermark(store, &file.protocol, &store->initial_record.watermark);
     store->watch->history.record = file.history;
     store->watch->past_names = file.names;
     return 0;

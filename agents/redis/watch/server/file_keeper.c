@@ -27,9 +27,10 @@ static int keep_files(void *data)
 {
     const struct file_keeper *keeper = data;
     cleanup_strlist struct strlist settings = {0};
+    cleanup_free char *name = xasprintf(SET_ASIDE_EPOCH_NAME, keeper->epoch);
 
     state_file_read_pairs(keeper->watch->context.state_dir, REDIS_DATA_FILE, &settings);
-    return set_aside_running(&keeper->user, &settings, keeper->epoch);
+    return set_aside_links(&keeper->user, &settings, name);
 }
 
 static void on_files_kept(void *data, int rc)

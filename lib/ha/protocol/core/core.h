@@ -63,6 +63,12 @@ static inline bool has_exited(enum member_server server)
     return server == MEMBER_SERVER_GONE || server == MEMBER_SERVER_STOPPED;
 }
 
+/* Redis stops its AOF before it loads a full sync, and does not resume if that fails. */
+static inline bool has_stopped_aof(const struct info_snapshot *snapshot)
+{
+    return snapshot->syncs_every_write && !snapshot->aof;
+}
+
 /* effects.c builds the list of effects. */
 struct protocol_effect *protocol_add_effect(struct protocol *p, enum protocol_effect_kind kind);
 struct protocol_effect *protocol_add_command(struct protocol *p, enum protocol_effect_kind kind,
@@ -75,6 +81,7 @@ void protocol_mark_record_dirty(struct protocol *p);
 void protocol_timeline_add(struct protocol *p, const struct redis_timeline *timeline);
 uint64_t protocol_server_epoch(const struct protocol *p);
 bool protocol_has_load_errors(const struct protocol *p);
+bool protocol_is_watermark_valid(const struct protocol *p, struct quorum_position watermark);
 void protocol_update_position(struct protocol *p);
 uint64_t protocol_new_epoch_offset(const struct protocol *p);
 bool protocol_is_before(const struct protocol_position *a, const struct protocol_position *b);
@@ -83,8 +90,9 @@ void protocol_set_holder(struct protocol *p, uint32_t node, uint64_t epoch, bool
 void protocol_end_epoch(struct protocol *p, uint64_t epoch);
 
 /* file.c persists the epochs and the position of the local data files. */
-void protocol_on_file_loaded(struct protocol *p, const struct protocol_record *record);
-void protocol_on_file_written(struct protocol *p, bool success);
+void protocol_on_file_loaded(struct protocol *p, const struct protocol_record *record,
+                             struct quorum_position watermark);
+void protocol_on_file_written(struct protocol *p, bool success, struct quorum_position watermark);
 void protocol_store_position(struct protocol *p);
 void protocol_reconcile_file(struct protocol *p);
 
@@ -191,6 +199,7 @@ bool protocol_awaits_aof(const struct protocol *p, const struct redis_vote *vote
 bool protocol_require_proof(const struct protocol *p, const struct rank_input *input,
                             struct rank_result *rank);
 bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof);
+bool protocol_resumes_from_disk(const struct protocol *p, enum redis_proof proof);
 bool protocol_wants_quorum(const struct protocol *p);
 bool protocol_can_be_durable(const struct protocol *p, const struct quorum_servers *servers);
 void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *timeline);

@@ -223,6 +223,45 @@ static bool files_are_missing(const struct protocol *p, const struct protocol_po
     return loaded_less_than_stored(p, own);
 }
 
+/* Returns true if a watermark of this node covers every write that the node has confirmed. */
+bool protocol_is_watermark_valid(const struct protocol *p, struct quorum_position watermark)
+{
+    return p->record.vote.unmarked < watermark.epoch && watermark.epoch <= newest_epoch(p);
+}
+
+/* Returns true if a server that is not live has dropped what it had loaded, for a full sync. */
+static bool was_emptied(const struct protocol *p)
+{
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+
+    return snapshot->empty && (p->server.had_data || has_stopped_aof(snapshot));
+}
+
+/*
+ * Rule 3: gives a server that has only what it has loaded the position of its watermark, unless a
+ * higher one is known. If it lacks that data, its files are missing.
+ */
+static void apply_watermark(const struct protocol *p, struct protocol_position *own)
+{
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+    const struct protocol_position mark = {.epoch = snapshot->watermark.epoch,
+                                           .offset = snapshot->watermark.offset};
+
+    if (!p->server.answered || snapshot->loading || p->server.live || is_established_primary(p))
+        return;
+    if (snapshot->has_load_errors || !protocol_is_watermark_valid(p, snapshot->watermark))
+        return;
+    bool is_known = own->exact && !own->files_missing && !protocol_is_before(own, &mark);
+    bool is_damaged = snapshot->from_aof && !snapshot->has_loaded_watermark;
+
+    if (is_known && !is_damaged)
+        return;
+    own->epoch = mark.epoch;
+    own->offset = mark.offset;
+    own->exact = own->from_watermark = true;
+    own->files_missing = !snapshot->has_loaded_watermark || was_emptied(p);
+}
+
 /*
  * Rule 3: recomputes the position of the local data. The result is cached because every module
  * reads it for every event, so this must be called whenever the INFO snapshot or the record
@@ -237,6 +276,7 @@ void protocol_update_position(struct protocol *p)
     own->epoch = origin ? origin : protocol_server_epoch(p);
     own->offset = origin ? p->server.snapshot.replid2_offset : p->server.snapshot.offset;
     own->exact = true;
+    own->from_watermark = false;
 
     bool are_lost = files_are_missing(p, own);
     bool needs_stored = !own->epoch && uses_stored_position(p);
@@ -247,6 +287,7 @@ void protocol_update_position(struct protocol *p)
         own->offset = p->record.stored.offset;
         own->exact = are_lost || stored_position_is_exact(p);
     }
+    apply_watermark(p, own);
     if (!protocol_is_primary(p))
         own->epoch = skip_empty_epochs(p, own);
 }

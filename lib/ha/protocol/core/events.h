@@ -58,8 +58,9 @@ struct protocol_position {
     uint64_t epoch; /* 0 if the data belongs to no known epoch */
     uint64_t offset;
     struct redis_replid replid;
-    bool exact;         /* The offset is known, not estimated */
-    bool files_missing; /* This is what the files once had; the server loaded less */
+    bool exact;          /* The offset is known, not estimated */
+    bool files_missing;  /* This is what the files once had; the server loaded less */
+    bool from_watermark; /* The data may go further, by writes that this node has not confirmed */
 };
 
 /*
@@ -83,9 +84,7 @@ struct protocol_record {
     struct {
         bool is_valid;
         struct quorum_position accepted; /* Together with `ended`, this is a struct quorum_vote */
-        uint64_t aof_lost; /* The local AOF may lack writes of the epochs up to this one */
-        /* The `run` of the process that was last the primary of a durable epoch here, or 0 */
-        uint64_t primary_run;
+        uint64_t unmarked; /* Up to this epoch, it may have confirmed writes without a watermark */
     } vote;
 };
 
@@ -124,10 +123,12 @@ struct info_snapshot {
     /* The data was loaded from an AOF, so the initial offset and ID are meaningless. */
     bool from_aof;
     bool has_load_errors;   /* The server has rejected commands of that AOF */
-    bool was_aof_abandoned; /* The previous server had stopped appending to that AOF */
     bool saving;            /* A new data file is being written and is not yet in use */
     bool syncs_every_write; /* It has an AOF with `appendfsync always`, even during a rewrite */
     uint64_t saved_s;       /* Completion time of the last RDB save */
+    /* The node's watermark before this process started, and whether it has loaded that extent */
+    struct quorum_position watermark;
+    bool has_loaded_watermark;
     enum protocol_files files;
     enum protocol_rewrite rewrite;
     bool eligible;         /* Nothing on this node prevents a promotion */
@@ -171,18 +172,20 @@ struct protocol_gate {
     uint64_t ended; /* It releases nothing more in the epochs up to this one */
     /* It and its predecessors have released nothing beyond this in that epoch; zero if unknown. */
     struct quorum_position released;
+    uint64_t watermark_epoch; /* The epoch of the last watermark that it has synced, or 0 */
 };
 
-/* What the local redis-gate may do. The arrays are in the order of the epoch's servers. */
+/* What the local redis-gate may do. The array is in the order of the epoch's servers. */
 struct protocol_gate_orders {
     uint64_t ended;
     uint64_t
         epoch; /* The epoch to serve. If this is 0, so is the rest, and nothing is confirmed. */
     struct redis_replid replid;
     bool is_durable;
-    uint32_t required;
+    bool has_abandoned_aof; /* Only the rewrite that is in progress will have the latest writes */
+    uint32_t required;      /* 0 on a replica, whose gate only writes watermarks */
     uint32_t replica[QUORUM_SERVERS_MAX]; /* The nodes that may confirm, or 0 */
-    uint64_t on_disk[QUORUM_SERVERS_MAX]; /* An offset at which their AOF was complete, or 0 */
+    uint64_t on_disk;                     /* An offset at which the local AOF was complete, or 0 */
 };
 
 /* How the attempts to connect to another node have ended. These are masks of paths. */
@@ -295,6 +298,11 @@ struct protocol_event {
         uint64_t number;
     };
     uint64_t at_ms; /* When the link status was read */
+    /*
+     * With the epoch file's events, the watermark that was read after the gate had been shown
+     * protocol_ended_in() of that file. It is zero if there is none.
+     */
+    struct quorum_position watermark;
 };
 
 enum protocol_effect_kind {

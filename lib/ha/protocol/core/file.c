@@ -8,20 +8,24 @@
 #define AOF_CHECKPOINT_MS 2000 /* Interval between stored positions when AOF is enabled */
 
 /* Adopts the epoch file that was read at startup. */
-void protocol_on_file_loaded(struct protocol *p, const struct protocol_record *record)
+void protocol_on_file_loaded(struct protocol *p, const struct protocol_record *record,
+                             struct quorum_position watermark)
 {
     p->record = *record;
     p->file.loaded = true;
     p->file.on_disk = *record;
+    p->file.watermark = watermark;
 }
 
 /* Records the result of writing the epoch file. */
-void protocol_on_file_written(struct protocol *p, bool success)
+void protocol_on_file_written(struct protocol *p, bool success, struct quorum_position watermark)
 {
     p->file.write_pending = false;
     p->file.failed_ms = success ? 0 : p->now_ms;
-    if (success)
-        p->file.on_disk = p->file.writing;
+    if (!success)
+        return;
+    p->file.on_disk = p->file.writing;
+    p->file.watermark = watermark;
 }
 
 /* Sets the position that the data files are known to have reached. */
@@ -42,7 +46,7 @@ static void clear_stored(struct protocol *p)
 void protocol_store_position(struct protocol *p)
 {
     const struct protocol_position *stored = &p->record.stored;
-    bool exact = p->own.exact;
+    bool exact = p->own.exact && !p->own.from_watermark;
 
     if (!p->server.snapshot.is_persistent)
         return;

@@ -144,7 +144,6 @@ static void walk_vote(struct cursor *c, struct redis_vote *vote, size_t server_c
     NUMBER(c, vote->ended);
     NUMBER(c, vote->accepted.epoch);
     NUMBER(c, vote->accepted.offset);
-    NUMBER(c, vote->epoch_in_aof);
     NUMBER(c, vote->request);
     FLAG(c, vote->is_valid);
     FLAG(c, vote->is_open);
@@ -154,6 +153,7 @@ static void walk_vote(struct cursor *c, struct redis_vote *vote, size_t server_c
     FLAG(c, vote->has_rejected_writes);
     FLAG(c, vote->lacks_fsync);
     FLAG(c, vote->is_on_disk);
+    FLAG(c, vote->has_watermark);
     for (size_t i = 0; i < server_count; i++)
         NUMBER(c, vote->answers[i]);
 }

@@ -125,9 +125,9 @@ struct redis_vote {
     bool has_position; /* It really has the data at `epoch` and `offset` */
     bool had_data;     /* This process has loaded or received some, even if it is empty now */
     bool has_rejected_writes;
-    bool lacks_fsync;      /* It is known not to sync every write to disk */
-    bool is_on_disk;       /* Its AOF has all of its data, and is synced with every write */
-    uint64_t epoch_in_aof; /* It has all acknowledged writes up to this epoch, or 0 */
+    bool lacks_fsync;   /* It is known not to sync every write to disk */
+    bool is_on_disk;    /* Its AOF has all of its data, and is synced with every write */
+    bool has_watermark; /* Its gate has synced one in the newest epoch */
 };
 
 enum route_state {

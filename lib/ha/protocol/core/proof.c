@@ -19,11 +19,9 @@ static bool needs_proof(const struct protocol *p)
 static struct quorum_position offered_position(const struct redis_vote *vote, uint64_t epoch,
                                                uint64_t offset)
 {
-    if (vote->has_rejected_writes)
+    if (vote->has_rejected_writes || !vote->has_position)
         return (struct quorum_position){0};
-    if (vote->has_position && epoch > vote->epoch_in_aof)
-        return (struct quorum_position){epoch, offset};
-    return (struct quorum_position){vote->epoch_in_aof, QUORUM_ALL};
+    return (struct quorum_position){epoch, offset};
 }
 
 /* Returns the timeline of `epoch` if it and all later ones are synchronous, or NULL. */
@@ -80,15 +78,12 @@ static bool has_unknown_epoch(const struct protocol *p, const struct protocol_me
            protocol_find_holder(p, m->id)->epoch > newest_epoch(p);
 }
 
-/*
- * Returns the best of the servers with the winner's data that can be proven. Otherwise the last
- * primary may still be: the ranking does not know that its AOF is complete.
- */
+/* Returns the best of the servers with the winner's data that can be proven, or NULL. */
 static const struct protocol_member *find_provable(const struct protocol *p,
                                                    const struct rank_input *input,
                                                    const struct rank_result *rank)
 {
-    const struct protocol_member *last = protocol_last_primary(p), *best = NULL;
+    const struct protocol_member *best = NULL;
 
     for_each_member (p, m) {
         if (rank->score[m - p->member] <= RANK_SCORE_NEVER || !can_be_proven(p, m))
@@ -97,11 +92,78 @@ static const struct protocol_member *find_provable(const struct protocol *p,
             rank_is_higher(&input->candidate[m - p->member], &input->candidate[best - p->member]))
             best = m;
     }
-    if (best || !last || !can_be_proven(p, last))
-        return best;
+    return best;
+}
+
+/*
+ * Returns true if the server of `m` is about to report its data. Pacemaker starts all servers at
+ * once, so one that is not there after a few seconds is not waited for.
+ */
+static bool is_starting(const struct protocol *p, const struct protocol_member *m)
+{
+    if (m->fresh && !has_exited(m->last.server))
+        return m->last.server == MEMBER_SERVER_LOADING;
+    if (!m->in_ring || !quorum_includes(newest_servers(p), m->id))
+        return false;
+    return !has_elapsed(p, p->election.since_ms, PROTOCOL_PROMOTE_WAIT_MS);
+}
+
+/* Pacemaker counts it as a failure if a promotion that it has requested does not happen. */
+static bool is_being_promoted(const struct protocol_member *m)
+{
+    return m->fresh && (m->last.promote_requested || m->last.claim);
+}
+
+/* Returns true if the data of `epoch` has not been replaced since, as by an operator. */
+static bool has_only_proven_successors(const struct protocol *p, uint64_t epoch)
+{
+    for (size_t i = 0; i < p->record.timeline_count; i++)
+        if (p->record.timelines[i].epoch > epoch &&
+            p->record.timelines[i].proof != REDIS_PROOF_GIVEN)
+            return false;
+    return true;
+}
+
+/*
+ * Ranks only the servers that have a position. If the winner can be proven, it is returned and
+ * *rank is replaced: whatever else an absent or damaged server had was never acknowledged.
+ */
+static const struct protocol_member *rank_survivors(const struct protocol *p,
+                                                    const struct rank_input *all,
+                                                    struct rank_result *rank)
+{
+    struct rank_input input = *all;
+    struct rank_result result;
+    const struct protocol_member *winner;
+
+    input.missing = 0;
+    for_each_member (p, m)
+        if (!m->fresh || !is_sealed(p, m) || !m->last.vote.has_position)
+            input.candidate[m - p->member].epoch = 0;
+    rank_candidates(&input, &result);
+    winner = find_provable(p, &input, &result);
+    if (!winner || !has_only_proven_successors(p, winner->last.epoch))
+        return NULL;
+    *rank = result;
+    return winner;
+}
+
+/* Returns a server that can be proven although the ranking has not chosen it, or NULL. */
+static const struct protocol_member *overrule_ranking(const struct protocol *p,
+                                                      const struct rank_input *input,
+                                                      struct rank_result *rank)
+{
+    const struct protocol_member *last = protocol_last_primary(p);
+
     if (find_member(p, m, has_unknown_epoch(p, m)))
         return NULL;
-    return last->last.vote.epoch_in_aof == newest_epoch(p) || last->last.live ? last : NULL;
+    if (last && last->last.live && can_be_proven(p, last))
+        return last;
+    if (!protocol_newest_timeline(p)->is_durable)
+        return NULL;
+    if (find_member(p, m, is_starting(p, m)) && !find_member(p, m, is_being_promoted(m)))
+        return NULL;
+    return rank_survivors(p, input, rank);
 }
 
 /* The scores of the others are withheld, or Pacemaker would keep trying to promote them. */
@@ -137,6 +199,19 @@ static bool is_incomparable(const struct protocol_member *m)
     return (!m->last.empty || m->last.vote.had_data) && !m->last.vote.has_position;
 }
 
+/*
+ * Returns true if no other server can have more than `m`, although its position may be unknown. The
+ * AOF of a durable epoch's primary has no watermark if release 2.0.0 or Redis 6 has written it.
+ */
+static bool is_source_of_all(const struct protocol *p, const struct protocol_member *m)
+{
+    if (m->last.role == MEMBER_ROLE_PRIMARY)
+        return true;
+    if (m != protocol_last_primary(p) || !protocol_newest_timeline(p)->is_durable)
+        return false;
+    return !m->last.exact && m->last.vote.is_on_disk;
+}
+
 /* Lets the ranking's winner stand without a proof only if no server can have more. */
 static void require_all_servers(const struct protocol *p, struct rank_result *rank,
                                 bool grace_expired)
@@ -159,7 +234,7 @@ static void require_all_servers(const struct protocol *p, struct rank_result *ra
         withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_PROOF, straggler);
     else if (winner->last.role != MEMBER_ROLE_PRIMARY && incomplete)
         withhold(p, rank, RANK_BLOCKED, RANK_REASON_LOAD_ERRORS, incomplete->id);
-    else if (winner->last.role != MEMBER_ROLE_PRIMARY && find_member(p, m, is_incomparable(m)))
+    else if (!is_source_of_all(p, winner) && find_member(p, m, is_incomparable(m)))
         withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_POSITION, 0);
 }
 
@@ -233,6 +308,8 @@ bool protocol_require_proof(const struct protocol *p, const struct rank_input *i
         return false;
     }
     provable = find_provable(p, input, rank);
+    if (!provable)
+        provable = overrule_ranking(p, input, rank);
     if (provable)
         elect_provable(p, rank, provable);
     else if (rank->verdict == RANK_DECIDED)
@@ -288,6 +365,14 @@ bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof)
 
 /* ---- The new epoch ---- */
 
+/* Returns true if a restarted server continues a durable epoch, although another is absent. */
+bool protocol_resumes_from_disk(const struct protocol *p, enum redis_proof proof)
+{
+    if (proof != REDIS_PROOF_GIVEN || p->server.live || !protocol_newest_timeline(p)->is_durable)
+        return false;
+    return protocol_find_straggler(p, is_sealed);
+}
+
 static bool has_state(const struct protocol *p, const struct protocol_member *m)
 {
     return m->has_state;
@@ -325,14 +410,10 @@ bool protocol_can_be_durable(const struct protocol *p, const struct quorum_serve
  */
 void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *timeline)
 {
-    struct redis_vote own;
-
     if (!protocol_wants_quorum(p))
         return;
-    protocol_describe_vote(p, &own);
     timeline->parent = p->own.epoch;
     if (timeline->proof == REDIS_PROOF_GIVEN) {
-        timeline->parent = offered_position(&own, p->own.epoch, p->own.offset).epoch;
         timeline->servers = synchronous_since(p, timeline->parent)->servers;
         if (p->claim.change && protocol_is_primary(p) && timeline->parent == p->claim.change_after)
             quorum_toggle(&timeline->servers, p->claim.change);

@@ -100,6 +100,12 @@ struct quorum_position quorum_close_gate(const struct quorum_vote *own,
     return released.epoch == own->accepted.epoch ? lower(own, released) : own->accepted;
 }
 
+struct quorum_position quorum_close_watermark(const struct quorum_vote *own,
+                                              struct quorum_position watermark)
+{
+    return lower(own, watermark);
+}
+
 /* ---- The proof ---- */
 
 static bool supports(const struct quorum_vote *vote, uint64_t epoch,

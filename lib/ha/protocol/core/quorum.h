@@ -79,16 +79,19 @@ void quorum_observe(struct quorum_memory *memory, struct quorum_position accepte
                     struct quorum_position position);
 
 /*
- * These three return the acceptor's new value of `accepted`. quorum_open_epoch() accepts all of
+ * These four return the acceptor's new value of `accepted`. quorum_open_epoch() accepts all of
  * `epoch`, which must be on disk before the server counts in it. quorum_close_epoch() requires a
  * sealed server. quorum_close_gate() takes the last position that the gate of an epoch's primary
- * will ever release.
+ * will ever release. quorum_close_watermark() takes a watermark that was read after the node's
+ * gate had been shown `ended`.
  */
 struct quorum_position quorum_open_epoch(const struct quorum_vote *own, uint64_t epoch);
 struct quorum_position quorum_close_epoch(const struct quorum_vote *own,
                                           const struct quorum_memory *memory);
 struct quorum_position quorum_close_gate(const struct quorum_vote *own,
                                          struct quorum_position released);
+struct quorum_position quorum_close_watermark(const struct quorum_vote *own,
+                                              struct quorum_position watermark);
 
 /*
  * Returns true if the votes prove that the claim's position has every write that was or will be

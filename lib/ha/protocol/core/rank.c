@@ -67,6 +67,12 @@ static bool is_contender(const struct rank_candidate *c, uint64_t top)
     return is_present(c) && c->last->eligible;
 }
 
+/* The last primary's AOF also has the last writes of clients that have bypassed its gate. */
+static bool may_exceed_watermark(const struct rank_candidate *c)
+{
+    return c->last_primary && !c->last->live && c->last->newest.is_durable;
+}
+
 bool rank_is_higher(const struct rank_candidate *a, const struct rank_candidate *b)
 {
     bool a_is_primary = a->last->role == MEMBER_ROLE_PRIMARY;
@@ -90,6 +96,8 @@ bool rank_is_higher(const struct rank_candidate *a, const struct rank_candidate 
         return a->last->switchover_target;
     if (a->last->full != b->last->full)
         return b->last->full;
+    if (may_exceed_watermark(a) != may_exceed_watermark(b))
+        return may_exceed_watermark(a);
     if (a->last->priority != b->last->priority)
         return a->last->priority < b->last->priority;
     if (a->last->other_primaries != b->last->other_primaries)

@@ -178,9 +178,10 @@ struct protocol {
     struct protocol_record record; /* What the epoch file should contain */
     struct protocol_position own;  /* Position of the local data */
     struct {
-        bool loaded;                    /* The file has been read */
-        struct protocol_record writing; /* Contents of the write in progress */
-        struct protocol_record on_disk; /* Contents that are known to be on disk */
+        bool loaded;                      /* The file has been read */
+        struct protocol_record writing;   /* Contents of the write in progress */
+        struct protocol_record on_disk;   /* Contents that are known to be on disk */
+        struct quorum_position watermark; /* The local one, as read after that write */
         bool write_pending;
         uint64_t failed_ms;                   /* When the last write failed; 0 if it succeeded */
         struct protocol_position next_stored; /* Position to store once it is durable */
@@ -647,6 +648,9 @@ void protocol_merge_disconnected(struct protocol_record *record,
 
 /* Returns true if the primary's gate may count the server of `m`. Nothing else decides that. */
 bool protocol_may_confirm(const struct protocol *protocol, const struct protocol_member *m);
+
+/* Returns the epoch up to which a node with this record must confirm nothing any more. */
+uint64_t protocol_ended_in(const struct protocol_record *record);
 
 /* Fills in the orders for the local gate, including their padding, so that they can be compared. */
 void protocol_gate_orders(const struct protocol *protocol, struct protocol_gate_orders *orders);

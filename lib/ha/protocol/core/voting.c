@@ -75,69 +75,9 @@ static struct quorum_position real_position(const struct protocol *p)
     return (struct quorum_position){p->own.epoch, p->own.offset};
 }
 
-/*
- * Returns the last epoch of which the local AOF has every acknowledged write, or 0. That is true of
- * the primary of a durable epoch, and remains so when it replicates from a successor.
- */
-static uint64_t epoch_in_aof(const struct protocol *p)
-{
-    for (size_t i = p->record.timeline_count; i-- > 0;) {
-        const struct redis_timeline *timeline = &p->record.timelines[i];
-
-        if (timeline->is_durable && timeline->primary == p->config.self)
-            return timeline->epoch > p->record.vote.aof_lost ? timeline->epoch : 0;
-    }
-    return 0;
-}
-
 static bool is_primary_of_an_epoch(const struct protocol *p)
 {
     return protocol_is_primary(p) && protocol_server_epoch(p);
-}
-
-/* Returns true if the AOF was not loaded in full, or is not kept up to date any more. */
-static bool has_lost_aof(const struct protocol *p)
-{
-    const struct info_snapshot *snapshot = &p->server.snapshot;
-
-    if (!p->server.answered || snapshot->run == PROTOCOL_RUN_UNKNOWN || snapshot->loading)
-        return false;
-    if (!snapshot->syncs_every_write)
-        return true;
-    if (is_primary_of_an_epoch(p))
-        return snapshot->rewrite == PROTOCOL_REWRITE_FIRST;
-    /*
-     * What the primary's process had loaded no longer matters, since it has written the AOF. A
-     * first rewrite is harmless only if a full sync from a successor has caused it.
-     */
-    if (snapshot->run && snapshot->run == p->record.vote.primary_run)
-        return snapshot->rewrite == PROTOCOL_REWRITE_FIRST &&
-               protocol_server_epoch(p) == epoch_in_aof(p);
-    if (snapshot->files == PROTOCOL_FILES_TRUNCATED || snapshot->was_aof_abandoned)
-        return true;
-    return !snapshot->from_aof || !snapshot->stored_s;
-}
-
-/* The epoch file names the primary's process, because this daemon may miss its demotion. */
-static void track_primary_run(struct protocol *p)
-{
-    uint64_t run = p->server.snapshot.run;
-
-    if (!epoch_in_aof(p) || !is_primary_of_an_epoch(p))
-        return;
-    if (run == PROTOCOL_RUN_UNKNOWN || run == p->record.vote.primary_run)
-        return;
-    p->record.vote.primary_run = run;
-    protocol_mark_record_dirty(p);
-}
-
-static void track_aof(struct protocol *p)
-{
-    track_primary_run(p);
-    if (!epoch_in_aof(p) || (p->record.vote.is_valid && !has_lost_aof(p)))
-        return;
-    p->record.vote.aof_lost = epoch_in_aof(p);
-    protocol_mark_record_dirty(p);
 }
 
 /* ---- Recovery ---- */
@@ -238,9 +178,29 @@ static bool should_open(const struct protocol *p)
     return p->voting.memory.is_intact && !p->server.snapshot.has_rejected_writes;
 }
 
+/* This is persisted no later than the vote that opens such an epoch. */
+static void track_unmarked_epochs(struct protocol *p)
+{
+    if (protocol_newest_timeline(p)->is_durable || p->record.vote.unmarked == newest_epoch(p))
+        return;
+    p->record.vote.unmarked = newest_epoch(p);
+    if (p->record.vote.is_valid)
+        protocol_mark_record_dirty(p);
+}
+
+/* The watermark was read after the last write of the epoch file, so only that promise applies. */
+static struct quorum_position close_by_watermark(const struct protocol *p)
+{
+    struct quorum_vote own = {.ended = p->file.on_disk.ended, .accepted = p->record.vote.accepted};
+
+    if (!protocol_is_watermark_valid(p, p->file.watermark))
+        return own.accepted;
+    return quorum_close_watermark(&own, p->file.watermark);
+}
+
 static void update_accepted(struct protocol *p)
 {
-    struct quorum_vote own = {.ended = p->record.ended, .accepted = p->record.vote.accepted};
+    struct quorum_vote own = {.ended = p->record.ended, .accepted = close_by_watermark(p)};
 
     if (protocol_is_sealed(p))
         own.accepted = quorum_close_epoch(&own, &p->voting.memory);
@@ -257,18 +217,16 @@ static void update_accepted(struct protocol *p)
 /* Updates the local vote. This precedes the election, and follows the start of an epoch. */
 void protocol_reconcile_vote(struct protocol *p)
 {
+    track_unmarked_epochs(p);
     if (!newest_servers(p)->count) {
         quorum_forget(&p->voting.memory);
         return;
     }
     if (!p->record.vote.is_valid && has_heard_enough(p)) {
-        if (p->role.state != PROTOCOL_PERSISTING) /* Its earlier epochs were on another disk. */
-            track_aof(p);
         p->record.vote.is_valid = true;
         p->record.vote.accepted = (struct quorum_position){newest_epoch(p), QUORUM_ALL};
         protocol_mark_record_dirty(p);
     }
-    track_aof(p);
     promise(p);
     if (!p->record.vote.is_valid)
         return;
@@ -306,7 +264,7 @@ void protocol_describe_vote(const struct protocol *p, struct redis_vote *vote)
     vote->accepted = p->record.vote.accepted;
     vote->is_open = is_open(p);
     vote->is_intact = p->voting.memory.is_intact;
-    vote->epoch_in_aof = vote->is_on_disk ? epoch_in_aof(p) : 0;
+    vote->has_watermark = p->gate.watermark_epoch == newest_epoch(p);
     if (vote->is_valid && !vote->is_intact && snapshot->link == MEMBER_LINK_UP)
         vote->request = p->voting.request;
     for (size_t i = 0; i < newest_servers(p)->count && protocol_is_primary(p); i++)
@@ -330,37 +288,38 @@ bool protocol_may_confirm(const struct protocol *p, const struct protocol_member
     return vote->is_open && vote->accepted.epoch == newest->epoch;
 }
 
-static bool gate_may_serve(const struct protocol *p)
+uint64_t protocol_ended_in(const struct protocol_record *record)
 {
-    if (!p->file.loaded || protocol_newest_timeline(p)->primary != p->config.self)
-        return false;
-    /* After a power failure, the old epoch file would still vouch for the AOF. */
-    if (p->file.on_disk.vote.aof_lost < p->record.vote.aof_lost)
-        return false;
-    return is_open(p);
+    uint64_t newest = protocol_newest_in(record)->epoch;
+
+    return newest ? MAX(record->ended, newest - 1) : 0;
 }
 
 void protocol_gate_orders(const struct protocol *p, struct protocol_gate_orders *orders)
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
     const struct quorum_servers *servers = &newest->servers;
+    bool is_primary = newest->primary == p->config.self;
 
     memset(orders, 0, sizeof(*orders));
-    orders->ended = newest->epoch ? MAX(p->record.ended, newest->epoch - 1) : 0;
-    if (!gate_may_serve(p))
+    orders->ended = protocol_ended_in(&p->record);
+    if (!is_open(p) || (!newest->is_durable && !is_primary))
         return;
     orders->epoch = newest->epoch;
     orders->replid = newest->replid;
     orders->is_durable = newest->is_durable;
+    orders->has_abandoned_aof = p->server.snapshot.rewrite == PROTOCOL_REWRITE_FIRST;
+    if (p->server.answered && p->server.is_on_disk &&
+        redis_replid_equal(&p->server.snapshot.replid, &newest->replid))
+        orders->on_disk = p->server.snapshot.offset;
+    if (!is_primary)
+        return;
     orders->required = (uint32_t)quorum_confirmations(servers, p->config.self);
     for (size_t i = 0; i < servers->count; i++) {
         const struct protocol_member *m = protocol_find_member(p, servers->node[i]);
 
-        if (!m || !protocol_may_confirm(p, m))
-            continue;
-        orders->replica[i] = m->id;
-        if (m->last.vote.is_on_disk && redis_replid_equal(&m->last.replid, &newest->replid))
-            orders->on_disk[i] = m->last.offset;
+        if (m && protocol_may_confirm(p, m))
+            orders->replica[i] = m->id;
     }
 }
 

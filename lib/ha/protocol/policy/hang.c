@@ -52,14 +52,18 @@ static size_t count_working(const struct protocol *p)
 }
 
 /*
- * Returns true if the local server's data survives a restart. Its position does not, which
- * synchronous mode can spare only for the primary of a durable epoch.
+ * Returns true if the local server's data survives a restart. Synchronous mode also needs its
+ * position then, and spares a replica in any case, because a fencing may delay that restart.
  */
 static bool survives_restart(const struct protocol *p)
 {
     if (!newest_servers(p)->count)
         return p->server.snapshot.aof && !p->server.snapshot.saving;
-    return protocol_is_primary(p) && p->outgoing.vote.epoch_in_aof == newest_epoch(p);
+    if (!protocol_is_primary(p) || !protocol_newest_timeline(p)->is_durable)
+        return false;
+    if (p->server.snapshot.rewrite == PROTOCOL_REWRITE_FIRST)
+        return false;
+    return p->outgoing.vote.has_watermark || protocol_is_watermark_valid(p, p->file.watermark);
 }
 
 /* A replica that drops out may have been the only one to confirm the primary's writes so far. */

@@ -45,6 +45,9 @@ void protocol_reconcile_configuration(struct protocol *p);
 /* rejected_writes.c keeps a replica with an incomplete dataset out of the election. */
 void protocol_yield_to_better_dataset(const struct protocol *p, struct redis_state_message *state);
 
+/* reload.c restarts a server whose files have what a failed full sync has dropped. */
+void protocol_reconcile_reload(struct protocol *p);
+
 /* route.c computes where clients are sent. */
 void protocol_on_route(struct protocol *p, uint32_t node, const struct redis_state_message *state);
 void protocol_reconcile_route(struct protocol *p);

@@ -5,7 +5,6 @@
  */
 #include "lib/ha/protocol/policy/policy.h"
 
-/* Returns true if the vote of `m` can never again fall below the start of the newest epoch. */
 static bool has_joined(const struct protocol *p, const struct protocol_member *m)
 {
     const struct redis_vote *vote = &m->last.vote;
@@ -13,6 +12,13 @@ static bool has_joined(const struct protocol *p, const struct protocol_member *m
     if (m->last.server != MEMBER_SERVER_RESPONDING || m->last.epoch != newest_epoch(p))
         return false;
     return vote->is_open && vote->is_intact && vote->accepted.epoch == newest_epoch(p);
+}
+
+/* Returns true if the vote of `m` can never again fall below the start of the newest epoch. */
+static bool has_committed(const struct protocol *p, const struct protocol_member *m)
+{
+    return has_joined(p, m) &&
+           (m->last.vote.has_watermark || !protocol_newest_timeline(p)->is_durable);
 }
 
 /* Returns true if `m` could confirm writes at once, so that a larger majority costs nothing. */
@@ -51,7 +57,7 @@ static bool has_durability_changed(const struct protocol *p)
     bool can_be_durable = protocol_can_be_durable(p, servers);
 
     if (protocol_newest_timeline(p)->is_durable)
-        return !can_be_durable || p->record.vote.aof_lost >= newest_epoch(p);
+        return !can_be_durable;
     return can_be_durable &&
            protocol_count_servers(p, servers, is_on_disk) >= quorum_majority(servers);
 }
@@ -111,7 +117,9 @@ void protocol_reconcile_configuration(struct protocol *p)
         return;
     }
 
-    uint32_t change = next_change(p);
+    bool may_change = protocol_count_servers(p, servers, has_committed) >= quorum_majority(servers);
+    uint32_t change = may_change ? next_change(p) : 0;
+
     if (!change && !has_durability_changed(p) &&
         !protocol_count_servers(p, servers, has_dropped_out))
         return;

@@ -1,0 +1,191 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * INFO has the size of the AOF together with the offset, but only the manifest says to which files
+ * that size belongs. The two match if the manifest had the same base file before the query was sent
+ * and after its reply. Otherwise the server is asked again.
+ */
+#include "agents/redis/gate/writer.h"
+
+#include "lib/base/log.h"
+#include "lib/base/util.h"
+#include "lib/ha/redis_resource/watermark.h"
+#include "lib/redis/aof.h"
+#include <errno.h>
+#include <pthread.h>
+#include <string.h>
+#include <sys/socket.h>
+
+/* The thread owns this from the request for a write until it has sent the result. */
+struct job {
+    int fd, socket;
+    char *manifest;
+    struct watermark mark;
+    int64_t asked_us;
+    int64_t base_since_us; /* The manifest has had `mark.aof_base` since then; 0 if never read. */
+};
+
+struct gate_writer {
+    struct recorder recorder;
+    const _Atomic uint64_t *ended;
+    char *manifest;
+    int64_t aof_size, asked_us; /* These are from the server's last reply. */
+    bool needs_position, has_abandoned_aof;
+    int error;
+
+    pthread_t thread;
+    int socket;
+    struct event *finished;
+    struct job job;
+};
+
+/* ---- The thread ---- */
+
+/* Returns 0, -EAGAIN if a later reply is needed, or another -errno. */
+static int run_job(struct job *job)
+{
+    cleanup_aof_manifest struct aof_manifest manifest = aof_manifest_read(job->manifest);
+
+    /* A killed gate may have left its last watermark unsynced. The other slot must outlast that. */
+    if (!job->base_since_us && fdatasync(job->fd))
+        return -errno;
+    if (manifest.base != job->mark.aof_base || !job->base_since_us) {
+        job->mark.aof_base = manifest.base;
+        job->base_since_us = clock_us();
+    }
+    if (job->asked_us <= job->base_since_us)
+        return -EAGAIN;
+    job->mark.sequence++;
+    return watermark_write(job->fd, &job->mark);
+}
+
+static void *run_jobs(void *data)
+{
+    struct job *job = data;
+    char request;
+
+    while (TEMP_FAILURE_RETRY(recv(job->socket, &request, 1, 0)) == 1) {
+        int rc = run_job(job);
+
+        (void)send(job->socket, &rc, sizeof(rc), MSG_NOSIGNAL);
+    }
+    return NULL;
+}
+
+/* ---- The event loop ---- */
+
+static void on_finished(evutil_socket_t fd, short what, void *data)
+{
+    struct gate_writer *writer = data;
+    int rc;
+
+    if (recv(fd, &rc, sizeof(rc), MSG_DONTWAIT) != sizeof(rc))
+        return;
+    recorder_on_written(&writer->recorder, rc == 0);
+    if (rc != -EAGAIN) {
+        writer->error = rc;
+        return;
+    }
+    writer->needs_position = true;
+    if (!writer->job.mark.aof_base)
+        log_warning("cannot read the AOF manifest '%s'; after a crash, this server's AOF will have "
+                    "no position",
+                    writer->manifest);
+}
+
+int gate_writer_update(struct gate_writer *writer)
+{
+    struct job *job = &writer->job;
+
+    if (writer->error || writer->needs_position || !recorder_begin_write(&writer->recorder))
+        return writer->error;
+    if (!writer->ended)
+        return -EBADF;
+    str_replace(&job->manifest, writer->manifest);
+    job->mark.epoch = writer->recorder.written.epoch;
+    job->mark.offset = (uint64_t)writer->recorder.written.offset;
+    job->mark.aof_size = (uint64_t)writer->aof_size;
+    job->asked_us = writer->asked_us;
+    return send(writer->socket, "", 1, 0) == 1 ? 0 : -errno;
+}
+
+void gate_writer_configure(struct gate_writer *writer, const struct gate_settings *settings)
+{
+    writer->has_abandoned_aof = settings->has_abandoned_aof;
+    /* A redis-watch that has just started does not know it yet. */
+    if (*settings->manifest || !writer->manifest)
+        str_replace(&writer->manifest, settings->manifest);
+}
+
+void gate_writer_request(struct gate_writer *writer, int64_t offset)
+{
+    const struct recorder *recorder = &writer->recorder;
+
+    recorder_request(&writer->recorder, offset);
+    if (recorder->on_disk.epoch != recorder->requested.epoch || recorder->on_disk.offset < offset)
+        writer->needs_position = true;
+}
+
+bool gate_writer_needs_position(const struct gate_writer *writer)
+{
+    return writer->needs_position;
+}
+
+void gate_writer_on_position(struct gate_writer *writer, const struct barrier_position *position,
+                             int64_t asked_us)
+{
+    recorder_on_position(&writer->recorder, position);
+    writer->aof_size = position ? position->aof_size : 0;
+    /* No size of the present files is enough, so only their replacement will have this extent. */
+    if (position && position->is_rewriting && writer->has_abandoned_aof)
+        writer->aof_size = INT64_MAX;
+    writer->asked_us = asked_us;
+    writer->needs_position = false;
+}
+
+bool gate_writer_is_busy(const struct gate_writer *writer)
+{
+    return writer->needs_position || writer->recorder.is_writing;
+}
+
+int64_t gate_writer_confirm(const struct gate_writer *writer)
+{
+    return recorder_confirm(&writer->recorder, writer->ended ? *writer->ended : UINT64_MAX);
+}
+
+uint64_t gate_writer_epoch(const struct gate_writer *writer)
+{
+    return writer->recorder.synced.epoch;
+}
+
+struct gate_writer *gate_writer_open(struct event_base *base, const struct barrier_orders *orders,
+                                     int fd)
+{
+    struct gate_writer *writer = xcalloc(1, sizeof(*writer));
+    struct watermark mark = watermark_read(fd);
+    int ends[2];
+
+    if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends))
+        abort();
+    writer->recorder =
+        (struct recorder){.orders = orders, .written = {mark.epoch, (int64_t)mark.offset}};
+    writer->ended = watermark_map_ended(fd);
+    writer->socket = ends[0];
+    writer->job = (struct job){.fd = fd, .socket = ends[1], .mark = mark};
+    writer->finished = event_new(base, ends[0], EV_READ | EV_PERSIST, on_finished, writer);
+    if (!writer->finished || event_add(writer->finished, NULL))
+        abort();
+    if (pthread_create(&writer->thread, NULL, run_jobs, &writer->job))
+        abort();
+    return writer;
+}
+
+void gate_writer_close(struct gate_writer *writer)
+{
+    event_free(writer->finished);
+    close(writer->socket);
+    (void)pthread_join(writer->thread, NULL);
+    close(writer->job.socket);
+    free(writer->job.manifest);
+    free(writer->manifest);
+    free(writer);
+}

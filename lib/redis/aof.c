@@ -1,0 +1,120 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * A manifest has one line per file: `file NAME seq NUMBER type b|i|h`. The types are base,
+ * incremental, and history (about to be deleted). An incremental file has commands as RESP arrays,
+ * and annotations, which are lines that begin with `#`.
+ */
+#include "lib/redis/aof.h"
+
+#include "lib/base/util.h"
+#include <ctype.h>
+#include <inttypes.h>
+#include <string.h>
+
+#define MANIFEST_MAX 65536
+
+struct aof_manifest aof_manifest_read(const char *path)
+{
+    const char *slash = strrchr(path, '/');
+    struct aof_manifest manifest = {0};
+    cleanup_free char *text = NULL;
+    char *line, *rest;
+
+    if (!slash || file_read(path, MANIFEST_MAX, &text) < 0)
+        return manifest;
+    rest = text;
+    while ((line = strsep(&rest, "\n"))) {
+        char file[256], type;
+        uint64_t number;
+
+        if (sscanf(line, "file %255s seq %" SCNu64 " type %c", file, &number, &type) != 3)
+            continue;
+        if (type == 'h' || strchr(file, '/'))
+            continue;
+        if (type == 'b')
+            manifest.base = number;
+        manifest.last = number;
+        strlist_add(&manifest.paths, xasprintf("%.*s/%s", (int)(slash - path), path, file));
+    }
+    return manifest;
+}
+
+void aof_manifest_clear(struct aof_manifest *manifest)
+{
+    strlist_clear(&manifest->paths);
+}
+
+/* ---- Commands. The functions that skip something return false if it is not there. ---- */
+
+struct scanner {
+    const char *at, *end;
+    bool is_in_transaction;
+};
+
+static bool skip_text(struct scanner *scanner, const char *text)
+{
+    size_t length = strlen(text);
+
+    if ((size_t)(scanner->end - scanner->at) < length ||
+        strncasecmp(scanner->at, text, length) != 0)
+        return false;
+    scanner->at += length;
+    return true;
+}
+
+/* Skips a line such as "$5". Its number cannot exceed that of the remaining bytes. */
+static bool skip_count(struct scanner *scanner, const char *prefix, uint64_t *count)
+{
+    if (!skip_text(scanner, prefix))
+        return false;
+    for (*count = 0; scanner->at < scanner->end && isdigit((unsigned char)*scanner->at);
+         scanner->at++) {
+        *count = *count * 10 + (uint64_t)(*scanner->at - '0');
+        if (*count > (uint64_t)(scanner->end - scanner->at))
+            return false;
+    }
+    return skip_text(scanner, "\r\n") && *count <= (uint64_t)(scanner->end - scanner->at);
+}
+
+static bool skip_command(struct scanner *scanner)
+{
+    uint64_t arguments, length;
+
+    if (!skip_count(scanner, "*", &arguments) || !arguments)
+        return false;
+    while (arguments--) {
+        if (!skip_count(scanner, "$", &length))
+            return false;
+        scanner->at += length;
+        if (!skip_text(scanner, "\r\n"))
+            return false;
+    }
+    return true;
+}
+
+static bool skip_entry(struct scanner *scanner)
+{
+    if (skip_text(scanner, "#")) {
+        while (scanner->at < scanner->end && isprint((unsigned char)*scanner->at))
+            scanner->at++;
+        return skip_text(scanner, "\r\n");
+    }
+    if (skip_text(scanner, "*1\r\n$5\r\nMULTI\r\n"))
+        scanner->is_in_transaction = true;
+    else if (skip_text(scanner, "*1\r\n$4\r\nEXEC\r\n"))
+        scanner->is_in_transaction = false;
+    else
+        return skip_command(scanner);
+    return true;
+}
+
+size_t aof_complete_length(const char *bytes, size_t length)
+{
+    struct scanner scanner = {.at = bytes, .end = bytes + length};
+    size_t complete = 0;
+
+    while (skip_entry(&scanner))
+        if (!scanner.is_in_transaction)
+            complete = (size_t)(scanner.at - bytes);
+    return complete;
+}

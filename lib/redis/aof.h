@@ -1,0 +1,28 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reads the append-only files (AOF) of Redis 7 and later, which are untrusted input.
+ */
+#ifndef RHA_LIB_REDIS_AOF_H
+#define RHA_LIB_REDIS_AOF_H
+
+#include "lib/base/strlist.h"
+#include <stdint.h>
+
+struct aof_manifest {
+    uint64_t base;        /* The sequence number of the base file. Each rewrite raises it. */
+    uint64_t last;        /* That of the last file. */
+    struct strlist paths; /* The files, in the order in which they are loaded. */
+};
+
+/* Returns a manifest that the caller clears. It is all zero if the file cannot be read. */
+struct aof_manifest aof_manifest_read(const char *path);
+void aof_manifest_clear(struct aof_manifest *manifest);
+#define cleanup_aof_manifest __attribute__((cleanup(aof_manifest_clear)))
+
+/*
+ * Returns how many of these bytes of an incremental file are complete commands and transactions.
+ * They must begin with a command, outside a transaction.
+ */
+size_t aof_complete_length(const char *bytes, size_t length);
+
+#endif
