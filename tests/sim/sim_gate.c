@@ -546,6 +546,21 @@ static void poll_gate(struct sim *sim, int node)
         inject_fault(sim, node);
 }
 
+/* Until a majority of a durable epoch's servers has its data on disk, no other can be added. */
+static bool awaits_first_aof(const struct sim *sim)
+{
+    for (int primary = 0; primary < sim_servers(sim) && sim->syncs_every_write; primary++) {
+        const struct quorum_servers *servers = newest_servers(&sim->node[primary].watch.protocol);
+        size_t writing = 0;
+
+        for (size_t i = 0; i < servers->count && server_accepts(sim, primary); i++)
+            writing += sim->now < sim->node[servers->node[i] - 1].server.aof_complete_at;
+        if (writing && servers->count - writing < quorum_majority(servers))
+            return true;
+    }
+    return false;
+}
+
 /* Returns true if the cluster has recovered, and the primary and a majority are usable. */
 static bool must_acknowledge(const struct sim *sim)
 {
@@ -566,7 +581,7 @@ static bool must_acknowledge(const struct sim *sim)
             servers = MAX(servers, (int)newest_servers(&sim->node[i].watch.protocol)->count);
         usable += server->up && is_usable;
     }
-    return usable > 1 && usable > servers / 2;
+    return !awaits_first_aof(sim) && usable > 1 && usable > servers / 2;
 }
 
 /* Returns false if the primary should have added or removed a server by now, and has not. */
