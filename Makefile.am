@@ -590,6 +590,7 @@ tests_sim_sim_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sou
 	tests/sim/sim_ring.c \
 	tests/sim/sim_run.c \
 	tests/sim/sim_startup.c \
+	tests/sim/sim_limit.c \
 	tests/sim/sim_scenario.c \
 	tests/sim/sim_vip.c tests/sim/sim_vip.h \
 	tests/sim/sim_watch.c

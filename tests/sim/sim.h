@@ -180,6 +180,7 @@ struct sim_decision {
 /* The state of the servers when one of them became a primary or renewed its epoch. */
 struct sim_promotion {
     uint64_t at;
+    uint64_t sealed_at; /* When its server had been detached from the previous primary */
     int node;
     bool by_operator;
     bool is_proven;
@@ -240,6 +241,7 @@ struct sim_server {
     bool up, hung, stopped, paused, loading, script, live;
     bool epoch_pending; /* Promoted, but the epoch has not begun yet */
     uint64_t run, up_since, live_since, ended_at;
+    uint64_t sealed_at; /* When it was last detached from a primary */
     uint64_t paused_at; /* When the present pause began */
     int promotion;      /* Its latest entry in sim.promotion */
     bool has_replid2;   /* It reports a replid2 */
@@ -454,7 +456,8 @@ struct sim {
     enum sim_persistence persistence;
     bool syncs_every_write;
     uint64_t aof_delay, score_delay; /* A scenario adds these to the random delays */
-    bool lossless;                   /* A scenario forbids every loss, in both modes */
+    enum sim_limit limit;
+    bool lossless;       /* A scenario forbids every loss, in both modes */
     uint64_t healthy_by; /* From this time on, all replicas must be linked; 0 for no limit */
     uint64_t resumes_by; /* A scenario requires that clients can write at that time, or 0 */
     size_t fault_count;

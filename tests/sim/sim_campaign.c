@@ -253,6 +253,8 @@ static void print_summary(const struct campaign *campaign)
     if (totals.ended_waits)
         printf("%llu promotions at the end of startup_wait\n",
                (unsigned long long)totals.ended_waits);
+    if (totals.reached_limit)
+        printf("%llu schedules reached the limit\n", (unsigned long long)totals.reached_limit);
     report_losses(&totals, config->options.expected);
     if (campaign->signal)
         printf("interrupted: resume with --seeds %llu-%llu\n",

@@ -93,7 +93,7 @@ void sim_violation(struct sim *sim, const char *invariant, const char *format, .
 
     if (sim->options.checks_only_proofs && strcmp(invariant, PROOF_INVARIANT) != 0)
         return;
-    if (count_if_expected(sim, invariant) || sim->violation)
+    if (limit_replaces(sim, invariant) || count_if_expected(sim, invariant) || sim->violation)
         return;
     sim->violation = invariant;
     int length = snprintf(sim->detail, sizeof(sim->detail), "at %.3f s: ", (double)sim->now / 1e6);

@@ -82,6 +82,7 @@ void loss_record_promotion(struct sim *sim, int node, bool by_operator)
 
     sim->node[node].server.promotion = sim->promotion_count++;
     *promotion = (struct sim_promotion){.at = sim->now, .node = node, .by_operator = by_operator};
+    promotion->sealed_at = sim->node[node].server.sealed_at;
     promotion->epoch = sim->node[node].decision.epoch;
     promotion->is_proven =
         !by_operator && sim->node[node].watch.protocol.claim.timeline.proof == REDIS_PROOF_GIVEN;
@@ -301,6 +302,7 @@ void loss_check(struct sim *sim, int primary)
     for (uint32_t i = 0; i < sim->write_count; i++) {
         if (data_has(sim, server->stream, server->length, i))
             continue;
+        limit_check_loss(sim, i);
         for (enum sim_mode mode = 0; mode < MODES; mode++) {
             struct loss loss = {
                 .number = i, .mode = mode, .acknowledgment = &sim->write[i].acknowledgment[mode]};

@@ -34,6 +34,18 @@ enum sim_defect {
 
 extern const char *const defect_names[DEFECTS], *const defect_invariants[DEFECTS];
 
+/* The documented limits that a scenario can assert (sim_limit.c). */
+enum sim_limit {
+    LIMIT_NONE,
+    LIMIT_UNSEALED_REPLICA,
+    LIMIT_RESUMED_PRIMARY,
+    LIMITS
+};
+
+extern const char *const limit_names[LIMITS];
+bool limit_replaces(struct sim *sim, const char *invariant);
+void limit_check_loss(struct sim *sim, uint32_t number);
+
 struct sim_acknowledgment {
     uint64_t at;        /* 0 if there was none */
     uint64_t copied_at; /* When the last replica confirmed the write */
@@ -55,6 +67,7 @@ struct sim_totals {
     uint64_t
         needed_operator; /* Schedules that an operator had to resume after all faults had ended */
     struct sim_mode_totals mode[MODES];
+    uint64_t reached_limit;     /* Schedules that have shown their scenario's limit */
     uint64_t expected[DEFECTS]; /* Schedules with an expected failure */
 };
 

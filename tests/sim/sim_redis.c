@@ -367,6 +367,8 @@ void server_seal(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
 
+    if (server->upstream >= 0)
+        server->sealed_at = sim->now;
     gate_on_step_down(sim, node);
     detach(sim, node);
     if (server->role == MEMBER_ROLE_PRIMARY)

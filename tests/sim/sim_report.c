@@ -58,6 +58,7 @@ void totals_add(struct sim_totals *sum, const struct sim_totals *more)
     sum->needed_operator += more->needed_operator;
     sum->interim_rings += more->interim_rings;
     sum->ended_waits += more->ended_waits;
+    sum->reached_limit += more->reached_limit;
     for (int i = 0; i < DEFECTS; i++)
         sum->expected[i] += more->expected[i];
     for (int i = 0; i < MODES; i++) {

@@ -105,6 +105,7 @@ static void read_cluster(struct sim *sim, struct fields *fields)
     sim->demote_without_quorum = take_flag(fields, "demote_without_quorum");
     sim->stale_cib = take_flag(fields, "stale_cib");
     sim->lossless = take_flag(fields, "lossless");
+    sim->limit = (enum sim_limit)take_name(fields, "limit", limit_names, LIMITS);
     sim->options.checks_only_proofs |= take_flag(fields, "only_proofs");
     sim->syncs_every_write = take_flag(fields, "fsync");
     sim->udpu = take_flag(fields, "udpu");
@@ -238,6 +239,8 @@ static void print_cluster(const struct sim *sim)
     print_field("requires_quorum", sim->requires_quorum, 0);
     print_field("demote_without_quorum", sim->demote_without_quorum, 0);
     print_field("lossless", sim->lossless, 0);
+    if (sim->limit)
+        printf(" limit=%s", limit_names[sim->limit]);
     if (sim->vip.layout != LAYOUT_DIRECT)
         printf(" layout=%s", layout_names[sim->vip.layout]);
     print_field("synchronous", sim->vip.uses_gate, 0);
