@@ -367,6 +367,7 @@ void server_seal(struct sim *sim, int node)
 {
     struct sim_server *server = &sim->node[node].server;
 
+    startup_observe(sim); /* Its link may have returned since the last write. */
     if (server->upstream >= 0)
         server->sealed_at = sim->now;
     gate_on_step_down(sim, node);

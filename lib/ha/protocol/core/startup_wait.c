@@ -83,8 +83,7 @@ bool protocol_must_publish_disconnected(const struct protocol *p,
     for (size_t i = 0; i < p->record.holder_count; i++)
         if (p->record.disconnected.holders >> i & 1)
             now->node[now->count++] = p->record.holders[i].node;
-    /* Only a later offset overrules what the others have seen, and only then do they lack writes.
-     */
+    /* Only a later offset overrules what the others have seen. */
     if (now->offset <= p->startup.changed_offset)
         return false;
     if (now->count != published->count)
