@@ -17,6 +17,7 @@
 #include "agents/redis/watch/monitor/rejected_writes.c" // NOLINT(bugprone-suspicious-include)
 #include "agents/sentinel/server/sentinel.h"
 #include "lib/ha/redis_resource/set_aside.h"
+#include <errno.h>
 
 static struct ocf_context context = {.instance = "test", .action = "validate-all"};
 static const struct redis_params redis_params = {0};
@@ -210,6 +211,26 @@ static void sentinel_files(void **state)
     assert_file("identity", identity);
 }
 
+/* No hard link can lead to /proc, so that file is copied. */
+static void files_of_a_running_server_are_kept_once(void **state)
+{
+    cleanup_free char *dir = expand("dir=@"), *elsewhere = expand("@/log.aof");
+    cleanup_strlist struct strlist settings = {0};
+
+    put("unrelated", "file");
+    strlist_append(&settings, dir, "dbfilename=dump.rdb", "appenddirname=logs",
+                   "appendfilename=log.aof", NULL);
+    assert_int_equal(set_aside_running(NULL, &settings, 7), -ENODATA);
+    put("dump.rdb", "newer");
+    assert_int_equal(symlink("/proc/sys/kernel/ostype", elsewhere), 0);
+    assert_int_equal(set_aside_running(NULL, &settings, 7), 0);
+    assert_file("dump.rdb", "newer");
+    put("dump.rdb", "replaced");
+    assert_int_equal(set_aside_running(NULL, &settings, 7), 0);
+    assert_file("before-epoch-7/dump.rdb", "newer");
+    assert_file("before-epoch-7/log.aof", "Linux");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -219,6 +240,7 @@ int main(void)
         cmocka_unit_test_setup_teardown(rejected_writes, set_up, tear_down),
         cmocka_unit_test_setup_teardown(synchronous_mode, set_up, tear_down),
         cmocka_unit_test_setup_teardown(set_aside, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(files_of_a_running_server_are_kept_once, set_up, tear_down),
         cmocka_unit_test_setup_teardown(restart_progress, set_up, tear_down),
         cmocka_unit_test_setup_teardown(sentinel_files, set_up, tear_down),
     };

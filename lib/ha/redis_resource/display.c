@@ -60,7 +60,7 @@ static const struct field server_fields[] = {
     SPARSE("last-copy", diagnostics.is_last_copy),
     SPARSE("tls", uses_tls),
     SPARSE("haproxy", haproxy),
-    FIELD("startup-wait", struct display_record, diagnostics.startup_wait, .omits_zero = true,
+    FIELD("startup-wait", struct display_record, diagnostics.startup_wait,
           FIELD_KEYWORDS(startup_wait_names)),
     SPARSE("wait-left", diagnostics.wait_left_s),
     SPARSE("set-aside", set_aside_epoch),

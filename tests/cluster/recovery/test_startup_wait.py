@@ -202,10 +202,24 @@ def test_required_fencing_is_awaited(cluster, primary):
         save(cluster, name)
     present = restart_without(cluster.lab, primary)
     wait_finding(cluster, present[0], "fencing-failed", on=primary)
-    assert not any(cluster.info(name).get("role") == "master" for name in present)
+    assert report(cluster, present[0])["primary"] is None
     cluster.pcs("stonith", "confirm", primary, "--force")
     resume(cluster, primary)
     bring_back(cluster, primary)
+    cluster.lab.set_fencing()
+
+
+def test_fast_failover_resumes_although_the_fencing_fails(cluster, primary):
+    absent = cluster.replicas()[0]
+    set_wait(cluster, 5)
+    cluster.lab.set_fencing(fails=True)
+    for name in NODES:
+        save(cluster, name)
+    restart_without(cluster.lab, absent)
+    cluster.wait(lambda: cluster.via_vip("SET", "resumed", "yes") == "OK", 120, "clients can write")
+    assert cluster.via_vip("GET", "kept") == "by all"
+    cluster.pcs("stonith", "confirm", absent, "--force")
+    bring_back(cluster, absent)
     cluster.lab.set_fencing()
 
 
