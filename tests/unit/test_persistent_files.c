@@ -228,7 +228,7 @@ static void files_of_a_running_server_are_kept_once(void **state)
     put("dump.rdb", "replaced");
     assert_int_equal(set_aside_running(NULL, &settings, 7), 0);
     assert_file("before-epoch-7/dump.rdb", "newer");
-    assert_file("before-epoch-7/log.aof", "Linux");
+    assert_file("before-epoch-7/log.aof", "Linux\n");
 }
 
 int main(void)

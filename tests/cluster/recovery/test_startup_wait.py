@@ -194,8 +194,9 @@ def test_a_loading_server_is_awaited(unfenced, primary):
     unfenced.discard_after_test()
 
 
-@pytest.mark.profiles("standard")
+@pytest.mark.profiles("fast", "standard")
 def test_required_fencing_is_awaited(cluster, primary):
+    """Even with requires=quorum, Pacemaker starts nothing until it has fenced a node that it has never seen."""
     set_wait(cluster, 1)
     cluster.lab.set_fencing(fails=True)
     for name in NODES:
@@ -206,20 +207,6 @@ def test_required_fencing_is_awaited(cluster, primary):
     cluster.pcs("stonith", "confirm", primary, "--force")
     resume(cluster, primary)
     bring_back(cluster, primary)
-    cluster.lab.set_fencing()
-
-
-def test_fast_failover_resumes_although_the_fencing_fails(cluster, primary):
-    absent = cluster.replicas()[0]
-    set_wait(cluster, 5)
-    cluster.lab.set_fencing(fails=True)
-    for name in NODES:
-        save(cluster, name)
-    restart_without(cluster.lab, absent)
-    cluster.wait(lambda: cluster.via_vip("SET", "resumed", "yes") == "OK", 120, "clients can write")
-    assert cluster.via_vip("GET", "kept") == "by all"
-    cluster.pcs("stonith", "confirm", absent, "--force")
-    bring_back(cluster, absent)
     cluster.lab.set_fencing()
 
 
