@@ -367,6 +367,7 @@ struct sim_ring {
     bool broken;
     uint64_t broken_at;
     uint64_t idle_token_until; /* Until then, a broken ring can still return one tick */
+    unsigned outcast; /* The mask of a former member for which this broken ring still waits */
 };
 
 /* How the fence device behaves until all faults have ended. */
@@ -424,6 +425,7 @@ struct sim {
     uint64_t aof_delay, score_delay; /* A scenario adds these to the random delays */
     bool lossless;                   /* A scenario forbids every loss, in both modes */
     uint64_t healthy_by; /* From this time on, all replicas must be linked; 0 for no limit */
+    uint64_t max_outage; /* A scenario limits each outage during its first fault, or 0 */
     uint64_t resumes_by; /* A scenario requires that clients can write at that time, or 0 */
     size_t fault_count;
     /* With targets resolved, and as generated */
@@ -435,6 +437,8 @@ struct sim {
     uint64_t reform_at;
     /* Bit b of entry a is set if packets from a to b are lost. */
     unsigned ring_drops[SIM_NODES], redis_drops[SIM_NODES], datagram_drops[SIM_NODES];
+    unsigned outcasts;      /* The ends of broken links that corosync keeps excluding */
+    unsigned small_packets; /* The nodes from and to which no replicated data gets through */
     unsigned datagram_loss; /* Percentage of datagrams that are lost, and of those that are late */
     uint64_t link_changed[SIM_NODES][SIM_NODES];
     uint64_t late_group, slow_scheduler, slow_file;

@@ -47,6 +47,7 @@ const char *const fault_names[FAULT_KINDS] = {
     "unreachable for clients",
     "heartbeat port closed",
     "heartbeats disturbed",
+    "large packets lost",
     "cannot receive",
     "cannot send",
     "accepts no connections",
@@ -81,6 +82,7 @@ bool fault_only_delays(enum sim_fault_kind kind)
     case FAULT_SLOW_FILE:
     case FAULT_LATE_GROUP:
     case FAULT_DATAGRAMS:
+    case FAULT_LARGE_PACKETS:
         return true;
     default:
         return false;

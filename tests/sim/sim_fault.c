@@ -39,7 +39,7 @@ static void drop_link(unsigned *matrix, int a, int b, bool both)
 /* Records when each node lost a Redis link or became fully partitioned. */
 static void record_partitions(struct sim *sim)
 {
-    bool is_filtered = false; /* Every node has a link to the one with the filter. */
+    bool is_filtered = sim->small_packets; /* Every node has a link to the one with the filter. */
 
     for (const struct sim_node *n = sim->node; n < sim->node + sim->nodes; n++)
         is_filtered |=
@@ -114,13 +114,27 @@ static void apply_datagram_fault(struct sim *sim, const struct sim_fault *fault)
     }
 }
 
+/* Applies a fault under which corosync works only in part. */
+static void apply_ring_fault(struct sim *sim, const struct sim_fault *fault)
+{
+    bool is_link = fault->kind == FAULT_LINK_DOWN || fault->kind == FAULT_LINK_ONE_WAY;
+
+    if (is_link && (fault->mask & LINK_LOOPS))
+        sim->outcasts |= 1U << (fault->mask & LINK_EXCLUDES_OTHER ? fault->other : fault->node);
+    if (fault->kind != FAULT_LARGE_PACKETS)
+        return;
+    sim->small_packets |= 1U << fault->node;
+    for (int i = 0; i < sim->nodes && (fault->mask & 1); i++)
+        drop_link(sim->ring_drops, fault->node, i, true);
+}
+
 /* Rebuilds the link matrices from all active faults, since partitions can overlap. */
 static void update_partitions(struct sim *sim)
 {
     memset(sim->ring_drops, 0, sizeof(sim->ring_drops));
     memset(sim->redis_drops, 0, sizeof(sim->redis_drops));
     memset(sim->datagram_drops, 0, sizeof(sim->datagram_drops));
-    sim->datagram_loss = 0;
+    sim->datagram_loss = sim->outcasts = sim->small_packets = 0;
     for (int i = 0; i < sim->nodes; i++) {
         sim->node[i].device_unreachable = false;
         sim->node[i].filter = (struct sim_filter){0};
@@ -132,6 +146,7 @@ static void update_partitions(struct sim *sim)
         int node = fault->node, other = fault->other;
         apply_network_fault(sim, fault);
         apply_datagram_fault(sim, fault);
+        apply_ring_fault(sim, fault);
         if (fault->kind == FAULT_PARTITION_NODE || fault_stalls_ring(sim, fault))
             sim->node[node].device_unreachable = true;
         for (int j = 0; j < sim->nodes; j++) {
@@ -552,6 +567,7 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     case FAULT_UNREACHABLE:
     case FAULT_PORT_CLOSED:
     case FAULT_DATAGRAMS:
+    case FAULT_LARGE_PACKETS:
     case FAULT_NO_RECEIVE:
     case FAULT_NO_SEND:
     case FAULT_NO_NEW:
@@ -686,6 +702,7 @@ static void end_fault(struct sim *sim, struct sim_fault *fault)
     case FAULT_UNREACHABLE:
     case FAULT_PORT_CLOSED:
     case FAULT_DATAGRAMS:
+    case FAULT_LARGE_PACKETS:
     case FAULT_NO_RECEIVE:
     case FAULT_NO_SEND:
     case FAULT_NO_NEW:

@@ -63,7 +63,8 @@ enum sim_fault_kind {
     FAULT_UNREACHABLE, /* Only the clients' network fails on this node */
     /* A firewall drops heartbeats. Mask bit 1 spares one direction, and 2 selects which. */
     FAULT_PORT_CLOSED,
-    FAULT_DATAGRAMS, /* Heartbeats of all nodes are lost, late, duplicated and reordered */
+    FAULT_DATAGRAMS,     /* Heartbeats of all nodes are lost, late, duplicated and reordered */
+    FAULT_LARGE_PACKETS, /* Replication stops, but no probe. Mask bit 1 also cuts corosync off. */
     /* These partial faults spare corosync where they can. Their masks consist of PARTIAL_* bits. */
     FAULT_NO_RECEIVE,
     FAULT_NO_SEND,
@@ -82,6 +83,10 @@ enum sim_fault_kind {
  */
 #define FAULT_MASK_NO_CARRIER 1
 #define FAULT_MASK_FIREWALL   2
+
+/* The mask bits of FAULT_LINK_DOWN and FAULT_LINK_ONE_WAY; see keeps_looping() in sim_ring.c. */
+#define LINK_LOOPS          1 /* Corosync does not agree on a new membership. */
+#define LINK_EXCLUDES_OTHER 2 /* It leaves `other` alone, and not `node`. */
 
 /* The values of sim_fault.phase. Before the fault begins, it holds a random number. */
 #define FAULT_ACTIVE 1

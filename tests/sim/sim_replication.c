@@ -89,6 +89,12 @@ static void connect_to(struct sim *sim, const struct sim_event *event)
     synced->c = sim->node[primary].server.length;
 }
 
+/* Returns true if replicated data, which needs large packets, gets from one node to the other. */
+static bool carries_data(const struct sim *sim, int a, int b)
+{
+    return redis_connected(sim, a, b) && !(sim->small_packets & (1U << a | 1U << b));
+}
+
 /* Completes a full sync. A failed one is retried and may leave the replica empty. */
 static void synced(struct sim *sim, const struct sim_event *event)
 {
@@ -102,7 +108,7 @@ static void synced(struct sim *sim, const struct sim_event *event)
     bool is_same_primary = from->up && from->run == event->b && from->role == MEMBER_ROLE_PRIMARY;
     bool can_load = server_runs(sim, event->node) && !replica->disk_full &&
                     sim->now >= replica->sync_fails_until;
-    if (!redis_connected(sim, event->node, primary) || !is_same_primary || !can_load) {
+    if (!carries_data(sim, event->node, primary) || !is_same_primary || !can_load) {
         replica->link = MEMBER_LINK_DOWN;
         if (replica->length && sim_chance(sim, 30)) {
             replica->emptied = true;
@@ -143,7 +149,7 @@ static void stream_arrives(struct sim *sim, const struct sim_event *event)
     if (event->a != replica->link_generation || !replica->up || replica->link != MEMBER_LINK_UP)
         return;
     if (!server_runs(sim, event->node) || replica->script ||
-        !redis_connected(sim, event->node, replica->upstream)) {
+        !carries_data(sim, event->node, replica->upstream)) {
         if (!sim->node[replica->upstream].up)
             return; /* The data is lost with the node. */
         sim_again(sim, event, sim->now + 25 * MS);

@@ -35,9 +35,11 @@ struct sim_ring *ring_of(struct sim *sim, int node)
 /* Returns true if all members of the ring run and can communicate with each other. */
 static bool is_whole(const struct sim *sim, const struct sim_ring *ring)
 {
+    unsigned members = ring->members | ring->outcast;
+
     for (int a = 0; a < sim->nodes; a++)
         for (int b = a; b < sim->nodes; b++) {
-            bool are_members = (ring->members >> a & 1) && (ring->members >> b & 1);
+            bool are_members = (members >> a & 1) && (members >> b & 1);
             if (are_members && (!ring_runs(sim, a) || !ring_connected(sim, a, b)))
                 return false;
         }
@@ -206,6 +208,40 @@ static void form(struct sim *sim, unsigned members)
     sim_trace(sim, -1, "ring %llu forms: members %#x", (unsigned long long)ring->id, members);
 }
 
+/* Returns the end of the ring's only broken link that corosync keeps excluding, or -1. */
+static int find_outcast(const struct sim *sim, const struct sim_ring *ring)
+{
+    unsigned members = ring->members | ring->outcast;
+    unsigned outcast = members & sim->outcasts, rest = members & ~outcast;
+    int links = 0;
+
+    if (__builtin_popcount(outcast) != 1 || __builtin_popcount(rest) != 2 || (ring->outcast & rest))
+        return -1;
+    for (int i = 0; i < sim->nodes; i++)
+        links += (rest >> i & 1) && can_merge(sim, outcast, 1U << i);
+    return links == 1 && can_merge(sim, rest, rest) ? __builtin_ctz(outcast) : -1;
+}
+
+/*
+ * Models what corosync 3.1 was measured to do on three nodes with one broken link. One end gets a
+ * ring of its own after every consensus timeout, and nothing at all is delivered to the others.
+ */
+static bool keeps_looping(struct sim *sim, struct sim_ring *ring)
+{
+    int outcast = find_outcast(sim, ring);
+    struct sim_ring *own;
+
+    if (outcast < 0 || !ring->broken_at)
+        return false;
+    ring->outcast = 1U << outcast;
+    ring->members &= ~ring->outcast;
+    ring->broken_at = sim->now - sim->token;
+    own = ring_of(sim, outcast);
+    if (own && own->members == ring->outcast)
+        own->id = 0;
+    return true;
+}
+
 /* Forms new rings from the nodes whose ring is broken or could be larger. */
 static void reform(struct sim *sim)
 {
@@ -225,7 +261,7 @@ static void reform(struct sim *sim)
                 ring_runs(sim, n) && !ring_of(sim, n) && can_merge(sim, ring->members, 1U << n);
         bool due =
             ring->broken && (is_whole(sim, ring) || sim->now >= ring->broken_at + sim->ring_change);
-        if (ring->broken && !due)
+        if (ring->broken && (!due || keeps_looping(sim, ring)))
             want_reform(sim, ring->broken_at + sim->ring_change);
         else if (due || merges) {
             loose |= ring->members;

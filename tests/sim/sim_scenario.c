@@ -96,6 +96,7 @@ static void read_cluster(struct sim *sim, struct fields *fields)
     sim->score_delay = take_time(fields, "score_delay", 0);
     sim->heal_at = take_time(fields, "heal_at", 0);
     sim->healthy_by = take_time(fields, "healthy_by", 0);
+    sim->max_outage = take_time(fields, "max_outage", 0);
     sim->resumes_by = take_time(fields, "resumes_by", 0);
     sim->backlog = (uint32_t)take_int(fields, "backlog", SIM_WRITES, 1, SIM_WRITES);
     sim->fencing = take_flag(fields, "fencing");
@@ -227,6 +228,7 @@ static void print_cluster(const struct sim *sim)
     print_field("aof_delay", (double)sim->aof_delay / SECOND, 0);
     print_field("score_delay", (double)sim->score_delay / SECOND, 0);
     print_field("heal_at", (double)sim->heal_at / SECOND, 0);
+    print_field("max_outage", (double)sim->max_outage / SECOND, 0);
     print_field("resumes_by", (double)sim->resumes_by / SECOND, 0);
     print_field("backlog", sim->backlog, SIM_WRITES);
     if (sim->fencing)
