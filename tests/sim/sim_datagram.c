@@ -100,6 +100,17 @@ static bool silences_node(const struct sim_fault *fault)
     }
 }
 
+/* Returns true if the primary is alive, but the fault has taken its quorum or its replicas. */
+static bool disables_primary(const struct sim *sim, const struct sim_fault *fault)
+{
+    if (fault->kind == FAULT_LARGE_PACKETS)
+        return sim->vip.uses_gate && fault->node == sim->faulted_primary;
+    for (int i = 0; i < SIM_NODES * 2; i++)
+        if (sim->ring[i].id && sim->ring[i].outcast >> sim->faulted_primary & 1)
+            return true;
+    return false;
+}
+
 /* Checks that the daemon on `node`, which has just entered an interim ring, had a reason to. */
 void check_interim_ring(struct sim *sim, int node)
 {
@@ -109,6 +120,8 @@ void check_interim_ring(struct sim *sim, int node)
     sim->totals.interim_rings++;
     /* A daemon that has lost its corosync is paused, and sends no heartbeats. */
     if (!fault || fault->kind == FAULT_SPLIT || fault->kind == FAULT_COROSYNC_KILL)
+        return;
+    if (disables_primary(sim, fault))
         return;
     /* Any fault may have got the node fenced. */
     if (!sim->node[sim->node[node].watch.protocol.interim_ring.lost - 1].up)
