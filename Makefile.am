@@ -81,6 +81,7 @@ lib_librha_a_SOURCES = \
 # The protocol is shared by redis-watch and the simulation.
 protocol_sources = \
 	lib/ha/protocol/protocol.c lib/ha/protocol/protocol.h \
+	lib/ha/protocol/core/broken_link.c \
 	lib/ha/protocol/core/claim.c \
 	lib/ha/protocol/core/cluster.c \
 	lib/ha/protocol/core/core.h \
@@ -96,6 +97,7 @@ protocol_sources = \
 	lib/ha/protocol/core/lease.c \
 	lib/ha/protocol/core/message.c lib/ha/protocol/core/message.h \
 	lib/ha/protocol/core/paths.h \
+	lib/ha/protocol/core/postponement.c \
 	lib/ha/protocol/core/proof.c \
 	lib/ha/protocol/core/quorum.c lib/ha/protocol/core/quorum.h \
 	lib/ha/protocol/core/rank.c lib/ha/protocol/core/rank.h \
@@ -111,6 +113,7 @@ protocol_sources = \
 	lib/ha/protocol/policy/reconfiguration.c \
 	lib/ha/protocol/policy/rejected_writes.c \
 	lib/ha/protocol/policy/auto_switchover.c \
+	lib/ha/protocol/policy/resignation.c \
 	lib/ha/protocol/policy/route.c \
 	lib/ha/protocol/policy/score.c \
 	lib/ha/protocol/policy/state_message.c

@@ -55,6 +55,7 @@ static const struct field info_fields[] = {
     {"second_repl_offset", FIELD_INT64, MEMBER(replid2_offset)},
     {"master_repl_offset", FIELD_INT64, MEMBER(offset)},
     {"slave_repl_offset", FIELD_INT64, MEMBER(replica_offset)},
+    {"slave_read_repl_offset", FIELD_INT64, MEMBER(received_offset)},
     {"repl_backlog_active", FIELD_BOOL, MEMBER(has_backlog)},
     {"repl_backlog_first_byte_offset", FIELD_INT64, MEMBER(backlog_start)},
     {"repl_backlog_histlen", FIELD_INT64, MEMBER(backlog_length)},

@@ -61,6 +61,7 @@ struct redis_info {
     int64_t replid2_offset;          /* second_repl_offset, where `replid` took over from it. */
     int64_t offset;                  /* master_repl_offset; default -1. */
     int64_t replica_offset;          /* slave_repl_offset; default -1. */
+    int64_t received_offset;         /* slave_read_repl_offset */
     bool has_backlog; /* repl_backlog_active. Writes advance the offset only if this is set. */
     /* repl_backlog_first_byte_offset, repl_backlog_histlen and repl_backlog_size */
     int64_t backlog_start, backlog_length, backlog_size;

@@ -371,9 +371,11 @@ static void configure(struct sim *sim, int node)
     event.gate = (struct protocol_gate){
         .is_known = true,
         .port = SIM_GATE_PORT,
+        .is_stalled = gate->barrier.is_stalled,
         .ended = gate->barrier.orders.ended,
         .released = {gate->barrier.released_epoch, (uint64_t)gate->barrier.released_offset}};
     if (!p->gate.is_known || p->gate.ended != event.gate.ended ||
+        p->gate.is_stalled != event.gate.is_stalled ||
         p->gate.released.offset != event.gate.released.offset)
         watch_event(sim, node, &event);
 }

@@ -72,7 +72,8 @@ static bool has_route(const struct sim *sim, int node, int server)
     if (!sim->vip.uses_gate)
         return true;
     for (int i = 0; i < sim_servers(sim); i++)
-        confirming += network_connects(sim, server, i, SERVICE_REDIS);
+        confirming += network_connects(sim, server, i, SERVICE_REDIS) &&
+                      (i == server || !(sim->small_packets & (1U << i | 1U << server)));
     return 2 * confirming > sim_servers(sim) && network_connects(sim, node, server, SERVICE_GATE);
 }
 
@@ -234,7 +235,7 @@ static enum fitness read_fitness(const struct sim *sim, int node)
     if (!sim->router[node].is_quorate || n->filter.has_no_address ||
         (n->filter.no_carrier & PATHS_CLIENT))
         return FITNESS_NONE;
-    if (watch_runs(&n->watch) && protocol_is_in_minority(&n->watch.protocol))
+    if (watch_runs(&n->watch) && protocol_vetoes_vip(&n->watch.protocol))
         return FITNESS_NONE;
     return sim->router[node].haproxy;
 }
@@ -421,6 +422,17 @@ static void check_partial_fault(struct sim *sim, const struct sim_fault *fault)
                       vip_holders(sim));
 }
 
+/* Checks the clients of a scenario with `max_outage`, while its first fault lasts. */
+static void check_outage(struct sim *sim)
+{
+    if (!sim->max_outage || sim->fault[0].phase != FAULT_ACTIVE)
+        return;
+    if (sim->now > sim->vip.served_at + sim->max_outage)
+        sim_violation(sim, "clients can write", "an outage has lasted too long");
+    if (__builtin_popcount(vip_holders(sim)) > 1)
+        sim_violation(sim, "single holder", "the virtual IP is on the nodes %#x", vip_holders(sim));
+}
+
 void check_vip(struct sim *sim)
 {
     for (int i = 0; i < sim_servers(sim); i++)
@@ -430,6 +442,7 @@ void check_vip(struct sim *sim)
         sim->vip.fencing_at = sim->now;
     if (sim->now >= sim->resumes_by && sim->vip.served_at + OUTAGE_LIMIT < sim->resumes_by)
         sim_violation(sim, "clients can write", "writes have not resumed in time");
+    check_outage(sim);
     if (sim->healthy_by && sim->now >= sim->healthy_by && !check_is_healthy(sim))
         sim_violation(sim, "redundancy returns", "the cluster has not become healthy in time");
     if (sim->keeps_primary && sim->faults_begun && role_moved_at(sim) > sim->fault[0].at)

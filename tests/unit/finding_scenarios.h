@@ -405,6 +405,10 @@ static void report_reason(const char *name, char *reason)
       fall_silent(n2); strcpy(vip->node, "n1")) \
     X(silent_primary_is_replaced, DEGRADED, "node-silent node=n2 primary=n3", \
       replace_silent_primary(); strcpy(vip->node, "n1")) \
+    X(link_is_broken, DEGRADED, "link-broken node=n1 other=n3", \
+      strcpy(n1->redis.peer.broken_link, "n3"); strcpy(n3->redis.peer.broken_link, "n1"); fall_silent(n3)) \
+    X(primary_has_resigned, DEGRADED, "primary-resigned node=n2", \
+      replace_silent_primary(); n2->redis.peer.has_resigned = true; strcpy(vip->node, "n1")) \
     X(silent_node_has_the_vip, DOWN, "node-silent node=n2 address=192.0.2.10", \
       replace_silent_primary()) \
     X(vip_has_left_the_silent_node, DEGRADED, "node-silent node=n2", \

@@ -176,7 +176,7 @@ static const struct piece request_sample[] = {
 static const struct piece heartbeat_sample[] = {
     FIXED(MAGIC_AND_VERSION),
     FIXED("00"),
-    LENGTH("4c00"),
+    LENGTH("5d00"),
     VALUE("a1000080", from, 0x800000a1),
     VALUE("a200000000000080", session, 0x80000000000000a2),
     VALUE("a300000000000080", to_session, 0x80000000000000a3),
@@ -188,6 +188,10 @@ static const struct piece heartbeat_sample[] = {
     VALUE("a900000000000080", interim_ring, 0x80000000000000a9),
     FLAG(wants_reply),
     VALUE("00", has_entered, false),
+    VALUE("aa000080", missed, 0x800000aa),
+    VALUE("ab000080", missed_by, 0x800000ab),
+    VALUE("ac00000000000080", idle_offset, 0x80000000000000ac),
+    FLAG(has_resigned),
     {0},
 };
 #undef RECORD
@@ -225,7 +229,7 @@ static bool read_heartbeat(const char *wire, void *record)
 static void datagram_is_sender_heartbeat_and_code(void **unused)
 {
     static const struct redis_heartbeat_key key = {{1, 2, 3}};
-    static const char code[] = "d426f68282d99f29a4701d2cdb90ea561589eb2121b3ef472cd07e698f08e563";
+    static const char code[] = "79c04be347c5ccc128658d08c75532da0b8070de16760ba5d9c9a9819fe08470";
     cleanup_free char *written = NULL, *expected = NULL;
     struct datagram datagram = {0};
     uint8_t bytes[DATAGRAM_SIZE];

@@ -270,6 +270,8 @@ static const struct piece report_sample[] = {
     BOOLEAN(" stalls-ring=", nodes[0].peer.stalls_ring),
     VALUE(" longest-silence=3021", nodes[0].peer.longest_silence_ms, 3021),
     VALUE(" unheard=n5", nodes[0].peer.unheard, "n5"),
+    VALUE(" broken-link=n66", nodes[0].peer.broken_link, "n66"),
+    BOOLEAN(" resigned=", nodes[0].peer.has_resigned),
     INFO_LINE(nodes[0].info),
     FIXED("\npath"),
     VALUE(" blocked=3022", nodes[0].path.blocked, 3022),

@@ -316,6 +316,112 @@ static void message_that_corosync_had_queued_is_dropped(void **unused)
     assert_int_equal(protocol_find_member(&machine, 3)->last.role, MEMBER_ROLE_PRIMARY);
 }
 
+/* ---- Broken links ---- */
+
+static void break_link_to_primary(void)
+{
+    start_bound(2);
+    pass(400, N3);
+    assert_false(protocol_vetoes_vip(&machine)); /* So far, the primary may simply be lost. */
+    beat[3].missed_by = 2;
+    pass(100, N3);
+    assert_true(protocol_vetoes_vip(&machine));
+}
+
+static void be_excluded(void)
+{
+    inject_members(machine.now_ms, PROTOCOL_EVENT_GROUP, 2, 1);
+    inject_members(machine.now_ms, PROTOCOL_EVENT_RING, 2, 1);
+    inject(machine.now_ms,
+           (struct protocol_event){.kind = PROTOCOL_EVENT_QUORUM, .ring = 2, .stayed = 1});
+}
+
+static void link_is_broken_only_while_both_ends_say_so(void **unused)
+{
+    start_bound(SELF);
+    beat[2].missed = 3;
+    pass(100, ALL);
+    assert_null(protocol_across_broken_link(&machine, 2));
+    beat[3].missed = 2;
+    pass(100, ALL);
+    assert_int_equal(heartbeat_for(2).missed_by, 3);
+    assert_non_null(protocol_across_broken_link(&machine, 2));
+    beat[2].missed = beat[3].missed = 0;
+    pass(100, ALL);
+    assert_null(protocol_across_broken_link(&machine, 2));
+}
+
+static void exclusion_is_postponed_only_while_a_majority_is_heard(void **unused)
+{
+    break_link_to_primary();
+    be_excluded();
+    pass(5000, RING | N3);
+    assert_true(protocol_quorate(&machine));
+    assert_true(protocol_ring_is_stalled(&machine, 5000));
+    pass(2000, RING);
+    assert_false(protocol_quorate(&machine));
+    assert_int_equal(machine.ring.count, 1);
+}
+
+static void primary_does_not_postpone_its_exclusion(void **unused)
+{
+    start_bound(SELF);
+    beat[3].missed_by = 2;
+    pass(500, N3);
+    be_excluded();
+    assert_false(protocol_accepts_writes(&machine));
+}
+
+/* ---- Progress ---- */
+
+/* Starts as a synchronous primary at offset 100, with a stalled gate and idle replicas. */
+static void stall_gate(uint64_t idle_offset)
+{
+    start_bound(SELF);
+    machine.config.synchronous = true;
+    machine.record.timelines[0].servers = (struct quorum_servers){3, {1, 2, 3}};
+    machine.gate = (struct protocol_gate){.is_known = true, .port = 1, .is_stalled = true};
+    for (uint32_t i = 2; i <= 3; i++) {
+        peer[i].vote =
+            (struct redis_vote){.is_open = true, .lacks_fsync = true, .accepted.epoch = 1};
+        inject_state(machine.now_ms, i, &peer[i]);
+        beat[i].idle_offset = idle_offset;
+    }
+}
+
+static void primary_resigns_at_most_once_a_minute(void **unused)
+{
+    stall_gate(90);
+    pass(1600, ALL);
+    assert_true(heartbeat_for(2).has_resigned);
+    pass(10000, ALL);
+    for (int i = 0; i < 59; i++) {
+        assert_false(heartbeat_for(2).has_resigned);
+        pass(1000, ALL);
+    }
+}
+
+static void primary_stays_if_the_replicas_have_its_writes(void **unused)
+{
+    stall_gate(100);
+    pass(5000, ALL);
+    assert_false(heartbeat_for(2).has_resigned);
+}
+
+static void slow_or_blocked_replica_is_not_idle(void **unused)
+{
+    start_bound(2);
+    for (snapshot.received_offset = 101; snapshot.received_offset < 105;
+         snapshot.received_offset++) {
+        pass(2000, ALL);
+        assert_int_equal(heartbeat_for(2).idle_offset, 0);
+    }
+    pass(3000, ALL);
+    assert_int_equal(heartbeat_for(2).idle_offset, 105);
+    wake(machine.now_ms + 1000);
+    assert_int_equal(heartbeat_for(2).idle_offset, 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -348,6 +454,12 @@ int main(void)
         cmocka_unit_test(own_message_counts_once_it_is_acknowledged),
         cmocka_unit_test(links_extend_no_lease_in_an_interim_ring),
         cmocka_unit_test(message_that_corosync_had_queued_is_dropped),
+        cmocka_unit_test(link_is_broken_only_while_both_ends_say_so),
+        cmocka_unit_test(exclusion_is_postponed_only_while_a_majority_is_heard),
+        cmocka_unit_test(primary_does_not_postpone_its_exclusion),
+        cmocka_unit_test(primary_resigns_at_most_once_a_minute),
+        cmocka_unit_test(primary_stays_if_the_replicas_have_its_writes),
+        cmocka_unit_test(slow_or_blocked_replica_is_not_idle),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -69,12 +69,24 @@ void rule_management(const struct facts *facts, struct findings *findings)
 
 void rule_stalled_ring(const struct facts *facts, struct findings *findings)
 {
+    for_each_node (node, facts) {
+        const struct report_peer *peer = &node->redis.peer;
+
+        if (strcmp(node->name, peer->broken_link) < 0) /* Both ends name each other. */
+            escalate_without_primary(facts, findings_add(findings, FINDING_LINK_BROKEN, node->name,
+                                                         "other", peer->broken_link));
+        if (peer->has_resigned)
+            findings_add(findings, FINDING_PRIMARY_RESIGNED, node->name);
+    }
     if (!facts_are_current(facts))
         return;
     for_each_node (node, facts) {
         struct finding *finding;
 
         if (!node->redis.peer.stalls_ring)
+            continue;
+        if ((*node->redis.peer.broken_link || node->redis.peer.has_resigned) &&
+            node != facts_primary(facts))
             continue;
         finding = findings_add(findings, FINDING_NODE_SILENT, node->name, "time",
                                format_time(node->redis.since_s, facts->now_s));

@@ -148,7 +148,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     pass_on_requests(&watch->history, machine_of(watch));
     protocol_event(machine_of(watch), event, &effects);
 
-    minority_notify(protocol_is_in_minority(watch->protocol), &watch->minority_sent_ms);
+    minority_notify(protocol_vetoes_vip(watch->protocol), &watch->minority_sent_ms);
     history_update(&watch->history, watch->protocol);
     past_names_update(&watch->past_names, watch->protocol, &watch->history, &watch->nodes);
     lag_log_update(&watch->lag_log, watch->protocol);

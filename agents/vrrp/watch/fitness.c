@@ -212,7 +212,7 @@ const char *fitness_monitor_read(const struct fitness_monitor *monitor, struct v
     if (!monitor->is_quorate)
         reason = "it has no quorum";
     else if (clock_ms() < monitor->minority_until_ms)
-        reason = "it receives no heartbeats from a majority";
+        reason = "it receives no heartbeats from a majority, or one of its links is broken";
     else if (monitor->haproxy == FITNESS_NONE)
         reason = "its HAProxy does not respond";
     else if (!monitor->has_source)

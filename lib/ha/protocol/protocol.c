@@ -141,10 +141,12 @@ static void dispatch_heartbeat(struct protocol *p, const struct redis_heartbeat 
     protocol_on_route(p, heartbeat->from, &heartbeat->state);
 }
 
-/* Passes on what corosync has delivered. Any such event ends an interim ring. */
+/* Passes on what corosync has delivered. Unless it is postponed, it ends an interim ring. */
 static void dispatch_corosync(struct protocol *p, const struct protocol_event *event)
 {
-    protocol_leave_interim_ring(p);
+    if (protocol_postpone(p, event))
+        return;
+    protocol_follow_corosync(p);
     if (event->kind == PROTOCOL_EVENT_RING)
         protocol_on_ring(p, &event->members);
     else if (event->kind == PROTOCOL_EVENT_GROUP)
@@ -225,7 +227,9 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
  */
 static void reconcile(struct protocol *p)
 {
+    protocol_reconcile_postponement(p);
     protocol_reconcile_peers(p);
+    protocol_reconcile_broken_link(p);
     protocol_reconcile_interim_ring(p);
     protocol_reconcile_lease(p);
     protocol_reconcile_current(p);
@@ -248,6 +252,7 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_witness(p);
     protocol_reconcile_file(p);
     protocol_reconcile_score(p);
+    protocol_reconcile_resignation(p);
     protocol_reconcile_grant(p);
     protocol_reconcile_route(p);
     protocol_reconcile_state_message(p);

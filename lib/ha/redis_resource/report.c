@@ -139,6 +139,8 @@ static const struct field peer_fields[] = {
     FIELD("stalls-ring", struct report_peer, stalls_ring),
     FIELD("longest-silence", struct report_peer, longest_silence_ms),
     FIELD("unheard", struct report_peer, unheard),
+    FIELD("broken-link", struct report_peer, broken_link),
+    FIELD("resigned", struct report_peer, has_resigned),
     {0},
 };
 

@@ -89,6 +89,9 @@ struct report_peer {
     uint32_t longest_silence_ms;
     /* A peer with which heartbeats fail although Corosync works. */
     char unheard[REPORT_NAME_SIZE];
+    /* A peer with which they fail although a third node reaches both. */
+    char broken_link[REPORT_NAME_SIZE];
+    bool has_resigned; /* It has asked to be replaced like a silent primary. */
 };
 
 /* The verdict on a node's reachability. All zero if nothing is known to be wrong. */

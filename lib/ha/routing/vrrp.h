@@ -27,7 +27,7 @@
 #define VRRP_HOLDER_REQUEST "holder"
 
 /*
- * A datagram on this Unix socket in the run directory means that the node is in a minority. It
+ * A datagram on this Unix socket in the run directory is the veto of redis-watch. It
  * expires, so that a redis-watch which dies or freezes leaves the decision to corosync's quorum.
  */
 #define VRRP_MINORITY_SOCKET    "minority.sock"

@@ -25,6 +25,8 @@ struct decisions {
     enum member_server server;
     uint32_t lost_node;    /* The node that an interim ring excludes, or 0. */
     uint32_t unheard_node; /* A node with which heartbeats fail although Corosync works, or 0. */
+    const struct protocol_member *link_end; /* One end of a broken link, or NULL. */
+    enum protocol_resignation resignation;
 
     /* Each of these is the time at which a condition became true, or 0 if it is false. */
     uint64_t no_primary_ms;
@@ -188,6 +190,21 @@ static void log_unheard_node(const struct watch *watch, uint32_t node)
         log_notice("heartbeats work again with every running redis-watch");
 }
 
+static void log_broken_link(const struct protocol *p, const struct protocol_member *end)
+{
+    log_warning("the link between %s and %s is broken; another node reaches both", end->name,
+                stall_across_link(p, end)->name);
+}
+
+static void log_resignation(enum protocol_resignation reason)
+{
+    if (reason == PROTOCOL_RESIGNED_FAILED)
+        log_warning("the local primary resigns: it has failed while a broken link stalls corosync");
+    else if (reason == PROTOCOL_RESIGNED_NO_PROGRESS)
+        log_error("the local primary resigns: its replicas are healthy, but receive none of its "
+                  "writes; check the MTU of this node's network");
+}
+
 static void log_interim_ring(const struct watch *watch, uint32_t lost_node)
 {
     const struct protocol *p = watch->protocol;
@@ -230,6 +247,8 @@ static struct decisions current_decisions(const struct protocol *p, const struct
         .server = p->server.state,
         .lost_node = p->interim_ring.lost,
         .unheard_node = p->heartbeat.unheard_node,
+        .link_end = find_member(p, m, stall_across_link(p, m)),
+        .resignation = p->resignation.reason,
         .no_primary_ms = true_since(!primary, last->no_primary_ms, p->now_ms),
         .early_primary_ms = true_since(is_early, last->early_primary_ms, p->now_ms),
         .paused_ms = true_since(p->pause.reasons != 0, last->paused_ms, p->now_ms),
@@ -244,6 +263,10 @@ void decision_log_update(struct decision_log *log)
     log_silent_nodes(log);
     if (now.unheard_node != log->last.unheard_node)
         log_unheard_node(watch, now.unheard_node);
+    if (now.link_end && now.link_end != log->last.link_end)
+        log_broken_link(watch->protocol, now.link_end);
+    if (now.resignation != log->last.resignation)
+        log_resignation(now.resignation);
     if (now.lost_node != log->last.lost_node)
         log_interim_ring(watch, now.lost_node);
     if (now.is_electing != log->last.is_electing || now.primary != log->last.primary)

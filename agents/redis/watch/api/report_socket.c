@@ -120,11 +120,16 @@ static void add_peer(const struct watch *watch, const struct protocol_member *m,
                      const struct protocol_diagnostics *found, struct report_node *node)
 {
     const struct protocol *p = watch->protocol;
+    const struct protocol_member *across = stall_across_link(p, m);
     uint64_t heard_ms =
         m->id == p->interim_ring.lost ? p->interim_ring.silent_since_ms : m->peer.heard_ms;
 
     node->peer.longest_silence_ms = found->longest_silence_ms;
     copy_node_name(watch, found->unheard_node, node->peer.unheard);
+    copy_node_name(watch, across ? across->id : 0, node->peer.broken_link);
+    node->peer.has_resigned = m->id == p->config.self
+                                  ? p->resignation.reason != PROTOCOL_NOT_RESIGNED
+                                  : protocol_has_resigned(p, m);
     if (!stall_is_caused_by(p, m))
         return;
     node->peer.stalls_ring = true;

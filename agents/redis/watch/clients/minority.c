@@ -9,9 +9,9 @@
 #include "lib/ha/routing/relay.h"
 #include "lib/ha/routing/vrrp.h"
 
-void minority_notify(bool is_in_minority, int64_t *sent_ms)
+void minority_notify(bool is_vetoed, int64_t *sent_ms)
 {
-    if (!is_in_minority || clock_ms() < *sent_ms + VRRP_MINORITY_REPEAT_MS)
+    if (!is_vetoed || clock_ms() < *sent_ms + VRRP_MINORITY_REPEAT_MS)
         return;
     *sent_ms = clock_ms();
     relay_send_to(VRRP_RUN_DIRS "*/" VRRP_MINORITY_SOCKET, "\n", 1);

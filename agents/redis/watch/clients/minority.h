@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Notifies every local vrrp-watch while this node is in a minority, so that it gives up its virtual
- * IP long before corosync reports the loss of quorum.
+ * Notifies every local vrrp-watch while this node is in a minority or at the wrong end of a broken
+ * link, so that it gives up its virtual IP long before corosync reports the loss of quorum.
  */
 #ifndef RHA_REDIS_WATCH_CLIENTS_MINORITY_H
 #define RHA_REDIS_WATCH_CLIENTS_MINORITY_H
@@ -13,6 +13,6 @@
  * Sends the notification if one is due, without blocking. This must be called after every event.
  * *sent_ms is the time of the last notification, and starts as 0.
  */
-void minority_notify(bool is_in_minority, int64_t *sent_ms);
+void minority_notify(bool is_vetoed, int64_t *sent_ms);
 
 #endif

@@ -7,6 +7,14 @@
 
 #define LASTING_MS 500
 
+const struct protocol_member *stall_across_link(const struct protocol *p,
+                                                const struct protocol_member *m)
+{
+    if (p->now_ms < p->broken_link.since_ms + LASTING_MS)
+        return NULL;
+    return protocol_across_broken_link(p, m->id);
+}
+
 bool stall_is_caused_by(const struct protocol *p, const struct protocol_member *m)
 {
     if (m->id == p->interim_ring.lost)

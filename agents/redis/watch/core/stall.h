@@ -8,6 +8,10 @@
 
 #include "lib/ha/protocol/protocol.h"
 
+/* Returns the node to which the link of `m` has been broken for that long, or NULL. */
+const struct protocol_member *stall_across_link(const struct protocol *p,
+                                                const struct protocol_member *m);
+
 /* Returns true if this node's silence has caused a stall, whether or not it has been replaced. */
 bool stall_is_caused_by(const struct protocol *p, const struct protocol_member *m);
 

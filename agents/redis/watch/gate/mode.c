@@ -108,6 +108,8 @@ static bool has_changed(const struct protocol_gate *a, const struct protocol_gat
 {
     if (a->is_known != b->is_known || a->port != b->port || a->has_failed != b->has_failed)
         return true;
+    if (a->is_stalled != b->is_stalled)
+        return true;
     return a->ended != b->ended || memcmp(&a->released, &b->released, sizeof(a->released)) != 0;
 }
 
@@ -120,6 +122,7 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
         .gate = {.is_known = true,
                  .port = client_port(status),
                  .has_failed = status->state == GATE_FAILED,
+                 .is_stalled = status->state == GATE_STALLED,
                  .ended = status->ended,
                  .released = {status->released_epoch, status->released_offset}},
     };

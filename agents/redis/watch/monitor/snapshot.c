@@ -122,6 +122,7 @@ static uint64_t memory_capacity(const struct snapshots *snapshots, const struct 
 static void copy_position(const struct redis_info *info, struct info_snapshot *snapshot)
 {
     snapshot->offset = (uint64_t)(redis_info_offset(info) > 0 ? redis_info_offset(info) : 0);
+    snapshot->received_offset = (uint64_t)(info->received_offset > 0 ? info->received_offset : 0);
     if (redis_replid_parse(info->replid, &snapshot->replid) < 0)
         memset(&snapshot->replid, 0, sizeof(snapshot->replid));
     if (info->replid2_offset > 0 && redis_replid_parse(info->replid2, &snapshot->replid2) == 0)

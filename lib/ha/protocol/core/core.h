@@ -97,6 +97,8 @@ void protocol_on_quorum(struct protocol *p, const struct protocol_event *event);
 void protocol_on_group_lost(struct protocol *p);
 void protocol_on_state_message(struct protocol *p, uint32_t node,
                                const struct redis_state_message *state);
+bool protocol_is_overtaken(const struct protocol_member *m,
+                           const struct redis_state_message *state);
 void protocol_learn_epochs(struct protocol *p, const struct redis_state_message *state);
 void protocol_invalidate_reports(struct protocol *p, bool same_ring);
 void protocol_write_off(struct protocol *p, uint32_t node);
@@ -134,6 +136,7 @@ void protocol_detect_own_stall(struct protocol *p);
 void protocol_on_session(struct protocol *p, uint32_t node, uint64_t session);
 bool protocol_on_heartbeat(struct protocol *p, const struct redis_heartbeat *heartbeat);
 void protocol_on_probe_tick(struct protocol *p, uint64_t sent_ms);
+bool protocol_is_peer(const struct protocol *p, const struct protocol_member *m);
 bool protocol_hears(const struct protocol *p, const struct protocol_member *m);
 void protocol_hasten_heartbeat(struct protocol *p);
 void protocol_reconcile_peers(struct protocol *p);
@@ -157,6 +160,14 @@ void protocol_reconcile_min_replicas(struct protocol *p);
 void protocol_on_interim_state(struct protocol *p, const struct redis_heartbeat *heartbeat);
 void protocol_leave_interim_ring(struct protocol *p);
 void protocol_reconcile_interim_ring(struct protocol *p);
+
+/* broken_link.c finds two members that cannot talk to each other. */
+void protocol_reconcile_broken_link(struct protocol *p);
+
+/* postponement.c keeps a corosync that works only in part from ending an interim ring. */
+bool protocol_postpone(struct protocol *p, const struct protocol_event *event);
+void protocol_follow_corosync(struct protocol *p);
+void protocol_reconcile_postponement(struct protocol *p);
 
 /* role.c holds the role state machine and points a replica at its primary. */
 void protocol_transition(struct protocol *p, enum protocol_role to);

@@ -106,6 +106,9 @@ static void make_candidate(const struct protocol *p, const struct protocol_membe
         c->last_primary = c->epoch == newest->epoch;
     if (m->fresh && m->last.reachability.is_isolated)
         c->passed_over = m->last.role == MEMBER_ROLE_REPLICA && protocol_can_pass_over(p, m);
+    /* The proof will show that the writes which only this primary has were not acknowledged. */
+    if (!m->in_ring && protocol_has_resigned(p, m))
+        c->passed_over = p->config.synchronous && newest->servers.count;
 }
 
 /* Rule 3: ranks all known nodes and stores the result in the election state. */

@@ -131,6 +131,7 @@ struct info_snapshot {
      */
     struct redis_replid replid;
     uint64_t offset;
+    uint64_t received_offset; /* This includes a partly received command; 0 if unknown */
     /* The first offset in the replication backlog. It moves only if that is full, or in a full
      * sync. */
     uint64_t backlog_start;
@@ -157,7 +158,8 @@ struct protocol_gate {
     bool is_known; /* Its supervisor has reported since this daemon started */
     uint16_t port; /* Its port for clients, or 0 if the layout does not allow the mode */
     bool has_failed;
-    uint64_t ended; /* It releases nothing more in the epochs up to this one */
+    bool is_stalled; /* The replicas have not confirmed in time */
+    uint64_t ended;  /* It releases nothing more in the epochs up to this one */
     /* It and its predecessors have released nothing beyond this in that epoch; zero if unknown. */
     struct quorum_position released;
 };

@@ -31,7 +31,7 @@
 /* ---- Peers ---- */
 
 /* Returns true if heartbeats are exchanged with `m`. A daemon without a key has no session. */
-static bool is_peer(const struct protocol *p, const struct protocol_member *m)
+bool protocol_is_peer(const struct protocol *p, const struct protocol_member *m)
 {
     if (is_self(p, m) || !m->last.heartbeat.session || !p->config.session)
         return false;
@@ -71,6 +71,11 @@ bool protocol_is_silent(const struct protocol *p, const struct protocol_member *
     return has_elapsed(p, late_at(p, m), SILENT_MS);
 }
 
+bool protocol_has_resigned(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->peer.resigned_ms && !has_elapsed(p, m->peer.resigned_ms, PROTOCOL_WAIT_MS);
+}
+
 bool protocol_is_in_minority(const struct protocol *p)
 {
     uint32_t silent = 0;
@@ -104,7 +109,7 @@ void protocol_detect_own_stall(struct protocol *p)
 static bool is_acceptable(const struct protocol *p, const struct protocol_member *m,
                           const struct redis_heartbeat *heartbeat)
 {
-    if (!is_peer(p, m) || heartbeat->echo_ms > p->now_ms)
+    if (!protocol_is_peer(p, m) || heartbeat->echo_ms > p->now_ms)
         return false;
     if (heartbeat->session != m->last.heartbeat.session)
         return false;
@@ -129,15 +134,23 @@ bool protocol_on_heartbeat(struct protocol *p, const struct redis_heartbeat *hea
 
     if (!m || !is_acceptable(p, m, heartbeat))
         return false;
-    if (!protocol_is_proxy(p, m))
-        record_silence(p, m);
     m->peer.number = heartbeat->number;
+    if (heartbeat->has_resigned) {
+        m->peer.resigned_ms = p->now_ms;
+        return false;
+    }
+    if (!protocol_is_proxy(p, m) && !m->peer.resigned_ms)
+        record_silence(p, m);
+    m->peer.resigned_ms = 0;
     m->peer.heard_ms = p->now_ms;
     m->peer.sent_ms = heartbeat->sent_ms;
     m->peer.echo_ms = heartbeat->echo_ms;
     m->peer.acknowledged = heartbeat->acknowledged;
     m->peer.interim_ring = heartbeat->interim_ring;
     m->peer.has_entered = heartbeat->has_entered;
+    m->peer.missed = heartbeat->missed;
+    m->peer.missed_by = heartbeat->missed_by;
+    m->peer.idle_offset = heartbeat->idle_offset;
     if (heartbeat->granted_epoch && heartbeat->echo_ms) {
         m->peer.granted_epoch = heartbeat->granted_epoch;
         m->peer.granted_ms = heartbeat->echo_ms;
@@ -199,7 +212,7 @@ void protocol_reconcile_peers(struct protocol *p)
 
     p->heartbeat.unheard_node = 0;
     for_each_with_proxies (p, m) {
-        if (!is_peer(p, m)) {
+        if (!protocol_is_peer(p, m)) {
             disconnect(p, m, 0);
         } else if (m->peer.connected) {
             has_late_peer = has_late_peer || !protocol_hears(p, m);
@@ -252,7 +265,7 @@ bool protocol_is_bound(const struct protocol *p)
 void protocol_reconcile_grant(struct protocol *p)
 {
     const struct protocol_member *primary = protocol_writable_primary(p);
-    uint64_t epoch = primary && is_peer(p, primary) ? primary->last.epoch : 0;
+    uint64_t epoch = primary && protocol_is_peer(p, primary) ? primary->last.epoch : 0;
     uint64_t armed_epoch = 0;
     bool is_allowed = allows_interim_ring(p);
 
@@ -300,7 +313,7 @@ void protocol_reconcile_heartbeat(struct protocol *p)
 {
     bool is_due = p->now_ms >= next_heartbeat_ms(p);
 
-    if (!find_with_proxies(p, m, is_peer(p, m)))
+    if (!find_with_proxies(p, m, protocol_is_peer(p, m)))
         return;
     if (is_due || p->heartbeat.is_awaited) {
         p->heartbeat.number++;
@@ -315,7 +328,7 @@ void protocol_reconcile_heartbeat(struct protocol *p)
 bool protocol_make_heartbeat(const struct protocol *p, const struct protocol_member *to,
                              struct redis_heartbeat *heartbeat)
 {
-    if (!is_peer(p, to))
+    if (!protocol_is_peer(p, to))
         return false;
     heartbeat->from = p->config.self;
     heartbeat->session = p->config.session;
@@ -327,6 +340,10 @@ bool protocol_make_heartbeat(const struct protocol *p, const struct protocol_mem
     heartbeat->acknowledged = to->last.heartbeat.sequence;
     heartbeat->interim_ring = p->interim_ring.id;
     heartbeat->wants_reply = p->heartbeat.wants_reply;
+    heartbeat->missed = p->broken_link.missed;
+    heartbeat->missed_by = to->peer.other_end;
+    heartbeat->idle_offset = p->resignation.idle_offset;
+    heartbeat->has_resigned = p->resignation.reason != PROTOCOL_NOT_RESIGNED;
     heartbeat->has_entered = p->interim_ring.is_persisted;
     if (heartbeat->has_entered)
         heartbeat->state = p->sent.outgoing;

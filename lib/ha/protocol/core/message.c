@@ -248,6 +248,10 @@ static void walk_heartbeat(struct cursor *c, struct redis_heartbeat *heartbeat)
     NUMBER(c, heartbeat->interim_ring);
     FLAG(c, heartbeat->wants_reply);
     FLAG(c, heartbeat->has_entered);
+    NUMBER(c, heartbeat->missed);
+    NUMBER(c, heartbeat->missed_by);
+    NUMBER(c, heartbeat->idle_offset);
+    FLAG(c, heartbeat->has_resigned);
 }
 
 /* ---- Frames ---- */

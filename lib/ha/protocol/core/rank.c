@@ -280,7 +280,7 @@ static uint32_t find_advanced_primary(const struct rank_input *input,
             continue;
         if (is_present(c) && c->last->current)
             return 0;
-        if (is_absent_holder(c) && c->last_primary)
+        if (is_absent_holder(c) && c->last_primary && !c->passed_over)
             primary = c->node;
     }
     return primary;

@@ -18,6 +18,10 @@ struct protocol_peer {
     /* These are copied from that heartbeat. */
     uint64_t number, sent_ms, echo_ms, acknowledged, interim_ring;
     bool has_entered;
+    uint32_t missed, missed_by;
+    uint64_t idle_offset;
+    uint64_t resigned_ms; /* When its last heartbeat arrived, if that was a resignation */
+    uint32_t other_end;   /* The `missed_by` of our heartbeats for it (broken_link.c) */
     uint64_t granted_epoch, granted_ms; /* Its last grant, and our timestamp in it */
     /* Heartbeats have worked in both directions, and have not failed since in a working ring. */
     bool connected;
@@ -122,6 +126,13 @@ struct protocol_diagnostics {
     uint32_t longest_silence_ms; /* Longest past gap in a peer's heartbeats; 0 if unknown */
     bool is_interim;             /* The server is a read-only interim primary */
     bool is_last_copy;           /* The server is hung, but is spared */
+};
+
+/* Why the local primary has asked to be treated as silent (policy/resignation.c). */
+enum protocol_resignation {
+    PROTOCOL_NOT_RESIGNED,
+    PROTOCOL_RESIGNED_FAILED,      /* It has exited or hangs, and a broken link stalls the ring */
+    PROTOCOL_RESIGNED_NO_PROGRESS, /* Its writes do not reach the replicas */
 };
 
 /* How soon a state message is needed. */
@@ -300,6 +311,31 @@ struct protocol {
         uint64_t silent_since_ms; /* When the primary of that epoch was last heard */
         bool is_persisted;        /* This node has entered, and the end of that epoch is on disk */
     } interim_ring;
+
+    /* The link between two members that is known to be broken (broken_link.c). */
+    struct {
+        uint32_t missed; /* See struct redis_heartbeat */
+        uint32_t end[2];
+        uint64_t since_ms, seen_ms; /* When it was found, and when there last was a sign of it */
+    } broken_link;
+
+    /* What corosync has reported, but `ring` and `member` do not show yet (postponement.c). */
+    struct {
+        bool is_alone;              /* Any of the following is set */
+        bool has_group;             /* The CPG group has only this node */
+        uint64_t ring, quorum_ring; /* The last such ring, and that of the last loss of quorum */
+    } postponed;
+
+    /* Progress and resignation (policy/resignation.c). */
+    struct {
+        uint64_t received;    /* How much of the stream the local replica has read */
+        uint64_t active_ms;   /* When that last grew, or the server was not waiting for more */
+        uint64_t idle_offset; /* See struct redis_heartbeat */
+        uint64_t fed_ms;      /* When the local primary last had no starved majority */
+        enum protocol_resignation reason;
+        uint64_t since_ms; /* When `reason` last changed */
+        uint64_t seen_ms;  /* When any node was last seen to resign */
+    } resignation;
 
     /* The lease and its enforcement (lease.c). */
     struct {
@@ -588,6 +624,19 @@ bool protocol_is_silent(const struct protocol *protocol, const struct protocol_m
  * lost node does, it cannot be distinguished from a partition.
  */
 bool protocol_is_in_minority(const struct protocol *protocol);
+
+/* Returns the other end if `node` is at one end of a broken link, or NULL. */
+const struct protocol_member *protocol_across_broken_link(const struct protocol *protocol,
+                                                          uint32_t node);
+
+/* Returns true if this node is in a minority, or a broken link separates it from the primary. */
+bool protocol_is_cut_off(const struct protocol *protocol);
+
+/* Returns true if the heartbeats show that VRRP must not put a virtual IP on this node. */
+bool protocol_vetoes_vip(const struct protocol *protocol);
+
+/* Returns true if the heartbeats of another node ask for it to be treated as silent. */
+bool protocol_has_resigned(const struct protocol *protocol, const struct protocol_member *m);
 
 /* Returns true if the replicas' daemons alone are a quorum, and any two quorums share a node. */
 bool protocol_can_bind(const struct protocol *protocol);

@@ -3,8 +3,8 @@
  * Policies decide when the local server should be promoted or step down, and what is reported to
  * Pacemaker and to the other nodes. They act on the core through five functions only:
  * protocol_start_claim(), protocol_request_renewal(), protocol_step_down(), protocol_set_hung() and
- * protocol_kill(). The core also reads their verdict on reachability. Each function below is
- * documented at its definition.
+ * protocol_kill(). The core also reads their verdicts on reachability and resignation. Each
+ * function below is documented at its definition.
  */
 #ifndef RHA_LIB_HA_PROTOCOL_POLICY_POLICY_H
 #define RHA_LIB_HA_PROTOCOL_POLICY_POLICY_H
@@ -32,6 +32,9 @@ void protocol_prepare_early_promotion(struct protocol *p);
 void protocol_on_scheduler(struct protocol *p, uint64_t query_id, bool promotes, bool barred);
 void protocol_consider_early_promotion(struct protocol *p);
 void protocol_reconcile_early_primary(struct protocol *p);
+
+/* resignation.c has a primary replaced without corosync. */
+void protocol_reconcile_resignation(struct protocol *p);
 
 /* deposed.c demotes a primary that has learned of a later epoch. */
 void protocol_reconcile_deposed(struct protocol *p);

@@ -1,0 +1,112 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Decides when a primary resigns, which it does if it cannot serve and corosync cannot be relied on
+ * to replace it. Its heartbeats then ask the others to treat it as silent. Its lease expires, its
+ * node gives up the virtual IP, and the replicas enter an interim ring, all by the usual rules.
+ */
+#include "lib/ha/protocol/policy/policy.h"
+
+#include <sys/param.h>
+
+#define STALL_MS      300   /* Corosync must have delivered nothing for this long. */
+#define RESPONSIVE_MS 1000  /* A server whose last INFO is older is busy, or waits for its disk. */
+#define IDLE_MS       2500  /* A replica is idle after this time without a byte from its primary. */
+#define STARVED_MS    1500  /* The replicas must then lack writes for this long. */
+#define ELECTION_MS   10000 /* The others get this long to replace a primary that is running. */
+#define COOLDOWN_MS   60000 /* No running primary resigns this soon after any other has. */
+
+static bool is_responsive(const struct protocol *p)
+{
+    if (!p->server.answered || p->server.state != MEMBER_SERVER_RESPONDING)
+        return false;
+    return !p->server.replies_busy && !has_elapsed(p, p->server.snapshot_ms, RESPONSIVE_MS);
+}
+
+/* Returns true if the local server is a replica that would apply a write at once. */
+static bool awaits_writes(const struct protocol *p)
+{
+    const struct protocol_member *primary = protocol_writable_primary(p);
+
+    return primary && is_responsive(p) && protocol_is_linked(p, primary);
+}
+
+/* A part of a large value counts as progress, although it does not advance the offset. */
+static void track_idleness(struct protocol *p)
+{
+    uint64_t received = MAX(p->own.offset, p->server.snapshot.received_offset);
+
+    if (!awaits_writes(p) || received != p->resignation.received)
+        p->resignation.active_ms = p->now_ms;
+    p->resignation.received = received;
+    p->resignation.idle_offset = has_elapsed(p, p->resignation.active_ms, IDLE_MS) ? received : 0;
+}
+
+static bool is_starved(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!m->peer.idle_offset || m->peer.idle_offset >= p->own.offset)
+        return false;
+    return protocol_hears(p, m) && protocol_may_confirm(p, m);
+}
+
+/* Returns true if a majority could continue alone, and is healthy but receives no writes. */
+static bool starves_majority(const struct protocol *p)
+{
+    const struct quorum_servers *servers = newest_servers(p);
+
+    if (!servers->count || p->role.state != PROTOCOL_PRIMARY || !is_responsive(p))
+        return false;
+    if (protocol_count_servers(p, servers, is_starved) < quorum_majority(servers))
+        return false;
+    return find_member(p, m, is_starved(p, m) && protocol_can_take_over(p, m) && !m->last.full);
+}
+
+static bool is_cooling_down(const struct protocol *p)
+{
+    return p->resignation.seen_ms && !has_elapsed(p, p->resignation.seen_ms, COOLDOWN_MS);
+}
+
+static bool lacks_progress(const struct protocol *p)
+{
+    if (p->resignation.reason == PROTOCOL_RESIGNED_NO_PROGRESS)
+        return !has_elapsed(p, p->resignation.since_ms, ELECTION_MS);
+    if (!p->gate.is_stalled || !has_elapsed(p, p->resignation.fed_ms, STARVED_MS))
+        return false;
+    /* Without a limit on the lease there is no interim ring. isolation.c covers a blocked port. */
+    if (p->lease.limit_ms == UINT64_MAX || p->reachability.state.is_unfit_as_primary)
+        return false;
+    return !is_cooling_down(p);
+}
+
+/* Returns true if the primary has failed, and a broken link keeps corosync from reporting that. */
+static bool has_failed_unreported(const struct protocol *p)
+{
+    const struct protocol_member *other = protocol_across_broken_link(p, p->config.self);
+
+    if (!p->heartbeat.allows_interim_ring || !protocol_ring_is_stalled(p, STALL_MS))
+        return false;
+    if (p->resignation.reason == PROTOCOL_RESIGNED_FAILED)
+        return true;
+    if (p->primary != local_member(p) || !other || !protocol_is_silent(p, other))
+        return false;
+    return !p->interim_ring.lost &&
+           (has_exited(p->server.state) || p->server.state == MEMBER_SERVER_HUNG);
+}
+
+/* Begins or ends the resignation of the local primary. */
+void protocol_reconcile_resignation(struct protocol *p)
+{
+    enum protocol_resignation reason = PROTOCOL_NOT_RESIGNED;
+
+    track_idleness(p);
+    if (!starves_majority(p))
+        p->resignation.fed_ms = p->now_ms;
+    if (lacks_progress(p))
+        reason = PROTOCOL_RESIGNED_NO_PROGRESS;
+    else if (has_failed_unreported(p))
+        reason = PROTOCOL_RESIGNED_FAILED;
+    if (reason || find_member(p, m, protocol_has_resigned(p, m)))
+        p->resignation.seen_ms = p->now_ms;
+    if (reason != p->resignation.reason)
+        p->resignation.since_ms = p->now_ms;
+    p->resignation.reason = reason;
+}
