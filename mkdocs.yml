@@ -138,6 +138,7 @@ nav:
       - dev/verdict.md
       - dev/holding.md
       - dev/reachability.md
+      - dev/links.md
       - dev/vrrp.md
       - dev/selinux.md
       - dev/synchronous.md
