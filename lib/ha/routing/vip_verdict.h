@@ -22,7 +22,7 @@ struct vip_judgment {
     enum vip_verdict verdict;
     char vip[PATH_HOST_SIZE]; /* The virtual IP that the other nodes probe here, or empty. */
     char reason[128];         /* For the operator; empty unless something is wrong. */
-    bool lacks_majority;      /* The node has no quorum, or protocol_is_cut_off(). */
+    bool lacks_majority;      /* The node has no quorum, or protocol_is_partitioned(). */
 };
 
 /* Replaces the file of a Redis resource whose HAProxy has that ID. A failure is logged. */

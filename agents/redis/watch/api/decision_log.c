@@ -236,6 +236,7 @@ static struct decisions current_decisions(const struct protocol *p, const struct
 {
     const struct protocol_member *primary = protocol_writable_primary(p);
     bool is_early = primary && primary->last.early;
+    const struct protocol_member *link_end = protocol_find_member(p, p->broken_link.end[1]);
 
     return (struct decisions){
         .is_electing = p->election.in_progress,
@@ -247,7 +248,7 @@ static struct decisions current_decisions(const struct protocol *p, const struct
         .server = p->server.state,
         .lost_node = p->interim_ring.lost,
         .unheard_node = p->heartbeat.unheard_node,
-        .link_end = find_member(p, m, stall_across_link(p, m)),
+        .link_end = link_end ? stall_across_link(p, link_end) : NULL,
         .resignation = p->resignation.reason,
         .no_primary_ms = true_since(!primary, last->no_primary_ms, p->now_ms),
         .early_primary_ms = true_since(is_early, last->early_primary_ms, p->now_ms),

@@ -119,7 +119,7 @@ static void log_changes(struct verdict_publisher *publisher)
 /* The last notification counts, because every change of the ring precedes the next one. */
 static bool lacks_majority(const struct protocol *p)
 {
-    return (p->ring.quorum_number && !p->ring.quorate) || protocol_is_cut_off(p);
+    return (p->ring.quorum_number && !p->ring.quorate) || protocol_is_partitioned(p);
 }
 
 void verdict_publisher_update(struct verdict_publisher *publisher)

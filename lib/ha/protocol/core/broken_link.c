@@ -94,7 +94,7 @@ void protocol_reconcile_broken_link(struct protocol *p)
     }
 }
 
-bool protocol_is_cut_off(const struct protocol *p)
+bool protocol_is_partitioned(const struct protocol *p)
 {
     const struct protocol_member *other = protocol_across_broken_link(p, p->config.self);
 
@@ -110,5 +110,5 @@ bool protocol_vetoes_vip(const struct protocol *p)
 
     if (other && !*p->reachability.state.targets.vip && protocol_is_silent(p, other))
         return true;
-    return protocol_is_cut_off(p);
+    return protocol_is_partitioned(p);
 }

@@ -630,7 +630,7 @@ const struct protocol_member *protocol_across_broken_link(const struct protocol 
                                                           uint32_t node);
 
 /* Returns true if this node is in a minority, or a broken link separates it from the primary. */
-bool protocol_is_cut_off(const struct protocol *protocol);
+bool protocol_is_partitioned(const struct protocol *protocol);
 
 /* Returns true if the heartbeats show that VRRP must not put a virtual IP on this node. */
 bool protocol_vetoes_vip(const struct protocol *protocol);
