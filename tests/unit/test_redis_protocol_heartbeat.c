@@ -408,6 +408,20 @@ static void primary_stays_if_the_replicas_have_its_writes(void **unused)
     assert_false(heartbeat_for(2).has_resigned);
 }
 
+static void working_corosync_does_not_interrupt_a_resignation(void **unused)
+{
+    enter_interim_ring();
+    beat[2].has_resigned = true;
+    hear(2);
+    inject_tick(machine.now_ms, machine.now_ms);
+    inject_state(machine.now_ms, 2, &peer[2]);
+    inject_state(machine.now_ms, 3, &peer[3]);
+    assert_int_equal(machine.interim_ring.lost, 2);
+    peer[3].ended = 1;
+    inject_state(machine.now_ms, 3, &peer[3]);
+    assert_int_equal(machine.interim_ring.lost, 0);
+}
+
 static void slow_or_blocked_replica_is_not_idle(void **unused)
 {
     start_bound(2);
@@ -459,6 +473,7 @@ int main(void)
         cmocka_unit_test(primary_does_not_postpone_its_exclusion),
         cmocka_unit_test(primary_resigns_at_most_once_a_minute),
         cmocka_unit_test(primary_stays_if_the_replicas_have_its_writes),
+        cmocka_unit_test(working_corosync_does_not_interrupt_a_resignation),
         cmocka_unit_test(slow_or_blocked_replica_is_not_idle),
     };
 

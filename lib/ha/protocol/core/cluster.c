@@ -375,7 +375,7 @@ void protocol_learn_epochs(struct protocol *p, const struct redis_state_message 
 }
 
 /* Returns true if a later message of `m` arrived in a heartbeat while corosync queued this one. */
-bool protocol_is_overtaken(const struct protocol_member *m, const struct redis_state_message *state)
+static bool is_overtaken(const struct protocol_member *m, const struct redis_state_message *state)
 {
     if (state->heartbeat.session != m->last.heartbeat.session || !state->heartbeat.session)
         return false;
@@ -409,7 +409,7 @@ void protocol_on_state_message(struct protocol *p, uint32_t node,
     if (!has_plausible_epochs(p, state))
         return;
     m = add_member(p, node);
-    if (!m || protocol_is_overtaken(m, state))
+    if (!m || is_overtaken(m, state))
         return;
     /* Corosync may have queued a message of an earlier ring for any length of time. */
     if (m->fresh && state->claim > m->last.claim)

@@ -97,8 +97,6 @@ void protocol_on_quorum(struct protocol *p, const struct protocol_event *event);
 void protocol_on_group_lost(struct protocol *p);
 void protocol_on_state_message(struct protocol *p, uint32_t node,
                                const struct redis_state_message *state);
-bool protocol_is_overtaken(const struct protocol_member *m,
-                           const struct redis_state_message *state);
 void protocol_learn_epochs(struct protocol *p, const struct redis_state_message *state);
 void protocol_invalidate_reports(struct protocol *p, bool same_ring);
 void protocol_write_off(struct protocol *p, uint32_t node);

@@ -62,8 +62,10 @@ static bool is_superfluous(const struct protocol *p, const struct protocol_event
 
     if (!p->interim_ring.lost || event->message.kind != REDIS_MESSAGE_STATE)
         return false;
-    /* A member that sends a newer one this way has left the interim ring. */
-    return !m || !m->in_ring || is_self(p, m) || protocol_is_overtaken(m, &event->message.state);
+    if (!m || !m->in_ring || is_self(p, m))
+        return true;
+    /* A member that reports the end of the epoch this way has left the interim ring. */
+    return event->message.state.ended < p->interim_ring.epoch;
 }
 
 /* Returns true if a message is no sign that corosync could carry an election. */
