@@ -142,6 +142,7 @@ void protocol_detect_own_stall(struct protocol *p);
 void protocol_on_session(struct protocol *p, uint32_t node, uint64_t session);
 bool protocol_on_heartbeat(struct protocol *p, const struct redis_heartbeat *heartbeat);
 void protocol_on_probe_tick(struct protocol *p, uint64_t sent_ms);
+bool protocol_is_peer(const struct protocol *p, const struct protocol_member *m);
 bool protocol_hears(const struct protocol *p, const struct protocol_member *m);
 void protocol_hasten_heartbeat(struct protocol *p);
 void protocol_reconcile_peers(struct protocol *p);
@@ -170,6 +171,14 @@ void protocol_reconcile_interim_ring(struct protocol *p);
 struct redis_resumption protocol_next_resumption(const struct protocol *p, bool passes_over_files);
 void protocol_on_set_aside(struct protocol *p, uint64_t epoch);
 bool protocol_require_set_aside(struct protocol *p);
+
+/* broken_link.c finds two members that cannot talk to each other. */
+void protocol_reconcile_broken_link(struct protocol *p);
+
+/* postponement.c keeps a corosync that works only in part from ending an interim ring. */
+bool protocol_postpone(struct protocol *p, const struct protocol_event *event);
+void protocol_follow_corosync(struct protocol *p);
+void protocol_reconcile_postponement(struct protocol *p);
 
 /* role.c holds the role state machine and points a replica at its primary. */
 void protocol_transition(struct protocol *p, enum protocol_role to);
