@@ -88,9 +88,9 @@ static void on_local_result(void *data, int rc, const struct barrier_position *p
         gate_relay_update(poller->relay);
         gate_relay_disconnect_all(poller->relay);
     } else if (poller->barrier->is_stalled && !was_stalled) {
-        log_error("closing all clients: too few replicas have confirmed writes in time");
+        log_error("closing all clients: too few servers have confirmed writes in time");
     } else if (was_stalled && !poller->barrier->is_stalled) {
-        log_notice("accepting clients again: the replicas have caught up");
+        log_notice("accepting clients again: the servers have caught up");
     }
     if (poller->barrier->has_session && poller->barrier->orders.is_durable)
         gate_writer_request(poller->writer, server->offset);
@@ -310,6 +310,8 @@ static enum gate_state current_state(const struct gate_poller *poller)
 
     if (poller->refused_since_us && refused_us >= REFUSED_US)
         return GATE_FAILED;
+    if (barrier_is_stalled_by_watermark(poller->barrier)) /* Another server must take over. */
+        return GATE_FAILED;
     if (!poller->barrier->has_session)
         return GATE_STANDBY;
     return poller->barrier->is_stalled ? GATE_STALLED : GATE_OPEN;
@@ -321,7 +323,10 @@ void gate_poller_describe(const struct gate_poller *poller, struct gate_status *
 
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX && !*server->query.problem; i++)
         server = &poller->replica[i];
-    if (*server->query.problem)
+    if (barrier_is_stalled_by_watermark(poller->barrier))
+        snprintf(status->problem, sizeof(status->problem),
+                 "the disk of its watermark file is stalled");
+    else if (*server->query.problem)
         snprintf(status->problem, sizeof(status->problem), "cannot query %s: %.98s", server->host,
                  server->query.problem);
     status->state = current_state(poller);

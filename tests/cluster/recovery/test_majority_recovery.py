@@ -128,3 +128,13 @@ def test_the_data_of_adopted_servers_start_again(cluster, ledger):
     orderly_stop(cluster)
     boot(cluster.lab)
     assert_recovers(cluster, ledger)
+
+
+def test_a_primary_that_cannot_sync_its_watermark_is_replaced(cluster, ledger):
+    node = cluster.node(cluster.promoted())
+    node.run("fsfreeze --freeze /var/lib/redis-ha")
+    try:
+        ledger.write(WRITES)
+    finally:
+        node.run("fsfreeze --unfreeze /var/lib/redis-ha")
+    assert_recovers(cluster, ledger)

@@ -121,6 +121,14 @@ size_t barrier_linked_replicas(const struct barrier *barrier)
     return barrier->has_session ? count_confirmations(barrier, &(struct barrier_batch){0}) : 0;
 }
 
+bool barrier_is_stalled_by_watermark(const struct barrier *barrier)
+{
+    if (!barrier->is_stalled || !barrier->count || !barrier->orders.required)
+        return false;
+    return count_confirmations(barrier, &barrier->batch[barrier->first]) >=
+           barrier->orders.required;
+}
+
 static void release(struct barrier *barrier)
 {
     while (barrier->count && barrier->orders.required) {

@@ -124,6 +124,9 @@ void barrier_on_replica(struct barrier *barrier, size_t replica,
 void barrier_on_confirmation(struct barrier *barrier, size_t replica, int64_t offset);
 void barrier_on_watermark(struct barrier *barrier, int64_t offset);
 
+/* Returns true if the barrier is stalled although the replicas have confirmed. */
+bool barrier_is_stalled_by_watermark(const struct barrier *barrier);
+
 /* Returns the number of replicas whose last reply in this session could confirm writes. */
 size_t barrier_linked_replicas(const struct barrier *barrier);
 
