@@ -375,8 +375,8 @@ static void step_preparing(struct protocol *p)
         protocol_mark_current(p);
     p->claim.timeline =
         (struct redis_timeline){.from = protocol_newest_timeline(p)->primary, .proof = proof};
-    p->claim.timeline.resumption =
-        protocol_next_resumption(p, p->startup.has_expired || protocol_resumes_from_disk(p, proof));
+    p->claim.timeline.resumption = protocol_next_resumption(
+        p, p->startup.has_expired || protocol_leaves_data_behind(p, proof));
     protocol_configure_epoch(p, &p->claim.timeline);
     if (protocol_is_primary(p))
         renew_epoch(p);

@@ -208,7 +208,7 @@ bool protocol_awaits_aof(const struct protocol *p, const struct redis_vote *vote
 bool protocol_require_proof(const struct protocol *p, const struct rank_input *input,
                             struct rank_result *rank);
 bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof);
-bool protocol_resumes_from_disk(const struct protocol *p, enum redis_proof proof);
+bool protocol_leaves_data_behind(const struct protocol *p, enum redis_proof proof);
 bool protocol_wants_quorum(const struct protocol *p);
 bool protocol_can_be_durable(const struct protocol *p, const struct quorum_servers *servers);
 void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *timeline);

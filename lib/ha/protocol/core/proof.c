@@ -365,10 +365,12 @@ bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof)
 
 /* ---- The new epoch ---- */
 
-/* Returns true if a restarted server continues a durable epoch, although another is absent. */
-bool protocol_resumes_from_disk(const struct protocol *p, enum redis_proof proof)
+/* Returns true if a durable epoch continues without some server, on one that has restarted or
+ * fallen behind. Clients that bypass the gate may have written much more to the absent one. */
+bool protocol_leaves_data_behind(const struct protocol *p, enum redis_proof proof)
 {
-    if (proof != REDIS_PROOF_GIVEN || p->server.live || !protocol_newest_timeline(p)->is_durable)
+    if (proof != REDIS_PROOF_GIVEN || local_member(p)->last.current ||
+        !protocol_newest_timeline(p)->is_durable)
         return false;
     return protocol_find_straggler(p, is_sealed);
 }
