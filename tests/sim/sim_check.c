@@ -455,6 +455,10 @@ static void check_left_behind(struct sim *sim, int node)
 
     if (sim->lagged) /* That is what max_lag is for. */
         return;
+    /* A durable majority must resume. sim_loss.c checks that it has all that was acknowledged. */
+    if (sim_is_durable(sim) &&
+        sim->node[node].watch.protocol.claim.timeline.proof == REDIS_PROOF_GIVEN)
+        return;
     /* After a partition, TCP backoff delays data for as long again. */
     bool partition = sim->node[node].redis_link_down ||
                      sim->now < sim->node[node].redis_link_down_at + 6 * SECOND;
