@@ -20,6 +20,16 @@ static bool uses_gate(const struct facts *facts, const struct facts_node *node)
     return node->uses_gate;
 }
 
+/* A linked replica confirms nothing until a working ring has delivered its vote. */
+static size_t count_confirming(const struct facts *facts)
+{
+    size_t count = 0;
+
+    for_each_node (node, facts)
+        count += facts_is_replicating(node) && node->redis.vote == REPORT_VOTE_COUNTS;
+    return count;
+}
+
 static void report_missing_replicas(const struct facts *facts, size_t confirming,
                                     const char *problem, struct findings *findings)
 {
@@ -44,8 +54,8 @@ void rule_primary_gate(const struct facts *facts, struct findings *findings)
     if (!primary || primary->redis.is_hung)
         return;
     if (!gate) {
-        if (*list_nodes(facts, uses_gate) && facts_count_linked(facts) < required_replicas(facts))
-            report_missing_replicas(facts, facts_count_linked(facts), NULL, findings);
+        if (*list_nodes(facts, uses_gate) && count_confirming(facts) < required_replicas(facts))
+            report_missing_replicas(facts, count_confirming(facts), NULL, findings);
         return;
     }
     if (gate->state == GATE_OFF || gate->state == GATE_REFUSED || facts_lack_haproxy(facts))

@@ -682,6 +682,9 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
     bool outage_was_unobserved = !h->outage_start_ms && !previous->last.live;
     bool was_stopped = previous->last.server == MEMBER_SERVER_STOPPED && !h->primary_crashed;
 
+    if (protocol_has_resigned(p, previous))
+        return protocol_across_broken_link(p, previous->id) ? REDIS_CAUSE_CRASHED
+                                                            : REDIS_CAUSE_DETACHED;
     if (!previous->in_ring || left_during_outage)
         return REDIS_CAUSE_LOST;
     if (outage_was_unobserved)
