@@ -5,9 +5,8 @@ import time
 
 import pytest
 
-from cluster.helpers.findings import wait_finding
 from cluster.helpers.outages import power_cycle_all
-from cluster.helpers.synchronous_kit import force_promote, last_promotion, wait_counted
+from cluster.helpers.synchronous_kit import last_promotion, wait_counted
 
 pytestmark = pytest.mark.profiles("durable")
 POLLS_S = 2  # A new redis-watch has polled its server and written its epoch file by then.
@@ -44,7 +43,7 @@ def test_the_aof_of_the_demoted_primary_still_counts(cluster):
 
 
 def test_an_aof_that_still_awaits_its_first_rewrite_proves_nothing(cluster):
-    """During BGSAVE, the new AOF is only scheduled, and only redis-watch can notice that."""
+    """During BGSAVE, the new AOF is only scheduled, and the old one stops growing."""
     primary, replicas = wait_counted(cluster), cluster.replicas()
     cluster.via_vip("SET", "unwatched", "old")
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
@@ -56,7 +55,5 @@ def test_an_aof_that_still_awaits_its_first_rewrite_proves_nothing(cluster):
         env={"REDISCLI_AUTH": cluster.password})
     demote_and_restart_daemon(cluster, primary)
     power_cycle_all(cluster, (*replicas, primary))
-    wait_finding(cluster, primary, "position-unknown")
-    force_promote(cluster, replicas[0])
-    cluster.wait_healthy()
+    assert wait_counted(cluster) in replicas
     assert cluster.via_vip("GET", "unwatched") == "acknowledged"
