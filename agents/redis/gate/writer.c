@@ -29,6 +29,7 @@ struct gate_writer {
     const _Atomic uint64_t *ended;
     char *manifest;
     int64_t aof_size, asked_us; /* These are from the server's last reply. */
+    int64_t doubtful_size;      /* The size when the current rewrite was scheduled, or 0. */
     bool needs_position, has_abandoned_aof;
     int error;
 
@@ -130,14 +131,29 @@ bool gate_writer_needs_position(const struct gate_writer *writer)
     return writer->needs_position;
 }
 
+/*
+ * Returns the size at which the present files have the server's position. After appendonly has been
+ * switched off and on, they never do, and only their replacement counts. A scheduled rewrite may
+ * mean that, so it is taken for an ordinary one only once the files have grown.
+ */
+static int64_t required_size(struct gate_writer *writer, const struct barrier_position *position)
+{
+    if (!position->is_rewriting) {
+        writer->doubtful_size = 0;
+        return position->aof_size;
+    }
+    if (position->is_scheduled && !writer->doubtful_size)
+        writer->doubtful_size = position->aof_size;
+    if (writer->has_abandoned_aof || position->aof_size == writer->doubtful_size)
+        return INT64_MAX;
+    return position->aof_size;
+}
+
 void gate_writer_on_position(struct gate_writer *writer, const struct barrier_position *position,
                              int64_t asked_us)
 {
     recorder_on_position(&writer->recorder, position);
-    writer->aof_size = position ? position->aof_size : 0;
-    /* No size of the present files is enough, so only their replacement will have this extent. */
-    if (position && position->is_rewriting && writer->has_abandoned_aof)
-        writer->aof_size = INT64_MAX;
+    writer->aof_size = position ? required_size(writer, position) : 0;
     writer->asked_us = asked_us;
     writer->needs_position = false;
 }

@@ -36,6 +36,7 @@ struct barrier_position {
     int64_t offset;
     bool has_aof;
     bool is_rewriting; /* A rewrite of the AOF is running or scheduled. */
+    bool is_scheduled; /* It waits for another child of the server. */
     int64_t backlog_start;
     int64_t aof_size;      /* The bytes of all files, once they have `offset`. */
     int64_t aof_base_size; /* This changes with a rewrite. */
