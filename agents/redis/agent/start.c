@@ -8,6 +8,7 @@
 
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
+#include "lib/ha/redis_resource/aof_check.h"
 #include "lib/ha/redis_resource/state_files.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/product.h"
@@ -99,6 +100,17 @@ static char *find_damaged_path(const struct redis_server *server, const char *ca
     return xasprintf("%s/%s", dir, strlist_lookup(&settings, "appendfilename"));
 }
 
+/* Returns true if `cause` may only mean that the files need another program or configuration. */
+static bool needs_other_program(const struct redis_server *server, const char *cause)
+{
+    cleanup_strlist struct strlist settings = {0};
+
+    if (!strcasestr(cause, "unknown command"))
+        return strcasestr(cause, "module") || strstr(cause, "version");
+    redis_data_configured(server, &settings);
+    return !aof_check_is_malformed(server, &settings);
+}
+
 /*
  * Has the next start move an AOF aside that the server could not load, since the other servers can
  * do without it. A cause that all of them may have in common is left to the operator.
@@ -106,11 +118,10 @@ static char *find_damaged_path(const struct redis_server *server, const char *ca
 static void record_unloadable(const struct redis_server *server, const char *cause)
 {
     struct redis_stored stored = redis_stored_load(server->context);
-    bool needs_other_program =
-        strstr(cause, "Unknown command") || strcasestr(cause, "module") || strstr(cause, "version");
 
-    if (stored.from_aof && stored.watermark.epoch && !needs_other_program &&
-        redis_flag_is_set(server, REDIS_FLAG_OVERRIDES))
+    if (!stored.watermark.epoch || !redis_flag_is_set(server, REDIS_FLAG_OVERRIDES))
+        return;
+    if ((stored.from_aof || strstr(cause, "AOF manifest")) && !needs_other_program(server, cause))
         redis_flag_set(server, REDIS_FLAG_UNLOADABLE, true);
 }
 

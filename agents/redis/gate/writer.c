@@ -13,14 +13,19 @@
 #include <errno.h>
 #include <pthread.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 
 /* The thread owns this from the request for a write until it has sent the result. */
 struct job {
     int fd, socket;
     char *manifest;
     struct watermark mark;
+    struct barrier_position position; /* Its `aof_size` is that of required_size(). */
     int64_t asked_us;
+    uint64_t measured_epoch; /* The epoch in which `size_error` was measured for this base file. */
+    int64_t size_error;
     int64_t base_since_us; /* The manifest has had `mark.aof_base` since then; 0 if never read. */
 };
 
@@ -28,8 +33,9 @@ struct gate_writer {
     struct recorder recorder;
     const _Atomic uint64_t *ended;
     char *manifest;
-    int64_t aof_size, asked_us; /* These are from the server's last reply. */
-    int64_t doubtful_size;      /* The size when the current rewrite was scheduled, or 0. */
+    struct barrier_position position; /* The server's last reply, */
+    int64_t asked_us;                 /* and the time of its query. */
+    int64_t doubtful_size;            /* The size when the current rewrite was scheduled, or 0. */
     bool needs_position, has_abandoned_aof;
     int error;
 
@@ -40,6 +46,27 @@ struct gate_writer {
 };
 
 /* ---- The thread ---- */
+
+/*
+ * Returns by how many bytes INFO overstates the size of the files. Until the next rewrite, it omits
+ * the base file of a server's very first start, and includes a tail that the server has cut off
+ * while loading. Only the files show the latter, and only if no rewrite is about to replace them.
+ */
+static int64_t measure_size_error(const struct aof_manifest *manifest,
+                                  const struct barrier_position *position)
+{
+    int64_t omitted = 0, size = 0;
+    struct stat status;
+
+    for (size_t i = 0; i < manifest->paths.count; i++) {
+        if (stat(manifest->paths.item[i], &status) < 0)
+            return -omitted;
+        if (i == 0 && !position->aof_base_size)
+            omitted = status.st_size;
+        size += status.st_size;
+    }
+    return position->is_rewriting ? -omitted : MAX(-omitted, position->aof_size - size);
+}
 
 /* Returns 0, -EAGAIN if a later reply is needed, or another -errno. */
 static int run_job(struct job *job)
@@ -52,9 +79,14 @@ static int run_job(struct job *job)
     if (manifest.base != job->mark.aof_base || !job->base_since_us) {
         job->mark.aof_base = manifest.base;
         job->base_since_us = clock_us();
+        job->measured_epoch = 0;
     }
     if (job->asked_us <= job->base_since_us)
         return -EAGAIN;
+    if (job->measured_epoch != job->mark.epoch)
+        job->size_error = measure_size_error(&manifest, &job->position);
+    job->measured_epoch = job->mark.epoch;
+    job->mark.aof_size = (uint64_t)job->position.aof_size - (uint64_t)job->size_error;
     job->mark.sequence++;
     return watermark_write(job->fd, &job->mark);
 }
@@ -104,7 +136,7 @@ int gate_writer_update(struct gate_writer *writer)
     str_replace(&job->manifest, writer->manifest);
     job->mark.epoch = writer->recorder.written.epoch;
     job->mark.offset = (uint64_t)writer->recorder.written.offset;
-    job->mark.aof_size = (uint64_t)writer->aof_size;
+    job->position = writer->position;
     job->asked_us = writer->asked_us;
     return send(writer->socket, "", 1, 0) == 1 ? 0 : -errno;
 }
@@ -153,7 +185,10 @@ void gate_writer_on_position(struct gate_writer *writer, const struct barrier_po
                              int64_t asked_us)
 {
     recorder_on_position(&writer->recorder, position);
-    writer->aof_size = position ? required_size(writer, position) : 0;
+    if (position) {
+        writer->position = *position;
+        writer->position.aof_size = required_size(writer, position);
+    }
     writer->asked_us = asked_us;
     writer->needs_position = false;
 }

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Only the sizes and the end of the last file are examined, because that is what a power failure
- * affects. Redis finds any other damage when it loads the files.
+ * affects, and a start must not take longer with more data. Redis finds any other damage when it
+ * loads the files.
  */
 #include "lib/ha/redis_resource/aof_check.h"
 
@@ -33,8 +34,7 @@ struct watermark aof_check_watermark(const struct redis_server *server)
 
 /* ---- Reading ---- */
 
-/* Maps the last file. Returns 0, -ENOENT if the manifest or any file is missing, or another -errno.
- */
+/* Maps the last file. Returns 0 or -errno, which is -ENOENT if any file is missing. */
 static int last_file_open(const struct aof_manifest *manifest, struct last_file *last)
 {
     cleanup_close int fd = -1;
@@ -66,8 +66,9 @@ static void last_file_close(struct last_file *last)
         (void)munmap(last->bytes, last->size);
 }
 
-/* Returns true if a command ends at `extent`, and then sets *known to that place in the last file.
- */
+#define cleanup_last_file __attribute__((cleanup(last_file_close)))
+
+/* Returns true if a line ends at `extent`, and then sets *known to that place in the last file. */
 static bool reaches(const struct last_file *last, uint64_t extent, size_t *known)
 {
     uint64_t end = extent - last->start;
@@ -130,8 +131,7 @@ static int replace_by_copy(const struct last_file *last, size_t length)
     return directory < 0 || fsync(directory) < 0 ? -errno : 0;
 }
 
-/* Sets damaged files aside, and leaves the first `length` bytes of the last. Returns 0 or -errno.
- */
+/* Sets damaged files aside, and leaves `length` bytes of the last. Returns 0 or -errno. */
 static int keep_damaged(const struct redis_server *server, const struct strlist *settings,
                         const char *name, const struct last_file *last, size_t length)
 {
@@ -177,7 +177,7 @@ bool aof_check(const struct redis_server *server, const struct strlist *settings
     cleanup_free char *name = xasprintf(SET_ASIDE_DAMAGED_NAME, mark->sequence);
     cleanup_free char *path = redis_stored_manifest(settings);
     cleanup_aof_manifest struct aof_manifest manifest = aof_manifest_read(path);
-    __attribute__((cleanup(last_file_close))) struct last_file last = {0};
+    cleanup_last_file struct last_file last = {0};
     int rc = is_unloadable ? -ENOENT : last_file_open(&manifest, &last);
     size_t length = 0;
 
@@ -198,6 +198,18 @@ bool aof_check(const struct redis_server *server, const struct strlist *settings
     if (rc)
         log_warning("cannot check or repair the AOF: %s", strerror(-rc));
     return is_intact;
+}
+
+bool aof_check_is_malformed(const struct redis_server *server, const struct strlist *settings)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *path = redis_stored_manifest(settings);
+    cleanup_aof_manifest struct aof_manifest manifest = aof_manifest_read(path);
+    cleanup_last_file struct last_file last = {0};
+
+    if (last_file_open(&manifest, &last) < 0 || !last.size)
+        return false;
+    return aof_complete_length(last.bytes, last.size) < last.size;
 }
 
 bool aof_check_has_kept_files(const struct redis_server *server, const struct watermark *mark)

@@ -24,6 +24,9 @@ struct watermark aof_check_watermark(const struct redis_server *server);
 bool aof_check(const struct redis_server *server, const struct strlist *settings,
                const struct watermark *mark, bool was_damaged);
 
+/* Reads all of the last file, and returns true if it has anything but commands. */
+bool aof_check_is_malformed(const struct redis_server *server, const struct strlist *settings);
+
 /* Returns true if files that lacked the extent of `mark` were set aside, and are still there. */
 bool aof_check_has_kept_files(const struct redis_server *server, const struct watermark *mark);
 

@@ -14,8 +14,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define CONFIG_GET_MS 500
-#define AUTO_REWRITE  "auto-aof-rewrite-percentage"
+#define CONFIG_GET_MS  500
+#define AUTO_REWRITE   "auto-aof-rewrite-percentage"
+#define LOAD_TRUNCATED "aof-load-truncated"
 
 enum setting_effect {
     LOCATES_RDB = 1,
@@ -409,8 +410,10 @@ static void check_watermark(const struct redis_server *server, const struct strl
     if (!mark.epoch)
         return;
     stored->watermark = (struct quorum_position){mark.epoch, mark.offset};
-    stored->has_loaded_watermark = aof_check(server, configured, &mark, was_damaged) &&
-                                   should_load_aof(times, recorded, configured);
+    /* An invalid manifest stops even a server that is to load its RDB file. */
+    if (should_load_aof(times, recorded, configured) ||
+        redis_flag_is_set(server, REDIS_FLAG_UNLOADABLE))
+        stored->has_loaded_watermark = aof_check(server, configured, &mark, was_damaged);
     redis_flag_set(server, REDIS_FLAG_UNLOADABLE, false);
     if (stored->has_loaded_watermark)
         return;
@@ -450,6 +453,9 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
         strlist_append(options, "--appendonly", loads_aof ? "yes" : "no", NULL);
     if (stored.from_aof && protects_files(server))
         strlist_append(options, "--save", "", "--" AUTO_REWRITE, "0", NULL);
+    /* A damaged length would make the server take all that follows for a torn tail. */
+    if (stored.has_loaded_watermark)
+        strlist_append(options, "--" LOAD_TRUNCATED, "no", NULL);
     redis_flag_set(server, REDIS_FLAG_OVERRIDES, needs_override || stored.from_aof);
     keep_database_count(&recorded, &configured, options);
     set_newest(&configured, loads_aof);
@@ -512,9 +518,11 @@ static bool apply_setting(const struct redis_server *server, const struct redis_
 static bool allow_new_files(const struct redis_server *server, const struct redis_view *view)
 {
     const char *percentage = redis_conf_value(server->conf, AUTO_REWRITE);
+    const char *loads_truncated = redis_conf_value(server->conf, LOAD_TRUNCATED);
     cleanup_free char *save_points = redis_conf_save_points(server->conf);
 
     return apply_setting(server, view, "save", save_points) &&
+           apply_setting(server, view, LOAD_TRUNCATED, loads_truncated ? loads_truncated : "yes") &&
            apply_setting(server, view, AUTO_REWRITE, percentage ? percentage : "100");
 }
 

@@ -15,6 +15,7 @@
 #include <time.h>
 
 #define QUOTATION           ">>> '"
+#define PANIC               "Guru Meditation: "
 #define RECENT_S            70 /* A replica retries a full sync every 30 seconds. */
 #define BUFFER_LIMIT_MIN_MB 64
 #define MESSAGE_MAX         90 /* Pacemaker keeps only 128 characters of an exit reason. */
@@ -24,6 +25,7 @@ struct exit_log {
     char *last; /* The last message. */
     bool last_is_warning;
     char *previous_warning; /* The last warning before it, or NULL. */
+    char *panic;            /* The message that precedes a crash report, or NULL. */
     bool is_config_error;
     int line_number; /* The number of the rejected configuration line, or 0. */
     char *line;      /* The text of that line, or NULL. */
@@ -52,6 +54,10 @@ static void parse_line(struct exit_log *parsed, char *line)
 
     if (sscanf(line, "Reading the configuration file, at line %d", &parsed->line_number) == 1)
         return;
+    if (str_starts(message, PANIC))
+        parsed->panic = message + strlen(PANIC);
+    else if (strstr(message, " is starting "))
+        parsed->panic = NULL;
     if (str_starts(line, "*** FATAL")) {
         parsed->is_config_error = !strstr(line, "AOF MANIFEST");
     } else if (str_starts(line, QUOTATION) && length > strlen(">>> ''")) {
@@ -242,6 +248,8 @@ char *redis_log_exit_reason(char *log, const char *config, const struct privileg
     *in_config = false;
     if (!parsed.last)
         return NULL;
+    if (parsed.panic && !parsed.is_config_error)
+        return xstrdup(parsed.panic);
 
     if (parsed.unclaimed && str_starts(parsed.last, "Module Configuration detected")) {
         cleanup_free char *place = redis_conf_place_of(config, privileges, parsed.unclaimed);
@@ -271,6 +279,7 @@ char *redis_log_describe_damage(const char *cause)
     static const char *const patterns[] = {"error in RDB",
                                            "rdb file reading failure",
                                            "Wrong signature",
+                                           "found in RDB file",
                                            "redis-check-aof",
                                            "valkey-check-aof",
                                            "' reading the append only file",

@@ -27,8 +27,7 @@ struct watermark {
 /* Opens the file for writing. Returns a descriptor that the caller closes, or -errno. */
 int watermark_open(const char *state_dir, bool may_create);
 
-/* These return the last watermark that was written completely. Any error means that there is none.
- */
+/* These return the last watermark that was written completely, or none after any error. */
 struct watermark watermark_read(int fd);
 struct watermark watermark_load(const char *state_dir);
 

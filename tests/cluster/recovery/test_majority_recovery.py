@@ -4,22 +4,12 @@
 import pytest
 
 from cluster.helpers.backup_kit import BACKUPS, LONG
-from cluster.helpers.ledger import Ledger
 from cluster.helpers.setup_cluster import CONF, DATA
 from cluster.helpers.site_outage import assert_nothing_lost, boot, damage, is_set_aside, orderly_stop, power_failure, wait_ok
 from cluster.helpers.synchronous_kit import lagging, wait_counted
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("disks")]
 WRITES = 40  # They take more of an AOF than any damage does.
-
-
-@pytest.fixture
-def ledger(cluster):
-    wait_counted(cluster)
-    result = Ledger(cluster)
-    result.write(WRITES)
-    cluster.wait_replicated()
-    return result
 
 
 def assert_recovers(cluster, ledger):

@@ -34,8 +34,7 @@ uint32_t datagram_sender(const uint8_t *bytes, size_t length);
 int datagram_read(const uint8_t *bytes, size_t length, const struct redis_heartbeat_key *key,
                   struct datagram *datagram);
 
-/* Derives a key for another purpose, with which no heartbeat can be signed. A zero key gives none.
- */
+/* Derives a key for another purpose, which cannot sign heartbeats. A zero key gives none. */
 void datagram_derive_key(const struct redis_heartbeat_key *key, const char *purpose,
                          uint8_t derived[sizeof(key->byte)]);
 

@@ -30,6 +30,7 @@ struct snapshots {
     bool cannot_save;     /* The disk is full or faulty, so a primary would reject writes. */
     bool saves_rdb;       /* The server writes an RDB file when it is stopped. */
     bool syncs_every_write;
+    char *data_dir;          /* That of the running server, or NULL. */
     char *temporary_aof;     /* The path of that file if it matters, or NULL. */
     pid_t loading_pid;       /* The server that was loading or syncing at its last reply, or 0. */
     uint64_t incomplete_run; /* The last server that has had load errors. */
@@ -230,11 +231,18 @@ static void on_save_reply(void *data, const struct redis_reply *reply)
         snapshots->saves_rdb = *value != '\0';
 }
 
+static void on_dir_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+
+    if (!reply->rc)
+        str_replace(&snapshots->data_dir, redis_field(reply->elements, "dir"));
+}
+
 static void on_aof_reply(void *data, const struct redis_reply *reply)
 {
     struct snapshots *snapshots = data;
-    const struct redis_conf *conf = snapshots->watch->server.conf;
-    const char *directory, *name;
+    const char *data_dir = snapshots->data_dir, *directory, *name;
 
     if (reply->rc)
         return;
@@ -245,12 +253,11 @@ static void on_aof_reply(void *data, const struct redis_reply *reply)
     directory = redis_field(reply->elements, "appenddirname");
     name = redis_field(reply->elements, "appendfilename");
     free(steal_pointer(&snapshots->temporary_aof));
-    if (!snapshots->syncs_every_write || !conf || !directory || !name)
+    if (!snapshots->syncs_every_write || !data_dir || !directory || !name)
         return;
-    snprintf(snapshots->watch->local.aof_manifest, PATH_MAX, "%s/%s/%s.manifest",
-             redis_conf_data_dir(conf), directory, name);
-    snapshots->temporary_aof =
-        xasprintf("%s/%s/" REDIS_TEMPORARY_AOF, redis_conf_data_dir(conf), directory, name);
+    snprintf(snapshots->watch->local.aof_manifest, PATH_MAX, "%s/%s/%s.manifest", data_dir,
+             directory, name);
+    snapshots->temporary_aof = xasprintf("%s/%s/" REDIS_TEMPORARY_AOF, data_dir, directory, name);
 }
 
 /*
@@ -339,6 +346,7 @@ bool snapshots_request(struct snapshots *snapshots)
         return false;
     (void)commands_send(commands, on_ping_reply, snapshots, COMMAND("PING"));
     (void)commands_send(commands, on_save_reply, snapshots, COMMAND("CONFIG", "GET", "save"));
+    (void)commands_send(commands, on_dir_reply, snapshots, COMMAND("CONFIG", "GET", "dir"));
     (void)commands_send(commands, on_aof_reply, snapshots, COMMAND("CONFIG", "GET", "*append*"));
     if (watch->server.min_replicas)
         (void)commands_send(commands, on_min_replicas_reply, &watch->server,
