@@ -623,7 +623,7 @@ static void report_reason(const char *name, char *reason)
       "synchronous-replicas-missing | redis-stopped | redis-stopped | watch-unavailable", \
       enable_gates(); lose_watch(); stop_redis(n1); stop_redis(n3)) \
     X(vote_waits_in_a_stalled_ring, DOWN, \
-      "synchronous-replicas-missing | synchronous-unknown | replica-not-counted | redis-stopped", \
+      "synchronous-replicas-missing | replica-not-counted | redis-stopped | synchronous-unknown", \
       enable_gates(); n2->redis.gate.age_ms = 9000; n1->redis.vote = REPORT_VOTE_JOINING; stop_redis(n3)) \
     X(synchronous_failover, OK, "recent-failover is_proven=yes", \
       enable_gates(); add_promotion(REDIS_CAUSE_CRASHED, 2001, 0, 0); set_proof(REDIS_PROOF_GIVEN)) \

@@ -220,13 +220,13 @@ static void files_of_a_running_server_are_kept_once(void **state)
     put("unrelated", "file");
     strlist_append(&settings, dir, "dbfilename=dump.rdb", "appenddirname=logs",
                    "appendfilename=log.aof", NULL);
-    assert_int_equal(set_aside_running(NULL, &settings, 7), -ENODATA);
+    assert_int_equal(set_aside_links(NULL, &settings, "before-epoch-7"), -ENODATA);
     put("dump.rdb", "newer");
     assert_int_equal(symlink("/proc/sys/kernel/ostype", elsewhere), 0);
-    assert_int_equal(set_aside_running(NULL, &settings, 7), 0);
+    assert_int_equal(set_aside_links(NULL, &settings, "before-epoch-7"), 0);
     assert_file("dump.rdb", "newer");
     put("dump.rdb", "replaced");
-    assert_int_equal(set_aside_running(NULL, &settings, 7), 0);
+    assert_int_equal(set_aside_links(NULL, &settings, "before-epoch-7"), 0);
     assert_file("before-epoch-7/dump.rdb", "newer");
     assert_file("before-epoch-7/log.aof", "Linux\n");
 }
