@@ -20,7 +20,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct redis_heartbeat_key key = {{1}};
     static struct datagram datagram;
-    uint8_t bytes[DATAGRAM_SIZE];
+    uint8_t bytes[DATAGRAM_LARGE_SIZE];
     int length;
 
     if (datagram_read(data, size, &key, &datagram) == 0)

@@ -50,6 +50,8 @@ void datagram_send(struct sim *sim, int node)
             continue;
         if (!reserve_buffer(&sim->node[to]))
             continue;
+        if (sim->small_input >> to & 1)
+            stored->heartbeat.is_large = false;
         stored->kind = PROTOCOL_EVENT_HEARTBEAT;
         transmit(sim, to);
         if (sim->datagram_loss && sim_chance(sim, 20))

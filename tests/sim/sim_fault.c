@@ -124,6 +124,8 @@ static void apply_ring_fault(struct sim *sim, const struct sim_fault *fault)
     if (fault->kind != FAULT_LARGE_PACKETS)
         return;
     sim->small_packets |= 1U << fault->node;
+    if (fault->mask & 2)
+        sim->small_input |= 1U << fault->node;
     for (int i = 0; i < sim->nodes && (fault->mask & 1); i++)
         drop_link(sim->ring_drops, fault->node, i, true);
 }
@@ -134,7 +136,7 @@ static void update_partitions(struct sim *sim)
     memset(sim->ring_drops, 0, sizeof(sim->ring_drops));
     memset(sim->redis_drops, 0, sizeof(sim->redis_drops));
     memset(sim->datagram_drops, 0, sizeof(sim->datagram_drops));
-    sim->datagram_loss = sim->outcasts = sim->small_packets = 0;
+    sim->datagram_loss = sim->outcasts = sim->small_packets = sim->small_input = 0;
     for (int i = 0; i < sim->nodes; i++) {
         sim->node[i].device_unreachable = false;
         sim->node[i].filter = (struct sim_filter){0};

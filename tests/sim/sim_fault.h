@@ -63,8 +63,9 @@ enum sim_fault_kind {
     FAULT_UNREACHABLE, /* Only the clients' network fails on this node */
     /* A firewall drops heartbeats. Mask bit 1 spares one direction, and 2 selects which. */
     FAULT_PORT_CLOSED,
-    FAULT_DATAGRAMS,     /* Heartbeats of all nodes are lost, late, duplicated and reordered */
-    FAULT_LARGE_PACKETS, /* Replication stops, but no probe. Mask bit 1 also cuts corosync off. */
+    FAULT_DATAGRAMS, /* Heartbeats of all nodes are lost, late, duplicated and reordered */
+    /* Replication stops, or with mask bit 2 large input. Bit 1 also cuts corosync off. */
+    FAULT_LARGE_PACKETS,
     /* These partial faults spare corosync where they can. Their masks consist of PARTIAL_* bits. */
     FAULT_NO_RECEIVE,
     FAULT_NO_SEND,

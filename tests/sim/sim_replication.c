@@ -91,9 +91,12 @@ static void connect_to(struct sim *sim, const struct sim_event *event)
 }
 
 /* Returns true if replicated data, which needs large packets, gets from one node to the other. */
-static bool carries_data(const struct sim *sim, int a, int b)
+static bool carries_data(const struct sim *sim, int to, int from)
 {
-    return redis_connected(sim, a, b) && !(sim->small_packets & (1U << a | 1U << b));
+    unsigned silent = sim->small_packets & ~sim->small_input;
+
+    return redis_connected(sim, to, from) && !(sim->small_packets >> to & 1) &&
+           !(silent >> from & 1);
 }
 
 /* Completes a full sync. A failed one is retried and may leave the replica empty. */

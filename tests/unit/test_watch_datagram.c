@@ -9,7 +9,7 @@
 
 static const struct redis_heartbeat_key key = {{1, 2, 3}};
 static struct datagram sent, received;
-static uint8_t bytes[DATAGRAM_SIZE];
+static uint8_t bytes[DATAGRAM_LARGE_SIZE];
 
 /* Writes the longest possible datagram, and returns its length. */
 static size_t write_datagram(const struct redis_heartbeat_key *with)
@@ -41,6 +41,16 @@ static void datagram_round_trip(void **unused)
     assert_int_equal(received.display.status, history.display.status);
     assert_memory_equal(&received.heartbeat.state.heartbeat, &sent.heartbeat.state.heartbeat,
                         sizeof(sent.heartbeat.state.heartbeat));
+}
+
+static void large_copy_is_recognized(void **unused)
+{
+    assert_int_equal(datagram_read(bytes, write_datagram(&key), &key, &received), 0);
+    assert_false(received.heartbeat.is_large);
+    sent = (struct datagram){.heartbeat = {.from = SELF, .is_large = true}};
+    assert_int_equal(datagram_write(&sent, &key, bytes), DATAGRAM_LARGE_SIZE);
+    assert_int_equal(datagram_read(bytes, DATAGRAM_LARGE_SIZE, &key, &received), 0);
+    assert_true(received.heartbeat.is_large);
 }
 
 static void any_change_is_rejected(void **unused)
@@ -83,6 +93,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(datagram_round_trip),
+        cmocka_unit_test(large_copy_is_recognized),
         cmocka_unit_test(any_change_is_rejected),
         cmocka_unit_test(wrong_and_missing_keys_are_rejected),
         cmocka_unit_test(fields_of_a_later_release_are_skipped),

@@ -16,7 +16,7 @@ from observer import ObserverError
 PRIMARY = "n1"
 LOOP_S = 4 * TOKEN  # Corosync has tried to form two memberships by then.
 FAILOVER_S = 30
-LOSSES = ("all", "sent", "tcp")  # Which large packets of a node vanish
+LOSSES = ("all", "sent", "tcp", "requests")  # Which large packets of a node vanish; the last includes those of clients
 
 
 @contextmanager
@@ -46,7 +46,8 @@ def large_packets_lost(cluster, name, kind):
     with ExitStack() as faults:
         for node in set(cluster.names) - ({name} if kind == "sent" else set()):
             senders = ", ".join(cluster.host_of(peer) for peer in cluster.names if peer != node and name in (peer, node))
-            faults.enter_context(dropping(cluster.node(node), input=f"ip saddr {{ {senders} }} {large}"))
+            source = "iif != lo" if (kind, node) == ("requests", name) else f"ip saddr {{ {senders} }}"
+            faults.enter_context(dropping(cluster.node(node), input=f"{source} {large}"))
         yield
 
 
@@ -165,6 +166,6 @@ def observe_large_packets(cluster, kind, hold_s=2 * LOOP_S):
         cluster.wait(lambda: cluster.via_vip("SET", "large", "x" * 2048) == "OK", FAILOVER_S, "a large value is written")
         keeps_writing(observer, 0)
 
-    arrange(cluster, "n2" if kind == "sent" else PRIMARY)  # The request must reach the primary.
+    arrange(cluster, "n2" if kind in ("sent", "requests") else PRIMARY)
     return observe(cluster, large_packets_lost(cluster, PRIMARY, kind), fault=fault,
                    afterwards=lambda observer: keeps_writing(observer, hold_s))

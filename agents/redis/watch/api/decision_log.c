@@ -205,8 +205,8 @@ static void log_resignation(enum protocol_resignation reason)
     if (reason == PROTOCOL_RESIGNED_FAILED)
         log_warning("the local primary resigns: it has failed while a broken link stalls corosync");
     else if (reason == PROTOCOL_RESIGNED_NO_PROGRESS)
-        log_error("the local primary resigns: its replicas are healthy, but receive none of its "
-                  "writes; check the MTU of this node's network");
+        log_error("the local primary resigns: its replicas are healthy, but large packets do not "
+                  "get through; check the MTU of this node's network");
 }
 
 static void log_interim_ring(const struct watch *watch, uint32_t lost_node)

@@ -23,7 +23,7 @@ static bool compute_code(const struct redis_heartbeat_key *key, const uint8_t *b
 }
 
 int datagram_write(const struct datagram *datagram, const struct redis_heartbeat_key *key,
-                   uint8_t bytes[DATAGRAM_SIZE])
+                   uint8_t bytes[DATAGRAM_LARGE_SIZE])
 {
     uint32_t sender = htole32(datagram->heartbeat.from);
     int length =
@@ -37,6 +37,10 @@ int datagram_write(const struct datagram *datagram, const struct redis_heartbeat
     if (datagram->has_display)
         signed_length += display_write(&datagram->display, bytes + signed_length,
                                        DATAGRAM_SIZE - CODE_SIZE - signed_length);
+    if (datagram->heartbeat.is_large) {
+        memset(bytes + signed_length, 0, DATAGRAM_LARGE_SIZE - signed_length);
+        signed_length = DATAGRAM_LARGE_SIZE - CODE_SIZE;
+    }
     if (!compute_code(key, bytes, signed_length, bytes + signed_length))
         return -EIO;
     return (int)(signed_length + CODE_SIZE);
@@ -90,6 +94,7 @@ int datagram_read(const uint8_t *bytes, size_t length, const struct redis_heartb
     rc = redis_heartbeat_decode(bytes, length, &datagram->heartbeat);
     if (rc < 0)
         return rc;
+    datagram->heartbeat.is_large = length > DATAGRAM_SIZE;
     datagram->has_display = datagram->heartbeat.has_entered &&
                             display_read(bytes + rc, length - (size_t)rc, &datagram->display);
     return datagram->heartbeat.from == sender ? 0 : -EBADMSG;

@@ -13,6 +13,8 @@
 #include "lib/ha/redis_resource/display.h"
 
 #define DATAGRAM_SIZE 1232 /* The largest UDP payload that IPv6 never has to fragment. */
+/* A large copy is padded with zeros to this size, which takes a full Ethernet frame and more. */
+#define DATAGRAM_LARGE_SIZE 2048
 
 struct datagram {
     struct redis_heartbeat heartbeat;
@@ -22,7 +24,7 @@ struct datagram {
 
 /* Encodes and signs a heartbeat. Returns its length, -ENOSPC, or -EIO if libcrypto fails. */
 int datagram_write(const struct datagram *datagram, const struct redis_heartbeat_key *key,
-                   uint8_t bytes[DATAGRAM_SIZE]);
+                   uint8_t bytes[DATAGRAM_LARGE_SIZE]);
 
 /* Returns the node that untrusted bytes claim to be from, or 0 if they are too short. */
 uint32_t datagram_sender(const uint8_t *bytes, size_t length);

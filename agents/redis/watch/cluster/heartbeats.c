@@ -93,7 +93,7 @@ static void on_readable(void *data)
 
     for (int i = 0; i < READ_BATCH; i++) {
         struct protocol_event event = {.kind = PROTOCOL_EVENT_HEARTBEAT};
-        uint8_t bytes[DATAGRAM_SIZE];
+        uint8_t bytes[DATAGRAM_LARGE_SIZE];
         ssize_t length = recv(heartbeats->fd, bytes, sizeof(bytes), 0);
         const struct redis_heartbeat_key *key;
         struct datagram datagram;
@@ -155,17 +155,22 @@ static int update_socket(struct heartbeats *heartbeats)
  * Datagrams for a lost node wait for ARP, and can fill the send buffer, so that no other node would
  * get any. A new socket has an empty buffer, and unlike a larger one it needs no capability.
  */
-static void transmit(struct heartbeats *heartbeats, const uint8_t *bytes, size_t length,
+static void transmit(struct heartbeats *heartbeats, const struct datagram *datagram,
                      const struct udp_address *to)
 {
     const struct sockaddr *address = (const struct sockaddr *)&to->storage;
+    uint8_t bytes[DATAGRAM_LARGE_SIZE];
+    int length = datagram_write(datagram, &heartbeats->key, bytes);
 
-    if (sendto(heartbeats->fd, bytes, length, 0, address, to->length) >= 0 || errno != EAGAIN)
+    if (length < 0)
+        return;
+    if (sendto(heartbeats->fd, bytes, (size_t)length, 0, address, to->length) >= 0 ||
+        errno != EAGAIN)
         return;
     log_debug("the send buffer for heartbeats is full; opening another socket");
     close_socket(heartbeats);
     if (update_socket(heartbeats) == 0)
-        (void)sendto(heartbeats->fd, bytes, length, 0, address, to->length);
+        (void)sendto(heartbeats->fd, bytes, (size_t)length, 0, address, to->length);
 }
 
 static void send_to(struct heartbeats *heartbeats, const struct protocol_member *member)
@@ -173,9 +178,8 @@ static void send_to(struct heartbeats *heartbeats, const struct protocol_member 
     struct watch *watch = heartbeats->watch;
     struct datagram datagram = {.display = watch->history.display};
     struct udp_address address;
-    uint8_t bytes[DATAGRAM_SIZE];
     char host[REDIS_HOST_SIZE];
-    int port, length;
+    int port;
 
     if (!protocol_make_heartbeat(watch->protocol, member, &datagram.heartbeat))
         return;
@@ -183,10 +187,12 @@ static void send_to(struct heartbeats *heartbeats, const struct protocol_member 
     store_display(watch, &datagram); /* Unlike a CPG message, it does not return to its sender. */
     if (node_map_get_address(watch->node_map, member->id, host, &port) < 0)
         return;
-    length = datagram_write(&datagram, &heartbeats->key, bytes);
-    if (length < 0 || parse_address(host, port, &address) < 0)
+    if (parse_address(host, port, &address) < 0)
         return;
-    transmit(heartbeats, bytes, (size_t)length, &address);
+    if (datagram.heartbeat.is_large)
+        transmit(heartbeats, &datagram, &address);
+    datagram.heartbeat.is_large = false;
+    transmit(heartbeats, &datagram, &address);
 }
 
 void heartbeats_send(struct heartbeats *heartbeats)

@@ -24,6 +24,7 @@
 #define OWN_STALL_MS    200  /* A longer gap between events means that this daemon was stalled */
 #define UNHEARD_MS      3000 /* Time without a connection after which a peer is reported */
 #define SILENCE_STEP_MS 50   /* Resolution of the reported silence */
+#define LARGE_EVERY     4    /* One in this many heartbeats is also sent as a large copy */
 
 /* One probe may return although a node is lost, if the idle token was resting on this node. */
 #define PROBES_TO_DISCONNECT 2
@@ -105,7 +106,7 @@ void protocol_detect_own_stall(struct protocol *p)
     p->heartbeat.event_ms = p->now_ms;
 }
 
-/* Returns true unless the heartbeat is for or from another daemon, a duplicate, or overtaken. */
+/* Returns true unless the heartbeat is for or from another daemon, or has been overtaken. */
 static bool is_acceptable(const struct protocol *p, const struct protocol_member *m,
                           const struct redis_heartbeat *heartbeat)
 {
@@ -113,7 +114,7 @@ static bool is_acceptable(const struct protocol *p, const struct protocol_member
         return false;
     if (heartbeat->session != m->last.heartbeat.session)
         return false;
-    return heartbeat->to_session == p->config.session && heartbeat->number > m->peer.number;
+    return heartbeat->to_session == p->config.session && heartbeat->number >= m->peer.number;
 }
 
 /* Records the length of a silence that has ended, for `redis-ha check`. */
@@ -134,6 +135,10 @@ bool protocol_on_heartbeat(struct protocol *p, const struct redis_heartbeat *hea
 
     if (!m || !is_acceptable(p, m, heartbeat))
         return false;
+    if (heartbeat->is_large)
+        m->peer.large_ms = p->now_ms;
+    if (heartbeat->number == m->peer.number)
+        return false;
     m->peer.number = heartbeat->number;
     if (heartbeat->has_resigned) {
         m->peer.resigned_ms = p->now_ms;
@@ -151,6 +156,7 @@ bool protocol_on_heartbeat(struct protocol *p, const struct redis_heartbeat *hea
     m->peer.missed = heartbeat->missed;
     m->peer.missed_by = heartbeat->missed_by;
     m->peer.idle_offset = heartbeat->idle_offset;
+    m->peer.receives_large = heartbeat->receives_large;
     if (heartbeat->granted_epoch && heartbeat->echo_ms) {
         m->peer.granted_epoch = heartbeat->granted_epoch;
         m->peer.granted_ms = heartbeat->echo_ms;
@@ -325,6 +331,14 @@ void protocol_reconcile_heartbeat(struct protocol *p)
     protocol_wake_at(p, next_heartbeat_ms(p));
 }
 
+/* Replicas send these, so that resignation.c can tell which nodes receive large packets. */
+static bool is_large_copy_due(const struct protocol *p)
+{
+    if (!p->config.synchronous || !p->heartbeat.granted_epoch || p->interim_ring.lost)
+        return false;
+    return p->heartbeat.number % LARGE_EVERY == 0;
+}
+
 bool protocol_make_heartbeat(const struct protocol *p, const struct protocol_member *to,
                              struct redis_heartbeat *heartbeat)
 {
@@ -343,6 +357,9 @@ bool protocol_make_heartbeat(const struct protocol *p, const struct protocol_mem
     heartbeat->missed = p->broken_link.missed;
     heartbeat->missed_by = to->peer.other_end;
     heartbeat->idle_offset = p->resignation.idle_offset;
+    heartbeat->receives_large = p->resignation.receives_large;
+    heartbeat->is_large =
+        is_large_copy_due(p) && protocol_hears(p, to) && !protocol_is_proxy(p, to);
     heartbeat->has_resigned = p->resignation.reason != PROTOCOL_NOT_RESIGNED;
     heartbeat->has_entered = p->interim_ring.is_persisted;
     if (heartbeat->has_entered)

@@ -23,8 +23,8 @@
 #define REDIS_MEMBERS_MAX     16   /* Servers of one resource */
 #define REDIS_PROXIES_MAX     8    /* Nodes without a vote that a report describes */
 #define REDIS_NODES_MAX       128  /* Cluster nodes, including those without a server */
-#define REDIS_MESSAGE_SIZE    1103 /* The most bytes that fit into a heartbeat */
-#define REDIS_HEARTBEAT_SIZE  (REDIS_MESSAGE_SIZE + 93) /* The most that fit into a datagram */
+#define REDIS_MESSAGE_SIZE    1102 /* The most bytes that fit into a heartbeat */
+#define REDIS_HEARTBEAT_SIZE  (REDIS_MESSAGE_SIZE + 94) /* The most that fit into a datagram */
 
 /* A replication ID in binary form. All zero means none. */
 struct redis_replid {
@@ -253,6 +253,8 @@ struct redis_heartbeat {
     uint32_t missed_by;           /* A member that misses the receiver and is missed by it, or 0 */
     uint64_t idle_offset;         /* The offset at which a healthy replica has long waited, or 0 */
     bool has_resigned;            /* The sender is to be treated as silent */
+    bool receives_large;          /* It is a healthy replica that gets large copies from another */
+    bool is_large;                /* A large copy is due, or this is one; it is not encoded */
     bool wants_reply;
     bool has_entered;                 /* The sender is in that ring */
     struct redis_state_message state; /* Valid only if `has_entered` is set */

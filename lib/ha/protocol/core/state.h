@@ -20,6 +20,8 @@ struct protocol_peer {
     bool has_entered;
     uint32_t missed, missed_by;
     uint64_t idle_offset;
+    bool receives_large;
+    uint64_t large_ms;    /* When the last large copy of a heartbeat arrived */
     uint64_t resigned_ms; /* When its last heartbeat arrived, if that was a resignation */
     uint32_t other_end;   /* The `missed_by` of our heartbeats for it (broken_link.c) */
     uint64_t granted_epoch, granted_ms; /* Its last grant, and our timestamp in it */
@@ -134,7 +136,7 @@ struct protocol_diagnostics {
 enum protocol_resignation {
     PROTOCOL_NOT_RESIGNED,
     PROTOCOL_RESIGNED_FAILED,      /* It has exited or hangs, and a broken link stalls the ring */
-    PROTOCOL_RESIGNED_NO_PROGRESS, /* Its writes do not reach the replicas */
+    PROTOCOL_RESIGNED_NO_PROGRESS, /* Writes do not reach it, or the replicas */
 };
 
 /* How soon a state message is needed. */
@@ -334,7 +336,9 @@ struct protocol {
         uint64_t received;    /* How much of the stream the local replica has read */
         uint64_t active_ms;   /* When that last grew, or the server was not waiting for more */
         uint64_t idle_offset; /* See struct redis_heartbeat */
+        bool receives_large;  /* Likewise */
         uint64_t fed_ms;      /* When the local primary last had no starved majority */
+        uint64_t reached_ms;  /* When it last had no majority that receives more */
         enum protocol_resignation reason;
         uint64_t since_ms; /* When `reason` last changed */
         uint64_t seen_ms;  /* When any node was last seen to resign */

@@ -48,16 +48,33 @@ static bool is_starved(const struct protocol *p, const struct protocol_member *m
     return protocol_hears(p, m) && protocol_may_confirm(p, m);
 }
 
-/* Returns true if a majority could continue alone, and is healthy but receives no writes. */
-static bool starves_majority(const struct protocol *p)
+static bool has_large_copy(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->peer.large_ms && !has_elapsed(p, m->peer.large_ms, IDLE_MS);
+}
+
+/*
+ * Returns true if a replica receives large packets, while its own have stopped arriving here. Large
+ * requests then vanish too, which the gate cannot notice.
+ */
+static bool receives_more(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!m->peer.receives_large || !m->peer.large_ms || has_large_copy(p, m))
+        return false;
+    return protocol_hears(p, m) && protocol_may_confirm(p, m);
+}
+
+/* Returns true if the replicas that pass `test` are a majority, and could continue alone. */
+static bool has_majority(const struct protocol *p,
+                         bool (*test)(const struct protocol *, const struct protocol_member *))
 {
     const struct quorum_servers *servers = newest_servers(p);
 
     if (!servers->count || p->role.state != PROTOCOL_PRIMARY || !is_responsive(p))
         return false;
-    if (protocol_count_servers(p, servers, is_starved) < quorum_majority(servers))
+    if (protocol_count_servers(p, servers, test) < quorum_majority(servers))
         return false;
-    return find_member(p, m, is_starved(p, m) && protocol_can_take_over(p, m) && !m->last.full);
+    return find_member(p, m, test(p, m) && protocol_can_take_over(p, m) && !m->last.full);
 }
 
 static bool is_cooling_down(const struct protocol *p)
@@ -67,9 +84,11 @@ static bool is_cooling_down(const struct protocol *p)
 
 static bool lacks_progress(const struct protocol *p)
 {
+    bool starves_replicas = p->gate.is_stalled && has_elapsed(p, p->resignation.fed_ms, STARVED_MS);
+
     if (p->resignation.reason == PROTOCOL_RESIGNED_NO_PROGRESS)
         return !has_elapsed(p, p->resignation.since_ms, ELECTION_MS);
-    if (!p->gate.is_stalled || !has_elapsed(p, p->resignation.fed_ms, STARVED_MS))
+    if (!starves_replicas && !has_elapsed(p, p->resignation.reached_ms, STARVED_MS))
         return false;
     /* Without a limit on the lease there is no interim ring. isolation.c covers a blocked port. */
     if (p->lease.limit_ms == UINT64_MAX || p->reachability.state.is_unfit_as_primary)
@@ -98,8 +117,11 @@ void protocol_reconcile_resignation(struct protocol *p)
     enum protocol_resignation reason = PROTOCOL_NOT_RESIGNED;
 
     track_idleness(p);
-    if (!starves_majority(p))
+    p->resignation.receives_large = awaits_writes(p) && find_member(p, m, has_large_copy(p, m));
+    if (!has_majority(p, is_starved))
         p->resignation.fed_ms = p->now_ms;
+    if (!has_majority(p, receives_more))
+        p->resignation.reached_ms = p->now_ms;
     if (lacks_progress(p))
         reason = PROTOCOL_RESIGNED_NO_PROGRESS;
     else if (has_failed_unreported(p))
