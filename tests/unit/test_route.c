@@ -166,6 +166,13 @@ static void the_later_of_two_equal_serials_counts(void **state)
     assert_true(is_accepted(7, 100, ROUTE_OPEN, 0));
 }
 
+static void an_erased_resource_may_begin_with_the_same_epoch(void **state)
+{
+    assert_true(is_accepted(8, ROUTE_SERIAL_FINAL, ROUTE_NONE, 0));
+    assert_false(is_accepted(8, 100, ROUTE_OPEN, 2 * ROUTE_REPEAT_MS));
+    assert_true(is_accepted(8, 100, ROUTE_OPEN, 3 * ROUTE_REPEAT_MS));
+}
+
 static void an_epoch_is_forgotten_only_if_nobody_repeats_it(void **state)
 {
     assert_true(is_accepted(8, 100, ROUTE_OPEN, 0));
@@ -200,6 +207,7 @@ int main(void)
         cmocka_unit_test_setup(routes_are_ordered_by_epoch_and_then_by_serial, setup),
         cmocka_unit_test_setup(the_later_of_two_equal_serials_counts, setup),
         cmocka_unit_test_setup(an_epoch_is_forgotten_only_if_nobody_repeats_it, setup),
+        cmocka_unit_test_setup(an_erased_resource_may_begin_with_the_same_epoch, setup),
         cmocka_unit_test_setup(resources_keep_their_entries_in_a_full_table, setup),
     };
 

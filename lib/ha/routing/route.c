@@ -21,7 +21,7 @@
 #define VERSION 1
 
 /*
- * A lower epoch is accepted once nobody has repeated the higher one for this long. The resource
+ * An epoch that has ended is accepted once nobody has repeated that for this long. The resource
  * may have been erased and created again, or a forced promotion may have been given up.
  */
 #define FORGET_MS (5 * ROUTE_REPEAT_MS / 2)
@@ -185,19 +185,27 @@ void route_table_copy(struct route_table *to, const struct route_table *from)
     memcpy(to->heard_ms, from->heard_ms, sizeof(to->heard_ms));
 }
 
+static bool has_ended(const struct route *route, const struct route *known)
+{
+    if (route->epoch != known->epoch)
+        return route->epoch < known->epoch;
+    return known->serial == ROUTE_SERIAL_FINAL && route->serial < known->serial;
+}
+
 /* Of two routes with the same serial, the later counts: a node may lose and regain its primary. */
 const struct route *route_table_update(struct route_table *table, const struct route *route,
                                        int64_t now_ms)
 {
     const struct route *known = route_table_find(table, route->resource);
     size_t index = known ? (size_t)(known - table->route) : table->count;
+    bool is_outdated = known && has_ended(route, known);
 
     if (index == ROUTE_RESOURCES_MAX)
         return NULL;
-    if (known && route->epoch < known->epoch && !route_table_is_abandoned(table, index, now_ms))
+    if (is_outdated && !route_table_is_abandoned(table, index, now_ms))
         return NULL;
     table->heard_ms[index] = now_ms;
-    if (known && route->epoch == known->epoch && route->serial < known->serial)
+    if (known && !is_outdated && route->epoch == known->epoch && route->serial < known->serial)
         return NULL;
     if (known && memcmp((const void *)known, (const void *)route, sizeof(*route)) == 0)
         return NULL;
