@@ -394,8 +394,9 @@ void check_kill(struct sim *sim, int node)
     bool is_responsive = n->watch.connected_to == server->run &&
                          n->false_silence_until + 1500 * MS < sim->now &&
                          server->responsive_since + 1500 * MS < sim->now;
+    bool has_only_files = sim_is_durable(sim) && server->emptied && !server->length;
 
-    if (is_paused && is_responsive && !has_just_woken(sim, node))
+    if (is_paused && is_responsive && !has_only_files && !has_just_woken(sim, node))
         sim_violation(sim, "no needless kill", "n%d was killed although responsive and paused",
                       node + 1);
 }
