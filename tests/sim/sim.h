@@ -728,6 +728,7 @@ bool vip_is_settled(const struct sim *sim);
 void check_vip(struct sim *sim);
 
 /* sim_operator.c */
+bool operator_ban_blocks(const struct sim *sim);
 void operator_restore_votes(struct sim *sim);
 void operator_visit(struct sim *sim);
 void operator_switchover(struct sim *sim, int to);

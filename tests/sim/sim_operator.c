@@ -69,15 +69,23 @@ static bool needs_operator(const struct sim *sim, const struct protocol *p)
     return false;
 }
 
-/* Clears the ban if it blocks the only server with the newest data. */
-static void clear_blocking_ban(struct sim *sim)
+/* Returns true if the operator has banned the only server with the newest data. */
+bool operator_ban_blocks(const struct sim *sim)
 {
+    if (!sim->banned)
+        return false;
+
     const struct protocol *p = &sim->node[sim->banned - 1].watch.protocol;
     size_t equal = 0;
 
     for (size_t i = 0; i < p->member_count; i++)
         equal += p->election.rank.score[i] == RANK_SCORE_EQUAL;
-    if (!p->election.in_progress || protocol_own_rank(p) != RANK_SCORE_CHOSEN || equal)
+    return p->election.in_progress && protocol_own_rank(p) == RANK_SCORE_CHOSEN && !equal;
+}
+
+static void clear_blocking_ban(struct sim *sim)
+{
+    if (!operator_ban_blocks(sim))
         return;
     sim_trace(sim, sim->banned - 1, "operator: clears the ban");
     sim->banned = 0;
