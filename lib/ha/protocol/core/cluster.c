@@ -102,10 +102,32 @@ static bool was_disconnected_too_long(const struct protocol *p)
     return has_elapsed(p, p->ring.lost_ms, CURRENT_MS);
 }
 
+/*
+ * A node whose corosync restarts within the token timeout is missing from no ring. It only counts
+ * as having joined one with the same members, and has lost its daemon.
+ */
+static void detect_restarted_node(struct protocol *p)
+{
+    struct protocol_member *restarted = NULL;
+
+    if (!p->ring.has_same_members || !p->ring.has_one_joined || !protocol_quorate(p))
+        return;
+    for_each_member (p, m) {
+        if (!m->in_ring || m->in_group || m->last.server != MEMBER_SERVER_RESPONDING)
+            continue;
+        if (restarted || m->last.ring == p->ring.number)
+            return;
+        restarted = m;
+    }
+    if (restarted)
+        restarted->left = true;
+}
+
 /* Records a new ring. Reports from earlier rings may be outdated and must be sent again. */
 void protocol_on_ring(struct protocol *p, const struct protocol_members *members)
 {
     p->ring.count = (uint32_t)members->count;
+    p->ring.has_same_members = true;
     for (size_t i = 0; i < members->count; i++)
         add_member(p, members->id[i]);
     for_each_with_proxies (p, m) {
@@ -113,8 +135,10 @@ void protocol_on_ring(struct protocol *p, const struct protocol_members *members
 
         p->ring.count -= present && protocol_is_proxy(p, m);
         m->fresh = false;
-        if (present != m->in_ring)
+        if (present != m->in_ring) {
             m->has_reported = false;
+            p->ring.has_same_members = false;
+        }
         if (!present && m->in_ring) {
             m->left = true;
             m->in_group = false;
@@ -128,6 +152,7 @@ void protocol_on_ring(struct protocol *p, const struct protocol_members *members
     p->ring.number = members->ring;
     p->ring.since_ms = p->now_ms;
     p->ring.quorum = members->quorum;
+    detect_restarted_node(p);
 }
 
 /* Records a change of the CPG group. All nodes resend their state, which a new member lacks. */
@@ -148,6 +173,7 @@ void protocol_on_group(struct protocol *p, const struct protocol_members *member
         p->ring.resend_count++;
     }
     update_primary(p);
+    detect_restarted_node(p);
 }
 
 /*
@@ -191,14 +217,17 @@ void protocol_on_quorum(struct protocol *p, const struct protocol_event *event)
     /* This daemon was restarted within the ring in which its predecessor was current. */
     bool only_restarted = !p->ring.quorum_number && event->ring == p->config.current_ring;
 
-    if (event->ring != p->ring.quorum_number)
+    if (event->ring != p->ring.quorum_number) {
         check_ring_merge(p, event);
+        p->ring.has_one_joined = event->joined == 1 && event->stayed > 1;
+    }
     if (!event->quorate)
         p->ring.current = false;
     else if (only_restarted)
         p->ring.current = true;
     p->ring.quorum_number = event->ring;
     p->ring.quorate = event->quorate;
+    detect_restarted_node(p);
 }
 
 /* Rule 1: only a node in a quorate ring acts. The notification must be for the present ring. */

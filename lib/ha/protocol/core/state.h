@@ -185,6 +185,8 @@ struct protocol {
         uint64_t linked_ms;     /* When the local replica was last seen replicating */
         uint64_t linked_offset; /* Its offset at that time */
         bool knows_history;     /* Has been current, or started with a complete epoch file */
+        bool has_same_members;  /* It has the members of the previous ring */
+        bool has_one_joined;    /* The quorum service says that one node comes from elsewhere */
     } ring;
 
     /* Epochs (epochs.c) and their persistence (file.c). */
