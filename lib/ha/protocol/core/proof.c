@@ -124,6 +124,16 @@ static bool has_only_proven_successors(const struct protocol *p, uint64_t epoch)
     return true;
 }
 
+/* A stop may be abandoned, so such a server counts until its daemon has left. */
+static bool is_stopping_with_more(const struct protocol_member *m,
+                                  const struct protocol_member *than)
+{
+    if (!m->fresh || m->last.server != MEMBER_SERVER_STOPPED)
+        return false;
+    return quorum_is_before((struct quorum_position){than->last.epoch, than->last.offset},
+                            (struct quorum_position){m->last.epoch, m->last.offset});
+}
+
 /*
  * Ranks only the servers that have a position. If the winner can be proven, it is returned and
  * *rank is replaced: whatever else an absent or damaged server had was never acknowledged.
@@ -143,6 +153,8 @@ static const struct protocol_member *rank_survivors(const struct protocol *p,
     rank_candidates(&input, &result);
     winner = find_provable(p, &input, &result);
     if (!winner || !has_only_proven_successors(p, winner->last.epoch))
+        return NULL;
+    if (find_member(p, m, is_stopping_with_more(m, winner)))
         return NULL;
     *rank = result;
     return winner;
@@ -365,8 +377,10 @@ bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof)
 
 /* ---- The new epoch ---- */
 
-/* Returns true if a durable epoch continues without some server, on one that has restarted or
- * fallen behind. Clients that bypass the gate may have written much more to the absent one. */
+/*
+ * Returns true if a durable epoch continues without some server, on one that has restarted or
+ * fallen behind. Clients that bypass the gate may have written much more to the absent one.
+ */
 bool protocol_leaves_data_behind(const struct protocol *p, enum redis_proof proof)
 {
     if (proof != REDIS_PROOF_GIVEN || local_member(p)->last.current ||
