@@ -47,7 +47,7 @@ static void large_copy_is_recognized(void **unused)
 {
     assert_int_equal(datagram_read(bytes, write_datagram(&key), &key, &received), 0);
     assert_false(received.heartbeat.is_large);
-    sent = (struct datagram){.heartbeat = {.from = SELF, .is_large = true}};
+    sent = (struct datagram){.heartbeat = {.from = SELF}, .large_size = 9000};
     assert_int_equal(datagram_write(&sent, &key, bytes), DATAGRAM_LARGE_SIZE);
     assert_int_equal(datagram_read(bytes, DATAGRAM_LARGE_SIZE, &key, &received), 0);
     assert_true(received.heartbeat.is_large);

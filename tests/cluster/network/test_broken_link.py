@@ -57,3 +57,15 @@ def test_script_is_no_reason_to_resign(cluster, observed, busy):
                                                            env={"REDISCLI_AUTH": cluster.password}))
     keeps_writing(observed, BUSY_S)
     assert (promotions(cluster, primary), cluster.log_lines(primary, WATCH_LOG, "resigns")) == (before, [])
+
+
+@pytest.mark.profiles("durable")
+def test_firewall_that_drops_fragments_is_no_reason_to_resign(cluster, observed):
+    """Neither TCP nor Corosync sends any."""
+    node = cluster.node(cluster.wait_healthy())
+    node.run(["nft", "table ip fragments { chain c { type filter hook prerouting priority -450; ip frag-off & 0x1fff != 0 drop; }; }"])
+    try:
+        keeps_writing(observed, BUSY_S)
+    finally:
+        node.run("nft delete table ip fragments")
+    assert cluster.log_lines(node.name, WATCH_LOG, "resigns") == []

@@ -9,6 +9,7 @@
 #include <openssl/crypto.h>
 #include <openssl/hmac.h>
 #include <openssl/sha.h>
+#include <sys/param.h>
 
 #define SENDER_SIZE sizeof(uint32_t)
 #define CODE_SIZE   SHA256_DIGEST_LENGTH
@@ -37,9 +38,9 @@ int datagram_write(const struct datagram *datagram, const struct redis_heartbeat
     if (datagram->has_display)
         signed_length += display_write(&datagram->display, bytes + signed_length,
                                        DATAGRAM_SIZE - CODE_SIZE - signed_length);
-    if (datagram->heartbeat.is_large) {
+    if (datagram->large_size > DATAGRAM_SIZE) {
         memset(bytes + signed_length, 0, DATAGRAM_LARGE_SIZE - signed_length);
-        signed_length = DATAGRAM_LARGE_SIZE - CODE_SIZE;
+        signed_length = MIN(datagram->large_size, DATAGRAM_LARGE_SIZE) - CODE_SIZE;
     }
     if (!compute_code(key, bytes, signed_length, bytes + signed_length))
         return -EIO;
@@ -94,7 +95,7 @@ int datagram_read(const uint8_t *bytes, size_t length, const struct redis_heartb
     rc = redis_heartbeat_decode(bytes, length, &datagram->heartbeat);
     if (rc < 0)
         return rc;
-    datagram->heartbeat.is_large = length > DATAGRAM_SIZE;
+    datagram->heartbeat.is_large = SENDER_SIZE + length + CODE_SIZE > DATAGRAM_SIZE;
     datagram->has_display = datagram->heartbeat.has_entered &&
                             display_read(bytes + rc, length - (size_t)rc, &datagram->display);
     return datagram->heartbeat.from == sender ? 0 : -EBADMSG;

@@ -13,13 +13,14 @@
 #include "lib/ha/redis_resource/display.h"
 
 #define DATAGRAM_SIZE 1232 /* The largest UDP payload that IPv6 never has to fragment. */
-/* A large copy is padded with zeros to this size, which takes a full Ethernet frame and more. */
+/* A large copy is longer than that, and is padded with zeros up to this size at most. */
 #define DATAGRAM_LARGE_SIZE 2048
 
 struct datagram {
     struct redis_heartbeat heartbeat;
     bool has_display;
     struct display_record display;
+    size_t large_size; /* Bytes to which it is padded when it is written, or 0. */
 };
 
 /* Encodes and signs a heartbeat. Returns its length, -ENOSPC, or -EIO if libcrypto fails. */

@@ -173,6 +173,19 @@ static void transmit(struct heartbeats *heartbeats, const struct datagram *datag
         (void)sendto(heartbeats->fd, bytes, (size_t)length, 0, address, to->length);
 }
 
+/* Returns the most bytes that need no fragments, which a firewall may drop, or 0 if unknown. */
+static size_t largest_payload(const struct udp_address *to)
+{
+    cleanup_close int fd = socket(to->storage.ss_family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool is_ipv4 = to->storage.ss_family == AF_INET;
+    int mtu = 0, headers = is_ipv4 ? 28 : 48;
+    socklen_t size = sizeof(mtu);
+
+    if (fd >= 0 && connect(fd, (const struct sockaddr *)&to->storage, to->length) == 0)
+        (void)getsockopt(fd, is_ipv4 ? SOL_IP : SOL_IPV6, is_ipv4 ? IP_MTU : IPV6_MTU, &mtu, &size);
+    return mtu > headers ? (size_t)(mtu - headers) : 0;
+}
+
 static void send_to(struct heartbeats *heartbeats, const struct protocol_member *member)
 {
     struct watch *watch = heartbeats->watch;
@@ -189,9 +202,11 @@ static void send_to(struct heartbeats *heartbeats, const struct protocol_member 
         return;
     if (parse_address(host, port, &address) < 0)
         return;
-    if (datagram.heartbeat.is_large)
+    if (datagram.heartbeat.is_large) {
+        datagram.large_size = largest_payload(&address);
         transmit(heartbeats, &datagram, &address);
-    datagram.heartbeat.is_large = false;
+        datagram.large_size = 0;
+    }
     transmit(heartbeats, &datagram, &address);
 }
 
