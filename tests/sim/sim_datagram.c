@@ -105,7 +105,7 @@ static bool silences_node(const struct sim_fault *fault)
 /* Returns true if the primary is alive, but the fault has taken its quorum or its replicas. */
 static bool disables_primary(const struct sim *sim, const struct sim_fault *fault)
 {
-    if (fault->kind == FAULT_LARGE_PACKETS)
+    if (fault->kind == FAULT_LARGE_PACKETS || sim->node[fault->node].disk_stalls_until)
         return sim->vip.uses_gate && fault->node == sim->faulted_primary;
     for (int i = 0; i < SIM_NODES * 2; i++)
         if (sim->ring[i].id && sim->ring[i].outcast >> sim->faulted_primary & 1)

@@ -26,6 +26,8 @@ static void write_file(struct sim *sim, int node)
     struct sim_watch *watch = &sim->node[node].watch;
     uint64_t length = sim_delay(sim, MS, 12 * MS) + sim_below(sim, sim->slow_file);
 
+    if (sim->now < sim->node[node].disk_stalls_until)
+        length += sim->node[node].disk_stalls_until - sim->now;
     sim_at(sim, sim->now + length, EV_FILE, node)->a = watch->generation;
 }
 

@@ -175,13 +175,14 @@ static void update_partitions(struct sim *sim)
 }
 
 /* Returns true if the fault counts as a failure of the nodes that it affects. */
-static bool is_disruptive(enum sim_fault_kind kind)
+static bool is_disruptive(const struct sim_fault *fault)
 {
-    switch ((int)kind) {
+    switch ((int)fault->kind) {
+    case FAULT_SLOW_FILE:
+        return fault->mask & STALLED_DISK;
     case FAULT_REDIS_LINK_DOWN:
     case FAULT_LAG:
     case FAULT_SLOW_SCHEDULER:
-    case FAULT_SLOW_FILE:
     case FAULT_LATE_GROUP:
     case FAULT_MOVE:
     case FAULT_FALSE_SILENCE:
@@ -200,7 +201,7 @@ static bool is_disruptive(enum sim_fault_kind kind)
     case FAULT_DATAGRAMS:
         return false;
     default:
-        return !fault_is_partial(kind);
+        return !fault_is_partial(fault->kind);
     }
 }
 
@@ -210,7 +211,7 @@ static void count_disruption(struct sim *sim, const struct sim_fault *fault, int
     unsigned mask = 1U << fault->node;
     bool pair = fault->kind == FAULT_LINK_DOWN || fault->kind == FAULT_LINK_ONE_WAY;
 
-    if (!is_disruptive(fault->kind) && !fault_stalls_ring(sim, fault))
+    if (!is_disruptive(fault) && !fault_stalls_ring(sim, fault))
         return;
     sim->disturbing += by > 0;
     if (fault->kind == FAULT_OUTAGE)
@@ -625,6 +626,8 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
         break;
     case FAULT_SLOW_FILE:
         sim->slow_file = 400 * MS;
+        if (fault->mask & STALLED_DISK)
+            sim->node[fault->node].disk_stalls_until = fault->at + fault->length;
         break;
     case FAULT_LATE_GROUP:
         sim->late_group = 100 * MS;

@@ -156,7 +156,7 @@ static void update_watermark(struct sim *sim, int node)
 
     if (recorder_begin_write(&gate->recorder)) {
         uint64_t done = draw_arrival(sim) + draw(sim, sim->slow_file);
-        struct sim_event *event = sim_at(sim, done, EV_GATE_SYNC, node);
+        struct sim_event *event = sim_at(sim, MAX(done, n->disk_stalls_until), EV_GATE_SYNC, node);
 
         event->b = gate->syncing = ++sim->gate_queries;
         event->c = (uint64_t)gate->recorder.on_disk.offset + gate->shift;
@@ -489,12 +489,14 @@ static void configure(struct sim *sim, int node)
         .is_known = true,
         .port = SIM_GATE_PORT,
         .is_stalled = gate->barrier.is_stalled,
+        .awaits_disk = barrier_is_stalled_by_watermark(&gate->barrier),
         .ended = gate->barrier.orders.ended,
         .watermark_epoch = gate->recorder.synced.epoch,
         .released = {gate->barrier.released_epoch, (uint64_t)gate->barrier.released_offset}};
     if (!p->gate.is_known || p->gate.ended != event.gate.ended ||
         p->gate.watermark_epoch != event.gate.watermark_epoch ||
         p->gate.is_stalled != event.gate.is_stalled ||
+        p->gate.awaits_disk != event.gate.awaits_disk ||
         p->gate.released.offset != event.gate.released.offset)
         watch_event(sim, node, &event);
 }

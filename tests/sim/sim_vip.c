@@ -71,6 +71,8 @@ static bool has_route(const struct sim *sim, int node, int server)
         return false;
     if (!sim->vip.uses_gate)
         return true;
+    if (sim->now < sim->node[server].disk_stalls_until)
+        return false;
     for (int i = 0; i < sim_servers(sim); i++)
         confirming += network_connects(sim, server, i, SERVICE_REDIS) &&
                       (i == server || !(sim->small_packets & (1U << i | 1U << server)));

@@ -331,6 +331,7 @@ static const struct piece report_sample[] = {
     VALUE(" released-epoch=3035", nodes[0].gate.released_epoch, 3035),
     VALUE(" released-offset=3036", nodes[0].gate.released_offset, 3036),
     VALUE(" watermark-epoch=3202", nodes[0].gate.watermark_epoch, 3202),
+    BOOLEAN(" awaits-disk=", nodes[0].gate.awaits_disk),
     VALUE(" problem=\"no reply\"", nodes[0].gate.problem, "no reply"),
     FIXED("\ncompared"),
     BOOLEAN(" rejected-writes=", nodes[0].comparison.has_rejected_writes),

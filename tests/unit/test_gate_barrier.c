@@ -130,7 +130,9 @@ static void durable_release_needs_watermarks_of_both(void **state)
     assert_false(is_released());
     assert_false(barrier_is_stalled_by_watermark(&barrier));
     now_us += BARRIER_LIMIT_US;
-    query(PRIMARY("a", 10));
+    query(PRIMARY("a", 24));
+    assert_false(barrier_is_stalled_by_watermark(&barrier));
+    barrier_on_confirmation(&barrier, 0, 24);
     assert_true(barrier_is_stalled_by_watermark(&barrier));
     barrier_on_watermark(&barrier, 10);
     assert_true(is_released());

@@ -310,8 +310,6 @@ static enum gate_state current_state(const struct gate_poller *poller)
 
     if (poller->refused_since_us && refused_us >= REFUSED_US)
         return GATE_FAILED;
-    if (barrier_is_stalled_by_watermark(poller->barrier)) /* Another server must take over. */
-        return GATE_FAILED;
     if (!poller->barrier->has_session)
         return GATE_STANDBY;
     return poller->barrier->is_stalled ? GATE_STALLED : GATE_OPEN;
@@ -323,7 +321,8 @@ void gate_poller_describe(const struct gate_poller *poller, struct gate_status *
 
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX && !*server->query.problem; i++)
         server = &poller->replica[i];
-    if (barrier_is_stalled_by_watermark(poller->barrier))
+    status->awaits_disk = barrier_is_stalled_by_watermark(poller->barrier);
+    if (status->awaits_disk)
         snprintf(status->problem, sizeof(status->problem),
                  "the disk of its watermark file is stalled");
     else if (*server->query.problem)

@@ -32,6 +32,7 @@ static const struct field status_fields[] = {
     STATUS("released-epoch", released_epoch),
     STATUS("released-offset", released_offset),
     FIELD("watermark-epoch", struct gate_status, watermark_epoch),
+    FIELD("awaits-disk", struct gate_status, awaits_disk),
     STATUS("problem", problem),
     {0},
 };

@@ -18,7 +18,7 @@ enum gate_state {
     GATE_OFF,      /* The mode is off on this node, or the node has not reported otherwise. */
     GATE_REFUSED,  /* The parameter is set, but the layout does not allow it. No gate runs. */
     GATE_STARTING, /* The gate is being started or restarted. */
-    GATE_FAILED,   /* The gate cannot be kept running, query its server or sync its watermark. */
+    GATE_FAILED,   /* The gate cannot be kept running, or cannot query its server. */
     GATE_STANDBY,  /* The gate is running, and has no epoch to serve. */
     GATE_OPEN,     /* The gate relays clients to its primary. */
     GATE_STALLED,  /* Replicas have not confirmed in time, so the gate closes all clients. */
@@ -41,6 +41,7 @@ struct gate_status {
     bool misses_primary; /* The primary's gate is open, but this node cannot connect to it. */
     /* These are as in struct protocol_gate. */
     uint64_t ended, released_epoch, released_offset, watermark_epoch;
+    bool awaits_disk;
     /* Why the gate has failed, or why it cannot query a replica. This may be empty. */
     char problem[GATE_PROBLEM_SIZE];
 };

@@ -123,10 +123,12 @@ size_t barrier_linked_replicas(const struct barrier *barrier)
 
 bool barrier_is_stalled_by_watermark(const struct barrier *barrier)
 {
+    /* A stall that all disks share may have begun just after the replicas' last sync. */
+    const struct barrier_batch later = {.offset = barrier->timely_offset + 1};
+
     if (!barrier->is_stalled || !barrier->count || !barrier->orders.required)
         return false;
-    return count_confirmations(barrier, &barrier->batch[barrier->first]) >=
-           barrier->orders.required;
+    return count_confirmations(barrier, &later) >= barrier->orders.required;
 }
 
 static void release(struct barrier *barrier)
@@ -168,8 +170,11 @@ bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *
     stamp(barrier, position->offset, now_us);
     release(barrier);
     /* Only the replicas have a time limit. A primary that is busy with a script is waited for. */
-    barrier->is_stalled =
-        barrier->count && now_us - barrier->batch[barrier->first].since_us >= BARRIER_LIMIT_US;
+    int64_t held_us = barrier->count ? now_us - barrier->batch[barrier->first].since_us : 0;
+
+    barrier->is_stalled = held_us >= BARRIER_LIMIT_US;
+    if (held_us < BARRIER_LIMIT_US / 4)
+        barrier->timely_offset = position->offset;
     return false;
 }
 

@@ -205,8 +205,9 @@ static void log_resignation(enum protocol_resignation reason)
     if (reason == PROTOCOL_RESIGNED_FAILED)
         log_warning("the local primary resigns: it has failed while a broken link stalls corosync");
     else if (reason == PROTOCOL_RESIGNED_NO_PROGRESS)
-        log_error("the local primary resigns: its replicas are healthy, but large packets do not "
-                  "get through; check the MTU of this node's network");
+        log_error(
+            "the local primary resigns: its replicas are healthy, but writes make no progress; "
+            "check this node's disks and the MTU of its network");
 }
 
 static void log_interim_ring(const struct watch *watch, uint32_t lost_node)

@@ -108,7 +108,8 @@ static bool has_changed(const struct protocol_gate *a, const struct protocol_gat
 {
     if (a->is_known != b->is_known || a->port != b->port || a->has_failed != b->has_failed)
         return true;
-    if (a->is_stalled != b->is_stalled || a->watermark_epoch != b->watermark_epoch)
+    if (a->is_stalled != b->is_stalled || a->awaits_disk != b->awaits_disk ||
+        a->watermark_epoch != b->watermark_epoch)
         return true;
     return a->ended != b->ended || memcmp(&a->released, &b->released, sizeof(a->released)) != 0;
 }
@@ -123,6 +124,7 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
                  .port = client_port(status),
                  .has_failed = status->state == GATE_FAILED,
                  .is_stalled = status->state == GATE_STALLED,
+                 .awaits_disk = status->awaits_disk,
                  .ended = status->ended,
                  .watermark_epoch = status->watermark_epoch,
                  .released = {status->released_epoch, status->released_offset}},

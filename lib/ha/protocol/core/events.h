@@ -170,8 +170,9 @@ struct protocol_gate {
     bool is_known; /* Its supervisor has reported since this daemon started */
     uint16_t port; /* Its port for clients, or 0 if the layout does not allow the mode */
     bool has_failed;
-    bool is_stalled; /* The replicas have not confirmed in time */
-    uint64_t ended;  /* It releases nothing more in the epochs up to this one */
+    bool is_stalled;  /* Writes have not been confirmed in time */
+    bool awaits_disk; /* The only cause of that is the local watermark */
+    uint64_t ended;   /* It releases nothing more in the epochs up to this one */
     /* It and its predecessors have released nothing beyond this in that epoch; zero if unknown. */
     struct quorum_position released;
     uint64_t watermark_epoch; /* The epoch of the last watermark that it has synced, or 0 */
