@@ -5,6 +5,7 @@ The tests first see the wait that `setup` has configured, and then shorten it by
 """
 
 import re
+import time
 
 import documents
 import pytest
@@ -18,6 +19,7 @@ from cluster.helpers.outages import NODES, grow_to, save, save_in_background, wa
 
 WAITING = "newest-data-unavailable"
 CONF = "/etc/redis/redis.conf"
+RESTART_S = 20  # The monitor has replaced redis-watch by then.
 SET_ASIDE = f"{DATA}/before-epoch-*"
 
 
@@ -26,6 +28,7 @@ def primary(cluster):
     """The node of the primary. All servers have the key `kept`."""
     name = cluster.wait_healthy()
     cluster.via_vip_retrying("SET", "kept", "by all")
+    cluster.via_vip("DEL", "late", "resumed")
     cluster.wait_replicated()
     yield name
     set_wait(cluster, 300)
@@ -226,3 +229,54 @@ def test_three_of_five_servers_resume_after_an_orderly_stop(pytestconfig):
         for name in absent:
             lab.node(name).power_on()
         lab.wait(lambda: layout.linked(new) == 4, 120, "the latecomers replicate")
+
+
+def test_the_last_primary_returns_with_newer_data_in_memory(unfenced, primary):
+    """The replicas and the switch lose power. The primary's server keeps running."""
+    replicas = unfenced.replicas()
+    for name in NODES:
+        save(unfenced, name)
+    unfenced.via_vip("SET", "late", "not saved")
+    unfenced.wait_replicated()
+    for name in replicas:
+        unfenced.node(name).power_off()
+    unfenced.node(primary).cut()
+    for name in replicas:
+        unfenced.node(name).power_on()
+    seconds_left(unfenced, replicas[0])
+    unfenced.node(replicas[0]).run("pcs resource update redis startup_wait=5")
+    unfenced.wait(lambda: unfenced.via_vip("SET", "resumed", "yes") == "OK", 90, "the majority has resumed")
+    assert unfenced.redis(primary, "GET", "late") == "not saved"
+    unfenced.lab.heal()
+    wait_finding(unfenced, unfenced.wait_healthy(), "files-set-aside", on=primary)
+    assert read_set_aside(unfenced.node(primary), "late", "no") == "not saved"
+
+
+def kill_daemon(cluster, name):
+    cluster.signal(name, "redis-watch")
+
+
+def stall_server(cluster, name):
+    """A slow disk has the same effect."""
+    pid = cluster.pid(name)
+    cluster.node(name).run(f"kill -STOP {pid}; sleep 6; kill -CONT {pid}", check=False)
+
+
+@pytest.mark.parametrize("fault", [kill_daemon, stall_server])
+def test_a_loading_server_is_awaited_despite(unfenced, primary, fault):
+    """The loading replica has the newest file."""
+    unfenced.discard_after_test()
+    set_wait(unfenced, 1)
+    loading, other = unfenced.replicas()
+    for name in (primary, other):
+        save(unfenced, name)
+    grow_to(unfenced, 20000)
+    save(unfenced, loading)
+    unfenced.node(loading).run(f"printf 'key-load-delay 10000\\nloading-process-events-interval-bytes 1024\\n' >>{CONF}")
+    unfenced.pcs("resource", "meta", "redis-clone", "is-managed=false", "target-role=Stopped")
+    restart_without(unfenced.lab)
+    unfenced.pcs("resource", "meta", "redis-clone", "is-managed=", "target-role=")
+    wait_text(unfenced, other, "a server is still loading")
+    fault(unfenced, loading)
+    time.sleep(RESTART_S)
+    assert unfenced.promoted() is None

@@ -4,6 +4,7 @@
  */
 #include "agents/redis/watch/server/file_keeper.h"
 
+#include "agents/redis/watch/server/commands.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/set_aside.h"
 #include <errno.h>
@@ -15,7 +16,8 @@ struct file_keeper {
     struct watch *watch;
     struct worker *worker;
     struct loop_timer *display_timer;
-    int error; /* The result of the last attempt. */
+    int error;            /* The result of the last attempt. */
+    uint64_t saved_epoch; /* The last epoch for which BGSAVE was sent. */
 
     /* These belong to the worker while it is busy. */
     struct privileges user;
@@ -61,9 +63,27 @@ static void on_display_timer(void *data)
     keeper->watch->history.display.set_aside_epoch = 0;
 }
 
+/* A server that has kept running may have more than its RDB file. Returns false while it saves. */
+static bool save_once(struct file_keeper *keeper, uint64_t epoch)
+{
+    const struct info_snapshot *snapshot = &keeper->watch->protocol->server.snapshot;
+
+    if (snapshot->aof || !snapshot->changes)
+        return true;
+    if (snapshot->saving)
+        return false;
+    if (keeper->saved_epoch == epoch) {
+        log_warning("BGSAVE has failed or is not allowed; only the last RDB file can be set aside");
+        return true;
+    }
+    if (commands_send(keeper->watch->commands, NULL, NULL, COMMAND("BGSAVE")) == 0)
+        keeper->saved_epoch = epoch;
+    return false;
+}
+
 void file_keeper_set_aside(struct file_keeper *keeper, uint64_t epoch)
 {
-    if (worker_busy(keeper->worker))
+    if (worker_busy(keeper->worker) || !save_once(keeper, epoch))
         return;
     keeper->user = keeper->watch->server.privileges;
     keeper->epoch = epoch;

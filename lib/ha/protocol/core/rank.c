@@ -476,8 +476,6 @@ enum startup_wait rank_without_absent(struct rank_input *input, uint64_t newest,
     const struct rank_candidate *best = best_by_estimate(input, top);
     uint32_t unused;
 
-    if (find_node(input, c, c->has_reported && c->last->server == MEMBER_SERVER_LOADING))
-        return STARTUP_WAIT_LOADING;
     if (best ? best->last->empty : !find_node(input, c, is_responding(c) && !c->last->empty))
         return STARTUP_WAIT_EMPTY;
     if (!find_node(input, c, is_responding(c) && c->epoch == top))

@@ -144,6 +144,11 @@ static bool is_live(const struct protocol_member *m)
     return m->last.live && !has_exited(m->last.server);
 }
 
+static bool is_loading(const struct protocol_member *m)
+{
+    return m->in_ring && !m->left && m->last.server == MEMBER_SERVER_LOADING;
+}
+
 /* Returns true if every server here has only what was on its disk. */
 static bool follows_outage(const struct protocol *p)
 {
@@ -200,6 +205,10 @@ void protocol_limit_wait(struct protocol *p, struct rank_input *input, struct ra
     /* A daemon that has just started may be about to report a server that is loading. */
     if (find_member(p, m, m->in_group && !m->fresh))
         return;
+    if (find_member(p, m, is_loading(m))) {
+        p->startup.state = STARTUP_WAIT_LOADING;
+        return;
+    }
     for (size_t i = 0; i < input->count; i++)
         input->candidate[i].was_disconnected = was_disconnected(p, input->candidate[i].node);
     without_absent = *rank;
