@@ -28,6 +28,7 @@ lib_librha_a_SOURCES = \
 	lib/base/clock.c lib/base/clock.h \
 	lib/base/dual_file.c lib/base/dual_file.h \
 	lib/base/fields.c lib/base/fields.h \
+	lib/base/hmac.c lib/base/hmac.h \
 	lib/base/library.c lib/base/library.h \
 	lib/base/log.c lib/base/log.h \
 	lib/base/privileges.c lib/base/privileges.h \
@@ -210,6 +211,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/agent/crash_report.c \
 	lib/ha/redis_resource/aof_check.c lib/ha/redis_resource/aof_check.h \
 	lib/ha/redis_resource/data_files.c lib/ha/redis_resource/data_files.h \
+	lib/ha/redis_resource/data_settings.c lib/ha/redis_resource/data_settings.h \
 	lib/ha/redis_resource/file_conflicts.c lib/ha/redis_resource/file_conflicts.h \
 	lib/ha/redis_resource/dataset.c lib/ha/redis_resource/dataset.h \
 	lib/ha/redis_resource/differences.c lib/ha/redis_resource/differences.h \

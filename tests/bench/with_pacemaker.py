@@ -111,9 +111,9 @@ class Suite(Clustered):
     parameters = {**Clustered.parameters, "down_after": str(DOWN_AFTER)}
 
     def edit(self, script):
-        created = "resource create redis ocf:redis-ha:redis \\\n"
+        created = "resource create redis ocf:redis-ha:redis "
         script = re.sub(r"\bdown_after=\d+ ?", "", script)
-        return replace(script, created, f"{created}\tdown_after={DOWN_AFTER} \\\n")
+        return replace(script, created, f"{created}down_after={DOWN_AFTER} ")
 
     def switchover(self, target=None):
         self.lab.node("n1").run(["redis-ha", "switchover", target or self.cluster.replicas()[0]])

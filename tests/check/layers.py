@@ -12,7 +12,7 @@ import source
 # (library, pattern of its headers, the only places that may include them)
 HEADERS = (
     ("hiredis", r"(hiredis/.*|hiredis\.h|sds\.h|async\.h)$", ("lib/redis",)),
-    ("OpenSSL", r"openssl/", ("lib/redis", "agents/redis/watch/cluster/datagram")),
+    ("OpenSSL", r"openssl/", ("lib/redis", "lib/base/hmac")),
     ("libevent", r"event2/", ("agents/redis/gate",)),
     ("libqb", r"qb/", ("lib/base/log",)),
     ("corosync", r"corosync/", ("lib/corosync",)),

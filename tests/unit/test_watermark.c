@@ -83,7 +83,7 @@ static void complete_aof_is_left_alone(void **state)
     assert_file("damaged-*", NULL);
 }
 
-static void unreadable_tail_is_saved_and_cut_off(void **state)
+static void unreadable_tail_is_saved_and_removed(void **state)
 {
     assert_true(check(2, WRITE WRITE WRITE MULTI WRITE "garbage", false));
     assert_file(LAST, WRITE WRITE WRITE);
@@ -150,7 +150,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(complete_aof_is_left_alone, scratch_empty),
-        cmocka_unit_test_setup(unreadable_tail_is_saved_and_cut_off, scratch_empty),
+        cmocka_unit_test_setup(unreadable_tail_is_saved_and_removed, scratch_empty),
         cmocka_unit_test_setup(short_aof_is_set_aside, scratch_empty),
         cmocka_unit_test_setup(garbage_below_the_extent_is_damage, scratch_empty),
         cmocka_unit_test_setup(aof_without_one_file_is_moved, scratch_empty),

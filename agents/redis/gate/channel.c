@@ -6,10 +6,9 @@
  */
 #include "agents/redis/gate/channel.h"
 
+#include "lib/base/hmac.h"
 #include <errno.h>
 #include <inttypes.h>
-#include <openssl/crypto.h>
-#include <openssl/hmac.h>
 #include <string.h>
 #include <sys/socket.h>
 
@@ -44,13 +43,10 @@ void channel_close(struct channel *channel)
 /* Computes the HMAC of the next line. Returns 0 or -ENOKEY. */
 static int compute_code(struct channel *channel, const char *text, uint8_t code[GATE_KEY_SIZE])
 {
-    static const uint8_t no_key[GATE_KEY_SIZE];
     cleanup_free char *numbered = xasprintf("%" PRIu64 " %s", channel->lines++, text);
 
-    if (CRYPTO_memcmp(channel->key, no_key, GATE_KEY_SIZE) == 0)
-        return -ENOKEY;
-    if (!HMAC(EVP_sha256(), channel->key, GATE_KEY_SIZE, (const uint8_t *)numbered,
-              strlen(numbered), code, NULL))
+    if (!hmac_has_key(channel->key) ||
+        !hmac_compute(channel->key, numbered, strlen(numbered), code))
         return -ENOKEY;
     return 0;
 }
@@ -61,7 +57,7 @@ static int format_code(struct channel *channel, const char *text, char digits[CO
     int rc = compute_code(channel, text, code);
 
     if (!rc)
-        (void)OPENSSL_buf2hexstr_ex(digits, CODE_DIGITS + 1, NULL, code, sizeof(code), '\0');
+        hmac_format(code, digits);
     return rc;
 }
 
@@ -125,7 +121,7 @@ static int handle_line(struct channel *channel, char *text, struct recorder_mark
     if (!channel->is_established)
         return handle_greeting(channel, first, text);
     if (strlen(first) != CODE_DIGITS || format_code(channel, text, code) ||
-        CRYPTO_memcmp(first, code, CODE_DIGITS) != 0)
+        !hmac_equal(first, code, CODE_DIGITS))
         return -EKEYREJECTED;
     return fields_parse(text, mark_fields, mark);
 }

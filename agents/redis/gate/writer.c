@@ -49,7 +49,7 @@ struct gate_writer {
 
 /*
  * Returns by how many bytes INFO overstates the size of the files. Until the next rewrite, it omits
- * the base file of a server's very first start, and includes a tail that the server has cut off
+ * the base file of a server's very first start, and includes a tail that the server has truncated
  * while loading. Only the files show the latter, and only if no rewrite is about to replace them.
  */
 static int64_t measure_size_error(const struct aof_manifest *manifest,

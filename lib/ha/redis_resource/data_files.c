@@ -14,28 +14,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define CONFIG_GET_MS  500
 #define AUTO_REWRITE   "auto-aof-rewrite-percentage"
 #define LOAD_TRUNCATED "aof-load-truncated"
-
-enum setting_effect {
-    LOCATES_RDB = 1,
-    LOCATES_AOF = 2,
-    SELECTS_FORMAT = 4,
-};
-
-static const struct setting {
-    const char *key;
-    const char *fallback; /* The default of Redis. */
-    unsigned int effects;
-} file_settings[] = {
-    {"dir", NULL, LOCATES_RDB | LOCATES_AOF},
-    {"dbfilename", "dump.rdb", LOCATES_RDB},
-    {"appendonly", "no", SELECTS_FORMAT},
-    {"appendfilename", "appendonly.aof", LOCATES_AOF},
-    {"appenddirname", "appendonlydir", LOCATES_AOF},
-    {"databases", "16", 0},
-};
 
 /* How recent each kind of file is, as defined in stored.h. A missing file has the time 0. */
 struct file_times {
@@ -64,32 +44,6 @@ static void set_newest(struct strlist *settings, bool is_aof)
     strlist_assign(settings, xasprintf("newest=%s", is_aof ? "aof" : "rdb"));
 }
 
-/* Returns the value that a setting will have at the next start. The caller frees it. */
-static char *configured_value(const struct redis_server *server, const struct setting *setting)
-{
-    const char *value = redis_conf_value(server->conf, setting->key);
-    char *directory;
-
-    if (str_eq(setting->key, "appendonly"))
-        return xstrdup(redis_conf_equals(server->conf, "appendonly", "yes") ? "yes" : "no");
-    if (!str_eq(setting->key, "dir"))
-        return xstrdup(value ? value : setting->fallback);
-    directory = realpath(redis_conf_data_dir(server->conf), NULL);
-    return directory ? directory : xstrdup(redis_conf_data_dir(server->conf));
-}
-
-void redis_data_configured(const struct redis_server *server, struct strlist *settings)
-{
-    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-
-    for (size_t i = 0; i < ARRAY_SIZE(file_settings); i++) {
-        cleanup_free char *value = configured_value(server, &file_settings[i]);
-
-        strlist_assign(settings, xasprintf("%s=%s", file_settings[i].key, value));
-    }
-    redis_add_auxiliary_files(server, settings);
-}
-
 char *redis_data_find_conflict(const struct redis_server *server, bool may_be_shared)
 {
     cleanup_strlist struct strlist configured = {0};
@@ -98,28 +52,6 @@ char *redis_data_find_conflict(const struct redis_server *server, bool may_be_sh
         return NULL;
     redis_data_configured(server, &configured);
     return redis_find_file_conflict(server, &configured, may_be_shared);
-}
-
-/*
- * Updates *running with CONFIG GET. Returns false if that fails, for example if access is denied.
- */
-static bool query_settings(const struct redis_server *server, const struct redis_view *view,
-                           struct strlist *running)
-{
-    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(CONFIG_GET_MS));
-
-    for (size_t i = 0; i < ARRAY_SIZE(file_settings); i++) {
-        const char *key = file_settings[i].key, *value;
-        cleanup_strlist struct strlist reply = {0};
-
-        if (redis_command_args(view->client, deadline, &reply, "CONFIG", "GET", key))
-            return false;
-        /* Redis 6 does not have appenddirname. */
-        value = redis_field(&reply, key);
-        if (value)
-            strlist_assign(running, xasprintf("%s=%s", key, value));
-    }
-    return true;
 }
 
 /*
@@ -171,7 +103,7 @@ void redis_data_record(const struct redis_server *server, const struct redis_vie
     /* Once the server has finished loading, its files may change. */
     if (view->state != REDIS_LOADING)
         strlist_assign(&running, xstrdup("ended=no"));
-    if (server->conf && query_settings(server, view, &running))
+    if (server->conf && redis_data_query(server, view, &running))
         record_files(server, view, &running);
     state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &running);
 }
@@ -194,24 +126,6 @@ void redis_data_record_shutdown(const struct redis_server *server, const struct 
     state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
 }
 
-/*
- * Finds the first setting with one of `effects` that differs between the two lists. Returns it as
- * "KEY VALUE" with its recorded value, or NULL if there is none. The caller frees the text.
- */
-static char *find_change(const struct strlist *recorded, const struct strlist *configured,
-                         unsigned int effects)
-{
-    for (size_t i = 0; i < ARRAY_SIZE(file_settings); i++) {
-        const char *key = file_settings[i].key, *value = strlist_lookup(recorded, key);
-
-        if (!(file_settings[i].effects & effects))
-            continue;
-        if (value && !str_eq(value, strlist_lookup(configured, key)))
-            return xasprintf("%s %s", key, value);
-    }
-    return NULL;
-}
-
 char *redis_data_changes(const struct redis_server *server, const struct redis_view *view)
 {
     cleanup_strlist struct strlist running = {0}, configured = {0};
@@ -229,7 +143,7 @@ char *redis_data_changes(const struct redis_server *server, const struct redis_v
     redis_data_configured(server, &configured);
 
     if (server->port == redis_port_of_start(server)) {
-        line = find_change(&running, &configured, effects);
+        line = redis_data_find_change(&running, &configured, effects);
     } else {
         line = xasprintf("%s %d", server->uses_tls ? "tls-port" : "port", server->port);
         if (server->params->port)
@@ -285,7 +199,7 @@ static char *find_abandoned_data(const struct redis_server *server, const struct
     previous_ms -= previous_ms % 1000;
     if (previous_ms <= times->aof_ms || previous_ms <= times->rdb_ms)
         return NULL;
-    return find_change(recorded, configured, is_aof ? LOCATES_AOF : LOCATES_RDB);
+    return redis_data_find_change(recorded, configured, is_aof ? LOCATES_AOF : LOCATES_RDB);
 }
 
 /*

@@ -5,7 +5,7 @@
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_DATA_FILES_H
 #define RHA_LIB_HA_REDIS_RESOURCE_DATA_FILES_H
 
-#include "lib/base/strlist.h"
+#include "lib/ha/redis_resource/data_settings.h"
 #include "lib/ocf/ocf.h"
 #include <time.h>
 
@@ -76,9 +76,6 @@ void redis_data_record_shutdown(const struct redis_server *server, const struct 
  * NULL if none was found. It also calls redis_data_record().
  */
 char *redis_data_changes(const struct redis_server *server, const struct redis_view *view);
-
-/* Adds the file settings of redis.conf to *settings, as KEY=VALUE pairs. */
-void redis_data_configured(const struct redis_server *server, struct strlist *settings);
 
 /* Calls redis_find_file_conflict() with the current settings of redis.conf. */
 char *redis_data_find_conflict(const struct redis_server *server, bool may_be_shared);

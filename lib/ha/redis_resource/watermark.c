@@ -99,7 +99,9 @@ struct watermark watermark_load(const char *state_dir)
     cleanup_free char *path = xasprintf("%s/" WATERMARK_FILE, state_dir);
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
 
-    return fd < 0 ? (struct watermark){0} : watermark_read(fd);
+    if (fd < 0)
+        return (struct watermark){0};
+    return watermark_read(fd);
 }
 
 int watermark_write(int fd, const struct watermark *mark)

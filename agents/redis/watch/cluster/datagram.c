@@ -1,27 +1,19 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Signs and verifies heartbeats with libcrypto.
+ * Signs and verifies heartbeats.
  */
 #include "agents/redis/watch/cluster/datagram.h"
 
+#include "lib/base/hmac.h"
 #include <endian.h>
 #include <errno.h>
-#include <openssl/crypto.h>
-#include <openssl/hmac.h>
-#include <openssl/sha.h>
 #include <sys/param.h>
 
 #define SENDER_SIZE sizeof(uint32_t)
-#define CODE_SIZE   SHA256_DIGEST_LENGTH
+#define CODE_SIZE   HMAC_SIZE
 
 _Static_assert(SENDER_SIZE + REDIS_HEARTBEAT_SIZE + CODE_SIZE <= DATAGRAM_SIZE,
                "A heartbeat must fit into one datagram.");
-
-static bool compute_code(const struct redis_heartbeat_key *key, const uint8_t *bytes, size_t length,
-                         uint8_t code[CODE_SIZE])
-{
-    return HMAC(EVP_sha256(), key->byte, sizeof(key->byte), bytes, length, code, NULL) != NULL;
-}
 
 int datagram_write(const struct datagram *datagram, const struct redis_heartbeat_key *key,
                    uint8_t bytes[DATAGRAM_LARGE_SIZE])
@@ -42,7 +34,7 @@ int datagram_write(const struct datagram *datagram, const struct redis_heartbeat
         memset(bytes + signed_length, 0, DATAGRAM_LARGE_SIZE - signed_length);
         signed_length = MIN(datagram->large_size, DATAGRAM_LARGE_SIZE) - CODE_SIZE;
     }
-    if (!compute_code(key, bytes, signed_length, bytes + signed_length))
+    if (!hmac_compute(key->byte, bytes, signed_length, bytes + signed_length))
         return -EIO;
     return (int)(signed_length + CODE_SIZE);
 }
@@ -57,29 +49,22 @@ uint32_t datagram_sender(const uint8_t *bytes, size_t length)
     return le32toh(sender);
 }
 
-static bool is_zero(const struct redis_heartbeat_key *key)
-{
-    static const struct redis_heartbeat_key no_key;
-
-    return CRYPTO_memcmp(key, &no_key, sizeof(no_key)) == 0;
-}
-
 void datagram_derive_key(const struct redis_heartbeat_key *key, const char *purpose,
                          uint8_t derived[sizeof(key->byte)])
 {
-    if (!is_zero(key))
-        (void)compute_code(key, (const uint8_t *)purpose, strlen(purpose), derived);
+    if (hmac_has_key(key->byte))
+        (void)hmac_compute(key->byte, purpose, strlen(purpose), derived);
 }
 
 static bool is_authentic(const uint8_t *bytes, size_t length, const struct redis_heartbeat_key *key)
 {
     uint8_t code[CODE_SIZE];
 
-    if (is_zero(key))
+    if (!hmac_has_key(key->byte))
         return false;
-    if (!compute_code(key, bytes, length - CODE_SIZE, code))
+    if (!hmac_compute(key->byte, bytes, length - CODE_SIZE, code))
         return false;
-    return CRYPTO_memcmp(code, bytes + length - CODE_SIZE, CODE_SIZE) == 0;
+    return hmac_equal(code, bytes + length - CODE_SIZE, CODE_SIZE);
 }
 
 int datagram_read(const uint8_t *bytes, size_t length, const struct redis_heartbeat_key *key,

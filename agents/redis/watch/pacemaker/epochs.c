@@ -59,11 +59,11 @@ static int read_watermark(const struct epoch_store *store, const struct protocol
     bool is_durable =
         record->timeline_count && record->timelines[record->timeline_count - 1].is_durable;
     cleanup_close int fd = watermark_open(directory, is_durable);
-    struct watermark mark;
+    struct watermark mark = {0};
     int rc = fd < 0 ? fd : watermark_end_epochs(fd, protocol_ended_in(record), &mark);
 
-    *position =
-        rc ? (struct quorum_position){0} : (struct quorum_position){mark.epoch, mark.offset};
+    position->epoch = rc ? 0 : mark.epoch;
+    position->offset = rc ? 0 : mark.offset;
     return rc == -ENOENT ? 0 : rc;
 }
 
