@@ -27,6 +27,17 @@ def test_the_last_primary_does_not_boot(cluster, ledger, outage):
     assert_recovers(cluster, ledger)
 
 
+def test_the_last_primary_boots_but_cannot_start_redis(cluster, ledger):
+    node = cluster.node(cluster.promoted())
+    cluster.discard_after_test()
+    node.run(f"echo 'no-such-directive 1' >> {CONF}")
+    power_failure(cluster.lab)
+    boot(cluster.lab)
+    ledger.write(WRITES)
+    node.power_off()
+    ledger.verify()
+
+
 @pytest.mark.parametrize("absent, behind", [(0, 1), (0, 2), (1, 2)], ids=["primary-first", "primary-second", "replica-second"])
 def test_one_node_does_not_boot_and_a_replica_lags(cluster, ledger, absent, behind):
     """Either replica lags in turn, so that no order of the nodes finds the other by chance."""

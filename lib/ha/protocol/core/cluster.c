@@ -691,6 +691,9 @@ static bool may_be_primary(const struct protocol *p, const struct protocol_membe
         return true;
     if (!newest->epoch || newest->primary != m->id)
         return false;
+    /* After an outage of the other servers, this node may well have booted without its own. */
+    if (p->startup.since_ms && has_elapsed(p, p->startup.since_ms, PROTOCOL_WAIT_MS))
+        return m->in_group;
     return m->in_group || !m->has_state;
 }
 
