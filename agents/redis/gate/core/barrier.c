@@ -126,7 +126,9 @@ bool barrier_is_stalled_by_watermark(const struct barrier *barrier)
     /* A stall that all disks share may have begun just after the replicas' last sync. */
     const struct barrier_batch later = {.offset = barrier->timely_offset + 1};
 
-    if (!barrier->is_stalled || !barrier->count || !barrier->orders.required)
+    if (!barrier->is_stalled || barrier->watermark >= barrier->timely_offset)
+        return false;
+    if (!barrier->count || !barrier->orders.is_durable || !barrier->orders.required)
         return false;
     return count_confirmations(barrier, &later) >= barrier->orders.required;
 }
