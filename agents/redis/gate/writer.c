@@ -86,7 +86,9 @@ static int run_job(struct job *job)
     if (job->measured_epoch != job->mark.epoch)
         job->size_error = measure_size_error(&manifest, &job->position);
     job->measured_epoch = job->mark.epoch;
-    job->mark.aof_size = (uint64_t)job->position.aof_size - (uint64_t)job->size_error;
+    job->mark.aof_size = (uint64_t)job->position.aof_size;
+    if (job->position.aof_size != INT64_MAX)
+        job->mark.aof_size -= (uint64_t)job->size_error;
     job->mark.sequence++;
     return watermark_write(job->fd, &job->mark);
 }
