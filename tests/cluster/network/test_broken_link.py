@@ -8,7 +8,8 @@ from contextlib import ExitStack
 
 import pytest
 
-from cluster.helpers.broken_links import LOOP_S, LOSSES, PRIMARY, keeps_writing, observe_broken_link, observe_large_packets
+from cluster.helpers.broken_links import (FAILOVER_S, LOOP_S, LOSSES, PRIMARY, arrange, assert_link_is_named, keeps_writing,
+                                          link_broken, observe_broken_link, observe_large_packets)
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.heartbeats import promotions
 from lua import busy_loop
@@ -38,6 +39,15 @@ def test_primary_is_replaced_behind_a_broken_link(disposable, profile, other, ho
 def test_broken_link_between_the_replicas(disposable, profile):
     """It stops no writes. If the primary crashes too, its failover may have to wait for Corosync."""
     assert_safe(observe_broken_link(disposable, ("n2", "n3"), "n2", LOOP_S, checks_status=True), profile)
+
+
+def test_third_node_loses_its_haproxy_behind_a_broken_link(disposable):
+    arrange(disposable, "n2")
+    with link_broken(disposable, PRIMARY, "n3"):
+        assert_link_is_named(disposable, (PRIMARY, "n3"))
+        disposable.node("n2").run("mount --bind /bin/false $(command -v haproxy)")  # It would be restarted at once.
+        disposable.signal("n2", "haproxy")
+        disposable.wait(lambda: disposable.via_vip("SET", "moved", "yes") == "OK", FAILOVER_S, "clients can write")
 
 
 @pytest.mark.profiles("durable")

@@ -6,7 +6,8 @@
  */
 #include "lib/ha/protocol/core/core.h"
 
-#define FORGET_MS 10000 /* A link without evidence is forgotten once the ring works this long. */
+#define FORGET_MS  10000 /* A link without evidence is forgotten once the ring works this long. */
+#define RELEASE_MS 1500  /* A holder that is vetoed has released the virtual IP after this long. */
 
 static bool is_missed(const struct protocol *p, const struct protocol_member *m)
 {
@@ -108,6 +109,10 @@ bool protocol_vetoes_vip(const struct protocol *p)
 {
     const struct protocol_member *other = protocol_across_broken_link(p, p->config.self);
 
+    /* By then, the primary's other end has given up the address, and stays out. */
+    if (protocol_writable_primary(p) == local_member(p) &&
+        has_elapsed(p, p->broken_link.since_ms, RELEASE_MS))
+        return protocol_is_partitioned(p);
     if (other && !*p->reachability.state.targets.vip && protocol_is_silent(p, other))
         return true;
     return protocol_is_partitioned(p);
