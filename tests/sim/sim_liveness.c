@@ -78,6 +78,9 @@ static bool must_resume(const struct sim *sim)
 
         if (n->fence_wanted)
             return false;
+        /* This fault may outlast its nominal end, and does not take the server away either. */
+        if (is_connected && n->promoted && n->server.up && sim->now < n->server.refuses_until)
+            return false;
         connected |= (unsigned)is_connected << i;
         serving |= (unsigned)(is_connected && !n->standby && sim->now >= n->server.refuses_until)
                    << i;
