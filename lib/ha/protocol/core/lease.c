@@ -47,6 +47,17 @@ static bool may_enter_interim_ring(const struct protocol *p, const struct protoc
     return m->last.heartbeat.allows_interim_ring && is_armed(p, m);
 }
 
+/*
+ * Returns true if `m` may be in another ring once it grants nothing. A ring with just a quorum has
+ * no armed replicas, but one of them is enough for the nodes outside it.
+ */
+static bool may_join_rivals(const struct protocol *p, const struct protocol_member *m)
+{
+    if (p->ring.count > p->ring.quorum)
+        return is_armed(p, m);
+    return !m->in_ring || is_armed(p, m) || (m->peer.connected && grant_expiry(p, m));
+}
+
 /* Returns until when at least `needed` of the selected nodes have granted the lease. */
 static uint64_t granted_until(const struct protocol *p, size_t needed, member_filter *counts)
 {
@@ -136,7 +147,7 @@ void protocol_on_links(struct protocol *p, const struct protocol_members *member
             peers++;
     }
     if (peers && protocol_intersects_quorums(p, peers + 1))
-        extend_lease(p, MIN(at_ms + PROTOCOL_LEASE_MS, quorum_expiry(p, is_armed)));
+        extend_lease(p, MIN(at_ms + PROTOCOL_LEASE_MS, quorum_expiry(p, may_join_rivals)));
 }
 
 /*
