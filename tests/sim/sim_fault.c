@@ -351,6 +351,7 @@ static void damage_tail(struct sim *sim, int node, bool is_torn)
     if (server->disk_stream < 0)
         return;
     server->disk_length -= MIN(lost, server->disk_length);
+    server->is_truncated |= lost && server->saved; /* A clean stop records the final extent. */
     record_damage(&sim->node[node]);
     sim_trace(sim, node, "its AOF ends at %d:%u", server->disk_stream, server->disk_length);
 }

@@ -93,10 +93,10 @@ static void connect_to(struct sim *sim, const struct sim_event *event)
 /* Returns true if replicated data, which needs large packets, gets from one node to the other. */
 static bool carries_data(const struct sim *sim, int to, int from)
 {
-    unsigned silent = sim->small_packets & ~sim->small_input;
+    bool has_only_small_writes = sim->small_input >> from & 1;
 
-    return redis_connected(sim, to, from) && !(sim->small_packets >> to & 1) &&
-           !(silent >> from & 1);
+    return redis_connected(sim, to, from) &&
+           (has_only_small_writes || !(sim->small_packets & (1U << to | 1U << from)));
 }
 
 /* Completes a full sync. A failed one is retried and may leave the replica empty. */

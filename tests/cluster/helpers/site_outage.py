@@ -75,15 +75,32 @@ def overwrite(path, data):
         os.fsync(file)
 
 
+def aof_file(node, kind):
+    directory = node.on_disk(named(DATA)) / "appendonlydir"
+    return directory / re.findall(rf"^file (\S+) .*type {kind}", (directory / "appendonly.aof.manifest").read_text(), re.M)[-1]
+
+
+def kept(cluster, pattern="damaged-*"):
+    return {(node.name, path.name) for node in cluster.lab.nodes for path in node.on_disk(named(DATA)).glob(pattern)}
+
+
+def rewrite(cluster, name):
+    cluster.redis(name, "BGREWRITEAOF")
+    cluster.wait(lambda: cluster.info(name, "persistence")["aof_rewrite_in_progress"] == "0", 60, "the AOF is rewritten")
+
+
+def zero_middle(data):
+    return data[:len(data) // 2] + bytes(200) + data[len(data) // 2 + 200:]
+
+
 def damage(node, kind):
     """Damages the AOF of a node that is off. Returns what is left of the file if that lacks bytes, and else None."""
-    directory = node.on_disk(named(DATA)) / "appendonlydir"
-    path = directory / re.findall(r"^file (\S+) .*type i", (directory / "appendonly.aof.manifest").read_text(), re.M)[-1]
+    path = aof_file(node, "i")
     before = path.read_bytes()
     after = DAMAGE[kind](before)
     assert after != before
     if after is None:
-        shutil.rmtree(directory)
+        shutil.rmtree(path.parent)
         return None
     overwrite(path, after)
     return None if after.startswith(before) else after

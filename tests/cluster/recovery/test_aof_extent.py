@@ -1,32 +1,17 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """In `durable`, an intact AOF is never taken for a damaged one, nor the reverse."""
 
-import re
-
 import pytest
 
-from cluster.helpers.setup_cluster import CONF, DATA
-from cluster.helpers.site_outage import assert_nothing_lost, boot, overwrite, power_failure
+from cluster.helpers.broken_links import dropping
+from cluster.helpers.setup_cluster import CONF
+from cluster.helpers.site_outage import (aof_file, assert_nothing_lost, boot, damage, kept, orderly_stop, overwrite,
+                                         power_failure, rewrite, zero_middle)
 from cluster.helpers.synchronous_kit import lagging, replace_gate
-from valkey import named
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("disks")]
 WRITES = 20
 WATERMARK = "/var/lib/redis-ha/redis/redis/watermark"
-
-
-def aof_file(node, kind):
-    directory = node.on_disk(named(DATA)) / "appendonlydir"
-    return directory / re.findall(rf"^file (\S+) .*type {kind}", (directory / "appendonly.aof.manifest").read_text(), re.M)[-1]
-
-
-def kept(cluster, pattern="damaged-*"):
-    return {(node.name, path.name) for node in cluster.lab.nodes for path in node.on_disk(named(DATA)).glob(pattern)}
-
-
-def rewrite(cluster, name):
-    cluster.redis(name, "BGREWRITEAOF")
-    cluster.wait(lambda: cluster.info(name, "persistence")["aof_rewrite_in_progress"] == "0", 60, "the AOF is rewritten")
 
 
 def test_the_first_primary_has_never_rewritten_its_aof(cluster, ledger):
@@ -57,10 +42,6 @@ def test_rewrites_at_a_power_failure(cluster, ledger):
     ledger.write(WRITES)
     assert_nothing_lost(cluster, ledger)
     assert kept(cluster) == before
-
-
-def zero_middle(data):
-    return data[:len(data) // 2] + bytes(200) + data[len(data) // 2 + 200:]
 
 
 def zero_from_name(data):
@@ -95,6 +76,18 @@ def test_the_manifest_is_empty(cluster, ledger):
     power_failure(cluster.lab)
     overwrite(aof_file(node, "b").with_name("appendonly.aof.manifest"), b"")
     boot(cluster.lab)
+    ledger.write(WRITES)
+    assert_nothing_lost(cluster, ledger)
+
+
+def test_a_clean_stop_does_not_vouch_for_later_damage(cluster, ledger):
+    """The damaged replica has confirmed none of the last writes, so its AOF still has its extent."""
+    primary, node = cluster.promoted(), cluster.node(cluster.replicas()[0])
+    with dropping(node, input="tcp dport 16379 meta length > 100"):
+        ledger.write(WRITES)
+        orderly_stop(cluster)
+    damage(node, "end-zeroed")
+    boot(cluster.lab, absent=primary)
     ledger.write(WRITES)
     assert_nothing_lost(cluster, ledger)
 
