@@ -246,6 +246,7 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_current(p);
     protocol_reconcile_configuration(p);
     protocol_reconcile_vote(p);
+    protocol_reconcile_unknown_primary(p);
     protocol_reconcile_startup(p);
     protocol_reconcile_election(p);
     /* This precedes the claim module so that no claim starts in the event that ends another. */

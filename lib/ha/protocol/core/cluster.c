@@ -102,32 +102,10 @@ static bool was_disconnected_too_long(const struct protocol *p)
     return has_elapsed(p, p->ring.lost_ms, CURRENT_MS);
 }
 
-/*
- * A node whose corosync restarts within the token timeout is missing from no ring. It only counts
- * as having joined one with the same members, and has lost its daemon.
- */
-static void detect_restarted_node(struct protocol *p)
-{
-    struct protocol_member *restarted = NULL;
-
-    if (!p->ring.has_same_members || !p->ring.has_one_joined || !protocol_quorate(p))
-        return;
-    for_each_member (p, m) {
-        if (!m->in_ring || m->in_group || m->last.server != MEMBER_SERVER_RESPONDING)
-            continue;
-        if (restarted || m->last.ring == p->ring.number)
-            return;
-        restarted = m;
-    }
-    if (restarted)
-        restarted->left = true;
-}
-
 /* Records a new ring. Reports from earlier rings may be outdated and must be sent again. */
 void protocol_on_ring(struct protocol *p, const struct protocol_members *members)
 {
     p->ring.count = (uint32_t)members->count;
-    p->ring.has_same_members = true;
     for (size_t i = 0; i < members->count; i++)
         add_member(p, members->id[i]);
     for_each_with_proxies (p, m) {
@@ -135,10 +113,8 @@ void protocol_on_ring(struct protocol *p, const struct protocol_members *members
 
         p->ring.count -= present && protocol_is_proxy(p, m);
         m->fresh = false;
-        if (present != m->in_ring) {
+        if (present != m->in_ring)
             m->has_reported = false;
-            p->ring.has_same_members = false;
-        }
         if (!present && m->in_ring) {
             m->left = true;
             m->in_group = false;
@@ -152,7 +128,6 @@ void protocol_on_ring(struct protocol *p, const struct protocol_members *members
     p->ring.number = members->ring;
     p->ring.since_ms = p->now_ms;
     p->ring.quorum = members->quorum;
-    detect_restarted_node(p);
 }
 
 /* Records a change of the CPG group. All nodes resend their state, which a new member lacks. */
@@ -173,7 +148,6 @@ void protocol_on_group(struct protocol *p, const struct protocol_members *member
         p->ring.resend_count++;
     }
     update_primary(p);
-    detect_restarted_node(p);
 }
 
 /*
@@ -217,17 +191,14 @@ void protocol_on_quorum(struct protocol *p, const struct protocol_event *event)
     /* This daemon was restarted within the ring in which its predecessor was current. */
     bool only_restarted = !p->ring.quorum_number && event->ring == p->config.current_ring;
 
-    if (event->ring != p->ring.quorum_number) {
+    if (event->ring != p->ring.quorum_number)
         check_ring_merge(p, event);
-        p->ring.has_one_joined = event->joined == 1 && event->stayed > 1;
-    }
     if (!event->quorate)
         p->ring.current = false;
     else if (only_restarted)
         p->ring.current = true;
     p->ring.quorum_number = event->ring;
     p->ring.quorate = event->quorate;
-    detect_restarted_node(p);
 }
 
 /* Rule 1: only a node in a quorate ring acts. The notification must be for the present ring. */
@@ -653,6 +624,9 @@ uint32_t protocol_missing_node(const struct protocol *p)
 
 /* ---- The primary ---- */
 
+#define VANISHED_MS 3000 /* A monitor restarts the daemon of a running primary well within this.   \
+                          */
+
 const struct protocol_member *protocol_writable_primary(const struct protocol *p)
 {
     const struct protocol_member *m = p->primary;
@@ -691,9 +665,6 @@ static bool may_be_primary(const struct protocol *p, const struct protocol_membe
         return true;
     if (!newest->epoch || newest->primary != m->id)
         return false;
-    /* After an outage of the other servers, this node may well have booted without its own. */
-    if (p->startup.since_ms && has_elapsed(p, p->startup.since_ms, PROTOCOL_WAIT_MS))
-        return m->in_group;
     return m->in_group || !m->has_state;
 }
 
@@ -707,6 +678,27 @@ bool protocol_primary_unknown(const struct protocol *p)
     if (newest_epoch(p) && p->record.ended >= newest_epoch(p))
         return false;
     return find_member(p, m, report_is_outstanding(p, m) && may_be_primary(p, m));
+}
+
+static bool has_upstream(const struct protocol_member *m)
+{
+    return m->last.link == MEMBER_LINK_UP || m->last.link == MEMBER_LINK_SYNCING;
+}
+
+/*
+ * Rule 2: stops waiting for a primary that has neither a daemon nor a replica. It has been stopped
+ * while its daemon was down, or its node has rebooted unnoticed and starts no server.
+ */
+void protocol_reconcile_unknown_primary(struct protocol *p)
+{
+    struct protocol_member *last = (struct protocol_member *)protocol_last_primary(p);
+    bool has_vanished = last && last->in_ring && !last->in_group && protocol_quorate(p) &&
+                        find_member(p, m, m->fresh && responds_as(&m->last, MEMBER_ROLE_REPLICA));
+
+    if (!has_vanished || find_member(p, m, m->fresh && has_upstream(m)))
+        p->election.traced_ms = p->now_ms;
+    else if (has_elapsed(p, p->election.traced_ms, VANISHED_MS))
+        last->left = true;
 }
 
 bool protocol_primary_is(const struct protocol *p, enum member_server state)

@@ -185,8 +185,6 @@ struct protocol {
         uint64_t linked_ms;     /* When the local replica was last seen replicating */
         uint64_t linked_offset; /* Its offset at that time */
         bool knows_history;     /* Has been current, or started with a complete epoch file */
-        bool has_same_members;  /* It has the members of the previous ring */
-        bool has_one_joined;    /* The quorum service says that one node comes from elsewhere */
     } ring;
 
     /* Epochs (epochs.c) and their persistence (file.c). */
@@ -396,6 +394,7 @@ struct protocol {
         struct rank_result rank;
         bool waives_proof;  /* All servers are sealed, and none can be proven */
         uint64_t forced_ms; /* When force-promote was requested for the local server */
+        uint64_t traced_ms; /* When the last primary last had a daemon or a replica */
     } election;
 
     /* The promotion in progress (claim.c). */
