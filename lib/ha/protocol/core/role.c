@@ -11,6 +11,7 @@
 
 /* The delay between full resynchronizations once PROTOCOL_SYNC_ATTEMPTS of them have failed. */
 #define FULL_SYNC_BACKOFF_MS 30000
+#define URGENT_BACKOFF_MS    5000 /* This applies instead while synchronous writes wait for it. */
 
 /* The regular transitions. A test compares this table with the one in docs/dev/protocol.md. */
 static const struct {
@@ -226,6 +227,21 @@ static bool must_be_sealed(const struct protocol *p)
     return awaits_end_of_script(p) || protocol_full_sync_is_delayed(p);
 }
 
+static bool is_in_service(const struct protocol *p, const struct protocol_member *m)
+{
+    if (m->last.server != MEMBER_SERVER_RESPONDING)
+        return false;
+    return m == p->primary || m->last.link == MEMBER_LINK_UP;
+}
+
+static bool lacks_majority(const struct protocol *p)
+{
+    const struct quorum_servers *servers = newest_servers(p);
+
+    return servers->count &&
+           protocol_count_servers(p, servers, is_in_service) < quorum_majority(servers);
+}
+
 bool protocol_full_sync_is_delayed(const struct protocol *p)
 {
     const struct protocol_member *primary = protocol_writable_primary(p);
@@ -234,7 +250,8 @@ bool protocol_full_sync_is_delayed(const struct protocol *p)
         return false;
     if (protocol_is_primary(p) || p->full_sync.failed < PROTOCOL_SYNC_ATTEMPTS)
         return false;
-    return !has_elapsed(p, p->full_sync.failed_ms, FULL_SYNC_BACKOFF_MS);
+    return !has_elapsed(p, p->full_sync.failed_ms,
+                        lacks_majority(p) ? URGENT_BACKOFF_MS : FULL_SYNC_BACKOFF_MS);
 }
 
 /* Seals a replica or points it at the primary, and keeps an idle role state up to date. */
