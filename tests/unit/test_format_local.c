@@ -30,6 +30,7 @@ static struct strlist split(const char *text)
 /* ---- redis-gate ---- */
 
 struct gate_request {
+    int pid;
     struct redis_address server, replica;
     struct privileges owner;
     char username[16], password[16], manifest[16];
@@ -41,6 +42,7 @@ struct gate_request {
 static const struct piece gate_sample[] = {
     VALUE("server=127.0.0.1", server.host, "127.0.0.1"),
     VALUE(" 1008", server.port, 1008),
+    VALUE("\nserver-pid=1016", pid, 1016),
     VALUE("\nended=1009", orders.ended, 1009),
     VALUE("\nepoch=1010", orders.epoch, 1010),
     VALUE("\nreplid=f3000000000000000000000000000000000000ff",
@@ -87,6 +89,7 @@ static char *write_gate(const void *record)
                                                     .username = sample->username,
                                                     .password = sample->password};
     gate_being_written = sample;
+    watch.local.process.pid = sample->pid;
     strcpy(watch.local.aof_manifest, sample->manifest);
     protocol.member[0].last.reachability.targets.port[PATH_GATE] = (uint16_t)sample->replica.port;
     orders.replica[1] = 2;
@@ -117,6 +120,7 @@ static bool read_gate(const char *wire, void *record)
     strcpy(read->password, login.endpoint.password);
     read->server.port = (uint32_t)poller->local.port;
     read->replica.port = (uint32_t)poller->replica[1].port;
+    read->pid = poller->server_pid;
     read->owner.uid = login.owner.uid;
     read->orders.ended = barrier.orders.ended;
     read->orders.epoch = barrier.orders.epoch;

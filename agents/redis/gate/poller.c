@@ -45,6 +45,7 @@ struct gate_poller {
     uint64_t activity;        /* The relay's activity at the last update. */
     int64_t refused_since_us; /* When the local server began to refuse us, or 0. */
     bool is_server_down;
+    int server_pid; /* The last one that was known, or 0. */
 };
 
 /* ---- Results ---- */
@@ -254,6 +255,16 @@ static void set_address(struct server *server, const char *address)
     server->port = port;
 }
 
+/* The child of a crashed server keeps our connection open for as long as it is saving. */
+static void set_process(struct gate_poller *poller, int pid)
+{
+    if (!pid)
+        return;
+    if (poller->server_pid && pid != poller->server_pid)
+        disconnect_from(&poller->local);
+    poller->server_pid = pid;
+}
+
 _Static_assert(BARRIER_REPLICAS_MAX == GATE_REPLICAS_MAX, "The barrier has a slot for each.");
 
 static void apply_orders(struct gate_poller *poller, const struct gate_settings *values)
@@ -286,6 +297,7 @@ void gate_poller_configure(struct gate_poller *poller, const struct gate_setting
     poller->settings = *settings;
     *settings = (struct strlist){0};
 
+    set_process(poller, values->server_pid);
     apply_orders(poller, values);
     set_address(&poller->local, values->server);
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++) {

@@ -10,6 +10,7 @@
 
 const struct field gate_setting_fields[] = {
     FIELD("server", struct gate_settings, server),
+    FIELD("server-pid", struct gate_settings, server_pid, .omits_zero = true),
     FIELD("ended", struct gate_settings, ended),
     FIELD("epoch", struct gate_settings, epoch),
     FIELD("replid", struct gate_settings, replid),

@@ -18,6 +18,7 @@ struct gate_settings {
     /* These are "HOST PORT" of the local server and of the others, or empty. In a durable epoch,
      * the others have the ports of their gates. */
     char server[GATE_ADDRESS_SIZE], replica[GATE_REPLICAS_MAX][GATE_ADDRESS_SIZE];
+    int server_pid; /* The local server's process, or 0 if it is unknown. */
     /* These authenticate connections to the local gate, and to the others. */
     uint8_t key[GATE_KEY_SIZE], replica_key[GATE_REPLICAS_MAX][GATE_KEY_SIZE];
     char manifest[PATH_MAX]; /* That of the local AOF. */

@@ -29,6 +29,7 @@ void gate_settings_collect(const struct watch *watch, const struct protocol_gate
                                    .is_durable = orders->is_durable,
                                    .has_abandoned_aof = orders->has_abandoned_aof,
                                    .required = orders->required,
+                                   .server_pid = watch->local.process.pid,
                                    .on_disk = (int64_t)orders->on_disk};
 
     snprintf(values.server, sizeof(values.server), "%s %d", local->host, local->port);
