@@ -133,6 +133,8 @@ static void durable_release_needs_watermarks_of_both(void **state)
     query(PRIMARY("a", 24));
     assert_false(barrier_is_stalled_by_watermark(&barrier));
     barrier_on_confirmation(&barrier, 0, 24);
+    assert_false(barrier_is_stalled_by_watermark(&barrier));
+    barrier_on_confirmation(&barrier, 1, 24);
     assert_true(barrier_is_stalled_by_watermark(&barrier));
     barrier_on_watermark(&barrier, 10);
     assert_true(is_released());

@@ -123,14 +123,15 @@ size_t barrier_linked_replicas(const struct barrier *barrier)
 
 bool barrier_is_stalled_by_watermark(const struct barrier *barrier)
 {
-    /* A stall that all disks share may have begun just after the replicas' last sync. */
-    const struct barrier_batch later = {.offset = barrier->timely_offset + 1};
+    /* A stall that all disks share may have begun after the replicas' last sync. */
+    const struct barrier_batch later = {
+        .offset = MAX(barrier->timely_offset + 1, barrier->recent_offset[0])};
 
     if (!barrier->is_stalled || barrier->watermark >= barrier->timely_offset)
         return false;
     if (!barrier->count || !barrier->orders.is_durable || !barrier->orders.required)
         return false;
-    return count_confirmations(barrier, &later) >= barrier->orders.required;
+    return count_confirmations(barrier, &later) > barrier->orders.required;
 }
 
 static void release(struct barrier *barrier)
@@ -177,6 +178,11 @@ bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *
     barrier->is_stalled = held_us >= BARRIER_LIMIT_US;
     if (held_us < BARRIER_LIMIT_US / 4)
         barrier->timely_offset = position->offset;
+    if (now_us - barrier->sampled_us >= BARRIER_LIMIT_US / 4) {
+        barrier->recent_offset[0] = barrier->recent_offset[1];
+        barrier->recent_offset[1] = position->offset;
+        barrier->sampled_us = now_us;
+    }
     return false;
 }
 

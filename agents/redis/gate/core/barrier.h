@@ -71,6 +71,7 @@ struct barrier_replica {
 struct barrier {
     struct barrier_orders orders;
     int64_t timely_offset; /* The last offset at which no reply had been held for a second. */
+    int64_t recent_offset[2], sampled_us; /* Offsets a second apart, and the time of the later. */
     bool has_session;
     bool is_stalled;   /* Replicas have exceeded the time limit, so clients must be closed. */
     uint64_t released; /* The session's replies with a ticket up to this one may be sent. */
@@ -126,7 +127,7 @@ void barrier_on_replica(struct barrier *barrier, size_t replica,
 void barrier_on_confirmation(struct barrier *barrier, size_t replica, int64_t offset);
 void barrier_on_watermark(struct barrier *barrier, int64_t offset);
 
-/* Returns true if the barrier is stalled although the replicas keep syncing newer data. */
+/* Returns true if the barrier is stalled although a majority keeps syncing newer data. */
 bool barrier_is_stalled_by_watermark(const struct barrier *barrier);
 
 /* Returns the number of replicas whose last reply in this session could confirm writes. */
