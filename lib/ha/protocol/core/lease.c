@@ -55,7 +55,8 @@ static bool may_join_rivals(const struct protocol *p, const struct protocol_memb
 {
     if (p->ring.count > p->ring.quorum)
         return is_armed(p, m);
-    return !m->in_ring || is_armed(p, m) || (m->peer.connected && grant_expiry(p, m));
+    return !m->in_ring || is_armed(p, m) ||
+           (protocol_is_primary(p) && m->in_group && !is_self(p, m));
 }
 
 /* Returns until when at least `needed` of the selected nodes have granted the lease. */
