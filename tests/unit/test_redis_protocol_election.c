@@ -221,7 +221,7 @@ static void replica_without_daemon_is_waited_for(void **unused)
     }
 }
 
-/* The last primary's node is up, but Redis does not start there. Only the operator can decide. */
+/* The last primary's node is up, but nothing shows whether Redis runs there. */
 static void unreported_primary_is_waited_for_until_written_off(void **unused)
 {
     struct protocol_event event = {.kind = PROTOCOL_EVENT_MESSAGE, .node = 3};

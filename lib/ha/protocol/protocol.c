@@ -222,6 +222,8 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         break;
     case PROTOCOL_EVENT_WITNESS:
         protocol_on_witness(p, event->suspect, event->answer);
+        if (event->is_port_closed)
+            protocol_on_closed_port(p, event->suspect);
         break;
     case PROTOCOL_EVENT_REQUEST:
         dispatch_request(p, event);
@@ -246,7 +248,6 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_current(p);
     protocol_reconcile_configuration(p);
     protocol_reconcile_vote(p);
-    protocol_reconcile_unknown_primary(p);
     protocol_reconcile_startup(p);
     protocol_reconcile_election(p);
     /* This precedes the claim module so that no claim starts in the event that ends another. */

@@ -280,3 +280,27 @@ def test_a_loading_server_is_awaited_despite(unfenced, primary, fault):
     fault(unfenced, loading)
     time.sleep(RESTART_S)
     assert unfenced.promoted() is None
+
+
+def test_the_loading_last_primary_is_awaited_without_its_daemon(unfenced, primary):
+    """It has the newest file. The monitor restarts its daemon after 5 s instead of 3 s."""
+    unfenced.discard_after_test()
+    set_wait(unfenced, 1)
+    replicas = unfenced.replicas()
+    for name in replicas:
+        save(unfenced, name)
+    grow_to(unfenced, 20000)
+    save(unfenced, primary)
+    unfenced.node(primary).run(f"printf 'key-load-delay 10000\\nloading-process-events-interval-bytes 1024\\n' >>{CONF}")
+    unfenced.pcs("resource", "meta", "redis-clone", "is-managed=false", "target-role=Stopped")
+    restart_without(unfenced.lab)
+    unfenced.pcs("resource", "meta", "redis-clone", "is-managed=", "target-role=")
+    wait_text(unfenced, replicas[0], "loading")
+    time.sleep(3)
+    assert unfenced.promoted() is None
+    unfenced.signal(primary, "pacemaker-execd", "STOP")
+    kill_daemon(unfenced, primary)
+    time.sleep(5)
+    unfenced.signal(primary, "pacemaker-execd", "CONT")
+    time.sleep(10)
+    assert unfenced.promoted() is None

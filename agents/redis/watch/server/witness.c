@@ -20,11 +20,13 @@ struct witness {
     uint32_t target;                /* The node of that PING. */
 };
 
-static void send_result(struct witness *witness, uint32_t node, enum member_answer result)
+static void send_result(struct witness *witness, uint32_t node, enum member_answer result,
+                        bool is_port_closed)
 {
     watch_event(witness->watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_WITNESS,
                                                          .suspect = node,
-                                                         .answer = result});
+                                                         .answer = result,
+                                                         .is_port_closed = is_port_closed});
 }
 
 static void set_local_result(struct witness *witness, enum member_answer result)
@@ -35,7 +37,7 @@ static void set_local_result(struct witness *witness, enum member_answer result)
         log_notice("a second witness reports that the local server does not respond");
     else
         log_notice("the second witness no longer reports the local server as unresponsive");
-    send_result(witness, LOCAL_SERVER, result);
+    send_result(witness, LOCAL_SERVER, result, false);
 }
 
 static void on_report_expired(void *witness)
@@ -73,7 +75,7 @@ static void on_ping_done(void *data, int rc, const char *error)
 
     redis_async_free(steal_pointer(&witness->connection));
     if (witness->target != witness->watch->protocol->config.self)
-        send_result(witness, witness->target, result);
+        send_result(witness, witness->target, result, rc == -ECONNREFUSED);
     else if (result == MEMBER_ANSWER_NO)
         witness_report_unresponsive(witness);
 }

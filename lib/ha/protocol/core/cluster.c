@@ -624,9 +624,6 @@ uint32_t protocol_missing_node(const struct protocol *p)
 
 /* ---- The primary ---- */
 
-#define VANISHED_MS 3000 /* A monitor restarts the daemon of a running primary well within this.   \
-                          */
-
 const struct protocol_member *protocol_writable_primary(const struct protocol *p)
 {
     const struct protocol_member *m = p->primary;
@@ -678,27 +675,6 @@ bool protocol_primary_unknown(const struct protocol *p)
     if (newest_epoch(p) && p->record.ended >= newest_epoch(p))
         return false;
     return find_member(p, m, report_is_outstanding(p, m) && may_be_primary(p, m));
-}
-
-static bool has_upstream(const struct protocol_member *m)
-{
-    return m->last.link == MEMBER_LINK_UP || m->last.link == MEMBER_LINK_SYNCING;
-}
-
-/*
- * Rule 2: stops waiting for a primary that has neither a daemon nor a replica. It has been stopped
- * while its daemon was down, or its node has rebooted unnoticed and starts no server.
- */
-void protocol_reconcile_unknown_primary(struct protocol *p)
-{
-    struct protocol_member *last = (struct protocol_member *)protocol_last_primary(p);
-    bool has_vanished = last && last->in_ring && !last->in_group && protocol_quorate(p) &&
-                        find_member(p, m, m->fresh && responds_as(&m->last, MEMBER_ROLE_REPLICA));
-
-    if (!has_vanished || find_member(p, m, m->fresh && has_upstream(m)))
-        p->election.traced_ms = p->now_ms;
-    else if (has_elapsed(p, p->election.traced_ms, VANISHED_MS))
-        last->left = true;
 }
 
 bool protocol_primary_is(const struct protocol *p, enum member_server state)

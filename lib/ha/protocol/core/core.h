@@ -113,7 +113,6 @@ bool protocol_has_valid_report(const struct protocol_member *m);
 bool protocol_all_reported(const struct protocol *p);
 void protocol_mark_current(struct protocol *p);
 void protocol_reconcile_current(struct protocol *p);
-void protocol_reconcile_unknown_primary(struct protocol *p);
 bool protocol_is_linked(const struct protocol *p, const struct protocol_member *primary);
 const struct protocol_member *protocol_last_primary(const struct protocol *p);
 bool protocol_primary_unknown(const struct protocol *p);

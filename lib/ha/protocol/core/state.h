@@ -249,6 +249,7 @@ struct protocol {
         enum member_answer answer; /* Whether that server responded */
         uint64_t probed_ms;
         enum member_answer sentinel; /* Whether the local server responds to Sentinel */
+        uint64_t traced_ms;          /* When the last primary last had a daemon or a replica */
     } witness;
     struct {
         size_t replicas;   /* The local primary's working replicas at its last snapshot */
@@ -394,7 +395,6 @@ struct protocol {
         struct rank_result rank;
         bool waives_proof;  /* All servers are sealed, and none can be proven */
         uint64_t forced_ms; /* When force-promote was requested for the local server */
-        uint64_t traced_ms; /* When the last primary last had a daemon or a replica */
     } election;
 
     /* The promotion in progress (claim.c). */

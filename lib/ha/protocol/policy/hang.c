@@ -8,6 +8,8 @@
  */
 #include "lib/ha/protocol/policy/policy.h"
 
+#define VANISHED_MS 3000 /* A primary without a daemon or a replica is probed after this long. */
+
 /* Returns true if a Sentinel or another node has probed the local server with this result. */
 static bool witness_reports(const struct protocol *p, enum member_answer answer)
 {
@@ -182,11 +184,41 @@ static uint32_t find_suspect(const struct protocol *p)
     return 0;
 }
 
+static bool has_upstream(const struct protocol_member *m)
+{
+    return m->fresh && (m->last.link == MEMBER_LINK_UP || m->last.link == MEMBER_LINK_SYNCING);
+}
+
+/* Returns the last primary if its node is here, but it has neither a daemon nor a replica, or 0. */
+static uint32_t find_vanished(const struct protocol *p)
+{
+    const struct protocol_member *last = protocol_last_primary(p);
+
+    if (!last || !last->in_ring || last->in_group || last->left)
+        return 0;
+    return protocol_quorate(p) && !find_member(p, m, has_upstream(m)) ? last->id : 0;
+}
+
+/*
+ * Rule 2: stops waiting for the report of a primary that is not running. It has been stopped while
+ * its daemon was down, or its node has rebooted unnoticed and starts no server.
+ */
+void protocol_on_closed_port(struct protocol *p, uint32_t node)
+{
+    for_each_member (p, m)
+        if (m->id == node && node == find_vanished(p))
+            m->left = true;
+}
+
 /* Acts as the second witness by probing a peer's suspect server every PROTOCOL_RETRY_MS. */
 void protocol_reconcile_witness(struct protocol *p)
 {
-    uint32_t suspect = find_suspect(p);
+    uint32_t suspect = find_suspect(p), vanished = find_vanished(p);
 
+    if (!vanished)
+        p->witness.traced_ms = p->now_ms;
+    else if (!suspect && has_elapsed(p, p->witness.traced_ms, VANISHED_MS))
+        suspect = vanished;
     if (p->witness.node != suspect)
         p->witness.answer = MEMBER_ANSWER_UNKNOWN;
     else if (!suspect || !has_elapsed(p, p->witness.probed_ms, PROTOCOL_RETRY_MS))

@@ -1,0 +1,25 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A running primary whose daemon is down keeps its role and its replicas."""
+
+import time
+
+from cluster.helpers.broken_links import dropping
+from cluster.helpers.example import REDIS
+
+INTERRUPTION_S = 5
+
+
+def test_replication_is_interrupted_in_maintenance_mode(cluster):
+    primary, replicas = cluster.wait_healthy(), cluster.replicas()
+    senders = ", ".join(cluster.host_of(name) for name in replicas)
+    cluster.pcs("property", "set", "maintenance-mode=true")
+    time.sleep(3)  # The monitors are canceled by then.
+    cluster.signal(primary, "redis-watch")
+    time.sleep(INTERRUPTION_S)
+    assert cluster.via_vip("SET", "unwatched", "yes") == "OK"
+    with dropping(cluster.node(primary), input=f"ip saddr {{ {senders} }} tcp dport {REDIS} tcp flags syn"):
+        cluster.redis(primary, "CLIENT", "KILL", "TYPE", "replica")
+        time.sleep(INTERRUPTION_S)
+    assert not cluster.processes(primary, "redis-watch")
+    cluster.wait(lambda: cluster.via_vip("SET", "resumed", "yes") == "OK", 30, "clients can write")
+    cluster.pcs("property", "set", "maintenance-mode=false")
