@@ -47,18 +47,6 @@ static bool may_enter_interim_ring(const struct protocol *p, const struct protoc
     return m->last.heartbeat.allows_interim_ring && is_armed(p, m);
 }
 
-/*
- * Returns true if `m` may be in another ring once it grants nothing. A ring with just a quorum has
- * no armed replicas, but one of them is enough for the nodes outside it.
- */
-static bool may_join_rivals(const struct protocol *p, const struct protocol_member *m)
-{
-    if (p->ring.count > p->ring.quorum)
-        return is_armed(p, m);
-    return !m->in_ring || is_armed(p, m) ||
-           (protocol_is_primary(p) && m->in_group && !is_self(p, m));
-}
-
 /* Returns until when at least `needed` of the selected nodes have granted the lease. */
 static uint64_t granted_until(const struct protocol *p, size_t needed, member_filter *counts)
 {
@@ -123,6 +111,20 @@ static bool was_last_quorate(const struct protocol *p)
 }
 
 /*
+ * Returns until when links can extend the lease. A ring with just a quorum has no armed replicas,
+ * although one replica is enough for the nodes outside it. To form their ring, they need the
+ * consensus timeout, which is the greater half of `ring_change_ms`.
+ */
+static uint64_t links_limit(const struct protocol *p)
+{
+    uint64_t limit_ms = quorum_expiry(p, is_armed);
+
+    if (p->ring.count > p->ring.quorum)
+        return limit_ms;
+    return MIN(limit_ms, MAX(p->ring.since_ms, p->lease.tick_ms) + p->config.ring_change_ms / 2);
+}
+
+/*
  * Rule 5: extends the lease based on the knet link status, read at `at_ms`. Ticks stall on all
  * nodes for seconds while another node is being declared dead. If we have links to so many members
  * of this ring that the rest cannot form a quorum, no ring can be quorate without us. Links to just
@@ -148,7 +150,7 @@ void protocol_on_links(struct protocol *p, const struct protocol_members *member
             peers++;
     }
     if (peers && protocol_intersects_quorums(p, peers + 1))
-        extend_lease(p, MIN(at_ms + PROTOCOL_LEASE_MS, quorum_expiry(p, may_join_rivals)));
+        extend_lease(p, MIN(at_ms + PROTOCOL_LEASE_MS, links_limit(p)));
 }
 
 /*
