@@ -9,6 +9,7 @@
 #include "lib/redis/tls.h"
 #include "lib/redis/wire.h"
 #include <errno.h>
+#include <sys/socket.h>
 
 /* A command that awaits its reply. */
 struct pending_command {
@@ -275,6 +276,14 @@ void redis_async_free(struct redis_async *connection)
     connection->is_freed = true;
     if (!connection->in_handler)
         destroy(connection);
+}
+
+bool redis_async_is_established(const struct redis_async *connection)
+{
+    struct sockaddr_storage peer;
+    socklen_t size = sizeof(peer);
+
+    return getpeername(connection->wire.fd, (struct sockaddr *)&peer, &size) == 0;
 }
 
 uint64_t redis_async_certificate_expiry(const struct redis_async *connection)

@@ -47,6 +47,9 @@ int redis_async_open(struct loop *loop, const struct redis_endpoint *endpoint, i
  */
 void redis_async_free(struct redis_async *connection);
 
+/* Returns true if the TCP connection is established, which even a stalled server allows. */
+bool redis_async_is_established(const struct redis_async *connection);
+
 /* Returns the expiry of the server's certificate as a Unix time, or 0 without TLS. */
 uint64_t redis_async_certificate_expiry(const struct redis_async *connection);
 

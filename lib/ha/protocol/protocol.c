@@ -222,8 +222,8 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         break;
     case PROTOCOL_EVENT_WITNESS:
         protocol_on_witness(p, event->suspect, event->answer);
-        if (event->is_port_closed)
-            protocol_on_closed_port(p, event->suspect);
+        if (event->is_absent)
+            protocol_on_absent_server(p, event->suspect);
         break;
     case PROTOCOL_EVENT_REQUEST:
         dispatch_request(p, event);

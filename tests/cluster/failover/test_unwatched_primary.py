@@ -3,13 +3,16 @@
 
 import time
 
+import pytest
+
 from cluster.helpers.broken_links import dropping
 from cluster.helpers.example import REDIS
 
-INTERRUPTION_S = 5
+INTERRUPTION_S = 6
 
 
-def test_replication_is_interrupted_in_maintenance_mode(cluster):
+@pytest.mark.parametrize("verdict", ["drop", "reject"])
+def test_replication_is_interrupted_in_maintenance_mode(cluster, verdict):
     primary, replicas = cluster.wait_healthy(), cluster.replicas()
     senders = ", ".join(cluster.host_of(name) for name in replicas)
     cluster.pcs("property", "set", "maintenance-mode=true")
@@ -17,7 +20,7 @@ def test_replication_is_interrupted_in_maintenance_mode(cluster):
     cluster.signal(primary, "redis-watch")
     time.sleep(INTERRUPTION_S)
     assert cluster.via_vip("SET", "unwatched", "yes") == "OK"
-    with dropping(cluster.node(primary), input=f"ip saddr {{ {senders} }} tcp dport {REDIS} tcp flags syn"):
+    with dropping(cluster.node(primary), verdict, input=f"ip saddr {{ {senders} }} tcp dport {REDIS} tcp flags syn"):
         cluster.redis(primary, "CLIENT", "KILL", "TYPE", "replica")
         time.sleep(INTERRUPTION_S)
     assert not cluster.processes(primary, "redis-watch")

@@ -20,9 +20,9 @@ LOSSES = ("all", "sent", "tcp", "requests")  # Which large packets of a node van
 
 
 @contextmanager
-def dropping(node, **matches):
-    """Drops the packets that match at each of the given netfilter hooks."""
-    chains = " ".join(f"chain {hook} {{ type filter hook {hook} priority 0; {match} drop; }};" for hook, match in matches.items())
+def dropping(node, verdict="drop", **matches):
+    """Drops the packets that match at each of the given netfilter hooks, or applies another verdict."""
+    chains = " ".join(f"chain {hook} {{ type filter hook {hook} priority 0; {match} {verdict}; }};" for hook, match in matches.items())
     node.run(["nft", f"table inet links {{ {chains} }}"])
     try:
         yield

@@ -3,6 +3,7 @@
 
 import pytest
 
+from cluster.helpers.broken_links import dropping
 from cluster.helpers.backup_kit import BACKUPS, LONG
 from cluster.helpers.setup_cluster import CONF, DATA
 from cluster.helpers.site_outage import assert_nothing_lost, boot, damage, is_set_aside, orderly_stop, power_failure, wait_ok
@@ -27,13 +28,15 @@ def test_the_last_primary_does_not_boot(cluster, ledger, outage):
     assert_recovers(cluster, ledger)
 
 
-def test_the_last_primary_boots_but_cannot_start_redis(cluster, ledger):
+@pytest.mark.parametrize("verdict", ["accept", "drop"])
+def test_the_last_primary_boots_but_cannot_start_redis(cluster, ledger, verdict):
     node = cluster.node(cluster.promoted())
     cluster.discard_after_test()
     node.run(f"echo 'no-such-directive 1' >> {CONF}")
     power_failure(cluster.lab)
     boot(cluster.lab)
-    ledger.write(WRITES)
+    with dropping(node, verdict, input=f"tcp dport {cluster.redis_port}"):
+        ledger.write(WRITES)
     node.power_off()
     ledger.verify()
 

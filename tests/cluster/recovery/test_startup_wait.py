@@ -282,6 +282,13 @@ def test_a_loading_server_is_awaited_despite(unfenced, primary, fault):
     assert unfenced.promoted() is None
 
 
+def restart_with_slow_load(cluster, name):
+    cluster.node(name).run(f"printf 'key-load-delay 10000\\nloading-process-events-interval-bytes 1024\\n' >>{CONF}")
+    cluster.pcs("resource", "meta", "redis-clone", "is-managed=false", "target-role=Stopped")
+    restart_without(cluster.lab)
+    cluster.pcs("resource", "meta", "redis-clone", "is-managed=", "target-role=")
+
+
 def test_the_loading_last_primary_is_awaited_without_its_daemon(unfenced, primary):
     """It has the newest file. The monitor restarts its daemon after 5 s instead of 3 s."""
     unfenced.discard_after_test()
@@ -291,10 +298,7 @@ def test_the_loading_last_primary_is_awaited_without_its_daemon(unfenced, primar
         save(unfenced, name)
     grow_to(unfenced, 20000)
     save(unfenced, primary)
-    unfenced.node(primary).run(f"printf 'key-load-delay 10000\\nloading-process-events-interval-bytes 1024\\n' >>{CONF}")
-    unfenced.pcs("resource", "meta", "redis-clone", "is-managed=false", "target-role=Stopped")
-    restart_without(unfenced.lab)
-    unfenced.pcs("resource", "meta", "redis-clone", "is-managed=", "target-role=")
+    restart_with_slow_load(unfenced, primary)
     wait_text(unfenced, replicas[0], "loading")
     time.sleep(3)
     assert unfenced.promoted() is None
@@ -304,3 +308,19 @@ def test_the_loading_last_primary_is_awaited_without_its_daemon(unfenced, primar
     unfenced.signal(primary, "pacemaker-execd", "CONT")
     time.sleep(10)
     assert unfenced.promoted() is None
+
+
+def test_a_loading_server_that_dies_with_its_daemon_is_not_awaited(unfenced, primary):
+    unfenced.discard_after_test()
+    set_wait(unfenced, 1)
+    loading, other = unfenced.replicas()
+    grow_to(unfenced, 20000)
+    for name in NODES:
+        save(unfenced, name)
+    restart_with_slow_load(unfenced, loading)
+    wait_text(unfenced, other, "a server is still loading")
+    node = unfenced.node(loading)
+    node.run(f"echo 'no-such-directive yes' >>{CONF}")
+    node.run(["kill", "-9", *map(str, unfenced.processes(loading, "redis-watch")), str(unfenced.pid(loading))])
+    unfenced.wait(lambda: unfenced.via_vip("SET", "resumed", "yes") == "OK", 45, "the majority has resumed")
+    node.power_off()

@@ -7,10 +7,13 @@
 
 #include "agents/redis/watch/core/node_map.h"
 #include "lib/base/log.h"
+#include "lib/pacemaker/effective.h"
 #include <errno.h>
+#include <stdio.h>
 
 #define PING_TIMEOUT_MS  300
 #define REPORT_EXPIRY_MS 3000 /* A sentinel-feed would have repeated its report three times. */
+#define QUERY_MS         5000 /* The time limit of a query of Pacemaker, and the least interval. */
 #define LOCAL_SERVER     0    /* Replaces the node ID in a report about the local server. */
 
 struct witness {
@@ -18,15 +21,21 @@ struct witness {
     struct loop_timer *expiry_timer;
     struct redis_async *connection; /* NULL unless a PING is outstanding. */
     uint32_t target;                /* The node of that PING. */
+    struct worker *worker;
+    int64_t next_query_ms;
+
+    /* These belong to the worker while it is busy. */
+    struct protocol_node absent;
+    bool is_managed;
 };
 
 static void send_result(struct witness *witness, uint32_t node, enum member_answer result,
-                        bool is_port_closed)
+                        bool is_absent)
 {
     watch_event(witness->watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_WITNESS,
                                                          .suspect = node,
                                                          .answer = result,
-                                                         .is_port_closed = is_port_closed});
+                                                         .is_absent = is_absent});
 }
 
 static void set_local_result(struct witness *witness, enum member_answer result)
@@ -68,14 +77,52 @@ static enum member_answer classify_ping(int rc)
     }
 }
 
+/* This runs on the worker's thread. */
+static int query_managed(void *data)
+{
+    struct witness *witness = data;
+
+    return cib_is_managed(witness->absent.name, witness->watch->context.instance,
+                          deadline_in(QUERY_MS), &witness->is_managed);
+}
+
+static void on_query_done(void *data, int rc)
+{
+    struct witness *witness = data;
+
+    if (!rc && witness->is_managed)
+        send_result(witness, witness->absent.id, MEMBER_ANSWER_NO, true);
+}
+
+/*
+ * Reports a server that has no daemon and accepts no connection. An unmanaged one may be running
+ * behind a firewall, since no monitor restarts its daemon.
+ */
+static void report_absent_if_managed(struct witness *witness, uint32_t node)
+{
+    if (find_member(witness->watch->protocol, m, m->id == node && m->in_group))
+        return;
+    if (worker_busy(witness->worker) ||
+        (node == witness->absent.id && clock_ms() < witness->next_query_ms))
+        return;
+    witness->next_query_ms = clock_ms() + QUERY_MS;
+    witness->absent.id = node;
+    snprintf(witness->absent.name, sizeof(witness->absent.name), "%s",
+             node_map_name(witness->watch->node_map, node));
+    worker_start(witness->worker, query_managed, on_query_done);
+}
+
 static void on_ping_done(void *data, int rc, const char *error)
 {
     struct witness *witness = data;
     enum member_answer result = classify_ping(rc);
 
+    if (result == MEMBER_ANSWER_NO && witness->connection &&
+        !redis_async_is_established(witness->connection))
+        report_absent_if_managed(witness, witness->target);
     redis_async_free(steal_pointer(&witness->connection));
     if (witness->target != witness->watch->protocol->config.self)
-        send_result(witness, witness->target, result, rc == -ECONNREFUSED);
+        send_result(witness, witness->target, result, false);
     else if (result == MEMBER_ANSWER_NO)
         witness_report_unresponsive(witness);
 }
@@ -114,6 +161,7 @@ struct witness *witness_open(struct watch *watch)
     struct witness *witness = xcalloc(1, sizeof(*witness));
 
     witness->watch = watch;
+    witness->worker = worker_new(watch->loop, witness);
     witness->expiry_timer = loop_timer_new(watch->loop, on_report_expired, witness);
     return witness;
 }

@@ -286,7 +286,7 @@ struct protocol_event {
         struct {
             uint32_t suspect; /* The probed node; 0 for Sentinel's view of the local server */
             enum member_answer answer;
-            bool is_port_closed; /* That node has refused the connection */
+            bool is_absent; /* It accepts no connection, and Pacemaker manages it */
         };
         struct {
             enum protocol_request request;

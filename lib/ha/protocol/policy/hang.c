@@ -8,7 +8,7 @@
  */
 #include "lib/ha/protocol/policy/policy.h"
 
-#define VANISHED_MS 3000 /* A primary without a daemon or a replica is probed after this long. */
+#define VANISHED_MS 3000 /* An awaited server without a daemon is probed after this long. */
 
 /* Returns true if a Sentinel or another node has probed the local server with this result. */
 static bool witness_reports(const struct protocol *p, enum member_answer answer)
@@ -189,21 +189,28 @@ static bool has_upstream(const struct protocol_member *m)
     return m->fresh && (m->last.link == MEMBER_LINK_UP || m->last.link == MEMBER_LINK_SYNCING);
 }
 
-/* Returns the last primary if its node is here, but it has neither a daemon nor a replica, or 0. */
+/* Returns true if an election waits for `m`: it was loading, or is a primary without a replica. */
+static bool is_awaited(const struct protocol *p, const struct protocol_member *m)
+{
+    if (m != protocol_last_primary(p) && m->last.server != MEMBER_SERVER_LOADING)
+        return false;
+    return protocol_quorate(p) && !find_member(p, replica, has_upstream(replica));
+}
+
+/* Returns an awaited server whose node is here without its daemon, or 0. */
 static uint32_t find_vanished(const struct protocol *p)
 {
-    const struct protocol_member *last = protocol_last_primary(p);
+    const struct protocol_member *found =
+        find_member(p, m, m->in_ring && !m->in_group && !m->left && is_awaited(p, m));
 
-    if (!last || !last->in_ring || last->in_group || last->left)
-        return 0;
-    return protocol_quorate(p) && !find_member(p, m, has_upstream(m)) ? last->id : 0;
+    return found ? found->id : 0;
 }
 
 /*
- * Rule 2: stops waiting for the report of a primary that is not running. It has been stopped while
+ * Rule 2: stops waiting for the report of a server that is not running. It has been stopped while
  * its daemon was down, or its node has rebooted unnoticed and starts no server.
  */
-void protocol_on_closed_port(struct protocol *p, uint32_t node)
+void protocol_on_absent_server(struct protocol *p, uint32_t node)
 {
     for_each_member (p, m)
         if (m->id == node && node == find_vanished(p))
