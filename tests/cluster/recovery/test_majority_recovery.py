@@ -35,7 +35,7 @@ def test_the_last_primary_boots_but_cannot_start_redis(cluster, ledger, verdict)
     node.run(f"echo 'no-such-directive 1' >> {CONF}")
     power_failure(cluster.lab)
     boot(cluster.lab)
-    with dropping(node, verdict, input=f"tcp dport {cluster.redis_port}"):
+    with dropping(node, verdict, input=f"ip daddr {node.address} tcp dport {cluster.redis_port}"):
         ledger.write(WRITES)
     node.power_off()
     ledger.verify()
