@@ -146,13 +146,18 @@ static void print_values(FILE *out, const char *keyword, const struct field *tab
     fputc('\n', out);
 }
 
-/* Release 2.0.0 requires two more fields. These make it trust no AOF after a crash. */
+/*
+ * Release 2.0.0 requires two more fields, as the third and the fourth. These make it trust no AOF
+ * after a crash.
+ */
 static void print_vote(FILE *out, const struct protocol_record *record)
 {
-    cleanup_free char *fields = fields_format(vote_fields, record);
+    const struct quorum_position *accepted = &record->vote.accepted;
 
-    fprintf(out, "vote %s aof-lost=%" PRIu64 " primary-run=0\n", fields,
-            record->vote.accepted.epoch);
+    fprintf(out,
+            "vote epoch=%" PRIu64 " offset=%" PRIu64 " aof-lost=%" PRIu64
+            " primary-run=0 unmarked=%" PRIu64 "\n",
+            accepted->epoch, accepted->offset, accepted->epoch, record->vote.unmarked);
 }
 
 char *epoch_file_write(const struct epoch_file *file)
