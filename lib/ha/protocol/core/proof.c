@@ -109,9 +109,9 @@ static bool is_starting(const struct protocol *p, const struct protocol_member *
 }
 
 /* Pacemaker counts it as a failure if a promotion that it has requested does not happen. */
-static bool is_being_promoted(const struct protocol_member *m)
+static bool is_being_promoted(const struct protocol *p, const struct protocol_member *m)
 {
-    return m->fresh && (m->last.promote_requested || m->last.claim);
+    return m->fresh && (m->last.claim || (m->last.promote_requested && can_be_proven(p, m)));
 }
 
 /* Returns true if the data of `epoch` has not been replaced since, as by an operator. */
@@ -173,7 +173,7 @@ static const struct protocol_member *overrule_ranking(const struct protocol *p,
         return last;
     if (!protocol_newest_timeline(p)->is_durable)
         return NULL;
-    if (find_member(p, m, is_starting(p, m)) && !find_member(p, m, is_being_promoted(m)))
+    if (find_member(p, m, is_starting(p, m)) && !find_member(p, m, is_being_promoted(p, m)))
         return NULL;
     return rank_survivors(p, input, rank);
 }
