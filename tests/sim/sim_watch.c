@@ -419,8 +419,10 @@ static void on_probe_result(struct sim *sim, const struct sim_event *event)
     bool reached = network_connects(sim, event->node, of, SERVICE_REDIS) && server_runs(sim, of);
 
     input.answer = reached ? MEMBER_ANSWER_YES : MEMBER_ANSWER_NO;
-    input.is_absent = !network_connects(sim, event->node, of, SERVICE_REDIS) ||
-                      !node_runs(&sim->node[of]) || !sim->node[of].server.up;
+    if (!network_connects(sim, event->node, of, SERVICE_REDIS) || !node_runs(&sim->node[of]))
+        input.port = PROTOCOL_PORT_UNREACHABLE;
+    else if (!sim->node[of].server.up)
+        input.port = PROTOCOL_PORT_CLOSED;
     watch_event(sim, event->node, &input);
 }
 

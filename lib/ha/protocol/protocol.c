@@ -222,8 +222,7 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         break;
     case PROTOCOL_EVENT_WITNESS:
         protocol_on_witness(p, event->suspect, event->answer);
-        if (event->is_absent)
-            protocol_on_absent_server(p, event->suspect);
+        protocol_on_port(p, event->suspect, event->port);
         break;
     case PROTOCOL_EVENT_REQUEST:
         dispatch_request(p, event);

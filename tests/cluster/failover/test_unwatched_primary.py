@@ -11,18 +11,34 @@ from cluster.helpers.example import REDIS
 INTERRUPTION_S = 6
 
 
+def interrupt_replication(cluster, primary, replicas, verdict):
+    senders = ", ".join(cluster.host_of(name) for name in replicas)
+    with dropping(cluster.node(primary), verdict, input=f"ip saddr {{ {senders} }} tcp dport {REDIS} tcp flags syn"):
+        cluster.redis(primary, "CLIENT", "KILL", "TYPE", "replica")
+        time.sleep(INTERRUPTION_S)
+
+
 @pytest.mark.parametrize("verdict", ["drop", "reject"])
 def test_replication_is_interrupted_in_maintenance_mode(cluster, verdict):
     primary, replicas = cluster.wait_healthy(), cluster.replicas()
-    senders = ", ".join(cluster.host_of(name) for name in replicas)
     cluster.pcs("property", "set", "maintenance-mode=true")
     time.sleep(3)  # The monitors are canceled by then.
     cluster.signal(primary, "redis-watch")
     time.sleep(INTERRUPTION_S)
     assert cluster.via_vip("SET", "unwatched", "yes") == "OK"
-    with dropping(cluster.node(primary), verdict, input=f"ip saddr {{ {senders} }} tcp dport {REDIS} tcp flags syn"):
-        cluster.redis(primary, "CLIENT", "KILL", "TYPE", "replica")
-        time.sleep(INTERRUPTION_S)
+    interrupt_replication(cluster, primary, replicas, verdict)
     assert not cluster.processes(primary, "redis-watch")
     cluster.wait(lambda: cluster.via_vip("SET", "resumed", "yes") == "OK", 30, "clients can write")
     cluster.pcs("property", "set", "maintenance-mode=false")
+
+
+def test_replication_is_interrupted_while_the_monitor_is_late(cluster):
+    primary, replicas = cluster.wait_healthy(), cluster.replicas()
+    cluster.signal(primary, "pacemaker-execd", "STOP")
+    try:
+        cluster.signal(primary, "redis-watch")
+        interrupt_replication(cluster, primary, replicas, "drop")
+        cluster.wait(lambda: cluster.via_vip("SET", "resumed", "yes") == "OK", 30, "clients can write")
+        assert not cluster.processes(primary, "redis-watch")
+    finally:
+        cluster.signal(primary, "pacemaker-execd", "CONT")

@@ -41,6 +41,17 @@ def test_the_last_primary_boots_but_cannot_start_redis(cluster, ledger, verdict)
     ledger.verify()
 
 
+def test_the_last_primary_boots_in_node_maintenance(cluster, ledger):
+    primary = cluster.promoted()
+    cluster.pcs("node", "maintenance", primary, "--wait")
+    power_failure(cluster.lab)
+    boot(cluster.lab)
+    ledger.write(WRITES)
+    assert cluster.promoted() != primary
+    cluster.pcs("node", "unmaintenance", primary)
+    assert_recovers(cluster, ledger)
+
+
 @pytest.mark.parametrize("absent, behind", [(0, 1), (0, 2), (1, 2)], ids=["primary-first", "primary-second", "replica-second"])
 def test_one_node_does_not_boot_and_a_replica_lags(cluster, ledger, absent, behind):
     """Either replica lags in turn, so that no order of the nodes finds the other by chance."""

@@ -10,6 +10,7 @@ import time
 import documents
 import pytest
 
+from cluster.helpers.broken_links import dropping
 from cluster.helpers.data_files import DATA, aof_rewrite_flags
 from cluster.helpers.example import EPOCHS
 from cluster.helpers.findings import finding_ids, report, wait_finding
@@ -290,7 +291,7 @@ def restart_with_slow_load(cluster, name):
 
 
 def test_the_loading_last_primary_is_awaited_without_its_daemon(unfenced, primary):
-    """It has the newest file. The monitor restarts its daemon after 5 s instead of 3 s."""
+    """It has the newest file. The monitor restarts its daemon after 5 s instead of 3 s, and it misses a probe."""
     unfenced.discard_after_test()
     set_wait(unfenced, 1)
     replicas = unfenced.replicas()
@@ -304,7 +305,10 @@ def test_the_loading_last_primary_is_awaited_without_its_daemon(unfenced, primar
     assert unfenced.promoted() is None
     unfenced.signal(primary, "pacemaker-execd", "STOP")
     kill_daemon(unfenced, primary)
-    time.sleep(5)
+    time.sleep(3.2)
+    with dropping(unfenced.node(primary), input=f"tcp dport {unfenced.redis_port} tcp flags syn"):
+        time.sleep(0.5)
+    time.sleep(1.3)
     unfenced.signal(primary, "pacemaker-execd", "CONT")
     time.sleep(10)
     assert unfenced.promoted() is None

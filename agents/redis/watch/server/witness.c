@@ -11,10 +11,11 @@
 #include <errno.h>
 #include <stdio.h>
 
-#define PING_TIMEOUT_MS  300
-#define REPORT_EXPIRY_MS 3000 /* A sentinel-feed would have repeated its report three times. */
-#define QUERY_MS         5000 /* The time limit of a query of Pacemaker, and the least interval. */
-#define LOCAL_SERVER     0    /* Replaces the node ID in a report about the local server. */
+#define PING_TIMEOUT_MS   300
+#define REPORT_EXPIRY_MS  3000 /* A sentinel-feed would have repeated its report three times. */
+#define QUERY_MS          5000 /* The time limit of a query of Pacemaker. */
+#define QUERY_INTERVAL_MS 1000
+#define LOCAL_SERVER      0 /* Replaces the node ID in a report about the local server. */
 
 struct witness {
     struct watch *watch;
@@ -30,12 +31,12 @@ struct witness {
 };
 
 static void send_result(struct witness *witness, uint32_t node, enum member_answer result,
-                        bool is_absent)
+                        enum protocol_port port)
 {
     watch_event(witness->watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_WITNESS,
                                                          .suspect = node,
                                                          .answer = result,
-                                                         .is_absent = is_absent});
+                                                         .port = port});
 }
 
 static void set_local_result(struct witness *witness, enum member_answer result)
@@ -46,7 +47,7 @@ static void set_local_result(struct witness *witness, enum member_answer result)
         log_notice("a second witness reports that the local server does not respond");
     else
         log_notice("the second witness no longer reports the local server as unresponsive");
-    send_result(witness, LOCAL_SERVER, result, false);
+    send_result(witness, LOCAL_SERVER, result, PROTOCOL_PORT_OPEN);
 }
 
 static void on_report_expired(void *witness)
@@ -91,21 +92,20 @@ static void on_query_done(void *data, int rc)
     struct witness *witness = data;
 
     if (!rc && witness->is_managed)
-        send_result(witness, witness->absent.id, MEMBER_ANSWER_NO, true);
+        send_result(witness, witness->absent.id, MEMBER_ANSWER_NO, PROTOCOL_PORT_CLOSED);
 }
 
 /*
- * Reports a server that has no daemon and accepts no connection. An unmanaged one may be running
+ * Reports a server that has no daemon and refuses connections. An unmanaged one may be running
  * behind a firewall, since no monitor restarts its daemon.
  */
-static void report_absent_if_managed(struct witness *witness, uint32_t node)
+static void report_closed_if_managed(struct witness *witness, uint32_t node)
 {
     if (find_member(witness->watch->protocol, m, m->id == node && m->in_group))
         return;
-    if (worker_busy(witness->worker) ||
-        (node == witness->absent.id && clock_ms() < witness->next_query_ms))
+    if (worker_busy(witness->worker) || clock_ms() < witness->next_query_ms)
         return;
-    witness->next_query_ms = clock_ms() + QUERY_MS;
+    witness->next_query_ms = clock_ms() + QUERY_INTERVAL_MS;
     witness->absent.id = node;
     snprintf(witness->absent.name, sizeof(witness->absent.name), "%s",
              node_map_name(witness->watch->node_map, node));
@@ -116,13 +116,15 @@ static void on_ping_done(void *data, int rc, const char *error)
 {
     struct witness *witness = data;
     enum member_answer result = classify_ping(rc);
+    bool is_unreachable = result == MEMBER_ANSWER_NO && witness->connection &&
+                          !redis_async_is_established(witness->connection);
 
-    if (result == MEMBER_ANSWER_NO && witness->connection &&
-        !redis_async_is_established(witness->connection))
-        report_absent_if_managed(witness, witness->target);
+    if (rc == -ECONNREFUSED)
+        report_closed_if_managed(witness, witness->target);
     redis_async_free(steal_pointer(&witness->connection));
     if (witness->target != witness->watch->protocol->config.self)
-        send_result(witness, witness->target, result, false);
+        send_result(witness, witness->target, result,
+                    is_unreachable ? PROTOCOL_PORT_UNREACHABLE : PROTOCOL_PORT_OPEN);
     else if (result == MEMBER_ANSWER_NO)
         witness_report_unresponsive(witness);
 }

@@ -110,6 +110,13 @@ enum protocol_rewrite {
     PROTOCOL_REWRITE_FIRST, /* The AOF must be taken as unusable until it ends */
 };
 
+/* What a witness has found out about the port of another node's server. */
+enum protocol_port {
+    PROTOCOL_PORT_OPEN,        /* It has accepted the connection, or could not be probed */
+    PROTOCOL_PORT_UNREACHABLE, /* It has not accepted the connection */
+    PROTOCOL_PORT_CLOSED,      /* It has refused it, and Pacemaker manages the server */
+};
+
 #define PROTOCOL_RUN_UNKNOWN 1 /* The `run` of a server that has never responded */
 
 /* The state of the local server, taken from one INFO reply. */
@@ -286,7 +293,7 @@ struct protocol_event {
         struct {
             uint32_t suspect; /* The probed node; 0 for Sentinel's view of the local server */
             enum member_answer answer;
-            bool is_absent; /* It accepts no connection, and Pacemaker manages it */
+            enum protocol_port port;
         };
         struct {
             enum protocol_request request;

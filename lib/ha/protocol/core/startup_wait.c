@@ -150,7 +150,7 @@ static bool is_loading(const struct protocol_member *m)
 }
 
 /* Returns true if every server here has only what was on its disk. */
-static bool follows_outage(const struct protocol *p)
+bool protocol_follows_outage(const struct protocol *p)
 {
     return newest_epoch(p) && !find_member(p, m, is_live(m));
 }
@@ -176,7 +176,7 @@ void protocol_reconcile_startup(struct protocol *p)
     p->startup.state = STARTUP_WAIT_OFF;
     p->startup.left_s = 0;
     p->startup.has_expired = false;
-    if (!follows_outage(p) || !has_majority(p))
+    if (!protocol_follows_outage(p) || !has_majority(p))
         p->startup.since_ms = 0;
     else if (!p->startup.since_ms)
         p->startup.since_ms = p->now_ms;
@@ -187,7 +187,7 @@ static bool is_wait_limited(const struct protocol *p)
 {
     if (p->config.synchronous || newest_servers(p)->count)
         return false;
-    return p->config.startup_wait_ms && follows_outage(p);
+    return p->config.startup_wait_ms && protocol_follows_outage(p);
 }
 
 /* Rule 3: decides an election that has waited for absent servers for startup_wait. */

@@ -249,7 +249,7 @@ struct protocol {
         enum member_answer answer; /* Whether that server responded */
         uint64_t probed_ms;
         enum member_answer sentinel; /* Whether the local server responds to Sentinel */
-        uint64_t traced_ms;          /* When every awaited server last had a daemon */
+        uint64_t traced_ms;          /* When an awaited server last had a daemon or an open port */
     } witness;
     struct {
         size_t replicas;   /* The local primary's working replicas at its last snapshot */

@@ -8,7 +8,7 @@
  */
 #include "lib/ha/protocol/policy/policy.h"
 
-#define VANISHED_MS 3000 /* An awaited server without a daemon is probed after this long. */
+#define VANISHED_MS 3000 /* A server without a daemon or an open port is awaited this long. */
 
 /* Returns true if a Sentinel or another node has probed the local server with this result. */
 static bool witness_reports(const struct protocol *p, enum member_answer answer)
@@ -208,12 +208,19 @@ static uint32_t find_vanished(const struct protocol *p)
 
 /*
  * Rule 2: stops waiting for the report of a server that is not running. It has been stopped while
- * its daemon was down, or its node has rebooted unnoticed and starts no server.
+ * its daemon was down, or its node has rebooted unnoticed and starts no server. While others
+ * are live, it may just be behind a firewall, so its port must be known to be closed.
  */
-void protocol_on_absent_server(struct protocol *p, uint32_t node)
+void protocol_on_port(struct protocol *p, uint32_t node, enum protocol_port port)
 {
+    if (!node || node != find_vanished(p))
+        return;
+    if (port == PROTOCOL_PORT_OPEN)
+        p->witness.traced_ms = p->now_ms;
+    if (!has_elapsed(p, p->witness.traced_ms, VANISHED_MS))
+        return;
     for_each_member (p, m)
-        if (m->id == node && node == find_vanished(p))
+        if (m->id == node && (port == PROTOCOL_PORT_CLOSED || protocol_follows_outage(p)))
             m->left = true;
 }
 
@@ -222,9 +229,9 @@ void protocol_reconcile_witness(struct protocol *p)
 {
     uint32_t suspect = find_suspect(p), vanished = find_vanished(p);
 
-    if (!vanished)
+    if (!vanished || p->witness.node != vanished)
         p->witness.traced_ms = p->now_ms;
-    else if (!suspect && has_elapsed(p, p->witness.traced_ms, VANISHED_MS))
+    if (!suspect)
         suspect = vanished;
     if (p->witness.node != suspect)
         p->witness.answer = MEMBER_ANSWER_UNKNOWN;

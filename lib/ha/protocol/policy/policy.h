@@ -15,7 +15,7 @@
 void protocol_detect_hang(struct protocol *p, uint64_t silent_ms);
 void protocol_track_copies(struct protocol *p);
 void protocol_on_witness(struct protocol *p, uint32_t suspect, enum member_answer answer);
-void protocol_on_absent_server(struct protocol *p, uint32_t node);
+void protocol_on_port(struct protocol *p, uint32_t node, enum protocol_port port);
 void protocol_reconcile_witness(struct protocol *p);
 
 /* reachability.c judges whether the local node can be reached. */
