@@ -60,7 +60,7 @@ def pytest_addoption(parser):
     parser.addoption("--minutes", type=float, default=1, help="duration of the test on a busy machine (default: 1)")
     parser.addoption("--megabytes", type=int, default=100, help="size of the dataset to back up and restore (default: 100)")
     parser.addoption("--server", type=Path, action="append", default=[],
-                     help="PREFIX/bin/NAME of another Redis or Valkey server, for test_server_versions.py and "
+                     help="PREFIX/bin/NAME of another Redis or Valkey server, for test_*_versions.py and "
                           "test_backup_servers.py")
     parser.addoption("--client", action="append", default=[],
                      help="additional Sentinel client with the interface of the programs in tests/clients")

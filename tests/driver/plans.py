@@ -68,7 +68,7 @@ def helper_modules():
 
 GATE = ("-m", "gate and not other_profile")
 GUARANTEES = "tests/cluster/profiles/test_guarantees.py"
-SERVER_VERSIONS = "tests/cluster/deployment/test_server_versions.py"
+SERVER_VERSIONS = [f"tests/cluster/deployment/test_{name}_versions.py" for name in ("durable", "server")]
 
 INSTALL = prepare("build", "install", "plain")
 BUILD_TESTS = prepare("build-tests", "make", "plain", "check", "TESTS=")
@@ -89,7 +89,7 @@ PARTS = {
     "lab": [DRIVER, prepare("build-probe", "make", "plain", "tests/probe/connection_probe"),
             pytest("lab", "tests/lab", "tests/observer", "tests/probe", "tests/demo", "tests/bench")],
     "cluster": pytest("cluster", "tests/cluster", "--ignore=tests/cluster/judges", "--ignore=tests/cluster/platforms",
-                      f"--ignore={SERVER_VERSIONS}"),
+                      *(f"--ignore={path}" for path in SERVER_VERSIONS)),
     "judges": [NPM, pytest("judges", "tests/cluster/judges")],
     "apps": [NPM, pytest("apps", "tests/apps")],
     "speed": script("speed", sys.executable, "tests/bench/bench", "--install-dir", BUILD / "root",
@@ -97,7 +97,7 @@ PARTS = {
                     "--faults", "crash", "switchover", "power-off-both", "--token", "3", "--fence-delay", "5"),
     "versions": [
         [conda("redis-8"), conda("valkey-9"),
-         pytest("versions", SERVER_VERSIONS, f"--server={BUILD}/conda/redis-8/bin/redis-server",
+         pytest("versions", *SERVER_VERSIONS, f"--server={BUILD}/conda/redis-8/bin/redis-server",
                 f"--server={BUILD}/conda/valkey-9/bin/valkey-server")],
         [NPM, conda("clients"),
          pytest("client-versions", "tests/apps", "-k", "test_retries or loss_of_the_holder",
