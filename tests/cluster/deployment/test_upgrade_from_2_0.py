@@ -75,6 +75,7 @@ def change_release(cluster, package, stopped=resources_stopped, extra_commands=(
             for node in cluster.lab.nodes:
                 install(node, package, INSTALL)
                 node.run(" && ".join([*extra_commands, "test ! -e /run/redis-ha"]))
+                assert not node.output("find /var/lib/redis-ha -name watermark")
         wait_ok(cluster)
         observer.wait_writes_after(time.monotonic(), 60)
         verdict = observer.finish()
