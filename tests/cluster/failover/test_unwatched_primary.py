@@ -7,6 +7,7 @@ import pytest
 
 from cluster.helpers.broken_links import dropping
 from cluster.helpers.example import REDIS
+from cluster.helpers.outages import save
 
 INTERRUPTION_S = 6
 
@@ -42,3 +43,24 @@ def test_replication_is_interrupted_while_the_monitor_is_late(cluster):
         assert not cluster.processes(primary, "redis-watch")
     finally:
         cluster.signal(primary, "pacemaker-execd", "CONT")
+
+
+def test_the_replicas_restart_while_its_port_is_blocked(cluster):
+    cluster.discard_after_test()
+    primary, replicas = cluster.wait_healthy(), cluster.replicas()
+    cluster.pcs("resource", "update", "redis", "startup_wait=15", "--wait")
+    cluster.via_vip_retrying("SET", "kept", "yes")
+    cluster.wait_replicated()
+    cluster.pcs("node", "maintenance", primary, "--wait")
+    time.sleep(3)
+    cluster.signal(primary, "redis-watch")
+    for name in replicas:
+        save(cluster, name)
+    cluster.pcs("node", "standby", *replicas, "--wait")
+    with dropping(cluster.node(primary), input=f"iif != lo tcp dport {REDIS} tcp flags syn"):
+        cluster.pcs("node", "unstandby", *replicas)
+        time.sleep(12)
+    time.sleep(28)
+    assert [cluster.info(name)["role"] for name in replicas] == ["slave", "slave"]
+    cluster.pcs("node", "unmaintenance", primary)
+    assert cluster.wait_healthy() == primary

@@ -117,6 +117,7 @@ void protocol_on_ring(struct protocol *p, const struct protocol_members *members
             m->has_reported = false;
         if (!present && m->in_ring) {
             m->left = true;
+            m->has_vanished = false;
             m->in_group = false;
         }
         m->in_ring = present;
@@ -417,7 +418,7 @@ void protocol_on_state_message(struct protocol *p, uint32_t node,
     m->last = *state;
     m->last_ms = p->now_ms;
     m->has_state = true;
-    m->left = false;
+    m->left = m->has_vanished = false;
     /* Our heartbeats acknowledge this message, so its sender may rely on being armed (rule 5). */
     if (m->in_group)
         m->peer.is_released = false;

@@ -209,6 +209,10 @@ void protocol_limit_wait(struct protocol *p, struct rank_input *input, struct ra
         p->startup.state = STARTUP_WAIT_LOADING;
         return;
     }
+    /* A server that responds without its daemon is not absent. */
+    if (p->witness.answer == MEMBER_ANSWER_YES &&
+        find_member(p, m, m->id == p->witness.node && !m->in_group))
+        return;
     for (size_t i = 0; i < input->count; i++)
         input->candidate[i].was_disconnected = was_disconnected(p, input->candidate[i].node);
     without_absent = *rank;

@@ -40,6 +40,7 @@ struct protocol_member {
     bool in_ring;       /* Member of the corosync ring */
     bool in_group;      /* Its redis-watch is in the CPG group */
     bool left;          /* Has left the ring since its last state message */
+    bool has_vanished;  /* It counts as having left only because of its port */
     bool has_reported;  /* Has sent its state since it joined the group */
     bool fresh;         /* Has sent its state in the present ring */
     bool has_state;     /* `last` is valid */

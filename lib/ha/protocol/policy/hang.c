@@ -197,12 +197,14 @@ static bool is_awaited(const struct protocol *p, const struct protocol_member *m
     return protocol_quorate(p) && !find_member(p, replica, has_upstream(replica));
 }
 
-/* Returns an awaited server whose node is here without its daemon, or 0. */
+/* Returns an awaited server whose node is here without its daemon, else one that was, or 0. */
 static uint32_t find_vanished(const struct protocol *p)
 {
     const struct protocol_member *found =
         find_member(p, m, m->in_ring && !m->in_group && !m->left && is_awaited(p, m));
 
+    if (!found)
+        found = find_member(p, m, m->has_vanished && !m->in_group && is_awaited(p, m));
     return found ? found->id : 0;
 }
 
@@ -213,15 +215,17 @@ static uint32_t find_vanished(const struct protocol *p)
  */
 void protocol_on_port(struct protocol *p, uint32_t node, enum protocol_port port)
 {
-    if (!node || node != find_vanished(p))
+    struct protocol_member *m = (struct protocol_member *)protocol_find_member(p, node);
+
+    if (!m || node != find_vanished(p))
         return;
-    if (port == PROTOCOL_PORT_OPEN)
+    if (port == PROTOCOL_PORT_OPEN) {
         p->witness.traced_ms = p->now_ms;
-    if (!has_elapsed(p, p->witness.traced_ms, VANISHED_MS))
-        return;
-    for_each_member (p, m)
-        if (m->id == node && (port == PROTOCOL_PORT_CLOSED || protocol_follows_outage(p)))
-            m->left = true;
+        m->left = m->has_vanished = false;
+    } else if (has_elapsed(p, p->witness.traced_ms, VANISHED_MS) &&
+               (port == PROTOCOL_PORT_CLOSED || protocol_follows_outage(p))) {
+        m->left = m->has_vanished = true;
+    }
 }
 
 /* Acts as the second witness by probing a peer's suspect server every PROTOCOL_RETRY_MS. */
