@@ -623,6 +623,17 @@ uint32_t protocol_missing_node(const struct protocol *p)
     return missing;
 }
 
+/* Returns how many of `servers` have reported in this ring, and pass the test. */
+size_t protocol_count_servers(const struct protocol *p, const struct quorum_servers *servers,
+                              member_filter *passes)
+{
+    size_t count = 0;
+
+    for_each_member (p, m)
+        count += m->fresh && quorum_includes(servers, m->id) && passes(p, m);
+    return count;
+}
+
 /* ---- The primary ---- */
 
 const struct protocol_member *protocol_writable_primary(const struct protocol *p)

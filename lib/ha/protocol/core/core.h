@@ -111,6 +111,8 @@ void protocol_write_off(struct protocol *p, uint32_t node);
 bool protocol_intersects_quorums(const struct protocol *p, size_t nodes);
 bool protocol_has_valid_report(const struct protocol_member *m);
 bool protocol_all_reported(const struct protocol *p);
+size_t protocol_count_servers(const struct protocol *p, const struct quorum_servers *servers,
+                              member_filter *passes);
 void protocol_mark_current(struct protocol *p);
 void protocol_reconcile_current(struct protocol *p);
 bool protocol_is_linked(const struct protocol *p, const struct protocol_member *primary);
@@ -195,8 +197,6 @@ void protocol_reconcile_role(struct protocol *p);
 /* voting.c makes the local node an acceptor of the promotion quorum. */
 bool protocol_is_retained(const struct protocol *p, uint32_t node);
 struct quorum_servers protocol_known_servers(const struct protocol *p);
-size_t protocol_count_servers(const struct protocol *p, const struct quorum_servers *servers,
-                              member_filter *passes);
 uint32_t protocol_find_straggler(const struct protocol *p, member_filter *passes);
 bool protocol_has_vote(const struct protocol *p, const struct protocol_member *m);
 void protocol_on_gate(struct protocol *p, const struct protocol_gate *gate);

@@ -36,17 +36,6 @@ struct quorum_servers protocol_known_servers(const struct protocol *p)
     return servers;
 }
 
-/* Returns how many of `servers` have reported in this ring, and pass the test. */
-size_t protocol_count_servers(const struct protocol *p, const struct quorum_servers *servers,
-                              member_filter *passes)
-{
-    size_t count = 0;
-
-    for_each_member (p, m)
-        count += m->fresh && quorum_includes(servers, m->id) && passes(p, m);
-    return count;
-}
-
 /* Returns a retained server of the newest epoch that has not reported or fails the test, or 0. */
 uint32_t protocol_find_straggler(const struct protocol *p, member_filter *passes)
 {
