@@ -18,7 +18,7 @@ static size_t write_datagram(const struct redis_heartbeat_key *with)
 
     enter_interim_ring();
     pass(20, N3 | DISK);
-    sent = (struct datagram){heartbeat_for(3), true, history.display};
+    sent = (struct datagram){heartbeat_for(3), true, history.display, 0};
     sent.heartbeat.state.newest.servers.count = QUORUM_SERVERS_MAX;
     sent.heartbeat.state.reachability.result_count = PATH_PEERS_MAX;
     sent.heartbeat.state.holder_count = REDIS_MEMBERS_MAX;
