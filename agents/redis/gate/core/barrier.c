@@ -192,7 +192,8 @@ void barrier_on_confirmation(struct barrier *barrier, size_t replica, int64_t of
 
     state->answered = state->asked;
     state->offset = offset;
-    release(barrier);
+    if (offset != BARRIER_NO_OFFSET)
+        release(barrier);
 }
 
 void barrier_on_replica(struct barrier *barrier, size_t replica,
