@@ -46,6 +46,8 @@ bool gate_status_read(const char *line, struct gate_status *status)
 {
     char *end = status->problem;
 
+    status->watermark_epoch = 0;
+    status->awaits_disk = false;
     if (fields_parse(line, status_fields, status))
         return false;
     /* The text reaches root's terminal, so it ends at the first character that is not ASCII. */
