@@ -12,6 +12,11 @@ from cluster.helpers.outages import save
 INTERRUPTION_S = 6
 
 
+def kill_unmanaged_daemon(cluster, name):
+    cluster.node(name).run("crm_resource --wait", timeout=60)  # Pacemaker has then canceled the monitors.
+    cluster.signal(name, "redis-watch")
+
+
 def interrupt_replication(cluster, primary, replicas, verdict):
     senders = ", ".join(cluster.host_of(name) for name in replicas)
     with dropping(cluster.node(primary), verdict, input=f"ip saddr {{ {senders} }} tcp dport {REDIS} tcp flags syn"):
@@ -23,8 +28,7 @@ def interrupt_replication(cluster, primary, replicas, verdict):
 def test_replication_is_interrupted_in_maintenance_mode(cluster, verdict):
     primary, replicas = cluster.wait_healthy(), cluster.replicas()
     cluster.pcs("property", "set", "maintenance-mode=true")
-    time.sleep(3)  # The monitors are canceled by then.
-    cluster.signal(primary, "redis-watch")
+    kill_unmanaged_daemon(cluster, primary)
     time.sleep(INTERRUPTION_S)
     assert cluster.via_vip("SET", "unwatched", "yes") == "OK"
     interrupt_replication(cluster, primary, replicas, verdict)
@@ -52,15 +56,15 @@ def test_the_replicas_restart_while_its_port_is_blocked(cluster):
     cluster.via_vip_retrying("SET", "kept", "yes")
     cluster.wait_replicated()
     cluster.pcs("node", "maintenance", primary, "--wait")
-    time.sleep(3)
-    cluster.signal(primary, "redis-watch")
+    kill_unmanaged_daemon(cluster, primary)
     for name in replicas:
         save(cluster, name)
     cluster.pcs("node", "standby", *replicas, "--wait")
     with dropping(cluster.node(primary), input=f"iif != lo tcp dport {REDIS} tcp flags syn"):
         cluster.pcs("node", "unstandby", *replicas)
         time.sleep(12)
-    time.sleep(28)
+    time.sleep(28)  # Nothing may happen, although startup_wait expires.
+    assert not cluster.processes(primary, "redis-watch")
     assert [cluster.info(name)["role"] for name in replicas] == ["slave", "slave"]
     cluster.pcs("node", "unmaintenance", primary)
     assert cluster.wait_healthy() == primary

@@ -253,6 +253,13 @@ def test_the_last_primary_returns_with_newer_data_in_memory(unfenced, primary):
     assert read_set_aside(unfenced.node(primary), "late", "no") == "not saved"
 
 
+def restart_with_slow_load(cluster, name):
+    cluster.node(name).run(f"printf 'key-load-delay 10000\\nloading-process-events-interval-bytes 1024\\n' >>{CONF}")
+    cluster.pcs("resource", "meta", "redis-clone", "is-managed=false", "target-role=Stopped")
+    restart_without(cluster.lab)
+    cluster.pcs("resource", "meta", "redis-clone", "is-managed=", "target-role=")
+
+
 def kill_daemon(cluster, name):
     cluster.signal(name, "redis-watch")
 
@@ -273,21 +280,11 @@ def test_a_loading_server_is_awaited_despite(unfenced, primary, fault):
         save(unfenced, name)
     grow_to(unfenced, 20000)
     save(unfenced, loading)
-    unfenced.node(loading).run(f"printf 'key-load-delay 10000\\nloading-process-events-interval-bytes 1024\\n' >>{CONF}")
-    unfenced.pcs("resource", "meta", "redis-clone", "is-managed=false", "target-role=Stopped")
-    restart_without(unfenced.lab)
-    unfenced.pcs("resource", "meta", "redis-clone", "is-managed=", "target-role=")
+    restart_with_slow_load(unfenced, loading)
     wait_text(unfenced, other, "a server is still loading")
     fault(unfenced, loading)
     time.sleep(RESTART_S)
     assert unfenced.promoted() is None
-
-
-def restart_with_slow_load(cluster, name):
-    cluster.node(name).run(f"printf 'key-load-delay 10000\\nloading-process-events-interval-bytes 1024\\n' >>{CONF}")
-    cluster.pcs("resource", "meta", "redis-clone", "is-managed=false", "target-role=Stopped")
-    restart_without(cluster.lab)
-    cluster.pcs("resource", "meta", "redis-clone", "is-managed=", "target-role=")
 
 
 def test_the_loading_last_primary_is_awaited_without_its_daemon(unfenced, primary):
