@@ -162,10 +162,21 @@ def observe_broken_link(cluster, ends, holder, crash_after=None, checks_status=F
 
 def observe_large_packets(cluster, kind, hold_s=2 * LOOP_S):
     """The node of PRIMARY loses large packets while a client writes 2 kB."""
+    waits = {}
+
+    def writes_large_value():
+        """Gives up after a second, because a connection to the affected node just hangs."""
+        command = ["timeout", "1", "redis-cli", "-h", cluster.example.vip, "-p", cluster.writes_port, "SET", "large", "x" * 2048]
+        return cluster.lab.client.output(command, env={"REDISCLI_AUTH": cluster.example.password}) == "OK"
+
     def fault(observer):
-        cluster.wait(lambda: cluster.via_vip("SET", "large", "x" * 2048) == "OK", FAILOVER_S, "a large value is written")
+        began = time.monotonic()
+        cluster.wait(writes_large_value, FAILOVER_S, "a large value is written")
+        waits["large value"] = time.monotonic() - began
         keeps_writing(observer, 0)
 
     arrange(cluster, "n2" if kind in ("sent", "requests") else PRIMARY)
-    return observe(cluster, large_packets_lost(cluster, PRIMARY, kind), fault=fault,
-                   afterwards=lambda observer: keeps_writing(observer, hold_s))
+    outcome = observe(cluster, large_packets_lost(cluster, PRIMARY, kind), fault=fault,
+                      afterwards=lambda observer: keeps_writing(observer, hold_s))
+    outcome.gaps |= waits
+    return outcome
