@@ -409,6 +409,10 @@ static void report_reason(const char *name, char *reason)
       strcpy(n1->redis.peer.broken_link, "n3"); strcpy(n3->redis.peer.broken_link, "n1"); fall_silent(n3)) \
     X(primary_has_resigned, DEGRADED, "primary-resigned node=n2", \
       replace_silent_primary(); n2->redis.peer.has_resigned = true; strcpy(vip->node, "n1")) \
+    X(local_primary_has_resigned, UNKNOWN, "primary-resigned node=n1", \
+      n1->redis.peer.has_resigned = true; facts.report.state = REPORT_NO_QUORUM) \
+    X(resigned_without_quorum, UNKNOWN, "no-quorum | primary-resigned", \
+      n1->redis.peer.has_resigned = true; facts.report.state = REPORT_NO_QUORUM; facts.quorate = false) \
     X(silent_node_has_the_vip, DOWN, "node-silent node=n2 address=192.0.2.10", \
       replace_silent_primary()) \
     X(vip_has_left_the_silent_node, DEGRADED, "node-silent node=n2", \
@@ -544,6 +548,7 @@ static void report_reason(const char *name, char *reason)
     X(replica_offline, DEGRADED, "node-offline node=n3 successors=n1", power_off(n3)) \
     X(no_replica_runs, DEGRADED, "redis-stopped node=n1 no_successor=yes | redis-stopped node=n3", \
       stop_redis(n1); stop_redis(n3)) \
+    X(replica_lacks_its_daemon, DEGRADED, "watch-missing node=n3", n3->redis.presence = REPORT_SILENT) \
     X(replica_in_standby, DEGRADED, "node-standby node=n3", stop_redis(n3); n3->standby = true) \
     X(standby_after_failure, DEGRADED, "node-standby standby_failure=shop is_permanent= is_transient=", \
       stop_redis(n3); n3->standby = true; strcpy(n3->standby_failure, "shop")) \

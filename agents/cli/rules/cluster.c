@@ -76,7 +76,8 @@ void rule_stalled_ring(const struct facts *facts, struct findings *findings)
             escalate_without_primary(facts, findings_add(findings, FINDING_LINK_BROKEN, node->name,
                                                          "other", peer->broken_link));
         if (peer->has_resigned)
-            findings_add(findings, FINDING_PRIMARY_RESIGNED, node->name);
+            finding_escalate(findings_add(findings, FINDING_PRIMARY_RESIGNED, node->name),
+                             facts_are_current(facts) ? SERVICE_DEGRADED : SERVICE_UNKNOWN);
     }
     if (!facts_are_current(facts))
         return;

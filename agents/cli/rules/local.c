@@ -29,8 +29,12 @@ static void report_no_quorum(const struct facts *facts, struct findings *finding
     bool is_writable = local && local->status == PROTOCOL_STATUS_PRIMARY;
     bool has_lost_corosync = facts->watch == FACTS_RESPONDED && !facts->corosync_runs;
     enum finding_id id = has_lost_corosync ? FINDING_COROSYNC_STOPPED : FINDING_NO_QUORUM;
-    struct finding *finding = findings_add(findings, id, facts->here);
+    struct finding *finding;
 
+    /* It has withdrawn by itself, which rule_stalled_ring() reports. */
+    if (local && local->peer.has_resigned && facts->quorate && !has_lost_corosync)
+        return;
+    finding = findings_add(findings, id, facts->here);
     if (!facts_are_from_proxy(facts))
         finding_set(finding, is_writable ? "is_writable" : "is_read_only", finding_flag(true));
     if (has_lost_corosync)

@@ -57,6 +57,8 @@ static void explain_stopped_server(const struct facts *facts, const struct facts
         report_failed_server(facts, node, findings);
     else if (node->is_unhealthy)
         findings_add(findings, FINDING_NODE_UNHEALTHY, node->name);
+    else if (node->runs && node->redis.presence == REPORT_SILENT && !awaits_promotion(facts))
+        findings_add(findings, FINDING_WATCH_MISSING, node->name);
     else if (!awaits_promotion(facts))
         findings_add(findings, FINDING_REDIS_STOPPED, node->name);
 }
