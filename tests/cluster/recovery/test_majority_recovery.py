@@ -5,6 +5,7 @@ import pytest
 
 from cluster.helpers.broken_links import dropping
 from cluster.helpers.backup_kit import BACKUPS, LONG
+from cluster.helpers.findings import wait_finding
 from cluster.helpers.setup_cluster import CONF, DATA
 from cluster.helpers.site_outage import assert_nothing_lost, boot, damage, is_set_aside, orderly_stop, power_failure, wait_ok
 from cluster.helpers.synchronous_kit import lagging, wait_counted
@@ -76,7 +77,9 @@ def test_one_aof_is_damaged(cluster, ledger, role, kind):
     remains = damage(node, kind)
     boot(cluster.lab)
     assert_recovers(cluster, ledger)
-    assert remains is None or is_set_aside(node, remains)
+    if remains is not None:
+        assert is_set_aside(node, remains)
+        wait_finding(cluster, behind, "aof-damaged", on=node.name)
 
 
 @pytest.mark.release

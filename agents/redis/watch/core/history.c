@@ -742,6 +742,7 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
                                      .keys = h->display.keys,
                                      .killed = h->was_killed,
                                      .set_aside_epoch = h->display.set_aside_epoch,
+                                     .damaged = h->display.damaged,
                                      .diagnostics = p->diagnostics,
                                      .totals = h->record.totals};
 
