@@ -48,6 +48,7 @@ class Lab:
         token: corosync's token timeout in seconds.
         transport: corosync's transport, knet or udpu.
         data_disks: a power failure discards unsynced data of Redis and the agents. This needs loop devices.
+            With "stallable", Node.disks_stalled() works too, but each sync takes longer.
         systemd: boot the nodes with the host's systemd. This needs cgroup2.
         proxies: how many of the nodes, the last ones, have no vote and no Redis. The others then have no HAProxy.
         routed: give each node a subnet of its own, with a round trip of 2 ms to the others. This needs /dev/net/tun.

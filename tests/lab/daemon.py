@@ -107,7 +107,8 @@ class Daemon:
         if disks:
             root = disk.create(disks, self.config, machine.name)
             if self.config["data_disks"] and machine.name not in self.config["proxies"]:
-                machine.data_disks = [data_disk.DataDisk(root, path) for path in data_disk.DIRECTORIES]
+                is_stallable = self.config["data_disks"] == "stallable"
+                machine.data_disks = [data_disk.DataDisk(root, path, is_stallable) for path in data_disk.DIRECTORIES]
         machine.power_on()
         _report(booted=machine.name)
 

@@ -3,34 +3,57 @@
 
 An overlay keeps the host's page cache, so it proves nothing about fsync(). These are ext4 images
 on loop devices, which the kernel frees together with the mount namespace of the lab daemon.
+
+A stallable disk has its image in another such file system. While that one is frozen, the page cache
+keeps working and the device does not, as with network storage that hesitates.
 """
 
 import fcntl
 import os
 import struct
 
-from . import kernel, switch
+from . import frost, kernel, switch
 
 DIRECTORIES = ("var/lib/redis", "var/lib/redis-ha")
-SIZE = "2G"  # The images are sparse.
+SIZE = "16G"  # The images are sparse.
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
 
 
+def storage_of(root, directory):
+    """Returns the directory that holds the image of a disk."""
+    return root.with_name(f"{os.path.basename(directory)}.storage")
+
+
+def _format(image):
+    switch.call(["mkfs.ext4", "-q", "-N", "4096", "-J", "size=64", str(image), SIZE])
+
+
+def _mount(image, path):
+    switch.call(["mount", "-o", "loop,noinit_itable", str(image), str(path)])
+
+
 class DataDisk:
-    def __init__(self, root, directory):
+    def __init__(self, root, directory, is_stallable):
         """Replaces an empty directory below a node's root, and keeps its owner and mode."""
-        self.path = root / directory
-        self.image = root.with_name(f"{self.path.name}.img")
+        self.path, self.is_stallable = root / directory, is_stallable
+        storage = storage_of(root, directory)
+        storage.mkdir()
+        if is_stallable:
+            _format(storage.with_suffix(".img"))
+            _mount(storage.with_suffix(".img"), storage)
+        self.image = storage / "disk.img"
         before = self.path.stat()
-        switch.call(["mkfs.ext4", "-q", str(self.image), SIZE])
-        self._mount()
+        _format(self.image)
+        _mount(self.image, self.path)
         os.chown(self.path, before.st_uid, before.st_gid)
         self.path.chmod(before.st_mode)
         (self.path / "lost+found").rmdir()
         switch.call(["sync", "--file-system", str(self.path)])
 
-    def _mount(self):
-        switch.call(["mount", "-o", "loop,noinit_itable", str(self.image), str(self.path)])
+    def end_stall(self):
+        """Lets the processes that wait for the disk exit."""
+        if self.is_stallable:
+            frost.thaw(self.image.parent)
 
     def _mount_again(self):
         kernel.unmount(self.path)
@@ -38,7 +61,7 @@ class DataDisk:
         copy = self.image.with_suffix(".new")
         switch.call(["cp", "--sparse=always", str(self.image), str(copy)])
         copy.replace(self.image)
-        self._mount()
+        _mount(self.image, self.path)
 
     def lose_power(self):
         """Discards unsynced data. No process of the node may be running."""

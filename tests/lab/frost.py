@@ -2,9 +2,10 @@
 """Simulates a hung disk: `with frozen(DIRECTORY)` freezes its file system with FIFREEZE.
 
 The file system must be on a loop device. Processes that wait for it cannot be killed, so a separate
-process thaws it when the context ends, when the test is killed, or after a minute.
+process thaws it when the context ends, when the test is killed, or after five minutes.
 """
 
+import errno
 import fcntl
 import os
 import select
@@ -15,7 +16,7 @@ from contextlib import contextmanager
 
 FREEZE, THAW = 0xC0045877, 0xC0045878  # From linux/fs.h
 LOOP = 7                               # Major number of loop devices
-MAX_SECONDS = 60.0
+MAX_SECONDS = 300.0
 
 
 @contextmanager
@@ -31,6 +32,18 @@ def frozen(directory):
             helper.wait()
 
 
+def thaw(directory):
+    """Thaws a file system, unless it is not frozen."""
+    handle = os.open(directory, os.O_RDONLY | os.O_DIRECTORY)
+    try:
+        fcntl.ioctl(handle, THAW, 0)
+    except OSError as failure:
+        if failure.errno != errno.EINVAL:
+            raise
+    finally:
+        os.close(handle)
+
+
 def freeze_until_eof(directory):
     for number in (signal.SIGHUP, signal.SIGINT, signal.SIGTERM):
         signal.signal(number, signal.SIG_IGN)
@@ -42,7 +55,7 @@ def freeze_until_eof(directory):
         os.write(1, b"frozen\n")
         select.select([0], [], [], MAX_SECONDS)
     finally:
-        fcntl.ioctl(handle, THAW, 0)
+        thaw(f"/proc/self/fd/{handle}")
 
 
 if __name__ == "__main__":

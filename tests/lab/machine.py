@@ -99,6 +99,8 @@ class Machine:
             if not self.is_on:
                 return
             os.kill(kernel.pid_seen_by_parent_namespace(self.pid), signal.SIGKILL)
+            for disk in self.data_disks:
+                disk.end_stall()
             try:
                 self.process.wait(KILL_TIMEOUT)
             except subprocess.TimeoutExpired:

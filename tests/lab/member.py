@@ -10,18 +10,19 @@ import os
 import shutil
 import subprocess
 import sys
-from contextlib import contextmanager
+from contextlib import ExitStack, contextmanager
 from pathlib import Path
 from xml.etree import ElementTree
 
 from valkey import named
 
-from . import kernel, launch
+from . import data_disk, frost, kernel, launch
 from .errors import LabError
 from .init import ENVIRONMENT
 
 RUN_TIMEOUT = 60.0
 ENTER = Path(__file__).with_name("enter.py")
+SLOW_FSYNC_SOURCE, SLOW_FSYNC = Path(__file__).with_name("slow_fsync.c"), "/usr/lib/lab-slow-fsync.so"
 
 
 class Member:
@@ -184,6 +185,26 @@ class Node(Member):
     def drop(self, port):
         """Blocks a TCP port in both directions between this node and the others, until lab.clear()."""
         self.lab.state_dir.call(do="fault", nodes=[self.name], port=int(port))
+
+    # Disks
+
+    def delay_fsync(self, milliseconds):
+        """Adds a delay to each sync of the programs that have started since the first call. It survives a reboot."""
+        self.write("/etc/lab-fsync-delay", str(round(milliseconds * 1000)))
+        if not self.on_disk(SLOW_FSYNC).exists():
+            subprocess.run(["cc", "-shared", "-fPIC", "-o", self.on_disk(SLOW_FSYNC), SLOW_FSYNC_SOURCE], check=True)
+            self.write("/etc/ld.so.preload", f"{SLOW_FSYNC}\n")
+
+    @contextmanager
+    def disks_stalled(self, *directories):
+        """No write reaches the disks of these directories (default: all) until the context ends or the node loses power.
+
+        The lab must have data_disks="stallable".
+        """
+        with ExitStack() as stalls:
+            for directory in directories or data_disk.DIRECTORIES:
+                stalls.enter_context(frost.frozen(data_disk.storage_of(self.on_disk(""), directory)))
+            yield
 
     # Files and cluster status
 

@@ -8,6 +8,6 @@
         assert verdict.lost_confirmed == [] and verdict.two_at_once == []
 """
 
-from .handle import Observer, ObserverError, OldAndNew, Readiness, Verdict, Visits
+from .handle import Crowd, Observer, ObserverError, OldAndNew, Readiness, Verdict, Visits
 
-__all__ = ["Observer", "ObserverError", "OldAndNew", "Readiness", "Verdict", "Visits"]
+__all__ = ["Crowd", "Observer", "ObserverError", "OldAndNew", "Readiness", "Verdict", "Visits"]

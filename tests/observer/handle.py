@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Starts the programs `observe`, `visit`, `old_and_new` and `poll_ready`, collects their events, and requests their reports."""
+"""Starts the programs of this directory, collects their events, and requests their reports."""
 
 import json
 import queue
@@ -11,7 +11,7 @@ from itertools import dropwhile
 from pathlib import Path
 
 OBSERVE, VISIT, OLD_AND_NEW = (Path(__file__).with_name(name) for name in ("observe", "visit", "old_and_new"))
-POLL_READY = Path(__file__).with_name("poll_ready")
+CROWD, POLL_READY = (Path(__file__).with_name(name) for name in ("crowd", "poll_ready"))
 REPORT_TIMEOUT = 120.0    # `finish` reads all writes back, which takes a while.
 
 
@@ -241,6 +241,21 @@ class OldAndNew(Program):
 
     def have_written_after(self, moment):
         return all(times and times[-1] > moment for times in self.times().values())
+
+
+class Crowd(Program):
+    """Keeps `count` idle clients connected."""
+
+    def __init__(self, client, address, password_file, count):
+        super().__init__(client, CROWD, *address, password_file, count)
+        self.count = count
+
+    def report(self):
+        """Returns the number of clients that are "served", and how often one has been "closed"."""
+        return self._request("report")
+
+    def is_served(self):
+        return self.report()["served"] == self.count
 
 
 class Readiness(Program):

@@ -9,6 +9,7 @@ from cluster.helpers.balancer import BalancedCluster
 from cluster.helpers.faults import is_unclean, node_lost
 from cluster.helpers.findings import report
 from cluster.helpers.heartbeats import ring_changes
+from cluster.helpers.load import SlowDiskCluster
 from cluster.helpers.proxies import ProxyCluster
 from cluster.helpers.second_instance import add_cache
 from cluster.helpers.setup_cluster import ProfileCluster
@@ -42,6 +43,7 @@ TOPOLOGIES = {
     "cache": Topology(ProfileCluster, has_cache=True),
     "balancer-cache": Topology(BalancedCluster, {"routed": True}, has_cache=True),
     "disks": Topology(DiskCluster, {"data_disks": True}),
+    "slow-disks": Topology(SlowDiskCluster, {"data_disks": "stallable"}),
 }
 
 
