@@ -129,6 +129,7 @@ static void durable_release_needs_watermarks_of_both(void **state)
     barrier_on_confirmation(&barrier, 0, 10);
     assert_false(is_released());
     assert_false(barrier_is_stalled_by_watermark(&barrier));
+    query(PRIMARY("a", 10)); /* The barrier notices the last progress. */
     now_us += BARRIER_LIMIT_US;
     query(PRIMARY("a", 24));
     assert_false(barrier_is_stalled_by_watermark(&barrier));
@@ -211,6 +212,35 @@ static void stall_lasts_while_replicas_are_late(void **state)
     assert_false(barrier.is_stalled);
 }
 
+static void replicas_that_advance_cause_no_stall(void **state)
+{
+    hold_at(1000);
+    for (int64_t offset = 11; offset < 20; offset++) {
+        confirm(0, REPLICA("a", offset));
+        now_us += BARRIER_LIMIT_US / 2;
+        query(PRIMARY("a", 1000));
+        assert_false(barrier.is_stalled);
+    }
+    now_us += BARRIER_LIMIT_US;
+    query(PRIMARY("a", 1000));
+    assert_true(barrier.is_stalled);
+}
+
+static void window_follows_the_rate_of_the_replicas(void **state)
+{
+    const int64_t offset = barrier.measured + 8 * (int64_t)BARRIER_WINDOW_MIN;
+
+    assert_int_equal(barrier.window, BARRIER_WINDOW_MIN);
+    hold_at(offset);
+    confirm(0, REPLICA("a", offset));
+    now_us += 2 * BARRIER_WINDOW_US;
+    query(PRIMARY("a", offset));
+    assert_int_equal(barrier.window, 4 * BARRIER_WINDOW_MIN);
+    now_us += BARRIER_WINDOW_US;
+    query(PRIMARY("a", offset));
+    assert_int_equal(barrier.window, BARRIER_WINDOW_MIN);
+}
+
 static void busy_primary_causes_no_stall(void **state)
 {
     barrier_ask_primary(&barrier);
@@ -249,6 +279,8 @@ int main(void)
         cmocka_unit_test_setup(new_session_forgets_confirmations, setup),
         cmocka_unit_test_setup(lost_connection_forgets_confirmations, setup),
         cmocka_unit_test_setup(stall_lasts_while_replicas_are_late, setup),
+        cmocka_unit_test_setup(replicas_that_advance_cause_no_stall, setup),
+        cmocka_unit_test_setup(window_follows_the_rate_of_the_replicas, setup),
         cmocka_unit_test_setup(busy_primary_causes_no_stall, setup),
         cmocka_unit_test_setup(full_ring_releases_nothing_early, setup),
     };

@@ -22,6 +22,7 @@
 #define DELAY_MAX_US       10000
 #define FAILURE_US         5000 /* Each failure in a row adds this to the delay of a connection. */
 #define REPLICA_TIMEOUT_US 1500000 /* redis-watch detects a hang of the local server. */
+#define SLOW_REPLY_US      1000000
 #define REFUSED_US         3000000 /* redis-watch has this long to supply new credentials. */
 
 struct server {
@@ -80,6 +81,8 @@ static void on_local_result(void *data, int rc, const struct barrier_position *p
     else if (!poller->refused_since_us)
         poller->refused_since_us = clock_us();
     gate_writer_on_position(poller->writer, position, server->query.started_us);
+    if (rc == -EBUSY || clock_us() - server->query.started_us >= SLOW_REPLY_US)
+        barrier_on_primary_delay(poller->barrier, clock_us());
     if (rc == -EBUSY)
         return;
 
@@ -89,9 +92,9 @@ static void on_local_result(void *data, int rc, const struct barrier_position *p
         gate_relay_update(poller->relay);
         gate_relay_disconnect_all(poller->relay);
     } else if (poller->barrier->is_stalled && !was_stalled) {
-        log_error("closing all clients: too few servers have confirmed writes in time");
+        log_error("closing all clients: too few servers make progress");
     } else if (was_stalled && !poller->barrier->is_stalled) {
-        log_notice("accepting clients again: the servers have caught up");
+        log_notice("accepting clients again: the servers make progress");
     }
     if (poller->barrier->has_session && poller->barrier->orders.is_durable)
         gate_writer_request(poller->writer, server->offset);

@@ -3,6 +3,9 @@
  * A client has a stream for each direction. A stream stops reading while its buffer is full, so
  * back-pressure reaches the sender through TCP. Only `sendable` bytes ever leave a buffer, and for
  * replies that number grows nowhere but in release_hold().
+ *
+ * Requests are also limited by the barrier's window, so that the replicas stay close. Each client
+ * may always use its share of it, so one with small requests does not queue behind a bulk load.
  */
 #include "agents/redis/gate/relay.h"
 
@@ -15,6 +18,7 @@
 #include <sys/socket.h>
 
 #define READ_MAX    (64 << 10)
+#define SHARE_MIN   512
 #define LARGE_REPLY 1024
 /* A client that has lost its server is closed if it reads nothing for this long. */
 #define LINGER_S 10
@@ -27,7 +31,7 @@ struct stream {
     bool was_reset;  /* It has ended with an error. */
 };
 
-/* A run of bytes in the buffer of replies that waits for one ticket. */
+/* A run of bytes that waits for one ticket. */
 struct hold {
     TAILQ_ENTRY(hold) entry;
     struct client *client;
@@ -49,6 +53,8 @@ struct client {
     struct stream requests, replies;
     /* The older hold keeps its ticket, so that a steady flow of replies cannot postpone it. */
     struct hold holds[2];
+    struct hold unconfirmed; /* Its requests that count toward the window. */
+    bool is_throttled;       /* No more are read until that ticket is released. */
 };
 
 struct gate_relay {
@@ -59,8 +65,10 @@ struct gate_relay {
     void *data;
     struct client_list waiting, connected, closing;
     size_t clients, clients_max;
-    struct hold_list holds; /* In the order of their tickets. */
-    size_t buffered;        /* The bytes in all buffers. */
+    struct hold_list holds;            /* In the order of their tickets. */
+    struct hold_list unconfirmed;      /* Likewise. */
+    size_t senders, unconfirmed_bytes; /* The length of that list, and the sum of its bytes. */
+    size_t buffered;                   /* The bytes in all buffers. */
     uint64_t activity, released_holds, held_us, unanswered;
 };
 
@@ -77,11 +85,11 @@ static size_t stream_room(const struct gate_relay *relay, const struct stream *s
     return length < limit ? limit - length : 0;
 }
 
-/* Reads once from the source. Returns the number of bytes. An error ends the stream. */
-static size_t stream_receive(struct gate_relay *relay, struct stream *stream)
+/* Reads up to `limit` bytes, and returns their number. An error ends the stream. */
+static size_t stream_receive(struct gate_relay *relay, struct stream *stream, size_t limit)
 {
     char bytes[READ_MAX];
-    size_t room = MIN(stream_room(relay, stream), sizeof(bytes));
+    size_t room = MIN(stream_room(relay, stream), MIN(limit, sizeof(bytes)));
     ssize_t count;
 
     if (!room)
@@ -132,10 +140,10 @@ static void set_event(struct event *event, bool is_wanted, const struct timeval 
         abort();
 }
 
-static void stream_set_events(const struct gate_relay *relay, struct stream *stream,
+static void stream_set_events(const struct gate_relay *relay, struct stream *stream, bool may_read,
                               const struct timeval *write_timeout)
 {
-    set_event(stream->readable, stream_room(relay, stream) > 0, NULL);
+    set_event(stream->readable, may_read && stream_room(relay, stream) > 0, NULL);
     set_event(stream->writable, stream->sendable > 0, write_timeout);
 }
 
@@ -200,6 +208,44 @@ static void abandon_holds(struct client *client)
     client->replies.has_ended = true;
 }
 
+/* ---- Back-pressure ---- */
+
+/* Returns the bytes of requests that may be read now. That is never 0 if none is unconfirmed. */
+static size_t request_allowance(const struct client *client)
+{
+    const struct gate_relay *relay = client->relay;
+    size_t window = relay->barrier->window;
+    size_t share = MAX(window / (relay->senders + 1), SHARE_MIN);
+
+    return MAX(window - MIN(window, relay->unconfirmed_bytes),
+               share - MIN(share, client->unconfirmed.length));
+}
+
+static void uncount_requests(struct client *client)
+{
+    struct gate_relay *relay = client->relay;
+
+    if (!client->unconfirmed.length)
+        return;
+    TAILQ_REMOVE(&relay->unconfirmed, &client->unconfirmed, entry);
+    relay->senders--;
+    relay->unconfirmed_bytes -= client->unconfirmed.length;
+    client->unconfirmed.length = 0;
+}
+
+static void count_requests(struct client *client, size_t length)
+{
+    struct gate_relay *relay = client->relay;
+
+    length += client->unconfirmed.length;
+    uncount_requests(client);
+    client->unconfirmed = (struct hold){
+        .client = client, .length = length, .ticket = barrier_next_ticket(relay->barrier)};
+    TAILQ_INSERT_TAIL(&relay->unconfirmed, &client->unconfirmed, entry);
+    relay->senders++;
+    relay->unconfirmed_bytes += length;
+}
+
 /* ---- Clients ---- */
 
 static void client_move(struct client *client, struct client_list *list)
@@ -216,6 +262,7 @@ static void client_move(struct client *client, struct client_list *list)
 static void client_close(struct client *client)
 {
     abandon_holds(client);
+    uncount_requests(client);
     stream_close(client->relay, &client->requests);
     stream_close(client->relay, &client->replies);
     cleanup_closep(&client->server_fd);
@@ -249,15 +296,21 @@ static void client_pump(struct client *client)
         client_close(client);
         return;
     }
-    stream_set_events(relay, requests, NULL);
-    stream_set_events(relay, replies, replies->has_ended ? &linger : NULL);
+    stream_set_events(relay, requests, !client->is_throttled, NULL);
+    stream_set_events(relay, replies, true, replies->has_ended ? &linger : NULL);
 }
 
 static void on_request(evutil_socket_t fd, short what, void *data)
 {
     struct client *client = data;
+    size_t length = stream_receive(client->relay, &client->requests, request_allowance(client));
 
-    client->requests.sendable += stream_receive(client->relay, &client->requests);
+    client->requests.sendable += length;
+    if (length)
+        count_requests(client, length);
+    client->is_throttled = !request_allowance(client);
+    if (client->is_throttled) /* A part of a large request has no reply that would cause a query. */
+        (void)barrier_hold(client->relay->barrier);
     client->relay->activity++;
     client_pump(client);
 }
@@ -265,7 +318,7 @@ static void on_request(evutil_socket_t fd, short what, void *data)
 static void on_reply(evutil_socket_t fd, short what, void *data)
 {
     struct client *client = data;
-    size_t length = stream_receive(client->relay, &client->replies);
+    size_t length = stream_receive(client->relay, &client->replies, READ_MAX);
 
     if (length)
         add_hold(client, length);
@@ -317,6 +370,7 @@ static void client_disconnect(struct client *client)
     int server_fd = client->server_fd;
 
     abandon_holds(client);
+    uncount_requests(client);
     stream_discard(client->relay, &client->requests);
     client->server_fd = -1;
     client_move(client, &client->relay->closing);
@@ -350,6 +404,7 @@ struct gate_relay *gate_relay_open(struct event_base *base, struct barrier *barr
     TAILQ_INIT(&relay->connected);
     TAILQ_INIT(&relay->closing);
     TAILQ_INIT(&relay->holds);
+    TAILQ_INIT(&relay->unconfirmed);
     return relay;
 }
 
@@ -405,11 +460,22 @@ static void admit_or_close(struct client *client)
         client_connect(client);
 }
 
+static void confirm_requests(struct client *client)
+{
+    uncount_requests(client);
+    if (!client->is_throttled)
+        return;
+    client->is_throttled = false;
+    client_pump(client);
+}
+
 void gate_relay_update(struct gate_relay *relay)
 {
     int64_t now_us = clock_us();
     struct hold *hold;
 
+    while ((hold = TAILQ_FIRST(&relay->unconfirmed)) && hold->ticket <= relay->barrier->released)
+        confirm_requests(hold->client);
     while ((hold = TAILQ_FIRST(&relay->holds)) && hold->ticket <= relay->barrier->released) {
         release_hold(relay, hold, now_us);
         client_pump(hold->client);

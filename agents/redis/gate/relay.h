@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Relays each client over a connection of its own to the local server. Requests pass at once, and
- * replies when the barrier has released them. No byte is ever inspected.
+ * Relays each client over a connection of its own to the local server. Requests pass as far as the
+ * barrier's window allows, and replies when it has released them. No byte is ever inspected.
  */
 #ifndef RHA_REDIS_GATE_RELAY_H
 #define RHA_REDIS_GATE_RELAY_H

@@ -27,7 +27,9 @@ bool barrier_is_of_epoch(const struct barrier_orders *orders,
 static void begin_session(struct barrier *barrier, int64_t offset)
 {
     barrier->has_session = true;
-    barrier->watermark = BARRIER_NO_OFFSET;
+    barrier->watermark = barrier->confirmed = BARRIER_NO_OFFSET;
+    barrier->measured = offset;
+    barrier->window = BARRIER_WINDOW_MIN;
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++)
         barrier->replica[i] = (struct barrier_replica){.offset = BARRIER_NO_OFFSET};
     if (barrier->released_epoch == barrier->orders.epoch)
@@ -64,10 +66,15 @@ bool barrier_configure(struct barrier *barrier, const struct barrier_orders *ord
 
 /* ---- Queries ---- */
 
+/* An outstanding query may have been executed before the command that caused a reply. */
+uint64_t barrier_next_ticket(const struct barrier *barrier)
+{
+    return barrier->queries + 1;
+}
+
 uint64_t barrier_hold(struct barrier *barrier)
 {
-    /* An outstanding query may have been executed before the command that caused this reply. */
-    barrier->issued = barrier->queries + 1;
+    barrier->issued = barrier_next_ticket(barrier);
     return barrier->issued;
 }
 
@@ -162,6 +169,57 @@ static void stamp(struct barrier *barrier, int64_t offset, int64_t now_us)
     barrier->stamped = barrier->asked;
 }
 
+/* Returns the highest offset that enough servers have, even in the middle of a batch. */
+static int64_t majority_offset(const struct barrier *barrier)
+{
+    int64_t highest = BARRIER_NO_OFFSET;
+
+    for (size_t i = 0; i < BARRIER_REPLICAS_MAX && barrier->orders.required; i++) {
+        const struct barrier_batch part = {.offset = barrier->replica[i].offset};
+
+        if (part.offset > highest &&
+            count_confirmations(barrier, &part) >= barrier->orders.required)
+            highest = part.offset;
+    }
+    return barrier->orders.is_durable ? MIN(highest, barrier->watermark) : highest;
+}
+
+/* Servers that advance are waited for, however far behind they are. */
+static void track_progress(struct barrier *barrier, int64_t offset, int64_t now_us)
+{
+    int64_t confirmed = majority_offset(barrier), idle_us = 0;
+
+    if (confirmed > barrier->confirmed) {
+        barrier->confirmed = confirmed;
+        barrier->progress_us = now_us;
+    }
+    if (barrier->count)
+        idle_us = now_us - MAX(barrier->progress_us, barrier->batch[barrier->first].since_us);
+    barrier->is_stalled = idle_us >= BARRIER_LIMIT_US;
+    if (idle_us < BARRIER_LIMIT_US / 4)
+        barrier->timely_offset = offset;
+    if (now_us - barrier->sampled_us >= BARRIER_LIMIT_US / 4) {
+        barrier->recent_offset[0] = barrier->recent_offset[1];
+        barrier->recent_offset[1] = offset;
+        barrier->sampled_us = now_us;
+    }
+}
+
+/* The window grows at once, and shrinks at the end of each measurement. */
+static void adapt_window(struct barrier *barrier, int64_t now_us)
+{
+    int64_t elapsed_us = now_us - barrier->measured_us;
+    int64_t bytes = MIN(MAX(barrier->confirmed - barrier->measured, 0), INT32_MAX);
+
+    if (elapsed_us >= BARRIER_WINDOW_US) {
+        bytes = bytes * BARRIER_WINDOW_US / elapsed_us;
+        barrier->window = BARRIER_WINDOW_MIN;
+        barrier->measured = MAX(barrier->measured, barrier->confirmed);
+        barrier->measured_us = now_us;
+    }
+    barrier->window = MAX(barrier->window, (size_t)MIN(bytes, BARRIER_WINDOW_MAX));
+}
+
 bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *position,
                         int64_t now_us)
 {
@@ -172,18 +230,15 @@ bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *
         begin_session(barrier, position->offset);
     stamp(barrier, position->offset, now_us);
     release(barrier);
-    /* Only the replicas have a time limit. A primary that is busy with a script is waited for. */
-    int64_t held_us = barrier->count ? now_us - barrier->batch[barrier->first].since_us : 0;
-
-    barrier->is_stalled = held_us >= BARRIER_LIMIT_US;
-    if (held_us < BARRIER_LIMIT_US / 4)
-        barrier->timely_offset = position->offset;
-    if (now_us - barrier->sampled_us >= BARRIER_LIMIT_US / 4) {
-        barrier->recent_offset[0] = barrier->recent_offset[1];
-        barrier->recent_offset[1] = position->offset;
-        barrier->sampled_us = now_us;
-    }
+    track_progress(barrier, position->offset, now_us);
+    adapt_window(barrier, now_us);
     return false;
+}
+
+void barrier_on_primary_delay(struct barrier *barrier, int64_t now_us)
+{
+    if (!barrier->is_stalled)
+        barrier->progress_us = now_us;
 }
 
 void barrier_on_confirmation(struct barrier *barrier, size_t replica, int64_t offset)

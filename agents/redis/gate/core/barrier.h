@@ -25,8 +25,12 @@
 #define BARRIER_REPLICAS_MAX 9
 #define BARRIER_BATCHES_MAX  256
 #define BARRIER_REPLID_SIZE  41
-#define BARRIER_LIMIT_US     4000000 /* Replicas have this long to show an offset. */
+#define BARRIER_LIMIT_US     4000000 /* The servers may make no progress for this long. */
 #define BARRIER_NO_OFFSET    (-1)
+/* The window is what the servers confirm in this time, within these limits in bytes. */
+#define BARRIER_WINDOW_US  250000
+#define BARRIER_WINDOW_MIN (128 << 10)
+#define BARRIER_WINDOW_MAX (4 << 20)
 
 /* A server's reply to INFO. The fields from `has_aof` on matter only in a durable epoch. */
 struct barrier_position {
@@ -70,7 +74,7 @@ struct barrier_replica {
  */
 struct barrier {
     struct barrier_orders orders;
-    int64_t timely_offset; /* The last offset at which no reply had been held for a second. */
+    int64_t timely_offset;                /* The last offset within a second of progress. */
     int64_t recent_offset[2], sampled_us; /* Offsets a second apart, and the time of the later. */
     bool has_session;
     bool is_stalled;   /* Replicas have exceeded the time limit, so clients must be closed. */
@@ -78,7 +82,10 @@ struct barrier {
     /* No gate of this node has released a reply that depends on a later offset of this epoch. */
     uint64_t released_epoch;
     int64_t released_offset;
+    size_t window; /* The bytes of requests that may be unconfirmed. It does not affect safety. */
 
+    int64_t confirmed, progress_us; /* The highest offset that a majority had, and since when. */
+    int64_t measured, measured_us;  /* That offset when the window was last set, and the time. */
     uint64_t queries;
     uint64_t issued;         /* The latest ticket. */
     uint64_t asked, stamped; /* The local server's last query, and its last with an offset. */
@@ -100,6 +107,8 @@ bool barrier_configure(struct barrier *barrier, const struct barrier_orders *ord
 
 /* Returns the ticket for bytes that have just been read from the server. Tickets never decrease. */
 uint64_t barrier_hold(struct barrier *barrier);
+/* Returns the same, but causes no query. */
+uint64_t barrier_next_ticket(const struct barrier *barrier);
 
 /* These return true if a query to that server could lead to a release. Extra ones are harmless. */
 bool barrier_needs_primary(const struct barrier *barrier);
@@ -118,6 +127,9 @@ void barrier_ask_replica(struct barrier *barrier, size_t replica);
  */
 bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *position,
                         int64_t now_us);
+
+/* Restarts the time limit after the local server has been too busy to feed its replicas. */
+void barrier_on_primary_delay(struct barrier *barrier, int64_t now_us);
 
 /* Records a replica's reply outside a durable epoch. NULL means that its position is unknown. */
 void barrier_on_replica(struct barrier *barrier, size_t replica,

@@ -1,0 +1,24 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Writes that arrive faster than the replicas can sync them are slowed down, and nobody is disconnected."""
+
+import time
+
+import pytest
+
+from cluster.helpers.load import burst, crowd, downtime, full_syncs, slow_fsync
+
+pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("slow-disks")]
+
+
+@pytest.mark.parametrize("megabytes, clients", [(100, 50), (20, 4), (20, 500)])
+def test_a_burst_disconnects_nobody(cluster, report_figure, megabytes, clients):
+    syncs, primary = full_syncs(cluster), cluster.promoted()
+    with slow_fsync(cluster.lab, 10), crowd(cluster, 10) as idle, cluster.observer(timeout=60) as bystander:
+        bystander.wait_writes_after(0, 30)
+        began = time.monotonic()
+        errors = burst(cluster, megabytes, clients)
+        report_figure(f"{megabytes} MB from {clients} clients took {time.monotonic() - began:.0f} s; {len(errors)} failed,"
+                      f" and a bystander waited {downtime(bystander):.2f} s")
+        assert (errors, idle.report()["closed"], bystander.verdict.errors["plain"]) == ([], 0, {})
+    assert (full_syncs(cluster), cluster.promoted()) == (syncs, primary)
+    cluster.via_vip("FLUSHALL")
