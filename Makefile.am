@@ -109,6 +109,7 @@ protocol_sources = \
 	lib/ha/protocol/core/state.h \
 	lib/ha/protocol/core/voting.c \
 	lib/ha/protocol/policy/deposed.c \
+	lib/ha/protocol/policy/disk.c \
 	lib/ha/protocol/policy/early_promotion.c \
 	lib/ha/protocol/policy/hang.c \
 	lib/ha/protocol/policy/isolation.c \
@@ -298,6 +299,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/routing/drain.c agents/redis/watch/routing/drain.h \
 	agents/redis/watch/server/commands.c agents/redis/watch/server/commands.h \
 	agents/redis/watch/server/process.c agents/redis/watch/server/process.h \
+	agents/redis/watch/server/disk_probe.c agents/redis/watch/server/disk_probe.h \
 	agents/redis/watch/server/file_keeper.c agents/redis/watch/server/file_keeper.h \
 	agents/redis/watch/server/witness.c agents/redis/watch/server/witness.h \
 	agents/redis/gate/channel.c agents/redis/gate/channel.h \

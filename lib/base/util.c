@@ -281,9 +281,13 @@ int file_remove(const char *path)
 int dir_make(const char *path, mode_t mode)
 {
     cleanup_free char *copy = xstrdup(path);
-    bool created = mkdir(path, mode) == 0;
     struct stat st;
+    bool created;
 
+    /* On a frozen file system, mkdir() blocks even if the directory exists. */
+    if (stat(path, &st) == 0 && S_ISDIR(st.st_mode))
+        return 0;
+    created = mkdir(path, mode) == 0;
     if (!created && errno == ENOENT) {
         int rc = dir_make(dirname(copy), mode);
 

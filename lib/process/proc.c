@@ -215,6 +215,14 @@ bool proc_is_stuck(const struct proc_id *id)
     return false;
 }
 
+bool proc_awaits_disk(const struct proc_id *id)
+{
+    struct stat_line line;
+
+    return read_stat(id->pid, &line) == 0 && line.start_ticks == id->start_ticks &&
+           line.state == 'D';
+}
+
 uint64_t proc_sched_time_ns(const struct proc_id *id)
 {
     cleanup_free char *text = NULL;
@@ -369,17 +377,9 @@ static int wait_for_exit(const struct proc_id *id, struct deadline deadline)
 
 int proc_wait_gone(const struct proc_id *id, struct deadline deadline)
 {
-    do {
-        bool was_stuck = proc_is_stuck(id);
-        struct deadline period = deadline_in(PROC_STUCK_MS);
-        int rc = wait_for_exit(id, deadline_min(deadline, period));
+    int rc = wait_for_exit(id, deadline);
 
-        if (rc != -ETIMEDOUT)
-            return rc;
-        if (was_stuck && deadline_passed(period) && proc_is_stuck(id))
-            return -EBUSY;
-    } while (!deadline_passed(deadline));
-    return -ETIMEDOUT;
+    return rc == -ETIMEDOUT && proc_is_stuck(id) ? -EBUSY : rc;
 }
 
 int proc_signal(const struct proc_id *id, int signal)
@@ -410,7 +410,7 @@ int proc_terminate(const struct proc_id *id, int signal, int64_t grace_ms, struc
 {
     int rc = signal_and_wait(id, signal, deadline_min(deadline, deadline_in(grace_ms)));
 
-    if (rc != -ETIMEDOUT)
+    if (rc != -ETIMEDOUT && rc != -EBUSY)
         return rc;
     /*
      * SIGKILL is sent even after the deadline, because killing a server late is better than leaving
@@ -421,7 +421,7 @@ int proc_terminate(const struct proc_id *id, int signal, int64_t grace_ms, struc
     rc = signal_and_wait(id, SIGKILL, deadline);
     if (rc != -ETIMEDOUT)
         return rc;
-    return proc_is_dying(id) && !proc_is_stuck(id) ? 0 : -ETIMEDOUT;
+    return proc_is_dying(id) ? 0 : -ETIMEDOUT;
 }
 
 const char *proc_terminate_error(int rc)

@@ -42,11 +42,12 @@ enum proc_state proc_check(const struct proc_id *id);
  */
 bool proc_is_dying(const struct proc_id *id);
 /*
- * Returns true if the process was killed but has not begun to exit. If this lasts for
- * PROC_STUCK_MS, it is blocked on a hung disk or its cgroup is frozen.
+ * Returns true if the process was killed but has not begun to exit. If this lasts, it is blocked
+ * on a hung disk or its cgroup is frozen.
  */
 bool proc_is_stuck(const struct proc_id *id);
-#define PROC_STUCK_MS 2000
+/* Returns true if its main thread is in uninterruptible sleep, which nearly always means I/O. */
+bool proc_awaits_disk(const struct proc_id *id);
 /*
  * Returns the nanoseconds that the main thread has spent running or waiting for a CPU, or 0 if
  * unknown.
@@ -127,8 +128,8 @@ int proc_start(const struct proc_spec *spec, struct proc_id *id);
 int proc_exec(const char *path, char *const *argv);
 
 /*
- * Waits for a process to exit. Returns 0 once it is gone, -EBUSY if it is stuck (see
- * proc_is_stuck()), -ETIMEDOUT, or another negative errno value.
+ * Waits for a process to exit. Returns 0 once it is gone, -EBUSY if it is stuck at the deadline
+ * (see proc_is_stuck()), -ETIMEDOUT, or another negative errno value.
  */
 int proc_wait_gone(const struct proc_id *id, struct deadline deadline);
 /*

@@ -57,6 +57,7 @@ enum sim_event_kind {
     EV_GONE,
     EV_FILE,
     EV_SET_ASIDE,
+    EV_DISK_PROBED,
     EV_WITNESS,
     EV_PLAN,
     EV_PROBE,
@@ -451,6 +452,7 @@ struct sim {
     bool impatient_operator;  /* The operator intervenes before the faults have ended */
     bool udpu;                /* Corosync's transport has no link state */
     bool has_client_network;  /* The virtual IP is in another network than Redis and corosync */
+    bool keeps_servers;       /* A scenario requires that its faults restart no server */
     bool keeps_primary;       /* A scenario requires that its faults move no role */
     bool checks_vip;          /* The guarantees for half-broken nodes apply to this cluster */
     struct sim_vip vip;

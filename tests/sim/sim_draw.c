@@ -265,7 +265,8 @@ static void draw_fault(struct sim *sim, struct sim_fault *fault, uint64_t at)
 
 /*
  * Adds a manual promotion to one schedule in eight, and a network failure that corosync does not
- * see to one in eight. A separate random sequence keeps the rest of the schedule unchanged.
+ * see to one in eight. Some hangs and slow files become stalled disks. A separate random sequence
+ * keeps the rest of the schedule unchanged.
  */
 static void draw_rare(struct sim *sim)
 {
@@ -280,6 +281,9 @@ static void draw_rare(struct sim *sim)
         fault->kind = sim_chance(sim, 50) ? FAULT_ISOLATION : FAULT_UNREACHABLE;
         fault->length = draw_length(sim, fault->kind);
     }
+    for (struct sim_fault *fault = sim->fault; fault < sim->fault + sim->fault_count; fault++)
+        if ((fault->kind == FAULT_HANG || fault->kind == FAULT_SLOW_FILE) && sim_chance(sim, 30))
+            fault->mask = STALLED_DISK;
     sim->random = random;
 }
 

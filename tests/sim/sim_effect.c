@@ -21,14 +21,14 @@ static void queue_command(struct sim *sim, int node, const struct protocol_effec
     sim_at(sim, at, EV_COMMAND, node)->a = watch->generation;
 }
 
-static void write_file(struct sim *sim, int node)
+static void write_file(struct sim *sim, int node, enum sim_event_kind completion)
 {
     struct sim_watch *watch = &sim->node[node].watch;
     uint64_t length = sim_delay(sim, MS, 12 * MS) + sim_below(sim, sim->slow_file);
 
     if (sim->now < sim->node[node].disk_stalls_until)
         length += sim->node[node].disk_stalls_until - sim->now;
-    sim_at(sim, sim->now + length, EV_FILE, node)->a = watch->generation;
+    sim_at(sim, sim->now + length, completion, node)->a = watch->generation;
 }
 
 static void set_aside(struct sim *sim, int node, uint64_t epoch)
@@ -107,7 +107,10 @@ void effect_execute(struct sim *sim, int node, const struct protocol_effect *eff
         pacemaker_query(sim, node, effect->number);
         break;
     case PROTOCOL_EFFECT_WRITE_FILE:
-        write_file(sim, node);
+        write_file(sim, node, EV_FILE);
+        break;
+    case PROTOCOL_EFFECT_PROBE_DISK:
+        write_file(sim, node, EV_DISK_PROBED);
         break;
     case PROTOCOL_EFFECT_SET_ASIDE:
         set_aside(sim, node, effect->number);

@@ -569,6 +569,8 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     sim->moves_only = sim->moves_only && is_switchover_or_lag(fault->kind);
     sim->powered_off += fault->kind == FAULT_POWER;
     count_disruption(sim, fault, 1);
+    if (fault->mask & STALLED_DISK && (fault->kind == FAULT_HANG || fault->kind == FAULT_SLOW_FILE))
+        sim->node[fault->node].disk_stalls_until = fault->at + fault->length;
     switch (fault->kind) {
     case FAULT_CRASH:
     case FAULT_HANG:
@@ -627,8 +629,6 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
         break;
     case FAULT_SLOW_FILE:
         sim->slow_file = 400 * MS;
-        if (fault->mask & STALLED_DISK)
-            sim->node[fault->node].disk_stalls_until = fault->at + fault->length;
         break;
     case FAULT_LATE_GROUP:
         sim->late_group = 100 * MS;

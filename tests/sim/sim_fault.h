@@ -139,7 +139,7 @@ bool fault_event(struct sim *sim, const struct sim_event *event);
 void fault_on_promotion(struct sim *sim, int node);
 void fault_heal(struct sim *sim);
 
-/* With this bit in the mask of FAULT_SLOW_FILE, the node's state directory stalls to the end. */
+/* With this bit in the mask of FAULT_SLOW_FILE or FAULT_HANG, the node's disks stall. */
 #define STALLED_DISK 0x100
 
 #endif

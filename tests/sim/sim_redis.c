@@ -256,6 +256,8 @@ void server_end(struct sim *sim, int node, bool clean, bool power)
 
     if (!server->up)
         return;
+    if (sim->keeps_servers && sim->faults_begun)
+        sim_violation(sim, "no needless kill", "the server of n%d has ended", node + 1);
     keep_on_disk(sim, node, clean, power);
     if (clean && !server->loading && sim->now >= server->aof_complete_at)
         server->saved = true; /* Valid until the next stop of a loaded server. */

@@ -114,6 +114,7 @@ static void read_cluster(struct sim *sim, struct fields *fields)
     sim->vip.uses_gate = take_flag(fields, "synchronous") ||
                          (sim->options.profile != PROFILE_ASYNCHRONOUS && sim_servers(sim) >= 3);
     sim->has_client_network = take_flag(fields, "client_network");
+    sim->keeps_servers = take_flag(fields, "keeps_servers");
     sim->keeps_primary = take_flag(fields, "keeps_primary");
     sim->checks_vip = take_flag(fields, "checks_vip");
     sim->sentinel = take_flag(fields, "sentinel");
@@ -247,6 +248,7 @@ static void print_cluster(const struct sim *sim)
         printf(" layout=%s", layout_names[sim->vip.layout]);
     print_field("synchronous", sim->vip.uses_gate, 0);
     print_field("client_network", sim->has_client_network, 0);
+    print_field("keeps_servers", sim->keeps_servers, 0);
     print_field("keeps_primary", sim->keeps_primary, 0);
     print_field("checks_vip", sim->checks_vip, 0);
     print_field("fsync", sim->syncs_every_write, 0);

@@ -361,6 +361,7 @@ static void poll_server(struct sim *sim, int node)
     } else if (silent >= 300 * MS || n->false_silence_until > sim->now) {
         struct protocol_event event = {.kind = PROTOCOL_EVENT_SERVER_SILENT};
         event.silent_ms = silent / MS;
+        event.awaits_disk = n->server.hung && sim->now < n->disk_stalls_until;
         if (n->false_silence_until > sim->now)
             event.silent_ms = 3000;
         watch_event(sim, node, &event);
@@ -409,6 +410,16 @@ static void on_file_written(struct sim *sim, const struct sim_event *event)
         n->disk = n->watch.protocol.file.writing;
     input.watermark = read_watermark(n);
     watch_event(sim, event->node, &input);
+}
+
+static void on_disk_probed(struct sim *sim, int node)
+{
+    const struct sim_node *n = &sim->node[node];
+    struct protocol_event input = {.kind = PROTOCOL_EVENT_DISK_PROBED,
+                                   .number =
+                                       sim->now >= n->file_fails_until && !n->server.disk_full};
+
+    watch_event(sim, node, &input);
 }
 
 /* Reports to a witness whether the suspected server responded to its probe. */
@@ -492,6 +503,9 @@ static void own_event(struct sim *sim, const struct sim_event *event)
     case EV_FILE:
         on_file_written(sim, event);
         break;
+    case EV_DISK_PROBED:
+        on_disk_probed(sim, event->node);
+        break;
     case EV_SET_ASIDE:
         startup_set_aside(sim, event);
         break;
@@ -564,6 +578,7 @@ bool watch_sim_event(struct sim *sim, const struct sim_event *event)
     case EV_INFO:
     case EV_SIGNAL:
     case EV_FILE:
+    case EV_DISK_PROBED:
     case EV_SET_ASIDE:
     case EV_WITNESS:
     case EV_LINKS:

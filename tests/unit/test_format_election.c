@@ -14,7 +14,7 @@
 static const struct piece state_sample[] = {
     FIXED(MAGIC_AND_VERSION),
     VALUE("01", kind, REDIS_MESSAGE_STATE),
-    LENGTH("ab01"),
+    LENGTH("ad01"),
     VALUE("0a3139322e302e322e3131", address.host, "192.0.2.11"),
     VALUE("1280", address.port, 0x8012),
     VALUE("13000000000000000000000000000000000000000000000000000000000000ff",
@@ -151,6 +151,8 @@ static const struct piece state_sample[] = {
     VALUE("a300000000000080", state.newest.resumption.from.offset, 0x80000000000000a3),
     VALUE("a400000000000080", state.disconnected.offset, 0x80000000000000a4),
     VALUE("a580", state.disconnected.holders, 0x80a5),
+    FLAG(state.awaits_disk),
+    FLAG(state.has_synced),
     {0},
 };
 #undef RECORD

@@ -284,6 +284,7 @@ static const struct piece report_sample[] = {
     BOOLEAN(" awaited=", nodes[0].awaited),
     BOOLEAN(" interim=", nodes[0].is_interim),
     BOOLEAN(" busy=", nodes[0].is_busy),
+    BOOLEAN(" disk-wait=", nodes[0].awaits_disk),
     BOOLEAN(" last-copy=", nodes[0].is_last_copy),
     VALUE(" set-aside=3102", nodes[0].set_aside_epoch, 3102),
     VALUE(" damaged=3201", nodes[0].damaged, 3201),

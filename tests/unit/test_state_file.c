@@ -89,9 +89,9 @@ static void each_monitor_has_its_own_reason(void **unused)
 static void condition_is_timed_for_one_subject(void **unused)
 {
     assert_int_equal(state_file_write(scratch_dir, "actions",
-                                      "dying=7 dying-since-ms=1 stuck=7 stuck-since-ms=1"),
+                                      "dying=7 dying-since-ms=1 link-down=7 link-down-since-ms=1"),
                      0);
-    assert_int_equal(condition_duration_ms(&context, REDIS_CONDITION_STUCK, "8"), 0);
+    assert_int_equal(condition_duration_ms(&context, REDIS_CONDITION_LINK_DOWN, "8"), 0);
     assert_true(condition_duration_ms(&context, REDIS_CONDITION_DYING, "7") > 0);
     condition_end(&context, REDIS_CONDITION_DYING);
     assert_int_equal(condition_duration_ms(&context, REDIS_CONDITION_DYING, "7"), 0);

@@ -195,6 +195,7 @@ static void a_replica_adds_no_downtime(void **unused)
 static void info_values_cause_no_message_and_expire(void **unused)
 {
     start_as_replica();
+    write_file(1000);
     wake(1300);
     seen = 0;
     history.display.keys = 7;

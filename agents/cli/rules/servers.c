@@ -159,8 +159,10 @@ void rule_replication(const struct facts *facts, const struct facts_node *node,
         findings_add(findings, FINDING_UNEXPECTED_PRIMARY, node->name);
         return;
     }
-    if (node->redis.is_last_copy) {
-        findings_add(findings, FINDING_LAST_COPY_HUNG, node->name);
+    if (node->redis.awaits_disk || node->redis.is_last_copy) {
+        findings_add(findings,
+                     node->redis.awaits_disk ? FINDING_DISK_STALLED : FINDING_LAST_COPY_HUNG,
+                     node->name);
         return;
     }
     if (!primary || node->standby || facts_is_replicating(node))

@@ -135,6 +135,14 @@ void rule_writes(const struct facts *facts, struct findings *findings)
 
     if (!primary)
         return;
+    if (primary->redis.awaits_disk) {
+        struct finding *finding = findings_add(findings, FINDING_DISK_STALLED, primary->name);
+
+        if (primary->redis.is_busy || primary->redis.is_hung) {
+            finding_escalate(finding, SERVICE_DOWN);
+            return;
+        }
+    }
     if (primary->redis.is_last_copy) {
         finding_escalate(findings_add(findings, FINDING_LAST_COPY_HUNG, primary->name),
                          SERVICE_DOWN);

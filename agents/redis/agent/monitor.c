@@ -16,11 +16,16 @@
 #include "lib/ha/redis_resource/state_files.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/product.h"
+#include "lib/process/run.h"
 #include <errno.h>
+#include <poll.h>
+#include <signal.h>
 #include <string.h>
 #include <sys/statvfs.h>
+#include <sys/wait.h>
 
 #define LINK_GRACE_MS 5000
+#define FILE_CHECK_MS 4000
 
 /* After a promotion, min-replicas-to-write rejects writes until the replicas have reconnected. */
 #define RECONNECT_MS      8000
@@ -254,15 +259,42 @@ static enum ocf_exit check_server(const struct redis_server *server, struct redi
     return redis_monitor_result(&input, reason);
 }
 
+struct restart_check {
+    const struct redis_server *server;
+    const struct redis_view *view;
+};
+
+static void check_restart(void *data, int to_parent)
+{
+    const struct restart_check *check = data;
+    cleanup_free char *reason = redis_data_changes(check->server, check->view);
+
+    if (!reason)
+        reason = redis_data_find_conflict(check->server, false);
+    if (reason)
+        dprintf(to_parent, "%s", reason);
+}
+
 /*
  * Returns why a restart would fail or would change the server's setup, or NULL. The caller frees
- * the reason.
+ * the reason. A child does the work, and uses up the view's connection, because a monitor that
+ * waited for a stalled disk would time out and get the server restarted.
  */
 static char *find_restart_problem(const struct redis_server *server, const struct redis_view *view)
 {
-    char *reason = redis_data_changes(server, view);
+    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(FILE_CHECK_MS));
+    cleanup_close int from_child = -1;
+    pid_t child = run_detached(check_restart, &(struct restart_check){server, view}, &from_child);
+    char reason[PIPE_BUF] = "";
 
-    return reason ? reason : redis_data_find_conflict(server, false);
+    if (child < 0)
+        return xasprintf("the data files could not be checked: %s", strerror(-child));
+    if (fd_wait(from_child, POLLIN, deadline)) {
+        (void)kill(child, SIGKILL);
+        return xstrdup("the data files could not be checked in time; check the disk");
+    }
+    (void)waitpid(child, NULL, 0);
+    return read(from_child, reason, sizeof(reason) - 1) > 0 ? xstrdup(reason) : NULL;
 }
 
 /*
@@ -412,15 +444,17 @@ static enum ocf_exit run_pending_restart(const struct redis_server *server,
 {
     cleanup_free char *pid = xasprintf("%d", (int)view->process.pid);
     struct proc_id id;
+    int64_t dying_ms;
 
     if (!view->dying)
         return redis_launch(server, &id);
-    /* The stop that follows this failure will fail too, so the node will be fenced. */
-    if (redis_view_is_stuck(server, view))
-        return ocf_fail(OCF_ERR_GENERIC, "the server (pid %s) does not exit: %s", pid,
-                        proc_terminate_error(-EBUSY));
-    if (condition_duration_ms(server->context, REDIS_CONDITION_DYING, pid) < DYING_GRACE_MS)
+    dying_ms = condition_duration_ms(server->context, REDIS_CONDITION_DYING, pid);
+    if (dying_ms < DYING_GRACE_MS)
         return OCF_SUCCESS;
+    /* If the stop that follows a failure fails too, the node is fenced. */
+    if (proc_is_stuck(&view->process))
+        return ocf_fail(dying_ms < PROTOCOL_PATIENCE_MS ? OCF_DEGRADED : OCF_ERR_GENERIC,
+                        "the server (pid %s) does not exit: %s", pid, proc_terminate_error(-EBUSY));
     return ocf_fail(OCF_DEGRADED,
                     "the server crashed; it will be restarted when the kernel has written the core "
                     "dump of pid %s",

@@ -148,8 +148,8 @@ static enum ocf_exit primary_result(const struct redis_monitor_input *input, cha
     return *reason ? degraded_code(is_promoted) : running_code(is_promoted);
 }
 
-/* Returns true if the server does not respond to the agent, but no second witness confirms that. */
-static bool is_only_witness(const struct redis_monitor_input *input)
+/* Returns true if the server does not respond to the agent, but redis-watch spares it. */
+static bool is_spared(const struct redis_monitor_input *input)
 {
     if (input->view->state != REDIS_UNRESPONSIVE)
         return false;
@@ -174,7 +174,7 @@ static enum ocf_exit failure_result(const struct redis_monitor_input *input, cha
         *reason = xasprintf("the server on port %d is %s: %s", input->port,
                             redis_state_names[view->state], problem);
     }
-    if (is_only_witness(input))
+    if (is_spared(input))
         return degraded_code(input->promoted);
     return input->promoted ? OCF_FAILED_PROMOTED : OCF_ERR_GENERIC;
 }

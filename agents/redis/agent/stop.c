@@ -117,7 +117,7 @@ static int64_t time_until_kill_ms(struct deadline deadline)
 /*
  * Returns the time between SIGTERM and SIGKILL. It is short for a server that is hung or cannot
  * save. A process that is dumping core gets all the time available, because SIGKILL would truncate
- * the dump.
+ * the dump. So does one that waits for its disk, which SIGKILL would not interrupt.
  */
 static int64_t term_grace_ms(const struct redis_view *view, struct deadline deadline)
 {
@@ -127,7 +127,9 @@ static int64_t term_grace_ms(const struct redis_view *view, struct deadline dead
     if (redis_view_has_timed_out(view) && proc_sample_busy(&view->process))
         grace = WORKING_MS;
     limit = time_until_kill_ms(deadline);
-    return view->dying || limit < grace ? limit : grace;
+    if (view->dying || proc_awaits_disk(&view->process))
+        return limit;
+    return limit < grace ? limit : grace;
 }
 
 /* Stops the process by whatever means are necessary. Returns 0 or -errno. */
@@ -137,13 +139,11 @@ static int stop_process(const struct redis_server *server, struct redis_view *vi
     bool is_hung = redis_view_has_timed_out(view);
 
     view->saved = false;
-    if (redis_view_is_stuck(server, view))
-        return -EBUSY;
     if (!is_hung && !view->dying) {
         int rc = shut_down_gracefully(server, view, deadline_in(time_until_kill_ms(deadline)));
 
         view->saved = rc == 0;
-        if (rc == 0 || rc == -EBUSY)
+        if (rc == 0)
             return rc;
         if (rc == -ETIMEDOUT)
             log_error("pid %d has not exited within the stop timeout. Writes that it has not saved "

@@ -32,6 +32,7 @@
 #include "agents/redis/watch/routing/drain.h"
 #include "agents/redis/watch/routing/publisher.h"
 #include "agents/redis/watch/server/commands.h"
+#include "agents/redis/watch/server/disk_probe.h"
 #include "agents/redis/watch/server/file_keeper.h"
 #include "agents/redis/watch/server/process.h"
 #include "agents/redis/watch/server/witness.h"
@@ -88,6 +89,9 @@ static void apply_effect(struct watch *watch, const struct protocol_effect *effe
         break;
     case PROTOCOL_EFFECT_SET_ASIDE:
         file_keeper_set_aside(watch->file_keeper, effect->number);
+        break;
+    case PROTOCOL_EFFECT_PROBE_DISK:
+        disk_probe_start(watch->disk_probe);
         break;
     case PROTOCOL_EFFECT_SEND_STATE:
         membership_send_state(watch->membership);
@@ -187,6 +191,7 @@ static void open_server_modules(struct watch *watch)
     watch->attributes = attributes_open(watch);
     watch->failure_reporter = failure_reporter_open(watch);
     watch->disconnected_store = disconnected_store_open(watch);
+    watch->disk_probe = disk_probe_open(watch);
     watch->file_keeper = file_keeper_open(watch);
     watch->witness = witness_open(watch);
     watch->process_monitor = process_monitor_open(watch);

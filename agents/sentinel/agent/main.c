@@ -194,6 +194,8 @@ static enum ocf_exit check_health(const struct sentinel_server *server,
 
     if (rc == -EUSERS)
         return ocf_fail(OCF_DEGRADED, "Sentinel has reached its connection limit: %s", problem);
+    if (rc && proc_awaits_disk(&server->process))
+        return ocf_fail(OCF_DEGRADED, "Sentinel is waiting for the disk of %s", context->state_dir);
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "Sentinel (PID %d, port %d) does not respond: %s",
                         (int)server->process.pid, (int)server->params->port, problem);

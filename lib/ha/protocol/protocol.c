@@ -95,8 +95,10 @@ static void dispatch_message(struct protocol *p, const struct protocol_event *ev
  * its silence is our own doing and is not counted. A server that remains stopped after that has
  * refused our connection and would never pause, so its silence does count.
  */
-static void dispatch_silence(struct protocol *p, uint64_t silent_ms)
+static void dispatch_silence(struct protocol *p, uint64_t silent_ms, bool awaits_disk)
 {
+    if (awaits_disk)
+        protocol_on_disk_wait(p);
     if (p->pause.stopped && (p->pause.reasons & PROTOCOL_PAUSE_NO_LEASE))
         silent_ms = 0;
     protocol_on_silence(p, silent_ms);
@@ -119,7 +121,7 @@ static void dispatch_server_problem(struct protocol *p, const struct protocol_ev
     else if (event->kind == PROTOCOL_EVENT_SERVER_BUSY)
         protocol_on_busy_reply(p);
     else if (event->kind == PROTOCOL_EVENT_SERVER_SILENT)
-        dispatch_silence(p, event->silent_ms);
+        dispatch_silence(p, event->silent_ms, event->awaits_disk);
     else
         dispatch_server_exit(p);
 }
@@ -167,6 +169,8 @@ static void dispatch_completion(struct protocol *p, const struct protocol_event 
         protocol_on_file_written(p, event->number, event->watermark);
     else if (event->kind == PROTOCOL_EVENT_SET_ASIDE)
         protocol_on_set_aside(p, event->number);
+    else if (event->kind == PROTOCOL_EVENT_DISK_PROBED)
+        protocol_on_disk_probed(p, event->number);
     else
         protocol_on_confirmed(p, event->number);
 }
@@ -217,6 +221,7 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
         break;
     case PROTOCOL_EVENT_FILE:
     case PROTOCOL_EVENT_SET_ASIDE:
+    case PROTOCOL_EVENT_DISK_PROBED:
     case PROTOCOL_EVENT_CONFIRMED:
         dispatch_completion(p, event);
         break;
@@ -265,6 +270,7 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_min_replicas(p);
     protocol_reconcile_witness(p);
     protocol_reconcile_file(p);
+    protocol_reconcile_disk(p);
     protocol_reconcile_score(p);
     protocol_reconcile_resignation(p);
     protocol_reconcile_grant(p);

@@ -71,15 +71,6 @@ bool redis_view_has_timed_out(const struct redis_view *view)
     return view->state == REDIS_UNRESPONSIVE && view->timed_out;
 }
 
-bool redis_view_is_stuck(const struct redis_server *server, const struct redis_view *view)
-{
-    cleanup_free char *pid = xasprintf("%d", (int)view->process.pid);
-
-    if (!view->dying || !proc_is_stuck(&view->process))
-        return false;
-    return condition_duration_ms(server->context, REDIS_CONDITION_STUCK, pid) >= PROC_STUCK_MS;
-}
-
 /* Returns true if a connection failed because the port is closed or the Unix socket is missing. */
 static bool is_not_listening(int error)
 {

@@ -102,12 +102,6 @@ bool redis_state_hides_role(enum redis_state state);
 enum redis_state redis_state_unconnected(enum proc_state process, int error);
 
 /*
- * Returns true if the process of a dead server has been unable to exit (proc_is_stuck()) for
- * PROC_STUCK_MS. The time is measured from the first call that finds it stuck.
- */
-bool redis_view_is_stuck(const struct redis_server *server, const struct redis_view *view);
-
-/*
  * Returns true if the server is loading its data as a primary. Its role cannot be changed until it
  * has finished. The agent never starts a clone instance that way.
  */

@@ -123,6 +123,7 @@ static const struct field node_fields[] = {
     FIELD("awaited", struct report_node, awaited),
     FIELD("interim", struct report_node, is_interim),
     FIELD("busy", struct report_node, is_busy),
+    FIELD("disk-wait", struct report_node, awaits_disk),
     FIELD("last-copy", struct report_node, is_last_copy),
     FIELD("set-aside", struct report_node, set_aside_epoch),
     FIELD("damaged", struct report_node, damaged),

@@ -151,6 +151,7 @@ struct report_node {
     struct gate_status gate;
     enum report_vote vote;
     bool is_busy;                      /* The server has not answered for a second. */
+    bool awaits_disk;                  /* The server or the epoch file is waiting for a disk. */
     bool is_last_copy;                 /* The server is hung, but is not killed. */
     uint64_t set_aside_epoch, damaged; /* See struct display_record. */
 };

@@ -195,6 +195,7 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
         node->set_aside_epoch = display->set_aside_epoch;
         node->damaged = display->damaged;
         node->is_busy = state->is_busy;
+        node->awaits_disk = m->last.awaits_disk;
         node->is_last_copy = display->diagnostics.is_last_copy;
         node->path = reachability_describe(watch, m);
         if (is_local || watch->protocol->now_ms < m->last_ms + INFO_VALUES_EXPIRY_MS)

@@ -167,7 +167,9 @@ static void report_unresponsive(struct poller *poller, int64_t now)
 
     if (counted_ms >= POLL_INTERVAL_MS)
         watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_SILENT,
-                                                    .silent_ms = (uint64_t)counted_ms});
+                                                    .silent_ms = (uint64_t)counted_ms,
+                                                    .awaits_disk =
+                                                        proc_awaits_disk(&watch->local.process)});
     if (counted_ms >= SELF_WITNESS_MS)
         witness_ping_local_if_needed(watch->witness);
 }

@@ -268,10 +268,11 @@ static bool may_promote(struct protocol *p)
 {
     /* This also proves that the epoch file is writable, which the promotion will need. */
     bool end_persisted = p->file.on_disk.ended >= newest_epoch(p);
+    bool is_ranked_as_interim = protocol_is_interim_primary(p) && !local_member(p)->last.priority;
 
     if (!p->election.in_progress || !rank_allows_promotion(p))
         return false;
-    if (!end_persisted && !protocol_is_interim_primary(p))
+    if (!end_persisted && !is_ranked_as_interim)
         return false;
     if (!old_leases_have_expired(p))
         return false;

@@ -93,6 +93,7 @@ void protocol_end_epoch(struct protocol *p, uint64_t epoch);
 void protocol_on_file_loaded(struct protocol *p, const struct protocol_record *record,
                              struct quorum_position watermark);
 void protocol_on_file_written(struct protocol *p, bool success, struct quorum_position watermark);
+void protocol_time_out_write(struct protocol *p);
 void protocol_store_position(struct protocol *p);
 void protocol_reconcile_file(struct protocol *p);
 

@@ -19,6 +19,7 @@
 #define PROTOCOL_CLOSE_MS           500   /* Highest lag at which a handover pauses writes */
 #define PROTOCOL_PROBE_INTERVAL_MS  1000  /* Interval between path probes while all succeed */
 #define PROTOCOL_PROBE_TIMEOUT_MS   500   /* Their time limit, and the interval after a failure */
+#define PROTOCOL_PATIENCE_MS        60000 /* Time for which a hung replica is left alone */
 #define PROTOCOL_DISCONNECTED_MS    3000  /* Delay until disconnected servers go into the CIB */
 #define PROTOCOL_SYNC_ATTEMPTS      3     /* Failed full syncs before a replica backs off */
 #define PROTOCOL_PROMOTIONS_BITS    16    /* Epoch bits for promotions within one ring */
@@ -244,6 +245,7 @@ enum protocol_event_kind {
     PROTOCOL_EVENT_LINKS,          /* `members` lists the knet links that were up at `at_ms` */
     PROTOCOL_EVENT_FILE,           /* `number` is 1 if the epoch file was written, and 0 if not */
     PROTOCOL_EVENT_SET_ASIDE,      /* The effect of that name has succeeded for `number` */
+    PROTOCOL_EVENT_DISK_PROBED,    /* `number` is 1 if PROTOCOL_EFFECT_PROBE_DISK succeeded */
     /* The PAUSE, RESUME or MIN_REPLICAS command `number` succeeded */
     PROTOCOL_EVENT_CONFIRMED,
     PROTOCOL_EVENT_WITNESS, /* The result of probing a server */
@@ -305,7 +307,10 @@ struct protocol_event {
             bool promotes;     /* The scheduler would promote the local server */
             bool barred;
         };
-        uint64_t silent_ms;
+        struct {
+            uint64_t silent_ms;
+            bool awaits_disk; /* The process is in uninterruptible sleep */
+        };
         uint64_t number;
     };
     uint64_t at_ms; /* When the link status was read */
@@ -349,6 +354,7 @@ enum protocol_effect_kind {
     PROTOCOL_EFFECT_PROBE_RING,
     /* Keep the data files from before the epoch `number`. This is repeated until it succeeds. */
     PROTOCOL_EFFECT_SET_ASIDE,
+    PROTOCOL_EFFECT_PROBE_DISK, /* Sync a write in the data directory and in the state directory */
 };
 
 struct protocol_effect {

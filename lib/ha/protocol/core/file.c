@@ -28,6 +28,12 @@ void protocol_on_file_written(struct protocol *p, bool success, struct quorum_po
     p->file.watermark = watermark;
 }
 
+/* Treats the write in progress as failed until it completes. */
+void protocol_time_out_write(struct protocol *p)
+{
+    p->file.failed_ms = p->now_ms;
+}
+
 /* Sets the position that the data files are known to have reached. */
 static void set_stored(struct protocol *p, struct protocol_position position, bool exact)
 {
@@ -132,5 +138,6 @@ void protocol_reconcile_file(struct protocol *p)
         return;
     p->file.writing = p->record;
     p->file.write_pending = true;
+    p->file.began_ms = p->now_ms;
     protocol_add_effect(p, PROTOCOL_EFFECT_WRITE_FILE);
 }

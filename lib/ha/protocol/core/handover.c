@@ -83,11 +83,11 @@ static void start_catching_up(struct protocol *p)
 }
 
 /* Pacemaker demotes after a failed promotion. If that failed too, it would kill the server. */
-static bool is_demoted_last_copy(const struct protocol *p)
+static bool is_spared_replica(const struct protocol *p)
 {
     bool may_be_promoted = protocol_last_command_was(p, PROTOCOL_EFFECT_PROMOTE, 0);
 
-    return p->hang.is_last_copy && p->server.answered && !protocol_is_primary(p) &&
+    return !protocol_may_kill(p) && p->server.answered && !protocol_is_primary(p) &&
            !may_be_promoted;
 }
 
@@ -109,8 +109,7 @@ void protocol_start_handover(struct protocol *p, enum protocol_request request, 
     if (protocol_wants_promotion(p) && !protocol_is_promoting(p))
         protocol_abort_claim(p);
     if (!protocol_server_is_available(p)) {
-        finish_handover(p,
-                        request == PROTOCOL_REQUEST_DEMOTE && is_demoted_last_copy(p) ? 0 : -ESRCH);
+        finish_handover(p, request == PROTOCOL_REQUEST_DEMOTE && is_spared_replica(p) ? 0 : -ESRCH);
         return;
     }
     if (p->role.state == PROTOCOL_CANCELING)

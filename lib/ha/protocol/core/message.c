@@ -227,6 +227,8 @@ static void walk_state(struct cursor *c, struct redis_message *message)
     NUMBER(c, state->newest.resumption.from.offset);
     NUMBER(c, state->disconnected.offset);
     NUMBER(c, state->disconnected.holders);
+    FLAG(c, state->awaits_disk);
+    FLAG(c, state->has_synced);
 }
 
 static void walk_message(struct cursor *c, struct redis_message *message)

@@ -197,6 +197,7 @@ struct protocol {
         struct protocol_record on_disk;   /* Contents that are known to be on disk */
         struct quorum_position watermark; /* The local one, as read after that write */
         bool write_pending;
+        uint64_t began_ms;                    /* When that write began */
         uint64_t failed_ms;                   /* When the last write failed; 0 if it succeeded */
         struct protocol_position next_stored; /* Position to store once it is durable */
         uint64_t checkpoint_ms;               /* When `next_stored` was taken */
@@ -253,11 +254,21 @@ struct protocol {
         uint64_t traced_ms;          /* When an awaited server last had a daemon or an open port */
     } witness;
     struct {
-        size_t replicas;   /* The local primary's working replicas at its last snapshot */
-        uint64_t offset;   /* What others must have before the local server is killed */
-        uint64_t hung_ms;  /* Since when the local replica has been hung */
-        bool is_last_copy; /* The server is hung, but must not be killed */
+        size_t replicas;          /* The local primary's working replicas at its last snapshot */
+        uint64_t offset;          /* What others must have before the local server is killed */
+        uint64_t hung_ms;         /* Since when the local replica has been hung */
+        bool is_last_copy;        /* The server is hung, but must not be killed */
+        uint64_t spared_until_ms; /* Nor must a hung replica before this time */
     } hang;
+
+    /* Stalled disks (policy/disk.c). */
+    struct {
+        uint64_t waited_ms; /* When the silent server was last seen waiting for its disk, or 0 */
+        bool is_probing;
+        uint64_t probed_ms; /* When the last probe began */
+        uint64_t synced_ms; /* When the last successful one began */
+        uint64_t failed_ms; /* When the last slow or failed one ended, or 0 */
+    } disk;
 
     /* The local part of the promotion quorum (voting.c). */
     struct {
@@ -722,7 +733,9 @@ bool protocol_is_stale(const struct protocol *protocol, const struct protocol_me
 /* Returns true if the local server is hung, and the agent may kill it. */
 static inline bool protocol_may_kill(const struct protocol *protocol)
 {
-    return protocol->server.state == MEMBER_SERVER_HUNG && !protocol->hang.is_last_copy;
+    if (protocol->server.state != MEMBER_SERVER_HUNG || protocol->hang.is_last_copy)
+        return false;
+    return protocol->now_ms >= protocol->hang.spared_until_ms;
 }
 
 /* Returns true if the local server could not accept writes, for lack of space or of its gate. */

@@ -4,7 +4,8 @@
  * redis-watch or a Sentinel on another node. redis-watch allows for loading and slow commands
  * before it reports any silence.
  *
- * A hung server is killed, unless its memory may be the last copy of a confirmed write.
+ * A hung primary is killed at once, and a hung replica after a minute, unless its memory may be the
+ * last copy of a confirmed write, or it waits for a disk like the other servers.
  */
 #include "lib/ha/protocol/policy/policy.h"
 
@@ -139,6 +140,30 @@ static bool is_replica_last_copy(struct protocol *p)
 
 /* ---- The verdict ---- */
 
+static bool shares_stall(const struct protocol *p)
+{
+    return protocol_server_awaits_disk(p) && !protocol_others_have_synced(p);
+}
+
+/* A restart cannot help a server whose disk has stalled. */
+static bool may_unblock_election(const struct protocol *p)
+{
+    return p->election.in_progress && has_elapsed(p, p->election.since_ms, PROTOCOL_WAIT_MS) &&
+           !protocol_server_awaits_disk(p);
+}
+
+/* The minute of a hung replica begins when the others work without it. */
+static void spare_replica(struct protocol *p)
+{
+    bool is_hung = p->server.state == MEMBER_SERVER_HUNG;
+
+    p->hang.is_last_copy = is_hung && is_replica_last_copy(p);
+    if (!is_hung || !p->hang.spared_until_ms || shares_stall(p))
+        p->hang.spared_until_ms = p->now_ms + PROTOCOL_PATIENCE_MS;
+    else if (may_unblock_election(p))
+        p->hang.spared_until_ms = p->now_ms;
+}
+
 /*
  * Decides whether a server that has been silent for `silent_ms` is hung. That costs a primary its
  * role and excludes a replica from the ranking, so a second witness is required: the fault may be
@@ -153,12 +178,16 @@ void protocol_detect_hang(struct protocol *p, uint64_t silent_ms)
         if (!confirmed && witness_reports(p, MEMBER_ANSWER_YES))
             protocol_set_hung(p, false);
     } else if (!has_exited(p->server.state) && confirmed && silent_ms >= p->config.down_after_ms) {
+        if (protocol_is_primary(p) && shares_stall(p))
+            return;
         p->hang.is_last_copy = protocol_is_primary(p) && is_primary_last_copy(p);
         if (!p->hang.is_last_copy)
             protocol_set_hung(p, true);
     }
-    if (!protocol_is_primary(p))
-        p->hang.is_last_copy = p->server.state == MEMBER_SERVER_HUNG && is_replica_last_copy(p);
+    if (protocol_is_primary(p))
+        p->hang.spared_until_ms = 0;
+    else
+        spare_replica(p);
 }
 
 /* Records our probe of the server on `suspect`, or, if that is 0, Sentinel's view of ours. */
@@ -172,16 +201,20 @@ void protocol_on_witness(struct protocol *p, uint32_t suspect, enum member_answe
     p->witness.answer = answer;
 }
 
-/* Returns the first peer that reports its own server as unresponsive, or 0. */
+static bool is_suspect(const struct protocol *p, const struct protocol_member *m)
+{
+    return !is_self(p, m) && m->has_reported && m->last.suspect == m->id;
+}
+
+/* Returns a peer that reports its server as unresponsive, or 0. One without a verdict is first. */
 static uint32_t find_suspect(const struct protocol *p)
 {
-    for_each_member (p, m) {
-        if (is_self(p, m))
-            continue;
-        if (m->has_reported && m->last.suspect == m->id)
-            return m->id;
-    }
-    return 0;
+    const struct protocol_member *found =
+        find_member(p, m, is_suspect(p, m) && m->last.server != MEMBER_SERVER_HUNG);
+
+    if (!found)
+        found = find_member(p, m, is_suspect(p, m));
+    return found ? found->id : 0;
 }
 
 static bool has_upstream(const struct protocol_member *m)

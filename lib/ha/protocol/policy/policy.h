@@ -1,15 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Policies decide when the local server should be promoted or step down, and what is reported to
- * Pacemaker and to the other nodes. They act on the core through five functions only:
- * protocol_start_claim(), protocol_request_renewal(), protocol_step_down(), protocol_set_hung() and
- * protocol_kill(). The core also reads their verdicts on reachability and resignation. Each
- * function below is documented at its definition.
+ * Pacemaker and to the other nodes. They act on the core through six functions only:
+ * protocol_start_claim(), protocol_request_renewal(), protocol_step_down(), protocol_set_hung(),
+ * protocol_time_out_write() and protocol_kill(). The core also reads their verdicts on reachability
+ * and resignation. Each function below is documented at its definition.
  */
 #ifndef RHA_LIB_HA_PROTOCOL_POLICY_POLICY_H
 #define RHA_LIB_HA_PROTOCOL_POLICY_POLICY_H
 
 #include "lib/ha/protocol/core/core.h"
+
+/* disk.c finds out whether only the local disk has stalled. */
+void protocol_on_disk_wait(struct protocol *p);
+void protocol_on_disk_probed(struct protocol *p, bool success);
+bool protocol_server_awaits_disk(const struct protocol *p);
+bool protocol_others_have_synced(const struct protocol *p);
+void protocol_describe_disk(const struct protocol *p, struct redis_state_message *state);
+void protocol_reconcile_disk(struct protocol *p);
 
 /* hang.c decides whether an unresponsive server is hung. */
 void protocol_detect_hang(struct protocol *p, uint64_t silent_ms);

@@ -1,0 +1,94 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Tells a disk that has stalled on one node from a stall that the nodes share, in which a failover
+ * could only do harm. An idle replica looks healthy on a stalled disk. So while any node waits for
+ * its disk, the others keep testing theirs with a synced write.
+ */
+#include "lib/ha/protocol/policy/policy.h"
+
+#define STALL_MS 500 /* A write that takes this long has stalled. */
+/* A shared stall does not end everywhere at once, so a disk is not trusted for this long. */
+#define RECOVERY_MS 5000
+
+void protocol_on_disk_probed(struct protocol *p, bool success)
+{
+    p->disk.is_probing = false;
+    if (success && !has_elapsed(p, p->disk.probed_ms, STALL_MS))
+        p->disk.synced_ms = p->disk.probed_ms;
+    else
+        p->disk.failed_ms = p->now_ms;
+}
+
+/* Records that the silent server is waiting for its disk. */
+void protocol_on_disk_wait(struct protocol *p)
+{
+    p->disk.waited_ms = p->now_ms;
+}
+
+/* A server whose disk has just returned gets down_after to respond, like any other. */
+bool protocol_server_awaits_disk(const struct protocol *p)
+{
+    if (!p->server.silent || p->disk.waited_ms <= p->server.snapshot_ms)
+        return false;
+    return !has_elapsed(p, p->disk.waited_ms, p->config.down_after_ms);
+}
+
+static bool is_write_stalled(const struct protocol *p)
+{
+    return p->file.write_pending && has_elapsed(p, p->file.began_ms, STALL_MS);
+}
+
+static bool is_healthy_peer(const struct protocol *p, const struct protocol_member *m)
+{
+    return !is_self(p, m) && m->fresh && m->last.has_synced;
+}
+
+static bool is_healthy_successor(const struct protocol *p, const struct protocol_member *m)
+{
+    return is_healthy_peer(p, m) && protocol_has_stream(m) && m->last.eligible && m->last.priority;
+}
+
+/* Returns true if the other servers have shown that they can continue without the local disk. */
+bool protocol_others_have_synced(const struct protocol *p)
+{
+    const struct quorum_servers *servers = newest_servers(p);
+
+    if (servers->count &&
+        protocol_count_servers(p, servers, is_healthy_peer) < quorum_majority(servers))
+        return false;
+    return find_member(p, m,
+                       protocol_is_primary(p) ? is_healthy_successor(p, m) : is_healthy_peer(p, m));
+}
+
+void protocol_describe_disk(const struct protocol *p, struct redis_state_message *state)
+{
+    bool is_recovering = p->disk.failed_ms && !has_elapsed(p, p->disk.failed_ms, RECOVERY_MS);
+    bool is_recent =
+        p->disk.synced_ms && !has_elapsed(p, p->disk.synced_ms, PROTOCOL_RETRY_MS + STALL_MS);
+
+    state->awaits_disk = protocol_server_awaits_disk(p) || is_write_stalled(p);
+    state->has_synced = is_recent && !is_recovering && !state->awaits_disk;
+}
+
+static void keep_probing(struct protocol *p)
+{
+    if (!p->disk.is_probing && has_elapsed(p, p->disk.probed_ms, PROTOCOL_RETRY_MS)) {
+        p->disk.is_probing = true;
+        p->disk.probed_ms = p->now_ms;
+        protocol_add_effect(p, PROTOCOL_EFFECT_PROBE_DISK);
+    }
+    protocol_wake_at(p, p->disk.probed_ms + PROTOCOL_RETRY_MS);
+}
+
+/* A replica whose epoch file stalls gives way to another, as if it could not write that file. */
+void protocol_reconcile_disk(struct protocol *p)
+{
+    if (find_member(p, m, m->fresh && m->last.awaits_disk && !is_self(p, m)))
+        keep_probing(p);
+    if (p->file.write_pending)
+        protocol_wake_at(p, p->file.began_ms + STALL_MS);
+    if (!is_write_stalled(p) || protocol_is_primary(p) || protocol_is_promoting(p))
+        return;
+    if (!p->outgoing.forced && find_member(p, m, is_healthy_successor(p, m)))
+        protocol_time_out_write(p);
+}

@@ -1,0 +1,108 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A disk, a node or a link that hesitates gets nothing killed, fenced or banned."""
+
+import time
+from contextlib import ExitStack, contextmanager
+
+import pytest
+
+from cluster.helpers.broken_links import fenced_nodes, keeps_writing
+from cluster.helpers.load import disks_stalled, downtime, fail_counts, full_syncs
+from cluster.helpers.setup_cluster import DATA
+from cluster.helpers.synchronous_kit import last_promotion
+from cluster.helpers.topologies import wait_ok
+from lab.frost import frozen
+
+pytestmark = [pytest.mark.profiles("durable", "fast"), pytest.mark.topologies("slow-disks")]
+STATE = "/var/lib/redis-ha"
+STALL_S = 20
+
+
+@contextmanager
+def file_systems_frozen(cluster, names):
+    """Snapshots of a volume do this. Unlike a stalled device, it also blocks whatever could lead to a write."""
+    with ExitStack() as stalls:
+        for name in names:
+            for directory in (DATA, STATE):
+                stalls.enter_context(frozen(cluster.node(name).on_disk(directory)))
+        yield
+
+
+@contextmanager
+def no_failure(cluster):
+    """Asserts that the cluster becomes OK by itself, with no fencing and no fail count."""
+    fenced = fenced_nodes(cluster)
+    yield
+    cluster.wait_healthy()
+    wait_ok(cluster)
+    assert (fenced_nodes(cluster), fail_counts(cluster)) == (fenced, {}), cluster.failures()
+
+
+@contextmanager
+def no_harm(cluster):
+    """Also asserts that the servers keep their processes, their roles and their data."""
+    before = cluster.server_processes(), cluster.promoted(), full_syncs(cluster)
+    with no_failure(cluster):
+        yield
+    assert (cluster.server_processes(), cluster.promoted(), full_syncs(cluster)) == before
+
+
+@pytest.mark.parametrize("stalled", [disks_stalled, file_systems_frozen])
+@pytest.mark.parametrize("count", [1, 2, 3], ids=["replica", "both-replicas", "all"])
+def test_a_stall_does_no_harm(cluster, observed, report_figure, stalled, count):
+    with no_harm(cluster), stalled(cluster, [cluster.promoted(), *cluster.replicas()][-count:]):
+        time.sleep(STALL_S)  # This is the fault's duration.
+    report_figure(f"{cluster.profile}, {stalled.__name__} on {count} for {STALL_S} s: {downtime(observed):.2f} s")
+
+
+def test_a_suspended_replica_is_left_alone(cluster, observed):
+    node = cluster.node(cluster.replicas()[0])
+    pid = cluster.pid(node.name)
+    with no_harm(cluster):
+        node.run(["kill", "-STOP", pid])
+        keeps_writing(observed, 12)
+        node.run(["kill", "-CONT", pid])
+
+
+@pytest.mark.profiles("durable")
+def test_a_primary_whose_disk_alone_stalls_is_replaced(cluster, observed, report_figure):
+    primary = cluster.promoted()
+    with no_failure(cluster), disks_stalled(cluster, [primary]):
+        cluster.wait_promoted_elsewhere(primary)
+        keeps_writing(observed, STALL_S)
+    report_figure(f"the disks of the primary stall: {downtime(observed):.2f} s")
+
+
+def test_a_replica_that_cannot_persist_an_epoch_does_not_win(cluster, observed, report_figure):
+    primary, (favorite, other) = cluster.promoted(), sorted(cluster.replicas())
+    with disks_stalled(cluster, [favorite], STATE):
+        cluster.kill_redis(primary)
+        keeps_writing(observed, 1)
+        assert cluster.wait_promoted_elsewhere(primary) == other
+    report_figure(f"{cluster.profile}, a crash beside a stalled state directory: {downtime(observed):.2f} s")
+
+
+@pytest.mark.profiles("durable")
+def test_a_node_whose_disk_never_returns_is_fenced(cluster, observed):
+    name = cluster.replicas()[0]
+    cluster.discard_after_test()
+    cluster.pcs("resource", "update", "redis", "op", "stop", "timeout=20s")
+    with disks_stalled(cluster, [name]):
+        cluster.wait(lambda: cluster.was_fenced(name), 180, f"{name} is fenced", every=2)
+    cluster.lab.wait_online(cluster.names)
+
+
+@pytest.mark.parametrize("fault, seconds, times", [("pause", 2, 5), ("link", 2, 2), ("link", 5, 2)])
+def test_being_deposed_is_no_failure(unfenced, observed, report_figure, fault, seconds, times):
+    node = unfenced.node(unfenced.promoted())
+    begin, end = (node.freeze, node.thaw) if fault == "pause" else (node.cut, unfenced.lab.heal)
+    for _ in range(times):
+        if unfenced.promoted() != node.name:
+            node.run(["redis-ha", "switchover", node.name])
+            wait_ok(unfenced)
+        with no_failure(unfenced):
+            begin()
+            time.sleep(seconds)  # This is the fault's duration.
+            end()
+        assert last_promotion(unfenced)["from"] == node.name, "the successor keeps the role"
+    report_figure(f"{unfenced.profile}, {fault} of {seconds} s: {downtime(observed):.2f} s")
