@@ -4,6 +4,7 @@ freeing its memory or waiting for a disk. A dump of this size takes at least a s
 it."""
 
 import os
+import re
 import signal
 import socketserver
 import subprocess
@@ -98,18 +99,15 @@ def test_dying_server_delays_the_next_start_but_not_the_stop(watched, until):
     assert watched.pid != pid and watched.role == "slave"
 
 
-def test_unkillable_server_is_reported_without_waiting(watched, freeze, until):
-    """The server is dead, so the role moves immediately. The stop then fails long before its timeout, so that
-    Pacemaker fences the node."""
+def test_unkillable_server_fails_after_a_minute(watched, freeze):
+    """The server is dead, so the role moves immediately. If it cannot exit for long, Pacemaker fences the node."""
     pid = watched.pid
     freeze(pid)
     os.kill(pid, signal.SIGKILL)
     watched.must("demote")
-    results = []
-
-    def fails():
-        results[:] = [watched.agent("monitor", interval=10000)]
-        return results[0].code == ocf.ERR_GENERIC
-    until(fails, "a monitor reports the failure")
-    assert f"(pid {pid}) does not exit" in results[0].reason
-    assert "hangs in the kernel" in watched.must("stop", ocf.ERR_GENERIC, timeout_ms=600000).reason
+    watched.must("monitor", interval=10000)
+    actions = watched.agent.run_dir / "actions"
+    for seconds, code in ((20, ocf.DEGRADED), (40, ocf.ERR_GENERIC)):
+        actions.write_text(re.sub(r"(?<=dying-since-ms=)\d+", lambda since: str(int(since[0]) - seconds * 1000), actions.read_text()))
+        assert f"(pid {pid}) does not exit" in watched.must("monitor", code, interval=10000).reason
+    assert "hangs in the kernel" in watched.must("stop", ocf.ERR_GENERIC, timeout_ms=3000).reason

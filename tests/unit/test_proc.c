@@ -270,7 +270,7 @@ static void freeze(pid_t tid)
     assert_true(freezer_write("freezer.state", "FROZEN"));
 }
 
-static void unkillable_process_is_not_waited_for(void **state)
+static void unkillable_process_is_stuck_at_the_deadline(void **state)
 {
     struct proc_id id;
     pid_t pid;
@@ -280,10 +280,10 @@ static void unkillable_process_is_not_waited_for(void **state)
     freeze(pid);
     assert_false(proc_is_dying(&id));
     assert_false(proc_is_stuck(&id));
-    assert_int_equal(proc_terminate(&id, 0, 0, test_deadline()), -EBUSY);
+    assert_int_equal(proc_terminate(&id, 0, 0, deadline_in(100)), -EBUSY);
     assert_true(proc_is_dying(&id)); /* It will never run again. */
     assert_int_equal(proc_kill(&id, deadline_in(0)), 0);
-    assert_int_equal(proc_terminate(&id, 0, TEST_DEADLINE_MS, test_deadline()), -EBUSY);
+    assert_int_equal(proc_terminate(&id, 0, TEST_DEADLINE_MS, deadline_in(100)), -EBUSY);
     assert_true(freezer_write("freezer.state", "THAWED"));
     assert_int_equal(reap(pid), SIGKILL);
     assert_false(proc_is_stuck(&id));
@@ -325,7 +325,7 @@ static void process_with_an_unkillable_thread_is_stuck(void **state)
     assert_int_equal(proc_identify(pid, &id), 0);
     wait_for((tid = second_thread(pid)));
     freeze(tid);
-    assert_int_equal(proc_terminate(&id, 0, 0, test_deadline()), -EBUSY);
+    assert_int_equal(proc_terminate(&id, 0, 0, deadline_in(100)), -EBUSY);
     assert_true(freezer_write("freezer.state", "THAWED"));
     assert_int_equal(reap(pid), SIGKILL);
     close(pipe_fds[0]);
@@ -544,7 +544,7 @@ int main(void)
         cmocka_unit_test(process_is_gone_only_with_its_last_thread),
         cmocka_unit_test(slowly_exiting_process_is_dying_until_gone),
         cmocka_unit_test(kill_does_not_wait_for_memory_release),
-        cmocka_unit_test_teardown(unkillable_process_is_not_waited_for, freezer_remove),
+        cmocka_unit_test_teardown(unkillable_process_is_stuck_at_the_deadline, freezer_remove),
         cmocka_unit_test_teardown(process_with_an_unkillable_thread_is_stuck, freezer_remove),
         cmocka_unit_test_setup(command_name_cannot_forge_stat_fields, scratch_empty),
         cmocka_unit_test_setup(executable_is_recognized_through_links_and_upgrades, scratch_empty),

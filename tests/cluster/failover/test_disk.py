@@ -123,7 +123,7 @@ def test_node_with_a_hung_disk_is_fenced_without_blocking_the_failover(cluster, 
     before = fencing_requests()
     with frozen(f"/proc/{cluster.node(old).pid}/root{DATA}"):
         observed.wait_writes_after(time.monotonic(), 30)
-        cluster.wait(lambda: fencing_requests() > before, 30, f"fencing of {old} is requested")
+        cluster.wait(lambda: fencing_requests() > before, 60 + 120 + 30, f"{old} has had a minute and its stop timeout", every=2)
         assert "hangs in the kernel" in cluster.exit_reason(old, "stop")
     cluster.lab.wait_online()
     cluster.wait(lambda: cluster.was_fenced(old), 60, f"{old} was fenced")
