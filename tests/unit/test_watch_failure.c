@@ -5,6 +5,7 @@
  */
 #include "agents/redis/watch/pacemaker/attributes.h"
 #include "agents/redis/watch/server/process.h"
+#include "lib/ha/redis_resource/state_files.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -20,6 +21,7 @@ static int published_score;
 #define attributes_set_score(attributes, score) (published_score = (score))
 #define process_monitor_check(monitor)          ((void)0)
 #define process_monitor_is_draining(monitor)    false
+#define redis_flag_is_set(server, flag)         false
 #include "agents/redis/watch/pacemaker/failure.c" // NOLINT(bugprone-suspicious-include)
 
 static void only_the_most_frequent_monitor_reports(void **state)

@@ -330,10 +330,10 @@ static enum ocf_exit report_past_crash(const struct redis_server *server, bool i
 }
 
 /*
- * Returns true if a replica's degraded result has to wait, because it could delay a promotion.
+ * Returns true if a degraded result has to wait, because it could delay a promotion.
  *
  * A new DC rebuilds the operation history, and omits the entry of a monitor whose last result was
- * not a success. Before a promotion it cancels that monitor, and takes the removal of the entry as
+ * not a success. Before a role change it cancels that monitor, and takes the entry's removal as
  * the confirmation. Without an entry, it waits for the monitor's timeout plus cluster-delay. Each
  * monitor therefore succeeds while the ring is stalled, and at least once after the election.
  */
@@ -358,10 +358,11 @@ static enum ocf_exit report_state(const struct redis_server *server, struct redi
         crash = redis_crash_pending_reason(server, watch);
     if (crash)
         return report_past_crash(server, is_promoted_code(rc), crash);
-    if (rc == OCF_DEGRADED && should_defer_degradation(server, watch)) {
+    if ((rc == OCF_DEGRADED || rc == OCF_DEGRADED_PROMOTED) &&
+        should_defer_degradation(server, watch)) {
         log_info("not reported while the cluster's membership is changing: %s", reason);
         (void)redis_reason_needs_reset(server, NULL);
-        return OCF_SUCCESS;
+        return rc == OCF_DEGRADED ? OCF_SUCCESS : OCF_RUNNING_PROMOTED;
     }
     if (!server->context->is_probe &&
         redis_reason_needs_reset(server, rc == OCF_DEGRADED ? reason : NULL))
@@ -513,16 +514,18 @@ static void sync_with_watch(const struct redis_server *server, const struct redi
 }
 
 /*
- * Returns false if a failure of the promoted server is left to another monitor. Otherwise it waits
- * until the result, whatever it is, may be reported.
+ * Returns false if a failure of the promoted server is left to another monitor, or is none.
+ * Otherwise it waits until the result, whatever it is, may be reported.
  */
 static bool await_turn_to_report(const struct redis_server *server, struct redis_view *view,
                                  const struct redis_watch_status *watch)
 {
     bool has_failed = view->crashed || watch->state == REDIS_WATCH_HUNG;
+    bool is_deposed =
+        !server->context->for_unpromoted && redis_flag_is_set(server, REDIS_FLAG_DEPOSED);
     enum redis_failure_advice advice;
 
-    if (!has_failed || !redis_is_promoted(server))
+    if (!(has_failed || is_deposed) || !redis_is_promoted(server))
         return true;
     if (watch->state == REDIS_WATCH_NONE || watch->state == REDIS_WATCH_EARLY)
         return true;

@@ -247,11 +247,15 @@ enum ocf_exit redis_demote_crashed(const struct redis_server *server,
     cleanup_free char *reason = NULL;
 
     if (may_restart(server, view)) {
-        reason = redis_crashes_reason(redis_crashes_add(server));
+        bool has_failed = !redis_flag_is_set(server, REDIS_FLAG_DEPOSED);
+
+        if (has_failed)
+            reason = redis_crashes_reason(redis_crashes_add(server));
         if (reason)
             return leave_down(server, watch, reason);
         if (restart_as_replica(server, watch, view) == OCF_SUCCESS) {
-            redis_crash_set_recovered(server, view);
+            if (has_failed)
+                redis_crash_set_recovered(server, view);
             return OCF_SUCCESS;
         }
     }

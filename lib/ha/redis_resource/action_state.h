@@ -21,6 +21,8 @@ enum redis_flag {
     REDIS_FLAG_OVERRIDES,
     /* The last server has exited because it could not load an AOF that has a watermark. */
     REDIS_FLAG_UNLOADABLE,
+    /* redis-watch has taken the role from a server that had not failed, and may have killed it. */
+    REDIS_FLAG_DEPOSED,
     REDIS_FLAGS
 };
 

@@ -9,7 +9,6 @@ import pytest
 from cluster.helpers.broken_links import fenced_nodes, keeps_writing
 from cluster.helpers.load import disks_stalled, downtime, fail_counts, full_syncs
 from cluster.helpers.setup_cluster import DATA
-from cluster.helpers.synchronous_kit import last_promotion
 from cluster.helpers.topologies import wait_ok
 from lab.frost import frozen
 
@@ -26,6 +25,11 @@ def file_systems_frozen(cluster, names):
             for directory in (DATA, STATE):
                 stalls.enter_context(frozen(cluster.node(name).on_disk(directory)))
         yield
+
+
+def demotions(cluster, names):
+    return sum((cluster.node(name).log_dir / "pacemaker/pacemaker.log").read_text().count(f"demote operation for redis on {name}:")
+               for name in names)
 
 
 @contextmanager
@@ -100,9 +104,11 @@ def test_being_deposed_is_no_failure(unfenced, observed, report_figure, fault, s
         if unfenced.promoted() != node.name:
             node.run(["redis-ha", "switchover", node.name])
             wait_ok(unfenced)
+        others = unfenced.replicas()
+        demoted = demotions(unfenced, others)
         with no_failure(unfenced):
             begin()
             time.sleep(seconds)  # This is the fault's duration.
             end()
-        assert last_promotion(unfenced)["from"] == node.name, "the successor keeps the role"
+        assert unfenced.promoted() in others and demotions(unfenced, others) == demoted, "the successor keeps the role"
     report_figure(f"{unfenced.profile}, {fault} of {seconds} s: {downtime(observed):.2f} s")

@@ -2,6 +2,9 @@
 /*
  * A state machine that delays the promotion score of a failed primary until a monitor has reported
  * the failure. Every waiting state has a timeout, except the one in which on-fail takes over.
+ *
+ * A primary that has merely lost its role has not failed. Its score has Pacemaker demote it, and
+ * the monitors report nothing meanwhile.
  */
 #include "agents/redis/watch/pacemaker/failure.h"
 
@@ -12,8 +15,9 @@
 #define RULES_TIMEOUT_MS     5000 /* The wait for the scheduler's result. */
 #define SUCCESSOR_TIMEOUT_MS 1000 /* The wait for another server's early promotion. */
 /* The wait for the monitor; less than PROTOCOL_PROMOTE_WAIT_MS. */
-#define MONITOR_TIMEOUT_MS 2000
-#define SCORE_INFINITY     1000000
+#define MONITOR_TIMEOUT_MS  2000
+#define DEMOTION_TIMEOUT_MS 30000 /* A constraint may keep the score from having any effect. */
+#define SCORE_INFINITY      1000000
 
 enum failure_state {
     FAILURE_NONE,
@@ -30,7 +34,8 @@ struct failure_reporter {
     struct loop_timer *timeout;
     int64_t interval_ms; /* The interval of the monitor whose on-fail applies. */
     bool has_score;
-    int score; /* The protocol's latest score. */
+    int score;          /* The protocol's latest score. */
+    int64_t deposed_ms; /* Since when REDIS_FLAG_DEPOSED is set, or 0. */
 };
 
 static bool delays_score(const struct failure_reporter *reporter)
@@ -121,13 +126,53 @@ void failure_reporter_apply_rules(struct failure_reporter *reporter,
     }
 }
 
+/* Returns true if the server is losing its role because of its node, its network or its disk. */
+static bool is_deposed(const struct failure_reporter *reporter)
+{
+    const struct protocol *p = reporter->watch->protocol;
+
+    if (reporter->state != FAILURE_NONE)
+        return false;
+    if (p->server.state == MEMBER_SERVER_GONE)
+        return reporter->deposed_ms;
+    if (p->server.state == MEMBER_SERVER_HUNG)
+        return reporter->deposed_ms || p->outgoing.awaits_disk || protocol_is_deposed(p);
+    return p->pause.must_kill || protocol_newest_timeline(p)->primary != p->config.self;
+}
+
+static void track_deposition(struct failure_reporter *reporter)
+{
+    const struct watch *watch = reporter->watch;
+    bool has_role = reporter->deposed_ms || protocol_is_primary(watch->protocol);
+    bool is_due = has_role && protocol_newest_timeline(watch->protocol)->epoch &&
+                  is_deposed(reporter) && redis_is_promoted(&watch->server);
+
+    if (is_due == (reporter->deposed_ms != 0))
+        return;
+    reporter->deposed_ms = is_due ? clock_ms() : 0;
+    redis_flag_set(&watch->server, REDIS_FLAG_DEPOSED, is_due);
+}
+
+/* A deposed server that wins an election needs Pacemaker to notice, and to promote it again. */
+static bool awaits_demotion(const struct failure_reporter *reporter)
+{
+    const struct protocol *p = reporter->watch->protocol;
+    bool has_won = p->election.in_progress && p->election.rank.verdict == RANK_DECIDED &&
+                   p->election.rank.winner == p->self;
+
+    if (!reporter->deposed_ms || has_won)
+        return false;
+    return clock_ms() < reporter->deposed_ms + DEMOTION_TIMEOUT_MS;
+}
+
 void failure_reporter_update(struct failure_reporter *reporter)
 {
     struct watch *watch = reporter->watch;
     enum member_server server = watch->protocol->server.state;
     bool is_down = server == MEMBER_SERVER_GONE || server == MEMBER_SERVER_HUNG;
 
-    if (!is_down || !redis_is_promoted(&watch->server)) {
+    track_deposition(reporter);
+    if (!is_down || reporter->deposed_ms || !redis_is_promoted(&watch->server)) {
         if (delays_score(reporter))
             release_score(reporter);
         reporter->state = FAILURE_NONE;
@@ -165,7 +210,7 @@ enum redis_failure_advice failure_reporter_advise(struct failure_reporter *repor
      */
     if (!interval_ms && delays_score(reporter))
         release_score(reporter);
-    if (must_skip_monitor(reporter, interval_ms))
+    if (must_skip_monitor(reporter, interval_ms) || (interval_ms && awaits_demotion(reporter)))
         return REDIS_FAILURE_SKIP;
     switch (reporter->state) {
     case FAILURE_AWAITS_RULES:
@@ -189,6 +234,8 @@ struct failure_reporter *failure_reporter_open(struct watch *watch)
     struct failure_reporter *reporter = xcalloc(1, sizeof(*reporter));
 
     reporter->watch = watch;
+    if (redis_flag_is_set(&watch->server, REDIS_FLAG_DEPOSED))
+        reporter->deposed_ms = clock_ms();
     reporter->timeout = loop_timer_new(watch->loop, on_timeout, reporter);
     return reporter;
 }
