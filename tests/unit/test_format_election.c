@@ -14,7 +14,7 @@
 static const struct piece state_sample[] = {
     FIXED(MAGIC_AND_VERSION),
     VALUE("01", kind, REDIS_MESSAGE_STATE),
-    LENGTH("ad01"),
+    LENGTH("ae01"),
     VALUE("0a3139322e302e322e3131", address.host, "192.0.2.11"),
     VALUE("1280", address.port, 0x8012),
     VALUE("13000000000000000000000000000000000000000000000000000000000000ff",
@@ -153,6 +153,7 @@ static const struct piece state_sample[] = {
     VALUE("a580", state.disconnected.holders, 0x80a5),
     FLAG(state.awaits_disk),
     FLAG(state.has_synced),
+    FLAG(state.has_prediction),
     {0},
 };
 #undef RECORD

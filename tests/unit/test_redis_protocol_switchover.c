@@ -68,6 +68,14 @@ static void switchover_target_score_is_stable(void **unused)
     assert_false(was_seen(PROTOCOL_EFFECT_SCORE));
 }
 
+static void report_predictions(uint64_t now)
+{
+    for (uint32_t node = 2; node <= 3; node++) {
+        peer[node].has_prediction = true;
+        inject_state(now, node, &peer[node]);
+    }
+}
+
 static void demote(uint64_t now)
 {
     inject(now, (struct protocol_event){.kind = PROTOCOL_EVENT_REQUEST,
@@ -97,6 +105,7 @@ static void report_offset(uint32_t node, uint64_t offset)
 static void pause_with_one_write_in_flight(void)
 {
     demote(1020);
+    report_predictions(1020);
     confirm_pause(1021);
     snapshot.offset = 110;
     inject_snapshot(1022);
@@ -347,6 +356,8 @@ static void clients_of_old_primary_wait_for_new_one(void **unused)
 
     start_as_primary();
     inject(1020, event);
+    assert_true(protocol_accepts_writes(&machine));
+    report_predictions(1020);
     confirm_pause(1021);
     inject_snapshot(1022);
     snapshot.role = MEMBER_ROLE_REPLICA;

@@ -26,6 +26,8 @@
 #define PAUSE_MS 700
 /* redis-ha has seen the target keep up, so a switchover waits only this long for it. */
 #define SWITCHOVER_CATCH_UP_MS 2000
+/* Any other demotion waits this long for the successors' schedulers, before it pauses. */
+#define PREDICTION_MS 1500
 /* Pacemaker gets this long to notice the restored scores and drop the target's promotion. */
 #define CANCEL_MS 1000
 /* A replica waits this long for the end of the stream, in which TCP can retransmit three times. */
@@ -261,15 +263,26 @@ static bool successor_is_close(const struct protocol *p)
            !has_elapsed(p, p->handover.sample_ms, PROTOCOL_CLOSE_MS);
 }
 
+/* Returns true while clients can write, and a successor could not be promoted at once yet. */
+static bool awaits_prediction(const struct protocol *p)
+{
+    if (p->move.to || !p->handover.request_pending || p->pause.reasons || p->outgoing.full)
+        return false;
+    if (has_elapsed(p, p->handover.began_ms, PREDICTION_MS))
+        return false;
+    return find_member(p, m, protocol_can_take_over(p, m) && !m->last.has_prediction);
+}
+
 /* Rule 6: keeps accepting writes until a short pause will be enough. */
 static void step_catching_up(struct protocol *p)
 {
     bool is_overdue =
         is_last_attempt(p) || has_elapsed(p, p->handover.began_ms, SWITCHOVER_CATCH_UP_MS);
+    bool is_ready = successor_is_close(p) && !awaits_prediction(p);
 
     if (is_overdue && may_cancel(p)) {
         start_canceling(p);
-    } else if (successor_is_close(p) || is_last_attempt(p) || has_run_out_of_successors(p)) {
+    } else if (is_ready || is_last_attempt(p) || has_run_out_of_successors(p)) {
         protocol_transition(p, PROTOCOL_PAUSING);
     } else {
         if (successor_has_reached(p, p->handover.sample_offset))

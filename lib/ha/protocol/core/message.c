@@ -229,6 +229,7 @@ static void walk_state(struct cursor *c, struct redis_message *message)
     NUMBER(c, state->disconnected.holders);
     FLAG(c, state->awaits_disk);
     FLAG(c, state->has_synced);
+    FLAG(c, state->has_prediction);
 }
 
 static void walk_message(struct cursor *c, struct redis_message *message)

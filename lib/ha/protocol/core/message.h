@@ -187,9 +187,10 @@ struct redis_state_message {
     struct redis_reachability reachability;
     struct redis_vote vote;
     bool has_failed_gate;
-    bool is_busy;     /* The server is not considered hung, but has not answered INFO in time */
-    bool awaits_disk; /* The server or the epoch file is waiting for a disk */
-    bool has_synced;  /* In response to that, this node has just completed a synced write */
+    bool is_busy;        /* The server is not considered hung, but has not answered INFO in time */
+    bool awaits_disk;    /* The server or the epoch file is waiting for a disk */
+    bool has_synced;     /* In response to that, this node has just completed a synced write */
+    bool has_prediction; /* Its scheduler has replied since the primary began a handover */
     bool rejects_replicas;    /* The primary replies with BUSY, so no replica can connect */
     uint8_t other_primaries;  /* Primaries of other resources on its node; fewer win a tie */
     struct redis_route route; /* Set only by the primary of `newest` */

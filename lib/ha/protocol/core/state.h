@@ -461,10 +461,11 @@ struct protocol {
         uint64_t ring;     /* Ring at the time of the query */
         bool primary_lost; /* Made after the loss of the primary, not for a switchover */
         uint64_t query_id;
-        bool will_promote;   /* The scheduler would promote the local server */
-        bool approval_valid; /* That reply is recent and still applies */
-        uint64_t replied_ms; /* 0 while the reply is outstanding */
-        uint64_t barred_ms;  /* Since when a constraint has banned the early primary */
+        bool will_promote;    /* The scheduler would promote the local server */
+        bool approval_valid;  /* That reply is recent and still applies */
+        uint64_t replied_ms;  /* 0 while the reply is outstanding */
+        uint64_t barred_ms;   /* Since when a constraint has banned the early primary */
+        bool is_for_handover; /* A query was made for the handover in progress */
     } scheduler;
 
     /* Where clients are sent (policy/route.c). */

@@ -142,12 +142,24 @@ static bool early_promotion_is_allowed(struct protocol *p)
     return false;
 }
 
+/* In a standby or a shutdown, the handover is the first sign that a successor will be needed. */
+static void anticipate_handover(struct protocol *p)
+{
+    const struct protocol_member *primary = protocol_writable_primary(p);
+    bool is_due = primary && primary->last.moving && !p->move.to;
+
+    if (is_due && !p->scheduler.is_for_handover)
+        protocol_prepare_early_promotion(p);
+    p->scheduler.is_for_handover = is_due;
+}
+
 /*
  * Starts a claim if the local server has won the election and Pacemaker has not requested its
  * promotion yet. An interim primary accepts no writes and needs no approval.
  */
 void protocol_consider_early_promotion(struct protocol *p)
 {
+    anticipate_handover(p);
     p->scheduler.approval_valid = has_scheduler_approval(p);
     if (protocol_own_rank(p) != RANK_SCORE_CHOSEN || protocol_is_primary(p))
         return;

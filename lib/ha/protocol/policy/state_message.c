@@ -160,6 +160,7 @@ static void build_message(struct protocol *p)
     state->promote_requested = p->claim.request_pending && p->role.state < PROTOCOL_PRIMARY;
     state->moving = p->role.state >= PROTOCOL_CATCHING_UP && p->role.state < PROTOCOL_DETACHING;
     state->switchover_target = p->move.to == p->config.self;
+    state->has_prediction = p->scheduler.is_for_handover && p->scheduler.replied_ms;
     state->move_to = protocol_auto_switchover_target(p);
     state->suspect = p->server.silent ? p->config.self : p->witness.node;
     state->suspect_answers = p->server.silent ? MEMBER_ANSWER_UNKNOWN : p->witness.answer;
@@ -221,6 +222,7 @@ static bool has_urgent_change(const struct protocol *p)
         urgent.heartbeat.armed_epoch = sent->heartbeat.armed_epoch;
     urgent.writable = sent->writable;
     urgent.switchover_target = state->switchover_target || sent->switchover_target;
+    urgent.has_prediction = state->has_prediction || sent->has_prediction;
     urgent.moving = state->moving || sent->moving;
     /* While CPG works, the helper daemons of all nodes get the route directly. */
     if (!p->interim_ring.lost)
