@@ -272,8 +272,10 @@ struct sim_server {
     int disk_stream;
     uint32_t disk_length;
     uint64_t rewrites_until; /* The end of an ordinary rewrite of the AOF */
-    bool is_truncated; /* Its files have lost data, whether or not the epoch file shows that */
-    bool had_files;    /* It found data files at its start */
+    bool is_truncated;  /* Its files have lost data, whether or not the epoch file shows that */
+    bool had_files;     /* It found data files at its start */
+    bool has_twins;     /* The last stop has left an RDB file with the data of the AOF */
+    bool from_shutdown; /* This process has loaded that file */
     uint64_t aof_complete_at;  /* Until then, the AOF predates the last full sync */
     uint64_t saved_at;         /* Completion of the last save, as shown by INFO */
     bool saved, files_lost;    /* Shut down cleanly; lost data files since */

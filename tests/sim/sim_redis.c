@@ -149,7 +149,12 @@ void server_start(struct sim *sim, int node)
     server->length = server->disk_length;
     server->saved_at = sim->now;
     server->had_files = server->disk_stream >= 0;
-    server->has_load_errors = server->had_files && sim->now < server->rejects_aof_until;
+    server->from_shutdown = server->has_twins && server->had_files && !server->is_truncated &&
+                            sim->node[node].watermark.position.epoch &&
+                            !sim->node[node].watermark.is_damaged;
+    server->has_twins = false;
+    server->has_load_errors =
+        server->had_files && !server->from_shutdown && sim->now < server->rejects_aof_until;
     if (server->has_load_errors)
         server->length /= 2;
     server->rewrites_until = 0;
@@ -163,6 +168,9 @@ void server_start(struct sim *sim, int node)
     if (server->stream < 0) {
         server->stream = stream_new(sim, -1, 0);
         server->length = 0;
+    } else if (server->from_shutdown) {
+        server->saved = false;
+        server->aof_complete_at = sim->now + sim_delay(sim, 10 * MS, 5 * SECOND);
     } else if (sim->persistence == SIM_AOF) {
         /* An AOF restores the data but not the replication position. */
         server->stream = stream_new(sim, server->stream, server->length);
@@ -249,6 +257,13 @@ static void drop_replicas(struct sim *sim, int node, bool is_orderly)
     }
 }
 
+static bool has_final_position(const struct sim_server *server)
+{
+    if (server->role != MEMBER_ROLE_REPLICA || server->upstream >= 0 || server->emptied)
+        return false;
+    return server->live || server->from_shutdown;
+}
+
 /* Terminates the server: by SHUTDOWN if `clean`, by power loss if `power`, or by a crash. */
 void server_end(struct sim *sim, int node, bool clean, bool power)
 {
@@ -259,8 +274,11 @@ void server_end(struct sim *sim, int node, bool clean, bool power)
     if (sim->keeps_servers && sim->faults_begun)
         sim_violation(sim, "no needless kill", "the server of n%d has ended", node + 1);
     keep_on_disk(sim, node, clean, power);
-    if (clean && !server->loading && sim->now >= server->aof_complete_at)
+    if (clean && !server->loading && sim->now >= server->aof_complete_at) {
         server->saved = true; /* Valid until the next stop of a loaded server. */
+        server->has_twins =
+            sim_is_durable(sim) && has_final_position(server) && sim_chance(sim, 70);
+    }
     gate_close_connections(sim, node);
     server->up = false;
     server->ended_at = sim->now;
@@ -451,7 +469,7 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->loading = server->loading;
     snapshot->empty = server->loading || server->length == 0;
     snapshot->is_persistent = sim->persistence != SIM_NOTHING;
-    snapshot->from_aof = sim->persistence == SIM_AOF && server->had_files;
+    snapshot->from_aof = sim->persistence == SIM_AOF && server->had_files && !server->from_shutdown;
     snapshot->aof = sim->persistence == SIM_AOF && !server->emptied;
     snapshot->syncs_every_write = sim->syncs_every_write;
     snapshot->saving = sim->now < MAX(server->aof_complete_at, server->rewrites_until);

@@ -106,10 +106,10 @@ static void data_is_written(void **state)
     make_dataset();
     (void)start_from("");
     redis_data_record_shutdown(&server, &view, 0);
-    assert_file("data", DATA_SETTINGS "newest=aof\nextent=2 3 7\nended=saved");
+    assert_file("data", DATA_SETTINGS "newest=aof\nextent=2 3 7\ntwins=no\nended=saved");
     redis_conf_free(&server.conf);
     redis_data_record(&server, &view);
-    assert_file("data", DATA_SETTINGS "newest=aof\nextent=2 3 7\nended=no");
+    assert_file("data", DATA_SETTINGS "newest=aof\nextent=2 3 7\ntwins=no\nended=no");
 }
 
 static void data_is_read(void **state)

@@ -173,6 +173,8 @@ static enum ocf_exit redis_stop(const struct ocf_context *context, const void *p
     redis_server_open(&server, context, params);
     query_watch_and_probe(&server, &watch, &view);
     if (view.has_process) {
+        if (redis_data_awaits_aof(&server))
+            redis_data_end_overrides(&server, &view);
         redis_data_record(&server, &view);
         if (redis_server_is_watched(&server))
             redis_watch_announce_stop(&server, watch.state);

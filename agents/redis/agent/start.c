@@ -324,7 +324,7 @@ enum ocf_exit redis_launch_and_wait(const struct redis_server *server, struct de
 {
     enum ocf_exit rc = launch_once(server, deadline, view);
 
-    if (rc && redis_flag_is_set(server, REDIS_FLAG_UNLOADABLE))
+    if (rc && (redis_flag_is_set(server, REDIS_FLAG_UNLOADABLE) || redis_data_awaits_aof(server)))
         rc = launch_once(server, deadline, view);
     if (rc)
         return rc;

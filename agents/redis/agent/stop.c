@@ -6,10 +6,12 @@
 #include "agents/redis/agent/redis.h"
 
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/aof_check.h"
 #include <errno.h>
 #include <signal.h>
 
 #define RETRY_MS        1000 /* The interval between shutdown requests. */
+#define SAVE_POLL_MS    50
 #define TERM_GRACE_MS   2000
 #define KILL_RESERVE_MS 1500
 #define WORKING_MS      30000 /* redis-watch tolerates a slow command for the same time. */
@@ -49,6 +51,63 @@ static bool needs_explicit_save(const struct redis_server *server, const struct 
     return server->conf && redis_conf_is_persistent(server->conf);
 }
 
+/* Returns true if the server has the data of a replication offset, and can get no more. */
+static bool has_final_position(const struct redis_info *info)
+{
+    if (!redis_is_detached(info) || info->loading || !info->aof_enabled)
+        return false;
+    return info->has_backlog && !redis_info_has_no_data(info);
+}
+
+/* Waits until the server has no child. Returns false if it has no final position by then. */
+static bool await_children(const struct redis_server *server, struct redis_view *view,
+                           struct deadline deadline)
+{
+    const struct redis_info *info = &view->info;
+
+    while (is_connected(server, view) && has_final_position(info)) {
+        if (!info->rdb_saving && !info->aof_rewriting)
+            return true;
+        if (!deadline_sleep(deadline, SAVE_POLL_MS))
+            break;
+    }
+    return false;
+}
+
+/*
+ * Has a durable server write an RDB file, which spares its next start a full sync. Returns true if
+ * that has succeeded. Unlike the save of SHUTDOWN, one in the background can be abandoned.
+ */
+static bool save_position(const struct redis_server *server, struct redis_view *view,
+                          struct deadline deadline)
+{
+    int64_t offset;
+
+    if (!await_children(server, view, deadline))
+        return false;
+    offset = redis_info_offset(&view->info);
+    if (redis_command_args(view->client, deadline, NULL, "BGSAVE") ||
+        !await_children(server, view, deadline))
+        return false;
+    return str_eq(view->info.rdb_save_status, "ok") && !view->info.changes &&
+           redis_info_offset(&view->info) == offset && !view->info.aof_rewrite_scheduled;
+}
+
+/* Returns true if the server's AOF is known to be enough, whatever its save points say. */
+static bool is_durable(const struct redis_server *server, const struct redis_view *view)
+{
+    if (!redis_conf_equals(server->conf, "appendonly", "yes") || !aof_check_watermark(server).epoch)
+        return false;
+    return has_final_position(&view->info);
+}
+
+static const char *shutdown_mode(const struct redis_server *server, const struct redis_view *view)
+{
+    if (is_durable(server, view))
+        return "NOSAVE";
+    return needs_explicit_save(server, view) ? "SAVE" : NULL;
+}
+
 /*
  * Sends SHUTDOWN. Returns 0 if the server closed the connection, which is the only sign of success,
  * or if the request should be repeated. Returns -EIO if the server cannot save, in which case
@@ -64,8 +123,7 @@ static int send_shutdown(const struct redis_server *server, struct redis_view *v
     /* While its first AOF is only scheduled, Redis would exit without writing it. */
     if (view->info.aof_rewrite_scheduled && !str_eq(view->info.aof_rewrite_status, "err"))
         return 0;
-    rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN",
-                            needs_explicit_save(server, view) ? "SAVE" : NULL);
+    rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN", shutdown_mode(server, view));
     if (rc == -ECONNRESET || rc == -EPROTO)
         return 0;
     if (rc != -EREMOTEIO)
@@ -90,6 +148,13 @@ static int shut_down_gracefully(const struct redis_server *server, struct redis_
     bool has_warned = false;
     int rc;
 
+    if (is_connected(server, view) && is_durable(server, view)) {
+        view->saved_position =
+            save_position(server, view, deadline_in(deadline_left_ms(deadline) * 3 / 4));
+        if (!view->saved_position)
+            log_warning("the server has not saved an RDB file in time, so it will load its AOF and "
+                        "need a full sync");
+    }
     do {
         rc = is_connected(server, view) ? send_shutdown(server, view, deadline) : -ENOTCONN;
         if (rc == -EIO)

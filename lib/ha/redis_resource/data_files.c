@@ -3,6 +3,10 @@
  * Decides whether the server loads the RDB file or the append-only files (AOF), and rejects a start
  * that would ignore existing data. It compares three sets of settings: those of the running server,
  * those recorded when it last ran, and those configured in redis.conf.
+ *
+ * An AOF has no replication offset, so loading it costs a full sync. After a clean shutdown, the
+ * server therefore loads the RDB file of that shutdown, once. Redis keeps the old AOF until it has
+ * written a new one, so a start after any failure finds what it would have found without this.
  */
 #include "lib/ha/redis_resource/data_files.h"
 
@@ -90,6 +94,27 @@ static void record_files(const struct redis_server *server, const struct redis_v
         record_extent(server, view, running);
 }
 
+bool redis_data_awaits_aof(const struct redis_server *server)
+{
+    return redis_flag_is_set(server, REDIS_FLAG_OVERRIDES) &&
+           redis_stored_load(server->context).from_shutdown;
+}
+
+/* Returns a text that changes with either kind of file. The caller frees it. */
+static char *stamp_files(const struct redis_server *server, const struct strlist *settings)
+{
+    struct redis_extent extent = redis_stored_extent(server, settings);
+    uint64_t aof_ms = redis_stored_in_aof(server, settings);
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *path =
+        xasprintf("%s/%s", strlist_lookup(settings, "dir"), strlist_lookup(settings, "dbfilename"));
+    cleanup_free char *rdb = file_stamp(path);
+    char *stamp = xasprintf("%" PRIu64 " %" PRIu64 "%s", aof_ms, extent.size, rdb + strlen(path));
+
+    str_one_line(stamp);
+    return stamp;
+}
+
 void redis_data_record(const struct redis_server *server, const struct redis_view *view)
 {
     cleanup_strlist struct strlist running = {0};
@@ -98,7 +123,7 @@ void redis_data_record(const struct redis_server *server, const struct redis_vie
     /* An adopted server has no record yet. */
     if (!running.count && server->conf)
         redis_data_configured(server, &running);
-    if (!running.count)
+    if (!running.count || redis_data_awaits_aof(server))
         return;
     /* Once the server has finished loading, its files may change. */
     if (view->state != REDIS_LOADING)
@@ -113,9 +138,15 @@ void redis_data_record_shutdown(const struct redis_server *server, const struct 
 {
     cleanup_strlist struct strlist recorded = {0};
 
+    /* Such a server may have replicated more than any file has. */
+    if (redis_data_awaits_aof(server))
+        return;
     state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
     if (is_aof_enabled(&recorded)) {
+        cleanup_free char *stamp = view->saved_position ? stamp_files(server, &recorded) : NULL;
+
         record_files(server, view, &recorded);
+        strlist_assign(&recorded, xasprintf("twins=%s", stamp ? stamp : "no"));
     } else {
         /* An RDB file from before the request means that the server exited without saving. */
         if (redis_stored_in_rdb(server, &recorded) / 1000 < (uint64_t)requested)
@@ -337,6 +368,24 @@ static void check_watermark(const struct redis_server *server, const struct strl
         *times = read_file_times(server, configured);
 }
 
+/*
+ * Returns true if the RDB file may be loaded in place of the AOF. The record of that is deleted
+ * first, because it is false from the server's first write on.
+ */
+static bool claim_shutdown_file(const struct redis_server *server, struct strlist *recorded,
+                                const struct strlist *configured, const struct redis_stored *stored)
+{
+    cleanup_free char *stamp = NULL;
+
+    if (!stored->has_loaded_watermark || stored->files != PROTOCOL_FILES_CLEAN)
+        return false;
+    stamp = stamp_files(server, configured);
+    if (!is_aof_enabled(configured) || !str_eq(strlist_lookup(recorded, "twins"), stamp))
+        return false;
+    strlist_assign(recorded, xstrdup("ended=no"));
+    return state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, recorded) == 0;
+}
+
 enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strlist *options)
 {
     cleanup_strlist struct strlist recorded = {0}, configured = {0};
@@ -360,7 +409,9 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
         return rc;
 
     check_watermark(server, &recorded, &configured, &times, &stored);
-    loads_aof = should_load_aof(&times, &recorded, &configured);
+    stored.files = classify_files(server, &recorded, &configured);
+    stored.from_shutdown = claim_shutdown_file(server, &recorded, &configured, &stored);
+    loads_aof = !stored.from_shutdown && should_load_aof(&times, &recorded, &configured);
     stored.from_aof = loads_aof && times.aof_ms;
     needs_override = loads_aof != is_aof_enabled(&configured);
     if (needs_override)
@@ -368,14 +419,13 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
     if (stored.from_aof && protects_files(server))
         strlist_append(options, "--save", "", "--" AUTO_REWRITE, "0", NULL);
     /* A damaged length would make the server take all that follows for a torn tail. */
-    if (stored.has_loaded_watermark)
+    if (stored.from_aof && stored.has_loaded_watermark)
         strlist_append(options, "--" LOAD_TRUNCATED, "no", NULL);
     redis_flag_set(server, REDIS_FLAG_OVERRIDES, needs_override || stored.from_aof);
     keep_database_count(&recorded, &configured, options);
-    set_newest(&configured, loads_aof);
+    set_newest(&configured, loads_aof || stored.from_shutdown);
 
     stored.until_s = (loads_aof ? times.aof_ms : times.rdb_ms) / 1000;
-    stored.files = classify_files(server, &recorded, &configured);
     redis_stored_save(server, &stored);
     copy_pair(&recorded, "extent", &configured);
     copy_pair(&recorded, "ended", &configured);

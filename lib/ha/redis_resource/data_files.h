@@ -16,10 +16,11 @@ struct redis_view;
 /*
  * This file in the state directory has the file settings with which the server last ran, as
  * KEY=VALUE lines. The server's user controls these values, so root must not trust them as paths.
- * There are four more keys:
+ * There are five more keys:
  *   newest  "aof" or "rdb", whichever has all writes
  *   extent  "BASE LAST SIZE" of the append-only files (struct redis_extent)
  *   ended   "saved" after a clean shutdown, otherwise "no"
+ *   twins   Identifies an RDB file and an AOF that a clean shutdown has left with the same data
  *   damaged The sequence number of a watermark whose extent the last start has not loaded
  */
 #define REDIS_DATA_FILE "data"
@@ -47,6 +48,9 @@ bool redis_data_track_load_errors(const struct redis_server *server, const struc
 
 /* This is the same for any server, and is false unless it has finished loading. */
 bool redis_data_has_load_errors(const struct redis_server *server, const struct redis_view *view);
+
+/* Returns true if a server that was started from its shutdown's RDB file may still lack its AOF. */
+bool redis_data_awaits_aof(const struct redis_server *server);
 
 /* Returns true if the next start may load an AOF. */
 bool redis_data_uses_aof(const struct redis_server *server);

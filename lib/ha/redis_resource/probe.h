@@ -35,7 +35,8 @@ struct redis_view {
     bool dying;                  /* It has crashed and still holds its port (proc_is_dying()). */
     struct redis_info info;      /* Valid in the states LOADING, REPLICA and PRIMARY. */
     struct redis_client *client; /* Connected in those states and in BUSY. */
-    bool saved;     /* Set by redis_shutdown() if the server exited on request, after saving. */
+    bool saved; /* Set by redis_shutdown() if the server exited on request, after saving. */
+    bool saved_position; /* It has also written an RDB file with all of its AOF and its offset. */
     bool timed_out; /* Distinguishes a timeout from a failed connection in REDIS_UNRESPONSIVE. */
     char *problem;  /* One line that explains the state, or NULL. */
 };

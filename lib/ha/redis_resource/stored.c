@@ -164,6 +164,7 @@ static const struct field startup_fields[] = {
     FIELD("until", struct startup, stored.until_s, .is_required = true),
     FIELD("files", struct startup, stored.files, FIELD_KEYWORDS(files_names), .is_required = true),
     FIELD("from-aof", struct startup, stored.from_aof, .is_required = true),
+    FIELD("from-shutdown", struct startup, stored.from_shutdown, .omits_zero = true),
     FIELD("watermark-epoch", struct startup, stored.watermark.epoch, .omits_zero = true),
     FIELD("watermark-offset", struct startup, stored.watermark.offset, .omits_zero = true),
     FIELD("watermark-loaded", struct startup, stored.has_loaded_watermark, .omits_zero = true),

@@ -43,7 +43,8 @@ struct redis_stored {
     bool is_recorded; /* True if the state file exists and is valid. */
     uint64_t until_s; /* The files contain every write up to this time; 0 if there are none. */
     enum protocol_files files;
-    bool from_aof; /* True if the server loads the append-only files. */
+    bool from_aof;      /* True if the server loads the append-only files. */
+    bool from_shutdown; /* It loads an RDB file with the same data, and then enables the AOF. */
     /* These are as in struct info_snapshot. */
     struct quorum_position watermark;
     bool has_loaded_watermark;

@@ -58,11 +58,11 @@ void state_file_read_pairs(const char *directory, const char *name, struct strli
     }
 }
 
-void state_file_write_pairs(const char *directory, const char *name, const struct strlist *pairs)
+int state_file_write_pairs(const char *directory, const char *name, const struct strlist *pairs)
 {
     cleanup_free char *text = strlist_join((const char *const *)pairs->item, "\n", "\n");
 
-    (void)state_file_write(directory, name, text);
+    return state_file_write(directory, name, text);
 }
 
 static char *format_record(const struct field *table, const void *record)

@@ -23,9 +23,12 @@ int state_file_write(const char *directory, const char *name, const char *text);
 /* Does the same for lines that each end in a newline. An empty list removes the file. */
 int state_file_write_lines(const char *directory, const char *name, const struct strlist *lines);
 
-/* These read and write a file of KEY=VALUE lines. Reading adds to *pairs. */
+/*
+ * These read and write a file of KEY=VALUE lines. Reading adds to *pairs.
+ * Writing returns 0 or -errno, which is logged.
+ */
 void state_file_read_pairs(const char *directory, const char *name, struct strlist *pairs);
-void state_file_write_pairs(const char *directory, const char *name, const struct strlist *pairs);
+int state_file_write_pairs(const char *directory, const char *name, const struct strlist *pairs);
 
 /* Parses a file into an initialized record. Returns false if it is missing or malformed. */
 bool state_record_read(const char *directory, const char *name, const struct field *table,

@@ -29,6 +29,7 @@
 /* The state of the local Redis server that several modules observe. */
 struct local_server {
     struct proc_id process;         /* The pid is 0 if no process is known. */
+    bool awaits_aof;                /* See redis_data_awaits_aof(). */
     struct redis_stored stored;     /* The data files that the agent found at startup. */
     char aof_manifest[PATH_MAX];    /* Its path, or empty if the server has not named one. */
     struct redis_async *connection; /* NULL unless connected or connecting. */

@@ -144,6 +144,7 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .empty = info->keys == 0,
         .is_persistent = info->aof_enabled || snapshots->saves_rdb,
         .aof = info->aof_enabled,
+        .has_child = info->rdb_saving || info->aof_rewriting,
         .saving = is_save_incomplete(info),
         .rewrite = rewrite_state(snapshots, info),
         .syncs_every_write = snapshots->syncs_every_write,
@@ -247,7 +248,8 @@ static void on_aof_reply(void *data, const struct redis_reply *reply)
     if (reply->rc)
         return;
     snapshots->syncs_every_write =
-        str_eq(redis_field(reply->elements, "appendonly"), "yes") &&
+        (snapshots->watch->local.awaits_aof ||
+         str_eq(redis_field(reply->elements, "appendonly"), "yes")) &&
         str_eq(redis_field(reply->elements, "appendfsync"), "always") &&
         str_eq(redis_field(reply->elements, "no-appendfsync-on-rewrite"), "no");
     directory = redis_field(reply->elements, "appenddirname");
@@ -303,6 +305,20 @@ static uint8_t count_other_primaries(struct snapshots *snapshots)
     return snapshots->other_primaries;
 }
 
+/*
+ * Enables the AOF of a server that has loaded its shutdown's RDB file. Until then it counts as
+ * loading, or the protocol would conclude that the operator no longer wants durable epochs.
+ */
+static void complete_start(struct watch *watch, struct redis_info *info)
+{
+    watch->local.awaits_aof = watch->local.awaits_aof && !info->aof_enabled;
+    if (!watch->local.awaits_aof)
+        return;
+    if (!info->loading)
+        commands_config_set(watch->commands, "appendonly", "yes");
+    info->loading = info->aof_enabled = true;
+}
+
 static void on_info_reply(void *data, const struct redis_reply *reply)
 {
     struct snapshots *snapshots = data;
@@ -320,6 +336,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
         watch_signal_event(watch, PROTOCOL_EVENT_SERVER_REFUSES);
     if (reply->rc || redis_info_parse(reply->text, &info) < 0)
         return;
+    complete_start(watch, &info);
     snapshots->loading_pid = info.loading || info.sync_in_progress ? watch->local.process.pid : 0;
     query_handshake(snapshots, &info);
     if (backlog_ensure(snapshots->backlog, &info)) {

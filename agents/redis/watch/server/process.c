@@ -10,6 +10,7 @@
 #include "agents/redis/watch/server/commands.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/data_files.h"
 #include "lib/ha/redis_resource/probe.h"
 #include "lib/ha/resource/process.h"
 #include "lib/process/child.h"
@@ -141,6 +142,7 @@ bool process_monitor_attach(struct process_monitor *monitor)
     }
     local->process = process;
     local->stored = is_recorded ? redis_stored_load(&watch->context) : (struct redis_stored){0};
+    local->awaits_aof = is_recorded && redis_data_awaits_aof(&watch->server);
     local->last_response_ms = clock_ms();
     log_notice("monitoring Redis (pid %d)%s", (int)process.pid,
                is_recorded ? "" : ", which was started outside the cluster");

@@ -131,6 +131,7 @@ struct info_snapshot {
     /* The data was loaded from an AOF, so the initial offset and ID are meaningless. */
     bool from_aof;
     bool has_load_errors;   /* The server has rejected commands of that AOF */
+    bool has_child;         /* A background save or an AOF rewrite is running */
     bool saving;            /* A new data file is being written and is not yet in use */
     bool syncs_every_write; /* It has an AOF with `appendfsync always`, even during a rewrite */
     uint64_t saved_s;       /* Completion time of the last RDB save */

@@ -4,6 +4,8 @@
  */
 #include "lib/ha/protocol/core/core.h"
 
+#include <sys/param.h>
+
 /* A server has this long to exit after a stop's deadline. Redis waits up to 10 s for replicas. */
 #define SHUTDOWN_MS 15000
 /* A snapshot of at most this age shows that the server is responsive right now. */
@@ -94,6 +96,8 @@ void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapsh
     } else {
         count_failed_sync(p, snapshot);
     }
+    if (snapshot->has_child)
+        p->server.child_ms = p->now_ms;
     p->event.new_data_file = p->event.new_process || snapshot->aof != p->server.snapshot.aof;
     p->event.was_reloaded =
         p->event.new_process || was_resynchronized(&p->server.snapshot, snapshot);
@@ -273,11 +277,12 @@ void protocol_mark_stopping(struct protocol *p)
 
 /*
  * Rule 6: cancels a stop if the server still responds long after the deadline, which means that the
- * agent died before it shut the server down.
+ * agent died before it shut the server down. Until a save has ended, the agent may be waiting for
+ * it.
  */
 void protocol_reconcile_server(struct protocol *p)
 {
-    uint64_t abandoned_ms = p->handover.deadline_ms + SHUTDOWN_MS;
+    uint64_t abandoned_ms = MAX(p->handover.deadline_ms, p->server.child_ms) + SHUTDOWN_MS;
 
     if (!p->server.stopping || !p->server.answered)
         return;

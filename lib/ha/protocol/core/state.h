@@ -219,6 +219,7 @@ struct protocol {
         uint32_t stalled_ms;  /* How long a failed primary had not served commands, or 0 */
         bool replies_busy;    /* Its last reply was BUSY */
         bool silent;          /* It has not responded for half of down_after */
+        uint64_t child_ms;    /* When it was last seen saving in the background */
         bool stopping;        /* The agent is about to shut it down */
     } server;
 
