@@ -36,6 +36,8 @@ static const struct field info_fields[] = {
     {"maxmemory", FIELD_INT64, MEMBER(memory_limit)},
     {"maxmemory_policy", FIELD_TEXT, MEMBER(eviction)},
     {"loading", FIELD_BOOL, MEMBER(loading)},
+    {"loading_total_bytes", FIELD_INT64, MEMBER(loading_bytes)},
+    {"loading_loaded_bytes", FIELD_INT64, MEMBER(loaded_bytes)},
     {"aof_enabled", FIELD_BOOL, MEMBER(aof_enabled)},
     {"aof_rewrite_in_progress", FIELD_BOOL, MEMBER(aof_rewriting)},
     {"aof_rewrite_scheduled", FIELD_BOOL, MEMBER(aof_rewrite_scheduled)},
@@ -68,6 +70,7 @@ static const struct field info_fields[] = {
     {"master_port", FIELD_INT, MEMBER(primary_port)},
     {"master_sync_in_progress", FIELD_BOOL, MEMBER(sync_in_progress)},
     {"master_sync_total_bytes", FIELD_INT64, MEMBER(sync_bytes)},
+    {"master_sync_read_bytes", FIELD_INT64, MEMBER(synced_bytes)},
     {"master_link_down_since_seconds", FIELD_INT64, MEMBER(link_down_s)},
     {"master_last_io_seconds_ago", FIELD_INT64, MEMBER(last_io_s)},
 };

@@ -39,6 +39,7 @@ struct redis_info {
     char eviction[32];          /* maxmemory_policy */
     /* Persistence */
     bool loading, aof_enabled;
+    int64_t loading_bytes, loaded_bytes; /* loading_total_bytes and loading_loaded_bytes */
     /* After a full resynchronization, the AOF is stale until it has been rewritten. */
     bool aof_rewriting, aof_rewrite_scheduled;
     int64_t aof_size, aof_base_size; /* aof_current_size and aof_base_size, in bytes. */
@@ -71,6 +72,7 @@ struct redis_info {
     int primary_port;
     bool link_up, sync_in_progress;
     int64_t sync_bytes;   /* master_sync_total_bytes, which is -1 until the transfer begins. */
+    int64_t synced_bytes; /* master_sync_read_bytes */
     int64_t link_down_s;  /* master_link_down_since_seconds; -1 if missing or never connected. */
     int64_t last_io_s;    /* master_last_io_seconds_ago; default -1. */
     size_t replica_count; /* Number of entries in `replicas`. */

@@ -112,6 +112,23 @@ static bool is_replication_failure(enum finding_id id)
     }
 }
 
+static void report_progress(const struct facts_node *node, struct findings *findings)
+{
+    const struct load_progress *progress = &node->redis.progress;
+    bool is_loading = node->redis.status == PROTOCOL_STATUS_LOADING;
+    struct finding *finding =
+        findings_add(findings, FINDING_REPLICA_SYNCING, node->name,
+                     is_loading ? "is_loading" : "is_syncing", finding_flag(true));
+
+    if (progress->total)
+        finding_set(finding, "progress",
+                    text_format("%.0f%% of %s",
+                                100.0 * (double)progress->done / (double)progress->total,
+                                format_bytes((int64_t)progress->total)));
+    else if (progress->done)
+        finding_set(finding, "progress", format_bytes((int64_t)progress->done));
+}
+
 static void explain_replica(const struct facts *facts, const struct facts_node *node,
                             const struct facts_node *primary, struct findings *findings)
 {
@@ -127,12 +144,8 @@ static void explain_replica(const struct facts *facts, const struct facts_node *
                     "address", text_format("%s:%d", primary->redis.host, primary->redis.port));
     } else if (*reason) {
         add_from_reason(findings, FINDING_FULL_SYNC_FAILED, node->name, reason);
-    } else if (status == PROTOCOL_STATUS_LOADING) {
-        findings_add(findings, FINDING_REPLICA_SYNCING, node->name, "is_loading",
-                     finding_flag(true));
-    } else if (status == PROTOCOL_STATUS_SYNCING) {
-        findings_add(findings, FINDING_REPLICA_SYNCING, node->name, "is_syncing",
-                     finding_flag(true));
+    } else if (status == PROTOCOL_STATUS_LOADING || status == PROTOCOL_STATUS_SYNCING) {
+        report_progress(node, findings);
     } else {
         bool is_transient = is_recent(facts, node) || status == PROTOCOL_STATUS_PAUSED;
         bool has_reason =
@@ -165,6 +178,8 @@ void rule_replication(const struct facts *facts, const struct facts_node *node,
                      node->name);
         return;
     }
+    if (!primary && node->redis.status == PROTOCOL_STATUS_LOADING && node->redis.progress.done)
+        report_progress(node, findings);
     if (!primary || node->standby || facts_is_replicating(node))
         return;
     if (node->redis.is_hung)

@@ -65,6 +65,8 @@ static const struct field server_fields[] = {
     SPARSE("wait-left", diagnostics.wait_left_s),
     SPARSE("set-aside", set_aside_epoch),
     SPARSE("damaged", damaged),
+    SPARSE("load-done", progress.done),
+    SPARSE("load-total", progress.total),
     {0},
 };
 

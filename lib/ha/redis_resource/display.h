@@ -74,6 +74,11 @@ struct promotion_details {
     uint64_t until_s;     /* The data had all writes up to this time */
 };
 
+/* How far a server has come with a load or a full sync, in bytes. 0 means unknown. */
+struct load_progress {
+    uint64_t done, total;
+};
+
 struct display_record {
     enum protocol_status status;
     uint64_t since_s;
@@ -85,6 +90,7 @@ struct display_record {
     char haproxy[64];         /* The HAProxy resource of a proxy node; empty on any other */
     uint64_t set_aside_epoch; /* Its files from before this epoch were set aside recently, or 0 */
     uint64_t damaged;         /* See struct redis_stored */
+    struct load_progress progress;
     struct protocol_diagnostics diagnostics;
     struct promotion_details promotion; /* Of the newest timeline in the state message */
     uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */

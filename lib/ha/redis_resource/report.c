@@ -127,6 +127,8 @@ static const struct field node_fields[] = {
     FIELD("last-copy", struct report_node, is_last_copy),
     FIELD("set-aside", struct report_node, set_aside_epoch),
     FIELD("damaged", struct report_node, damaged),
+    FIELD("load-done", struct report_node, progress.done),
+    FIELD("load-total", struct report_node, progress.total),
     {0},
 };
 

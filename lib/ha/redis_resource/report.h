@@ -150,9 +150,10 @@ struct report_node {
     struct report_path path;
     struct gate_status gate;
     enum report_vote vote;
-    bool is_busy;                      /* The server has not answered for a second. */
-    bool awaits_disk;                  /* The server or the epoch file is waiting for a disk. */
-    bool is_last_copy;                 /* The server is hung, but is not killed. */
+    bool is_busy;      /* The server has not answered for a second. */
+    bool awaits_disk;  /* The server or the epoch file is waiting for a disk. */
+    bool is_last_copy; /* The server is hung, but is not killed. */
+    struct load_progress progress;
     uint64_t set_aside_epoch, damaged; /* See struct display_record. */
 };
 

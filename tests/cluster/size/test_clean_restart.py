@@ -5,6 +5,7 @@ import time
 
 import pytest
 
+from cluster.helpers.findings import wait_finding
 from cluster.helpers.ledger import Ledger
 from cluster.helpers.load import VALUE_BYTES, downtime, emulate_large_dataset, fill, full_syncs
 from cluster.helpers.setup_cluster import DATA
@@ -136,7 +137,7 @@ def test_a_power_failure_at_any_point_of_a_restart_loses_nothing(cluster, pytest
 def test_a_crash_or_another_stop_before_the_aof_is_rewritten_loses_nothing(cluster):
     ledger, name = Ledger(cluster), cluster.replicas()[0]
     cluster.discard_after_test()
-    emulate_large_dataset(cluster, cluster.promoted(), pass_s=4)
+    emulate_large_dataset(cluster, cluster.promoted(), pass_s=7)
     with ledger.writing(1):
         syncs = full_syncs(cluster)
         rewriting(cluster, name)
@@ -145,6 +146,7 @@ def test_a_crash_or_another_stop_before_the_aof_is_rewritten_loses_nothing(clust
         cluster.kill_redis(name)
         wait_persistence(cluster, name, "loading")
         assert cluster.info(name, "persistence")["aof_enabled"] == "1"
+        cluster.wait(lambda: "% of" in wait_finding(cluster, name, "replica-syncing")["text"], 30, "the progress is shown")
         cluster.wait_healthy()
     ledger.verify()
     assert not kept(cluster)

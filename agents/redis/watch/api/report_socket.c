@@ -193,6 +193,7 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
         node->gate = gate_mode_status(watch->gate_mode, m->id);
         node->vote = describe_vote(watch->protocol, m);
         node->set_aside_epoch = display->set_aside_epoch;
+        node->progress = display->progress;
         node->damaged = display->damaged;
         node->is_busy = state->is_busy;
         node->awaits_disk = m->last.awaits_disk;

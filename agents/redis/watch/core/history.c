@@ -743,6 +743,7 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
                                      .killed = h->was_killed,
                                      .set_aside_epoch = h->display.set_aside_epoch,
                                      .damaged = h->display.damaged,
+                                     .progress = h->display.progress,
                                      .diagnostics = p->diagnostics,
                                      .totals = h->record.totals};
 

@@ -182,6 +182,16 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
     return snapshot;
 }
 
+static struct load_progress read_progress(const struct redis_info *info)
+{
+    int64_t done = info->loading ? info->loaded_bytes : info->synced_bytes;
+    int64_t total = info->loading ? info->loading_bytes : info->sync_bytes;
+
+    if (done <= 0)
+        return (struct load_progress){0};
+    return (struct load_progress){(uint64_t)done, total >= done ? (uint64_t)total : 0};
+}
+
 static void track_load_errors(struct snapshots *snapshots, const struct redis_info *info,
                               struct info_snapshot *snapshot)
 {
@@ -345,6 +355,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     }
     watch->history.display.keys = (uint64_t)info.keys;
     watch->history.display.damaged = watch->local.stored.damaged;
+    watch->history.display.progress = read_progress(&info);
     info_values_extract(reply->text, &watch->history.display.info);
     event.snapshot = make_snapshot(snapshots, &info);
     event.snapshot.other_primaries = count_other_primaries(snapshots);
