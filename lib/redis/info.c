@@ -51,6 +51,7 @@ static const struct field info_fields[] = {
     {"rdb_last_save_time", FIELD_INT64, MEMBER(rdb_saved_s)},
     {"rdb_last_bgsave_time_sec", FIELD_INT64, MEMBER(rdb_last_duration_s)},
     {"rdb_current_bgsave_time_sec", FIELD_INT64, MEMBER(rdb_current_duration_s)},
+    {"aof_last_rewrite_time_sec", FIELD_INT64, MEMBER(aof_last_duration_s)},
     {"total_forks", FIELD_INT64, MEMBER(forks)},
     {"evicted_keys", FIELD_INT64, MEMBER(evicted_keys)},
     {"sync_full", FIELD_INT64, MEMBER(full_syncs)},

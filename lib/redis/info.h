@@ -52,6 +52,7 @@ struct redis_info {
     int64_t rdb_saved_s;
     int64_t rdb_last_duration_s;    /* rdb_last_bgsave_time_sec; default -1. */
     int64_t rdb_current_duration_s; /* rdb_current_bgsave_time_sec; default -1. */
+    int64_t aof_last_duration_s;    /* aof_last_rewrite_time_sec; -1 before the first. */
     /* Stats */
     int64_t forks;      /* total_forks; default -1, as before Redis 6.2. */
     int64_t full_syncs; /* sync_full */

@@ -916,6 +916,10 @@ static void report_reason(const char *name, char *reason)
     X(low_soft_limit, OK, "replica-buffer-too-small", \
       report(n3, "setting.repl-backlog-size=67108864\n" \
                  "setting.client-output-buffer-limit=normal 0 0 0 replica 0 1048576 1")) \
+    X(sync_overflows_hard_limit, OK, "sync-buffer-too-small seconds=30", facts.report.write_rate = 10000000; \
+      report(n3, "save.child-s=15\nsetting.client-output-buffer-limit=slave 268435456 0 0")) \
+    X(sync_overflows_soft_limit, OK, "sync-buffer-too-small", facts.report.write_rate = 2000000; \
+      report(n3, "save.child-s=50\nsetting.client-output-buffer-limit=slave 268435456 67108864 60")) \
     X(default_buffer_limits, OK, "", \
       report(n3, "setting.repl-backlog-size=268435456\n" \
                  "setting.client-output-buffer-limit=normal 0 0 0 slave 268435456 67108864 60")) \

@@ -235,6 +235,7 @@ static const struct piece report_sample[] = {
     VALUE(" failovers=3004", totals.failovers, 3004),
     VALUE(" switchovers=3005", totals.switchovers, 3005),
     VALUE(" downtime=3006", totals.downtime_ms, 3006),
+    VALUE(" write-rate=3204", write_rate, 3204),
     VALUE(" ticks-since=3007", ticks_since_s, 3007),
     VALUE(" ticks-late=3008", late_ms, 3008),
     VALUE(" certificate=/etc/redis.crt", certificate, "/etc/redis.crt"),

@@ -416,6 +416,8 @@ const struct node_check node_checks[] = {
     {"the backlog leaves room for keys", check_backlog, "setting.repl-backlog-size"},
     {"a replica can catch up from the backlog", check_replica_buffer,
      "setting.client-output-buffer-limit"},
+    {"no full sync is known to overflow the replica buffer", check_sync_buffer,
+     "setting.client-output-buffer-limit"},
     {"an idle replication link stays up", check_repl_timeout, "setting.repl-timeout"},
     {"a replica keeps an exact copy", check_replica_copy, "setting.replica-read-only"},
     {"Redis accepts as many clients as HAProxy", check_maxclients, "haproxy.maxconn"},

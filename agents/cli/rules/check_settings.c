@@ -80,6 +80,42 @@ void check_replica_buffer(const struct facts *facts, const struct facts_node *no
                 "size", format_bytes(backlog), "limit", format_bytes(limit));
 }
 
+/* A full sync is a save and a load. The slowest measured save stands for each of them. */
+static int64_t full_sync_s(const struct facts *facts)
+{
+    int64_t save_s = 0;
+
+    for_each_node (node, facts) {
+        save_s = MAX(save_s, facts_selfcheck_number(node, "save.child-s"));
+        save_s = MAX(save_s, facts_selfcheck_number(node, "save.last-s"));
+        save_s = MAX(save_s, facts_selfcheck_number(node, "save.least-ms") / 1000);
+    }
+    return 2 * MIN(save_s, INT16_MAX);
+}
+
+void check_sync_buffer(const struct facts *facts, const struct facts_node *node,
+                       struct findings *findings)
+{
+    const char *limits = facts_selfcheck(node, "setting.client-output-buffer-limit");
+    int64_t rate = (int64_t)MIN(facts->report.write_rate, UINT32_MAX), sync_s = full_sync_s(facts);
+    int64_t hard, soft, soft_s, limit;
+
+    if (!read_replica_limits(limits, &hard, &soft, &soft_s))
+        return;
+    if (hard > 0 && rate * sync_s > MAX(hard, setting(node, "repl-backlog-size")))
+        limit = hard;
+    else if (soft > 0 && soft_s >= 0 && soft_s < sync_s && rate * (sync_s - soft_s) > soft)
+        limit = soft;
+    else
+        return;
+    finding_set(add_with_setting(facts, node, findings, FINDING_SYNC_BUFFER_TOO_SMALL,
+                                 "client-output-buffer-limit",
+                                 text_format("replica %" PRId64 "mb 0 0",
+                                             MAX(2 * rate * sync_s, BACKLOG_MAX) / MB)),
+                "rate", format_bytes(rate), "seconds", format_integer(sync_s), "limit",
+                format_bytes(limit));
+}
+
 /* Redis counts both intervals in whole seconds, so they need a margin of more than one. */
 void check_repl_timeout(const struct facts *facts, const struct facts_node *node,
                         struct findings *findings)

@@ -120,7 +120,7 @@ rule_fn check_heartbeats;
 /* ---- check_settings.c ---- */
 
 node_rule_fn check_backlog, check_replica_buffer, check_repl_timeout, check_replica_copy;
-node_rule_fn check_maxclients, check_ping_period, check_port_reuse;
+node_rule_fn check_sync_buffer, check_maxclients, check_ping_period, check_port_reuse;
 
 /* ---- check_updates.c ---- */
 

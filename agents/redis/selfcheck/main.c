@@ -285,6 +285,8 @@ static void report_save(const struct redis_server *server, struct redis_client *
     print_fact("save.needed", "%d", stop_needs_save(server, client, info));
     print_fact("save.fails", "%d", save_would_fail(server, client, info));
     print_fact("save.least-ms", "%" PRId64, least_save_ms(client, info));
+    print_fact("save.child-s", "%" PRId64,
+               MAX(info->rdb_last_duration_s, info->aof_last_duration_s));
     report_last_save(server, info);
     print_fact("save.bytes", "%" PRId64, info->memory_used);
 }

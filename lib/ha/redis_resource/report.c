@@ -83,6 +83,7 @@ static const struct field header_fields[] = {
     FIELD("failovers", struct report, totals.failovers, FIELD_IF(struct report, has_totals)),
     FIELD("switchovers", struct report, totals.switchovers, FIELD_IF(struct report, has_totals)),
     FIELD("downtime", struct report, totals.downtime_ms, FIELD_IF(struct report, has_totals)),
+    FIELD("write-rate", struct report, write_rate),
     FIELD("ticks-since", struct report, ticks_since_s),
     FIELD("ticks-late", struct report, late_ms),
     FIELD("certificate", struct report, certificate),

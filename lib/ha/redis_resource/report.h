@@ -194,6 +194,7 @@ struct report {
     bool is_down_since_exact;
     char primary[REPORT_NAME_SIZE];   /* Empty if there is no primary. */
     char successor[REPORT_NAME_SIZE]; /* The most up-to-date server that is present, or empty. */
+    uint64_t write_rate;              /* Bytes per second in the last minute, or 0 if unknown. */
     uint32_t canceled_switchovers;    /* Counted since this redis-watch started. */
     bool awaits_promote;              /* Pacemaker does not list the primary as promoted yet. */
     /* The nodes that run Redis or have done so. Nodes that only vote are not listed. */

@@ -13,7 +13,9 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-#define ASSUMED_MAXMEMORY (INT64_C(1) << 30)
+#define ASSUMED_MAXMEMORY     (INT64_C(1) << 30)
+#define ASSUMED_MEMORY        (INT64_C(8) << 30)
+#define REPLICA_BUFFER_MIN_MB 256 /* This is the default of Redis. */
 
 const char *plan_server_name(const struct plan *plan)
 {
@@ -438,6 +440,7 @@ static void add_parameters(const struct plan *plan, struct strlist *variables)
 static void add_memory(const struct plan *plan, struct strlist *variables)
 {
     int64_t limit = plan->memory ? MIN(plan->memory / 4, ASSUMED_MAXMEMORY) : ASSUMED_MAXMEMORY;
+    int64_t buffer_mb = (plan->memory ? plan->memory : ASSUMED_MEMORY) / 8 >> 20;
 
     if (plan->maxmemory) {
         limit = plan->maxmemory;
@@ -446,6 +449,8 @@ static void add_memory(const struct plan *plan, struct strlist *variables)
     if (plan->maxmemory_policy)
         template_add(variables, "maxmemory_policy", plan->maxmemory_policy);
     template_add(variables, "backlog_size", rules_backlog_size(limit));
+    template_add(variables, "replica_buffer",
+                 text_format("%" PRId64 "mb", MAX(buffer_mb, REPLICA_BUFFER_MIN_MB)));
 }
 
 /* These keep our resources from clashing with what else the cluster runs. */

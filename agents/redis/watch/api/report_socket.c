@@ -328,6 +328,7 @@ static void build_report(const struct watch *watch, struct report *report)
     report->is_down_since_exact = history->outage_start_ms != 0;
     report->quorum_servers = protocol_newest_timeline(p)->servers.count;
     report->is_durable = protocol_newest_timeline(p)->is_durable;
+    report->write_rate = lag_log_write_rate(&watch->lag_log, p);
     report->has_totals = p->file.loaded;
     report->totals = history->record.totals;
     copy_node_name(watch, primary ? primary->id : 0, report->primary);

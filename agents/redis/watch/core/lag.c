@@ -6,6 +6,8 @@
 
 /* The offset in a state message is at most this old: one poll, plus PROTOCOL_STATE_INTERVAL_MS. */
 #define OFFSET_AGE_MS 2000
+#define RATE_MIN_MS   5000
+#define RATE_MAX_MS   60000
 
 /* Drops every other sample of the older half, so that only long lags lose precision. */
 static void thin_out(struct lag_log *log)
@@ -49,6 +51,17 @@ int64_t lag_log_seconds(const struct lag_log *log, const struct protocol *p,
 
         if (log->samples[i].offset > member->last.offset)
             return age_ms < OFFSET_AGE_MS ? 0 : (int64_t)(age_ms / 1000);
+    }
+    return 0;
+}
+
+uint64_t lag_log_write_rate(const struct lag_log *log, const struct protocol *p)
+{
+    for (size_t i = 0; i < log->count; i++) {
+        uint64_t age_ms = p->now_ms - log->samples[i].received_ms;
+
+        if (age_ms >= RATE_MIN_MS && age_ms <= RATE_MAX_MS)
+            return (log->samples[log->count - 1].offset - log->samples[i].offset) * 1000 / age_ms;
     }
     return 0;
 }

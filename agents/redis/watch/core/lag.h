@@ -35,4 +35,7 @@ void lag_log_update(struct lag_log *log, const struct protocol *protocol);
 int64_t lag_log_seconds(const struct lag_log *log, const struct protocol *protocol,
                         const struct protocol_member *member);
 
+/* Returns the primary's writes in bytes per second, averaged over the last 5 to 60 s, or 0. */
+uint64_t lag_log_write_rate(const struct lag_log *log, const struct protocol *protocol);
+
 #endif
