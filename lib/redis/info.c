@@ -30,6 +30,7 @@ struct field {
 static const struct field info_fields[] = {
     {"run_id", FIELD_TEXT, MEMBER(run_id)},
     {"process_id", FIELD_INT, MEMBER(process_id)},
+    {"maxclients", FIELD_INT, MEMBER(max_clients)},
     {"used_memory_rss", FIELD_INT64, MEMBER(memory)},
     {"used_memory", FIELD_INT64, MEMBER(memory_used)},
     {"mem_not_counted_for_evict", FIELD_INT64, MEMBER(memory_not_counted)},

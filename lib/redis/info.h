@@ -37,6 +37,8 @@ struct redis_info {
     int64_t memory_not_counted; /* mem_not_counted_for_evict, which maxmemory ignores. */
     int64_t memory_limit;       /* maxmemory, or 0 if unlimited. */
     char eviction[32];          /* maxmemory_policy */
+    /* Clients */
+    int max_clients; /* maxclients */
     /* Persistence */
     bool loading, aof_enabled;
     int64_t loading_bytes, loaded_bytes; /* loading_total_bytes and loading_loaded_bytes */

@@ -46,8 +46,10 @@ struct backend_target backend_target(const struct backend *backend, const struct
 
     if (backend->kind == BACKEND_REPLICAS)
         target.is_enabled = !is_primary && !server->is_stale;
-    if (backend->kind == BACKEND_PRIMARY)
+    if (backend->kind == BACKEND_PRIMARY) {
         target.is_enabled = is_primary && route->state == ROUTE_OPEN;
+        target.max_clients = route->max_clients;
+    }
     if (backend->kind == BACKEND_PRIMARY && route->gate_port)
         target.port = route->gate_port;
     return target;
@@ -203,11 +205,13 @@ static void format_backend(const struct backend *backend, const struct route *ro
         const struct route_server *server = &route->server[i];
         struct backend_target target = backend_target(backend, route, server);
         cleanup_free char *name = backend_server_name(server);
+        cleanup_free char *limit = xasprintf(" maxconn %d", target.max_clients);
 
         if (name)
             strlist_add(lines,
-                        xasprintf("    server %s %s:%d check port %d%s\n", name, server->host,
-                                  target.port, server->port, target.is_enabled ? "" : " disabled"));
+                        xasprintf("    server %s %s:%d check port %d%s%s\n", name, server->host,
+                                  target.port, server->port, target.max_clients ? limit : "",
+                                  target.is_enabled ? "" : " disabled"));
     }
     /* A primary can use this server until a reload has given it one of its own. */
     if (lines->count == before)

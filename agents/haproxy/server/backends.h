@@ -46,7 +46,8 @@ struct backends {
 
 /* What a server of a generated backend must look like in HAProxy. */
 struct backend_target {
-    int port; /* The port for clients. Health checks always use that of Redis. */
+    int port;        /* The port for clients. Health checks always use that of Redis. */
+    int max_clients; /* Its maxconn, or 0 to leave that as it is. */
     bool is_enabled;
 };
 

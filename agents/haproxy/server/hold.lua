@@ -1,7 +1,8 @@
 -- SPDX-License-Identifier: GPL-2.0-or-later
 --
 -- The HAProxy action lua.redis-ha-hold, which holds a new connection while its backend has no
--- primary. lifecycle.c lists those backends in the variable REDIS_HA_HOLD.
+-- primary, and refuses it if that backend is full. lifecycle.c lists those backends in the variable
+-- REDIS_HA_HOLD.
 -- Each of HAProxy's threads runs its own copy.
 -- docs/dev/holding.md explains why HAProxy's own rules and retries cannot do this.
 
@@ -14,9 +15,10 @@ local RECONNECT_MS = 5
 local REVIEW_MS = 100
 local REJECTED_MS = 1000
 local SILENT_REJECTIONS = 3  -- This many short connections in a row are not a crash.
+local SPARE_DIVISOR = 128    -- This part of maxconn stays free, so that HAProxy can refuse clients.
 local IDLE_TIMEOUT_S = 86400
 
-local monitors = {} -- By backend: {backend, primary, link, closed_server, closed_ms}.
+local monitors = {} -- By backend: {backend, primary, limit, link, closed_server, closed_ms}.
 local held = {count = 0}
 local started_ms
 
@@ -119,9 +121,20 @@ local function review_link(monitor)
     core.register_task(function() run_link(monitor, link) end)
 end
 
+-- Sets the most connections that the backend may have. At its own limits, HAProxy would make a
+-- client wait.
+local function review_limit(monitor)
+    local backend, info = core.backends[monitor.backend], core.get_info()
+    local free = info.Maxconn - info.Maxconn // SPARE_DIVISOR - info.CurrConns
+    local of_server = monitor.primary and backend.servers[monitor.primary]:get_stats().slim
+
+    monitor.limit = math.min(backend:get_stats().scur + free, of_server or math.huge)
+end
+
 local function run_monitor(monitor)
     while not is_stopping() do
         review_link(monitor)
+        review_limit(monitor)
         core.msleep(REVIEW_MS)
     end
     if monitor.link then disconnect(monitor) end -- It would keep the worker running.
@@ -131,6 +144,11 @@ local function is_suspect(txn, backend)
     local monitor = monitors[backend]
     if not monitor or not is_within(monitor.closed_ms, SUSPECT_MS) then return false end
     return txn.f:srv_is_up(backend .. '/' .. monitor.closed_server) == 1
+end
+
+local function is_full(txn, backend)
+    local limit = monitors[backend] and monitors[backend].limit
+    return limit and txn.f:be_conn(backend) > limit
 end
 
 ---- Holding ----
@@ -175,6 +193,7 @@ local function hold(txn)
     local held_since_ms = txn:get_priv()
     local is_new = not held_since_ms or is_within(held_since_ms, REVIEW_MS)
 
+    if not held_since_ms and is_full(txn, backend) then return act.DENY end
     -- Such a client cannot be held. The server may be healthy, so it gets what it would have anyway.
     if servers == 1 and not has_primary and is_new and not is_client_waiting(txn) then
         return held_since_ms and release(act.CONTINUE) or act.CONTINUE

@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <string.h>
 
+#define SPARE_DIVISOR   128 /* As in hold.lua. */
 #define REPLY_MAX       (16 * 1024 * 1024)
 #define CONNECT_WAIT_MS 5 /* The retry interval while the socket's backlog is full. */
 
@@ -248,11 +249,14 @@ int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat)
 {
     int limit = info_number(info, "\nMaxconn: ");
 
-    for_each_row (row, stat)
-        if (haproxy_row_is_frontend(row) &&
-            atoi(row->field[HAPROXY_SESSIONS]) >= atoi(row->field[HAPROXY_LIMIT]))
-            return atoi(row->field[HAPROXY_LIMIT]);
-    return info_number(info, "\nCurrConns: ") >= limit ? limit : 0;
+    for_each_row (row, stat) {
+        int own = atoi(row->field[HAPROXY_LIMIT]);
+        bool is_limited = own && (haproxy_row_is_frontend(row) || haproxy_row_is_server(row));
+
+        if (is_limited && atoi(row->field[HAPROXY_SESSIONS]) >= own)
+            return own;
+    }
+    return info_number(info, "\nCurrConns: ") >= limit - limit / SPARE_DIVISOR ? limit : 0;
 }
 
 char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backend,

@@ -73,7 +73,7 @@ bool haproxy_row_is_frontend(const struct haproxy_row *row);
  */
 char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backend,
                               bool *is_pending);
-/* Returns the global or frontend maxconn value that has been reached, or 0 if none has. */
+/* Returns the global, frontend or server maxconn that has been reached, or 0 if none has. */
 int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat);
 
 /* Splits "HOST:PORT" or "[HOST]:PORT". Returns the host, which the caller frees, or NULL. */

@@ -73,6 +73,14 @@ static void enable(struct plan *plan, const struct haproxy_row *row, bool is_pri
                                              name, name, is_primary ? "up" : "down"));
 }
 
+static void limit_clients(struct plan *plan, const struct haproxy_row *row, int limit)
+{
+    cleanup_free char *name = haproxy_row_name(row);
+
+    if (limit && limit != atoi(row->field[HAPROXY_LIMIT]))
+        strlist_add(&plan->enable, xasprintf("set maxconn server %s %d;", name, limit));
+}
+
 static void readdress(struct plan *plan, const struct haproxy_row *row,
                       const struct route_server *server, int port)
 {
@@ -106,6 +114,7 @@ static void plan_server(struct plan *plan, const struct haproxy_row *row,
 
     if (server)
         target = backend_target(backend, route, server);
+    limit_clients(plan, row, target.max_clients);
     if (server && !haproxy_row_has_address(row, server->host, target.port))
         readdress(plan, row, server, target.port);
     else if (target.is_enabled)

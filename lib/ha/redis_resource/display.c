@@ -67,6 +67,7 @@ static const struct field server_fields[] = {
     SPARSE("damaged", damaged),
     SPARSE("load-done", progress.done),
     SPARSE("load-total", progress.total),
+    SPARSE("maxclients", max_clients),
     {0},
 };
 

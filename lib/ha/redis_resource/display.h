@@ -91,6 +91,7 @@ struct display_record {
     uint64_t set_aside_epoch; /* Its files from before this epoch were set aside recently, or 0 */
     uint64_t damaged;         /* See struct redis_stored */
     struct load_progress progress;
+    int max_clients; /* The maxclients of the server, or 0 if unknown */
     struct protocol_diagnostics diagnostics;
     struct promotion_details promotion; /* Of the newest timeline in the state message */
     uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */

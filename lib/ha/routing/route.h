@@ -55,6 +55,7 @@ struct route {
     uint64_t serial;
     enum route_state state;
     int gate_port;
+    int max_clients; /* How many each HAProxy may send to the primary, or 0 if unknown. */
     /* All servers of the resource. Unless the state is ROUTE_NONE, the first is the primary. */
     size_t count;
     struct route_server server[ROUTE_SERVERS_MAX];

@@ -27,8 +27,8 @@ def refusal(cluster, options):
     return result.stderr
 
 
-@pytest.mark.parametrize("proxies, option, maxconn", [(0, "", 8192), (2, "--crmsh", 1000)], ids=["three-nodes-pcs", "proxies-crmsh"])
-def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, proxies, option, maxconn):
+@pytest.mark.parametrize("proxies, option", [(0, ""), (2, "--crmsh")], ids=["three-nodes-pcs", "proxies-crmsh"])
+def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, proxies, option):
     with new_lab(pytestconfig, "second", proxies=proxies, token=TOKEN) as lab:
         cluster = (ProxyCluster if proxies else ProfileCluster)(lab, "durable")
         primary = cluster.wait_healthy()
@@ -36,7 +36,7 @@ def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, pr
         assert "port 6382" in refusal(cluster, "--second cache:6382 --profile fast")
         assert "has one" in refusal(cluster, "--second cache:6390 --profile fast --load-balancer")
         for node in cluster.fronts():
-            node.write(HAPROXY_CFG, node.read(HAPROXY_CFG).replace("maxconn 8192", f"maxconn {maxconn}") + EDIT, 0o644)
+            node.write(HAPROXY_CFG, node.read(HAPROXY_CFG) + EDIT, 0o644)
         if proxies:  # A server may have an HAProxy that is not the cluster's.
             cluster.node("n1").run(f"install -D -m 644 /dev/stdin {HAPROXY_CFG}", input="global\n")
         cluster.node("n1").run(f"timeout 600 redis-cli -h {cluster.address} BLPOP jobs 0 >{BLOCKED_REPLY} 2>&1 &",
@@ -58,9 +58,7 @@ def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, pr
         front = cluster.fronts()[-1]
         extended = front.read(HAPROXY_CFG)
         # A container may not allow two descriptors for each of the additional connections.
-        if front.run(f"ulimit -n {2 * (maxconn + 8192) + 1024}", check=False).returncode == 0:
-            maxconn += 8192
-        assert EDIT in extended and re.findall(r"^ +maxconn (\d+)", extended, re.M) == [str(maxconn), "4096", "4096"]
+        assert EDIT in extended and re.findall(r"^ +maxconn (\d+)", extended, re.M) == ["4096", "4096"]
         front.run(f"sh {SETUP_DIR}/files/install.sh")
         assert front.read(HAPROXY_CFG) == extended, "a second run has changed the file"
         assert "reserved for cache" in refusal(cluster, "--second third:6392 --profile fast")

@@ -96,7 +96,7 @@ def test_disabled_fence_device_is_reported_before_and_after_a_node_is_lost(clust
 
 def test_haproxy_has_reached_maxconn(cluster):
     """The virtual IP must not move, because that would disconnect the clients that are being served."""
-    with cluster.haproxy_config(edited_haproxy_config(cluster, "maxconn 4096", "maxconn 20"), "low-maxconn"):
+    with cluster.haproxy_config(edited_haproxy_config(cluster, "frontend write-port", "frontend write-port\n    maxconn 20"), "low-maxconn"):
         vip_node = cluster.vip_node()
         wait_all_probes_succeeded(cluster)
         with open_connections(cluster, cluster.example.vip, WRITES, 25):

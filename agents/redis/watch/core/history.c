@@ -744,6 +744,7 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
                                      .set_aside_epoch = h->display.set_aside_epoch,
                                      .damaged = h->display.damaged,
                                      .progress = h->display.progress,
+                                     .max_clients = h->display.max_clients,
                                      .diagnostics = p->diagnostics,
                                      .totals = h->record.totals};
 

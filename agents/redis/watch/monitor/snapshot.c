@@ -356,6 +356,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     watch->history.display.keys = (uint64_t)info.keys;
     watch->history.display.damaged = watch->local.stored.damaged;
     watch->history.display.progress = read_progress(&info);
+    watch->history.display.max_clients = info.max_clients;
     info_values_extract(reply->text, &watch->history.display.info);
     event.snapshot = make_snapshot(snapshots, &info);
     event.snapshot.other_primaries = count_other_primaries(snapshots);

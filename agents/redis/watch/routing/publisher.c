@@ -18,8 +18,10 @@
 #include "lib/ha/routing/relay.h"
 #include "lib/ha/routing/route.h"
 #include <string.h>
+#include <sys/param.h>
 
-#define LOCAL_REPEAT_MS 1000 /* The repetition serves a helper daemon that has just started. */
+#define LOCAL_REPEAT_MS  1000 /* The repetition serves a helper daemon that has just started. */
+#define RESERVED_CLIENTS 100  /* For replicas, health checks, our daemons and operators. */
 
 struct route_publisher {
     struct watch *watch;
@@ -46,6 +48,21 @@ static void add_server(const struct watch *watch, const struct protocol_member *
     route->count++;
 }
 
+/* Behind a load balancer, every HAProxy has clients, and each gets an equal part. */
+static int clients_per_proxy(const struct watch *watch, const struct protocol_member *primary)
+{
+    const struct protocol *p = watch->protocol;
+    int limit = history_of(&watch->history, p, primary)->display.max_clients, proxies = 0;
+
+    for_each_with_proxies (p, m) {
+        const struct redis_probe_targets *targets = &m->last.reachability.targets;
+
+        proxies += m->in_ring && targets->clients == CLIENTS_BY_LOAD_BALANCER &&
+                   targets->port[PATH_FRONTEND];
+    }
+    return limit > 0 ? MAX(limit - RESERVED_CLIENTS, limit / 2) / MAX(proxies, 1) : 0;
+}
+
 /* Returns the message, which the caller frees, or NULL if the primary's address is unknown. */
 static char *format_route(const struct watch *watch, const struct redis_route *current)
 {
@@ -56,7 +73,8 @@ static char *format_route(const struct watch *watch, const struct redis_route *c
     struct route route = {.epoch = newest->epoch,
                           .serial = current->serial,
                           .state = current->state,
-                          .gate_port = current->gate_port};
+                          .gate_port = current->gate_port,
+                          .max_clients = primary ? clients_per_proxy(watch, primary) : 0};
 
     snprintf(route.resource, sizeof(route.resource), "%s", watch->context.instance);
     if (primary)
