@@ -166,6 +166,7 @@ static const struct piece display_sample[] = {
     VALUE(" load-done=2202", progress.done, 2202),
     VALUE(" load-total=2203", progress.total, 2203),
     VALUE(" maxclients=2204", max_clients, 2204),
+    VALUE(" gate-wait=2205", gate_wait_ms, 2205),
     FIXED("\npromotion"),
     VALUE(" epoch=2010", promotion.epoch, 2010),
     VALUE(" time=2011", promotion.unix_s, 2011),

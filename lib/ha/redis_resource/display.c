@@ -68,6 +68,7 @@ static const struct field server_fields[] = {
     SPARSE("load-done", progress.done),
     SPARSE("load-total", progress.total),
     SPARSE("maxclients", max_clients),
+    SPARSE("gate-wait", gate_wait_ms),
     {0},
 };
 

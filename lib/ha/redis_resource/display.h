@@ -92,6 +92,8 @@ struct display_record {
     uint64_t damaged;         /* See struct redis_stored */
     struct load_progress progress;
     int max_clients; /* The maxclients of the server, or 0 if unknown */
+    /* While its gate cannot acknowledge writes, how long clients had waited at first; else 0 */
+    uint32_t gate_wait_ms;
     struct protocol_diagnostics diagnostics;
     struct promotion_details promotion; /* Of the newest timeline in the state message */
     uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */

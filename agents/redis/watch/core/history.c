@@ -211,13 +211,17 @@ static uint64_t detection_delay_ms(const struct history *h, const struct protoco
     if (!m->in_ring && h->silent_since_ms)
         delay_ms = p->now_ms - h->silent_since_ms;
     else if (!m->in_ring)
-        delay_ms = p->config.ring_change_ms;
+        delay_ms = protocol_across_broken_link(p, m->id)
+                       ? 0
+                       : MIN(p->config.ring_change_ms, p->now_ms - m->peer.heard_ms);
     else if (m->last.server == MEMBER_SERVER_HUNG)
         delay_ms = MAX(unreachable_ms, p->config.down_after_ms);
     else if (m->last.server == MEMBER_SERVER_GONE)
         delay_ms = unreachable_ms;
     else if (unreachable_ms)
         delay_ms = unreachable_ms + PROTOCOL_WAIT_MS;
+    else
+        delay_ms = display_of(h, p, m)->gate_wait_ms;
     return delay_ms < p->now_ms ? delay_ms : 0;
 }
 
@@ -231,7 +235,7 @@ static uint64_t outage_duration_ms(const struct history *h, const struct protoco
     /* After an outage of the whole cluster, only the persisted wall-clock time is left. */
     if (!writable_s || writable_s >= p->unix_s)
         return 0;
-    return (p->unix_s - writable_s) * 1000;
+    return (p->unix_s + 1 - writable_s) * 1000; /* This is an upper bound, so it is rounded up. */
 }
 
 /*
@@ -299,12 +303,10 @@ static void record_available(struct history *h, const struct protocol *p,
 
     if (primary->id == p->config.self)
         record_downtime(h, p);
-    else
-        track_remote_offset(h, p, primary);
     h->writes_unavailable = false;
     h->outage_start_ms = 0;
     h->silent_since_ms = 0;
-    if (protocol_is_silent(p, primary))
+    if (protocol_is_silent(p, primary) && !protocol_across_broken_link(p, primary->id))
         h->silent_since_ms = protocol_unheard_since(p, primary);
     h->last_writable_node = primary->id;
     h->last_writable_epoch = primary->last.epoch;
@@ -745,6 +747,7 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
                                      .damaged = h->display.damaged,
                                      .progress = h->display.progress,
                                      .max_clients = h->display.max_clients,
+                                     .gate_wait_ms = protocol_is_primary(p) ? h->gate_wait_ms : 0,
                                      .diagnostics = p->diagnostics,
                                      .totals = h->record.totals};
 
@@ -753,8 +756,9 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
     if (p->server.answered && p->now_ms < p->server.snapshot_ms + INFO_VALUES_EXPIRY_MS)
         display.info = h->display.info;
     add_last_offset(h, p, &display);
-    /* This status marks the end of write downtime. */
-    if (display.status == PROTOCOL_STATUS_PRIMARY && display.status != h->display.status)
+    /* These mark the end of write downtime. */
+    if (display.status == PROTOCOL_STATUS_PRIMARY &&
+        (display.status != h->display.status || display.gate_wait_ms != h->display.gate_wait_ms))
         h->needs_send = PROTOCOL_SEND_NOW;
     else if (h->needs_send == PROTOCOL_SEND_PERIODIC && has_news(&display, &h->display))
         h->needs_send = PROTOCOL_SEND_BATCHED;
@@ -780,7 +784,9 @@ void history_update(struct history *h, const struct protocol *p)
     track_local_epoch(h, p);
     track_switchover_request(h, p);
     track_primary_failure(h, p);
-    if (writable)
+    if (writable && writable->id != p->config.self)
+        track_remote_offset(h, p, writable);
+    if (writable && !display_of(h, p, writable)->gate_wait_ms)
         record_available(h, p, writable);
     else if (h->last_writable_node || p->election.in_progress)
         record_unavailable(h, p);

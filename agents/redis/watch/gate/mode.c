@@ -15,6 +15,7 @@
 #include <string.h>
 
 #define POLL_MS       100
+#define FAST_POLL_MS  15   /* This applies in the first second of an outage, to find its end. */
 #define REPEAT_MS     1000 /* The interval for sending an unchanged state, and for new credentials. */
 #define STOP_DELAY_MS 1500
 #define MISSED_MS     1200 /* At least two path probes fail in this time. */
@@ -114,6 +115,18 @@ static bool has_changed(const struct protocol_gate *a, const struct protocol_gat
     return a->ended != b->ended || memcmp(&a->released, &b->released, sizeof(a->released)) != 0;
 }
 
+/* Tells the history whether the gate keeps clients from writing. Returns true if that is new. */
+static bool track_outage(struct history *history, const struct gate_status *status)
+{
+    bool acknowledges = status->state == GATE_OPEN && status->linked >= status->required;
+    bool blocks = client_port(status) && !acknowledges;
+
+    if (blocks == (history->gate_wait_ms != 0))
+        return false;
+    history->gate_wait_ms = blocks ? (uint32_t)(status->oldest_held_us / 1000 + 1) : 0;
+    return true;
+}
+
 static void set_local_status(struct gate_mode *mode, const struct gate_status *status)
 {
     struct known_status *local = local_status(mode);
@@ -139,7 +152,8 @@ static void set_local_status(struct gate_mode *mode, const struct gate_status *s
     targets->port[PATH_GATE] = client_port(status);
     targets->has_open_gate = status->state == GATE_OPEN;
     send_status_if_due(mode);
-    if (has_changed(&event.gate, &mode->watch->protocol->gate))
+    if (track_outage(&mode->watch->history, status) ||
+        has_changed(&event.gate, &mode->watch->protocol->gate))
         watch_event(mode->watch, &event);
 }
 
@@ -222,6 +236,7 @@ static void on_checked(void *data, int rc)
 {
     struct gate_mode *mode = data;
     struct gate_status *status = &mode->supervisor.status;
+    const struct history *history = &mode->watch->history;
 
     if (!rc)
         record_password(mode);
@@ -236,6 +251,8 @@ static void on_checked(void *data, int rc)
     }
     status->misses_primary = misses_primary_gate(mode);
     set_local_status(mode, status);
+    if (history->display.gate_wait_ms && clock_ms() < (int64_t)history->outage_start_ms + REPEAT_MS)
+        loop_timer_start(mode->timer, FAST_POLL_MS);
     gate_mode_update(mode);
 }
 
