@@ -33,8 +33,8 @@ CIB_file="$cib" crm_attribute --name load-threshold --update 1000%
 # resumes without the writes that only those have. With 0 it waits until they return.
 pcs -f "$cib" resource create redis ocf:redis-ha:redis node_down_after=1000 startup_wait=300 meta requires=quorum \
     op promote timeout=30s on-fail=demote \
-    op monitor interval=1s role=Promoted timeout=10s on-fail=demote \
-    op monitor interval=3s role=Unpromoted timeout=10s \
+    op monitor interval=1s role=Promoted timeout=20s on-fail=demote \
+    op monitor interval=3s role=Unpromoted timeout=20s \
     op monitor interval=15s role=Promoted on-fail=demote OCF_CHECK_LEVEL=10 \
     op monitor interval=17s role=Unpromoted OCF_CHECK_LEVEL=10
 pcs -f "$cib" resource promotable redis redis-clone meta interleave=true \

@@ -201,7 +201,7 @@ char *run_describe_failure(const char *program, int rc, struct run_result *resul
     const char *line;
 
     if (rc == -ETIMEDOUT)
-        return xasprintf("%s did not finish in time", program);
+        return xasprintf("%s " RUN_TIMED_OUT, program);
     if (rc)
         return xasprintf("%s cannot be run: %s", program, strerror(-rc));
     if (result->exit_code > 128 && result->exit_code < 128 + NSIG)

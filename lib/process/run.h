@@ -10,6 +10,7 @@
 #include "lib/base/strlist.h"
 #include <stdio.h>
 
+#define RUN_TIMED_OUT  "did not finish in time" /* This is how run_describe_failure() says so. */
 #define RUN_OUTPUT_MAX (1024 * 1024)
 
 struct run_options {

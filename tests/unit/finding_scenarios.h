@@ -394,6 +394,8 @@ static void report_reason(const char *name, char *reason)
       strcpy(facts.tool_failure, RHA_LIBEXEC_DIR "/redis-ha-cib cannot be run")) \
     X(tool_fails_on_voter, UNKNOWN, "tool-failed tool=cibadmin", lose_watch(); \
       facts.pacemaker = FACTS_FAILED; strcpy(facts.tool_failure, "cibadmin was killed")) \
+    X(scheduler_is_slow, DEGRADED, "tool-failed is_slow=yes is_pacemakers=", \
+      strcpy(facts.tool_failure, "crm_simulate did not finish in time")) \
     X(scheduler_fails, DEGRADED, "tool-failed tool=crm_simulate", \
       strcpy(facts.tool_failure, "crm_simulate was killed")) \
     /* Corosync waits for a silent node. */ \
@@ -948,6 +950,7 @@ static void report_reason(const char *name, char *reason)
       report(n3, "ports.reuse=1\nports.count=28232\nports.time-wait=14000")) \
     X(large_dataset, OK, "memory-low", report(n3, "data=6000000000")) \
     X(disk_nearly_full, OK, "disk-space-low user=redis", report(n3, "disk=900000000 50000000000 /d")) \
+    X(run_directory_full, OK, "run-directory-full node=n3", report(n3, "run-free=0")) \
     X(redis_unit, DEGRADED, "systemd-unit-enabled unit=redis-server", \
       report(n3, "unit.redis-server=active\nunit.haproxy=active")) \
     X(haproxy_unit, DEGRADED, "systemd-unit-enabled unit=haproxy", \

@@ -251,14 +251,15 @@ static void invalid_xml_is_rejected(void **unused)
 }
 
 /* Returns the facts of n1 after one failure, in a cluster with a disabled fence device. */
-static struct facts_node read_n1(const char *operation, const char *fenced_hosts)
+static struct facts_node read_n1(const char *operation, const char *reason,
+                                 const char *fenced_hosts)
 {
     cleanup_free char *xml =
         xasprintf("<pacemaker-result><nodes><node name='n1' online='true' type='member'/></nodes>"
                   "<resources><resource id='pdu' target_role='Stopped'/></resources><failures>"
                   "<failure node='n1' op_key='%s' exitcode='7' "
-                  "exitreason='gone'/></failures></pacemaker-result>",
-                  operation);
+                  "exitreason='%s'/></failures></pacemaker-result>",
+                  operation, reason);
     cleanup_free char *cib =
         xasprintf("<configuration><resources><primitive id='redis' class='ocf' provider='redis-ha' "
                   "type='redis'/>"
@@ -274,20 +275,29 @@ static struct facts_node read_n1(const char *operation, const char *fenced_hosts
     return facts.nodes[0];
 }
 
+static void truncated_reason_ends_at_a_word(void **unused)
+{
+    cleanup_free char *reason = xasprintf("%0115d permission d", 0);
+    cleanup_free char *expected = xasprintf("%0115d ...", 0);
+    struct facts_node node = read_n1("redis_monitor_1000", reason, "");
+
+    assert_string_equal(node.redis_failure.reason, expected);
+}
+
 static void only_whole_ids_match(void **unused)
 {
     static const char *const foreign[] = {"redis_vip_monitor_10000", "redis_start_monitor_0",
                                           "redis_monitor_start_0", "redis2_monitor_1000"};
 
     for (size_t i = 0; i < ARRAY_SIZE(foreign); i++) {
-        struct facts_node node = read_n1(foreign[i], "n10:1;n11:2");
+        struct facts_node node = read_n1(foreign[i], "gone", "n10:1;n11:2");
 
         assert_false(node.has_past_failure);
         assert_string_equal(node.redis_failure.reason, "");
         assert_string_equal(node.disabled_device, "");
     }
 
-    struct facts_node node = read_n1("redis:0_monitor_1000", "n10:1;n1:2");
+    struct facts_node node = read_n1("redis:0_monitor_1000", "gone", "n10:1;n1:2");
 
     assert_true(node.has_past_failure);
     assert_string_equal(node.redis_failure.reason, "gone");
@@ -512,6 +522,7 @@ int main(void)
         cmocka_unit_test(the_last_attempt_to_fence_counts),
         cmocka_unit_test(a_recovered_crash_is_not_reported),
         cmocka_unit_test(only_whole_ids_match),
+        cmocka_unit_test(truncated_reason_ends_at_a_word),
         cmocka_unit_test(a_node_is_covered_as_pacemaker_would_decide),
         cmocka_unit_test(a_fence_device_that_is_being_moved_is_not_stopped),
         cmocka_unit_test(a_voter_does_not_hide_a_stopped_fence_device),

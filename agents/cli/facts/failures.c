@@ -9,6 +9,8 @@
 #include <string.h>
 #include <time.h>
 
+#define EXIT_REASON_MAX 128 /* Pacemaker keeps this many bytes. */
+
 /* Takes a node and a resource. */
 #define HISTORY STATUS "/node_history/node[@name='%s']/resource_history[@id='%s']/operation_history"
 /* Takes a resource. */
@@ -207,6 +209,16 @@ static const char *monitor_reason(const struct failed_actions *actions, const ch
     return NULL;
 }
 
+/* Ends a reason that Pacemaker has truncated at a word, and marks the omission. */
+static void mark_truncation(char *reason)
+{
+    char *space =
+        strlen(reason) < EXIT_REASON_MAX ? NULL : memrchr(reason, ' ', EXIT_REASON_MAX - 3);
+
+    if (space && !(*reason == '[' && strchr(reason, ']') > space))
+        memcpy(space, " ...", sizeof(" ..."));
+}
+
 struct facts_failure failed_actions_current(const struct cluster_status *cluster,
                                             const struct failed_actions *actions,
                                             const char *resource, const char *node)
@@ -219,6 +231,7 @@ struct facts_failure failed_actions_current(const struct cluster_status *cluster
         COPY_TEXT(current.reason, monitor_reason(actions, resource, node, interval_ms));
     else
         COPY_TEXT(current.reason, unresolved_reason(cluster, actions, resource, node));
+    mark_truncation(current.reason);
     return current;
 }
 

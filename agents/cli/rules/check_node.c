@@ -15,6 +15,7 @@
 
 #define CERTIFICATE_WARNING_S (14 * 86400)
 #define CLOCK_SKEW_MAX_S      2
+#define RUN_FREE_MIN          4000000
 #define DISK_FREE_DIVISOR     20 /* A twentieth of the file system should be free. */
 
 static bool is_in_service(const struct facts_node *node)
@@ -277,6 +278,16 @@ static const char *default_user(const struct facts_node *node)
     return products[PRODUCT_REDIS].name;
 }
 
+static void check_run_directory(const struct facts *facts, const struct facts_node *node,
+                                struct findings *findings)
+{
+    int64_t available = facts_selfcheck_number(node, "run-free");
+
+    if (available >= 0 && available < RUN_FREE_MIN)
+        findings_add(findings, FINDING_RUN_DIRECTORY_FULL, node->name, "free",
+                     format_bytes(available));
+}
+
 static void check_disk(const struct facts *facts, const struct facts_node *node,
                        struct findings *findings)
 {
@@ -424,6 +435,7 @@ const struct node_check node_checks[] = {
     {"an idle replica passes HAProxy's check", check_ping_period, "haproxy.replica-idle-s"},
     {"HAProxy can reuse its ports", check_port_reuse, "ports.reuse"},
     {"there is enough disk space", check_disk, "disk"},
+    {"there is space for run-time files", check_run_directory, "run-free"},
     {"systemd leaves the servers to Pacemaker", check_units, "same.redis-ha"},
     {"no program is known to be too old", check_versions, "version.Redis"},
     {"HAProxy has reported no servers of its own", check_own_backends, NULL},
@@ -439,6 +451,7 @@ const struct node_check proxy_checks[] = {
     {"the node was checked", check_reply, NULL},
     {"the gates of the servers are reachable", check_gate_ports, "gate-unreachable"},
     {"HAProxy can reuse its ports", check_port_reuse, "ports.reuse"},
+    {"there is space for run-time files", check_run_directory, "run-free"},
     {"systemd leaves the servers to Pacemaker", check_units, "same.redis-ha"},
     {"no program is known to be too old", check_versions, "version.HAProxy"},
     {"HAProxy has reported no servers of its own", check_own_backends, NULL},

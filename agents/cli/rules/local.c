@@ -4,6 +4,8 @@
  */
 #include "agents/cli/rules/private.h"
 
+#include "lib/process/run.h"
+
 /* A node without quorum may well be connected to the proxy nodes. */
 static bool is_other_voting_node(const struct facts *facts, const struct facts_node *node)
 {
@@ -54,7 +56,11 @@ static struct finding *report_failed_tool(const struct facts *facts, struct find
         findings_add(findings, FINDING_TOOL_FAILED, facts->here, "failure", failure, "tool",
                      text_format("%.*s", (int)strcspn(failure, " "), failure));
 
-    finding_set(finding, "is_ours", finding_flag(str_starts(failure, RHA_LIBEXEC_DIR)));
+    if (strstr(failure, RUN_TIMED_OUT))
+        finding_set(finding, "is_slow", finding_flag(true));
+    else
+        finding_set(finding, str_starts(failure, RHA_LIBEXEC_DIR) ? "is_ours" : "is_pacemakers",
+                    finding_flag(true));
     if (facts->pacemaker == FACTS_FAILED)
         finding_escalate(finding, SERVICE_UNKNOWN);
     return finding;

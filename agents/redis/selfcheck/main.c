@@ -710,6 +710,15 @@ static void report_redis(struct dump *dump, bool is_background)
     report_programs(report.haproxy);
 }
 
+static void report_run_directory(void)
+{
+    struct statvfs disk;
+
+    if (statvfs(RHA_RUN_DIR, &disk) == 0 && disk.f_blocks)
+        print_fact("run-free", "%" PRIu64,
+                   disk.f_files && !disk.f_ffree ? 0 : (uint64_t)disk.f_bfree * disk.f_frsize);
+}
+
 static void report_proxy(const struct ocf_context *context)
 {
     struct report report = {0};
@@ -745,6 +754,7 @@ int main(int argc, char **argv)
     dump.context.deadline = deadline_in(SELFCHECK_MS);
     print_fact("same.redis-ha", "%s", PACKAGE_VERSION);
     report_machine();
+    report_run_directory();
     report_outdated_programs(argv[1]);
     /* Corosync may hang, so it is not asked this early where a server has been started. */
     if (!server_has_record(&dump.context) && votes_local_is_proxy()) {
