@@ -8,6 +8,7 @@ import pytest
 from cluster.helpers.broken_links import dropping
 from cluster.helpers.example import REDIS
 from cluster.helpers.outages import save
+from lua import busy_loop
 
 INTERRUPTION_S = 6
 
@@ -64,6 +65,8 @@ def test_the_replicas_restart_while_its_port_is_blocked(cluster):
         cluster.pcs("node", "unstandby", *replicas)
         time.sleep(12)
     time.sleep(28)  # Nothing may happen, although startup_wait expires.
+    cluster.redis(primary, "EVAL", busy_loop(2), "0")
+    time.sleep(INTERRUPTION_S)
     assert not cluster.processes(primary, "redis-watch")
     assert [cluster.info(name)["role"] for name in replicas] == ["slave", "slave"]
     cluster.pcs("node", "unmaintenance", primary)

@@ -190,6 +190,12 @@ static bool is_wait_limited(const struct protocol *p)
     return p->config.startup_wait_ms && protocol_follows_outage(p);
 }
 
+/* A server without its daemon is absent only once protocol_on_port() says so. `m` may be NULL. */
+static bool may_run_unwatched(const struct protocol_member *m)
+{
+    return m && m->in_ring && !m->in_group && !m->left;
+}
+
 /* Rule 3: decides an election that has waited for absent servers for startup_wait. */
 void protocol_limit_wait(struct protocol *p, struct rank_input *input, struct rank_result *rank)
 {
@@ -209,9 +215,7 @@ void protocol_limit_wait(struct protocol *p, struct rank_input *input, struct ra
         p->startup.state = STARTUP_WAIT_LOADING;
         return;
     }
-    /* A server that responds without its daemon is not absent. */
-    if (p->witness.answer == MEMBER_ANSWER_YES &&
-        find_member(p, m, m->id == p->witness.node && !m->in_group))
+    if (may_run_unwatched(protocol_last_primary(p)))
         return;
     for (size_t i = 0; i < input->count; i++)
         input->candidate[i].was_disconnected = was_disconnected(p, input->candidate[i].node);
