@@ -194,6 +194,11 @@ int64_t facts_count_differences(const struct facts_node *node)
     return *comparison->primary && !comparison->unknown ? 0 : -1;
 }
 
+bool facts_lacks_watch(const struct facts_node *node)
+{
+    return node->runs && node->redis.presence == REPORT_SILENT;
+}
+
 const char *facts_role(const struct facts *facts, const struct facts_node *node)
 {
     if (node == facts_primary(facts))

@@ -256,6 +256,9 @@ const struct report_promotion *facts_last_promotion(const struct report *report)
 
 /* Returns true if the node's server is a responding replica whose link is up. */
 bool facts_is_replicating(const struct facts_node *node);
+
+/* Returns true if Pacemaker lists the server as started, but no daemon reports on it. */
+bool facts_lacks_watch(const struct facts_node *node);
 /* Returns the number of such replicas, and the number of nodes that should be one. */
 size_t facts_count_linked(const struct facts *facts);
 size_t facts_count_replicas(const struct facts *facts);

@@ -30,6 +30,16 @@ static const char *display_name(const char *value)
 
 /* ---- One row per node ---- */
 
+static bool is_unknown(const struct facts *facts, const struct facts_node *node)
+{
+    return facts_lacks_watch(node) && node != facts_primary(facts);
+}
+
+static const char *display_role(const struct facts *facts, const struct facts_node *node)
+{
+    return is_unknown(facts, node) ? "UNKNOWN" : display_name(facts_role(facts, node));
+}
+
 void print_replication(FILE *out, const struct facts *facts, const bool *is_marked)
 {
     static const char row[] = "%c %-*s  %-7s  %-7s  %8s  %s";
@@ -39,13 +49,13 @@ void print_replication(FILE *out, const struct facts *facts, const bool *is_mark
     fprintf(out, row, ' ', width, "NODE", "ROLE", "LINK", "LAG", "SINCE\n");
     for_each_node (node, facts) {
         bool has_mark = is_marked[node - facts->nodes];
-        uint64_t since_s = node->redis.since_s;
+        uint64_t since_s = is_unknown(facts, node) ? 0 : node->redis.since_s;
 
         if (!node->has_redis)
             continue;
-        fprintf(out, row, has_mark ? '>' : ' ', width, node->name,
-                display_name(facts_role(facts, node)), display_name(facts_link(facts, node)),
-                format_bytes(facts_lag_bytes(facts, node)), format_time(since_s, facts->now_s));
+        fprintf(out, row, has_mark ? '>' : ' ', width, node->name, display_role(facts, node),
+                display_name(facts_link(facts, node)), format_bytes(facts_lag_bytes(facts, node)),
+                format_time(since_s, facts->now_s));
         if (has_mark && since_s && facts->now_s - since_s < SHOW_AGE_S)
             fprintf(out, "  (%s)", format_age(facts->now_s - since_s));
         fputc('\n', out);
@@ -84,8 +94,7 @@ void print_datasets(FILE *out, const struct facts *facts, const bool *is_marked)
                 as_of = format_time(server->until_s, facts->now_s);
         }
         fprintf(out, row, is_marked[node - facts->nodes] ? '>' : ' ', name_width, node->name,
-                display_name(facts_role(facts, node)), keys, position_width,
-                format_position(server), as_of);
+                display_role(facts, node), keys, position_width, format_position(server), as_of);
     }
 }
 

@@ -77,6 +77,17 @@ bool awaits_promotion(const struct facts *facts)
     return facts_are_current(facts) && !facts_primary(facts);
 }
 
+const struct facts_node *find_unwatched_primary(const struct facts *facts)
+{
+    if (facts_active_primary(facts) || !facts_count_linked(facts))
+        return NULL;
+    for_each_node (node, facts) {
+        if (node->promoted && facts_lacks_watch(node))
+            return node;
+    }
+    return NULL;
+}
+
 bool primary_is_writable(const struct facts *facts)
 {
     const struct facts_node *primary = facts_active_primary(facts);

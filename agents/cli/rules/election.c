@@ -150,6 +150,8 @@ void rule_blocked_election(const struct facts *facts, struct findings *findings)
 
     if (facts->watch != FACTS_RESPONDED || facts->report.state != REPORT_BLOCKED)
         return;
+    if (find_unwatched_primary(facts))
+        return;
     /* While servers are stopped on purpose, a forced promotion would be harmful advice. */
     if (findings_find(findings, FINDING_REDIS_DISABLED, NULL) ||
         findings_find(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL))
@@ -190,7 +192,7 @@ void rule_no_primary(const struct facts *facts, struct findings *findings)
 
     if (!facts_are_current(facts) || facts_active_primary(facts))
         return;
-    if (findings_state(findings) == SERVICE_DOWN)
+    if (findings_state(findings) == SERVICE_DOWN || find_unwatched_primary(facts))
         return;
     if (has_report && facts_no_primary_s(facts) <= SETTLE_S)
         findings_add(findings, FINDING_ELECTION_IN_PROGRESS, NULL);

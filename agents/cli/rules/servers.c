@@ -57,7 +57,7 @@ static void explain_stopped_server(const struct facts *facts, const struct facts
         report_failed_server(facts, node, findings);
     else if (node->is_unhealthy)
         findings_add(findings, FINDING_NODE_UNHEALTHY, node->name);
-    else if (node->runs && node->redis.presence == REPORT_SILENT && !awaits_promotion(facts))
+    else if (facts_lacks_watch(node) && !awaits_promotion(facts))
         findings_add(findings, FINDING_WATCH_MISSING, node->name);
     else if (!awaits_promotion(facts))
         findings_add(findings, FINDING_REDIS_STOPPED, node->name);
@@ -85,6 +85,11 @@ void rule_server_absent(const struct facts *facts, const struct facts_node *node
     }
     if (node->redis.presence == REPORT_OFFLINE) {
         report_offline(facts, node, findings);
+        return;
+    }
+    if (node == find_unwatched_primary(facts)) {
+        finding_escalate(findings_add(findings, FINDING_WATCH_MISSING, node->name),
+                         SERVICE_UNKNOWN);
         return;
     }
     if (!is_stopped(node) || node == facts_active_primary(facts))

@@ -32,6 +32,8 @@ def test_replication_is_interrupted_in_maintenance_mode(cluster, verdict):
     kill_unmanaged_daemon(cluster, primary)
     time.sleep(INTERRUPTION_S)
     assert cluster.via_vip("SET", "unwatched", "yes") == "OK"
+    status = cluster.node(replicas[0]).output("redis-ha status", check=False)
+    assert "watch-missing" in status and "DOWN" not in status and "force-promote" not in status, status
     interrupt_replication(cluster, primary, replicas, verdict)
     assert not cluster.processes(primary, "redis-watch")
     cluster.wait(lambda: cluster.via_vip("SET", "resumed", "yes") == "OK", 30, "clients can write")
