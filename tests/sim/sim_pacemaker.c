@@ -178,9 +178,13 @@ static bool is_banned(const struct sim *sim, int node)
 /* A constraint would turn a single partial fault into two events, even if it comes first. */
 static bool may_add_constraint(const struct sim *sim)
 {
+    bool is_partial = sim->checks_vip;
+
     if (sim->resumes_by) /* A constraint may tie the role to a node that cannot serve. */
         return false;
-    return !sim->healed && !(sim->checks_vip && sim->faults_begun <= 1);
+    for (int i = 0; i < sim->nodes; i++)
+        is_partial |= sim->node[i].clients_blocked;
+    return !sim->healed && !(is_partial && sim->faults_begun <= 1);
 }
 
 /* Returns the node with the best score as seen by the DC, or -1. */
