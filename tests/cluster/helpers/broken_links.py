@@ -160,7 +160,7 @@ def observe_broken_link(cluster, ends, holder, crash_after=None, checks_status=F
     return observe(cluster, link_broken(cluster, *ends), link=link, **({"crash": crash} if crash_after else {}))
 
 
-def observe_large_packets(cluster, kind, hold_s=2 * LOOP_S):
+def observe_large_packets(cluster, kind, holder=None, hold_s=2 * LOOP_S):
     """The node of PRIMARY loses large packets while a client writes 2 kB."""
     waits = {}
 
@@ -169,14 +169,22 @@ def observe_large_packets(cluster, kind, hold_s=2 * LOOP_S):
         command = ["timeout", "1", "redis-cli", "-h", cluster.example.vip, "-p", cluster.writes_port, "SET", "large", "x" * 2048]
         return cluster.lab.client.output(command, env={"REDISCLI_AUTH": cluster.example.password}) == "OK"
 
-    def fault(observer):
+    def wait_large_value(name):
         began = time.monotonic()
         cluster.wait(writes_large_value, FAILOVER_S, "a large value is written")
-        waits["large value"] = time.monotonic() - began
+        waits[name] = max(waits.get(name, 0), time.monotonic() - began)
+
+    def fault(observer):
+        wait_large_value("large value")
         keeps_writing(observer, 0)
 
-    arrange(cluster, "n2" if kind in ("sent", "requests") else PRIMARY)
-    outcome = observe(cluster, large_packets_lost(cluster, PRIMARY, kind), fault=fault,
-                      afterwards=lambda observer: keeps_writing(observer, hold_s))
+    def afterwards(observer):
+        end = time.monotonic() + hold_s
+        while time.monotonic() < end:
+            keeps_writing(observer, 0.5)
+            wait_large_value("later large values")
+
+    arrange(cluster, holder or ("n2" if kind in ("sent", "requests") else PRIMARY))
+    outcome = observe(cluster, large_packets_lost(cluster, PRIMARY, kind), fault=fault, afterwards=afterwards)
     outcome.gaps |= waits
     return outcome
