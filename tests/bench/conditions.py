@@ -1,15 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The conditions under which faults are injected. Each differs from Empty in one respect."""
 
-import os
 import re
-import subprocess
-from contextlib import contextmanager, suppress
+from contextlib import contextmanager
 
-from lab import LabError
+from cluster.helpers.load import VALUE_BYTES, crowd, fill
 
-VALUE_BYTES = 10 ** 6
-BATCH = 32            # Values per batch; a replica that lags further would be disconnected
 LOOPS = 8
 
 # The lines that haproxy.cfg needs in order to work. Everything else is left at HAProxy's defaults.
@@ -21,9 +17,14 @@ class Empty:
     """An empty dataset, the example's haproxy.cfg, and an idle machine."""
 
     title = "empty, quiet"
+    amount = None  # The default of a condition that is an axis
+    axis = None    # Its label in a chart
 
-    def __init__(self, gigabytes):
-        self.gigabytes = gigabytes
+    def __repr__(self):
+        return self.title
+
+    def prepare(self, lab):
+        """Prepares the nodes before the system is deployed."""
 
     def haproxy_cfg(self, text, own_backends):
         """Returns the haproxy.cfg to deploy, given that of the system, and one that lists the servers."""
@@ -36,35 +37,18 @@ class Empty:
 
 
 class Data(Empty):
-    """A dataset of the given size in GB."""
+    """A dataset of values of 1 kB."""
 
-    title = "{:g} GB of data"
+    title, amount, axis = "{:g} GB of data", 2, "Dataset, GB"
 
     @contextmanager
     def around(self, system):
-        count, primary = int(self.gigabytes * 10 ** 9 / VALUE_BYTES), system.primary()
-        if system.cluster.redis(primary, "EXISTS", f"data:{count - 1}") == "0":
-            fill(system, system.lab.node(primary), count)
+        primary = system.primary()
+        fill(system.cluster, primary, int(self.amount * 10 ** 9 / VALUE_BYTES))
         for node in system.lab.nodes:  # Periodic saves would compete for the shared CPUs and disk.
             system.cluster.redis(node.name, "CONFIG", "SET", "save", "")
         save(system, primary)
         yield
-
-
-def fill(system, primary, count):
-    """Fills the primary with random values, and waits for both replicas after each batch."""
-    value = os.urandom(VALUE_BYTES)
-    pipe = system.lab.client.popen(["timeout", "600", "redis-cli", "-h", primary.address, "--pipe"],
-                                   stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, env={"REDISCLI_AUTH": system.example.password})
-    with suppress(BrokenPipeError), pipe.stdin as stream:
-        for number in range(count):
-            key = b"data:%d" % number
-            stream.write(b"*3\r\n$3\r\nSET\r\n$%d\r\n%s\r\n$%d\r\n%s\r\n" % (len(key), key, VALUE_BYTES, value))
-            if number % BATCH == 0:
-                stream.write(b"WAIT 2 60000\r\n")
-    pipe.wait(600)  # A primary that is too busy to read replica ACKs rejects some writes.
-    if system.cluster.redis(primary.name, "EXISTS", f"data:{count - 1}") == "0":
-        raise LabError(f"{primary.name}: the data could not be written")
 
 
 def save(system, name):
@@ -76,6 +60,25 @@ def save(system, name):
         return system.cluster.info(name, "persistence")["rdb_bgsave_in_progress"] != "0"
     system.lab.wait(lambda: not is_saving() and system.cluster.redis(name, "BGSAVE"), 120, f"{name} begins to save")
     system.lab.wait(lambda: not is_saving(), 120, f"{name} has saved")
+
+
+class Connections(Empty):
+    """Idle clients of the write port, which reconnect at once."""
+
+    title, amount, axis = "{:,g} connections", 1000, "Connections"
+
+    def around(self, system):
+        return crowd(system.cluster, int(self.amount))
+
+
+class Fsync(Empty):
+    """Disks that take longer for each sync."""
+
+    title, amount, axis = "fsync +{:g} ms", 10, "Added to each fsync, ms"
+
+    def prepare(self, lab):
+        for node in lab.nodes:
+            node.delay_fsync(self.amount)
 
 
 class PlainChecks(Empty):
@@ -105,4 +108,16 @@ class Busy(Empty):
                 loop.wait(10)
 
 
-CONDITIONS = {"empty": Empty, "data": Data, "plain-checks": PlainChecks, "busy": Busy}
+CONDITIONS = {"empty": Empty, "data": Data, "connections": Connections, "fsync": Fsync, "plain-checks": PlainChecks, "busy": Busy}
+
+
+def parse_condition(text):
+    """Returns the condition for NAME or, if that is an axis, NAME=AMOUNT. Raises ValueError otherwise."""
+    name, _, amount = text.partition("=")
+    if name not in CONDITIONS or (amount and not (CONDITIONS[name].axis and float(amount) > 0)):
+        raise ValueError(text)
+    condition = CONDITIONS[name]()
+    condition.name = text
+    condition.amount = float(amount) if amount else condition.amount
+    condition.title = condition.title.format(condition.amount)
+    return condition

@@ -146,6 +146,7 @@ def after_a_crash(system, second_fault):
         record.wait_primary_changed(first)
         old = system.primary()
         record.keep_writing(max(0.0, crashed + SECOND_FAULT_AFTER - time.monotonic()))
+        record.recorded_before_s = system.recorded_downtime_s()
         record.fault(lambda: second_fault(old))
         record.wait_primary_changed(old)
         record.wait_writes_resume()

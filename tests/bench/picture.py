@@ -2,10 +2,11 @@
 """Draws SVG charts of the write rate around a crash of the primary, and of the write downtime of several faults."""
 
 from itertools import cycle
-from math import inf
+from math import floor, inf, log10
 from statistics import median
 from xml.sax.saxutils import escape
 
+from .conditions import parse_condition
 from .table import downtimes, rounded, runs_of
 
 FAULT = "crash"
@@ -16,6 +17,9 @@ COLOURS = ("#0b7a4b", "#b3541e", "#8a6d00", "#2f5d9b", "#6b4a9b")
 BAR, BAR_LEFT = 17, 300
 BAR_FAULTS = {"crash": "The primary crashes", "hang": "The primary hangs", "power-off": "The primary's node is lost",
               "power-off-both": "The node with the primary and the virtual IP is lost", "switchover": "Planned switchover"}
+PANEL_WIDTH, PANEL_HEIGHT, PANEL_MARGIN = 350, 150, 50
+SIZING_FIGURES = {"Write downtime after a crash, s": lambda run: run["outage_s"]["plain"],
+                  "Time until both replicas are back, s": lambda run: run.get("redundant_s")}
 AXIS, GRID, TEXT = "#444444", "#dddddd", "#222222"
 
 
@@ -62,6 +66,55 @@ def downtime_svg(results):
                       f'<rect x="{BAR_LEFT}" y="{y - 11}" width="{width:.1f}" height="{BAR - 4}" fill="{colour}"/>',
                       text(BAR_LEFT + width + 6, y, label, 12)]
     return document(parts, y + BAR)
+
+
+def sizing_svg(results):
+    """Returns two panels for each axis along which crashes were measured, or None if there is no such axis."""
+    conditions = [parse_condition(name) for name in results["conditions"]]
+    parts, top = [], TOP + PANEL_MARGIN
+    for label in dict.fromkeys(condition.axis for condition in conditions if condition.axis):
+        along = [condition for condition in conditions if condition.axis == label or condition.name == "empty"]
+        for column, (title, figure) in enumerate(SIZING_FIGURES.items()):
+            lines = [sorted(medians(results, along, system, figure)) for system in results["systems"]]
+            if any(lines):
+                parts += panel(PANEL_MARGIN + column * WIDTH / 2, top, title, label, lines)
+        top += PANEL_HEIGHT + 2 * PANEL_MARGIN
+    if not parts:
+        return None
+    for number, (colour, title) in enumerate(zip(cycle(COLOURS), results["systems"].values())):
+        x = PANEL_MARGIN + number * (WIDTH - PANEL_MARGIN) / len(results["systems"])
+        parts += [f'<circle cx="{x:.1f}" cy="28" r="5" fill="{colour}"/>', text(x + 12, 33, title, 14)]
+    return document(parts, top - PANEL_MARGIN)
+
+
+def medians(results, conditions, system, figure):
+    """Yields (amount, median of the figure) for each condition that has that figure."""
+    for condition in conditions:
+        values = [figure(run) for run in runs_of(results, FAULT, condition.name, system)]
+        if values and None not in values:
+            yield condition.amount or 0, median(values)
+
+
+def panel(left, top, title, label, lines):
+    """Yields a line chart. `lines` has a list of (amount, value) for each system."""
+    amounts, values = zip(*(point for line in lines for point in line))
+    magnitude = 10 ** floor(log10(max(values) or 1))
+    highest, bottom = (max(values) // magnitude + 1) * magnitude, top + PANEL_HEIGHT
+
+    def place(amount, value):
+        return round(left + amount / (max(amounts) or 1) * PANEL_WIDTH, 1), round(bottom - value / highest * PANEL_HEIGHT, 1)
+
+    yield text(left, top - 14, title, 14)
+    yield text(left + PANEL_WIDTH / 2, bottom + 36, label, 12, "middle")
+    yield from (text(place(amount, 0)[0], bottom + 18, f"{amount:,g}", 12, "middle") for amount in sorted(set(amounts)))
+    for value in (0, highest / 2, highest):
+        y = place(0, value)[1]
+        yield f'<line x1="{left}" y1="{y}" x2="{left + PANEL_WIDTH}" y2="{y}" stroke="{GRID if value else AXIS}"/>'
+        yield text(left - 8, y + 4, f"{value:g}", 12, "end")
+    for colour, line in zip(cycle(COLOURS), lines):
+        points = [place(*point) for point in line]
+        yield f'<polyline points="{" ".join(f"{x},{y}" for x, y in points)}" fill="none" stroke="{colour}" stroke-width="2"/>'
+        yield from (f'<circle cx="{x}" cy="{y}" r="3.5" fill="{colour}"/>' for x, y in points)
 
 
 def document(parts, height):

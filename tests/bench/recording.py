@@ -11,6 +11,7 @@ from observer import ObserverError
 WARM_UP = 5.0            # Seconds of writes before the fault
 RESUME_TIMEOUT = 120.0      # Seconds until the benchmark gives up and restores the system itself
 HEALTHY_TIMEOUT = 60.0    # Seconds for the running servers to become healthy
+REDUNDANT_TIMEOUT = 900.0  # Seconds for a failed server to be refilled
 COOL_DOWN = 2.0              # Seconds of writes after that
 STEP = 0.1               # Resolution of the write rate curve, in seconds
 SILENT = 2.0             # A writer that is idle this long at the end counts as not recovered
@@ -26,7 +27,8 @@ class Recording:
         self.started = self.injected = None    # Start and end of the fault injection
         self.load = os.getloadavg()[0]
         self.back, self.moved = True, True
-        self.result = None
+        self.redundant_s = self.result = None
+        self.recorded_before_s = system.recorded_downtime_s()
 
     def warm_up(self, seconds):
         self.observer.wait_writes_after(time.monotonic(), 30)
@@ -51,6 +53,11 @@ class Recording:
 
     def wait_healthy(self):
         """Waits until the running servers are healthy. A timeout shows up in the other results."""
+        lab = self.system.lab
+        if self.back and self.system.restarts_servers and all(node.is_on for node in lab.nodes):
+            self.system.restart_servers()
+            lab.wait(self.system.is_redundant, REDUNDANT_TIMEOUT, "redundancy is back", every=0.3)
+            self.redundant_s = round(time.monotonic() - self.started, 1)
         self._wait(lambda: self.system.health_problem() is None, "the system is healthy")
         self.keep_writing(COOL_DOWN)
 
@@ -88,10 +95,13 @@ class Recording:
         lost = {"plain": lost_plain, "confirmed": len(verdict.lost_confirmed)}
         outage = {name: round(longest_gap(verdict.times[name], self.started, end), 3) for name in WRITERS}
         back = {name: self.back and verdict.times[name][-1] > end - SILENT for name in WRITERS}
+        before_s, after_s = self.recorded_before_s, self.system.recorded_downtime_s()
         return {"outage_s": outage, "came_back": back, "lost": lost, "errors": verdict.errors["plain"],
                 "acknowledged": {name: len(verdict.times[name]) for name in WRITERS},
                 "reads": verdict.reads, "oldest_read_s": verdict.oldest_read_s,
                 "two_primaries_s": round(sum(o["to"] - o["from"] for o in verdict.two_at_once), 3),
+                "redundant_s": self.redundant_s,
+                "recorded_s": None if None in (before_s, after_s) else round(after_s - before_s, 3),
                 "load": round(self.load, 2),
                 "curve": curve(verdict.times["plain"], self.started, end)}
 

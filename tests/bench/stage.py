@@ -41,6 +41,7 @@ class Stage:
     def _open(self):
         self.lab = self.kind.new_lab(self.install_dir, self.evidence, self.infrastructure)
         self.lab.up()
+        self.condition.prepare(self.lab)
         system = self.kind(self.lab, self.lab.state_dir.path / "bench")
         config = system.directory / "haproxy.cfg"
         config.write_text(self.condition.haproxy_cfg(config.read_text(), own_backends_config(self.lab)))

@@ -7,7 +7,7 @@
      Sentinel Sentinel Sentinel     quorum 2
      Redis    Redis    Redis        Sentinel rewrites redis.conf
 
-A server that dies is not restarted until the run is over. With Debian's Restart=always, a killed
+A server that dies is not restarted until writes resume. With Debian's Restart=always, a killed
 primary would be back within 0.1 s with its last RDB file, before Sentinel noticed. Its replicas
 would resynchronize from it, and all writes since that save would be lost.
 """
@@ -41,7 +41,7 @@ class Standalone(System):
     """Sentinel performs the failover."""
 
     name, title = "standalone", "Sentinel + HAProxy"
-    bare = True
+    bare = restarts_servers = True
     _vip_node = None
     extra_conf = ""           # Additional lines for redis.conf
 
@@ -130,6 +130,11 @@ class Standalone(System):
         """Moves the virtual IP at once, which is faster than VRRP could."""
         if not self.lab.node(self._vip_node).is_on:
             self.move_vip(self.lab.nodes_on()[0].name)
+
+    def restart_servers(self):
+        primary = self.lab.wait(self._confirmed_primary, 30, "a primary that responds")
+        for node in self.lab.nodes:
+            self._start(node, primary)
 
     def restore(self):
         self.wake()

@@ -39,6 +39,7 @@ class System:
     name = title = None
     bare = False             # Whether to run without corosync and Pacemaker
     generates_backends = False
+    restarts_servers = False  # Whether a failed server returns during a run
     token = None             # Seconds, if the system does not use the token of the infrastructure
     cluster_class = Cluster
 
@@ -89,6 +90,17 @@ class System:
 
     def replace_isolated_vip(self, name):
         """Does the same for a node that has just been partitioned from the others."""
+
+    def restart_servers(self):
+        """Starts the servers that have died, if the system does not do that itself."""
+
+    def recorded_downtime_s(self):
+        """Returns the total write downtime that the system itself reports, or None."""
+
+    def is_redundant(self):
+        """Returns true if both replicas have a complete copy and follow the primary."""
+        primary = self.primary()
+        return primary and all(self.cluster.is_linked(node.name, primary) for node in self.lab.nodes if node.name != primary)
 
     def restore(self):
         """Undoes any fault, and waits until all three servers are healthy."""

@@ -10,7 +10,7 @@ import pytest
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from bench import limits, table  # noqa: E402 - the path must be known first
-from bench.conditions import PlainChecks  # noqa: E402
+from bench.conditions import PlainChecks, parse_condition  # noqa: E402
 from bench.with_pacemaker import Heartbeat, HeartbeatMoving, HeartbeatTuned, Suite, SystemdHaproxy  # noqa: E402
 from cluster.helpers.example import EXAMPLE_DIR, OWN_BACKENDS_CFG  # noqa: E402
 
@@ -27,9 +27,16 @@ def test_system_can_be_substituted_into_the_example(kind, has, has_not):
 
 
 def test_plain_checks_remove_the_tuning_of_the_example():
-    text = PlainChecks(0).haproxy_cfg("", OWN_BACKENDS_CFG.read_text())
+    text = PlainChecks().haproxy_cfg("", OWN_BACKENDS_CFG.read_text())
     assert text.count(" check inter 1s\n") == text.count("    server ") > 0 and "role:master" in text
     assert not [word for word in ("retries", "inspect-delay", "default-server", "on-marked-down") if f" {word} " in text]
+
+
+def test_only_an_axis_takes_an_amount():
+    assert [parse_condition(text).title for text in ("data", "connections=9000")] == ["2 GB of data", "9,000 connections"]
+    for text in ("busy=2", "data=0", "data=much", "size"):
+        with pytest.raises(ValueError):
+            parse_condition(text)
 
 
 def test_missing_figure_is_shown_as_a_dash():

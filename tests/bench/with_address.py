@@ -6,6 +6,7 @@ virtual IP together with the primary.
 """
 
 from cluster.helpers.example import REDIS
+from cluster.helpers.findings import report
 from cluster.helpers.other_servers import PREFIX, copy_server
 from cluster.helpers.setup_cluster import ProfileCluster
 from cluster.helpers.synchronous_kit import turn_on
@@ -26,6 +27,7 @@ class Readme(Clustered):
     name, title = "readme", "redis-ha-agents, fast"
     agent = "redis-ha:redis"
     profile = "fast"
+    restarts_servers = True
 
     def deploy(self):
         self.cluster = ProfileCluster(self.lab, self.profile)
@@ -64,6 +66,10 @@ class Durable(Readme):
     name, title = "durable", "redis-ha-agents, durable"
     profile = "durable"
 
+    def is_redundant(self):
+        """A replica confirms nothing until it has also written its AOF."""
+        return super().is_redundant() and report(self.cluster, self.primary()).get("replicas_confirming") == 2
+
 
 def durable_with(server):
     """Returns a system with the profile `durable` and the server at that path."""
@@ -87,6 +93,7 @@ class HeartbeatAddress(Readme):
     name, title = "heartbeat-address", "ocf:heartbeat:redis and IPaddr2"
     agent = "heartbeat:redis"
     cluster_class = AddressCluster
+    restarts_servers = False
 
     def deploy(self):
         for node in self.lab.nodes:

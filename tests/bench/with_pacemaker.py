@@ -9,6 +9,7 @@ import re
 
 from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.harness import Cluster
+from cluster.helpers.load import recorded_downtime_s
 
 from . import monitor
 from .system import DOWN_AFTER, HAPROXY_DEFAULTS, System
@@ -45,6 +46,9 @@ class Clustered(System):
 
     def switchover(self, target=None):
         self.cluster.pcs("resource", self.move, "redis-clone", target or self.cluster.replicas()[0], "--promoted")
+
+    def recorded_downtime_s(self):
+        return recorded_downtime_s(self.cluster) if self.agent == "redis-ha:redis" else None
 
     def move_vip(self, name):
         self.cluster.move_vip_to(name)
@@ -106,7 +110,7 @@ def replace(script, old, new):
 
 class Suite(Clustered):
     name, title = "suite", "this suite"
-    generates_backends = True
+    generates_backends = restarts_servers = True
     agent = "redis-ha:redis"
     parameters = {**Clustered.parameters, "down_after": str(DOWN_AFTER)}
 

@@ -2,6 +2,7 @@
 """Large datasets, bursts, many connections and slow disks, for the tests and the benchmarks."""
 
 import os
+import re
 import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager
@@ -117,3 +118,9 @@ def downtime(observer):
     """Waits for one more write, ends the observation, and returns the longest time without a write in seconds."""
     observer.wait_writes_after(time.monotonic(), 120)
     return observer.finish().longest_gap("plain")
+
+
+def recorded_downtime_s(cluster):
+    """Returns the total write downtime in the metrics, or None if no running node knows it."""
+    metrics = "\n".join(node.output("redis-ha metrics", check=False) for node in cluster.servers_on())
+    return max(map(float, re.findall(r"^redis_ha_write_downtime_seconds_total\S* (\S+)", metrics, re.M)), default=None)

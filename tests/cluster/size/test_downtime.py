@@ -1,29 +1,24 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The history and the metrics count the time in which the gate acknowledges nothing."""
 
-import re
 import time
 
 import pytest
 
-from cluster.helpers.load import disks_stalled, downtime, emulate_large_dataset
+from cluster.helpers.load import disks_stalled, downtime, emulate_large_dataset, recorded_downtime_s
 from cluster.helpers.site_outage import boot, power_failure
 from cluster.helpers.synchronous_kit import last_promotion, wait_counted
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("slow-disks")]
 
 
-def total_s(cluster):
-    return float(re.search(r"^redis_ha_write_downtime_seconds_total\S* (\S+)", cluster.node("n1").output("redis-ha metrics"), re.M)[1])
-
-
 def test_a_stall_without_a_promotion_is_counted(cluster, observed):
-    before = total_s(cluster)
+    before = recorded_downtime_s(cluster)
     with disks_stalled(cluster, cluster.replicas()):
         time.sleep(15)  # This is the fault's duration.
     seen_s = downtime(observed)
     wait_counted(cluster)
-    assert total_s(cluster) - before == pytest.approx(seen_s, rel=0.1)
+    assert recorded_downtime_s(cluster) - before == pytest.approx(seen_s, rel=0.1)
 
 
 @pytest.mark.parametrize("fault", ["two-crashes", "power-failure"])
