@@ -348,8 +348,7 @@ static void non_urgent_changes_are_batched(void **unused)
     assert_true(was_seen(PROTOCOL_EFFECT_SEND_STATE));
 }
 
-/* Otherwise the server that they still connect to would reject all their writes. */
-static void clients_of_old_primary_wait_for_new_one(void **unused)
+static void hand_over_to_node_2(void)
 {
     struct protocol_event event = {
         .kind = PROTOCOL_EVENT_REQUEST, .request = PROTOCOL_REQUEST_DEMOTE, .deadline_ms = 30000};
@@ -373,6 +372,28 @@ static void clients_of_old_primary_wait_for_new_one(void **unused)
     peer[2].epoch = 2;
     peer[2].newest = (struct redis_timeline){.epoch = 2, .replid = {{8}}, .primary = 2};
     inject_state(1060, 2, &peer[2]);
+}
+
+static void stop_ends_the_pause_before_it_closes_the_new_link(void **unused)
+{
+    hand_over_to_node_2();
+    write_file(1061);
+    write_file(1062);
+    assert_true(was_seen(PROTOCOL_EFFECT_REPLICATE));
+    inject(1063, (struct protocol_event){.kind = PROTOCOL_EVENT_REQUEST,
+                                         .request = PROTOCOL_REQUEST_STOP,
+                                         .deadline_ms = 30000});
+    assert_true(was_seen(PROTOCOL_EFFECT_RESUME));
+    assert_false(was_seen(PROTOCOL_EFFECT_SEAL));
+    inject(1064, (struct protocol_event){.kind = PROTOCOL_EVENT_CONFIRMED,
+                                         .number = machine.paused.sequence});
+    assert_true(was_seen(PROTOCOL_EFFECT_SEAL));
+}
+
+/* Otherwise the server that they still connect to would reject all their writes. */
+static void clients_of_old_primary_wait_for_new_one(void **unused)
+{
+    hand_over_to_node_2();
     assert_false(was_seen(PROTOCOL_EFFECT_RESUME));
     assert_false(was_seen(PROTOCOL_EFFECT_DROP_CLIENTS));
     snapshot.link = MEMBER_LINK_UP;
@@ -580,6 +601,7 @@ int main(void)
         cmocka_unit_test(switchover_waits_for_a_script),
         cmocka_unit_test(non_urgent_changes_are_batched),
         cmocka_unit_test(clients_of_old_primary_wait_for_new_one),
+        cmocka_unit_test(stop_ends_the_pause_before_it_closes_the_new_link),
         cmocka_unit_test(downtime_of_lost_node_includes_detection_time),
         cmocka_unit_test(running_process_is_not_recorded_as_crashed),
         cmocka_unit_test(full_primary_that_requested_nothing_was_moved),

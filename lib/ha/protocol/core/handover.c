@@ -339,9 +339,21 @@ static void step_handing_over(struct protocol *p)
         limit_pause(p);
 }
 
+/*
+ * Returns true if a stop finds the server attached. A pause also blocks the link to the primary,
+ * and Redis forgets its offset if it closes a blocked link, so any pause must end first.
+ */
+static bool must_resume_first(const struct protocol *p)
+{
+    return p->role.state == PROTOCOL_DETACHING && !protocol_is_primary(p) &&
+           protocol_last_command_was(p, PROTOCOL_EFFECT_REPLICATE, p->role.node);
+}
+
 /* Rule 6: seals the server. Before a stop, it also waits for the position to be persisted. */
 static void step_detaching(struct protocol *p)
 {
+    if (must_resume_first(p) && (p->paused.value || !p->paused.confirmed))
+        return;
     if (!protocol_detach(p))
         return;
     p->handover.yields = p->handover.caught_up;
@@ -548,7 +560,8 @@ void protocol_step_down(struct protocol *p, uint32_t to)
  */
 static bool keeps_clients_blocked(const struct protocol *p)
 {
-    if (!p->handover.yields || p->server.snapshot.link == MEMBER_LINK_SYNCING)
+    if (!p->handover.yields || p->server.snapshot.link == MEMBER_LINK_SYNCING ||
+        must_resume_first(p))
         return false;
     return !has_elapsed(p, MAX(p->handover.began_ms, p->handover.paused_ms),
                         PROTOCOL_SWITCHOVER_MS);
