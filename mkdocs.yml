@@ -133,6 +133,7 @@ nav:
       - dev/architecture.md
       - dev/protocol.md
       - dev/state-files.md
+      - dev/timeouts.md
       - Routing: dev/routing.md
       - Proxy nodes and load balancers: dev/proxies.md
       - dev/verdict.md

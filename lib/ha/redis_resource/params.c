@@ -101,7 +101,8 @@ const struct param redis_param_table[] = {
             "likely that a brief stall causes a failover.\n\nLOADING and BUSY replies count as "
             "responses. Time that the server spends working, for example on a script, a slow "
             "command or the fork for a background save, is not counted, up to a limit of 30 "
-            "seconds.",
+            "seconds. A primary that waits for its disk is replaced only if another server's disk "
+            "works. A hung replica is restarted after a minute.",
     },
     {
         .name = "node_down_after",
