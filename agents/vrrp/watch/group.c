@@ -15,6 +15,7 @@
 
 #define STATE_SIZE     256
 #define CONNECTIONS_MS 200
+#define LISTED_PER_MS  5 /* This limits the CPU time that listing many connections takes. */
 #define CHANGES_MAX    ((CPG_GROUP_MESSAGE_MAX - 1) / sizeof(struct connection))
 
 enum message_kind {
@@ -53,7 +54,7 @@ struct vrrp_group {
 
     bool needs_reset; /* A member has joined, and does not have the set. */
     int read_error;
-    int64_t read_ms;
+    int64_t read_ms, compared_ms;
     struct connections replicated, local;
 };
 
@@ -97,9 +98,8 @@ static void send_difference(struct vrrp_group *group, enum message_kind kind,
         (void)send_message(group, kind, changes, count * sizeof(changes[0]));
 }
 
-static void send_connections(struct vrrp_group *group)
+static void read_connections(struct vrrp_group *group)
 {
-    const struct connections *known = &group->replicated;
     int rc = connections_read(&group->keepalived->router, &group->local);
 
     if (rc && rc != group->read_error)
@@ -108,7 +108,16 @@ static void send_connections(struct vrrp_group *group)
                     strerror(-rc));
     group->read_error = rc;
     group->read_ms = clock_ms();
-    if (rc)
+}
+
+static void send_connections(struct vrrp_group *group)
+{
+    const struct connections *known = &group->replicated;
+
+    if (clock_ms() >= group->read_ms + (int64_t)(group->local.count / LISTED_PER_MS))
+        read_connections(group);
+    group->compared_ms = clock_ms();
+    if (group->read_error)
         return;
     if (group->needs_reset && send_message(group, MESSAGE_RESET, "", 0)) {
         group->needs_reset = false;
@@ -126,7 +135,7 @@ void vrrp_group_publish(struct vrrp_group *group)
     if (!view->is_joined || group->in_flight)
         return;
     send_state(group);
-    if (is_only_holder && clock_ms() >= group->read_ms + CONNECTIONS_MS)
+    if (is_only_holder && clock_ms() >= group->compared_ms + CONNECTIONS_MS)
         send_connections(group);
 }
 
