@@ -75,6 +75,7 @@ lib_librha_a_SOURCES = \
 	lib/redis/conf_password.c lib/redis/conf_password.h \
 	lib/redis/credentials.c lib/redis/credentials.h \
 	lib/redis/info.c lib/redis/info.h \
+	lib/redis/empty_sync.c lib/redis/empty_sync.h \
 	lib/redis/snapshot.c lib/redis/snapshot.h \
 	lib/redis/tls.c lib/redis/tls.h \
 	lib/redis/tls_check.c lib/redis/tls_check.h \

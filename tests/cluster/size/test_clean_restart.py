@@ -73,13 +73,15 @@ def test_a_reboot_needs_no_full_sync(cluster, filled, observed, report_figure):
     assert full_syncs(cluster) == syncs
 
 
+@pytest.mark.profiles("durable", "fast")
 def test_a_stop_of_all_servers_needs_no_full_sync(cluster):
     ledger, syncs = Ledger(cluster), full_syncs(cluster)
     with ledger.writing():
         cluster.pcs("resource", "disable", "redis-clone", "--wait")
         cluster.pcs("resource", "enable", "redis-clone")
         ledger.wait_writes(WRITES)
-    assert_nothing_lost(cluster, ledger)
+    cluster.wait_healthy()
+    ledger.verify()
     assert full_syncs(cluster) == syncs
 
 
@@ -145,7 +147,7 @@ def test_a_crash_or_another_stop_before_the_aof_is_rewritten_loses_nothing(clust
         assert full_syncs(cluster) == syncs
         cluster.kill_redis(name)
         wait_persistence(cluster, name, "loading")
-        assert cluster.info(name, "persistence")["aof_enabled"] == "1"
+        assert cluster.redis(name, "CONFIG", "GET", "appendonly").split()[1] == "yes"
         cluster.wait(lambda: "% of" in wait_finding(cluster, name, "replica-syncing")["text"], 30, "the progress is shown")
         cluster.wait_healthy()
     ledger.verify()

@@ -2,11 +2,17 @@
 /*
  * Redis creates a backlog only for a replica, so this module sends PSYNC as if it were one, and
  * disconnects as soon as the backlog exists.
+ *
+ * That makes the primary forget its previous replication ID, so that all replicas need a full sync.
+ * A server that may be promoted after a stop of all therefore gets its backlog as a replica.
  */
 #include "agents/redis/watch/monitor/backlog.h"
 
+#include "agents/redis/watch/server/commands.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/probe.h"
+#include "lib/redis/empty_sync.h"
 #include <errno.h>
 #include <string.h>
 
@@ -18,7 +24,76 @@ struct backlog {
     char run_id[REDIS_REPLID_SIZE]; /* The server process that needs a backlog, or empty. */
     int64_t started_ms;
     bool has_failed;
+
+    struct worker *worker;
+    int listener;                          /* Of the empty sync in progress, or -1. */
+    char synced_run_id[REDIS_REPLID_SIZE]; /* The last process for which one was begun. */
 };
+
+/* ---- A replica ---- */
+
+/* The protocol gives no role to a server that it has not seen with its data yet. */
+static bool needs_empty_sync(const struct backlog *backlog, const struct redis_info *info)
+{
+    const struct watch *watch = backlog->watch;
+    const struct protocol *p = watch->protocol;
+    const struct redis_stored *stored = &watch->local.stored;
+
+    if (info->loading || info->has_backlog || !redis_is_detached(info))
+        return false;
+    if ((p->server.answered && !p->server.snapshot.loading) || protocol_writable_primary(p))
+        return false;
+    if (!stored->until_s || stored->from_aof || stored->files != PROTOCOL_FILES_CLEAN)
+        return false;
+    return !str_eq(backlog->synced_run_id, info->run_id) &&
+           !redis_conf_equals(watch->server.conf, "tls-replication", "yes");
+}
+
+static int serve_empty_sync(void *data)
+{
+    const struct backlog *backlog = data;
+
+    return redis_empty_sync_serve(backlog->listener, deadline_in(TIMEOUT_MS));
+}
+
+static void on_detached(void *data, const struct redis_reply *reply)
+{
+    struct backlog *backlog = data;
+
+    cleanup_closep(&backlog->listener);
+    backlog->listener = -1;
+}
+
+static void on_empty_sync(void *data, int rc)
+{
+    struct backlog *backlog = data;
+
+    if (rc)
+        log_notice(
+            "the server has no backlog (%s); if it is promoted, its replicas need a full sync",
+            strerror(-rc));
+    if (commands_send(backlog->watch->commands, on_detached, backlog,
+                      COMMAND("REPLICAOF", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT)))
+        on_detached(backlog, NULL);
+}
+
+static void begin_empty_sync(struct backlog *backlog, const struct redis_info *info)
+{
+    int port = 0, listener = redis_empty_sync_listen(&port);
+    cleanup_free char *port_text = xasprintf("%d", port);
+
+    snprintf(backlog->synced_run_id, sizeof(backlog->synced_run_id), "%s", info->run_id);
+    if (listener < 0) {
+        on_empty_sync(backlog, listener);
+        return;
+    }
+    backlog->listener = listener;
+    (void)commands_send(backlog->watch->commands, NULL, NULL,
+                        COMMAND("REPLICAOF", REDIS_EMPTY_SYNC_HOST, port_text));
+    (void)worker_start(backlog->worker, serve_empty_sync, on_empty_sync);
+}
+
+/* ---- A primary ---- */
 
 static void disconnect(struct backlog *backlog)
 {
@@ -78,6 +153,10 @@ bool backlog_ensure(struct backlog *backlog, const struct redis_info *info)
     static const struct redis_async_events events = {.up = on_connected, .down = on_disconnected};
     struct watch *watch = backlog->watch;
 
+    if (backlog->listener < 0 && needs_empty_sync(backlog, info))
+        begin_empty_sync(backlog, info);
+    if (backlog->listener >= 0)
+        return true;
     if (info->role != REDIS_ROLE_PRIMARY || info->loading || info->has_backlog) {
         disconnect(backlog);
         backlog->run_id[0] = '\0';
@@ -105,5 +184,7 @@ struct backlog *backlog_open(struct watch *watch)
     struct backlog *backlog = xcalloc(1, sizeof(*backlog));
 
     backlog->watch = watch;
+    backlog->worker = worker_new(watch->loop, backlog);
+    backlog->listener = -1;
     return backlog;
 }
