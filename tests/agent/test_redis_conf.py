@@ -16,7 +16,7 @@ from valkey import SERVER
 REASON_MAX = 128  # Pacemaker shows this many bytes of an exit reason.
 USERS = re.findall(r"^user \S+ on .*$", (TOP / "docs/how-to/acl-users.md").read_text(), re.M)
 ACL_RULES = [(line, rule) for line in USERS[:2] for rule in re.findall(r" ([~+]\S+)", line)
-          if rule not in ("+sync", "+client|list", "+acl|list")]  # The server starts and fails over without these.
+          if rule not in ("+sync", "+bgsave", "+client|list", "+acl|list")]  # The server starts and fails over without these.
 
 
 def refused(one, *texts, code=ocf.ERR_ARGS):

@@ -208,7 +208,7 @@ def test_ten_thousand_connections_need_bounded_memory(deploy):
     """A tenth of them never read their large replies. The gate needs two descriptors for each."""
     limit = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
     resource.setrlimit(resource.RLIMIT_NOFILE, (limit, limit))
-    gated, count = deploy(PLAIN_BUILD), min(10_000, (limit - 26) // 2)
+    gated, count = deploy(PLAIN_BUILD), min(10_000, (limit - 38) // 2)
     gated.primary.client.setrange("large", MEGABYTE // 2, "x")
     with ExitStack() as stack:
         connections = [stack.enter_context(gated.connect()) for _ in range(count)]
