@@ -17,6 +17,7 @@ from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.layouts import Layout, write_confirmed
 from cluster.helpers.outages import NODES, grow_to, save, save_in_background, wait_offset_persisted
+from cluster.helpers.site_outage import rejoin
 
 WAITING = "newest-data-unavailable"
 CONF = "/etc/redis/redis.conf"
@@ -309,6 +310,22 @@ def test_the_loading_last_primary_is_awaited_without_its_daemon(unfenced, primar
     unfenced.signal(primary, "pacemaker-execd", "CONT")
     time.sleep(10)
     assert unfenced.promoted() is None
+
+
+def test_a_late_node_that_starts_no_server_is_not_awaited_by_its_host_name(cluster, primary):
+    cluster.discard_after_test()
+    cluster.pcs("property", "set", "stonith-action=off")
+    for node in cluster.lab.nodes:
+        save(cluster, node.name)
+        for name in cluster.names:
+            node.run(f"sed -i 's/ring0_addr: {cluster.host_of(name)}$/ring0_addr: {name}/' /etc/corosync/corosync.conf")
+    cluster.node(primary).run(f"echo no-such-directive 1 >>{CONF}")
+    seconds_left(cluster, restart_without(cluster.lab, primary)[0])
+    rejoin(cluster, cluster.node(primary))
+    cluster.lab.wait_online(cluster.names)
+    resume(cluster, primary)
+    cluster.node(primary).run(f"sed -i /no-such-directive/d {CONF}")
+    cluster.pcs("resource", "cleanup", "redis")
 
 
 def test_a_loading_server_that_dies_with_its_daemon_is_not_awaited(unfenced, primary):

@@ -143,6 +143,21 @@ static bool has_node_list_changed(const struct node_map *map)
     return false;
 }
 
+/* Corosync reports a node's address in place of its host name only once that node has joined. */
+static void replace_host_names(struct node_map *map)
+{
+    for (size_t i = 0; i < map->current_nodes.count; i++) {
+        const struct node *node = &map->current_nodes.node[i];
+        struct redis_address address = {.port = (uint32_t)map->watch->server.port};
+        int index = node_map_index(map, node->id);
+
+        if (index < 0 || *map->advertised[index].host || !address_is_numeric(node->address))
+            continue;
+        snprintf(address.host, sizeof(address.host), "%.63s", node->address);
+        map->advertised[index] = address;
+    }
+}
+
 /*
  * Restarts the daemon if the node list has changed. The node list determines what a majority is and
  * which nodes an election waits for. The daemon therefore restarts after any change, which takes a
@@ -156,6 +171,7 @@ static void on_node_list_read(void *data, int rc)
         return;
     map->watch->config.has_equal_votes = votes_are_equal(&map->current_votes);
     watch_signal_config(map->watch);
+    replace_host_names(map);
     if (!has_node_list_changed(map))
         return;
     log_notice("the node list or the quorum has changed (%zu nodes); restarting redis-watch",
