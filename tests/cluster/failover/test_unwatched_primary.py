@@ -68,7 +68,7 @@ def test_the_replicas_restart_while_its_port_is_blocked(cluster):
         time.sleep(12)
     time.sleep(28)  # Nothing may happen, although startup_wait expires.
     cluster.redis(primary, "EVAL", busy_loop(2), "0")
-    time.sleep(INTERRUPTION_S)
+    interrupt_replication(cluster, primary, replicas, "drop")
     assert not cluster.processes(primary, "redis-watch")
     assert [cluster.info(name)["role"] for name in replicas] == ["slave", "slave"]
     cluster.pcs("node", "unmaintenance", primary)

@@ -200,6 +200,7 @@ static bool may_run_unwatched(const struct protocol_member *m)
 void protocol_limit_wait(struct protocol *p, struct rank_input *input, struct rank_result *rank)
 {
     uint64_t due_ms = p->startup.since_ms + p->config.startup_wait_ms;
+    const struct protocol_member *last_primary = protocol_last_primary(p);
     struct rank_result without_absent;
 
     if (rank->reason != RANK_REASON_HOLDER_ABSENT || !is_wait_limited(p))
@@ -215,8 +216,11 @@ void protocol_limit_wait(struct protocol *p, struct rank_input *input, struct ra
         p->startup.state = STARTUP_WAIT_LOADING;
         return;
     }
-    if (may_run_unwatched(protocol_last_primary(p)))
+    if (may_run_unwatched(last_primary)) {
+        if (p->witness.node == last_primary->id && p->witness.answer == MEMBER_ANSWER_YES)
+            p->startup.since_ms = p->now_ms;
         return;
+    }
     for (size_t i = 0; i < input->count; i++)
         input->candidate[i].was_disconnected = was_disconnected(p, input->candidate[i].node);
     without_absent = *rank;
