@@ -73,19 +73,18 @@ bool is_settled(const struct facts *facts, const struct facts_node *node)
 bool awaits_promotion(const struct facts *facts)
 {
     if (facts->watch == FACTS_RESPONDED)
-        return facts->report.state == REPORT_ELECTING;
+        return facts->report.state == REPORT_ELECTING && !find_unwatched_primary(facts);
     return facts_are_current(facts) && !facts_primary(facts);
 }
 
+/* Pacemaker 2.1 lists a primary as unpromoted while its node is in maintenance. */
 const struct facts_node *find_unwatched_primary(const struct facts *facts)
 {
-    if (facts_active_primary(facts) || !facts_count_linked(facts))
+    const struct facts_node *last = facts_find(facts, facts_last_promotion(&facts->report)->to);
+
+    if (!last || !facts_lacks_watch(last) || facts_active_primary(facts))
         return NULL;
-    for_each_node (node, facts) {
-        if (node->promoted && facts_lacks_watch(node))
-            return node;
-    }
-    return NULL;
+    return facts_count_linked(facts) ? last : NULL;
 }
 
 bool primary_is_writable(const struct facts *facts)

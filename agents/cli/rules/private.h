@@ -156,7 +156,7 @@ bool is_settled(const struct facts *facts, const struct facts_node *node);
 /* Returns true if there is no primary, and the election itself has no reason to wait. */
 bool awaits_promotion(const struct facts *facts);
 
-/* Returns the promoted server if it has no daemon but still feeds a replica, or NULL. */
+/* Returns the last primary if it has no daemon but still feeds a replica, or NULL. */
 const struct facts_node *find_unwatched_primary(const struct facts *facts);
 /* Returns true if redis-watch or Pacemaker regards the primary as accepting writes. */
 bool primary_is_writable(const struct facts *facts);

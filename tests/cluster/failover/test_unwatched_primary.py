@@ -18,6 +18,11 @@ def kill_unmanaged_daemon(cluster, name):
     cluster.signal(name, "redis-watch")
 
 
+def assert_state_is_unknown(cluster, name):
+    status = cluster.node(name).output("redis-ha status", check=False)
+    assert "watch-missing" in status and "DOWN" not in status and "force-promote" not in status, status
+
+
 def interrupt_replication(cluster, primary, replicas, verdict):
     senders = ", ".join(cluster.host_of(name) for name in replicas)
     with dropping(cluster.node(primary), verdict, input=f"ip saddr {{ {senders} }} tcp dport {REDIS} tcp flags syn"):
@@ -32,8 +37,7 @@ def test_replication_is_interrupted_in_maintenance_mode(cluster, verdict):
     kill_unmanaged_daemon(cluster, primary)
     time.sleep(INTERRUPTION_S)
     assert cluster.via_vip("SET", "unwatched", "yes") == "OK"
-    status = cluster.node(replicas[0]).output("redis-ha status", check=False)
-    assert "watch-missing" in status and "DOWN" not in status and "force-promote" not in status, status
+    assert_state_is_unknown(cluster, replicas[0])
     interrupt_replication(cluster, primary, replicas, verdict)
     assert not cluster.processes(primary, "redis-watch")
     cluster.wait(lambda: cluster.via_vip("SET", "resumed", "yes") == "OK", 30, "clients can write")
@@ -62,6 +66,7 @@ def test_the_replicas_restart_while_its_port_is_blocked(cluster):
     kill_unmanaged_daemon(cluster, primary)
     for name in replicas:
         save(cluster, name)
+    assert_state_is_unknown(cluster, replicas[0])
     cluster.pcs("node", "standby", *replicas, "--wait")
     with dropping(cluster.node(primary), input=f"iif != lo tcp dport {REDIS} tcp flags syn"):
         cluster.pcs("node", "unstandby", *replicas)
