@@ -69,6 +69,16 @@ def test_a_suspended_replica_is_left_alone(cluster, observed):
 
 
 @pytest.mark.profiles("durable")
+def test_a_suspended_replica_that_writes_wait_for_is_restarted(cluster, observed, report_figure):
+    absent, hung = cluster.replicas()
+    cluster.pcs("node", "standby", absent, "--wait")
+    cluster.kill_redis(hung, "STOP")
+    observed.wait_writes_after(time.monotonic() + 1, 30)
+    report_figure(f"the only replica hangs: {downtime(observed):.2f} s")
+    cluster.pcs("node", "unstandby", absent)
+
+
+@pytest.mark.profiles("durable")
 def test_a_primary_whose_disk_alone_stalls_is_replaced(cluster, observed, report_figure):
     primary = cluster.promoted()
     with no_failure(cluster), disks_stalled(cluster, [primary]):

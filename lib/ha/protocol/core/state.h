@@ -260,6 +260,7 @@ struct protocol {
         uint64_t hung_ms;         /* Since when the local replica has been hung */
         bool is_last_copy;        /* The server is hung, but must not be killed */
         uint64_t spared_until_ms; /* Nor must a hung replica before this time */
+        uint64_t dispensable_ms;  /* When its restart would last have gained nothing */
     } hang;
 
     /* Stalled disks (policy/disk.c). */

@@ -145,22 +145,29 @@ static bool shares_stall(const struct protocol *p)
     return protocol_server_awaits_disk(p) && !protocol_others_have_synced(p);
 }
 
-/* A restart cannot help a server whose disk has stalled. */
-static bool may_unblock_election(const struct protocol *p)
+/* Returns true if writes wait for the local replica. A restart cannot help a stalled disk. */
+static bool needs_restart(const struct protocol *p)
 {
-    return p->election.in_progress && has_elapsed(p, p->election.since_ms, PROTOCOL_WAIT_MS) &&
-           !protocol_server_awaits_disk(p);
+    const struct quorum_servers *servers = newest_servers(p);
+
+    if (protocol_server_awaits_disk(p))
+        return false;
+    if (servers->count)
+        return protocol_count_servers(p, servers, is_working) < quorum_majority(servers);
+    return !protocol_writable_primary(p);
 }
 
-/* The minute of a hung replica begins when the others work without it. */
+/* A hung replica gets a minute. A shared stall does not count, and an outage ends it early. */
 static void spare_replica(struct protocol *p)
 {
     bool is_hung = p->server.state == MEMBER_SERVER_HUNG;
 
     p->hang.is_last_copy = is_hung && is_replica_last_copy(p);
+    if (!is_hung || !needs_restart(p))
+        p->hang.dispensable_ms = p->now_ms;
     if (!is_hung || !p->hang.spared_until_ms || shares_stall(p))
         p->hang.spared_until_ms = p->now_ms + PROTOCOL_PATIENCE_MS;
-    else if (may_unblock_election(p))
+    else if (has_elapsed(p, p->hang.dispensable_ms, p->config.down_after_ms))
         p->hang.spared_until_ms = p->now_ms;
 }
 
