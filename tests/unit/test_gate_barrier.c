@@ -226,13 +226,12 @@ static void replicas_that_advance_cause_no_stall(void **state)
     assert_true(barrier.is_stalled);
 }
 
-static void window_follows_the_rate_of_the_replicas(void **state)
+static void window_follows_the_rate_of_confirmed_requests(void **state)
 {
-    const int64_t offset = barrier.measured + 8 * (int64_t)BARRIER_WINDOW_MIN;
+    const int64_t offset = 10; /* Reads and parts of a large value do not advance it. */
 
     assert_int_equal(barrier.window, BARRIER_WINDOW_MIN);
-    hold_at(offset);
-    confirm(0, REPLICA("a", offset));
+    barrier_on_requests_confirmed(&barrier, 8 * (size_t)BARRIER_WINDOW_MIN);
     now_us += 2 * BARRIER_WINDOW_US;
     query(PRIMARY("a", offset));
     assert_int_equal(barrier.window, 4 * BARRIER_WINDOW_MIN);
@@ -280,7 +279,7 @@ int main(void)
         cmocka_unit_test_setup(lost_connection_forgets_confirmations, setup),
         cmocka_unit_test_setup(stall_lasts_while_replicas_are_late, setup),
         cmocka_unit_test_setup(replicas_that_advance_cause_no_stall, setup),
-        cmocka_unit_test_setup(window_follows_the_rate_of_the_replicas, setup),
+        cmocka_unit_test_setup(window_follows_the_rate_of_confirmed_requests, setup),
         cmocka_unit_test_setup(busy_primary_causes_no_stall, setup),
         cmocka_unit_test_setup(full_ring_releases_nothing_early, setup),
     };

@@ -462,6 +462,7 @@ static void admit_or_close(struct client *client)
 
 static void confirm_requests(struct client *client)
 {
+    barrier_on_requests_confirmed(client->relay->barrier, client->unconfirmed.length);
     uncount_requests(client);
     if (!client->is_throttled)
         return;

@@ -5,7 +5,7 @@ import time
 
 import pytest
 
-from cluster.helpers.load import burst, crowd, downtime, full_syncs, slow_fsync
+from cluster.helpers.load import burst, connect, crowd, downtime, full_syncs, slow_fsync
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("slow-disks")]
 
@@ -22,3 +22,12 @@ def test_a_burst_disconnects_nobody(cluster, report_figure, megabytes, clients):
         assert (errors, idle.report()["closed"], bystander.verdict.errors["plain"]) == ([], 0, {})
     assert (full_syncs(cluster), cluster.promoted()) == (syncs, primary)
     cluster.via_vip("FLUSHALL")
+
+
+@pytest.mark.parametrize("command", [("SET", "large"), ("EXISTS",)], ids=["write", "read"])
+def test_a_request_that_is_larger_than_the_window_passes(cluster, observed, report_figure, command):
+    with slow_fsync(cluster.lab, 10), connect(cluster) as connection:
+        began = time.monotonic()
+        connection.call(*command, "x" * 30 * 10 ** 6)
+        report_figure(f"{command[0]} with 30 MB took {time.monotonic() - began:.1f} s")
+        connection.call("DEL", "large")

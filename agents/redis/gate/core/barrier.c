@@ -28,7 +28,6 @@ static void begin_session(struct barrier *barrier, int64_t offset)
 {
     barrier->has_session = true;
     barrier->watermark = barrier->confirmed = BARRIER_NO_OFFSET;
-    barrier->measured = offset;
     barrier->window = BARRIER_WINDOW_MIN;
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX; i++)
         barrier->replica[i] = (struct barrier_replica){.offset = BARRIER_NO_OFFSET};
@@ -209,12 +208,12 @@ static void track_progress(struct barrier *barrier, int64_t offset, int64_t now_
 static void adapt_window(struct barrier *barrier, int64_t now_us)
 {
     int64_t elapsed_us = now_us - barrier->measured_us;
-    int64_t bytes = MIN(MAX(barrier->confirmed - barrier->measured, 0), INT32_MAX);
+    int64_t bytes = (int64_t)MIN(barrier->passed, INT32_MAX);
 
     if (elapsed_us >= BARRIER_WINDOW_US) {
         bytes = bytes * BARRIER_WINDOW_US / elapsed_us;
         barrier->window = BARRIER_WINDOW_MIN;
-        barrier->measured = MAX(barrier->measured, barrier->confirmed);
+        barrier->passed = 0;
         barrier->measured_us = now_us;
     }
     barrier->window = MAX(barrier->window, (size_t)MIN(bytes, BARRIER_WINDOW_MAX));
@@ -233,6 +232,11 @@ bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *
     track_progress(barrier, position->offset, now_us);
     adapt_window(barrier, now_us);
     return false;
+}
+
+void barrier_on_requests_confirmed(struct barrier *barrier, size_t bytes)
+{
+    barrier->passed += bytes;
 }
 
 void barrier_on_primary_delay(struct barrier *barrier, int64_t now_us)

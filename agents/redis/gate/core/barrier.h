@@ -85,7 +85,8 @@ struct barrier {
     size_t window; /* The bytes of requests that may be unconfirmed. It does not affect safety. */
 
     int64_t confirmed, progress_us; /* The highest offset that a majority had, and since when. */
-    int64_t measured, measured_us;  /* That offset when the window was last set, and the time. */
+    int64_t measured_us;            /* When the window was last set. */
+    size_t passed;                  /* The bytes of requests that have been confirmed since. */
     uint64_t queries;
     uint64_t issued;         /* The latest ticket. */
     uint64_t asked, stamped; /* The local server's last query, and its last with an offset. */
@@ -127,6 +128,9 @@ void barrier_ask_replica(struct barrier *barrier, size_t replica);
  */
 bool barrier_on_primary(struct barrier *barrier, const struct barrier_position *position,
                         int64_t now_us);
+
+/* Counts requests whose ticket has been released, which widens the window. */
+void barrier_on_requests_confirmed(struct barrier *barrier, size_t bytes);
 
 /* Restarts the time limit after the local server has been too busy to feed its replicas. */
 void barrier_on_primary_delay(struct barrier *barrier, int64_t now_us);
