@@ -328,6 +328,24 @@ static void break_link_to_primary(void)
     assert_true(protocol_vetoes_vip(&machine));
 }
 
+static void replaced_primary_takes_no_vip_until_large_packets_arrive(void **unused)
+{
+    start_bound(2);
+    machine.config.synchronous = beat[3].is_large = true;
+    hear(3);
+    beat[3].is_large = false;
+    pass(4000, ALL);
+    assert_false(protocol_vetoes_vip(&machine));
+    machine.resignation.reason = PROTOCOL_RESIGNED_NO_PROGRESS;
+    machine.resignation.since_ms = machine.now_ms;
+    pass(15000, ALL);
+    assert_int_equal(machine.resignation.reason, PROTOCOL_NOT_RESIGNED);
+    assert_true(protocol_vetoes_vip(&machine));
+    beat[3].is_large = true;
+    hear(3);
+    assert_false(protocol_vetoes_vip(&machine));
+}
+
 static void be_excluded(void)
 {
     inject_members(machine.now_ms, PROTOCOL_EVENT_GROUP, 2, 1);
@@ -475,6 +493,7 @@ int main(void)
         cmocka_unit_test(primary_stays_if_the_replicas_have_its_writes),
         cmocka_unit_test(working_corosync_does_not_interrupt_a_resignation),
         cmocka_unit_test(slow_or_blocked_replica_is_not_idle),
+        cmocka_unit_test(replaced_primary_takes_no_vip_until_large_packets_arrive),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -109,6 +109,8 @@ bool protocol_vetoes_vip(const struct protocol *p)
 {
     const struct protocol_member *other = protocol_across_broken_link(p, p->config.self);
 
+    if (p->resignation.lacks_large && protocol_writable_primary(p) != local_member(p))
+        return true;
     /* By then, the primary's other end has given up the address, and stays out. */
     if (protocol_writable_primary(p) == local_member(p) &&
         has_elapsed(p, p->broken_link.since_ms, RELEASE_MS))

@@ -352,6 +352,7 @@ struct protocol {
         uint64_t active_ms;   /* When that last grew, or the server was not waiting for more */
         uint64_t idle_offset; /* See struct redis_heartbeat */
         bool receives_large;  /* Likewise */
+        bool lacks_large;     /* No large copy has arrived since the local primary resigned */
         uint64_t fed_ms;      /* When the local primary last had no starved majority */
         uint64_t reached_ms;  /* When it last had no majority that receives more */
         enum protocol_resignation reason;

@@ -114,6 +114,16 @@ static bool has_failed_unreported(const struct protocol *p)
            (has_exited(p->server.state) || p->server.state == MEMBER_SERVER_HUNG);
 }
 
+/* The cause of a resignation may outlast it, and would then hit the clients of the local HAProxy.
+ */
+static void track_large_input(struct protocol *p)
+{
+    if (!p->config.synchronous || find_member(p, m, has_large_copy(p, m)))
+        p->resignation.lacks_large = false;
+    else if (p->resignation.reason == PROTOCOL_RESIGNED_NO_PROGRESS)
+        p->resignation.lacks_large = find_member(p, m, m->peer.large_ms);
+}
+
 /* Begins or ends the resignation of the local primary. */
 void protocol_reconcile_resignation(struct protocol *p)
 {
@@ -134,4 +144,5 @@ void protocol_reconcile_resignation(struct protocol *p)
     if (reason != p->resignation.reason)
         p->resignation.since_ms = p->now_ms;
     p->resignation.reason = reason;
+    track_large_input(p);
 }
