@@ -57,10 +57,12 @@ def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, pr
         assert not proxies or cluster.node("n1").read(HAPROXY_CFG) == "global\n"
         front = cluster.fronts()[-1]
         extended = front.read(HAPROXY_CFG)
-        # A container may not allow two descriptors for each of the additional connections.
         assert EDIT in extended and re.findall(r"^ +maxconn (\d+)", extended, re.M) == ["4096", "4096"]
         front.run(f"sh {SETUP_DIR}/files/install.sh")
         assert front.read(HAPROXY_CFG) == extended, "a second run has changed the file"
+        front.write(HAPROXY_CFG, front.read(f"{HAPROXY_CFG}~").replace("\nglobal\n", "\nglobal\n    maxconn 1000\n"), 0o644)
+        assert "share the global maxconn" in front.run(f"sh {SETUP_DIR}/files/install.sh").stderr
+        front.write(HAPROXY_CFG, extended, 0o644)
         assert "reserved for cache" in refusal(cluster, "--second third:6392 --profile fast")
         for resource in ("redis", "cache"):
             cluster.wait(lambda: cluster.node("n1").output(f"redis-ha --resource {resource}"), HEALTHY_WITHIN, f"{resource} is OK", every=2)
