@@ -56,7 +56,8 @@ def test_replication_is_interrupted_while_the_monitor_is_late(cluster):
         cluster.signal(primary, "pacemaker-execd", "CONT")
 
 
-def test_the_replicas_restart_while_its_port_is_blocked(cluster):
+@pytest.mark.parametrize("verdict", ["drop", "accept"], ids=["port-blocked", "port-open"])
+def test_the_replicas_restart(cluster, verdict):
     cluster.discard_after_test()
     primary, replicas = cluster.wait_healthy(), cluster.replicas()
     cluster.pcs("resource", "update", "redis", "startup_wait=15", "--wait")
@@ -68,7 +69,7 @@ def test_the_replicas_restart_while_its_port_is_blocked(cluster):
         save(cluster, name)
     assert_state_is_unknown(cluster, replicas[0])
     cluster.pcs("node", "standby", *replicas, "--wait")
-    with dropping(cluster.node(primary), input=f"iif != lo tcp dport {REDIS} tcp flags syn"):
+    with dropping(cluster.node(primary), verdict, input=f"iif != lo tcp dport {REDIS} tcp flags syn"):
         cluster.pcs("node", "unstandby", *replicas)
         time.sleep(12)
     time.sleep(28)  # Nothing may happen, although startup_wait expires.

@@ -169,6 +169,20 @@ static bool has_majority(const struct protocol *p)
     return 2 * running > count_servers(p);
 }
 
+/* A server without its daemon is absent only once protocol_on_port() says so. `m` may be NULL. */
+static bool may_run_unwatched(const struct protocol_member *m)
+{
+    return m && m->in_ring && !m->in_group && !m->left;
+}
+
+static bool last_primary_responds(const struct protocol *p)
+{
+    const struct protocol_member *m = protocol_last_primary(p);
+
+    return may_run_unwatched(m) && p->witness.node == m->id &&
+           p->witness.answer == MEMBER_ANSWER_YES;
+}
+
 /* The time counts even without the parameter, so that setting it can end a wait at once. */
 void protocol_reconcile_startup(struct protocol *p)
 {
@@ -178,7 +192,7 @@ void protocol_reconcile_startup(struct protocol *p)
     p->startup.has_expired = false;
     if (!protocol_follows_outage(p) || !has_majority(p))
         p->startup.since_ms = 0;
-    else if (!p->startup.since_ms)
+    else if (!p->startup.since_ms || last_primary_responds(p))
         p->startup.since_ms = p->now_ms;
 }
 
@@ -190,17 +204,10 @@ static bool is_wait_limited(const struct protocol *p)
     return p->config.startup_wait_ms && protocol_follows_outage(p);
 }
 
-/* A server without its daemon is absent only once protocol_on_port() says so. `m` may be NULL. */
-static bool may_run_unwatched(const struct protocol_member *m)
-{
-    return m && m->in_ring && !m->in_group && !m->left;
-}
-
 /* Rule 3: decides an election that has waited for absent servers for startup_wait. */
 void protocol_limit_wait(struct protocol *p, struct rank_input *input, struct rank_result *rank)
 {
     uint64_t due_ms = p->startup.since_ms + p->config.startup_wait_ms;
-    const struct protocol_member *last_primary = protocol_last_primary(p);
     struct rank_result without_absent;
 
     if (rank->reason != RANK_REASON_HOLDER_ABSENT || !is_wait_limited(p))
@@ -216,11 +223,8 @@ void protocol_limit_wait(struct protocol *p, struct rank_input *input, struct ra
         p->startup.state = STARTUP_WAIT_LOADING;
         return;
     }
-    if (may_run_unwatched(last_primary)) {
-        if (p->witness.node == last_primary->id && p->witness.answer == MEMBER_ANSWER_YES)
-            p->startup.since_ms = p->now_ms;
+    if (may_run_unwatched(protocol_last_primary(p)))
         return;
-    }
     for (size_t i = 0; i < input->count; i++)
         input->candidate[i].was_disconnected = was_disconnected(p, input->candidate[i].node);
     without_absent = *rank;
