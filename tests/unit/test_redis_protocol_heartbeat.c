@@ -346,6 +346,15 @@ static void replaced_primary_takes_no_vip_until_large_packets_arrive(void **unus
     assert_false(protocol_vetoes_vip(&machine));
 }
 
+/* Otherwise the veto of its only replica would never end. */
+static void primary_sends_large_copies(void **unused)
+{
+    start_bound(SELF);
+    machine.config.synchronous = true;
+    machine.heartbeat.number = 0;
+    assert_true(heartbeat_for(2).is_large);
+}
+
 static void be_excluded(void)
 {
     inject_members(machine.now_ms, PROTOCOL_EVENT_GROUP, 2, 1);
@@ -494,6 +503,7 @@ int main(void)
         cmocka_unit_test(working_corosync_does_not_interrupt_a_resignation),
         cmocka_unit_test(slow_or_blocked_replica_is_not_idle),
         cmocka_unit_test(replaced_primary_takes_no_vip_until_large_packets_arrive),
+        cmocka_unit_test(primary_sends_large_copies),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -331,10 +331,12 @@ void protocol_reconcile_heartbeat(struct protocol *p)
     protocol_wake_at(p, next_heartbeat_ms(p));
 }
 
-/* Replicas send these, so that resignation.c can tell which nodes receive large packets. */
+/* Servers send these, so that resignation.c can tell which nodes receive large packets. */
 static bool is_large_copy_due(const struct protocol *p)
 {
-    if (!p->config.synchronous || !p->heartbeat.granted_epoch || p->interim_ring.lost)
+    bool is_in_service = p->heartbeat.granted_epoch || p->role.state == PROTOCOL_PRIMARY;
+
+    if (!p->config.synchronous || !is_in_service || p->interim_ring.lost)
         return false;
     return p->heartbeat.number % LARGE_EVERY == 0;
 }

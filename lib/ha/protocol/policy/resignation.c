@@ -130,7 +130,8 @@ void protocol_reconcile_resignation(struct protocol *p)
     enum protocol_resignation reason = PROTOCOL_NOT_RESIGNED;
 
     track_idleness(p);
-    p->resignation.receives_large = awaits_writes(p) && find_member(p, m, has_large_copy(p, m));
+    p->resignation.receives_large =
+        awaits_writes(p) && find_member(p, m, m != p->primary && has_large_copy(p, m));
     if (!has_majority(p, is_starved))
         p->resignation.fed_ms = p->now_ms;
     if (!has_majority(p, receives_more))
