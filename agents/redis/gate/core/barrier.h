@@ -30,7 +30,7 @@
 /* The window is what the servers confirm in this time, within these limits in bytes. */
 #define BARRIER_WINDOW_US  250000
 #define BARRIER_WINDOW_MIN (128 << 10)
-#define BARRIER_WINDOW_MAX (4 << 20)
+#define BARRIER_WINDOW_MAX (2 << 20)
 
 /* A server's reply to INFO. The fields from `has_aof` on matter only in a durable epoch. */
 struct barrier_position {
