@@ -19,6 +19,10 @@ WRITES = 40
 @pytest.fixture
 def filled(cluster, pytestconfig):
     fill(cluster, cluster.promoted(), pytestconfig.getoption("--megabytes") * 10 ** 6 // VALUE_BYTES)
+    if cluster.profile != "durable":  # `redis-ha restart` refuses a large dataset whose save has never been timed.
+        for name in cluster.names:
+            cluster.wait(lambda: cluster.redis(name, "BGSAVE"), 120, f"{name} begins to save")
+            wait_persistence(cluster, name, "rdb_bgsave_in_progress", "0")
     wait_ok(cluster)
 
 
