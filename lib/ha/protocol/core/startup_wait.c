@@ -170,7 +170,7 @@ static bool has_majority(const struct protocol *p)
 }
 
 /* A server without its daemon is absent only once protocol_on_port() says so. `m` may be NULL. */
-static bool may_run_unwatched(const struct protocol_member *m)
+bool protocol_may_run_unwatched(const struct protocol_member *m)
 {
     return m && m->in_ring && !m->in_group && !m->left;
 }
@@ -179,7 +179,7 @@ static bool last_primary_responds(const struct protocol *p)
 {
     const struct protocol_member *m = protocol_last_primary(p);
 
-    return may_run_unwatched(m) && p->witness.node == m->id &&
+    return protocol_may_run_unwatched(m) && p->witness.node == m->id &&
            p->witness.answer == MEMBER_ANSWER_YES;
 }
 
@@ -223,7 +223,7 @@ void protocol_limit_wait(struct protocol *p, struct rank_input *input, struct ra
         p->startup.state = STARTUP_WAIT_LOADING;
         return;
     }
-    if (may_run_unwatched(protocol_last_primary(p)))
+    if (protocol_may_run_unwatched(protocol_last_primary(p)))
         return;
     for (size_t i = 0; i < input->count; i++)
         input->candidate[i].was_disconnected = was_disconnected(p, input->candidate[i].node);

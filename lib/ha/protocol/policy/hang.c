@@ -241,7 +241,7 @@ static bool is_awaited(const struct protocol *p, const struct protocol_member *m
 static uint32_t find_vanished(const struct protocol *p)
 {
     const struct protocol_member *found =
-        find_member(p, m, m->in_ring && !m->in_group && !m->left && is_awaited(p, m));
+        find_member(p, m, protocol_may_run_unwatched(m) && is_awaited(p, m));
 
     if (!found)
         found = find_member(p, m, m->has_vanished && !m->in_group && is_awaited(p, m));
