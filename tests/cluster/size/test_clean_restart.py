@@ -8,6 +8,7 @@ import pytest
 from cluster.helpers.findings import wait_finding
 from cluster.helpers.ledger import Ledger
 from cluster.helpers.load import VALUE_BYTES, downtime, emulate_large_dataset, fill, full_syncs
+from cluster.helpers.outages import save_in_background
 from cluster.helpers.setup_cluster import DATA
 from cluster.helpers.site_outage import assert_nothing_lost, boot, kept, overwrite, power_failure, zero_middle
 from cluster.helpers.topologies import wait_ok
@@ -21,8 +22,7 @@ def filled(cluster, pytestconfig):
     fill(cluster, cluster.promoted(), pytestconfig.getoption("--megabytes") * 10 ** 6 // VALUE_BYTES)
     if cluster.profile != "durable":  # `redis-ha restart` refuses a large dataset whose save has never been timed.
         for name in cluster.names:
-            cluster.wait(lambda: cluster.redis(name, "BGSAVE"), 120, f"{name} begins to save")
-            wait_persistence(cluster, name, "rdb_bgsave_in_progress", "0")
+            save_in_background(cluster, name)
     wait_ok(cluster)
 
 
