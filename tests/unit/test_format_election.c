@@ -184,7 +184,7 @@ static const struct piece request_sample[] = {
 static const struct piece heartbeat_sample[] = {
     FIXED(MAGIC_AND_VERSION),
     FIXED("00"),
-    LENGTH("5e00"),
+    LENGTH("5f00"),
     VALUE("a1000080", from, 0x800000a1),
     VALUE("a200000000000080", session, 0x80000000000000a2),
     VALUE("a300000000000080", to_session, 0x80000000000000a3),
@@ -201,6 +201,7 @@ static const struct piece heartbeat_sample[] = {
     VALUE("ac00000000000080", idle_offset, 0x80000000000000ac),
     FLAG(has_resigned),
     FLAG(receives_large),
+    FLAG(holds_vip),
     {0},
 };
 #undef RECORD
@@ -238,7 +239,7 @@ static bool read_heartbeat(const char *wire, void *record)
 static void datagram_is_sender_heartbeat_and_code(void **unused)
 {
     static const struct redis_heartbeat_key key = {{1, 2, 3}};
-    static const char code[] = "f37068eb681636ccfc7ddf3c86f079a75f93ff1bf769f6a606d5a23680d0f1c7";
+    static const char code[] = "fc3ceeb6d71f65ddd543a7e853ea36988556545324bf21892900a81bc6397a70";
     cleanup_free char *written = NULL, *expected = NULL;
     struct datagram datagram = {0};
     uint8_t bytes[DATAGRAM_LARGE_SIZE];

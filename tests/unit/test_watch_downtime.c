@@ -89,6 +89,26 @@ static void downtime_of_a_lost_node_starts_at_its_last_heartbeat(void **unused)
     assert_int_equal(history.outage_start_ms, 100000);
 }
 
+static void a_node_that_resumes_outside_the_interim_ring_may_have_the_vip(void **unused)
+{
+    struct protocol_member *lost;
+
+    start_as_replica();
+    machine.reachability.state.targets.port[PATH_VIP] = 6379;
+    for_each_member (&machine, m)
+        m->last.reachability.targets.port[PATH_VIP] = 6379;
+    lost = (struct protocol_member *)protocol_writable_primary(&machine);
+    lost->in_ring = lost->in_group = false;
+    machine.interim_ring.lost = lost->id;
+    machine.now_ms = 100000;
+    history_update(&history, &machine);
+    assert_int_equal(history.vip_lost_ms, 100000);
+
+    lost->peer = (struct protocol_peer){.connected = true, .heard_ms = 100000, .echo_ms = 100000};
+    history_update(&history, &machine);
+    assert_int_equal(history.vip_lost_ms, 0);
+}
+
 /* ---- Totals ---- */
 
 /* Lets node 2 report the next promotion, in which the role moves between the nodes 2 and 3. */
@@ -244,6 +264,7 @@ int main(void)
         cmocka_unit_test(downtime_of_a_responsive_primary_starts_at_its_crash),
         cmocka_unit_test(a_hang_without_a_duration_counts_as_down_after),
         cmocka_unit_test(downtime_of_a_lost_node_starts_at_its_last_heartbeat),
+        cmocka_unit_test(a_node_that_resumes_outside_the_interim_ring_may_have_the_vip),
         cmocka_unit_test(more_promotions_are_counted_than_the_history_keeps),
         cmocka_unit_test(a_promotion_is_not_counted_before_its_cause_is_known),
         cmocka_unit_test(a_returning_node_adopts_what_it_has_missed),

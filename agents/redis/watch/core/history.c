@@ -253,10 +253,51 @@ static bool was_outage(const struct history *h, const struct protocol *p)
     return !newest->downtime_ms && newest->unix_s >= history_last_writable_s(h, p);
 }
 
+/* Returns false only if the node is known to have no address that clients connect to. */
+static bool may_have_clients(const struct protocol *p, const struct protocol_member *m)
+{
+    const struct redis_probe_targets *targets =
+        m->id == p->config.self ? &p->reachability.state.targets : &m->last.reachability.targets;
+
+    if (!m->in_group || targets->clients == CLIENTS_BY_LOAD_BALANCER)
+        return true;
+    if (targets->port[PATH_VIP])
+        return m->peer.connected ? m->peer.holds_vip : *targets->vip;
+    /* Its daemon has found no virtual IP so far. That is normal for a server behind proxy nodes. */
+    return protocol_is_proxy(p, m) || !find_with_proxies(p, other, protocol_is_proxy(p, other));
+}
+
+static void track_vip(struct history *h, const struct protocol *p)
+{
+    uint64_t heard_ms = 0;
+
+    for_each_with_proxies (p, m) {
+        /* An interim ring also excludes a node that has resumed or resigned, but VRRP does not. */
+        bool is_running = protocol_hears(p, m) || protocol_has_resigned(p, m);
+
+        if (!(m->in_ring || is_running) || !may_have_clients(p, m))
+            continue;
+        if (is_running || !protocol_is_silent(p, m)) {
+            h->vip_lost_ms = 0;
+            return;
+        }
+        heard_ms = MAX(heard_ms, protocol_unheard_since(p, m));
+    }
+    if (!h->vip_lost_ms)
+        h->vip_lost_ms = heard_ms ? heard_ms : p->now_ms;
+}
+
+/* Durations are compared, because an outage can have begun before this node's clock did. */
+static void extend_pending_outage(struct history *h, const struct protocol *p, uint64_t duration_ms)
+{
+    if (!h->pending_outage_ms || duration_ms > p->now_ms - h->pending_outage_ms)
+        h->pending_outage_ms = p->now_ms - duration_ms;
+}
+
 /*
  * Records the outage after which the local server accepts writes, in the totals and as the downtime
  * of its promotion. The outage lasts until clients can reach the server, so this waits for the
- * virtual IP.
+ * virtual IP. The absence of that address is an outage too.
  */
 static void record_downtime(struct history *h, const struct protocol *p)
 {
@@ -265,11 +306,16 @@ static void record_downtime(struct history *h, const struct protocol *p)
     uint64_t duration_ms = was_outage(h, p) ? outage_duration_ms(h, p) : 0;
 
     if (duration_ms)
-        h->pending_outage_ms = p->now_ms - duration_ms;
+        extend_pending_outage(h, p, duration_ms);
+    if (h->vip_lost_ms)
+        extend_pending_outage(h, p, p->now_ms - h->vip_lost_ms);
     /* A later pause in the same epoch, as in a canceled switchover, is not the promotion's. */
     if (duration_ms && newest->epoch != h->last_writable_epoch)
         h->promoted_epoch = newest->epoch;
-    if (!h->pending_outage_ms || h->awaits_vip)
+    if (!h->pending_outage_ms || h->awaits_vip || h->vip_lost_ms)
+        return;
+    /* A partitioned primary cannot deliver its pause, so its last message still says writable. */
+    if (!protocol_accepts_writes(p))
         return;
     duration_ms = p->now_ms - h->pending_outage_ms;
     h->pending_outage_ms = 0;
@@ -303,6 +349,8 @@ static void record_available(struct history *h, const struct protocol *p,
 
     if (primary->id == p->config.self)
         record_downtime(h, p);
+    else
+        h->pending_outage_ms = 0;
     h->writes_unavailable = false;
     h->outage_start_ms = 0;
     h->silent_since_ms = 0;
@@ -784,6 +832,7 @@ void history_update(struct history *h, const struct protocol *p)
     track_local_epoch(h, p);
     track_switchover_request(h, p);
     track_primary_failure(h, p);
+    track_vip(h, p);
     if (writable && writable->id != p->config.self)
         track_remote_offset(h, p, writable);
     if (writable && !display_of(h, p, writable)->gate_wait_ms)

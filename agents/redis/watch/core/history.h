@@ -64,6 +64,7 @@ struct history {
     /* When writes became unavailable; 0 if they are available, or if unknown. */
     uint64_t outage_start_ms;
     uint64_t pending_outage_ms; /* The start of an outage whose duration is not recorded yet. */
+    uint64_t vip_lost_ms;       /* Since when no node has served the virtual IP, or 0. */
     uint64_t counted_until_ms;  /* The end of the last outage that this watch has counted, or 0. */
     uint32_t gate_wait_ms;      /* Set by the caller, as in struct display_record. */
     bool awaits_vip;            /* Set by the caller while the VIP has yet to move to this node. */

@@ -146,7 +146,6 @@ void protocol_on_session(struct protocol *p, uint32_t node, uint64_t session);
 bool protocol_on_heartbeat(struct protocol *p, const struct redis_heartbeat *heartbeat);
 void protocol_on_probe_tick(struct protocol *p, uint64_t sent_ms);
 bool protocol_is_peer(const struct protocol *p, const struct protocol_member *m);
-bool protocol_hears(const struct protocol *p, const struct protocol_member *m);
 void protocol_hasten_heartbeat(struct protocol *p);
 void protocol_reconcile_peers(struct protocol *p);
 void protocol_reconcile_grant(struct protocol *p);

@@ -54,7 +54,6 @@ static uint64_t late_at(const struct protocol *p, const struct protocol_member *
     return MAX(exchanged_ms, p->heartbeat.resumed_ms) + LATE_MS;
 }
 
-/* Returns true if heartbeats have recently passed in both directions. */
 bool protocol_hears(const struct protocol *p, const struct protocol_member *m)
 {
     return m->peer.connected && p->now_ms < late_at(p, m);
@@ -157,6 +156,7 @@ bool protocol_on_heartbeat(struct protocol *p, const struct redis_heartbeat *hea
     m->peer.missed_by = heartbeat->missed_by;
     m->peer.idle_offset = heartbeat->idle_offset;
     m->peer.receives_large = heartbeat->receives_large;
+    m->peer.holds_vip = heartbeat->holds_vip;
     if (heartbeat->granted_epoch && heartbeat->echo_ms) {
         m->peer.granted_epoch = heartbeat->granted_epoch;
         m->peer.granted_ms = heartbeat->echo_ms;
@@ -360,6 +360,7 @@ bool protocol_make_heartbeat(const struct protocol *p, const struct protocol_mem
     heartbeat->missed_by = to->peer.other_end;
     heartbeat->idle_offset = p->resignation.idle_offset;
     heartbeat->receives_large = p->resignation.receives_large;
+    heartbeat->holds_vip = *p->reachability.state.targets.vip;
     heartbeat->is_large =
         is_large_copy_due(p) && protocol_hears(p, to) && !protocol_is_proxy(p, to);
     heartbeat->has_resigned = p->resignation.reason != PROTOCOL_NOT_RESIGNED;

@@ -261,6 +261,7 @@ static void walk_heartbeat(struct cursor *c, struct redis_heartbeat *heartbeat)
     NUMBER(c, heartbeat->idle_offset);
     FLAG(c, heartbeat->has_resigned);
     FLAG(c, heartbeat->receives_large);
+    FLAG(c, heartbeat->holds_vip);
 }
 
 /* ---- Frames ---- */

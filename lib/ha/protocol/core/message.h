@@ -258,6 +258,7 @@ struct redis_heartbeat {
     bool has_resigned;            /* The sender is to be treated as silent */
     bool receives_large;          /* It is a healthy replica that gets large copies from another */
     bool is_large;                /* A large copy is due, or this is one; it is not encoded */
+    bool holds_vip;               /* Only the history needs this, while the ring is stalled */
     bool wants_reply;
     bool has_entered;                 /* The sender is in that ring */
     struct redis_state_message state; /* Valid only if `has_entered` is set */

@@ -20,7 +20,7 @@ struct protocol_peer {
     bool has_entered;
     uint32_t missed, missed_by;
     uint64_t idle_offset;
-    bool receives_large;
+    bool receives_large, holds_vip;
     uint64_t large_ms;    /* When the last large copy of a heartbeat arrived */
     uint64_t resigned_ms; /* When its last heartbeat arrived, if that was a resignation */
     uint32_t other_end;   /* The `missed_by` of our heartbeats for it (broken_link.c) */
@@ -678,6 +678,9 @@ bool protocol_is_partitioned(const struct protocol *protocol);
 
 /* Returns true if the heartbeats show that VRRP must not put a virtual IP on this node. */
 bool protocol_vetoes_vip(const struct protocol *protocol);
+
+/* Returns true if heartbeats have recently passed in both directions. */
+bool protocol_hears(const struct protocol *protocol, const struct protocol_member *m);
 
 /* Returns true if the heartbeats of another node ask for it to be treated as silent. */
 bool protocol_has_resigned(const struct protocol *protocol, const struct protocol_member *m);
