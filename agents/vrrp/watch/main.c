@@ -14,6 +14,7 @@
 #include "agents/vrrp/watch/tickle.h"
 #include "lib/base/log.h"
 #include "lib/ha/resource/helper.h"
+#include "lib/ha/routing/vip_clients.h"
 #include "lib/ha/routing/vrrp.h"
 #include <string.h>
 
@@ -34,7 +35,7 @@ struct vrrp_watch {
     char *status_name;
 
     struct loop *loop;
-    struct loop_timer *timer;
+    struct loop_timer *timer, *reset_timer;
     struct adverts adverts;
     struct supervisor supervisor;
     struct fitness_monitor *fitness;
@@ -49,11 +50,22 @@ static void on_address_moved(struct vrrp_watch *watch)
     bool holds = watch->view.self.holds;
 
     log_notice("%s %s this node", ip, holds ? "is on" : "has left");
-    if (holds)
+    if (holds) {
+        loop_timer_stop(watch->reset_timer);
         tickler_start(watch->tickler, vrrp_group_connections(watch->group),
                       watch->adverts.resigned_ms + LAST_REPLIES_MS - clock_ms());
-    else
+    } else {
         tickler_stop(watch->tickler);
+        loop_timer_start(watch->reset_timer, LAST_REPLIES_MS);
+    }
+}
+
+/* The next holder does not know the newest clients, and they may never get their reply here. */
+static void on_reset_timer(void *data)
+{
+    const struct vrrp_watch *watch = data;
+
+    vip_clients_reset(watch->keepalived.router.ip);
 }
 
 static void log_verdict(struct vrrp_watch *watch, const char *obstacle)
@@ -156,6 +168,7 @@ static int open_modules(void *data)
     supervisor_open(&watch->supervisor, &watch->keepalived);
     watch->group = vrrp_group_open(watch->loop, &watch->keepalived, &watch->view, update, watch);
     watch->tickler = tickler_open(watch->loop, router);
+    watch->reset_timer = loop_timer_new(watch->loop, on_reset_timer, watch);
     watch->status_name = xasprintf("%s-status", watch->context.instance);
     watch->attributes = helper_attributes_open(watch->loop, watch->status_name);
     watch->timer = loop_timer_new(watch->loop, on_timer, watch);

@@ -119,6 +119,20 @@ void vip_clients_drain(const char *address)
         log_notice("draining the client connections to %s: %zu", address, search.drained);
 }
 
+static void reset_if_client(void *data, struct tcp_connection *connection)
+{
+    const struct search *search = data;
+
+    if (str_eq(connection->local_host, search->address) && is_transparent(connection->fd))
+        connection_abort(connection->fd);
+}
+
+void vip_clients_reset(const char *address)
+{
+    if (!address_is_local(address))
+        visit_haproxy(reset_if_client, &(struct search){.address = address});
+}
+
 /* ---- Monitoring the addresses ---- */
 
 struct monitor {

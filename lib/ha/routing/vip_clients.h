@@ -18,6 +18,9 @@ void vip_clients_await_lull(const char *address, struct deadline deadline);
  */
 void vip_clients_drain(const char *address);
 
+/* Resets the drained clients that still wait for a reply, unless the address has returned. */
+void vip_clients_reset(const char *address);
+
 /*
  * Drains the clients of every address that is removed from this node, and destroys the closed
  * sockets of every address that is added. This continues until the process exits.

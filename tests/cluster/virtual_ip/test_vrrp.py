@@ -9,6 +9,7 @@ import pytest
 from cluster.helpers.faults import node_lost
 from cluster.helpers.findings import wait_finding
 from cluster.helpers.heartbeats import others
+from cluster.helpers.load import connect
 from cluster.helpers.setup_cluster import output_of
 from cluster.helpers.setup_steps import DOCUMENTED_VIP
 from cluster.helpers.vrrp import RUN_DIR, address_stays, idle_subscriber, log_count, wait_moved
@@ -199,6 +200,20 @@ def test_partitioned_node_does_not_hold_the_address(vrrp, is_holder):
         vrrp.lab.heal()
         vrrp.wait_healthy()
         vrrp.pcs("property", "set", "stonith-enabled=true")
+
+
+def test_partitioned_holder_resets_a_client_that_the_others_do_not_know(vrrp, unfenced):
+    holder = vrrp.node(vrrp.replicas()[0])
+    vrrp.move_vip_to(holder.name)
+    vrrp.signal(holder.name, "corosync", "STOP")
+    with connect(vrrp, answer_within=8) as connection:
+        connection.send_pipeline([("BLPOP", "nothing", 0)])
+        holder.cut()
+        vrrp.signal(holder.name, "corosync", "CONT")
+        with pytest.raises(ConnectionResetError):
+            connection.read()
+    vrrp.lab.heal()
+    vrrp.wait_healthy()
 
 
 def test_lost_holder_with_closed_heartbeat_port(vrrp):
