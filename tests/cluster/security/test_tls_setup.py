@@ -13,6 +13,7 @@ from cluster.helpers.example import REDIS, ConfigFiles
 from cluster.helpers.findings import report
 from cluster.helpers.harness import CLONES
 from cluster.helpers.labs import new_lab
+from cluster.helpers.load import full_syncs
 from cluster.helpers.setup_steps import extend_setup, run_setup
 from cluster.helpers.tls import NODES, TLS_DIR, TlsCluster
 from documents import commands
@@ -122,6 +123,20 @@ def test_profile_uses_only_tls(pytestconfig, tmp_path, options):
             assert_round_trip(cluster)
         else:
             cluster.wait_sentinels_report(new)
+
+
+def test_a_stop_of_all_servers_needs_no_full_sync(pytestconfig, tmp_path):
+    with new_lab(pytestconfig, "tls-stop") as lab:
+        cluster = cluster_with_tls(lab, tmp_path, SETUP)
+        cluster.via_vip("SET", "key", "value")
+        syncs = full_syncs(cluster)
+        cluster.pcs("resource", "disable", "redis-clone", "--wait")
+        for node in lab.nodes:  # The agent sets this anyway.
+            node.run("sed -i /^tls-replication/d /etc/redis/redis.conf")
+        cluster.pcs("resource", "enable", "redis-clone")
+        cluster.wait_healthy()
+        assert full_syncs(cluster) == syncs
+        assert [cluster.redis(name, "CONFIG", "GET", "tls-replication").split()[1] for name in NODES] == ["yes"] * 3
 
 
 def test_later_additions_use_tls(pytestconfig, tmp_path):

@@ -45,8 +45,7 @@ static bool needs_empty_sync(const struct backlog *backlog, const struct redis_i
         return false;
     if (!stored->until_s || stored->from_aof || stored->files != PROTOCOL_FILES_CLEAN)
         return false;
-    return !str_eq(backlog->synced_run_id, info->run_id) &&
-           !redis_conf_equals(watch->server.conf, "tls-replication", "yes");
+    return !str_eq(backlog->synced_run_id, info->run_id);
 }
 
 static int serve_empty_sync(void *data)
@@ -64,6 +63,26 @@ static void on_detached(void *data, const struct redis_reply *reply)
     backlog->listener = -1;
 }
 
+static void on_tls_restored(void *data, const struct redis_reply *reply)
+{
+    if (reply->rc)
+        log_error("could not set tls-replication to yes (%s); restart the server if it does not "
+                  "replicate",
+                  reply->text ? reply->text : strerror(-reply->rc));
+}
+
+static void restore_tls(const struct watch *watch)
+{
+    int rc;
+
+    if (!watch->server.uses_tls)
+        return;
+    rc = commands_send(watch->commands, on_tls_restored, NULL,
+                       COMMAND("CONFIG", "SET", "tls-replication", "yes"));
+    if (rc)
+        on_tls_restored(NULL, &(struct redis_reply){.rc = rc});
+}
+
 static void on_empty_sync(void *data, int rc)
 {
     struct backlog *backlog = data;
@@ -77,6 +96,19 @@ static void on_empty_sync(void *data, int rc)
         on_detached(backlog, NULL);
 }
 
+/*
+ * The link stays on this machine, and uses no TLS. REPLICAOF opens it at once, and
+ * the commands leave in one write, so the setting is restored even if the daemon dies.
+ */
+static void attach_to_listener(const struct watch *watch, const char *port)
+{
+    if (watch->server.uses_tls)
+        commands_config_set(watch->commands, "tls-replication", "no");
+    (void)commands_send(watch->commands, NULL, NULL,
+                        COMMAND("REPLICAOF", REDIS_EMPTY_SYNC_HOST, port));
+    restore_tls(watch);
+}
+
 static void begin_empty_sync(struct backlog *backlog, const struct redis_info *info)
 {
     int port = 0, listener = redis_empty_sync_listen(&port);
@@ -88,8 +120,7 @@ static void begin_empty_sync(struct backlog *backlog, const struct redis_info *i
         return;
     }
     backlog->listener = listener;
-    (void)commands_send(backlog->watch->commands, NULL, NULL,
-                        COMMAND("REPLICAOF", REDIS_EMPTY_SYNC_HOST, port_text));
+    attach_to_listener(backlog->watch, port_text);
     (void)worker_start(backlog->worker, serve_empty_sync, on_empty_sync);
 }
 
