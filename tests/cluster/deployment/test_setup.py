@@ -17,7 +17,7 @@ import pytest
 from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_cluster import GUIDE, WITHOUT_HAPROXY, WITH_HAPROXY, role_at_read_only_vip, status
-from cluster.helpers.setup_steps import SETUP_DIR, extend_setup, read_only_vip, run_setup
+from cluster.helpers.setup_steps import DOCUMENTED_VIP, SETUP_DIR, extend_setup, read_only_vip, run_setup
 from documents import TOP, commands
 from observer import Observer
 
@@ -47,6 +47,12 @@ def test_new_cluster_accepts_writes_and_survives_a_crash(pytestconfig, tmp_path,
             verdict = observer.finish()
         report_figure(f"{title}, {nodes} nodes: write downtime {verdict.longest_gap('plain'):.2f} s after a crash")
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
+
+
+def test_crmsh_finds_no_timeout_below_our_own_advice(pytestconfig):
+    with new_lab(pytestconfig, "setup") as lab:
+        run_setup(lab, f"redis-ha setup --profile durable --crmsh --address {DOCUMENTED_VIP} >redis.crm")
+        assert "advised" not in lab.node("n1").output("crm configure verify 2>&1", check=False)
 
 
 @pytest.mark.parametrize("option", ["", "--crmsh"], ids=["pcs", "crmsh"])
