@@ -24,6 +24,7 @@
 #define OWN_DESCRIPTORS   36 /* Apart from the listeners, these are not available to clients. */
 #define REQUEST_TIMEOUT_S 5
 #define KEEPALIVE_S       60
+#define BACKLOG           65535 /* The kernel lowers this to net.core.somaxconn. */
 
 struct gate {
     struct event_base *base;
@@ -84,7 +85,7 @@ static bool follow_server_port(struct gate *gate)
         if (gate->refuses_clients) {
             (void)evconnlistener_disable(gate->listener[i]);
             (void)shutdown(fd, SHUT_RD); /* The socket stays bound. */
-        } else if (listen(fd, SOMAXCONN) || evconnlistener_enable(gate->listener[i])) {
+        } else if (listen(fd, BACKLOG) || evconnlistener_enable(gate->listener[i])) {
             log_error("cannot listen again: %s", strerror(errno));
             return false;
         }
@@ -158,7 +159,7 @@ static int add_listener(struct gate *gate, int fd, const char *name, evconnliste
 
     if (fd >= 0)
         listener =
-            evconnlistener_new(gate->base, on_accept, gate, LEV_OPT_CLOSE_ON_FREE, SOMAXCONN, fd);
+            evconnlistener_new(gate->base, on_accept, gate, LEV_OPT_CLOSE_ON_FREE, BACKLOG, fd);
     if (!listener) {
         int rc = fd < 0 ? fd : -errno;
 

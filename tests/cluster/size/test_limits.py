@@ -11,6 +11,7 @@ import pytest
 from cluster.helpers.findings import finding_ids, wait_finding
 from cluster.helpers.load import VALUE_BYTES, connect, crowd, downtime, emulate_large_dataset, fail_counts, full_syncs, write_keys
 from cluster.helpers.topologies import wait_ok
+from lua import busy_loop
 from observer import Crowd
 
 STEP_S = 0.1
@@ -49,6 +50,18 @@ def test_nine_thousand_clients_follow_the_primary(cluster, report_figure, fault)
         cluster.wait(lambda: clients.report()["closed"] >= 9000 and clients.is_served(), 60, "all clients are back", every=0.3)
         report_figure(f"{cluster.profile}, {fault} beside 9,000 clients: {downtime(observer):.2f} s")
         assert cluster.wait_healthy() != primary
+
+
+def test_clients_that_connect_at_once_fit_into_the_listen_queue(cluster):
+    """HAProxy gives up on a dropped connection attempt before TCP repeats it."""
+    def overflows():
+        return cluster.node(cluster.promoted()).output("nstat -asz TcpExtListenOverflows").split()[-2]
+
+    before = overflows()
+    with connect(cluster) as connection:
+        connection.send_pipeline([("EVAL", busy_loop(2), 0)])
+        with crowd(cluster, 2000):
+            assert overflows() == before
 
 
 @pytest.mark.profiles("fast", "durable")
