@@ -282,6 +282,8 @@ static void downtime_lasts_until_virtual_ip_arrives(void **unused)
 {
     take_over_from_node_2(true);
     assert_int_equal(history.record.epochs[1].promotion.downtime_ms, 0);
+    for (uint64_t now = 1300; now < 1620; now += PROTOCOL_TICK_MS)
+        inject_tick(now, now);
     history.awaits_vip = false;
     wake(1620);
     assert_int_equal(history.record.epochs[1].promotion.downtime_ms, 600);
