@@ -7,6 +7,7 @@
 
 #include "lib/base/util.h"
 #include <errno.h>
+#include <malloc.h>
 #include <pthread.h>
 #include <sys/eventfd.h>
 
@@ -45,6 +46,11 @@ struct worker *worker_new(struct loop *loop, void *data)
     struct worker *worker = xcalloc(1, sizeof(*worker));
     struct loop_watch *watch;
 
+    /*
+     * glibc adds a heap whenever more calls overlap than ever before, and each heap comes to retain
+     * the memory of the largest call. That is about 2 MB for parsing the CIB.
+     */
+    mallopt(M_ARENA_MAX, 1);
     worker->data = data;
     worker->event = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (loop_watch_new(loop, worker->event, POLLIN, on_call_finished, worker, &watch) < 0)
