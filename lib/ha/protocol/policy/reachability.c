@@ -23,6 +23,8 @@
 #define EXPIRY_MS     60000 /* A verdict ends after this long without evidence either way. */
 #define STALL_MS      300   /* After a longer stall of the ring, reports may be out of date. */
 #define REPORT_MS     900   /* While a probe fails, a working ring delivers a report this often. */
+/* The mean time from a fault to the verdict. A fault begins anywhere between two probes. */
+#define DETECTION_MS (PROTOCOL_PROBE_INTERVAL_MS / 2 + PROTOCOL_PROBE_TIMEOUT_MS + CONFIRM_MS)
 
 #define for_each_peer_report(p, m)                                                                 \
     for_each_with_proxies (p, m)                                                                   \
@@ -378,7 +380,7 @@ void protocol_judge_reachability(struct protocol *p)
     if (!state->is_unfit_as_primary)
         p->reachability.outage_ms = 0;
     else if (!p->reachability.outage_ms)
-        p->reachability.outage_ms = no_carrier ? 1 : CONFIRM_MS + PROTOCOL_PROBE_TIMEOUT_MS;
+        p->reachability.outage_ms = no_carrier ? 1 : DETECTION_MS;
 }
 
 unsigned protocol_failing_paths(const struct protocol *p)
