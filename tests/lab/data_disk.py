@@ -16,6 +16,7 @@ from . import frost, kernel, switch
 
 DIRECTORIES = ("var/lib/redis", "var/lib/redis-ha")
 SIZE = "16G"  # The images are sparse.
+COPY_TIMEOUT = 120  # Seconds, for an image that holds gigabytes
 EXT4_IOC_SHUTDOWN, NO_LOG_FLUSH = 0x8004587D, 2
 
 
@@ -29,7 +30,7 @@ def _format(image):
 
 
 def _mount(image, path):
-    switch.call(["mount", "-o", "loop,noinit_itable", str(image), str(path)])
+    switch.call(["mount", "-o", "loop,noinit_itable", str(image), str(path)], timeout=COPY_TIMEOUT)  # This syncs a new copy.
 
 
 class DataDisk:
@@ -59,7 +60,7 @@ class DataDisk:
         kernel.unmount(self.path)
         # Other nodes have inherited the mount, so the old file system stays attached to its image.
         copy = self.image.with_suffix(".new")
-        switch.call(["cp", "--sparse=always", str(self.image), str(copy)])
+        switch.call(["cp", "--sparse=always", str(self.image), str(copy)], timeout=COPY_TIMEOUT)
         copy.replace(self.image)
         _mount(self.image, self.path)
 

@@ -137,7 +137,7 @@ class Node(Member):
 
     def power_off(self):
         """Simulates a power failure, and returns when all processes of the node have exited."""
-        self.lab.state_dir.call(do="power", node=self.name, to="off")
+        self.lab.state_dir.call(2 * data_disk.COPY_TIMEOUT, do="power", node=self.name, to="off")
 
     def power_on(self):
         """Boots from the same disk. Returns when PID 1 is running, before the cluster has started."""

@@ -13,9 +13,9 @@ from .errors import LabError
 BRIDGE = "lab0"
 
 
-def call(argv, text=None):
+def call(argv, text=None, timeout=10):
     """Runs a network tool. On failure, raises LabError with the first line of its output."""
-    result = subprocess.run(argv, input=text, capture_output=True, text=True, timeout=10)
+    result = subprocess.run(argv, input=text, capture_output=True, text=True, timeout=timeout)
     if result.returncode != 0:
         message = (result.stderr or result.stdout).strip().split("\n")[0]
         raise LabError(f"{argv[0]} failed: {message}")
