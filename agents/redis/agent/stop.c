@@ -12,6 +12,7 @@
 
 #define RETRY_MS        1000 /* The interval between shutdown requests. */
 #define SAVE_POLL_MS    50
+#define FAILOVER_MS     1000 /* An outage that needs no action by Pacemaker ends within this time. */
 #define TERM_GRACE_MS   2000
 #define KILL_RESERVE_MS 1500
 #define WORKING_MS      30000 /* redis-watch tolerates a slow command for the same time. */
@@ -59,16 +60,25 @@ static bool has_final_position(const struct redis_info *info)
     return info->has_backlog && !redis_info_has_no_data(info);
 }
 
-/* Waits until the server has no child. Returns false if it has no final position by then. */
+/*
+ * Waits until the server has no child. Returns false if it has no final position by then. Pacemaker
+ * recovers no other server during this action, so the wait also ends if clients need that.
+ */
 static bool await_children(const struct redis_server *server, struct redis_view *view,
                            struct deadline deadline)
 {
     const struct redis_info *info = &view->info;
+    int64_t urgent_since_ms = 0;
 
     while (is_connected(server, view) && has_final_position(info)) {
         if (!info->rdb_saving && !info->aof_rewriting)
             return true;
-        if (!deadline_sleep(deadline, SAVE_POLL_MS))
+
+        bool is_urgent =
+            redis_watch_is_recovery_urgent(server, deadline_min(deadline, deadline_in(RETRY_MS)));
+
+        if (condition_has_lasted(&urgent_since_ms, is_urgent, clock_ms(), FAILOVER_MS) ||
+            !deadline_sleep(deadline, SAVE_POLL_MS))
             break;
     }
     return false;

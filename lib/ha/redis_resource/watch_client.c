@@ -104,6 +104,14 @@ bool redis_watch_is_ring_changing(const struct redis_server *server, int64_t rec
     return str_starts(line, "done changing");
 }
 
+bool redis_watch_is_recovery_urgent(const struct redis_server *server, struct deadline deadline)
+{
+    char line[REQUEST_LINE_SIZE] = "";
+
+    return !helper_request(server->context, "recovery", deadline, line) &&
+           str_starts(line, "done urgent");
+}
+
 void redis_watch_ensure_running(const struct redis_server *server,
                                 struct redis_watch_status *status)
 {

@@ -10,6 +10,7 @@
  *   promote MS, demote MS, stop MS    done | refused REASON    (MS is the time limit)
  *   failure INTERVAL_MS               done ADVICE
  *   ring RECENT_MS                    done changing | done stable
+ *   recovery                          done urgent | done
  *
  * The same socket serves `give-up NODE`, `force NODE`, `move NODE` and `runs NODE` from redis-ha,
  * and `drop`, which sentinel-feed sends after another server has been promoted.
@@ -85,6 +86,12 @@ enum redis_failure_advice redis_watch_query_failure(const struct redis_server *s
  * take half a second. Returns false if redis-watch does not respond or does not know the request.
  */
 bool redis_watch_is_ring_changing(const struct redis_server *server, int64_t recent_ms);
+
+/*
+ * Returns true if clients cannot write, and another node's server has crashed or hangs. Returns
+ * false if redis-watch does not respond by the deadline.
+ */
+bool redis_watch_is_recovery_urgent(const struct redis_server *server, struct deadline deadline);
 
 enum redis_watch_reply {
     REDIS_WATCH_DONE,

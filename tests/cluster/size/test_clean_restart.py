@@ -119,6 +119,20 @@ def test_a_save_that_does_not_fit_the_stop_timeout_is_abandoned(cluster):
     cluster.pcs("node", "unstandby", name)
 
 
+@pytest.mark.parametrize("stopped, crashed", [(1, 2), (1, 0), (0, 0)], ids=["replica", "primary", "successor"])
+def test_a_save_gives_way_to_the_recovery_of_a_crashed_server(cluster, observed, report_figure, stopped, crashed):
+    names = [cluster.promoted(), *cluster.replicas()]
+    name = names[stopped]
+    cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", str(60 * 10 ** 6))
+    saving(cluster, name)
+    if stopped == 0:
+        names[0] = cluster.wait(lambda: [other for other in names[1:] if cluster.info(other)["role"] == "master"], 30, "a successor")[0]
+    cluster.kill_redis(names[crashed])
+    observed.wait_writes_after(time.monotonic() + 1, 45)  # The save would go on for 90 s.
+    report_figure(f"a crash during the save of a stop: {downtime(observed):.2f} s")
+    cluster.pcs("node", "unstandby", name)
+
+
 def test_a_power_failure_at_any_point_of_a_restart_loses_nothing(cluster, pytestconfig):
     """The primary stays off, so the restarting server is needed for a majority."""
     ledger = Ledger(cluster)

@@ -125,6 +125,19 @@ static void handle_drop(struct watch *watch, struct request *request)
     request_reply(request, "done");
 }
 
+static void handle_recovery(const struct watch *watch, struct request *request)
+{
+    const struct protocol *p = watch->protocol;
+    bool has_failed_peer =
+        find_member(p, m,
+                    m->id != p->config.self && m->in_group &&
+                        (m->last.server == MEMBER_SERVER_GONE ||
+                         (m->last.server == MEMBER_SERVER_HUNG && !m->last.awaits_disk)));
+
+    request_reply(request,
+                  has_failed_peer && watch->history.writes_unavailable ? "done urgent" : "done");
+}
+
 /* Handles `failure INTERVAL_MS`. Returns false if the line is a different request. */
 static bool handle_failure(struct watch *watch, struct request *request, const char *line)
 {
@@ -257,6 +270,8 @@ static void on_request(void *data, struct request *request, const char *line)
         handle_password(watch, request);
     else if (str_eq(line, "drop"))
         handle_drop(watch, request);
+    else if (str_eq(line, "recovery"))
+        handle_recovery(watch, request);
     else if (!handle_operator_command(watch, request, line) &&
              !handle_failure(watch, request, line) && !handle_agent_action(watch, request, line))
         request_reply(request, "refused unknown request; redis-watch may be older than the agent");
