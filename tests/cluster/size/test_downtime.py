@@ -22,6 +22,16 @@ def test_a_stall_without_a_promotion_is_counted(cluster, observed):
     assert recorded_downtime_s(cluster) - before == pytest.approx(seen_s, rel=0.1)
 
 
+def test_a_resignation_includes_the_time_without_progress(cluster, observed):
+    primary = cluster.promoted()
+    with disks_stalled(cluster, [primary], "/var/lib/redis-ha"):
+        observed.wait_writes_after(time.monotonic() + 2, 30)
+    seen_s = downtime(observed)
+    cluster.wait_promoted_elsewhere(primary)
+    wait_counted(cluster)
+    assert last_promotion(cluster)["writes_off_ms"] / 1000 == pytest.approx(seen_s, rel=0.1)
+
+
 @pytest.mark.parametrize("fault", ["two-crashes", "power-failure"])
 def test_a_promotion_lasts_until_a_replica_confirms(cluster, report_figure, fault):
     primary, replica = cluster.promoted(), cluster.replicas()[0]

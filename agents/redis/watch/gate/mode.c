@@ -6,6 +6,7 @@
  */
 #include "agents/redis/watch/gate/mode.h"
 
+#include "agents/redis/gate/core/barrier.h"
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/gate/settings.h"
 #include "agents/redis/watch/gate/supervisor.h"
@@ -120,10 +121,12 @@ static bool track_outage(struct history *history, const struct gate_status *stat
 {
     bool acknowledges = status->state == GATE_OPEN && status->linked >= status->required;
     bool blocks = client_port(status) && !acknowledges;
+    /* A stalled gate has closed the clients that were waiting. */
+    uint64_t waited_us = status->state == GATE_STALLED ? BARRIER_LIMIT_US : status->oldest_held_us;
 
     if (blocks == (history->gate_wait_ms != 0))
         return false;
-    history->gate_wait_ms = blocks ? (uint32_t)(status->oldest_held_us / 1000 + 1) : 0;
+    history->gate_wait_ms = blocks ? (uint32_t)(waited_us / 1000 + 1) : 0;
     return true;
 }
 
