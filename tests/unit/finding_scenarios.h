@@ -573,6 +573,8 @@ static void report_reason(const char *name, char *reason)
       stop_redis(n3); strcpy(facts.locked_by, "n1")) \
     X(replica_hangs, DEGRADED, "replica-unresponsive", n3->redis.is_hung = true) \
     X(replica_awaits_disk, DEGRADED, "disk-stalled node=n3", n3->redis.is_hung = n3->redis.awaits_disk = true) \
+    X(link_awaits_primarys_disk, DOWN, "disk-stalled node=n2", \
+      n2->redis.is_busy = n2->redis.awaits_disk = true; n3->redis.status = PROTOCOL_STATUS_SYNCING) \
     X(primary_awaits_disk, DOWN, "disk-stalled node=n2", n2->redis.is_busy = n2->redis.awaits_disk = true) \
     X(second_primary, DEGRADED, "resource-unmanaged | unexpected-primary node=n3", \
       facts.managed = false; n3->redis.status = PROTOCOL_STATUS_PAUSED) \

@@ -189,6 +189,8 @@ void rule_replication(const struct facts *facts, const struct facts_node *node,
         return;
     if (node->redis.is_hung)
         findings_add(findings, FINDING_REPLICA_UNRESPONSIVE, node->name);
+    else if (primary->redis.awaits_disk && primary->redis.is_busy)
+        return; /* The link has timed out, and will resume from the backlog. */
     else if (degraded_id(&primary->redis_failure) == FINDING_FULL_SYNC_ABORTED)
         add_from_reason(findings, FINDING_FULL_SYNC_ABORTED, primary->name,
                         primary->redis_failure.reason);
