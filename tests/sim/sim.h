@@ -358,7 +358,7 @@ struct sim_node {
     bool is_in_cib;
     uint64_t epoch_in_cib, epoch_due_at; /* The <redis>-epoch attribute and its update time */
     bool written_off;
-    uint64_t disk_stalls_until;
+    uint64_t disk_stalls_until, disk_is_slow_until;
     bool has_intact_disk; /* It has had the cluster's data on disk, and no damage since */
     struct sim_decision decision;
     struct sim_startup startup;

@@ -26,6 +26,8 @@ static void write_file(struct sim *sim, int node, enum sim_event_kind completion
     struct sim_watch *watch = &sim->node[node].watch;
     uint64_t length = sim_delay(sim, MS, 12 * MS) + sim_below(sim, sim->slow_file);
 
+    if (sim->now < sim->node[node].disk_is_slow_until)
+        length += 600 * MS;
     if (sim->now < sim->node[node].disk_stalls_until)
         length += sim->node[node].disk_stalls_until - sim->now;
     sim_at(sim, sim->now + length, completion, node)->a = watch->generation;

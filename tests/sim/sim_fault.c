@@ -571,6 +571,8 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     count_disruption(sim, fault, 1);
     if (fault->mask & STALLED_DISK && (fault->kind == FAULT_HANG || fault->kind == FAULT_SLOW_FILE))
         sim->node[fault->node].disk_stalls_until = fault->at + fault->length;
+    if (fault->mask & SLOW_DISK && fault->kind == FAULT_SLOW_FILE)
+        sim->node[fault->node].disk_is_slow_until = fault->at + fault->length;
     switch (fault->kind) {
     case FAULT_CRASH:
     case FAULT_HANG:

@@ -141,5 +141,7 @@ void fault_heal(struct sim *sim);
 
 /* With this bit in the mask of FAULT_SLOW_FILE or FAULT_HANG, the node's disks stall. */
 #define STALLED_DISK 0x100
+/* With this one in the mask of FAULT_SLOW_FILE, each write takes longer than a brief stall. */
+#define SLOW_DISK 0x200
 
 #endif

@@ -153,7 +153,7 @@ static void read_fault(struct sim *sim, enum sim_fault_kind kind, struct fields 
     fault->other = take_int(fields, "other", 1, 1, sim->nodes) - 1;
     if (fault->other > fault->node) /* Until the fault begins, it counts only the other nodes. */
         fault->other--;
-    fault->mask = (unsigned)take_int(fields, "mask", 0, 0, STALLED_DISK);
+    fault->mask = (unsigned)take_int(fields, "mask", 0, 0, SLOW_DISK);
 }
 
 /* Applies a line of the form "KIND: NAME=VALUE ...". Returns false if it is invalid. */

@@ -7,7 +7,7 @@ from contextlib import ExitStack, contextmanager
 import pytest
 
 from cluster.helpers.broken_links import fenced_nodes, keeps_writing
-from cluster.helpers.load import disks_stalled, downtime, fail_counts, full_syncs
+from cluster.helpers.load import disks_stalled, downtime, fail_counts, full_syncs, slow_fsync
 from cluster.helpers.setup_cluster import DATA
 from cluster.helpers.topologies import wait_ok
 from lab.frost import frozen
@@ -76,6 +76,14 @@ def test_a_suspended_replica_that_writes_wait_for_is_restarted(cluster, observed
     observed.wait_writes_after(time.monotonic() + 1, 30)
     report_figure(f"the only replica hangs: {downtime(observed):.2f} s")
     cluster.pcs("node", "unstandby", absent)
+
+
+@pytest.mark.profiles("durable")
+def test_a_slow_successor_replaces_a_stalled_primary(cluster, observed, report_figure):
+    primary = cluster.promoted()
+    with no_failure(cluster), disks_stalled(cluster, [primary]), slow_fsync(cluster.lab, 300):
+        cluster.wait_promoted_elsewhere(primary)
+    report_figure(f"the disks of the primary stall, and the others are slow: {downtime(observed):.2f} s")
 
 
 @pytest.mark.profiles("durable")

@@ -268,7 +268,8 @@ struct protocol {
         uint64_t waited_ms; /* When the silent server was last seen waiting for its disk, or 0 */
         bool is_probing;
         uint64_t probed_ms; /* When the last probe began */
-        uint64_t synced_ms; /* When the last successful one began */
+        uint64_t due_ms;    /* The last success counts until this time, when the next is due */
+        uint64_t needed_ms; /* Since when a remote primary has been waiting for its disk, or 0 */
         uint64_t failed_ms; /* When the last slow or failed one ended, or 0 */
     } disk;
 

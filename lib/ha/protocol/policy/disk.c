@@ -6,15 +6,28 @@
  */
 #include "lib/ha/protocol/policy/policy.h"
 
+#include <sys/param.h>
+
 #define STALL_MS 500 /* A write that takes this long has stalled. */
 /* A shared stall does not end everywhere at once, so a disk is not trusted for this long. */
 #define RECOVERY_MS 5000
+#define WAIT_PER_PROBE                                                                             \
+    4 /* A slower probe counts once the primary has waited this many times as long. */
+
+/* A slow disk is better than none. In a shared stall, a probe lasts as long as the primary waits.
+ */
+static uint64_t probe_limit_ms(const struct protocol *p)
+{
+    return MAX(STALL_MS, p->disk.needed_ms ? (p->now_ms - p->disk.needed_ms) / WAIT_PER_PROBE : 0);
+}
 
 void protocol_on_disk_probed(struct protocol *p, bool success)
 {
+    uint64_t took_ms = p->now_ms - p->disk.probed_ms;
+
     p->disk.is_probing = false;
-    if (success && !has_elapsed(p, p->disk.probed_ms, STALL_MS))
-        p->disk.synced_ms = p->disk.probed_ms;
+    if (success && took_ms < probe_limit_ms(p))
+        p->disk.due_ms = p->disk.probed_ms + PROTOCOL_RETRY_MS + MAX(STALL_MS, 2 * took_ms);
     else
         p->disk.failed_ms = p->now_ms;
 }
@@ -63,11 +76,15 @@ bool protocol_others_have_synced(const struct protocol *p)
 void protocol_describe_disk(const struct protocol *p, struct redis_state_message *state)
 {
     bool is_recovering = p->disk.failed_ms && !has_elapsed(p, p->disk.failed_ms, RECOVERY_MS);
-    bool is_recent =
-        p->disk.synced_ms && !has_elapsed(p, p->disk.synced_ms, PROTOCOL_RETRY_MS + STALL_MS);
+    bool is_recent = p->now_ms < p->disk.due_ms;
 
     state->awaits_disk = protocol_server_awaits_disk(p) || is_write_stalled(p);
     state->has_synced = is_recent && !is_recovering && !state->awaits_disk;
+}
+
+static bool is_waiting_peer(const struct protocol *p, const struct protocol_member *m)
+{
+    return !is_self(p, m) && m->fresh && m->last.awaits_disk;
 }
 
 static void keep_probing(struct protocol *p)
@@ -83,7 +100,11 @@ static void keep_probing(struct protocol *p)
 /* A replica whose epoch file stalls gives way to another, as if it could not write that file. */
 void protocol_reconcile_disk(struct protocol *p)
 {
-    if (find_member(p, m, m->fresh && m->last.awaits_disk && !is_self(p, m)))
+    if (!find_member(p, m, is_waiting_peer(p, m) && m == protocol_writable_primary(p)))
+        p->disk.needed_ms = 0;
+    else if (!p->disk.needed_ms)
+        p->disk.needed_ms = p->now_ms;
+    if (find_member(p, m, is_waiting_peer(p, m)))
         keep_probing(p);
     if (p->file.write_pending)
         protocol_wake_at(p, p->file.began_ms + STALL_MS);
