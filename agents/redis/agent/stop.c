@@ -162,8 +162,8 @@ static int shut_down_gracefully(const struct redis_server *server, struct redis_
         view->saved_position =
             save_position(server, view, deadline_in(deadline_left_ms(deadline) * 3 / 4));
         if (!view->saved_position)
-            log_warning("BGSAVE has failed or has not finished in time, so the server will load "
-                        "its AOF and need a full sync");
+            log_warning("BGSAVE has failed, timed out or given way to another node's recovery, so "
+                        "the server will load its AOF and need a full sync");
     }
     do {
         rc = is_connected(server, view) ? send_shutdown(server, view, deadline) : -ENOTCONN;
