@@ -11,14 +11,16 @@
 #define STALL_MS 500 /* A write that takes this long has stalled. */
 /* A shared stall does not end everywhere at once, so a disk is not trusted for this long. */
 #define RECOVERY_MS 5000
-#define WAIT_PER_PROBE                                                                             \
-    4 /* A slower probe counts once the primary has waited this many times as long. */
+/* A slower probe counts once the primary has waited this many times as long. */
+#define WAIT_PER_PROBE 4
+#define SLOWEST_MS     2000 /* A longer one is taken for a shared stall that comes in bursts. */
 
-/* A slow disk is better than none. In a shared stall, a probe lasts as long as the primary waits.
- */
+/* Returns how long a probe may take. A slow disk is better than one that does not return. */
 static uint64_t probe_limit_ms(const struct protocol *p)
 {
-    return MAX(STALL_MS, p->disk.needed_ms ? (p->now_ms - p->disk.needed_ms) / WAIT_PER_PROBE : 0);
+    uint64_t waited_ms = p->disk.needed_ms ? p->now_ms - p->disk.needed_ms : 0;
+
+    return MIN(MAX(waited_ms / WAIT_PER_PROBE, STALL_MS), SLOWEST_MS);
 }
 
 void protocol_on_disk_probed(struct protocol *p, bool success)
