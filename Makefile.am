@@ -399,7 +399,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/verbs/promotion/target_check.c agents/cli/verbs/promotion/target_check.h \
 	agents/cli/verbs/promotion/switchover.c \
 	agents/cli/support/watch.c \
-	agents/cli/verbs/backup/write_pause.c agents/cli/verbs/backup/write_pause.h
+	agents/cli/support/write_pause.c agents/cli/support/write_pause.h
 agents_redis_redis_selfcheck_SOURCES = agents/redis/selfcheck/main.c \
 	agents/redis/selfcheck/addresses.c agents/redis/selfcheck/addresses.h \
 	agents/redis/selfcheck/gate.c agents/redis/selfcheck/gate.h \

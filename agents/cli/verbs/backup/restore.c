@@ -14,8 +14,8 @@
 
 #include "agents/cli/render/render.h"
 #include "agents/cli/support/startable.h"
+#include "agents/cli/support/write_pause.h"
 #include "agents/cli/verbs/backup/dump_cluster.h"
-#include "agents/cli/verbs/backup/write_pause.h"
 #include "agents/cli/verbs/safeguards/preflight.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"

@@ -3,7 +3,7 @@
  * CLIENT UNPAUSE is never sent, because it would also end a pause of redis-watch, which prevents
  * split-brain. CLIENT PAUSE cannot shorten such a pause.
  */
-#include "agents/cli/verbs/backup/write_pause.h"
+#include "agents/cli/support/write_pause.h"
 
 #include "lib/redis/info.h"
 #include <errno.h>

@@ -3,8 +3,8 @@
  * Keeps a primary from acknowledging writes, so that a backup of it stays complete. A thread renews
  * a short CLIENT PAUSE, which expires by itself within three seconds if this process is killed.
  */
-#ifndef RHA_CLI_VERBS_BACKUP_WRITE_PAUSE_H
-#define RHA_CLI_VERBS_BACKUP_WRITE_PAUSE_H
+#ifndef RHA_CLI_SUPPORT_WRITE_PAUSE_H
+#define RHA_CLI_SUPPORT_WRITE_PAUSE_H
 
 #include "lib/redis/client.h"
 
