@@ -93,7 +93,7 @@ static void blocked_primary_hands_over(void **unused)
     assert_false(verdict->is_isolated);
     assert_true(machine.outgoing.full);
     assert_int_equal(machine.outgoing.memory_capacity, 0);
-    assert_int_equal(machine.diagnostics.unreachable_ms, 3000);
+    assert_int_equal(machine.diagnostics.unreachable_ms, 3500);
     assert_int_equal(protocol_vip_verdict(&machine), VIP_OBSERVED);
     block(SELF, 0);
     run_for(PROTOCOL_PROBE_INTERVAL_MS);

@@ -23,8 +23,8 @@
 #define EXPIRY_MS     60000 /* A verdict ends after this long without evidence either way. */
 #define STALL_MS      300   /* After a longer stall of the ring, reports may be out of date. */
 #define REPORT_MS     900   /* While a probe fails, a working ring delivers a report this often. */
-/* The mean time from a fault to the verdict. A fault begins anywhere between two probes. */
-#define DETECTION_MS (PROTOCOL_PROBE_INTERVAL_MS / 2 + PROTOCOL_PROBE_TIMEOUT_MS + CONFIRM_MS)
+/* The time from a fault to the verdict, which waits for the observer whose probe comes last. */
+#define DETECTION_MS (PROTOCOL_PROBE_INTERVAL_MS + PROTOCOL_PROBE_TIMEOUT_MS + CONFIRM_MS)
 
 #define for_each_peer_report(p, m)                                                                 \
     for_each_with_proxies (p, m)                                                                   \
