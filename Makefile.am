@@ -91,6 +91,7 @@ protocol_sources = \
 	lib/ha/protocol/core/effects.c \
 	lib/ha/protocol/core/election.c \
 	lib/ha/protocol/core/latecomer.c \
+	lib/ha/protocol/core/standby.c \
 	lib/ha/protocol/core/startup_wait.c \
 	lib/ha/protocol/core/epochs.c \
 	lib/ha/protocol/core/events.h \
@@ -182,6 +183,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/rules/rules.h \
 	agents/cli/rules/servers.c \
 	agents/cli/rules/services.c \
+	agents/cli/rules/standby.c \
 	agents/cli/rules/synchronous.c \
 	agents/cli/rules/vrrp.c \
 	agents/cli/rules/writes.c \
@@ -220,6 +222,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/redis_resource/display.c lib/ha/redis_resource/display.h \
 	lib/ha/redis_resource/info_values.c lib/ha/redis_resource/info_values.h \
 	lib/ha/redis_resource/setting_rules.c \
+	lib/ha/redis_resource/upstream.c lib/ha/redis_resource/upstream.h \
 	lib/ha/redis_resource/user_rules.c \
 	lib/ha/redis_resource/gate_control.c lib/ha/redis_resource/gate_control.h \
 	lib/ha/redis_resource/gate_settings.c lib/ha/redis_resource/gate_settings.h \
@@ -302,6 +305,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/server/process.c agents/redis/watch/server/process.h \
 	agents/redis/watch/server/disk_probe.c agents/redis/watch/server/disk_probe.h \
 	agents/redis/watch/server/file_keeper.c agents/redis/watch/server/file_keeper.h \
+	agents/redis/watch/server/upstream.c agents/redis/watch/server/upstream.h \
 	agents/redis/watch/server/witness.c agents/redis/watch/server/witness.h \
 	agents/redis/gate/channel.c agents/redis/gate/channel.h \
 	agents/redis/gate/poller.c agents/redis/gate/poller.h \
@@ -398,6 +402,9 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/verbs/node/password_programs.c \
 	agents/cli/verbs/promotion/target_check.c agents/cli/verbs/promotion/target_check.h \
 	agents/cli/verbs/promotion/switchover.c \
+	agents/cli/verbs/standby/follow.c \
+	agents/cli/verbs/standby/site.c agents/cli/verbs/standby/site.h \
+	agents/cli/verbs/standby/take_over.c \
 	agents/cli/support/watch.c \
 	agents/cli/support/write_pause.c agents/cli/support/write_pause.h
 agents_redis_redis_selfcheck_SOURCES = agents/redis/selfcheck/main.c \
@@ -414,7 +421,8 @@ lib_pacemaker_redis_ha_cib_SOURCES = lib/pacemaker/evaluator_main.c \
 	lib/pacemaker/evaluator_values.c
 lib_pacemaker_redis_ha_cib_LDADD = $(LDADD) $(SCHEDULER_LIBS)
 agents_redis_redis_gate_SOURCES = agents/redis/gate/main.c
-agents_redis_redis_inspect_SOURCES = agents/redis/inspect/main.c agents/redis/inspect/sync.c agents/redis/inspect/sync.h
+agents_redis_redis_inspect_SOURCES = agents/redis/inspect/main.c agents/redis/inspect/sync.c agents/redis/inspect/sync.h \
+	agents/redis/inspect/upstream.c agents/redis/inspect/upstream.h
 agents_redis_redis_SOURCES = agents/redis/agent/main.c
 agents_sentinel_sentinel_SOURCES = agents/sentinel/agent/main.c
 agents_vrrp_vrrp_SOURCES = agents/vrrp/agent/main.c
@@ -529,6 +537,7 @@ unit_tests = \
 	tests/unit/test_sentinel_feed \
 	tests/unit/test_sentinel_view \
 	tests/unit/test_redis_record \
+	tests/unit/test_redis_upstream \
 	tests/unit/test_run \
 	tests/unit/test_sockets \
 	tests/unit/test_state_file \
@@ -597,6 +606,7 @@ tests_sim_sim_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sou
 	tests/sim/sim_report.c \
 	tests/sim/sim_ring.c \
 	tests/sim/sim_run.c \
+	tests/sim/sim_standby.c \
 	tests/sim/sim_startup.c \
 	tests/sim/sim_limit.c \
 	tests/sim/sim_scenario.c \

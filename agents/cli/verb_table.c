@@ -324,6 +324,58 @@ const struct verb verb_table[] = {
         .example = "redis-ha restore /var/backups/redis/dump.rdb",
     },
     {
+        .name = "follow",
+        .run = cli_follow,
+        .needs_local_watch = true,
+        .needs_server = true,
+        .needs_ring = true,
+        .operand = "HOST:PORT",
+        .requires_operand = true,
+        .summary = "Make the cluster a standby of a server or of another cluster",
+        .description =
+            "Makes every server replicate from HOST:PORT, and refuses writes until `take-over`. "
+            "For another cluster, give its virtual IP and port 6383.\n"
+            "Each node first tests the login, TLS, the version, the modules and the memory. The "
+            "command then shows the data that would be replaced, and asks for confirmation. Each "
+            "node saves that data in a subdirectory `before-epoch-N` of its data directory.\n"
+            "If HOST:PORT is a standby of this cluster, the command instead pauses writes until "
+            "that has them all, and stops them for good. Run `take-over` there next. If the "
+            "command is killed, run it again.",
+        .options =
+            {{.name = "auth-file",
+              .value = "FILE",
+              .help =
+                  "Log in with the `password` and `username` lines of FILE, and not with the "
+                  "cluster's own. Every node that runs a server needs that file, with mode 0600."},
+             {.name = "yes", .help = "Do not ask for confirmation."},
+             RESOURCE_OPTION},
+        .exit_codes = {"The cluster is a standby.", "Nothing was changed.",
+                       "The cluster may refuse writes, but does not replicate yet."},
+        .example = "redis-ha follow 198.51.100.10:6383",
+    },
+    {
+        .name = "take-over",
+        .run = cli_take_over,
+        .needs_local_watch = true,
+        .needs_server = true,
+        .needs_ring = true,
+        .summary = "End standby mode, and accept writes",
+        .description =
+            "Promotes a server once the upstream has stopped accepting writes for good, and this "
+            "cluster has all of them.\n"
+            "If the upstream is a plain server, the command asks for confirmation, and makes it a "
+            "replica without a primary. It refuses one that Sentinels manage. If the upstream is "
+            "another cluster, run `follow` there first. If the command is killed, run it again.",
+        .options = {{.name = "force",
+                     .help = "Take over from a lost upstream. Writes that have not arrived are "
+                             "lost, and nothing stops the upstream if it comes back."},
+                    {.name = "yes", .help = "Do not ask for confirmation."},
+                    RESOURCE_OPTION},
+        .exit_codes = {"Clients can write.", "The cluster is still a standby, or never was one.",
+                       "Neither side may accept writes; see `redis-ha status`."},
+        .example = "redis-ha take-over",
+    },
+    {
         .name = "metrics",
         .run = cli_metrics,
         .summary = "Print the state of the cluster for Prometheus",

@@ -41,6 +41,15 @@ groups:
         annotations:
           runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#the-cluster-is-degraded-or-unsafe
           <<: *texts
+      - alert: RedisHAStandbyBehind
+        expr: max by (job, resource) ((redis_ha_upstream_links == 0 or redis_ha_upstream_lag_seconds > 30) and redis_ha:node_state)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-standby-is-behind
+          summary: '{{ $labels.resource }}: no server of this standby keeps up with its upstream.'
+          description: redis-ha
       - alert: RedisHAStateUnknown
         expr: redis_ha:state == 3
         for: 2m

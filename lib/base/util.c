@@ -470,3 +470,25 @@ int fd_tcp_connect(const char *host, int port, bool resolve)
     }
     return fd;
 }
+
+#define HOST_CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789._-"
+
+bool parse_host_port(const char *address, char host[HOST_PORT_SIZE], int *port)
+{
+    bool is_ipv6 = str_starts(address, "[");
+    const char *separator = is_ipv6 ? "]:" : ":";
+    int64_t number;
+    size_t length;
+
+    if (!address || strlen(address) >= HOST_PORT_SIZE)
+        return false;
+    address += is_ipv6;
+    length = strspn(address, is_ipv6 ? HOST_CHARACTERS ":" : HOST_CHARACTERS);
+    if (!length || !str_starts(address + length, separator))
+        return false;
+    if (parse_int64(address + length + strlen(separator), 1, UINT16_MAX, &number) < 0)
+        return false;
+    snprintf(host, HOST_PORT_SIZE, "%.*s", (int)length, address);
+    *port = (int)number;
+    return true;
+}

@@ -107,6 +107,11 @@ int random_hex(char *buffer, size_t size);
  */
 int parse_int64(const char *text, int64_t min, int64_t max, int64_t *value);
 
+#define HOST_PORT_SIZE 264
+
+/* Splits HOST:PORT or [IPV6]:PORT. Returns false if `address` is NULL or malformed. */
+bool parse_host_port(const char *address, char host[HOST_PORT_SIZE], int *port);
+
 /*
  * Reads a regular file into a NUL-terminated string, which the caller frees. Returns 0 on success,
  * -EFBIG if the file is larger than `limit` bytes, or another negative errno value.

@@ -118,9 +118,9 @@ static char *format_default(const struct param *param)
 static const char *type_name(const struct param *param)
 {
     static const char *const names[] = {
-        [PARAM_STRING] = "string",   [PARAM_PATH] = "path",   [PARAM_INTEGER] = "integer",
-        [PARAM_BOOLEAN] = "boolean", [PARAM_MS] = "duration", [PARAM_SECONDS] = "duration",
-        [PARAM_BYTES] = "size",
+        [PARAM_STRING] = "string",   [PARAM_PATH] = "path",        [PARAM_INTEGER] = "integer",
+        [PARAM_BOOLEAN] = "boolean", [PARAM_MS] = "duration",      [PARAM_SECONDS] = "duration",
+        [PARAM_BYTES] = "size",      [PARAM_HOST_PORT] = "string",
     };
 
     return names[param->type];

@@ -67,10 +67,10 @@ static bool is_sole_member_of_group(const struct param *table, const struct para
  */
 static void print_param_longdesc(FILE *out, const struct param *param)
 {
-    bool is_numeric =
+    bool has_format =
         param->type != PARAM_STRING && param->type != PARAM_PATH && param->type != PARAM_BOOLEAN;
     cleanup_free char *expected = param_expected(param);
-    cleanup_free char *range = is_numeric ? xasprintf("\nExpected: %s.", expected) : xstrdup("");
+    cleanup_free char *range = has_format ? xasprintf("\nExpected: %s.", expected) : xstrdup("");
     cleanup_free char *computed_default =
         param->default_description ? xasprintf("\nDefault: %s.", param->default_description)
                                    : xstrdup("");

@@ -26,6 +26,7 @@ static const struct type {
 } types[] = {
     [PARAM_STRING] = {.description = "text without control characters"},
     [PARAM_PATH] = {.description = "an absolute path"},
+    [PARAM_HOST_PORT] = {.description = "HOST:PORT or [IPV6]:PORT"},
     [PARAM_BOOLEAN] = {.description = "true or false"},
     [PARAM_INTEGER] = {"", "", {{"", 1}}},
     [PARAM_MS] = {" milliseconds",
@@ -104,6 +105,9 @@ static int parse_value(const struct param *param, const char *text, void *values
         return parse_number(text, param, field);
     if (param->type == PARAM_BOOLEAN)
         return parse_bool(text, field);
+    if (param->type == PARAM_HOST_PORT &&
+        !parse_host_port(text, (char[HOST_PORT_SIZE]){0}, &(int){0}))
+        return -EINVAL;
     return parse_string(text, param->type == PARAM_PATH, field);
 }
 

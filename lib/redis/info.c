@@ -30,6 +30,10 @@ struct field {
 static const struct field info_fields[] = {
     {"run_id", FIELD_TEXT, MEMBER(run_id)},
     {"process_id", FIELD_INT, MEMBER(process_id)},
+    {"tcp_port", FIELD_INT, MEMBER(port)},
+    {"cluster_enabled", FIELD_BOOL, MEMBER(is_cluster_enabled)},
+    {"slave_read_only", FIELD_BOOL, MEMBER(is_read_only)},
+    {"total_system_memory", FIELD_INT64, MEMBER(system_memory)},
     {"maxclients", FIELD_INT, MEMBER(max_clients)},
     {"used_memory_rss", FIELD_INT64, MEMBER(memory)},
     {"used_memory", FIELD_INT64, MEMBER(memory_used)},
@@ -126,7 +130,7 @@ static bool add_replica(struct redis_info *info, const char *value)
 }
 
 /* Parses a value such as "keys=3,expires=0,avg_ttl=0". */
-static bool add_keys(struct redis_info *info, char *value)
+static bool add_keys(struct redis_info *info, int database, char *value)
 {
     const char *part = strsep(&value, ",");
     int64_t keys, sum;
@@ -136,6 +140,7 @@ static bool add_keys(struct redis_info *info, char *value)
     if (__builtin_add_overflow(info->keys, keys, &sum))
         return false;
     info->keys = sum;
+    info->highest_database = database;
     if (str_starts(value, "expires=") && !str_starts(value, "expires=0"))
         info->has_volatile_keys = true;
     return true;
@@ -168,7 +173,7 @@ static bool parse_field(struct redis_info *info, const char *key, char *value)
     if (is_numbered(key, "slave"))
         return add_replica(info, value);
     if (is_numbered(key, "db"))
-        return add_keys(info, value);
+        return add_keys(info, atoi(key + strlen("db")), value);
     for (size_t i = 0; i < ARRAY_SIZE(info_fields); i++)
         if (str_eq(key, info_fields[i].name))
             return set_field(&info_fields[i], info, value);

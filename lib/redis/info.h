@@ -31,11 +31,14 @@ struct redis_info {
     bool is_sentinel; /* redis_mode:sentinel */
     char run_id[REDIS_REPLID_SIZE];
     pid_t process_id;
+    int port; /* tcp_port */
+    bool is_cluster_enabled;
     /* Memory */
     int64_t memory;             /* used_memory_rss, in bytes. */
     int64_t memory_used;        /* used_memory */
     int64_t memory_not_counted; /* mem_not_counted_for_evict, which maxmemory ignores. */
     int64_t memory_limit;       /* maxmemory, or 0 if unlimited. */
+    int64_t system_memory;      /* total_system_memory */
     char eviction[32];          /* maxmemory_policy */
     /* Clients */
     int max_clients; /* maxclients */
@@ -74,6 +77,7 @@ struct redis_info {
     char primary_host[REDIS_HOST_SIZE]; /* master_host of a replica. */
     int primary_port;
     bool link_up, sync_in_progress;
+    bool is_read_only;    /* slave_read_only */
     int64_t sync_bytes;   /* master_sync_total_bytes, which is -1 until the transfer begins. */
     int64_t synced_bytes; /* master_sync_read_bytes */
     int64_t link_down_s;  /* master_link_down_since_seconds; -1 if missing or never connected. */
@@ -82,6 +86,7 @@ struct redis_info {
     struct redis_replica_info replicas[REDIS_MAX_REPLICAS];
     /* Keyspace */
     int64_t keys;           /* Total over all databases. */
+    int highest_database;   /* The last one that has keys. */
     bool has_volatile_keys; /* At least one key has a TTL. */
 };
 

@@ -17,14 +17,16 @@ PARAMETERS = {
     "redis": {"binary": None, "config": None, "user": None, "port": None, "address": None, "auth_file": None,
               "down_after": "2000", "max_lag": "0", "early_promotion": "true", "synchronous": "false",
               "gate_port": None, "tls": None, "tls_ca_file": None,
-              "tls_cert_file": None, "tls_key_file": None, "node_down_after": "0", "startup_wait": "0"},
+              "tls_cert_file": None, "tls_key_file": None, "node_down_after": "0", "startup_wait": "0",
+              "upstream": None, "upstream_auth_file": None},
     "sentinel": {"binary": None, "user": None, "redis": None, "port": "26379", "master_name": "mymaster",
                  "quorum": "2", "down_after": "1000", "config": None, "auth_file": None, "address": None},
     "haproxy": {"binary": None, "user": None, "config": "/etc/haproxy/haproxy.cfg",
                 "extra_config": None, "environment": None, "backend": None, "drain_timeout": "10", "max_old_workers": "8", "reload_token": None},
     "vrrp": dict.fromkeys(["ip", "cidr_netmask", "nic", "router_id", "haproxy", "binary"]),
 }
-RELOADABLE = {"redis": {"down_after", "node_down_after", "startup_wait", "max_lag", "early_promotion", "synchronous"},
+RELOADABLE = {"redis": {"down_after", "node_down_after", "startup_wait", "max_lag", "early_promotion", "synchronous",
+                        "upstream", "upstream_auth_file"},
               "sentinel": {"down_after"},
               "haproxy": {"drain_timeout", "max_old_workers", "reload_token"}, "vrrp": set()}
 UNIQUE = {"redis": {"config", "port"}, "sentinel": {"port"}, "haproxy": {"config"}, "vrrp": {"ip"}}

@@ -38,7 +38,7 @@ static void read_server(char **rest, struct running_config *config)
             config->unknown |= part->bit;
             continue;
         }
-        if (part->parse == parse_info && !str_eq(text, "nil"))
+        if (part->parse == running_config_parse_info && !str_eq(text, "nil"))
             strlist_add(&reply, xstrdup(text));
         else
             split_lines(text, &reply);

@@ -257,7 +257,9 @@ struct sim_server {
     uint64_t responsive_since;      /* End of the last hang, SIGSTOP or script */
     enum member_role role;
     enum member_link link;
-    int upstream; /* Its primary, or -1 */
+    int upstream;                 /* Its primary, or -1 */
+    enum member_link remote_link; /* Its link to the upstream; unknown if it is not attached */
+    bool may_connect, has_retired;
     uint64_t link_generation;
     int stream;
     uint32_t length;
@@ -362,6 +364,8 @@ struct sim_node {
     bool has_intact_disk; /* It has had the cluster's data on disk, and no damage since */
     struct sim_decision decision;
     struct sim_startup startup;
+    uint32_t upstream; /* The parameter, as the last action on this node had it */
+    bool has_set_aside;
     uint64_t forced_run; /* Process named by force-promote, or 0 */
     /* corosync */
     uint64_t ring, ring_before, ring_at;
@@ -414,6 +418,26 @@ enum sim_fence_device {
     FENCE_FAILS, /* Each attempt fails after up to 20 s */
 };
 
+enum sim_standby_phase {
+    STANDBY_NOT_YET,
+    STANDBY_SWAPPING, /* The upstream is the cluster's own standby, and has yet to take over */
+    STANDBY_FOLLOWING,
+    STANDBY_RETIRED, /* The upstream has stopped accepting writes */
+    STANDBY_TAKING_OVER,
+    STANDBY_ENDED,
+    STANDBY_ABANDONED, /* The swap has not taken place */
+};
+
+struct sim_standby {
+    enum sim_standby_phase phase;
+    uint64_t since;
+    uint32_t in_cib;      /* The parameter */
+    struct sim_data data; /* That of the upstream */
+    int failovers;
+    bool is_unrelated, was_forced;
+    uint32_t replaced_writes; /* The operator has agreed to discard this many of the first writes */
+};
+
 /* The lines of a scenario, without comments. */
 struct sim_scenario {
     int count;
@@ -428,6 +452,7 @@ struct sim_options {
     uint64_t aim;                        /* Mask of preferred fault kinds; 0 for no preference */
     enum sim_mix mix;
     enum sim_profile profile;
+    bool standby;            /* The operator runs follow and take-over */
     bool checks_only_proofs; /* All other invariants are ignored, for a build without their rules */
     unsigned expected;       /* Mask of the defects that are counted as expected failures */
     bool trace;
@@ -458,6 +483,7 @@ struct sim {
     bool keeps_primary;       /* A scenario requires that its faults move no role */
     bool checks_vip;          /* The guarantees for half-broken nodes apply to this cluster */
     struct sim_vip vip;
+    struct sim_standby standby;
     unsigned no_heartbeats; /* Mask of nodes whose daemons send neither heartbeats nor probes */
     enum sim_persistence persistence;
     bool syncs_every_write;
@@ -638,6 +664,8 @@ void sim_wake(struct sim *sim, uint64_t at, int node);
 bool sim_next(struct sim *sim, struct sim_event *event);
 
 /* sim_redis.c */
+int stream_new(struct sim *sim, int parent, uint32_t length);
+void server_store_full_sync(struct sim *sim, int node);
 void server_start(struct sim *sim, int node);
 void server_end(struct sim *sim, int node, bool clean, bool power);
 bool server_runs(const struct sim *sim, int node);
@@ -757,6 +785,7 @@ void agent_step(struct sim *sim, const struct sim_event *event);
 void agent_abandon(struct sim *sim, int node);
 
 /* sim_check.c */
+bool check_is_excused(const struct sim *sim, int node);
 void check_step(struct sim *sim);
 void check_pause(struct sim *sim, int node);
 void check_pause_length(struct sim *sim, int node);
@@ -779,6 +808,14 @@ bool check_is_single_failure(const struct sim *sim);
 bool check_lacks_successor(const struct sim *sim);
 bool check_is_forced(const struct sim_node *n);
 bool check_is_healthy(const struct sim *sim);
+
+/* sim_standby.c */
+uint32_t standby_parameter(struct sim *sim, int node);
+void standby_on_retirement(struct sim *sim, int node);
+void standby_check_promotion(struct sim *sim, int node);
+bool standby_is_in_effect(const struct sim *sim);
+bool standby_is_pending(const struct sim *sim);
+void standby_step(struct sim *sim);
 
 /* sim_startup.c */
 void startup_observe(struct sim *sim);

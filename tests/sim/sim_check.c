@@ -41,7 +41,7 @@ bool check_is_manual_primary(const struct sim *sim, int node)
  * Returns true if the single-primary guarantee does not cover this node now. It requires a running
  * kernel and daemon.
  */
-static bool is_excused(const struct sim *sim, int node)
+bool check_is_excused(const struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
     /* Allow for the rest of a lease on a stopped clock, plus the time to pause. */
@@ -88,7 +88,7 @@ void check_step(struct sim *sim)
         if (sim->node[i].server.role == MEMBER_ROLE_PRIMARY &&
             (server_accepts(sim, i) || relies_on_min_replicas(sim, i))) {
             accepting++;
-            excused += is_excused(sim, i);
+            excused += check_is_excused(sim, i);
             second = first;
             first = i;
         }

@@ -19,7 +19,7 @@ static bool is_checked(const struct sim *sim)
 
     for (const struct sim_fault *f = sim->fault; f < sim->fault + sim->fault_count; f++)
         faults += f->dropped ? 0 : 1 + (fault_outage_victim(sim, f) != 0);
-    return sim_is_durable(sim) && faults <= 2 && !sim->loss_accepted;
+    return sim_is_durable(sim) && faults <= 2 && !sim->loss_accepted && !standby_is_in_effect(sim);
 }
 
 /* Records which servers have come to have the cluster's data on disk. A gate has just released. */

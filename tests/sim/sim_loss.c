@@ -238,7 +238,8 @@ static bool have_disks_survived(const struct sim *sim)
 /* Returns true if the cluster is durable, has all its files, and was never overridden. */
 bool loss_must_recover_alone(const struct sim *sim)
 {
-    return sim_is_durable(sim) && !sim->loss_accepted && have_disks_survived(sim);
+    return sim_is_durable(sim) && !sim->loss_accepted && have_disks_survived(sim) &&
+           !standby_is_in_effect(sim);
 }
 
 /*
@@ -299,7 +300,7 @@ void loss_check(struct sim *sim, int primary)
     bool is_used[SIM_STREAMS] = {false};
 
     find_used_streams(sim, server->stream, is_used);
-    for (uint32_t i = 0; i < sim->write_count; i++) {
+    for (uint32_t i = sim->standby.replaced_writes; i < sim->write_count; i++) {
         if (data_has(sim, server->stream, server->length, i))
             continue;
         limit_check_loss(sim, i);

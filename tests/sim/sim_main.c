@@ -35,7 +35,7 @@ static int usage(void)
           "       sim --schedule SEED [OPTION...]\n"
           "options: --nodes 1-7|any [--voters N] [--proxies N],\n"
           "         --mix usual|single|dense|delays|partial|double|outage,\n"
-          "         --mode asynchronous|synchronous|durable, --only-proofs,\n"
+          "         --mode asynchronous|synchronous|durable, --standby, --only-proofs,\n"
           "         --aim FAULT,..., --expect DEFECT,..., --scenario FILE\n",
           stderr);
     return 2;
@@ -164,6 +164,8 @@ int main(int argc, char **argv)
             campaign.keep_going = true;
         else if (strcmp(argv[i], "--hashes") == 0)
             campaign.action_hash = true;
+        else if (strcmp(argv[i], "--standby") == 0)
+            campaign.options.standby = true;
         else if (strcmp(argv[i], "--only-proofs") == 0)
             campaign.options.checks_only_proofs = true;
         else if (i + 1 < argc && parse_option(argv[i], argv[i + 1], &campaign, &schedule))

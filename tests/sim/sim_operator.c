@@ -10,7 +10,7 @@
 /* Returns true if an election is in progress and no node can win it. */
 static bool election_is_blocked(const struct protocol *p)
 {
-    return p->election.in_progress && p->election.rank.verdict == RANK_BLOCKED;
+    return !p->election.is_suspended && p->election.rank.verdict == RANK_BLOCKED;
 }
 
 /* Returns true if the election waits for a node that will never return. */
@@ -58,6 +58,7 @@ static bool needs_operator(const struct sim *sim, const struct protocol *p)
     case RANK_REASON_NO_POSITION:
     case RANK_REASON_FILES_MISSING:
     case RANK_REASON_LOAD_ERRORS:
+    case RANK_REASON_BEHIND_UPSTREAM:
         return true;
     case RANK_REASON_NONE:
     case RANK_REASON_NOT_FINAL:
@@ -113,7 +114,7 @@ void operator_switchover(struct sim *sim, int to)
  */
 static void fix_refusals(struct sim *sim)
 {
-    bool waits = !gate_counts_all_servers(sim);
+    bool waits = !gate_counts_all_servers(sim) || sim->standby.in_cib;
 
     for (int i = 0; i < sim_servers(sim); i++) {
         const struct protocol *p = &sim->node[i].watch.protocol;

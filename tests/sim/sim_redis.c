@@ -21,7 +21,7 @@ uint32_t data_promotion(const struct sim *sim, int stream, uint32_t length)
 }
 
 /* Creates a stream that forks from `parent` at `length`, and returns its index. */
-static int stream_new(struct sim *sim, int parent, uint32_t length)
+int stream_new(struct sim *sim, int parent, uint32_t length)
 {
     if (sim->stream_count == SIM_STREAMS) {
         sim_violation(sim, "capacity", "there were more than %d streams", SIM_STREAMS);
@@ -142,6 +142,8 @@ void server_start(struct sim *sim, int node)
     set_role(sim, server, MEMBER_ROLE_REPLICA); /* It always starts as a detached replica. */
     server->link = MEMBER_LINK_DOWN;
     server->upstream = -1;
+    server->remote_link = MEMBER_LINK_UNKNOWN;
+    server->has_retired = false;
     server->link_generation++;
     server->min_replicas = -1;
     memset(server->has_replica, 0, sizeof(server->has_replica));
@@ -300,6 +302,8 @@ static void detach(struct sim *sim, int node)
     server->link_generation++;
     server->link = MEMBER_LINK_DOWN;
     server->upstream = -1;
+    server->remote_link = MEMBER_LINK_UNKNOWN;
+    server->has_retired = false;
     if (primary >= 0 && redis_connected(sim, node, primary))
         sim->node[primary].server.has_replica[node] = false;
 }
@@ -366,6 +370,7 @@ void server_promoted(struct sim *sim, int node)
     sim_trace(sim, node, "EPOCH %llu, proof %d, %u servers, durable %d",
               (unsigned long long)timeline->epoch, timeline->proof, timeline->servers.count,
               timeline->is_durable);
+    standby_check_promotion(sim, node);
     if (!server->epoch_pending) {
         loss_record_decision(sim, node);
         loss_record_promotion(sim, node, check_is_forced(&sim->node[node]));
@@ -398,7 +403,7 @@ void server_seal(struct sim *sim, int node)
 }
 
 /* Executes REPLICAOF. The connection attempt follows after a delay. */
-static void replicate_from(struct sim *sim, int node, int primary)
+static void replicate_from(struct sim *sim, int node, uint32_t id)
 {
     struct sim_server *server = &sim->node[node].server;
 
@@ -407,7 +412,12 @@ static void replicate_from(struct sim *sim, int node, int primary)
         drop_replicas(sim, node, true);
     detach(sim, node);
     set_role(sim, server, MEMBER_ROLE_REPLICA);
-    server->upstream = primary;
+    if (id == PROTOCOL_UPSTREAM) {
+        server->remote_link = MEMBER_LINK_DOWN;
+        server->may_connect = true;
+        return;
+    }
+    server->upstream = (int)id - 1;
     sim_at(sim, sim->now + sim_delay(sim, 500, 4 * MS), EV_CONNECT, node)->a =
         server->link_generation;
 }
@@ -425,9 +435,12 @@ void server_command(struct sim *sim, int node, const struct protocol_effect *com
         check_pause_length(sim, node);
         check_seal(sim, node);
         server_seal(sim, node);
+        server->has_retired = command->node == PROTOCOL_UPSTREAM;
+        if (server->has_retired)
+            standby_on_retirement(sim, node);
         break;
     case PROTOCOL_EFFECT_REPLICATE:
-        replicate_from(sim, node, (int)command->node - 1);
+        replicate_from(sim, node, command->node);
         break;
     case PROTOCOL_EFFECT_PROMOTE:
         if (server->role != MEMBER_ROLE_PRIMARY)
@@ -487,6 +500,11 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->role = server->role;
     snapshot->link = server->role == MEMBER_ROLE_REPLICA ? server->link : MEMBER_LINK_UNKNOWN;
     snapshot->upstream = (uint32_t)(server->upstream + 1);
+    snapshot->has_retired = server->has_retired;
+    if (server->remote_link) {
+        snapshot->link = server->remote_link;
+        snapshot->upstream = PROTOCOL_UPSTREAM;
+    }
     if (has_position) {
         memcpy(snapshot->replid.byte, &(uint64_t){(uint64_t)server->stream + 1}, 8);
         snapshot->offset = server->length - stream->shift;

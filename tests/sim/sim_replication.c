@@ -99,6 +99,19 @@ static bool carries_data(const struct sim *sim, int to, int from)
            (has_only_small_writes || !(sim->small_packets & (1U << to | 1U << from)));
 }
 
+void server_store_full_sync(struct sim *sim, int node)
+{
+    struct sim_server *replica = &sim->node[node].server;
+
+    if (sim->persistence == SIM_RDB) {
+        replica->disk_stream = replica->stream; /* A full sync leaves its RDB file on disk. */
+        replica->disk_length = replica->length;
+    }
+    if (sim->persistence == SIM_AOF)
+        replica->aof_complete_at = sim->now + sim_delay(sim, 10 * MS, 8 * SECOND) + sim->aof_delay;
+    sim_trace(sim, node, "full resync to %d:%u", replica->stream, replica->length);
+}
+
 /* Completes a full sync. A failed one is retried and may leave the replica empty. */
 static void synced(struct sim *sim, const struct sim_event *event)
 {
@@ -124,13 +137,7 @@ static void synced(struct sim *sim, const struct sim_event *event)
     }
     replica->backlog_start = replica->length = (uint32_t)event->c;
     link_up(sim, event->node, primary, false);
-    if (sim->persistence == SIM_RDB) {
-        replica->disk_stream = replica->stream; /* A full sync leaves its RDB file on disk. */
-        replica->disk_length = replica->length;
-    }
-    if (sim->persistence == SIM_AOF)
-        replica->aof_complete_at = sim->now + sim_delay(sim, 10 * MS, 8 * SECOND) + sim->aof_delay;
-    sim_trace(sim, event->node, "full resync to %d:%u", replica->stream, replica->length);
+    server_store_full_sync(sim, event->node);
 }
 
 /* Sends REPLCONF ACK with the replica's offset to its primary. */

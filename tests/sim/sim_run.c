@@ -179,13 +179,14 @@ static void schedule_initial_events(struct sim *sim)
     if (sim->impatient_operator)
         sim_at(sim, sim_delay(sim, 8 * SECOND, 25 * SECOND), EV_OPERATOR, 0);
     sim_at(sim, sim->heal_at + 18 * SECOND, EV_OPERATOR, 0);
-    sim_at(sim, sim->heal_at + QUIET + 4 * sim->token, EV_END, 0);
+    sim_at(sim, sim->heal_at + QUIET * (1 + sim->options.standby) + 4 * sim->token, EV_END, 0);
 }
 
 /* Lets clients write, and ends the schedule early once the cluster has recovered. */
 static void client(struct sim *sim)
 {
     server_client(sim);
+    standby_step(sim);
     startup_observe(sim);
     check_available(sim);
     check_deposed(sim);
@@ -197,6 +198,8 @@ static void client(struct sim *sim)
         sim->settled = true;
         sim->settled_at = sim->now;
     }
+    if (standby_is_pending(sim))
+        return;
     if (sim->healed && sim->now > sim->heal_at + 5 * SECOND && check_is_healthy(sim) &&
         vip_is_settled(sim) && gate_counts_all_servers(sim) && check_routes_are_complete(sim))
         sim->ended = true;

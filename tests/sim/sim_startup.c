@@ -139,6 +139,7 @@ void startup_set_aside(struct sim *sim, const struct sim_event *event)
     if (sim->node[event->node].server.disk_full)
         return;
     sim_trace(sim, event->node, "its files are set aside");
+    sim->node[event->node].has_set_aside = true;
     sim->node[event->node].startup.passed_over_in = 0;
     watch_event(sim, event->node, &done);
 }

@@ -145,6 +145,7 @@ void watch_start(struct sim *sim, int node)
     bool is_promoted_process = n->server.up && n->promoted_run == n->server.run;
     struct protocol_config config = {.self = (uint32_t)node + 1,
                                      .down_after_ms = 1000,
+                                     .upstream = standby_parameter(sim, node),
                                      .node_down_after_ms = (uint32_t)(sim->node_down_after / MS),
                                      .startup_wait_ms = (uint32_t)(sim->startup_wait / MS),
                                      .session =
@@ -315,12 +316,13 @@ static void poll_sentinel(struct sim *sim, int node)
     watch_event(sim, node, &event);
 }
 
-/* Restarts a blocked or synchronous daemon, as redis-watch does, if the node list has changed. */
+/* Restarts a daemon that depends on the node list, as redis-watch does, if that has changed. */
 static void reload_node_list(struct sim *sim, int node)
 {
     const struct protocol *p = &sim->node[node].watch.protocol;
 
-    bool needs_list = p->election.rank.verdict == RANK_BLOCKED || sim->vip.uses_gate;
+    bool needs_list =
+        p->election.rank.verdict == RANK_BLOCKED || sim->vip.uses_gate || p->config.upstream;
 
     if (!needs_list || (int)p->config.node_count == sim->listed)
         return;

@@ -94,6 +94,19 @@ static void lose_primary(uint64_t ago_s)
         node->redis.status = PROTOCOL_STATUS_SEALED;
 }
 
+static void follow_upstream(enum upstream_state state)
+{
+    lose_primary(0);
+    facts.report.state = REPORT_STANDBY;
+    facts.report.down_since_s = 0;
+    for_each_node (node, &facts) {
+        node->promoted = false;
+        node->redis.status = PROTOCOL_STATUS_REPLICA;
+        node->redis.upstream = (struct upstream_status){
+            .address = "198.51.100.10:6383", .state = state, .has_lag = true};
+    }
+}
+
 static void block_election(enum rank_reason reason)
 {
     lose_primary(1500);
@@ -673,6 +686,17 @@ static void report_reason(const char *name, char *reason)
       n3->redis.status = PROTOCOL_STATUS_SYNCING; \
       degrade(&n3->redis_failure, finding_reason(FINDING_RDB_VERSION_UNSUPPORTED, "log", "11"))) \
     X(replica_lags, DEGRADED, "replica-lagging node=n3", n3->redis.offset = 100; n3->redis.lag_s = 5) \
+    X(standby, OK, "", follow_upstream(UPSTREAM_READY)) \
+    X(standby_lags, DEGRADED, "upstream-lagging node=n3", \
+      follow_upstream(UPSTREAM_READY); n3->redis.upstream.lag_s = 5) \
+    X(standby_has_silent_link, DEGRADED, "upstream-link-down node=n3", \
+      follow_upstream(UPSTREAM_READY); n3->redis.upstream.state = UPSTREAM_UNUSABLE) \
+    X(standby_is_too_small, DEGRADED, "upstream-too-large node=n3", \
+      follow_upstream(UPSTREAM_READY); n3->redis.upstream.exceeds_memory = true) \
+    X(upstream_is_empty, DEGRADED, "upstream-data-lost", follow_upstream(UPSTREAM_LOST_DATA)) \
+    X(upstream_has_retired, DEGRADED, "takeover-pending", follow_upstream(UPSTREAM_RETIRED)) \
+    X(upstream_is_own_standby, DEGRADED, "swap-pending", follow_upstream(UPSTREAM_OWN_STANDBY)) \
+    X(takeover_lacks_data, DOWN, "upstream-data-missing", block_election(RANK_REASON_BEHIND_UPSTREAM)) \
     X(replica_lags_briefly, OK, "", n3->redis.offset = 100; n3->redis.lag_s = 4) \
     X(replica_stays_detached, DEGRADED, "replica-detached is_recent=", \
       n3->redis.status = PROTOCOL_STATUS_SEALED) \

@@ -16,7 +16,7 @@
 #include <string.h>
 
 /* This is the header of `show stat`, reduced to the columns that we use. */
-#define HEAD "# pxname,svname,status,type,check_status,addr,scur,slim,last_chk\n"
+#define HEAD "# pxname,svname,status,type,check_status,addr,scur,slim,last_chk,uweight\n"
 
 /* Returns an open route of the resource "redis", with n2 as the primary of n1 and n3. */
 static inline struct route sample_route(void)

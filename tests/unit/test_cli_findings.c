@@ -303,7 +303,8 @@ static void the_first_line_promises_writes_only_where_they_work(void **unused)
         const char *headline = status_headline(&view);
 
         if (scenario->state == SERVICE_OK)
-            assert_true(str_starts(headline, "Clients can write"));
+            assert_true(
+                str_starts(headline, facts_upstream(&facts) ? "Standby of" : "Clients can write"));
         if (scenario->state >= SERVICE_DOWN && strcasestr(headline, "can write"))
             fail_msg("%s: %s", scenario->name, headline);
     }
@@ -392,7 +393,8 @@ static void json_keeps_its_keys(void **unused)
 {
     static const char *const parts[] = {
         "{\"resource\": \"redis\", \"state\": \"degraded\", \"says\": \"Clients can write",
-        "\"primary\": \"n2\", \"replicas_linked\": 1, \"writes_off_since\": null, \"nodes\": ["
+        "\"primary\": \"n2\", \"upstream\": null, \"replicas_linked\": 1, \"writes_off_since\": "
+        "null, \"nodes\": ["
         "{\"name\": \"n1\", \"role\": \"replica\", \"link\": \"up\", \"behind_bytes\": 10, "
         "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": 0, \"differences\": 0",
         "{\"name\": \"n2\", \"role\": \"primary\", \"link\": null, \"behind_bytes\": null, "

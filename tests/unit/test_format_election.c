@@ -14,7 +14,7 @@
 static const struct piece state_sample[] = {
     FIXED(MAGIC_AND_VERSION),
     VALUE("01", kind, REDIS_MESSAGE_STATE),
-    LENGTH("ae01"),
+    LENGTH("b701"),
     VALUE("0a3139322e302e322e3131", address.host, "192.0.2.11"),
     VALUE("1280", address.port, 0x8012),
     VALUE("13000000000000000000000000000000000000000000000000000000000000ff",
@@ -154,6 +154,9 @@ static const struct piece state_sample[] = {
     FLAG(state.awaits_disk),
     FLAG(state.has_synced),
     FLAG(state.has_prediction),
+    VALUE("b1000080", state.upstream, 0x800000b1),
+    VALUE("b2000080", state.newest.upstream, 0x800000b2),
+    FLAG(state.newest.is_final),
     {0},
 };
 #undef RECORD

@@ -21,6 +21,8 @@ static const struct piece route_sample[] = {
     VALUE(" epoch=1001", epoch, 1001),
     VALUE(" serial=1002", serial, 1002),
     VALUE(" max-clients=1006", max_clients, 1006),
+    VALUE(" standby=1", is_standby, true),
+    OR("", is_standby, false),
     VALUE(" state=open\nprimary", state, ROUTE_OPEN),
     OR(" state=draining\nprimary", state, ROUTE_DRAINING),
     OR(" state=none\nreplica", state, ROUTE_NONE),

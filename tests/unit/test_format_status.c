@@ -35,7 +35,40 @@
     OR(prefix "unreached", name, REDIS_CAUSE_UNREACHABLE), \
     OR(prefix "killed", name, REDIS_CAUSE_KILLED), \
     OR(prefix "gate", name, REDIS_CAUSE_GATE), \
-    OR(prefix "reconfigured", name, REDIS_CAUSE_RECONFIGURED)
+    OR(prefix "reconfigured", name, REDIS_CAUSE_RECONFIGURED), \
+    OR(prefix "takeover", name, REDIS_CAUSE_TAKEOVER)
+
+#define SPARSE_FLAG(text, name) VALUE(text "=1", name, true), OR("", name, false)
+
+#define UPSTREAM_LINE(keyword, n, status) \
+    VALUE("\n" keyword " address=" keyword ":6379", status.address, keyword ":6379"), \
+    VALUE(" test=" #n "001", status.test_id, n##001), \
+    VALUE(" state=ready", status.state, UPSTREAM_READY), \
+    OR(" state=unknown", status.state, UPSTREAM_UNKNOWN), \
+    OR(" state=unusable", status.state, UPSTREAM_UNUSABLE), \
+    OR(" state=retired", status.state, UPSTREAM_RETIRED), \
+    OR(" state=own-standby", status.state, UPSTREAM_OWN_STANDBY), \
+    OR(" state=lost-data", status.state, UPSTREAM_LOST_DATA), \
+    VALUE(" problem=" keyword, status.problem, keyword), \
+    SPARSE_FLAG(" exceeds-memory", status.exceeds_memory), \
+    SPARSE_FLAG(" responded", status.has_responded), \
+    SPARSE_FLAG(" compatible", status.is_compatible), \
+    SPARSE_FLAG(" cluster", status.is_cluster), \
+    SPARSE_FLAG(" primary", status.is_primary), \
+    SPARSE_FLAG(" lacks-history", status.lacks_history), \
+    SPARSE_FLAG(" needs-password", status.needs_password), \
+    VALUE(" server-port=" #n "002", status.server_port, n##002), \
+    VALUE(" ping-period=" #n "003", status.ping_period_s, n##003), \
+    VALUE(" run=" #n "004", status.run, n##004), \
+    VALUE(" keys=" #n "005", status.keys, n##005), \
+    VALUE(" memory=" #n "006", status.memory, n##006), \
+    VALUE(" replid=" #n "100000000000000000000000000000000000000", status.replid.byte, 0x##n##1), \
+    VALUE(" replid2=" #n "200000000000000000000000000000000000000", status.replid2.byte, 0x##n##2), \
+    VALUE(" offset=" #n "007", status.offset, n##007), \
+    VALUE(" replid2-offset=" #n "008", status.replid2_offset, n##008), \
+    SPARSE_FLAG(" has-lag", status.has_lag), \
+    VALUE(" lag-bytes=" #n "009", status.lag_bytes, n##009), \
+    VALUE(" lag=" #n "010", status.lag_s, n##010)
 // clang-format on
 
 /* Release 2.0.0 writes the same text. */
@@ -84,6 +117,9 @@ static const struct piece epochs_sample[] = {
     VALUE(" server=1021", protocol.timelines[0].servers.node[1], 1021),
     VALUE(" given-up=1022", protocol.timelines[0].given_up, 1022),
     OR("", protocol.timelines[0].given_up, 0),
+    FIXED("\nupstream"),
+    VALUE(" id=1201", protocol.timelines[0].upstream, 1201),
+    BOOLEAN(" final=", protocol.timelines[0].is_final),
     FIXED("\nresumption"),
     VALUE(" epoch=1101", protocol.timelines[0].resumption.epoch, 1101),
     VALUE(" from=1102", protocol.timelines[0].resumption.from.epoch, 1102),
@@ -185,6 +221,8 @@ static const struct piece display_sample[] = {
     VALUE(" failovers=2021", totals.failovers, 2021),
     VALUE(" switchovers=2022", totals.switchovers, 2022),
     VALUE(" downtime=2023", totals.downtime_ms, 2023),
+    UPSTREAM_LINE("upstream", 4, upstream),
+    UPSTREAM_LINE("tested", 5, tested),
     INFO_LINE(info),
     FIXED("\n"),
     {0},
@@ -212,6 +250,7 @@ static const struct piece report_sample[] = {
     OR(" state=has-primary", state, REPORT_HAS_PRIMARY),
     OR(" state=electing", state, REPORT_ELECTING),
     OR(" state=no-quorum", state, REPORT_NO_QUORUM),
+    OR(" state=standby", state, REPORT_STANDBY),
     VALUE(" reason=ahead", reason, RANK_REASON_AHEAD),
     OR(" reason=none", reason, RANK_REASON_NONE),
     OR(" reason=not-final", reason, RANK_REASON_NOT_FINAL),
@@ -225,6 +264,7 @@ static const struct piece report_sample[] = {
     OR(" reason=aof-incomplete", reason, RANK_REASON_AOF_INCOMPLETE),
     OR(" reason=diverged", reason, RANK_REASON_DIVERGED),
     OR(" reason=load-errors", reason, RANK_REASON_LOAD_ERRORS),
+    OR(" reason=behind-upstream", reason, RANK_REASON_BEHIND_UPSTREAM),
     VALUE(" primary=n2", primary, "n2"),
     VALUE(" successor=n3", successor, "n3"),
     VALUE(" down-since=3001", down_since_s, 3001),
@@ -255,6 +295,9 @@ static const struct piece report_sample[] = {
     OR(" startup-wait=superseded", startup_wait, STARTUP_WAIT_SUPERSEDED),
     OR(" startup-wait=disconnected", startup_wait, STARTUP_WAIT_DISCONNECTED),
     VALUE(" wait-left=3101", wait_left_s, 3101),
+    VALUE(" upstream-epoch=3301", standby.epoch, 3301),
+    VALUE(" retired=a300000000000000000000000000000000000000", standby.retired.byte, 0xa3),
+    VALUE(" replacing-epoch=3302", standby.replacing_epoch, 3302),
     IMPLIED(heartbeats.is_known, true),
     FIXED("\nheartbeats"),
     VALUE(" node-down-after=3010", heartbeats.node_down_after_ms, 3010),
@@ -317,6 +360,8 @@ static const struct piece report_sample[] = {
     BOOLEAN(" outbound=", nodes[0].path.is_outbound),
     VALUE(" host=192.0.2.24", nodes[0].path.host, "192.0.2.24"),
     VALUE(" port=3024", nodes[0].path.port, 3024),
+    UPSTREAM_LINE("upstream", 4, nodes[0].upstream),
+    UPSTREAM_LINE("tested", 5, nodes[0].tested),
     FIXED("\ngate"),
     VALUE(" state=open", nodes[0].gate.state, GATE_OPEN),
     OR(" state=off", nodes[0].gate.state, GATE_OFF),

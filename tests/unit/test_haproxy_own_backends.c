@@ -7,7 +7,7 @@
 #include "agents/haproxy/watch/diagnostics.c"
 
 #define ROW(backend, name, address, status, check)                                                 \
-    backend "," name "," status ",2," check "," address ":6379,,,\n"
+    backend "," name "," status ",2," check "," address ":6379,,,,1\n"
 #define N1(backend, status) ROW(backend, "n1", "192.0.2.11", status, "L7OK")
 #define N2(backend, status) ROW(backend, "n2", "192.0.2.12", status, "L7OK")
 #define N3(backend, status) ROW(backend, "n3", "192.0.2.13", status, "L7OK")
@@ -107,10 +107,12 @@ static void a_server_is_found_by_its_name(void **state)
 {
     check_commands(HEAD ON_OTHER_NETWORK("w"), SWITCH_W);
     check_commands(HEAD ON_OTHER_NETWORK("w") N1("generated", "MAINT"), SWITCH_W);
-    check_commands(HEAD "w,n1,UP,2,L7OK,192.0.2.11:7000,,,\nw,n2,DOWN,2,L7OK,192.0.2.12:7000,,,\n"
-                        "w,n22,DOWN,2,L7OK,198.51.100.2:6379,,,\n",
+    check_commands(HEAD
+                   "w,n1,UP,2,L7OK,192.0.2.11:7000,,,,1\nw,n2,DOWN,2,L7OK,192.0.2.12:7000,,,,1\n"
+                   "w,n22,DOWN,2,L7OK,198.51.100.2:6379,,,,1\n",
                    "");
-    check_commands(HEAD "w,a,UP,2,L7OK,[2001:db8:0::11]:6379,,,\nw,b,DOWN,2,L7OK,:6379,,,\n", "");
+    check_commands(HEAD "w,a,UP,2,L7OK,[2001:db8:0::11]:6379,,,,1\nw,b,DOWN,2,L7OK,:6379,,,,1\n",
+                   "");
 }
 
 static void another_redis_on_the_same_nodes_keeps_its_clients(void **state)
@@ -120,7 +122,7 @@ static void another_redis_on_the_same_nodes_keeps_its_clients(void **state)
 
 /* ---- The survey ---- */
 
-#define FRONTEND(name) name ",FRONTEND,OPEN,0,,,,,\n"
+#define FRONTEND(name) name ",FRONTEND,OPEN,0,,,,,,1\n"
 
 static void check_survey(const char *config, const char *servers, struct own_backends expected)
 {
@@ -167,7 +169,7 @@ static void an_unknown_address_counts_only_beside_a_generated_backend(void **sta
 }
 
 #define FAILED(backend, name, address, check, text)                                                \
-    backend "," name ",DOWN,2," check "," address ":6379,,," text "\n"
+    backend "," name ",DOWN,2," check "," address ":6379,,," text ",1\n"
 
 static void check_failure(const char *servers, const char *expected)
 {

@@ -5,7 +5,7 @@
 #include "haproxy_samples.h"
 
 #define ROW(name, address, status, sessions)                                                       \
-    "b," name "," status ",2,L7OK," address "," sessions ",,\n"
+    "b," name "," status ",2,L7OK," address "," sessions ",,,1\n"
 #define N1(status, sessions) ROW("n1", "192.0.2.11:6379", status, sessions)
 #define N2(status, sessions) ROW("n2", "192.0.2.12:6379", status, sessions)
 #define N3(status, sessions) ROW("n3", "192.0.2.13:6379", status, sessions)
@@ -40,7 +40,7 @@ static void check(const char *servers, const char *commands)
     assert_int_equal(haproxy_stat_read(servers, &stat), 0);
     plan_generated(&plan, &stat, &backend, &route, finishing);
     assert_plan(&plan, commands);
-    assert_int_equal(plan_is_empty(&plan), !strstr(commands, "set server"));
+    assert_int_equal(plan_is_empty(&plan), !strstr(commands, "set "));
     lacks_server = plan.lacks_server;
 }
 
@@ -56,10 +56,28 @@ static void a_failed_check_of_the_primary_is_not_overruled(void **state)
     check(HEAD N2("DOWN", "4") IDLE_N1 IDLE_N3, "");
 }
 
+static void a_standby_has_no_weights_and_no_checks_until_it_takes_over(void **state)
+{
+    route.count = 1;
+    route.state = ROUTE_NONE;
+    route.is_standby = true;
+    check(HEAD IDLE_N2, "set weight b/n2 0%;");
+    route.is_standby = false;
+    check(HEAD "b,n2,MAINT,2,,192.0.2.12:6379,0,,,0\n", "set weight b/n2 100%;");
+
+    backend.kind = BACKEND_REPLICAS;
+    route.is_standby = true;
+    check(HEAD N2("DOWN", "0"),
+          "enable health b/n2;set server b/n2 health up;disable health b/n2;");
+    route = sample_route();
+    check(HEAD IDLE_N2 N1("UP", "0") "b,n3,no check,2,,192.0.2.13:6379,0,,,1\n",
+          "enable health b/n3;set server b/n3 health up;");
+}
+
 static void other_backends_are_not_changed(void **state)
 {
     check(HEAD N2("UP", "0") IDLE_N1 IDLE_N3
-          "b,BACKEND,UP,1,,,0,,\nweb,n1,UP,2,L7OK,192.0.2.11:6379,1,,\n",
+          "b,BACKEND,UP,1,,,0,,,1\nweb,n1,UP,2,L7OK,192.0.2.11:6379,1,,,1\n",
           "");
 }
 
@@ -148,6 +166,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(a_promotion_disables_the_previous_primary_first, setup),
         cmocka_unit_test_setup(a_failed_check_of_the_primary_is_not_overruled, setup),
+        cmocka_unit_test_setup(a_standby_has_no_weights_and_no_checks_until_it_takes_over, setup),
         cmocka_unit_test_setup(other_backends_are_not_changed, setup),
         cmocka_unit_test_setup(clients_stay_until_there_is_a_successor, setup),
         cmocka_unit_test_setup(clients_may_read_their_last_replies_after_a_handover, setup),

@@ -20,7 +20,7 @@ static void worker_pid_is_parsed(void **state)
 }
 
 /* The columns are in an unusual order, to show that they are looked up by name. */
-#define HEADER "# type,new,tracked,svname,status,last_chk,check_status,pxname,addr,scur,slim\n"
+#define HEADER "# type,uweight,tracked,svname,status,last_chk,check_status,pxname,addr,scur,slim\n"
 #define OPEN   "0,,,FRONTEND,OPEN,,,front,,,\n"
 #define BACK   "1,,,BACKEND,UP,,,redis,,,\n"
 

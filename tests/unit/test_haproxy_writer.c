@@ -10,7 +10,7 @@
 #include "scratch.h"
 
 #define ROW(backend, n, port, status)                                                              \
-    backend ",n" n "," status ",2,L7OK,192.0.2.1" n ":" port ",0,,\n"
+    backend ",n" n "," status ",2,L7OK,192.0.2.1" n ":" port ",0,,,1\n"
 #define WRITES(port, status)                                                                       \
     HEAD ROW("w", "2", port, status) ROW("w", "1", port, "MAINT") ROW("w", "3", port, "MAINT")
 #define OWN ROW("own", "2", "6379", "UP")

@@ -146,7 +146,8 @@ size_t facts_count_linked(const struct facts *facts)
     size_t count = 0;
 
     for_each_node (node, facts)
-        count += node != primary && facts_is_replicating(node);
+        count += node != primary && facts_is_replicating(node) &&
+                 node->redis.upstream.state != UPSTREAM_UNUSABLE;
     return count;
 }
 
@@ -164,6 +165,8 @@ int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node
 {
     const struct facts_node *primary = facts_primary(facts);
 
+    if (facts_upstream(facts) && node->redis.upstream.has_lag)
+        return (int64_t)node->redis.upstream.lag_bytes;
     if (!primary || !primary->in_report || !facts_link(facts, node))
         return -1;
     /* The other nodes may have been unable to report their offsets. */
@@ -179,7 +182,37 @@ int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node
 
 int64_t facts_lag_s(const struct facts *facts, const struct facts_node *node)
 {
-    return facts_lag_bytes(facts, node) < 0 ? -1 : node->redis.lag_s;
+    if (facts_lag_bytes(facts, node) < 0)
+        return -1;
+    return facts_upstream(facts) ? (int64_t)node->redis.upstream.lag_s : node->redis.lag_s;
+}
+
+const char *facts_upstream(const struct facts *facts)
+{
+    bool has_report = facts->watch == FACTS_RESPONDED;
+
+    if (facts_primary(facts) || (has_report && facts->report.state != REPORT_STANDBY))
+        return NULL;
+    for_each_node (node, facts) {
+        if (*node->redis.upstream.address)
+            return node->redis.upstream.address;
+        if (node->runs && *facts->upstream)
+            return facts->upstream;
+    }
+    return NULL;
+}
+
+int64_t facts_upstream_lag_s(const struct facts *facts)
+{
+    int64_t best_s = -1;
+
+    for_each_node (node, facts) {
+        int64_t lag_s = facts_upstream(facts) ? facts_lag_s(facts, node) : -1;
+
+        if (lag_s >= 0 && (best_s < 0 || lag_s < best_s))
+            best_s = lag_s;
+    }
+    return best_s;
 }
 
 int64_t facts_count_differences(const struct facts_node *node)

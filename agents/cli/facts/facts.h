@@ -186,6 +186,7 @@ struct facts {
     bool has_dc, quorate, maintenance_mode, fencing_disabled;
     bool managed, disabled;                      /* The state of the Redis resource. */
     bool requires_quorum;                        /* Its failover does not wait for fencing. */
+    char upstream[HOST_PORT_SIZE];               /* The parameter, or empty. */
     bool wants_synchronous;                      /* It has synchronous=true. */
     char maintenance_resource[REPORT_NAME_SIZE]; /* Redis or its HAProxy, if in maintenance. */
     char blocked_node[REPORT_NAME_SIZE];         /* Where on-fail=block leaves a failed primary. */
@@ -266,6 +267,12 @@ size_t facts_count_replicas(const struct facts *facts);
 int64_t facts_lag_bytes(const struct facts *facts, const struct facts_node *node);
 /* Returns the age of the oldest write that a replica lacks, in seconds, or -1 if it is unknown. */
 int64_t facts_lag_s(const struct facts *facts, const struct facts_node *node);
+
+/* Returns the address of the upstream if the cluster is running as a standby, or NULL. */
+const char *facts_upstream(const struct facts *facts);
+
+/* Returns the lag of a standby's best server, which a forced takeover would lose, or -1. */
+int64_t facts_upstream_lag_s(const struct facts *facts);
 /* Returns the number of differences between a replica and the primary, or -1 if it is unknown. */
 int64_t facts_count_differences(const struct facts_node *node);
 /* Returns "primary", "replica", "waits", "down" or "offline". These are values of the JSON. */

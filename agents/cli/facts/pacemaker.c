@@ -389,6 +389,7 @@ static void read_synchronous(const struct reader *reader)
     cleanup_strlist struct strlist ids =
         cluster_status_all(reader->cluster, OUR_PRIMITIVES "/@id", "haproxy");
 
+    COPY_TEXT(facts->upstream, pacemaker_param(reader->cluster, facts->resource, "upstream"));
     facts->wants_synchronous = pacemaker_is_synchronous(reader->cluster, facts->resource);
     for (size_t i = 0; i < ids.count; i++) {
         read_gate_routing(reader, ids.item[i]);

@@ -7,7 +7,7 @@
   <port protocol="tcp" port="6379"/>
   <port protocol="udp" port="6379"/>
   <!-- HAProxy: writes, reads and /ready -->
-  <port protocol="tcp" port="6380-6382"/>
+  <port protocol="tcp" port="6380-6383"/>
   <!-- redis-gate -->
   <port protocol="tcp" port="16379"/>
   <!-- Sentinel -->

@@ -145,11 +145,23 @@ static const char *find_own_headline(const struct findings *findings)
     return "";
 }
 
+static const char *standby_headline(const struct facts *facts)
+{
+    int64_t lag_s = facts_upstream_lag_s(facts);
+    const char *line = text_format("Standby of %s, lag %s", facts_upstream(facts),
+                                   lag_s < 0 ? "unknown" : format_age((uint64_t)lag_s));
+
+    return text_format("%s. %zu of %zu connected.", line, facts_count_linked(facts),
+                       facts_count_replicas(facts));
+}
+
 const char *status_headline(const struct view *view)
 {
     const struct finding *worst = view->findings->first;
     const char *headline, *brief, *primary;
 
+    if (facts_upstream(view->facts))
+        return standby_headline(view->facts);
     if (!worst || worst->state == SERVICE_OK)
         return text_own(
             template_expand(FINDING_HEADLINE_WRITABLE, &view->findings->context, TEMPLATE_TEXT));

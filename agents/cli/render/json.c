@@ -179,12 +179,15 @@ void print_json(FILE *out, const struct view *view)
                                          [SERVICE_UNKNOWN] = "unknown"};
     const struct facts *facts = view->facts;
     const struct facts_node *primary = facts_primary(facts);
+    enum service_state state = findings_state(view->findings);
 
     print_json_text(out, "{\"resource\": ", facts->resource);
-    print_json_text(out, ", \"state\": ", states[findings_state(view->findings)]);
+    print_json_text(out, ", \"state\": ",
+                    state == SERVICE_OK && facts_upstream(facts) ? "standby" : states[state]);
     print_json_text(out, ", \"says\": ", status_headline(view));
     print_synchronous(out, facts);
     print_json_text(out, ", \"primary\": ", primary ? primary->name : NULL);
+    print_json_text(out, ", \"upstream\": ", facts_upstream(facts));
     print_json_number(out, ", \"replicas_linked\": ", (int64_t)facts_count_linked(facts));
     print_json_text(out, ", \"writes_off_since\": ", format_utc(view->findings->down_since_s));
     print_nodes(out, facts);

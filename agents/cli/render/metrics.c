@@ -47,6 +47,29 @@ static double downtime_s(const struct view *view)
     return if_known(findings_state(view->findings) != SERVICE_DOWN, 0);
 }
 
+static double is_standby(const struct view *view)
+{
+    return if_known(facts_are_current(view->facts),
+                    facts_upstream(view->facts) || *view->facts->upstream);
+}
+
+static double upstream_links(const struct view *view)
+{
+    size_t count = 0;
+
+    for_each_node (node, view->facts)
+        count += facts_is_replicating(node) && node->redis.upstream.state == UPSTREAM_READY;
+    return if_known(facts_upstream(view->facts) && view->facts->watch == FACTS_RESPONDED,
+                    (double)count);
+}
+
+static double upstream_lag_s(const struct view *view)
+{
+    int64_t lag_s = facts_upstream_lag_s(view->facts);
+
+    return if_known(lag_s >= 0, (double)lag_s);
+}
+
 static double last_change_time_s(const struct view *view)
 {
     uint64_t when_s = facts_last_promotion(&view->facts->report)->when_s;
@@ -307,6 +330,12 @@ static const struct metric {
     {"redis_ha_certificate_end_time_seconds",
      "Unix time at which the local server's certificate expires.",
      .of_resource = certificate_expiry_s},
+    {"redis_ha_standby", "Whether the cluster has an upstream, and so refuses writes.",
+     .of_resource = is_standby},
+    {"redis_ha_upstream_links", "Servers of a standby that replicate from its upstream.",
+     .of_resource = upstream_links},
+    {"redis_ha_upstream_lag_seconds",
+     "How far the best server of a standby is behind its upstream.", .of_resource = upstream_lag_s},
     {"redis_ha_synchronous", "Whether synchronous mode is on and confirms writes.",
      .of_resource = is_synchronous},
     {"redis_ha_unproven_promotions",

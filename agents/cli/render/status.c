@@ -45,7 +45,8 @@ void print_headline(FILE *out, const struct view *view, const char *name)
     };
     enum service_state state = findings_state(view->findings);
     const struct finding *failover = find_recent_failover(view->findings);
-    const char *label = states[state].label;
+    const char *label =
+        state == SERVICE_OK && facts_upstream(view->facts) ? "STANDBY" : states[state].label;
 
     if (isatty(fileno(out)))
         fprintf(out, "\033[%dm%s\033[0m", states[state].color, label);
@@ -71,7 +72,8 @@ static void print_nodes(FILE *out, const struct view *view)
             is_marked[node - facts->nodes] = true;
     }
     /* Without a primary, what matters is which node has which data. */
-    if (facts->watch == FACTS_RESPONDED && !facts_active_primary(facts))
+    if (facts->watch == FACTS_RESPONDED && !facts_active_primary(facts) &&
+        facts_upstream_lag_s(facts) < 0)
         print_datasets(out, facts, is_marked);
     else
         print_replication(out, facts, is_marked);

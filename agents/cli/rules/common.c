@@ -74,7 +74,7 @@ bool awaits_promotion(const struct facts *facts)
 {
     if (facts->watch == FACTS_RESPONDED)
         return facts->report.state == REPORT_ELECTING && !find_unwatched_primary(facts);
-    return facts_are_current(facts) && !facts_primary(facts);
+    return facts_are_current(facts) && !facts_primary(facts) && !facts_upstream(facts);
 }
 
 /* Pacemaker 2.1 lists a primary as unpromoted while its node is in maintenance. */
@@ -162,6 +162,7 @@ void set_context(const struct facts *facts, struct findings *findings)
     set(findings, "here", facts->here);
     set(findings, "other", best_other_node(facts));
     set(findings, "primary", primary ? primary->name : "");
+    set(findings, "upstream", facts_upstream(facts) ? facts_upstream(facts) : "");
     set(findings, "linked", format_integer((int64_t)facts_count_linked(facts)));
     set(findings, "replicas", replicas ? format_integer((int64_t)replicas) : "");
     set(findings, "gate_port", gate ? format_integer(gate->port) : "");

@@ -27,7 +27,7 @@ void rule_stopped_on_purpose(const struct facts *facts, struct findings *finding
         return;
     if (facts->disabled)
         findings_add(findings, FINDING_REDIS_DISABLED, NULL);
-    else if (*facts->locked_by)
+    else if (*facts->locked_by && !facts_upstream(facts))
         finding_escalate(add_maintenance_lock(facts, findings), SERVICE_DOWN);
     if (facts_are_current(facts) && are_all_in_standby(facts))
         findings_add(findings, FINDING_ALL_NODES_STANDBY, NULL);
@@ -55,6 +55,8 @@ static enum finding_id blocked_id(enum rank_reason reason)
         return FINDING_SUCCESSOR_WRITING_AOF;
     case RANK_REASON_DIVERGED:
         return FINDING_FORCED_PROMOTION_MISSED;
+    case RANK_REASON_BEHIND_UPSTREAM:
+        return FINDING_UPSTREAM_DATA_MISSING;
     case RANK_REASON_LAG:
         return FINDING_MAX_LAG_EXCEEDED;
     case RANK_REASON_UNRELATED_DATA:
@@ -190,7 +192,7 @@ void rule_no_primary(const struct facts *facts, struct findings *findings)
 {
     bool has_report = facts->watch == FACTS_RESPONDED;
 
-    if (!facts_are_current(facts) || facts_active_primary(facts))
+    if (!facts_are_current(facts) || facts_active_primary(facts) || facts_upstream(facts))
         return;
     if (findings_state(findings) == SERVICE_DOWN || find_unwatched_primary(facts))
         return;

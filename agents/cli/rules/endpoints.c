@@ -315,8 +315,12 @@ void rule_endpoints(const struct facts *facts, struct findings *findings)
     /* During an outage of the primary or of all proxies, only an endpoint's own faults matter. */
     if (!primary_is_writable(facts) || findings_state(findings) == SERVICE_DOWN) {
         for_each_endpoint (endpoint, facts) {
-            if (!is_reported_as_dependency(findings, endpoint))
-                explain_stopped(endpoint, findings);
+            if (is_reported_as_dependency(findings, endpoint) ||
+                explain_stopped(endpoint, findings))
+                continue;
+            /* A standby needs its address for readers, and for the other site. */
+            if (facts_upstream(facts) && !endpoint->with_primary && !*endpoint->node)
+                explain_unreachable(facts, &(struct assessment){.endpoint = endpoint}, findings);
         }
         return;
     }

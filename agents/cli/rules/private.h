@@ -11,6 +11,9 @@
 /* A state that is younger than this may be part of an ordinary change of the primary. */
 #define SETTLE_S 10
 
+/* Under ordinary load a replica is milliseconds behind, and a burst of writes stays below this. */
+#define LASTING_LAG_S 5
+
 typedef void rule_fn(const struct facts *facts, struct findings *findings);
 typedef void node_rule_fn(const struct facts *facts, const struct facts_node *node,
                           struct findings *findings);
@@ -190,5 +193,9 @@ void set_config_line(struct finding *finding, const struct facts *facts,
 struct finding *add_with_setting(const struct facts *facts, const struct facts_node *node,
                                  struct findings *findings, enum finding_id id, const char *setting,
                                  const char *value);
+
+/* standby.c */
+rule_fn rule_upstream;
+node_rule_fn explain_upstream_link;
 
 #endif

@@ -10,6 +10,7 @@ static rule_fn *const cluster_rules[] = {
     rule_local_view,
     rule_stopped_on_purpose,
     rule_blocked_election,
+    rule_upstream,
     rule_management,
     rule_stalled_ring,
     rule_fencing,
@@ -76,7 +77,9 @@ static void run_node_checks(const struct facts *facts, const struct facts_node *
 static void run_checks(const struct facts *facts, struct findings *findings)
 {
     if (findings_state(findings) == SERVICE_OK)
-        record_passed(findings, "", "clients can write, and all services are running");
+        record_passed(findings, "",
+                      facts_upstream(facts) ? "all servers replicate from the upstream"
+                                            : "clients can write, and all services are running");
     for_each_node (node, facts)
         run_node_checks(facts, node, findings);
     for (const struct cluster_check *check = cluster_checks; check->title; check++) {

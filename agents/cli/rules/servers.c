@@ -8,9 +8,6 @@
 #include "lib/ha/redis_resource/server.h"
 #include <string.h>
 
-/* Under ordinary load a replica is milliseconds behind, and a burst of writes stays below this. */
-#define LASTING_LAG_S 5
-
 /* ---- The server is not running ---- */
 
 /* Returns true if the node is up but Redis is not running there, as opposed to hanging. */
@@ -162,6 +159,19 @@ static void explain_replica(const struct facts *facts, const struct facts_node *
     }
 }
 
+static void explain_standby_server(const struct facts *facts, const struct facts_node *node,
+                                   struct findings *findings)
+{
+    enum protocol_status status = node->redis.status;
+
+    if (node->redis.is_hung)
+        findings_add(findings, FINDING_REPLICA_UNRESPONSIVE, node->name);
+    else if (status == PROTOCOL_STATUS_LOADING || status == PROTOCOL_STATUS_SYNCING)
+        report_progress(node, findings);
+    else
+        explain_upstream_link(facts, node, findings);
+}
+
 void rule_replication(const struct facts *facts, const struct facts_node *node,
                       struct findings *findings)
 {
@@ -183,7 +193,9 @@ void rule_replication(const struct facts *facts, const struct facts_node *node,
                      node->name);
         return;
     }
-    if (!primary && node->redis.status == PROTOCOL_STATUS_LOADING && node->redis.progress.done)
+    if (facts_upstream(facts))
+        explain_standby_server(facts, node, findings);
+    else if (!primary && node->redis.status == PROTOCOL_STATUS_LOADING && node->redis.progress.done)
         report_progress(node, findings);
     if (!primary || node->standby || facts_is_replicating(node))
         return;

@@ -30,7 +30,8 @@ static bool is_down(const struct facts *facts, const struct facts_node *node,
     /* On a proxy node, nothing waits for a local server. */
     if (node->is_proxy && service == &node->haproxy)
         return is_stopped && !node->unclean;
-    return is_stopped && facts_active_primary(facts) && is_settled(facts, node);
+    return is_stopped && (facts_active_primary(facts) || facts_upstream(facts)) &&
+           is_settled(facts, node);
 }
 
 /* ---- HAProxy ---- */

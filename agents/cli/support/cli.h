@@ -37,6 +37,8 @@ int cli_restart(const struct cli_args *args);
 int cli_sync(const struct cli_args *args);
 int cli_backup(const struct cli_args *args);
 int cli_restore(const struct cli_args *args);
+int cli_follow(const struct cli_args *args);
+int cli_take_over(const struct cli_args *args);
 int cli_setup(const struct cli_args *args);
 int cli_password(const struct cli_args *args);
 int cli_node_info(const struct cli_args *args);
@@ -69,6 +71,10 @@ bool cli_wait_writable(const char *resource, int64_t timeout_ms);
 int cli_print_failure(bool changed, const char *reason);
 #define cli_fail(changed, ...) cli_print_failure(changed, text_format(__VA_ARGS__))
 #define cli_refuse(...)        cli_fail(false, __VA_ARGS__)
+#define refuse_unchanged(...)  cli_refuse("%s. Nothing was changed.", text_format(__VA_ARGS__))
+
+/* Asks the operator to type `word`. Returns an exit code, and prints the reason for a refusal. */
+int cli_confirm(const char *word);
 
 /* Returns the IDs of the resources that have a redis-watch on this node. The caller clears them. */
 struct strlist cli_local_resources(void);
@@ -104,6 +110,9 @@ int cli_require_ring(void);
  */
 int cli_require_server(const char *verb);
 
+/* Refuses to continue if the local redis-watch reports a standby. Returns an exit code. */
+int cli_require_active(const struct report *report);
+
 /* Queries the local redis-watch for its report. Prints an error and returns false on failure. */
 bool cli_query_report(const char *resource, struct report *report);
 
@@ -114,7 +123,7 @@ bool cli_query_report(const char *resource, struct report *report);
 bool cli_wait(struct report *report, int64_t timeout_ms, const char *node,
               bool (*condition)(const struct report *report, const char *node));
 
-/* Returns true if the node is a connected replica and its data is from the primary's epoch. */
+/* Returns true if the node is a connected replica and its data is from the newest epoch. */
 bool cli_is_replicating(const struct report *report, const struct report_node *node);
 
 /* Returns true if there is a primary and it accepts writes. */

@@ -206,13 +206,36 @@ bool cli_wait(struct report *report, int64_t timeout_ms, const char *node,
     return true;
 }
 
+int cli_confirm(const char *word)
+{
+    char line[32];
+
+    printf("Type \"%s\" to continue: ", word);
+    fflush(stdout);
+    if (!fgets(line, sizeof(line), stdin) || !str_eq(strtok(line, "\r\n"), word))
+        return cli_refuse("Confirmation did not match. Aborted; nothing was changed.");
+    if (!isatty(STDIN_FILENO))
+        putchar('\n');
+    return CLI_DONE;
+}
+
+int cli_require_active(const struct report *report)
+{
+    if (report->state != REPORT_STANDBY)
+        return CLI_DONE;
+    return refuse_unchanged(
+        "this cluster is a standby, so it has no primary; see redis-ha take-over --help");
+}
+
 bool cli_is_replicating(const struct report *report, const struct report_node *node)
 {
     const struct report_node *primary = report_find(report, report->primary);
 
-    if (!primary || node->presence != REPORT_PRESENT)
+    if (node->presence != REPORT_PRESENT || node->status != PROTOCOL_STATUS_REPLICA)
         return false;
-    return node->status == PROTOCOL_STATUS_REPLICA && node->epoch == primary->epoch;
+    if (report->state == REPORT_STANDBY)
+        return node->epoch && node->epoch == report->standby.epoch;
+    return primary && node->epoch == primary->epoch;
 }
 
 bool cli_accepts_writes(const struct report *report)

@@ -131,10 +131,19 @@ local function review_limit(monitor)
     monitor.limit = math.min(backend:get_stats().scur + free, of_server or math.huge)
 end
 
+-- haproxy-watch sets all weights to 0 in a standby cluster, where no primary is to be expected.
+local function is_standby(backend)
+    for _, server in pairs(core.backends[backend].servers) do
+        if server:get_weight() > 0 then return false end
+    end
+    return true
+end
+
 local function run_monitor(monitor)
     while not is_stopping() do
         review_link(monitor)
         review_limit(monitor)
+        monitor.is_standby = is_standby(monitor.backend)
         core.msleep(REVIEW_MS)
     end
     if monitor.link then disconnect(monitor) end -- It would keep the worker running.
@@ -193,6 +202,9 @@ local function hold(txn)
     local held_since_ms = txn:get_priv()
     local is_new = not held_since_ms or is_within(held_since_ms, REVIEW_MS)
 
+    if servers == 0 and monitors[backend] and monitors[backend].is_standby then
+        return held_since_ms and release(act.DENY) or act.DENY
+    end
     if not held_since_ms and is_full(txn, backend) then return act.DENY end
     -- Such a client cannot be held. The server may be healthy, so it gets what it would have anyway.
     if servers == 1 and not has_primary and is_new and not is_client_waiting(txn) then

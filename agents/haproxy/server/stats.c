@@ -65,7 +65,8 @@ pid_t haproxy_worker_pid(const char *reply)
 /* ---- show stat ---- */
 
 static const char *const column_names[HAPROXY_COLUMNS] = {
-    "pxname", "svname", "status", "type", "check_status", "last_chk", "addr", "scur", "slim"};
+    "pxname",   "svname", "status", "type", "check_status",
+    "last_chk", "addr",   "scur",   "slim", "uweight"};
 
 /*
  * Unquotes the next CSV field in place and returns it, or NULL at the end of the line. A quoted

@@ -31,7 +31,8 @@ enum haproxy_column {
     HAPROXY_CHECK_TEXT,
     HAPROXY_ADDRESS,
     HAPROXY_SESSIONS,
-    HAPROXY_LIMIT, /* The session limit. */
+    HAPROXY_LIMIT,  /* The session limit. */
+    HAPROXY_WEIGHT, /* As it was set. The effective weight does not change during maintenance. */
     HAPROXY_COLUMNS,
 };
 struct haproxy_row {

@@ -106,6 +106,37 @@ static bool must_disconnect(const struct backend *backend, const struct route *r
     return !server || !str_eq(server->node, finishing);
 }
 
+/* hold.lua refuses clients at once while no server of their backend has any weight. */
+static void plan_refusal(struct plan *plan, const struct haproxy_row *row, bool is_standby)
+{
+    cleanup_free char *name = haproxy_row_name(row);
+
+    if (haproxy_row_has_status(row, "MAINT") &&
+        str_eq(row->field[HAPROXY_WEIGHT], "0") != is_standby)
+        strlist_add(&plan->enable, xasprintf("set weight %s %d%%;", name, is_standby ? 0 : 100));
+}
+
+/*
+ * The health checks expect a primary that pings its replicas often, so they would reject every
+ * server of a standby. They are suspended until there is a primary again.
+ */
+static void plan_check(struct plan *plan, const struct haproxy_row *row, const struct route *route,
+                       bool should_pass)
+{
+    cleanup_free char *name = haproxy_row_name(row);
+    bool is_checked = *row->field[HAPROXY_CHECK];
+
+    if (haproxy_row_has_status(row, "MAINT"))
+        return;
+    if (route->is_standby && (is_checked || haproxy_row_has_status(row, "DOWN")))
+        strlist_add(&plan->enable,
+                    xasprintf("enable health %s;set server %s health up;disable health %s;", name,
+                              name, name));
+    else if (route_primary(route) && !is_checked)
+        strlist_add(&plan->enable, xasprintf("enable health %s;set server %s health %s;", name,
+                                             name, should_pass ? "up" : "down"));
+}
+
 static void plan_server(struct plan *plan, const struct haproxy_row *row,
                         const struct backend *backend, const struct route *route,
                         const struct route_server *server, const char *finishing)
@@ -115,6 +146,11 @@ static void plan_server(struct plan *plan, const struct haproxy_row *row,
     if (server)
         target = backend_target(backend, route, server);
     limit_clients(plan, row, target.max_clients);
+    if (backend->kind == BACKEND_PRIMARY)
+        plan_refusal(plan, row, route->is_standby);
+    else if (target.is_enabled)
+        plan_check(plan, row, route,
+                   backend->kind == BACKEND_REPLICAS || server == route_primary(route));
     if (server && !haproxy_row_has_address(row, server->host, target.port))
         readdress(plan, row, server, target.port);
     else if (target.is_enabled)

@@ -19,6 +19,14 @@ static bool are_all_open(const struct route_table *routes)
     return true;
 }
 
+static bool are_all_standby(const struct route_table *routes)
+{
+    for (size_t i = 0; i < routes->count; i++)
+        if (!routes->route[i].is_standby)
+            return false;
+    return true;
+}
+
 static const char *find_obstacle(struct readiness *readiness, const char *run_dir,
                                  const struct route_table *routes)
 {
@@ -39,7 +47,9 @@ static const char *find_obstacle(struct readiness *readiness, const char *run_di
         return "it is unreachable, or cannot reach a primary";
     if (is_outdone)
         return "its HAProxy is degraded, and that of another node is not";
-    return routes->count ? NULL : "it has no route yet";
+    if (!routes->count)
+        return "it has no route yet";
+    return are_all_standby(routes) ? "the cluster is a standby" : NULL;
 }
 
 void readiness_update(struct readiness *readiness, const char *run_dir, struct backends *backends)

@@ -16,7 +16,7 @@
 
 #define REQUEST_MS 1000 /* The timeout of each request to HAProxy. */
 #define LOCK_MS    1000 /* A reload that takes longer does not hold up a failover. */
-#define ROUNDS     3    /* These change an address, enable that server, and read it back. */
+#define ROUNDS     4    /* These set an address, the state and the check, and read it all back. */
 
 struct pass {
     struct writer *writer;

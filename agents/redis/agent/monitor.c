@@ -219,7 +219,8 @@ static void check_role(const struct redis_server *server, struct redis_view *vie
     if (view->state != REDIS_PRIMARY)
         return;
     condition_end(server->context, REDIS_CONDITION_LINK_DOWN);
-    if (is_deep_check(server) && !is_paused)
+    /* `redis-ha follow` pauses a primary too, and its demotion would wait for this test. */
+    if (is_deep_check(server) && !is_paused && !server->params->upstream)
         input->write_error = test_write(server, view);
 }
 
@@ -463,7 +464,8 @@ static enum ocf_exit run_pending_restart(const struct redis_server *server,
 }
 
 /*
- * Returns true if a failed primary is being monitored as a replica. Pacemaker 2.1.5 records a
+ * Returns true if a primary that has failed, or has an upstream, is being monitored as a replica.
+ * Pacemaker 2.1.5 records a
  * reload-agent as a start, which replaces its record of the promotion. When the role moves, it may
  * then assume that this server is already demoted, and run a monitor for the Unpromoted role
  * instead of a demotion.
@@ -471,7 +473,7 @@ static enum ocf_exit run_pending_restart(const struct redis_server *server,
 static bool is_demotion_missing(const struct redis_server *server, const struct redis_view *view,
                                 const struct redis_watch_status *watch)
 {
-    if (!has_crashed(view) && watch->state != REDIS_WATCH_HUNG)
+    if (!has_crashed(view) && watch->state != REDIS_WATCH_HUNG && !server->params->upstream)
         return false;
     return server->context->for_unpromoted && redis_is_promoted(server);
 }
@@ -484,8 +486,10 @@ static enum ocf_exit run_missing_demotion(const struct redis_server *server,
 
     if (watch->state == REDIS_WATCH_HUNG)
         rc = redis_demote_hung(server, watch, view);
-    else
+    else if (has_crashed(view))
         rc = redis_demote_crashed(server, watch, view);
+    else
+        rc = redis_demote_server(server, watch, view);
     log_notice(
         "Pacemaker moved the role without a demote action; the monitor ran the demotion instead");
     if (!rc)

@@ -339,7 +339,8 @@ void redis_set_replication_credentials(const struct redis_server *server, struct
     const struct credentials *credentials = &server->credentials;
     int rc = 0;
 
-    if (!server->params->auth_file)
+    /* In a standby, redis-watch sets them for each link. */
+    if (!server->params->auth_file || server->params->upstream)
         return;
     if (credentials->replication_username)
         rc = redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "masteruser",

@@ -22,6 +22,9 @@ bool redis_has_link(const struct redis_server *server, const struct redis_info *
     int64_t period =
         redis_conf_number(server->conf, "repl-ping-replica-period", 1, INT32_MAX, PING_PERIOD_S);
 
+    /* The period of an upstream is not ours, and redis-watch measures the lag behind it. */
+    if (server->params->upstream)
+        return info->link_up;
     if (server->context->check_level < OCF_CHECK_LEVEL_DEEP)
         period *= 2;
     if (period < server->params->down_after_ms / 1000)

@@ -4,6 +4,7 @@
  * trusted, unlike anything that a server sends.
  */
 #include "agents/redis/inspect/sync.h"
+#include "agents/redis/inspect/upstream.h"
 #include "lib/ha/redis_resource/differences.h"
 #include "lib/ha/redis_resource/inspect.h"
 #include "lib/ha/redis_resource/login.h"
@@ -85,6 +86,26 @@ static void copy(const struct strlist *request, const struct login *login, struc
     struct redis_endpoint target = login_endpoint(login, to.host, to.port, false);
 
     sync_serve(request, &source, &target, reply);
+}
+
+static void examine_upstream(const struct strlist *request, const struct login *login,
+                             struct strlist *reply)
+{
+    struct address from = parse_address(strlist_lookup(request, INSPECT_PRIMARY));
+    struct address to = parse_address(strlist_lookup(request, INSPECT_REPLICA));
+    struct redis_endpoint local =
+        login_endpoint(login, to.host, to.port, strlist_lookup(request, LOGIN_OWNER));
+    struct redis_endpoint upstream = login_endpoint(login, from.host, from.port, false);
+    struct redis_endpoint as_replica = upstream;
+    struct upstream_status status = {0};
+
+    upstream.username = strlist_lookup(request, INSPECT_UPSTREAM_USER);
+    upstream.password = strlist_lookup(request, INSPECT_UPSTREAM_PASSWORD);
+    as_replica.username = strlist_lookup(request, INSPECT_REPLICATION_USER);
+    as_replica.password = strlist_lookup(request, INSPECT_REPLICATION_PASSWORD);
+    upstream_examine(&upstream, strlist_lookup(request, INSPECT_TEST) ? &as_replica : NULL, &local,
+                     deadline_in(timeout_of(request)), &status);
+    fields_to_list(upstream_status_fields, &status, reply);
 }
 
 /* ---- Finding users ---- */
@@ -187,6 +208,8 @@ static void handle(const struct strlist *request, struct strlist *reply)
         compare(request, &login, reply);
     else if (str_eq(task, INSPECT_TASK_SYNC))
         copy(request, &login, reply);
+    else if (str_eq(task, INSPECT_TASK_UPSTREAM))
+        examine_upstream(request, &login, reply);
     else if (str_eq(task, INSPECT_TASK_USERS))
         find_users(request, &login, reply);
     else if (str_eq(task, INSPECT_TASK_PROBE))

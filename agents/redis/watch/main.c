@@ -35,6 +35,7 @@
 #include "agents/redis/watch/server/disk_probe.h"
 #include "agents/redis/watch/server/file_keeper.h"
 #include "agents/redis/watch/server/process.h"
+#include "agents/redis/watch/server/upstream.h"
 #include "agents/redis/watch/server/witness.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
@@ -136,6 +137,7 @@ static void pass_on_requests(struct history *history, struct protocol *machine)
 /* These modules follow the effects, because they act on what the server has been told. */
 static void update_after_effects(struct watch *watch)
 {
+    upstream_update(watch->upstream);
     gate_mode_update(watch->gate_mode);
     drain_update(watch->drain);
     route_publisher_update(watch->route_publisher);

@@ -44,6 +44,7 @@ static void reconfigure(struct protocol *p, const struct protocol_config *config
     p->config.down_after_ms = config->down_after_ms;
     p->config.node_down_after_ms = config->node_down_after_ms;
     p->config.startup_wait_ms = config->startup_wait_ms;
+    p->config.upstream = config->upstream;
     p->config.max_lag = config->max_lag;
     p->config.synchronous = config->synchronous;
     p->config.requires_quorum = config->requires_quorum;
@@ -171,6 +172,8 @@ static void dispatch_completion(struct protocol *p, const struct protocol_event 
         protocol_on_set_aside(p, event->number);
     else if (event->kind == PROTOCOL_EVENT_DISK_PROBED)
         protocol_on_disk_probed(p, event->number);
+    else if (event->kind == PROTOCOL_EVENT_UPSTREAM)
+        protocol_on_upstream(p, &event->upstream, event->at_ms);
     else
         protocol_on_confirmed(p, event->number);
 }
@@ -222,6 +225,7 @@ static void dispatch(struct protocol *p, const struct protocol_event *event)
     case PROTOCOL_EVENT_FILE:
     case PROTOCOL_EVENT_SET_ASIDE:
     case PROTOCOL_EVENT_DISK_PROBED:
+    case PROTOCOL_EVENT_UPSTREAM:
     case PROTOCOL_EVENT_CONFIRMED:
         dispatch_completion(p, event);
         break;
@@ -254,6 +258,7 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_vote(p);
     protocol_reconcile_startup(p);
     protocol_reconcile_election(p);
+    protocol_reconcile_standby(p);
     /* This precedes the claim module so that no claim starts in the event that ends another. */
     protocol_consider_early_promotion(p);
     protocol_reconcile_claim(p);
@@ -266,7 +271,7 @@ static void reconcile(struct protocol *p)
     protocol_reconcile_reload(p);
     protocol_reconcile_handover(p);
     protocol_reconcile_pause(p, protocol_role_pause_reasons(p));
-    protocol_reconcile_role(p);
+    protocol_reconcile_role(p, protocol_follow_upstream(p));
     protocol_reconcile_min_replicas(p);
     protocol_reconcile_witness(p);
     protocol_reconcile_file(p);

@@ -39,7 +39,7 @@ static void sort(struct strlist *list, const char *separator)
     list->count = kept;
 }
 
-static void parse_info(struct strlist *reply, struct running_config *config)
+void running_config_parse_info(struct strlist *reply, struct running_config *config)
 {
     char *state = NULL, name[128], version[32];
     struct redis_info info;
@@ -88,7 +88,7 @@ static const struct part {
     const char *argv[4];
     void (*parse)(struct strlist *reply, struct running_config *config);
 } parts[] = {
-    {REPORT_UNKNOWN_MODULES, {"INFO"}, parse_info},
+    {REPORT_UNKNOWN_MODULES, {"INFO"}, running_config_parse_info},
     {REPORT_UNKNOWN_USERS, {"ACL", "LIST"}, parse_users},
     {REPORT_UNKNOWN_SETTINGS, {"CONFIG", "GET", "*"}, parse_settings},
 };

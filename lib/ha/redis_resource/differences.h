@@ -30,6 +30,8 @@ struct running_config {
  */
 int running_config_read(const struct redis_endpoint *endpoint, struct deadline deadline,
                         struct running_config *config);
+/* Reads the version and the modules from the reply to INFO, which is modified. */
+void running_config_parse_info(struct strlist *reply, struct running_config *config);
 void running_config_clear(struct running_config *config);
 #define cleanup_running_config __attribute__((cleanup(running_config_clear)))
 

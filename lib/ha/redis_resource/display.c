@@ -32,6 +32,7 @@ const char *const redis_cause_names[] = {
     [REDIS_CAUSE_KILLED] = "killed",
     [REDIS_CAUSE_GATE] = "gate",
     [REDIS_CAUSE_RECONFIGURED] = "reconfigured",
+    [REDIS_CAUSE_TAKEOVER] = "takeover",
 };
 
 const char *const startup_wait_names[] = {
@@ -99,13 +100,16 @@ static const struct field totals_fields[] = {
 static const struct {
     const char *keyword;
     const struct field *fields;
-    size_t offset; /* Of the struct that the table describes. */
+    size_t offset;    /* Of the struct that the table describes. */
+    bool is_optional; /* That struct begins with a text, and is left out if that is empty. */
 } lines[] = {
-    {"server", server_fields, 0},
-    {"promotion", promotion_fields, 0},
-    {"ended", ended_fields, 0},
-    {"totals", totals_fields, 0},
-    {"info", info_values_fields, offsetof(struct display_record, info)},
+    {"server", server_fields, 0, false},
+    {"promotion", promotion_fields, 0, false},
+    {"ended", ended_fields, 0, false},
+    {"totals", totals_fields, 0, false},
+    {"upstream", upstream_status_fields, offsetof(struct display_record, upstream), true},
+    {"tested", upstream_status_fields, offsetof(struct display_record, tested), true},
+    {"info", info_values_fields, offsetof(struct display_record, info), false},
 };
 
 size_t display_write(const struct display_record *record, void *bytes, size_t size)
@@ -116,9 +120,12 @@ size_t display_write(const struct display_record *record, void *bytes, size_t si
 
     if (!out)
         abort();
-    for (size_t i = 0; i < ARRAY_SIZE(lines); i++)
-        fields_print(out, lines[i].keyword, lines[i].fields,
-                     (const char *)record + lines[i].offset);
+    for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
+        const char *values = (const char *)record + lines[i].offset;
+
+        if (!lines[i].is_optional || *values)
+            fields_print(out, lines[i].keyword, lines[i].fields, values);
+    }
     if (fclose(out))
         abort();
     while (length && (length > size || text[length - 1] != '\n'))

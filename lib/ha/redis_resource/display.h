@@ -9,6 +9,7 @@
 
 #include "lib/ha/protocol/protocol.h"
 #include "lib/ha/redis_resource/info_values.h"
+#include "lib/ha/redis_resource/upstream.h"
 
 /* The status of a server as it is displayed to the operator. */
 enum protocol_status {
@@ -38,8 +39,9 @@ enum redis_cause {
     REDIS_CAUSE_KILLED,       /* redis-watch killed a primary that did not pause */
     REDIS_CAUSE_GATE,         /* The primary's gate had failed */
     REDIS_CAUSE_RECONFIGURED, /* The same primary continues with another mode or other servers */
+    REDIS_CAUSE_TAKEOVER,     /* The cluster had been a standby */
 };
-#define REDIS_CAUSE_LAST REDIS_CAUSE_RECONFIGURED
+#define REDIS_CAUSE_LAST REDIS_CAUSE_TAKEOVER
 
 /* The keywords of the enumerations. Those of a status are also the node attribute's values. */
 extern const char *const report_status_names[PROTOCOL_STATUS_SEALED + 1];
@@ -100,6 +102,7 @@ struct display_record {
     struct redis_last_offset last_offset; /* The last write of that epoch */
     struct redis_totals totals;
     struct info_values info;
+    struct upstream_status upstream, tested; /* The last probe, and a recent test */
 };
 
 /*

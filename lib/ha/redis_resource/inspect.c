@@ -133,6 +133,46 @@ int inspect_compare(struct unprivileged *inspector, const struct strlist *reques
     return inspect_read_comparison(&reply, result) ? 0 : reject_reply(inspector);
 }
 
+/* ---- Examining an upstream ---- */
+
+static void add_if_set(struct strlist *request, const char *name, const char *value)
+{
+    if (value)
+        strlist_add(request, xasprintf("%s=%s", name, value));
+}
+
+void inspect_request_upstream(const struct redis_endpoint *local,
+                              const struct upstream_login *login, bool is_test, int64_t timeout_ms,
+                              struct strlist *request)
+{
+    begin_request(INSPECT_TASK_UPSTREAM, timeout_ms, request);
+    add_servers(local, login->host, login->endpoint.port, request);
+    add_if_set(request, INSPECT_UPSTREAM_USER, login->credentials.username);
+    add_if_set(request, INSPECT_UPSTREAM_PASSWORD, login->credentials.password);
+    if (!is_test)
+        return;
+    add_if_set(request, INSPECT_TEST, "1");
+    add_if_set(request, INSPECT_REPLICATION_USER, login->credentials.replication_username);
+    add_if_set(request, INSPECT_REPLICATION_PASSWORD, login->credentials.replication_password);
+}
+
+int inspect_upstream(struct unprivileged *inspector, const struct strlist *request,
+                     struct upstream_status *status)
+{
+    cleanup_strlist struct strlist reply = {0};
+    struct upstream_status found = {0};
+    int rc = call(inspector, request, &reply);
+
+    if (rc)
+        return rc;
+    if (fields_from_list(&reply, upstream_status_fields, &found))
+        return reject_reply(inspector);
+    memcpy(found.address, status->address, sizeof(found.address));
+    found.test_id = status->test_id;
+    *status = found;
+    return 0;
+}
+
 /* ---- Finding users ---- */
 
 int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoint *server,

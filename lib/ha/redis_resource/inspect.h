@@ -21,6 +21,26 @@
 #define INSPECT_TIMEOUT "timeout-ms"
 #define INSPECT_ERROR   "error" /* In a reply: a positive errno value, or 0. */
 
+/* ---- Examining an upstream ---- */
+
+#define INSPECT_TASK_UPSTREAM     "upstream"
+#define INSPECT_UPSTREAM_USER     "upstream-user"
+#define INSPECT_UPSTREAM_PASSWORD "upstream-password"
+#define INSPECT_TEST                                                                               \
+    "test" /* If this is present, the next two are tested as a replica's login.                    \
+            */
+#define INSPECT_REPLICATION_USER     "replication-user"
+#define INSPECT_REPLICATION_PASSWORD "replication-password"
+
+/* Fills an empty request, which then contains secrets. */
+void inspect_request_upstream(const struct redis_endpoint *local,
+                              const struct upstream_login *login, bool is_test, int64_t timeout_ms,
+                              struct strlist *request);
+/* Sets *status except for `address` and `test_id`. Returns 0, or an error of unprivileged_call().
+ */
+int inspect_upstream(struct unprivileged *inspector, const struct strlist *request,
+                     struct upstream_status *status);
+
 /* ---- Comparing a replica with the primary ---- */
 
 #define INSPECT_TASK_COMPARE "compare"

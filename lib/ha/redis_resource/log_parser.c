@@ -167,6 +167,7 @@ static const char *shorten(const char *message)
 char *redis_log_link_error(char *log)
 {
     static const char detached[] = " " REDIS_DETACHED_HOST ":" REDIS_DETACHED_PORT;
+    static const char retired[] = " " REDIS_DETACHED_HOST ":" REDIS_RETIRED_PORT;
     const char *error = NULL, *previous_warning = NULL;
     bool is_detached = false;
     char *state = NULL;
@@ -179,7 +180,7 @@ char *redis_log_link_error(char *log)
             continue;
         if (strstr(text, "onnecting to ")) {
             /* A detached replica logs a refused connection every second, which is expected. */
-            is_detached = ends_with(text, detached);
+            is_detached = ends_with(text, detached) || ends_with(text, retired);
         } else if (is_warning && !is_detached && is_replication_error(text)) {
             /* If an RDB file cannot be loaded, the cause is in the preceding line. */
             bool has_earlier_cause = previous_warning && str_starts(text, "Failed trying to load");

@@ -144,6 +144,30 @@ const struct param redis_param_table[] = {
             "been disconnected before the outage. It has no effect in synchronous mode.",
     },
     {
+        .name = "upstream",
+        .type = PARAM_HOST_PORT,
+        .offset = OFFSET(upstream),
+        .default_description = "none; the cluster accepts writes",
+        .reloadable = true,
+        .shortdesc = "Address that a standby cluster replicates from",
+        .longdesc = "HOST:PORT of a Redis or Valkey server, or of the replication port of another "
+                    "cluster. While this is set, the cluster is a standby: every server replicates "
+                    "from that address, and none is promoted.\n\nSet it with `redis-ha follow`, "
+                    "and remove it with `redis-ha take-over`. If you remove it yourself, nothing "
+                    "stops the upstream from accepting writes too.",
+    },
+    {
+        .name = "upstream_auth_file",
+        .type = PARAM_PATH,
+        .offset = OFFSET(upstream_auth_file),
+        .default_description = "none; the cluster's own credentials are used",
+        .reloadable = true,
+        .shortdesc = "Credentials file for the upstream",
+        .longdesc =
+            "Full path of a file like auth_file, with the credentials for the upstream. Every node "
+            "that runs a server needs it. A change of its contents applies at once.",
+    },
+    {
         .name = "max_lag",
         .type = PARAM_BYTES,
         .offset = OFFSET(max_lag_bytes),

@@ -16,6 +16,7 @@ struct redis_params {
     int64_t port;        /* 0 selects the port in redis.conf. */
     const char *address; /* NULL selects this node's address (lib/ha/resource/address.h). */
     const char *auth_file;
+    const char *upstream, *upstream_auth_file;
     int64_t down_after_ms;
     int64_t node_down_after_ms; /* 0 leaves the detection of a lost node to Corosync. */
     int64_t startup_wait_s;     /* 0 disables the limit. */

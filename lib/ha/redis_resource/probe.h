@@ -75,10 +75,19 @@ bool redis_find_running(const struct redis_server *server, struct proc_id *id);
 #define REDIS_DETACHED_HOST "127.0.0.1"
 #define REDIS_DETACHED_PORT "1"
 
-static inline bool redis_is_detached(const struct redis_info *info)
+/* With this port instead, it shows a standby that it has stopped accepting writes for good. */
+#define REDIS_RETIRED_PORT "2"
+
+static inline bool redis_has_retired(const struct redis_info *info)
 {
     return str_eq(info->primary_host, REDIS_DETACHED_HOST) &&
-           info->primary_port == atoi(REDIS_DETACHED_PORT);
+           info->primary_port == atoi(REDIS_RETIRED_PORT);
+}
+
+static inline bool redis_is_detached(const struct redis_info *info)
+{
+    return redis_has_retired(info) || (str_eq(info->primary_host, REDIS_DETACHED_HOST) &&
+                                       info->primary_port == atoi(REDIS_DETACHED_PORT));
 }
 
 /*

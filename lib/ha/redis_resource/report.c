@@ -21,9 +21,8 @@
 #define DETAILS_MAX (REPORT_TEXT_MAX / 2)
 
 static const char *const state_names[] = {
-    [REPORT_HAS_PRIMARY] = "has-primary",
-    [REPORT_ELECTING] = "electing",
-    [REPORT_BLOCKED] = "blocked",
+    [REPORT_HAS_PRIMARY] = "has-primary", [REPORT_ELECTING] = "electing",
+    [REPORT_BLOCKED] = "blocked",         [REPORT_STANDBY] = "standby",
     [REPORT_NO_QUORUM] = "no-quorum",
 };
 
@@ -41,6 +40,7 @@ static const char *const reason_names[] = {
     [RANK_REASON_AOF_INCOMPLETE] = "aof-incomplete",
     [RANK_REASON_DIVERGED] = "diverged",
     [RANK_REASON_LOAD_ERRORS] = "load-errors",
+    [RANK_REASON_BEHIND_UPSTREAM] = "behind-upstream",
 };
 
 static const char *const presence_names[] = {
@@ -93,6 +93,9 @@ static const struct field header_fields[] = {
     FIELD("obstacle", struct report, obstacle),
     FIELD("startup-wait", struct report, startup_wait, FIELD_KEYWORDS(startup_wait_names)),
     FIELD("wait-left", struct report, wait_left_s),
+    FIELD("upstream-epoch", struct report, standby.epoch, .omits_zero = true),
+    FIELD("retired", struct report, standby.retired.byte),
+    FIELD("replacing-epoch", struct report, standby.replacing_epoch, .omits_zero = true),
     {0},
 };
 
@@ -248,6 +251,10 @@ static void write_node(FILE *out, const char *keyword, const struct report_node 
     fields_print(out, "info", info_values_fields, &node->info);
     if (node->path.blocked || node->path.unfit)
         fields_print(out, "path", path_fields, &node->path);
+    if (*node->upstream.address)
+        fields_print(out, "upstream", upstream_status_fields, &node->upstream);
+    if (*node->tested.address)
+        fields_print(out, "tested", upstream_status_fields, &node->tested);
     fprintf(out, "gate %s\n", gate);
     report_write_comparison(out, &node->comparison);
 }
@@ -304,6 +311,10 @@ static int read_node_details(const char *line, struct report_node *node)
 {
     if (str_starts(line, "dataset "))
         return fields_parse(line, dataset_fields, &node->dataset);
+    if (str_starts(line, "upstream "))
+        return fields_parse(line, upstream_status_fields, &node->upstream);
+    if (str_starts(line, "tested "))
+        return fields_parse(line, upstream_status_fields, &node->tested);
     if (str_starts(line, "peer "))
         return fields_parse(line, peer_fields, &node->peer);
     if (str_starts(line, "info "))

@@ -27,6 +27,7 @@ enum report_state {
     REPORT_HAS_PRIMARY, /* There is a primary, although it may not accept writes at the moment. */
     REPORT_ELECTING,    /* An election is in progress. */
     REPORT_BLOCKED,     /* There is no election until the awaited nodes return or are given up. */
+    REPORT_STANDBY,     /* There is no primary, because the cluster has an upstream. */
     REPORT_NO_QUORUM,   /* The reporting node has no quorum, and knows nothing about the others. */
     REPORT_STATES
 };
@@ -154,7 +155,8 @@ struct report_node {
     bool awaits_disk;  /* The server or the epoch file is waiting for a disk. */
     bool is_last_copy; /* The server is hung, but is not killed. */
     struct load_progress progress;
-    uint64_t set_aside_epoch, damaged; /* See struct display_record. */
+    struct upstream_status upstream, tested; /* See struct display_record. */
+    uint64_t set_aside_epoch, damaged;       /* See struct display_record. */
 };
 
 struct report_promotion {
@@ -177,6 +179,13 @@ struct report_endpoint_probe {
     int port;
     int error;               /* An errno value, or 0 if a Redis server responded. */
     uint64_t last_success_s; /* The last successful probe from that node, or 0 if there was none. */
+};
+
+/* The epochs that the data of an upstream belong to. */
+struct report_standby {
+    uint64_t epoch;              /* The newest epoch if it is such a one, or 0. */
+    struct redis_replid retired; /* Its servers have this stream to the end, or this is zero. */
+    uint64_t replacing_epoch;    /* An upstream has replaced the data of all earlier epochs. */
 };
 
 #define REPORT_FOREIGN_MAX 16
@@ -223,6 +232,7 @@ struct report {
     size_t foreign_count;
     char foreign[REPORT_FOREIGN_MAX][REPORT_NAME_SIZE];
     struct report_heartbeats heartbeats;
+    struct report_standby standby;
     /* Why the scheduler last ruled out an early promotion of the local replica, or empty. */
     char obstacle[160];
 };

@@ -432,6 +432,10 @@ enum ocf_exit redis_server_validate(const struct redis_server *server)
         return ocf_fail(OCF_ERR_ARGS,
                         "port: 0 and no `unixsocket` in %s; expected a port or a socket",
                         server->config);
+    if (server->params->upstream && server->mode == REDIS_MODE_PLAIN)
+        return ocf_fail(OCF_ERR_ARGS,
+                        "upstream: \"%s\" is set on a plain resource; expected a promotable clone",
+                        server->params->upstream);
     return server->mode == REDIS_MODE_PROMOTABLE ? validate_for_replicas(server) : OCF_SUCCESS;
 }
 

@@ -34,6 +34,7 @@ static const struct field header_fields[] = {
     FIELD("epoch", struct route, epoch, .is_required = true, .max = ROUTE_EPOCH_MAX),
     FIELD("serial", struct route, serial, .is_required = true),
     FIELD("max-clients", struct route, max_clients, .omits_zero = true, .max = INT32_MAX),
+    FIELD("standby", struct route, is_standby, .omits_zero = true),
     FIELD("state", struct route, state, .is_required = true, FIELD_KEYWORDS(route_state_names)),
     {0},
 };

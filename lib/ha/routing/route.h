@@ -55,6 +55,7 @@ struct route {
     uint64_t serial;
     enum route_state state;
     int gate_port;
+    bool is_standby; /* No primary is expected, because the cluster has an upstream. */
     int max_clients; /* How many each HAProxy may send to the primary, or 0 if unknown. */
     /* All servers of the resource. Unless the state is ROUTE_NONE, the first is the primary. */
     size_t count;

@@ -177,6 +177,7 @@ const char *format_cause(const struct report_promotion *promotion)
         [REDIS_CAUSE_FULL] = "%s could not accept writes (full disk or maxmemory)",
         [REDIS_CAUSE_GATE] = "redis-gate on %s failed",
         [REDIS_CAUSE_RECONFIGURED] = "synchronous mode was switched, or its servers changed",
+        [REDIS_CAUSE_TAKEOVER] = "takeover from the upstream",
         [REDIS_CAUSE_DETACHED] = "%s was partitioned or demoted",
         [REDIS_CAUSE_UNREACHABLE] = "%s was unreachable for clients",
         [REDIS_CAUSE_KILLED] = "Redis on %s was killed because its writes could not be paused",

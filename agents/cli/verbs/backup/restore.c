@@ -31,8 +31,6 @@
 #define POLL_MS      200
 #define SETTLE_MS    10000
 
-#define refuse_unchanged(...) cli_refuse("%s. Nothing was changed.", text_format(__VA_ARGS__))
-
 static const char *join_names(const struct strlist *names)
 {
     return text_own(strlist_join((const char *const *)names->item, ", ", " and "));
@@ -162,6 +160,9 @@ static int check_cluster(struct restore *run, unsigned preflight_flags)
         return refuse_unchanged("this node has no quorum");
     if (!facts->managed)
         return refuse_unchanged("Redis is currently not managed by Pacemaker; see redis-ha status");
+    if (*facts->upstream)
+        return refuse_unchanged("this cluster is a standby of %s; run redis-ha take-over first",
+                                facts->upstream);
     strlist_clear(&run->replicas);
     for_each_node (node, facts) {
         if (node->unclean)
@@ -296,22 +297,14 @@ static void describe_cluster(const struct restore *run)
 
 static int ask_for_confirmation(const struct restore *run)
 {
-    char line[32];
-
     putchar('\n');
     describe_backup(run);
     if (restore_check_memory(run) != CLI_DONE)
         return CLI_NOT_DONE;
     describe_cluster(run);
-    printf("This replaces the dataset of %s on all nodes. All writes since the backup are lost.\n"
-           "Type \"restore\" to continue: ",
+    printf("This replaces the dataset of %s on all nodes. All writes since the backup are lost.\n",
            run->facts->resource);
-    fflush(stdout);
-    if (!fgets(line, sizeof(line), stdin) || !str_eq(strtok(line, "\r\n"), "restore"))
-        return cli_refuse("Confirmation did not match. Aborted; nothing was changed.");
-    if (!isatty(STDIN_FILENO))
-        putchar('\n');
-    return CLI_DONE;
+    return cli_confirm("restore");
 }
 
 /* ---- Step 2: the backup for a rollback ---- */

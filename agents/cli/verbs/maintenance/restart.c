@@ -222,6 +222,15 @@ static bool wait_for_replicas(struct restart *run)
     }
 }
 
+/* Without its upstream, a standby may have the only copies of the data. */
+static bool is_upstream_usable(const struct report *report)
+{
+    for_each_node (node, report)
+        if (node->upstream.state == UPSTREAM_READY)
+            return true;
+    return false;
+}
+
 /*
  * Returns true if the state of the primary allows the restart to continue. A primary may refuse
  * writes precisely because it lacks the replica that is being repaired.
@@ -232,6 +241,8 @@ static bool is_primary_usable(const struct restart *run)
 
     if (cli_accepts_writes(report))
         return true;
+    if (report->state == REPORT_STANDBY)
+        return is_upstream_usable(report);
     return run->is_repair && report->state == REPORT_HAS_PRIMARY;
 }
 
@@ -400,7 +411,10 @@ static bool start_server(struct restart *run, const char *name)
     if (str_eq(run->lock.report.primary, name))
         print_step(name, "started, and has been promoted", begun_ms);
     else
-        print_step(name, text_format("started, replicates from %s", run->lock.report.primary),
+        print_step(name,
+                   text_format("started, replicates from %s", *run->lock.report.primary
+                                                                  ? run->lock.report.primary
+                                                                  : "the upstream"),
                    begun_ms);
     return true;
 }
@@ -515,7 +529,10 @@ static int prepare(struct restart *run)
         return cli_refuse("%s is offline.", run->only);
     run->is_repair = named && !cli_accepts_writes(report) && is_due_and_disconnected(run, named);
     if (!is_primary_usable(run))
-        return cli_refuse("no primary accepts writes. See redis-ha status.");
+        return cli_refuse("%s. See redis-ha status.",
+                          report->state == REPORT_STANDBY
+                              ? "no server could replicate from the upstream afterwards"
+                              : "no primary accepts writes");
 
     run->last_promotion_s = facts_last_promotion(report)->when_s;
     for_each_node (node, report) {

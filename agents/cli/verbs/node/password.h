@@ -65,6 +65,8 @@ const char *password_may_finish(const struct password_run *run, const char *stag
 
 /* Returns true if the server confirms that a setting has this value. */
 bool password_is_setting(struct redis_client *client, const char *name, const char *value);
+/* Returns true if the server would log in to the others with this password. */
+bool password_is_used(struct redis_client *client, const char *password);
 /* Appends a "#HASH" rule for each password of the local server. A voter has none. */
 const char *password_query_server(const struct password_run *run, struct strlist *rules);
 /* Does to the running server what password_write_config() does to its file. */

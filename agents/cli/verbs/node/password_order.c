@@ -121,7 +121,7 @@ static const char *require_used(const struct password_run *run, const struct fac
 
     if (problem)
         return problem;
-    return password_is_setting(client, "masterauth", run->given) ? NULL : advise_use(node);
+    return password_is_used(client, run->given) ? NULL : advise_use(node);
 }
 
 /* ---- The rules ---- */

@@ -73,6 +73,18 @@ static bool needs_requirepass(struct redis_client *client, const char *own)
            !password_is_setting(client, "requirepass", "");
 }
 
+static bool has_upstream_login(struct redis_client *client)
+{
+    return password_is_setting(client, "masteruser", UPSTREAM_LOCKED_USER);
+}
+
+bool password_is_used(struct redis_client *client, const char *password)
+{
+    if (has_upstream_login(client))
+        return !needs_requirepass(client, password);
+    return password_is_setting(client, "masterauth", password);
+}
+
 static bool is_server_updated(struct redis_client *client, const char *own,
                               const struct strlist *rules)
 {
@@ -84,7 +96,7 @@ static bool is_server_updated(struct redis_client *client, const char *own,
         if (!strlist_contains(&actual, rules->item[i]))
             return false;
     }
-    return password_is_setting(client, "masterauth", own) && !needs_requirepass(client, own);
+    return password_is_used(client, own) && !needs_requirepass(client, own);
 }
 
 /*
@@ -105,7 +117,8 @@ static void send_passwords(struct redis_client *client, const char *own,
         return;
     if (needs_requirepass(client, own))
         (void)redis_command_after(client, deadline, requirepass, (const char *const *)user.item);
-    (void)redis_command_args(client, deadline, NULL, "CONFIG", "SET", "masterauth", own);
+    if (!has_upstream_login(client))
+        (void)redis_command_args(client, deadline, NULL, "CONFIG", "SET", "masterauth", own);
 }
 
 const char *password_update_server(struct password_run *run, const char *own,

@@ -92,7 +92,7 @@ static int gather_settled(const char *resource, struct gathered *gathered)
         if (facts->report.state == REPORT_NO_QUORUM)
             return cli_refuse("this node has no quorum. Start more nodes, or use another node.");
         if (gathered->cluster && facts->report.state != REPORT_ELECTING)
-            return CLI_DONE;
+            return cli_require_active(&facts->report);
         if (!gathered->cluster && deadline_passed(deadline))
             return cli_refuse("%s.", facts_pacemaker_problem(facts));
         if (!deadline_sleep(deadline, POLL_MS))

@@ -511,7 +511,7 @@ int cli_switchover(const struct cli_args *args)
     bool is_forced = strlist_lookup(&args->options, "force");
     int rc;
 
-    if (!cli_query_report(args->resource, &report))
+    if (!cli_query_report(args->resource, &report) || cli_require_active(&report))
         return CLI_NOT_DONE;
     if (is_forced)
         run.accepted_risk = TARGET_TOO_SMALL;

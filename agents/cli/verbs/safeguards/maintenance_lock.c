@@ -221,7 +221,8 @@ static bool has_rejoined(const struct maintenance_lock *lock, const struct repor
         return false;
     if (node->vote == REPORT_VOTE_JOINING || node->vote == REPORT_VOTE_WRITING_AOF)
         return false;
-    return lock->tolerates_paused_primary || cli_accepts_writes(report);
+    return lock->tolerates_paused_primary || report->state == REPORT_STANDBY ||
+           cli_accepts_writes(report);
 }
 
 static bool is_making_progress(const struct report_node *node)

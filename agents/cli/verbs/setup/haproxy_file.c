@@ -135,6 +135,15 @@ static const char *merge_directive(const char *directive, const struct strlist *
     return directive;
 }
 
+static const char *port_of(const char *frontend)
+{
+    if (str_eq(frontend, "frontend write-port"))
+        return "6380";
+    if (str_eq(frontend, "frontend ready-port"))
+        return "6382";
+    return str_eq(frontend, "frontend replication-port") ? "6383" : "6381";
+}
+
 const char *haproxy_file_merge(const char *generated, const char *previous)
 {
     cleanup_strlist struct strlist lines = split_lines(generated), old = split_directives(previous);
@@ -149,9 +158,7 @@ const char *haproxy_file_merge(const char *generated, const char *previous)
         if (directive && !(is_bind && *binds))
             result = text_format("%s%.*s%s\n", result, indent, line, directive);
         if (str_starts(line, "frontend ")) {
-            bool is_for_writes = str_eq(line, "frontend write-port");
-
-            binds = bind_lines(&old, is_for_writes ? "6380" : "6381");
+            binds = bind_lines(&old, port_of(line));
             result = text_format("%s%s", result, binds);
         }
     }

@@ -396,6 +396,7 @@ static void add_extension(const struct plan *plan, struct strlist *variables)
     template_add_flag(variables, "extends_haproxy", true);
     template_add(variables, "writes_port", text_format("%d", port + PLAN_WRITES_OFFSET));
     template_add(variables, "reads_port", text_format("%d", port + PLAN_READS_OFFSET));
+    template_add(variables, "replication_port", text_format("%d", port + UPSTREAM_PORT_OFFSET));
     template_add(variables, "reload_token", plan->front.reload_token);
     if (plan->front.shared_ip)
         template_add(variables, "shared_ip", plan->front.shared_ip);

@@ -8,6 +8,7 @@
 
 #include "agents/cli/facts/fence_race.h"
 #include "lib/corosync/nodes.h"
+#include "lib/ha/redis_resource/upstream.h"
 #include "lib/ha/resource/product.h"
 #include <stdio.h>
 

@@ -123,6 +123,7 @@ size_t plan_second_ports(const struct plan *plan, int ports[PLAN_SECOND_PORTS_MA
     ports[count++] = plan->second_port;
     ports[count++] = plan->second_port + PLAN_WRITES_OFFSET;
     ports[count++] = plan->second_port + PLAN_READS_OFFSET;
+    ports[count++] = plan->second_port + UPSTREAM_PORT_OFFSET;
     if (plan->wants_synchronous)
         ports[count++] = plan->gate_port;
     if (plan->wants_sentinel)

@@ -9,7 +9,7 @@
 #include "agents/cli/verbs/setup/plan.h"
 
 /* Redis, its gate and its Sentinel have one port each, and HAProxy has two. */
-#define PLAN_SECOND_PORTS_MAX 5
+#define PLAN_SECOND_PORTS_MAX 6
 
 /* Returns the number of proxy nodes. All other nodes have a vote. */
 size_t plan_count_proxies(const struct plan *plan);

@@ -781,7 +781,7 @@ static const char *firewalld_options(const struct plan *plan)
     options = text_format("--add-port=%d/udp", plan->second_port);
     for (size_t i = 0, count = plan_second_ports(plan, ports); i < count; i++) {
         int offset = ports[i] - plan->second_port;
-        bool is_frontend = offset == PLAN_WRITES_OFFSET || offset == PLAN_READS_OFFSET;
+        bool is_frontend = offset >= PLAN_WRITES_OFFSET && offset <= UPSTREAM_PORT_OFFSET;
 
         if (!is_frontend || plan_extends_haproxy(plan))
             options = text_format("%s --add-port=%d/tcp", options, ports[i]);

@@ -342,7 +342,7 @@ static void survey_ports(struct plan *plan, const struct cluster_status *cib)
         const char *redis = servers.item[i];
         int port = redis_port(plan, cib, redis);
 
-        for (int offset = 0; port && offset <= PLAN_READS_OFFSET; offset++)
+        for (int offset = 0; port && offset <= UPSTREAM_PORT_OFFSET; offset++)
             add_used_port(plan, port + offset, redis);
         if (port)
             add_used_port(plan, port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET),

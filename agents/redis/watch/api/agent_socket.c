@@ -18,6 +18,7 @@
 #include "agents/redis/watch/gate/mode.h"
 #include "agents/redis/watch/pacemaker/failure.h"
 #include "agents/redis/watch/server/commands.h"
+#include "agents/redis/watch/server/upstream.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include <inttypes.h>
@@ -136,6 +137,14 @@ static void handle_recovery(const struct watch *watch, struct request *request)
 
     request_reply(request,
                   has_failed_peer && watch->history.writes_unavailable ? "done urgent" : "done");
+}
+
+static void handle_upstream(struct watch *watch, struct request *request, const char *arguments)
+{
+    if (upstream_send_request(watch->upstream, arguments))
+        request_reply(request, "refused could not send a message through corosync");
+    else
+        request_reply(request, "done");
 }
 
 /* Handles `failure INTERVAL_MS`. Returns false if the line is a different request. */
@@ -272,6 +281,8 @@ static void on_request(void *data, struct request *request, const char *line)
         handle_drop(watch, request);
     else if (str_eq(line, "recovery"))
         handle_recovery(watch, request);
+    else if (str_starts(line, UPSTREAM_REQUEST " "))
+        handle_upstream(watch, request, line + strlen(UPSTREAM_REQUEST " "));
     else if (!handle_operator_command(watch, request, line) &&
              !handle_failure(watch, request, line) && !handle_agent_action(watch, request, line))
         request_reply(request, "refused unknown request; redis-watch may be older than the agent");

@@ -121,6 +121,8 @@ static void log_election(const struct watch *watch, const struct decisions *now)
     else if (now->primary)
         log_notice("%s is primary in epoch %" PRIu64, node_map_name(watch->node_map, now->primary),
                    epoch);
+    else if (p->election.is_suspended)
+        log_notice("no election: the cluster is a standby");
     else if (p->ring.quorate)
         log_notice("no election: the primary's watch does not report, but its server may be up");
     else
@@ -244,7 +246,7 @@ static struct decisions current_decisions(const struct protocol *p, const struct
     const struct protocol_member *link_end = protocol_find_member(p, p->broken_link.end[1]);
 
     return (struct decisions){
-        .is_electing = p->election.in_progress,
+        .is_electing = p->election.in_progress && !p->election.is_suspended,
         .primary = primary ? primary->id : 0,
         .rank = p->election.rank,
         .role = p->role.state,
@@ -255,7 +257,8 @@ static struct decisions current_decisions(const struct protocol *p, const struct
         .unheard_node = p->heartbeat.unheard_node,
         .link_end = link_end ? stall_across_link(p, link_end) : NULL,
         .resignation = p->resignation.reason,
-        .no_primary_ms = true_since(!primary, last->no_primary_ms, p->now_ms),
+        .no_primary_ms =
+            true_since(!primary && !p->election.is_suspended, last->no_primary_ms, p->now_ms),
         .early_primary_ms = true_since(is_early, last->early_primary_ms, p->now_ms),
         .paused_ms = true_since(p->pause.reasons != 0, last->paused_ms, p->now_ms),
     };
@@ -304,6 +307,11 @@ static void explain_replication_failure(const struct decision_log *log, char *re
     else if (file_keeper_error(watch->file_keeper))
         snprintf(reason, size, "cannot set the data files aside before a full sync: %s",
                  strerror(-file_keeper_error(watch->file_keeper)));
+    else if (p->config.upstream && !protocol_knows_of_takeovers(p))
+        snprintf(reason, size,
+                 "an absent server may have taken over; start it, or remove its node");
+    else if (p->config.upstream && p->full_sync.failed >= PROTOCOL_SYNC_ATTEMPTS)
+        snprintf(reason, size, "full sync from the upstream keeps failing");
     else if (p->full_sync.failed >= PROTOCOL_SYNC_ATTEMPTS &&
              p->full_sync.node == log->last.primary)
         snprintf(reason, size, "full sync from %s keeps failing",

@@ -94,6 +94,13 @@ static void explain_missing_files(const struct watch *watch, uint32_t node, char
 
 #define CHOOSE_DATA "choose the data to keep with redis-ha force-promote NODE. No primary: "
 
+static const char *const reasons_to_choose[] = {
+    [RANK_REASON_DIVERGED] = "servers have missed an unproven promotion",
+    [RANK_REASON_UNRELATED_DATA] = "the datasets have different origins",
+    [RANK_REASON_NO_POSITION] = "the AOF files do not show which is newest",
+    [RANK_REASON_BEHIND_UPSTREAM] = "no server has all writes of the former upstream",
+};
+
 void explain_election(const struct watch *watch, char *text, size_t size)
 {
     const struct rank_result *rank = &watch->protocol->election.rank;
@@ -132,15 +139,6 @@ void explain_election(const struct watch *watch, char *text, size_t size)
                  "lag of every replica exceeds max_lag",
                  successor);
         break;
-    case RANK_REASON_DIVERGED:
-        snprintf(text, size, CHOOSE_DATA "servers have missed an unproven promotion");
-        break;
-    case RANK_REASON_UNRELATED_DATA:
-        snprintf(text, size, CHOOSE_DATA "the datasets have different origins");
-        break;
-    case RANK_REASON_NO_POSITION:
-        snprintf(text, size, CHOOSE_DATA "the AOF files do not show which is newest");
-        break;
     case RANK_REASON_FILES_MISSING:
         explain_missing_files(watch, rank->node, text, size);
         break;
@@ -148,6 +146,12 @@ void explain_election(const struct watch *watch, char *text, size_t size)
         snprintf(text, size,
                  "see redis-ha status. No primary: Redis on %s has rejected commands of its AOF",
                  node);
+        break;
+    case RANK_REASON_DIVERGED:
+    case RANK_REASON_UNRELATED_DATA:
+    case RANK_REASON_NO_POSITION:
+    case RANK_REASON_BEHIND_UPSTREAM:
+        snprintf(text, size, CHOOSE_DATA "%s", reasons_to_choose[rank->reason]);
         break;
     case RANK_REASON_NO_CANDIDATE:
         snprintf(text, size,

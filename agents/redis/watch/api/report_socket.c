@@ -67,6 +67,8 @@ static enum report_state cluster_state(const struct watch *watch, enum rank_reas
     *awaited = protocol_missing_node(p);
     if (primary)
         return !primary->last.writable && *awaited ? REPORT_BLOCKED : REPORT_HAS_PRIMARY;
+    if (p->election.is_suspended && p->election.in_progress)
+        return REPORT_STANDBY;
     if (decision_log_state(watch->decision_log, unused, sizeof(unused)) != REDIS_WATCH_NO_PRIMARY)
         return REPORT_ELECTING;
 
@@ -151,6 +153,8 @@ static enum report_vote describe_vote(const struct protocol *p, const struct pro
     const struct redis_timeline *newest = protocol_newest_timeline(p);
     const struct redis_vote *vote = &m->last.vote;
 
+    if (newest->upstream && p->config.synchronous && !vote->lacks_fsync && !vote->is_on_disk)
+        return REPORT_VOTE_WRITING_AOF;
     if (!newest->servers.count || m->id == newest->primary)
         return REPORT_VOTE_COUNTS;
     if (newest->servers.count == QUORUM_SERVERS_MAX && !quorum_includes(&newest->servers, m->id))
@@ -194,6 +198,8 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
         node->vote = describe_vote(watch->protocol, m);
         node->set_aside_epoch = display->set_aside_epoch;
         node->progress = display->progress;
+        node->upstream = display->upstream;
+        node->tested = display->tested;
         node->damaged = display->damaged;
         node->is_busy = state->is_busy;
         node->awaits_disk = m->last.awaits_disk;
@@ -240,6 +246,8 @@ static int64_t lost_bytes(const struct history *history, const struct protocol_r
 
     if (record->timelines[index].proof == REDIS_PROOF_GIVEN)
         return 0;
+    if (index && history->record.epochs[index].promotion.cause == REDIS_CAUSE_TAKEOVER)
+        return record->timelines[index - 1].is_final ? 0 : -1;
     if (lost)
         return (int64_t)lost;
     if (record->timelines[index].proof == REDIS_PROOF_MISSING)
@@ -312,6 +320,17 @@ static void add_startup_wait(const struct watch *watch, struct report *report)
     report->wait_left_s = found->wait_left_s;
 }
 
+static struct report_standby describe_standby(const struct protocol *p)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+
+    return (struct report_standby){
+        .epoch = newest->upstream ? newest->epoch : 0,
+        .retired = newest->is_final ? newest->replid : (struct redis_replid){{0}},
+        .replacing_epoch = protocol_is_replaced(p, 0) ? newest->resumption.epoch : 0,
+    };
+}
+
 static void build_report(const struct watch *watch, struct report *report)
 {
     const struct protocol *p = watch->protocol;
@@ -324,7 +343,8 @@ static void build_report(const struct watch *watch, struct report *report)
     snprintf(report->resource, sizeof(report->resource), "%.63s", watch->context.instance);
     snprintf(report->node, sizeof(report->node), "%.63s", watch->context.node);
     report->state = cluster_state(watch, &report->reason, &awaited);
-    report->down_since_s = is_writable ? 0 : history_last_writable_s(history, p);
+    report->down_since_s =
+        is_writable || report->state == REPORT_STANDBY ? 0 : history_last_writable_s(history, p);
     report->is_down_since_exact = history->outage_start_ms != 0;
     report->quorum_servers = protocol_newest_timeline(p)->servers.count;
     report->is_durable = protocol_newest_timeline(p)->is_durable;
@@ -344,8 +364,10 @@ static void build_report(const struct watch *watch, struct report *report)
             add_proxy(watch, m, report);
     }
     for (size_t i = 0; p->file.loaded && i < p->record.timeline_count; i++)
-        add_promotion(watch, i, report);
+        if (!p->record.timelines[i].upstream)
+            add_promotion(watch, i, report);
     report->heartbeats = describe_heartbeats(watch);
+    report->standby = describe_standby(p);
     add_startup_wait(watch, report);
     withdraw_silent_primary(p, report);
 }

@@ -20,6 +20,8 @@ static void apply_reloadable_params(struct protocol_config *config,
     config->node_down_after_ms = params->early_promotion ? (uint32_t)params->node_down_after_ms : 0;
     config->startup_wait_ms = (uint32_t)params->startup_wait_s * 1000;
     config->synchronous = params->synchronous;
+    config->upstream =
+        params->upstream ? (uint32_t)str_hash(STR_HASH_START, params->upstream) | 1U << 31 : 0;
     config->max_lag = (uint64_t)params->max_lag_bytes;
 }
 
@@ -92,6 +94,8 @@ int watch_config_reload(struct watch *watch)
     if (rc)
         return rc;
     apply_reloadable_params(&watch->config, &params);
+    watch->params.upstream = params.upstream;
+    watch->params.upstream_auth_file = params.upstream_auth_file;
     watch->params.early_promotion = params.early_promotion;
     watch->params.node_down_after_ms = params.node_down_after_ms;
     watch->params.synchronous = params.synchronous;

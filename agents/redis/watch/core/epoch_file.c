@@ -103,6 +103,13 @@ static const struct field resumption_fields[] = {
     {0},
 };
 
+/* This line follows the timeline of an upstream. */
+static const struct field upstream_fields[] = {
+    FIELD("id", struct redis_timeline, upstream, .is_required = true),
+    FIELD("final", struct redis_timeline, is_final),
+    {0},
+};
+
 static const struct field disconnected_fields[] = {
     FIELD("epoch", struct protocol_record, disconnected_epoch, .is_required = true),
     FIELD("offset", struct protocol_record, disconnected.offset, .is_required = true),
@@ -180,6 +187,8 @@ char *epoch_file_write(const struct epoch_file *file)
         print_values(out, "timeline", timeline_fields, &line);
         if (line.timeline.servers.count)
             fields_print(out, "quorum", quorum_fields, &line.timeline);
+        if (line.timeline.upstream)
+            fields_print(out, "upstream", upstream_fields, &line.timeline);
         if (line.timeline.resumption.epoch)
             fields_print(out, "resumption", resumption_fields, &line.timeline.resumption);
     }
@@ -266,7 +275,8 @@ static int parse_resumption(const char *line, struct protocol_record *record)
     if (fields_parse(line, resumption_fields, &timeline->resumption))
         return -EBADMSG;
     /* An asynchronous epoch has no line "quorum" that would say so. */
-    if (!timeline->servers.count && timeline->resumption.epoch == timeline->epoch)
+    if (!timeline->servers.count && !timeline->upstream &&
+        timeline->resumption.epoch == timeline->epoch)
         timeline->proof = REDIS_PROOF_MISSING;
     return 0;
 }
@@ -313,6 +323,8 @@ static int parse_line(const char *line, struct epoch_file *file)
         return parse_timeline(line, file);
     if (str_starts(line, "quorum "))
         return parse_quorum(line, record);
+    if (str_starts(line, "upstream ") && record->timeline_count)
+        return fields_parse(line, upstream_fields, &record->timelines[record->timeline_count - 1]);
     if (str_starts(line, "resumption "))
         return parse_resumption(line, record);
     if (str_starts(line, "disconnected "))

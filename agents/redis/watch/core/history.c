@@ -14,6 +14,8 @@
 #define TRANSIENT_S 10
 /* The offset in a state message is at most this old: one poll, plus PROTOCOL_STATE_INTERVAL_MS. */
 #define OFFSET_AGE_S 2
+/* The last probe of an upstream is at most this old, including its timeout. */
+#define UPSTREAM_AGE_S 5
 /* Redis adds a PING to the replication stream periodically. Any write is longer than a PING. */
 #define PING_BYTES      14
 #define PING_INTERVAL_S 10
@@ -114,6 +116,7 @@ static bool is_failover(const struct redis_timeline *timeline, enum redis_cause 
     case REDIS_CAUSE_MOVED:
     case REDIS_CAUSE_STAYED:
     case REDIS_CAUSE_RECONFIGURED:
+    case REDIS_CAUSE_TAKEOVER:
         return false;
     default:
         /* REDIS_CAUSE_FIRST with a previous primary is a cause that only a newer release knows. */
@@ -385,6 +388,14 @@ static void record_unavailable(struct history *h, const struct protocol *p)
     h->record.served_s = p->unix_s - delay_ms / 1000;
 }
 
+/* A standby is not meant to accept writes, so its outage begins only with the takeover. */
+static void record_standby(struct history *h, const struct protocol *p)
+{
+    h->outage_start_ms = p->now_ms;
+    h->last_writable_node = 0;
+    h->record.served_s = p->unix_s - p->unix_s % PERSIST_INTERVAL_S;
+}
+
 /* ---- The status of the local server ---- */
 
 static enum protocol_status primary_status(const struct protocol *p)
@@ -485,7 +496,10 @@ static uint64_t update_recovery_point(struct history *h, const struct protocol *
         return h->complete_s;
     }
     track_replication(h, p);
-    return snapshot->link == MEMBER_LINK_UP ? 0 : h->complete_s;
+    if (h->display.upstream.has_lag)
+        h->complete_s = p->unix_s - MIN(h->display.upstream.lag_s + UPSTREAM_AGE_S, p->unix_s);
+    /* The link to a lost upstream stays up for a minute. */
+    return snapshot->link == MEMBER_LINK_UP && !p->config.upstream ? 0 : h->complete_s;
 }
 
 /* ---- Data loss ---- */
@@ -514,7 +528,7 @@ uint64_t history_lost_bytes(const struct history *h, const struct protocol_recor
     uint64_t pings = 1;
 
     /* A server that was started from an AOF counts from 0, so its offset cannot be compared. */
-    if (!index || !timeline->begin)
+    if (!index || !timeline->begin || timeline->upstream)
         return 0;
     previous = &record->timelines[index - 1];
     last = &h->record.epochs[index - 1].last_offset;
@@ -717,6 +731,8 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
 
     if (p->outgoing.forced)
         return REDIS_CAUSE_FORCED;
+    if (newest->upstream)
+        return REDIS_CAUSE_TAKEOVER;
     if (p->startup.has_expired)
         return REDIS_CAUSE_STARTED;
     if (newest->epoch && protocol_find_holder(p, newest->primary)->written_off)
@@ -794,6 +810,8 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
                                      .set_aside_epoch = h->display.set_aside_epoch,
                                      .damaged = h->display.damaged,
                                      .progress = h->display.progress,
+                                     .upstream = h->display.upstream,
+                                     .tested = h->display.tested,
                                      .max_clients = h->display.max_clients,
                                      .gate_wait_ms = protocol_is_primary(p) ? h->gate_wait_ms : 0,
                                      .diagnostics = p->diagnostics,
@@ -837,6 +855,8 @@ void history_update(struct history *h, const struct protocol *p)
         track_remote_offset(h, p, writable);
     if (writable && !display_of(h, p, writable)->gate_wait_ms)
         record_available(h, p, writable);
+    else if (p->election.is_suspended)
+        record_standby(h, p);
     else if (h->last_writable_node || p->election.in_progress)
         record_unavailable(h, p);
     detect_data_loss(h, p);

@@ -42,8 +42,9 @@ struct watch {
     struct ocf_context context; /* The same context as in the agent's actions. */
     struct redis_params params; /* A reload updates some of these. */
     struct redis_server server; /* The local server's address, configuration and credentials. */
-    struct nodes nodes;         /* The node list at startup. */
-    uint32_t smallest_quorum;   /* In nodes, at startup; see votes_smallest_quorum(). */
+    struct upstream_login upstream_login; /* As of the last probe of the upstream. */
+    struct nodes nodes;                   /* The node list at startup. */
+    uint32_t smallest_quorum;             /* In nodes, at startup; see votes_smallest_quorum(). */
     /* On a proxy node, the HAProxy resource whose haproxy-watch has started this daemon. */
     char *proxy_owner;
     bool lacks_vote; /* The local node had no vote at startup. */
@@ -72,6 +73,7 @@ struct watch {
     struct process_monitor *process_monitor;
     struct disk_probe *disk_probe;
     struct file_keeper *file_keeper;
+    struct upstream *upstream;
     struct witness *witness;
     struct attributes *attributes;
     struct failure_reporter *failure_reporter;

@@ -269,6 +269,8 @@ static void on_timer(void *data)
 
 bool comparison_allows_full_sync(const struct comparison *comparison)
 {
+    if (comparison->watch->params.upstream)
+        return comparison->watch->history.display.upstream.state == UPSTREAM_READY;
     return find_upstream(comparison->watch) && is_result_current(comparison) &&
            comparison->can_load_dataset;
 }

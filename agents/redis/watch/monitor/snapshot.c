@@ -10,6 +10,7 @@
 #include "agents/redis/watch/monitor/rejected_writes.h"
 #include "agents/redis/watch/server/commands.h"
 #include "agents/redis/watch/server/process.h"
+#include "agents/redis/watch/server/upstream.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data_files.h"
@@ -45,6 +46,8 @@ static uint32_t upstream_node(const struct watch *watch, const struct redis_info
 {
     if (info->role != REDIS_ROLE_REPLICA || redis_is_detached(info))
         return 0;
+    if (upstream_is_source_of(watch->upstream, info))
+        return PROTOCOL_UPSTREAM;
     return node_map_lookup(watch->node_map, info->primary_host, info->primary_port);
 }
 
@@ -156,6 +159,7 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .link = link_state(info),
         .awaits_full_sync = snapshots->is_in_handshake,
         .upstream = upstream_node(watch, info),
+        .has_retired = redis_has_retired(info),
         .priority = (uint32_t)watch->server.priority,
         .replicas = count_replicas(info, max_lag_s),
         .replicas_late = count_replicas(info, INT64_MAX) && !count_replicas(info, max_lag_s - 1),
@@ -349,6 +353,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     complete_start(watch, &info);
     snapshots->loading_pid = info.loading || info.sync_in_progress ? watch->local.process.pid : 0;
     query_handshake(snapshots, &info);
+    upstream_on_info(watch->upstream, &info);
     if (backlog_ensure(snapshots->backlog, &info)) {
         loop_timer_start(snapshots->backlog_timer, BACKLOG_POLL_MS);
         return;

@@ -11,6 +11,7 @@
 #include "agents/redis/watch/monitor/comparison.h"
 #include "agents/redis/watch/monitor/selfchecks.h"
 #include "agents/redis/watch/routing/drain.h"
+#include "agents/redis/watch/server/upstream.h"
 #include "agents/redis/watch/server/witness.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
@@ -44,7 +45,8 @@ static void add_server(const struct watch *watch, const struct protocol_member *
         node_map_get_address(watch->node_map, m->id, server->host, &server->port))
         return;
     snprintf(server->node, sizeof(server->node), "%s", node_map_name(watch->node_map, m->id));
-    server->is_stale = protocol_is_stale(p, m) || m->id == protocol_newest_timeline(p)->primary;
+    server->is_stale = protocol_is_stale(p, m) ||
+                       (m->id == protocol_newest_timeline(p)->primary && !route->is_standby);
     route->count++;
 }
 
@@ -73,6 +75,7 @@ static char *format_route(const struct watch *watch, const struct redis_route *c
     struct route route = {.epoch = newest->epoch,
                           .serial = current->serial,
                           .state = current->state,
+                          .is_standby = !primary && protocol_is_standby(p),
                           .gate_port = current->gate_port,
                           .max_clients = primary ? clients_per_proxy(watch, primary) : 0};
 
@@ -165,6 +168,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
         drain_on_message(watch->drain, from, text);
     gate_mode_on_message(watch->gate_mode, from.node, text);
     comparison_on_message(watch->comparison, from.node, text);
+    upstream_on_message(watch->upstream, text);
     selfchecks_on_message(watch->selfchecks, from.node, text);
 }
 
@@ -180,5 +184,7 @@ struct route_publisher *route_publisher_open(struct watch *watch)
     watch->gate_mode = gate_mode_open(watch, publisher->group);
     watch->comparison = comparison_open(watch, publisher->group);
     watch->selfchecks = selfchecks_open(watch, publisher->group);
+    if (!watch->proxy_owner)
+        watch->upstream = upstream_open(watch, publisher->group);
     return publisher;
 }

@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define REPLY_TIMEOUT_MS    60000
 #define REJECTION_RETRY_MS  10000          /* The delay before a rejected order is sent again. */
@@ -21,7 +22,19 @@
 #define MAX_LAG_S           2              /* A replica acknowledges once a second. */
 #define TEN_YEARS_MS        "315360000000" /* Only CLIENT UNPAUSE ends a pause of this length. */
 
+#define REPL_TIMEOUT_S   60 /* The default of Redis, which suits its default ping period. */
+#define PINGS_TO_TIMEOUT 3
+
+/* The replication settings that the local server has. */
+enum link_settings {
+    SETTINGS_UNKNOWN,
+    SETTINGS_OWN,
+    SETTINGS_UPSTREAM,
+    SETTINGS_LOCKED,
+};
+
 struct commands {
+    enum link_settings settings;
     struct watch *watch;
     int64_t rejected_ms[PROTOCOL_EFFECT_DROP_CLIENTS + 1]; /* By kind of order; 0 if never. */
     char rejection[256];                                   /* The latest error message. */
@@ -168,6 +181,59 @@ static void send_order(struct commands *commands, const struct protocol_effect *
     }
 }
 
+static void set_login(struct commands *commands, enum link_settings settings, const char *user,
+                      const char *password)
+{
+    commands->settings = settings;
+    commands_config_set(commands, "masteruser", user ? user : "");
+    commands_config_set(commands, "masterauth", password ? password : "");
+}
+
+static void set_repl_timeout(struct commands *commands, int minimum_s)
+{
+    int own_s = redis_conf_number(commands->watch->server.conf, "repl-timeout", 1, INT32_MAX,
+                                  REPL_TIMEOUT_S);
+    cleanup_free char *value = xasprintf("%d", MAX(own_s, minimum_s));
+
+    commands_config_set(commands, "repl-timeout", value);
+}
+
+static void use_upstream_settings(struct commands *commands)
+{
+    const struct upstream_status *status = &commands->watch->history.display.upstream;
+    const struct credentials *login = &commands->watch->upstream_login.credentials;
+
+    set_login(commands, SETTINGS_UPSTREAM, login->replication_username,
+              status->needs_password ? login->replication_password : NULL);
+    set_repl_timeout(commands, MAX(REPL_TIMEOUT_S, PINGS_TO_TIMEOUT * status->ping_period_s));
+}
+
+static void restore_own_settings(struct commands *commands)
+{
+    const struct credentials *own = &commands->watch->server.credentials;
+
+    if (commands->settings < SETTINGS_UPSTREAM)
+        return;
+    set_login(commands, SETTINGS_OWN, own->replication_username, own->replication_password);
+    set_repl_timeout(commands, 0);
+}
+
+/* Redis sends the user name only if it has a password too. */
+void commands_lock_upstream_link(struct commands *commands)
+{
+    const char *password = commands->watch->upstream_login.credentials.replication_password;
+
+    if (commands->settings == SETTINGS_UPSTREAM)
+        set_login(commands, SETTINGS_LOCKED, UPSTREAM_LOCKED_USER,
+                  password ? password : UPSTREAM_LOCKED_USER);
+}
+
+void commands_expect_upstream_link(struct commands *commands)
+{
+    if (commands->settings == SETTINGS_UNKNOWN || !commands->watch->local.is_connected)
+        commands->settings = SETTINGS_UPSTREAM;
+}
+
 static void send_replicaof(struct commands *commands, const struct protocol_effect *effect)
 {
     struct node_map *map = commands->watch->node_map;
@@ -175,7 +241,14 @@ static void send_replicaof(struct commands *commands, const struct protocol_effe
     char host[REDIS_HOST_SIZE], port_text[16];
     int port;
 
-    if (node_map_get_address(map, effect->node, host, &port) < 0) {
+    if (effect->node == PROTOCOL_UPSTREAM) {
+        const struct upstream_login *login = &commands->watch->upstream_login;
+
+        use_upstream_settings(commands);
+        node = "the upstream";
+        snprintf(host, sizeof(host), "%.255s", login->host);
+        port = login->endpoint.port;
+    } else if (node_map_get_address(map, effect->node, host, &port) < 0) {
         log_error("cannot replicate from %s: the address of its server is unknown", node);
         return;
     }
@@ -214,8 +287,13 @@ void commands_execute(struct commands *commands, const struct protocol_effect *e
 
     if (!commands->watch->local.is_connected || is_retry_too_soon(commands, effect->kind))
         return;
+    if (effect->kind <= PROTOCOL_EFFECT_PROMOTE)
+        restore_own_settings(commands);
     if (effect->kind == PROTOCOL_EFFECT_REPLICATE) {
         send_replicaof(commands, effect);
+    } else if (effect->node == PROTOCOL_UPSTREAM) {
+        log_notice("this server has the last write of the cluster; another site may take over");
+        send_order(commands, effect, COMMAND("REPLICAOF", REDIS_DETACHED_HOST, REDIS_RETIRED_PORT));
     } else if (effect->kind == PROTOCOL_EFFECT_MIN_REPLICAS) {
         send_min_replicas(commands, effect);
     } else {

@@ -28,6 +28,12 @@ void commands_config_set(struct commands *commands, const char *name, const char
 /* Executes an order. Without a connection this does nothing, and the protocol repeats the order. */
 void commands_execute(struct commands *commands, const struct protocol_effect *effect);
 
+/* Keeps a server that has a link to the upstream from reconnecting by itself. */
+void commands_lock_upstream_link(struct commands *commands);
+
+/* Allows for settings of such a link that an earlier daemon or a lost connection has left. */
+void commands_expect_upstream_link(struct commands *commands);
+
 /*
  * Closes the server's clients ahead of an order of this kind, which the caller must execute before
  * it returns to the event loop. Both then leave in one write, and Redis executes them without

@@ -18,6 +18,7 @@ struct file_keeper {
     struct loop_timer *display_timer;
     int error;            /* The result of the last attempt. */
     uint64_t saved_epoch; /* The last epoch for which BGSAVE was sent. */
+    uint64_t sent_s;      /* The Unix time of that. */
 
     /* These belong to the worker while it is busy. */
     struct privileges user;
@@ -35,11 +36,20 @@ static int keep_files(void *data)
     return set_aside_links(&keeper->user, &settings, name);
 }
 
+static bool is_replaced(const struct file_keeper *keeper)
+{
+    return protocol_is_replaced(keeper->watch->protocol, 0);
+}
+
 static void on_files_kept(void *data, int rc)
 {
     struct file_keeper *keeper = data;
 
-    if (!rc) {
+    if (!rc && is_replaced(keeper)) {
+        log_notice("the upstream replaces the data of this server; its files were set aside "
+                   "in " SET_ASIDE_EPOCH_NAME " in its data directory",
+                   keeper->epoch);
+    } else if (!rc) {
         log_warning("this server may have writes that the cluster has resumed without; its files "
                     "were set aside in " SET_ASIDE_EPOCH_NAME " in its data directory",
                     keeper->epoch);
@@ -81,9 +91,31 @@ static bool save_once(struct file_keeper *keeper, uint64_t epoch)
     return false;
 }
 
+/* Data that an upstream replaces must be in a file for `redis-ha restore`. Returns true if so. */
+static bool save_before_replacement(struct file_keeper *keeper, uint64_t epoch)
+{
+    const struct protocol *p = keeper->watch->protocol;
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+
+    if (snapshot->has_child)
+        return false;
+    if (keeper->saved_epoch == epoch) {
+        if (snapshot->saved_s >= keeper->sent_s && snapshot->memory_capacity)
+            return true;
+        on_files_kept(keeper, -EIO);
+    }
+    if (commands_send(keeper->watch->commands, NULL, NULL, COMMAND("BGSAVE")) == 0) {
+        keeper->saved_epoch = epoch;
+        keeper->sent_s = p->unix_s;
+    }
+    return false;
+}
+
 void file_keeper_set_aside(struct file_keeper *keeper, uint64_t epoch)
 {
-    if (worker_busy(keeper->worker) || !save_once(keeper, epoch))
+    if (worker_busy(keeper->worker))
+        return;
+    if (is_replaced(keeper) ? !save_before_replacement(keeper, epoch) : !save_once(keeper, epoch))
         return;
     keeper->user = keeper->watch->server.privileges;
     keeper->epoch = epoch;

@@ -62,7 +62,7 @@ void protocol_on_promote_request(struct protocol *p, uint64_t deadline_ms, bool 
  * which keeps epochs distinct if the ring number is lost or if rings share no node, as is possible
  * with a quorum device.
  */
-static uint64_t next_epoch(const struct protocol *p)
+uint64_t protocol_next_epoch(const struct protocol *p)
 {
     /* A promise ends the epochs before the claimed one, which must not be used again either. */
     uint64_t epoch = protocol_highest_epoch(p) + 1;
@@ -117,7 +117,7 @@ void protocol_start_claim(struct protocol *p)
     protocol_transition(p, PROTOCOL_CLAIMING);
     if (p->startup.has_expired && protocol_missing_node(p))
         protocol_claim_above_absent(p);
-    p->claim.epoch = next_epoch(p);
+    p->claim.epoch = protocol_next_epoch(p);
     p->claim.since_ms = p->now_ms;
 }
 
@@ -421,24 +421,10 @@ static void step_promoting(struct protocol *p)
         protocol_abort_claim(p);
 }
 
-/*
- * Rule 4: returns true if the new epoch is persisted on all nodes in the CPG group, or on enough
- * nodes that every quorum includes one. After an outage the cluster then knows that this epoch may
- * have writes.
- */
-static bool is_persisted_by_peers(const struct protocol *p)
+/* Rule 4: after an outage, such a node knows that the new epoch may have writes. */
+static bool has_persisted(const struct protocol *p, const struct protocol_member *m)
 {
-    size_t present = 0;
-    size_t persisted = 0;
-
-    for_each_member (p, m) {
-        if (!m->in_group)
-            continue;
-        present++;
-        if (m->last.newest.epoch >= p->claim.epoch)
-            persisted++;
-    }
-    return persisted == present || protocol_intersects_quorums(p, persisted);
+    return m->last.newest.epoch >= p->claim.epoch;
 }
 
 /*
@@ -474,7 +460,7 @@ static void step_persisting(struct protocol *p)
     if (!persisted_locally && !protocol_is_interim_primary(p))
         return;
     if (!has_elapsed(p, p->claim.since_ms, PERSIST_WAIT_MS)) {
-        if (!is_persisted_by_peers(p) || awaits_replica(p))
+        if (!protocol_is_known_to_quorums(p, has_persisted) || awaits_replica(p))
             return;
     }
     protocol_set_min_replicas(p, 1);

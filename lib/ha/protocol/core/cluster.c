@@ -216,6 +216,18 @@ bool protocol_intersects_quorums(const struct protocol *p, size_t nodes)
     return p->ring.quorum && nodes + p->ring.quorum > p->config.node_count;
 }
 
+/* Returns true if all daemons here know something, or so many that every quorum includes one. */
+bool protocol_is_known_to_quorums(const struct protocol *p, member_filter *knows)
+{
+    size_t present = 0, knowing = 0;
+
+    for_each_member (p, m) {
+        present += m->in_group;
+        knowing += m->in_group && knows(p, m);
+    }
+    return knowing == present || protocol_intersects_quorums(p, knowing);
+}
+
 /* ---- State messages ---- */
 
 /* Returns true if the primary of `epoch` reports that it has exited, is hung or was demoted. */

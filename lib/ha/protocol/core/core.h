@@ -112,6 +112,7 @@ void protocol_write_off(struct protocol *p, uint32_t node);
 bool protocol_intersects_quorums(const struct protocol *p, size_t nodes);
 bool protocol_has_valid_report(const struct protocol_member *m);
 bool protocol_all_reported(const struct protocol *p);
+bool protocol_is_known_to_quorums(const struct protocol *p, member_filter *knows);
 size_t protocol_count_servers(const struct protocol *p, const struct quorum_servers *servers,
                               member_filter *passes);
 void protocol_mark_current(struct protocol *p);
@@ -169,6 +170,12 @@ void protocol_on_interim_state(struct protocol *p, const struct redis_heartbeat 
 void protocol_leave_interim_ring(struct protocol *p);
 void protocol_reconcile_interim_ring(struct protocol *p);
 
+/* standby.c lets the servers replicate from an upstream. */
+void protocol_on_upstream(struct protocol *p, const struct upstream_probe *probe,
+                          uint64_t began_ms);
+bool protocol_follow_upstream(struct protocol *p);
+void protocol_reconcile_standby(struct protocol *p);
+
 /* latecomer.c keeps the files of a server that the cluster has resumed without. */
 struct redis_resumption protocol_next_resumption(const struct protocol *p, bool passes_over_files);
 void protocol_on_set_aside(struct protocol *p, uint64_t epoch);
@@ -192,7 +199,8 @@ bool protocol_role_command_done(const struct protocol *p);
 void protocol_reset_role_command(struct protocol *p);
 bool protocol_detach(struct protocol *p);
 bool protocol_is_sealed(const struct protocol *p);
-void protocol_reconcile_role(struct protocol *p);
+bool protocol_is_managed_replica(const struct protocol *p);
+void protocol_reconcile_role(struct protocol *p, bool follows_upstream);
 
 /* voting.c makes the local node an acceptor of the promotion quorum. */
 bool protocol_is_retained(const struct protocol *p, uint32_t node);
@@ -205,6 +213,8 @@ void protocol_reconcile_vote(struct protocol *p);
 
 /* proof.c applies that quorum to the election and to the local claim. */
 bool protocol_awaits_aof(const struct protocol *p, const struct redis_vote *vote);
+void protocol_withhold(const struct protocol *p, struct rank_result *rank,
+                       enum rank_verdict verdict, enum rank_reason reason, uint32_t node);
 bool protocol_require_proof(const struct protocol *p, const struct rank_input *input,
                             struct rank_result *rank);
 bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof);
@@ -231,6 +241,7 @@ int protocol_own_rank(const struct protocol *p);
 void protocol_on_promote_request(struct protocol *p, uint64_t deadline_ms, bool fenced);
 void protocol_abort_claim(struct protocol *p);
 bool protocol_may_claim(const struct protocol *p);
+uint64_t protocol_next_epoch(const struct protocol *p);
 void protocol_start_claim(struct protocol *p);
 void protocol_request_renewal(struct protocol *p, uint32_t change);
 void protocol_on_promoted(struct protocol *p);

@@ -111,6 +111,23 @@ static void make_candidate(const struct protocol *p, const struct protocol_membe
         c->passed_over = p->config.synchronous && newest->servers.count;
 }
 
+bool protocol_is_standby(const struct protocol *p)
+{
+    return p->config.upstream || find_member(p, m, m->has_reported && m->last.upstream);
+}
+
+/* Rule 3: blocks a winner that lacks writes of the upstream, or has data that it has replaced. */
+static void require_upstream_data(const struct protocol *p, struct rank_result *rank)
+{
+    const struct redis_state_message *winner = &p->member[rank->winner].last;
+    bool is_outdated = protocol_newest_timeline(p)->upstream
+                           ? winner->epoch < newest_epoch(p)
+                           : !winner->empty && protocol_is_replaced(p, winner->epoch);
+
+    if (rank->verdict == RANK_DECIDED && !winner->forced && is_outdated)
+        protocol_withhold(p, rank, RANK_BLOCKED, RANK_REASON_BEHIND_UPSTREAM, 0);
+}
+
 /* Rule 3: ranks all known nodes and stores the result in the election state. */
 static void rank_members(struct protocol *p)
 {
@@ -133,6 +150,7 @@ static void rank_members(struct protocol *p)
     rank_candidates(&input, &p->election.rank);
     protocol_limit_wait(p, &input, &p->election.rank);
     p->election.waives_proof = protocol_require_proof(p, &input, &p->election.rank);
+    require_upstream_data(p, &p->election.rank);
 }
 
 /* Returns true if a force-promote request for the local server no longer applies. */
@@ -159,11 +177,12 @@ static bool needs_election(const struct protocol *p)
 /* Rules 2 and 3: starts or ends the election, and updates the ranking while it lasts. */
 void protocol_reconcile_election(struct protocol *p)
 {
-    bool was_in_progress = p->election.in_progress;
+    bool was_in_progress = p->election.in_progress, was_suspended = p->election.is_suspended;
 
     if (force_is_obsolete(p))
         p->election.forced_ms = 0;
     p->election.in_progress = needs_election(p);
+    p->election.is_suspended = protocol_is_standby(p);
     if (!p->election.in_progress) {
         memset(&p->election.rank, 0, sizeof(p->election.rank));
         return;
@@ -174,7 +193,7 @@ void protocol_reconcile_election(struct protocol *p)
 
     if (!is_newest_primary && !protocol_runs_on_proxy(p))
         protocol_end_epoch(p, newest_epoch(p));
-    if (!was_in_progress)
+    if (!was_in_progress || (was_suspended && !p->election.is_suspended))
         p->election.since_ms = p->now_ms;
     rank_members(p);
     if (p->election.rank.verdict == RANK_WAIT) {
@@ -188,7 +207,7 @@ int protocol_own_rank(const struct protocol *p)
 {
     if (!p->election.in_progress || p->election.rank.verdict != RANK_DECIDED)
         return RANK_SCORE_NEVER;
-    return p->election.rank.score[p->self];
+    return p->election.is_suspended ? RANK_SCORE_NEVER : p->election.rank.score[p->self];
 }
 
 /* Records or clears the operator's force-promote request for the local server. */
@@ -216,7 +235,9 @@ bool protocol_may_publish_epoch(const struct protocol *p)
         return false;
     if (!p->server.answered || p->server.state != MEMBER_SERVER_RESPONDING)
         return false;
-    if (p->election.in_progress || protocol_role_is_moving(p) || p->early.promoted)
+    if (p->election.in_progress && !p->election.is_suspended)
+        return false;
+    if (protocol_role_is_moving(p) || p->early.promoted)
         return false;
     return protocol_is_idle(p) && p->server.snapshot.link != MEMBER_LINK_SYNCING;
 }

@@ -138,12 +138,13 @@ static bool loaded_less_than_stored(const struct protocol *p, const struct proto
 /*
  * Returns true if a disconnected replica at `offset` has received nothing of `timeline`. A timeline
  * that begins at 0 restarted the offsets after an AOF load, so they cannot be compared with those
- * of the previous one. A synchronous epoch always counts, because votes refer to it.
+ * of the previous one. A synchronous epoch always counts, because votes refer to it, and
+ * so does that of an upstream.
  */
 static bool has_nothing_of(const struct protocol *p, const struct redis_timeline *timeline,
                            uint64_t offset)
 {
-    if (p->server.snapshot.link == MEMBER_LINK_UP || timeline->servers.count)
+    if (p->server.snapshot.link == MEMBER_LINK_UP || timeline->servers.count || timeline->upstream)
         return false;
     return timeline->begin && offset <= timeline->begin;
 }
@@ -399,4 +400,11 @@ void protocol_end_epoch(struct protocol *p, uint64_t epoch)
         return;
     p->record.ended = epoch;
     protocol_mark_record_dirty(p);
+}
+
+bool protocol_is_replaced(const struct protocol *p, uint64_t epoch)
+{
+    const struct redis_resumption *resumption = &protocol_newest_timeline(p)->resumption;
+
+    return !resumption->from.epoch && epoch < resumption->epoch;
 }

@@ -26,6 +26,8 @@
 #define PROTOCOL_TIMELINES          8
 #define PROTOCOL_EFFECTS_MAX        32
 
+#define PROTOCOL_UPSTREAM UINT32_MAX /* In place of a node ID, the upstream of a standby */
+
 struct protocol_node {
     uint32_t id;
     char name[64];
@@ -36,6 +38,7 @@ struct protocol_config {
     uint32_t down_after_ms;      /* The down_after parameter */
     uint32_t node_down_after_ms; /* The node_down_after parameter; 0 for no interim ring */
     uint32_t startup_wait_ms;    /* The startup_wait parameter; 0 for no limit */
+    uint32_t upstream;           /* A hash of the upstream parameter; 0 if it is not set */
     uint64_t session;        /* Random and unique to this run of the daemon; 0 for no heartbeats */
     uint32_t priority;       /* The configured replica-priority */
     uint64_t max_lag;        /* In bytes; 0 for no limit */
@@ -145,7 +148,8 @@ struct info_snapshot {
     enum member_role role;
     enum member_link link;
     bool awaits_full_sync; /* Its primary may have to save the dataset first */
-    uint32_t upstream;     /* Node ID of its configured primary, or 0 */
+    uint32_t upstream;     /* Node ID of its configured primary, PROTOCOL_UPSTREAM or 0 */
+    bool has_retired;      /* It is sealed, and shows other sites that it has the last write */
     /*
      * The replication position. This and the replid2 position are all zero if the server has no
      * data of any replication stream, as after a failed full sync.
@@ -172,6 +176,17 @@ struct info_snapshot {
     bool full;                /* Disk or memory is full */
     uint64_t memory_capacity; /* Memory limit in bytes; 0 if the disk prevents writes */
     uint8_t other_primaries;  /* Primaries of other Redis resources on this node */
+};
+
+/* What a standby has found at the address of its upstream. */
+struct upstream_probe {
+    uint32_t upstream; /* As in struct protocol_config */
+    bool is_usable;    /* The local server could replicate from it now */
+    bool has_retired;  /* It has stopped accepting writes for good */
+    bool was_emptied;  /* It has had far fewer keys than the cluster, or has no history */
+    bool is_accepted;  /* The operator has just agreed to replace the cluster's data with that */
+    struct redis_replid replid, replid2; /* These four are as in struct info_snapshot */
+    uint64_t offset, replid2_offset;
 };
 
 /* The state of the local redis-gate. All of this is zero while synchronous mode is off. */
@@ -259,7 +274,8 @@ enum protocol_event_kind {
     PROTOCOL_EVENT_CONNECTIVITY, /* Path probes have ended, or a local interface has changed */
     PROTOCOL_EVENT_HEARTBEAT,    /* A heartbeat whose authentication code is valid */
     PROTOCOL_EVENT_GATE,
-    PROTOCOL_EVENT_CONFIG, /* The parameters, `requires_quorum` or `has_equal_votes` may differ */
+    PROTOCOL_EVENT_UPSTREAM, /* The result of a probe that began at `at_ms` */
+    PROTOCOL_EVENT_CONFIG,   /* The parameters, `requires_quorum` or `has_equal_votes` may differ */
 };
 
 /* A list of node IDs: the members of a ring or of the CPG group, or the connected links. */
@@ -281,6 +297,7 @@ struct protocol_event {
         struct info_snapshot snapshot;
         struct connectivity connectivity;
         struct protocol_gate gate;
+        struct upstream_probe upstream;
         struct protocol_members members;
         struct redis_heartbeat heartbeat;
         struct {
@@ -314,7 +331,7 @@ struct protocol_event {
         };
         uint64_t number;
     };
-    uint64_t at_ms; /* When the link status was read */
+    uint64_t at_ms; /* When the link status or the upstream was read */
     /*
      * With the epoch file's events, the watermark that was read after the gate had been shown
      * protocol_ended_in() of that file. It is zero if there is none.
@@ -324,7 +341,7 @@ struct protocol_event {
 
 enum protocol_effect_kind {
     /* Commands for the local server. They must be executed in sequence. */
-    PROTOCOL_EFFECT_SEAL,         /* REPLICAOF to no server; a primary is paused first */
+    PROTOCOL_EFFECT_SEAL,         /* REPLICAOF to no server; with PROTOCOL_UPSTREAM, it retires */
     PROTOCOL_EFFECT_REPLICATE,    /* REPLICAOF node */
     PROTOCOL_EFFECT_PROMOTE,      /* REPLICAOF NO ONE */
     PROTOCOL_EFFECT_PAUSE,        /* CLIENT PAUSE WRITE, indefinitely */

@@ -59,6 +59,10 @@ void protocol_store_position(struct protocol *p)
     /* The old position remains valid if files are still missing or the server is still loading. */
     if (p->own.files_missing || p->server.snapshot.loading)
         return;
+    /* If this stop fails, the AOF still has the data that an upstream has replaced. */
+    if (p->server.snapshot.aof && p->server.snapshot.saving &&
+        protocol_is_replaced(p, stored->epoch))
+        return;
 
     bool state_changed = stored->epoch != p->own.epoch || stored->exact != exact;
     bool offset_changed = exact && stored->offset != p->own.offset;
@@ -85,6 +89,10 @@ static void checkpoint_position(struct protocol *p)
             clear_stored(p);
         return;
     }
+    /* A standby has no watermark, so only this shows which stream a durable AOF belongs to. */
+    if (protocol_newest_timeline(p)->upstream && p->server.is_on_disk &&
+        stored->epoch < p->own.epoch)
+        set_stored(p, p->own, false);
     p->file.saved_s = snapshot->saved_s;
     if (snapshot->aof) {
         if (!has_elapsed(p, p->file.checkpoint_ms, AOF_CHECKPOINT_MS))

@@ -268,7 +268,7 @@ static bool awaits_prediction(const struct protocol *p)
 {
     if (p->move.to || !p->handover.request_pending || p->pause.reasons || p->outgoing.full)
         return false;
-    if (has_elapsed(p, p->handover.began_ms, PREDICTION_MS))
+    if (p->config.upstream || has_elapsed(p, p->handover.began_ms, PREDICTION_MS))
         return false;
     return find_member(p, m, protocol_can_take_over(p, m) && !m->last.has_prediction);
 }

@@ -230,6 +230,9 @@ static void walk_state(struct cursor *c, struct redis_message *message)
     FLAG(c, state->awaits_disk);
     FLAG(c, state->has_synced);
     FLAG(c, state->has_prediction);
+    NUMBER(c, state->upstream);
+    NUMBER(c, state->newest.upstream);
+    FLAG(c, state->newest.is_final);
 }
 
 static void walk_message(struct cursor *c, struct redis_message *message)

@@ -69,18 +69,23 @@ enum redis_proof {
     REDIS_PROOF_MISSING, /* This also marks a promotion at the end of startup_wait */
 };
 
-/* A promotion after an outage that has passed over files which may have had newer data. */
+/*
+ * An epoch that has passed over files which may have had newer data. That is a promotion after an
+ * outage or, if `from` is zero, an upstream that has replaced the dataset.
+ */
 struct redis_resumption {
     uint64_t epoch;              /* The epoch that it began, or 0 if there has been none */
     struct quorum_position from; /* The new primary had at least this */
 };
 
-/* A completed promotion. */
+/* A completed promotion, or a replication stream of the upstream. */
 struct redis_timeline {
     uint64_t epoch;
     struct redis_replid replid;
-    uint64_t begin;   /* Offset at which the epoch began */
-    uint32_t primary; /* Node ID of its primary */
+    uint64_t begin;    /* Offset at which the epoch began */
+    uint32_t primary;  /* Node ID of its primary; 0 if it has an upstream instead */
+    uint32_t upstream; /* As in struct protocol_config */
+    bool is_final;     /* The upstream has retired at `begin` */
     struct quorum_servers servers;
     uint64_t parent;   /* The epoch whose data a synchronous one has continued, or 0 */
     uint64_t given_up; /* Without a proof, the latest epoch that other servers were known to have */
@@ -180,6 +185,7 @@ struct redis_state_message {
     uint64_t claim;               /* The epoch being claimed, or 0 */
     uint64_t ended;               /* This epoch and all earlier ones have ended */
     struct redis_timeline newest; /* Newest timeline in the sender's epoch file */
+    uint32_t upstream;            /* As in the sender's struct protocol_config */
     uint32_t suspect;             /* Node whose server is unresponsive, or 0 */
     uint32_t move_to;             /* Target of an automatic switchover, or 0 */
     bool moving;                  /* In a handover; replicas must report offsets immediately */

@@ -192,8 +192,9 @@ static void elect_provable(const struct protocol *p, struct rank_result *rank,
     rank->score[rank->winner] = RANK_SCORE_CHOSEN;
 }
 
-static void withhold(const struct protocol *p, struct rank_result *rank, enum rank_verdict verdict,
-                     enum rank_reason reason, uint32_t node)
+/* Makes the ranking one without a winner. */
+void protocol_withhold(const struct protocol *p, struct rank_result *rank,
+                       enum rank_verdict verdict, enum rank_reason reason, uint32_t node)
 {
     rank->verdict = verdict;
     rank->reason = reason;
@@ -239,15 +240,15 @@ static void require_all_servers(const struct protocol *p, struct rank_result *ra
     uint32_t straggler = unsealed ? unsealed->id : protocol_find_straggler(p, is_sealed);
 
     if (!grace_expired) /* A vote may still be on its way. */
-        withhold(p, rank, RANK_WAIT, RANK_REASON_NOT_FINAL, straggler);
+        protocol_withhold(p, rank, RANK_WAIT, RANK_REASON_NOT_FINAL, straggler);
     else if (protocol_awaits_aof(p, &winner->last.vote))
-        withhold(p, rank, RANK_BLOCKED, RANK_REASON_AOF_INCOMPLETE, winner->id);
+        protocol_withhold(p, rank, RANK_BLOCKED, RANK_REASON_AOF_INCOMPLETE, winner->id);
     else if (straggler)
-        withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_PROOF, straggler);
+        protocol_withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_PROOF, straggler);
     else if (winner->last.role != MEMBER_ROLE_PRIMARY && incomplete)
-        withhold(p, rank, RANK_BLOCKED, RANK_REASON_LOAD_ERRORS, incomplete->id);
+        protocol_withhold(p, rank, RANK_BLOCKED, RANK_REASON_LOAD_ERRORS, incomplete->id);
     else if (!is_source_of_all(p, winner) && find_member(p, m, is_incomparable(m)))
-        withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_POSITION, 0);
+        protocol_withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_POSITION, 0);
 }
 
 /* Returns the latest epoch in which a server other than `except` is known to have taken part. */
@@ -299,7 +300,7 @@ static void require_first_aof(const struct protocol *p, struct rank_result *rank
     const struct protocol_member *winner = &p->member[rank->winner];
 
     if (rank->verdict == RANK_DECIDED && protocol_awaits_aof(p, &winner->last.vote))
-        withhold(p, rank, RANK_BLOCKED, RANK_REASON_AOF_INCOMPLETE, winner->id);
+        protocol_withhold(p, rank, RANK_BLOCKED, RANK_REASON_AOF_INCOMPLETE, winner->id);
 }
 
 /*
@@ -327,7 +328,7 @@ bool protocol_require_proof(const struct protocol *p, const struct rank_input *i
     else if (rank->verdict == RANK_DECIDED)
         require_all_servers(p, rank, input->grace_expired);
     if (rank->verdict == RANK_DECIDED && has_diverged(p, &p->member[rank->winner]))
-        withhold(p, rank, RANK_BLOCKED, RANK_REASON_DIVERGED, p->member[rank->winner].id);
+        protocol_withhold(p, rank, RANK_BLOCKED, RANK_REASON_DIVERGED, p->member[rank->winner].id);
     return !provable && rank->verdict == RANK_DECIDED;
 }
 

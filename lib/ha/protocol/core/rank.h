@@ -51,18 +51,19 @@ enum rank_verdict {
 /* Why there is no winner. "The node" is the one named in struct rank_result. */
 enum rank_reason {
     RANK_REASON_NONE,
-    RANK_REASON_NOT_FINAL,      /* The node is not sealed or has not reported */
-    RANK_REASON_HOLDER_ABSENT,  /* The node may have newer data; start it or write it off */
-    RANK_REASON_AHEAD,          /* The node is known to be ahead but is unavailable */
-    RANK_REASON_LAG,            /* The best server lags by more than max_lag */
-    RANK_REASON_UNRELATED_DATA, /* Two datasets of unknown origin; the operator must choose */
-    RANK_REASON_NO_POSITION,    /* AOF offsets are unknown, and the last primary is absent */
-    RANK_REASON_NO_CANDIDATE,   /* No server is eligible */
-    RANK_REASON_FILES_MISSING,  /* The node's files had more data than any server has now */
-    RANK_REASON_NO_PROOF,       /* The node may have acknowledged writes that the others lack */
-    RANK_REASON_AOF_INCOMPLETE, /* The node has won, but its data is not on disk yet */
-    RANK_REASON_DIVERGED,       /* The others have continued, unaware that the node was forced */
-    RANK_REASON_LOAD_ERRORS,    /* The node's AOF may have more than any server has loaded */
+    RANK_REASON_NOT_FINAL,       /* The node is not sealed or has not reported */
+    RANK_REASON_HOLDER_ABSENT,   /* The node may have newer data; start it or write it off */
+    RANK_REASON_AHEAD,           /* The node is known to be ahead but is unavailable */
+    RANK_REASON_LAG,             /* The best server lags by more than max_lag */
+    RANK_REASON_UNRELATED_DATA,  /* Two datasets of unknown origin; the operator must choose */
+    RANK_REASON_NO_POSITION,     /* AOF offsets are unknown, and the last primary is absent */
+    RANK_REASON_NO_CANDIDATE,    /* No server is eligible */
+    RANK_REASON_FILES_MISSING,   /* The node's files had more data than any server has now */
+    RANK_REASON_NO_PROOF,        /* The node may have acknowledged writes that the others lack */
+    RANK_REASON_AOF_INCOMPLETE,  /* The node has won, but its data is not on disk yet */
+    RANK_REASON_DIVERGED,        /* The others have continued, unaware that the node was forced */
+    RANK_REASON_LOAD_ERRORS,     /* The node's AOF may have more than any server has loaded */
+    RANK_REASON_BEHIND_UPSTREAM, /* No server has the data of the former upstream */
 };
 
 struct rank_result {

@@ -112,6 +112,8 @@ static bool is_detached(const struct protocol *p)
         return false;
     if (!p->server.answered || !protocol_role_command_done(p))
         return false;
+    if (p->server.snapshot.has_retired && !p->config.upstream)
+        return false;
     return p->server.snapshot.role == MEMBER_ROLE_REPLICA && p->server.snapshot.upstream == 0;
 }
 
@@ -188,7 +190,7 @@ static bool awaits_adoption(const struct protocol *p)
 }
 
 /* Returns true if the server is a responding replica that no promotion or handover controls. */
-static bool is_managed_replica(const struct protocol *p)
+bool protocol_is_managed_replica(const struct protocol *p)
 {
     if (!p->server.answered || p->server.snapshot.role != MEMBER_ROLE_REPLICA)
         return false;
@@ -246,7 +248,7 @@ bool protocol_full_sync_is_delayed(const struct protocol *p)
 {
     const struct protocol_member *primary = protocol_writable_primary(p);
 
-    if (!primary || p->full_sync.node != primary->id)
+    if (p->full_sync.node != (primary ? primary->id : PROTOCOL_UPSTREAM))
         return false;
     if (protocol_is_primary(p) || p->full_sync.failed < PROTOCOL_SYNC_ATTEMPTS)
         return false;
@@ -255,11 +257,11 @@ bool protocol_full_sync_is_delayed(const struct protocol *p)
 }
 
 /* Seals a replica or points it at the primary, and keeps an idle role state up to date. */
-void protocol_reconcile_role(struct protocol *p)
+void protocol_reconcile_role(struct protocol *p, bool follows_upstream)
 {
     const struct protocol_member *primary = protocol_writable_primary(p);
 
-    if (is_managed_replica(p)) {
+    if (protocol_is_managed_replica(p) && !follows_upstream) {
         if (must_be_sealed(p))
             protocol_detach(p);
         else if (primary && may_replicate_from(p, primary) && protocol_require_set_aside(p))

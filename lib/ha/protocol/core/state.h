@@ -404,9 +404,22 @@ struct protocol {
         uint64_t requested_ms;
     } set_aside;
 
+    /* The upstream (standby.c). */
+    struct {
+        struct upstream_probe probe;
+        uint64_t probed_ms;
+        uint64_t epoch, epoch_ms; /* The newest epoch, and when it became known */
+        uint32_t successor;       /* The upstream, if it has been this cluster's own standby */
+        uint64_t uncounted_ms;    /* When the size of the dataset was last unknown */
+        uint64_t reserved;        /* The epoch that this node is about to begin, or 0 */
+        uint64_t reserved_ms;     /* When that was last the highest */
+        uint64_t retired_ms;      /* When the local server was last told to retire */
+    } standby;
+
     /* The election (election.c). */
     struct {
         bool in_progress;
+        bool is_suspended; /* The cluster is a standby, so the winner is not promoted */
         uint64_t since_ms;
         struct rank_result rank;
         bool waives_proof;  /* All servers are sealed, and none can be proven */
@@ -629,6 +642,24 @@ struct redis_holder *protocol_holder_slot(struct protocol_record *record, uint32
  * is an ordinary primary.
  */
 bool protocol_is_interim_primary(const struct protocol *protocol);
+
+/* Returns true if this node or any other that has reported has an upstream. */
+bool protocol_is_standby(const struct protocol *protocol);
+
+/* Returns true if a server with this replication ID has it from a primary of this cluster. */
+bool protocol_is_own_stream(const struct protocol *protocol, const struct redis_replid *replid);
+
+/* Returns true if the upstream has returned with too little data to follow it unasked. */
+bool protocol_upstream_has_lost_data(const struct protocol *protocol);
+
+/*
+ * Rule 3: returns true if the absent servers cannot have taken over. A node that was partitioned at
+ * that time still has the parameter when it returns.
+ */
+bool protocol_knows_of_takeovers(const struct protocol *protocol);
+
+/* Returns true if an upstream has replaced the dataset since that epoch. */
+bool protocol_is_replaced(const struct protocol *protocol, uint64_t epoch);
 
 /* Returns true if the local server must not replicate until its files have been set aside. */
 bool protocol_must_set_aside(const struct protocol *protocol);

@@ -245,11 +245,12 @@ void protocol_describe_vote(const struct protocol *p, struct redis_vote *vote)
     vote->lacks_fsync = p->server.answered && !snapshot->syncs_every_write;
     vote->is_on_disk = p->server.answered && p->server.is_on_disk;
     vote->has_position = real_position(p).epoch;
+    if (newest_servers(p)->count || p->config.upstream)
+        vote->ended = p->file.on_disk.ended;
     if (!newest_servers(p)->count)
         return;
     vote->had_data = p->server.had_data;
     vote->is_valid = p->file.on_disk.vote.is_valid;
-    vote->ended = p->file.on_disk.ended;
     vote->accepted = p->record.vote.accepted;
     vote->is_open = is_open(p);
     vote->is_intact = p->voting.memory.is_intact;

@@ -105,7 +105,7 @@ static bool needs_query(struct protocol *p)
 {
     bool already_queried = query_is_current(p) && p->scheduler.primary_lost;
 
-    if (!newest_epoch(p))
+    if (!newest_epoch(p) || p->election.is_suspended)
         return false;
     if (already_queried && !query_must_be_repeated(p))
         return false;
@@ -245,7 +245,7 @@ static bool must_step_down(const struct protocol *p)
     /* After force-promote, an interim primary is elected again and then accepts writes. */
     if (p->early.interim && p->outgoing.forced)
         return true;
-    if (protocol_is_deposed(p) || is_stuck(p))
+    if (protocol_is_deposed(p) || is_stuck(p) || p->config.upstream)
         return true;
     return p->scheduler.barred_ms && has_elapsed(p, p->scheduler.barred_ms, SUCCESSOR_MS);
 }

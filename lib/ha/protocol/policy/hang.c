@@ -123,6 +123,8 @@ static bool is_replica_last_copy(struct protocol *p)
 
     if (p->server.answered && (!p->server.live || survives_restart(p)))
         return false;
+    if (p->config.upstream && find_member(p, m, is_working(p, m) && m->last.link == MEMBER_LINK_UP))
+        return false;
     if (!primary || !protocol_quorate(p) || !is_working(p, primary)) {
         p->hang.hung_ms = 0;
         return newest_epoch(p);
@@ -150,7 +152,7 @@ static bool needs_restart(const struct protocol *p)
 {
     const struct quorum_servers *servers = newest_servers(p);
 
-    if (protocol_server_awaits_disk(p))
+    if (protocol_server_awaits_disk(p) || p->config.upstream)
         return false;
     if (servers->count)
         return protocol_count_servers(p, servers, is_working) < quorum_majority(servers);

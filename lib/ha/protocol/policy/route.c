@@ -20,7 +20,7 @@
 static bool knows_mode(const struct protocol *p)
 {
     if (protocol_runs_on_proxy(p))
-        return p->route.reported_epoch;
+        return p->route.reported_epoch || p->election.is_suspended;
     return !p->config.synchronous || p->gate.is_known;
 }
 
@@ -118,11 +118,28 @@ static bool is_in_sight(const struct protocol *p, const struct protocol_member *
 
 /* ---- Replicas ---- */
 
+static bool has_upstream_link(const struct protocol *p, const struct protocol_member *m)
+{
+    return m->fresh && m->last.link == MEMBER_LINK_UP && m->last.epoch == newest_epoch(p);
+}
+
+/* A standby that has lost its upstream keeps serving what it has. */
+static bool is_current_in_standby(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!protocol_newest_timeline(p)->upstream || has_upstream_link(p, m))
+        return m->last.epoch;
+    if (!m->last.epoch || protocol_is_replaced(p, m->last.epoch))
+        return false;
+    return !find_member(p, other, has_upstream_link(p, other));
+}
+
 static bool is_up_to_date(const struct protocol *p, const struct protocol_member *m)
 {
     if (!is_in_sight(p, m) || m->left || m->last.server != MEMBER_SERVER_RESPONDING)
         return false;
-    return m->last.current && !(is_self(p, m) && protocol_is_in_minority(p));
+    if (is_self(p, m) && protocol_is_in_minority(p))
+        return false;
+    return m->last.upstream ? is_current_in_standby(p, m) : m->last.current;
 }
 
 /* A replica that is busy with a slow command falls behind, but serves no stale reads meanwhile. */

@@ -62,7 +62,7 @@ static bool is_promotable(const struct protocol *p)
 {
     if (!p->server.answered || p->server.state != MEMBER_SERVER_RESPONDING)
         return false;
-    if (p->server.stopping || protocol_is_locked_out(p))
+    if (p->server.stopping || protocol_is_locked_out(p) || p->config.upstream)
         return false;
     return p->outgoing.priority || !protocol_is_interim_primary(p);
 }
@@ -130,7 +130,7 @@ static uint64_t publish_time_ms(const struct protocol *p, int score)
     uint64_t since_ms = p->election.in_progress ? p->election.since_ms : p->published.outdated_ms;
     uint64_t delay_ms = p->published.has_score ? PROTOCOL_WAIT_MS : PROTOCOL_FIRST_SCORE_MS;
 
-    if (score == RANK_SCORE_CHOSEN)
+    if (score == RANK_SCORE_CHOSEN || p->config.upstream)
         return 0;
     if (score_is_stable(p)) {
         if (is_losing_top_score(p))

@@ -155,6 +155,7 @@ static void build_message(struct protocol *p)
     fill_record(p, state);
     protocol_describe_route(p, state);
     protocol_describe_disk(p, state);
+    state->upstream = p->config.upstream;
     state->claim = protocol_is_claiming(p) ? p->claim.epoch : 0;
     state->early = p->early.promoted && protocol_is_primary(p);
     state->promote_requested = p->claim.request_pending && p->role.state < PROTOCOL_PRIMARY;

@@ -466,11 +466,11 @@ def redis_status():
 
 def replication_problem(status, names, count):
     primary, nodes = status.get("primary"), {node["name"]: node for node in status.get("nodes", [])}
-    if not primary:
+    if not primary and not status.get("upstream"):
         return "there is no primary"
     if late := [name for name in names if name != primary and nodes.get(name, {}).get("link") != "up"]:
         return f"these servers do not replicate: {', '.join(late)}"
-    if not count:
+    if not count or not primary:
         return None
     if status["state"] not in ("ok", "degraded"):
         return "clients cannot write"

@@ -1,0 +1,190 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The upstream may have renamed CONFIG. Each probe has a connection of its own, because a proxy
+ * may lead to another server each time.
+ */
+#include "agents/redis/inspect/upstream.h"
+
+#include "lib/ha/redis_resource/differences.h"
+#include "lib/ha/redis_resource/probe.h"
+#include <errno.h>
+#include <inttypes.h>
+#include <string.h>
+#include <sys/param.h>
+
+#define MEMORY_TOLERANCE 20 /* The same dataset can be larger by this fraction on a replica. */
+
+#define set_problem(status, ...) snprintf((status)->problem, sizeof((status)->problem), __VA_ARGS__)
+
+struct server {
+    struct redis_info info;
+    struct running_config config; /* It has the version and the modules. */
+    struct strlist settings;      /* The reply to CONFIG GET, if that is allowed. */
+    bool has_no_password, denies_config;
+    char *problem;
+};
+
+static void server_clear(struct server *server)
+{
+    running_config_clear(&server->config);
+    strlist_clear(&server->settings);
+    free(server->problem);
+}
+
+static int setting_of(const struct server *server, const char *name)
+{
+    const char *value = redis_field(&server->settings, name);
+
+    return value ? atoi(value) : -1;
+}
+
+static const char *describe_error(const struct redis_client *client, int rc)
+{
+    return rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc);
+}
+
+/* Returns 0, or -errno with `problem` set. */
+static int read_server(const struct redis_endpoint *endpoint, const char *settings,
+                       struct deadline deadline, struct server *server)
+{
+    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_strlist struct strlist reply = {0};
+    int rc = redis_client_open(endpoint, deadline, &client, &server->problem);
+
+    if (rc)
+        return rc;
+    server->has_no_password =
+        !endpoint->password || redis_client_error(client) == REDIS_ERROR_OTHER;
+    rc = redis_command_args(client, deadline, &server->settings, "CONFIG", "GET", settings);
+    server->denies_config = rc == -EREMOTEIO && redis_client_error(client) == REDIS_ERROR_NOAUTH;
+    if (!rc || rc == -EREMOTEIO)
+        rc = redis_command_args(client, deadline, &reply, "INFO");
+    if (!rc)
+        rc = redis_info_parse(reply.item[0], &server->info);
+    if (rc)
+        server->problem = xasprintf("INFO has failed: %s", describe_error(client, rc));
+    else
+        running_config_parse_info(&reply, &server->config);
+    return rc;
+}
+
+static int64_t dataset_size(const struct redis_info *info)
+{
+    return MAX(info->memory_used - info->memory_not_counted, 0);
+}
+
+/* A replica ignores maxmemory, and would evict keys or reject writes only when it is promoted. */
+static bool exceeds_memory(const struct redis_info *own, const struct redis_info *source)
+{
+    int64_t limit = own->memory_limit ? own->memory_limit : own->system_memory;
+
+    /* A cache is always at its limit. */
+    if (source->memory_limit && source->memory_limit <= limit)
+        limit += limit / MEMORY_TOLERANCE;
+    return limit && dataset_size(source) > limit;
+}
+
+static void describe(const struct server *upstream, struct upstream_status *status)
+{
+    const struct redis_info *info = &upstream->info;
+
+    status->has_responded = true;
+    /* redis-watch sets these two on all of its servers. */
+    status->is_cluster =
+        !setting_of(upstream, "replica-priority") && !setting_of(upstream, "repl-backlog-ttl");
+    status->is_primary = info->role == REDIS_ROLE_PRIMARY;
+    status->lacks_history = status->is_primary && !info->aof_enabled && info->replid2_offset <= 0;
+    status->needs_password = !upstream->has_no_password;
+    status->server_port = info->port;
+    status->ping_period_s =
+        MIN(MAX(setting_of(upstream, "repl-ping-replica-period"), 0), UINT16_MAX);
+    (void)sscanf(info->run_id, "%16" SCNx64, &status->run);
+    status->keys = (uint64_t)info->keys;
+    status->memory = (uint64_t)dataset_size(info);
+    status->offset = (uint64_t)MAX(redis_info_offset(info), 0);
+    status->replid2_offset = (uint64_t)MAX(info->replid2_offset - 1, 0);
+    (void)redis_replid_parse(info->replid, &status->replid);
+    (void)redis_replid_parse(info->replid2, &status->replid2);
+}
+
+static void check_compatibility(const struct server *own, const struct server *upstream,
+                                struct upstream_status *status)
+{
+    cleanup_differences struct differences modules = {0};
+    int databases = setting_of(own, "databases");
+
+    differences_find(&own->config, &upstream->config, NULL, &modules);
+    for_each_difference(difference, &modules) if (difference->is_harmful)
+        set_problem(status, "%s on this node", difference->text);
+    if (upstream->info.is_sentinel || upstream->info.is_cluster_enabled)
+        set_problem(status, "it is a Sentinel, or a node of a Redis Cluster");
+    else if (upstream->denies_config)
+        set_problem(status, "the user may not run CONFIG GET, which tells a cluster from a server");
+    else if (!upstream_version_fits(own->config.version, upstream->config.version))
+        set_problem(status, "its version is %s, whose data %s on this node cannot load",
+                    upstream->config.version, own->config.version);
+    else if (databases > 0 && upstream->info.highest_database >= databases)
+        set_problem(status, "it uses database %d, but this node has `databases %d`",
+                    upstream->info.highest_database, databases);
+}
+
+/* A server that permits PSYNC rejects these arguments, and starts no transfer. */
+static void check_permission(struct redis_endpoint endpoint, struct deadline deadline,
+                             struct upstream_status *status)
+{
+    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_free char *problem = NULL;
+
+    if (redis_client_open(&endpoint, deadline, &client, &problem)) {
+        set_problem(status, "the login for replication has failed: %s", problem);
+        return;
+    }
+    if (redis_command_args(client, deadline, NULL, "REPLCONF") == 0)
+        (void)redis_command_args(client, deadline, NULL, "PSYNC", "redis-ha-test", "0", "FAILOVER");
+    if (redis_error_is_permanent(redis_client_error_text(client)))
+        set_problem(status, "it blocks replication, so use redis-ha restore: %s",
+                    redis_client_error_text(client));
+}
+
+static enum upstream_state find_state(const struct redis_info *info, struct upstream_status *status)
+{
+    if (info->loading)
+        set_problem(status, "it is loading its data");
+    else if (redis_has_retired(info))
+        return UPSTREAM_RETIRED;
+    else if (!status->is_primary && !info->link_up)
+        set_problem(status, "it is a replica without a link to a primary");
+    else if (status->is_primary && status->is_cluster)
+        set_problem(status, "it is the primary of a cluster, whose WAIT would count this one");
+    return *status->problem ? UPSTREAM_UNUSABLE : UPSTREAM_READY;
+}
+
+void upstream_examine(const struct redis_endpoint *upstream,
+                      const struct redis_endpoint *as_replica, const struct redis_endpoint *local,
+                      struct deadline deadline, struct upstream_status *status)
+{
+    __attribute__((cleanup(server_clear))) struct server remote = {0}, own = {0};
+    int rc =
+        read_server(upstream, "repl*", deadline_in(deadline_left_ms(deadline) * 2 / 3), &remote);
+
+    status->state = UPSTREAM_UNUSABLE;
+    if (read_server(local, "databases", deadline, &own)) {
+        set_problem(status, "the local server cannot be queried: %s", own.problem);
+        return;
+    }
+    status->exceeds_memory = exceeds_memory(&own.info, rc ? &own.info : &remote.info);
+    if (rc) {
+        set_problem(status, "%s", remote.problem);
+        return;
+    }
+    describe(&remote, status);
+    status->has_lag = !own.info.loading && str_eq(own.info.replid, remote.info.replid);
+    if (status->has_lag)
+        status->lag_bytes =
+            (uint64_t)MAX((int64_t)status->offset - redis_info_offset(&own.info), 0);
+    if (as_replica)
+        check_permission(*as_replica, deadline, status);
+    check_compatibility(&own, &remote, status);
+    status->is_compatible = !*status->problem;
+    status->state = find_state(&remote.info, status);
+}

@@ -1,0 +1,105 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * redis-inspect examines the upstream. This file has what it shares with redis-watch and redis-ha.
+ */
+#include "lib/ha/redis_resource/upstream.h"
+
+#include "lib/ha/redis_resource/server.h"
+#include <string.h>
+
+#define RELEASE(major, minor) ((major)*1000 + (minor))
+#define LAST_COMMON_RELEASE   RELEASE(7, 2) /* Valkey was forked from this release of Redis. */
+#define VALKEY_OWN_FORMAT     RELEASE(9, 0) /* From this release on, Redis cannot read its RDB. */
+
+#define SPARSE(name, member, ...)                                                                  \
+    FIELD(name, struct upstream_status, member, .omits_zero = true, __VA_ARGS__)
+
+static const char *const state_names[] = {
+    [UPSTREAM_UNKNOWN] = "unknown",
+    [UPSTREAM_UNUSABLE] = "unusable",
+    [UPSTREAM_READY] = "ready",
+    [UPSTREAM_RETIRED] = "retired",
+    [UPSTREAM_OWN_STANDBY] = "own-standby",
+    [UPSTREAM_LOST_DATA] = "lost-data",
+};
+
+const struct field upstream_status_fields[] = {
+    SPARSE("address", address),
+    SPARSE("test", test_id),
+    FIELD("state", struct upstream_status, state, FIELD_KEYWORDS(state_names)),
+    SPARSE("problem", problem),
+    SPARSE("exceeds-memory", exceeds_memory),
+    SPARSE("responded", has_responded),
+    SPARSE("compatible", is_compatible),
+    SPARSE("cluster", is_cluster),
+    SPARSE("primary", is_primary),
+    SPARSE("lacks-history", lacks_history),
+    SPARSE("needs-password", needs_password),
+    SPARSE("server-port", server_port, .max = UINT16_MAX),
+    SPARSE("ping-period", ping_period_s, .max = UINT16_MAX),
+    SPARSE("run", run),
+    SPARSE("keys", keys, .max = INT64_MAX),
+    SPARSE("memory", memory, .max = INT64_MAX),
+    FIELD("replid", struct upstream_status, replid.byte),
+    FIELD("replid2", struct upstream_status, replid2.byte),
+    SPARSE("offset", offset, .max = INT64_MAX),
+    SPARSE("replid2-offset", replid2_offset),
+    SPARSE("has-lag", has_lag),
+    SPARSE("lag-bytes", lag_bytes, .max = INT64_MAX),
+    SPARSE("lag", lag_s, .max = INT64_MAX),
+    {0},
+};
+
+bool upstream_login_open(struct upstream_login *login, const struct redis_server *server,
+                         const char *address, const char *auth_file)
+{
+    struct credentials *credentials = &login->credentials;
+
+    if (!parse_host_port(address, login->host, &login->endpoint.port)) {
+        login->problem = xasprintf("upstream: \"%s\" is not valid; expected HOST:PORT", address);
+        return false;
+    }
+    if (!auth_file)
+        *credentials = (struct credentials){
+            .username = xstrdup(server->credentials.username),
+            .password = xstrdup(server->credentials.password),
+            .replication_username = xstrdup(server->credentials.replication_username),
+            .replication_password = xstrdup(server->credentials.replication_password)};
+    else if (credentials_read(auth_file, credentials, &login->problem))
+        return false;
+    if (!credentials->replication_password) {
+        str_replace(&credentials->replication_username, credentials->username);
+        credentials->replication_password = xstrdup(credentials->password);
+    }
+    login->endpoint.host = login->host;
+    login->endpoint.username = credentials->username;
+    login->endpoint.password = credentials->password;
+    login->endpoint.tls = server->endpoint.tls;
+    return true;
+}
+
+void upstream_login_close(struct upstream_login *login)
+{
+    credentials_clear(&login->credentials);
+    free(login->problem);
+    memset(login, 0, sizeof(*login));
+}
+
+static int release_of(const char *version)
+{
+    int major, minor;
+
+    return sscanf(version, "%*s %3d.%3d", &major, &minor) == 2 ? RELEASE(major, minor) : 0;
+}
+
+/* A later release may send new commands even if its RDB format is the same. */
+bool upstream_version_fits(const char *own, const char *upstream)
+{
+    bool is_valkey = str_starts(upstream, "Valkey ");
+
+    if (is_valkey == str_starts(own, "Valkey "))
+        return release_of(upstream) <= release_of(own);
+    if (!is_valkey)
+        return release_of(upstream) <= LAST_COMMON_RELEASE;
+    return release_of(upstream) < VALKEY_OWN_FORMAT && release_of(own) >= LAST_COMMON_RELEASE;
+}
