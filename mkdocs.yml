@@ -85,6 +85,7 @@ nav:
       - Planned work:
           - how-to/status.md
           - how-to/switchover.md
+          - runbooks/move-in.md
           - how-to/sync.md
           - how-to/rolling-restart.md
           - how-to/reboot.md
@@ -144,6 +145,7 @@ nav:
       - dev/selinux.md
       - dev/synchronous.md
       - dev/quorum.md
+      - dev/standby.md
       - dev/membership.md
       - dev/password.md
       - dev/bench.md

@@ -12,6 +12,7 @@ from cluster.helpers.harness import Cluster
 from cluster.helpers.labs import new_lab
 from cluster.helpers.playbook import PASSWORD, Playbook
 from cluster.helpers.setup_cluster import PROFILES
+from cluster.helpers.standby import PlainServer
 from cluster.helpers.updates import DAEMONS, LIBCRYPTO, outdated_processes, replace
 from documents import commands
 
@@ -124,3 +125,12 @@ def test_backups_are_scheduled_and_survive_the_loss_of_a_node(pytestconfig, pack
         assert playbook.run(redis_ha_backup_schedule="") == len(nodes)
         assert [timer_state(node) for node in nodes] == [["disabled", "inactive"]] * 3
         assert all(backups(node, directory) for node in nodes)
+
+
+def test_a_standby_stays_one(pytestconfig, package, tmp_path):
+    with deployed(pytestconfig, package, tmp_path, "fast") as (playbook, cluster):
+        with PlainServer(cluster.lab, tmp_path, password=PASSWORD) as upstream:
+            playbook.first.run(f"redis-ha follow {upstream.address} --yes", timeout=120)
+            assert playbook.run() == 0
+            assert playbook.run(redis_ha_settings=["hz 20"]) > 0
+            assert playbook.first.output("redis-ha").startswith("STANDBY")

@@ -202,6 +202,27 @@ tests:
             exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-interrupted', summary: 'redis: 6 switchovers within the last 15 minutes.', description: 'redis-ha history'}
       - eval_time: 25m
         alertname: RedisHAWriteDowntime
+  # A standby loses its links, and then lags.
+  - interval: 1m
+    input_series:
+      - series: 'node_textfile_mtime_seconds{file="/var/lib/prometheus/node-exporter/redis-ha.prom",job="redis",instance="n1"}'
+        values: 0+60x5
+      - series: 'redis_ha_state{resource="redis",job="redis",instance="n1"}'
+        values: 0 1 1 1 1 0
+      - series: 'redis_ha_upstream_links{resource="redis",job="redis",instance="n1"}'
+        values: 3 0 0 3 3 3
+      - series: 'redis_ha_upstream_lag_seconds{resource="redis",job="redis",instance="n1"}'
+        values: 0 stale _ 90 40 0
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: RedisHAStandbyBehind
+      - eval_time: 4m
+        alertname: RedisHAStandbyBehind
+        exp_alerts:
+          - exp_labels: {severity: critical, job: redis, resource: redis}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-standby-is-behind', summary: 'redis: no server of this standby keeps up with its upstream.', description: redis-ha}
+      - eval_time: 5m
+        alertname: RedisHAStandbyBehind
   # A latent error raises an alert with the first sample that shows it.
   - interval: 1m
     input_series:

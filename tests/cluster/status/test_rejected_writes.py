@@ -4,36 +4,10 @@
 import pytest
 
 from cluster.helpers.findings import finding_ids, remedy_commands, wait_degraded
+from cluster.helpers.modules import MODULE_SOURCE
 from cluster.helpers.setup_cluster import CONF, tutorial_cluster
 
 MODULE = "/usr/local/lib/example-module.so"
-# The module has one command, EXAMPLE.SET KEY VALUE, which is replicated under that name.
-MODULE_SOURCE = """
-static void *(*call)(void *, const char *, const char *, ...);
-static int (*replicate)(void *), (*reply)(void *, const char *);
-
-static int set(void *context, void **argv, int argc)
-{
-    call(context, "SET", "ss", argv[1], argv[2]);
-    replicate(context);
-    return reply(context, "OK");
-}
-
-int RedisModule_OnLoad(void *context)
-{
-    int (*get)(const char *, void *) = *(void **)context;
-    int (*describe)(void *, const char *, int, int);
-    int (*create)(void *, const char *, void *, const char *, int, int, int);
-
-    get("RedisModule_Call", &call);
-    get("RedisModule_ReplicateVerbatim", &replicate);
-    get("RedisModule_ReplyWithSimpleString", &reply);
-    get("RedisModule_SetModuleAttribs", &describe);
-    get("RedisModule_CreateCommand", &create);
-    describe(context, "example", 1, 1);
-    return create(context, "example.set", set, "write", 1, 1, 1);
-}
-"""
 
 
 @pytest.fixture
