@@ -239,7 +239,7 @@ static bool has_lost_data(const struct report *report)
     return false;
 }
 
-/* Returns a running server that does not replicate from the tested upstream yet, or NULL. */
+/* Returns a running server that has no complete copy of the tested upstream yet, or NULL. */
 static const struct report_node *find_unlinked(const struct follow *run)
 {
     const struct report *report = &run->site.report;
@@ -248,6 +248,8 @@ static const struct report_node *find_unlinked(const struct follow *run)
         bool is_linked = report->state == REPORT_STANDBY && cli_is_replicating(report, node) &&
                          str_eq(node->upstream.address, run->address) && node->upstream.has_lag;
 
+        if (is_linked && node->vote == REPORT_VOTE_WRITING_AOF)
+            return node;
         if (!is_linked && (site_runs(node) || str_eq(node->name, report->node)))
             return node;
     }
@@ -263,7 +265,8 @@ static int wait_for_links(struct follow *run)
     struct redis_info info;
 
     while ((node = find_unlinked(run))) {
-        bool is_saving = !query_node(site, node, &info) && info.rdb_current_duration_s > 1;
+        bool is_saving = !query_node(site, node, &info) &&
+                         (info.rdb_current_duration_s > 1 || info.aof_rewriting);
 
         if (is_saving || node->progress.done)
             deadline = deadline_min(limit, deadline_in(SITE_CLUSTER_MS));
