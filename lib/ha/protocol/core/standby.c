@@ -220,13 +220,12 @@ static void reconcile_epoch(struct protocol *p)
     if (!is_unanimous(p) || !protocol_knows_of_takeovers(p) || !needs_epoch(p) ||
         p->file.failed_ms) {
         p->standby.reserved = 0;
-    } else if (!p->standby.reserved) {
-        reserve_epoch(p);
-    } else if (p->standby.reserved == protocol_highest_epoch(p)) {
+    } else if (p->standby.reserved && p->standby.reserved == protocol_highest_epoch(p)) {
         p->standby.reserved_ms = p->now_ms;
         if (protocol_is_known_to_quorums(p, has_reservation))
             begin_epoch(p);
-    } else if (has_elapsed(p, p->standby.reserved_ms, PROTOCOL_PROMOTE_WAIT_MS)) {
+    } else if (!p->standby.reserved ||
+               has_elapsed(p, p->standby.reserved_ms, PROTOCOL_PROMOTE_WAIT_MS)) {
         reserve_epoch(p);
     }
 }
