@@ -185,8 +185,7 @@ struct write_pause *site_pause(struct site *site, const struct redis_endpoint *p
     puts("Pausing writes.");
     pause = write_pause_open(primary);
     if (!pause)
-        *problem =
-            "the primary rejects CLIENT PAUSE WRITE, which needs Redis 6.2 and that permission";
+        *problem = "CLIENT PAUSE WRITE has failed; it needs Redis 6.2 and that permission";
     else if (!catches_up(site, primary, has_caught_up, PAUSE_MS) || !write_pause_is_intact(pause))
         (void)write_pause_close(&pause);
     return pause;

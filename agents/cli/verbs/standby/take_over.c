@@ -215,8 +215,9 @@ static int await_cluster(struct site *site)
                                     "there first, with the address of this cluster",
                                     site->upstream);
     if (!await_last_write(site, &info))
-        return refuse_unchanged("no server has the last write of %s. To resume there "
-                                "without a loss, run redis-ha take-over --force on that site",
+        return refuse_unchanged("no server is known to have the last write of %s. If this cluster "
+                                "is still a standby, and nobody else is taking over, run redis-ha "
+                                "take-over --force on that site to resume there",
                                 site->upstream);
     return CLI_DONE;
 }
