@@ -123,6 +123,9 @@ bool cli_query_report(const char *resource, struct report *report);
 bool cli_wait(struct report *report, int64_t timeout_ms, const char *node,
               bool (*condition)(const struct report *report, const char *node));
 
+/* Returns true if any node has found the upstream in this state. */
+bool cli_has_upstream_state(const struct report *report, enum upstream_state state);
+
 /* Returns true if the node is a connected replica and its data is from the newest epoch. */
 bool cli_is_replicating(const struct report *report, const struct report_node *node);
 

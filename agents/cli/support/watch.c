@@ -227,6 +227,14 @@ int cli_require_active(const struct report *report)
         "this cluster is a standby, so it has no primary; see redis-ha take-over --help");
 }
 
+bool cli_has_upstream_state(const struct report *report, enum upstream_state state)
+{
+    for_each_node (node, report)
+        if (node->upstream.state == state)
+            return true;
+    return false;
+}
+
 bool cli_is_replicating(const struct report *report, const struct report_node *node)
 {
     const struct report_node *primary = report_find(report, report->primary);

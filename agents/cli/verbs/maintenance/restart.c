@@ -222,15 +222,6 @@ static bool wait_for_replicas(struct restart *run)
     }
 }
 
-/* Without its upstream, a standby may have the only copies of the data. */
-static bool is_upstream_usable(const struct report *report)
-{
-    for_each_node (node, report)
-        if (node->upstream.state == UPSTREAM_READY)
-            return true;
-    return false;
-}
-
 /*
  * Returns true if the state of the primary allows the restart to continue. A primary may refuse
  * writes precisely because it lacks the replica that is being repaired.
@@ -241,8 +232,9 @@ static bool is_primary_usable(const struct restart *run)
 
     if (cli_accepts_writes(report))
         return true;
+    /* Without its upstream, a standby may have the only copies of the data. */
     if (report->state == REPORT_STANDBY)
-        return is_upstream_usable(report);
+        return cli_has_upstream_state(report, UPSTREAM_READY);
     return run->is_repair && report->state == REPORT_HAS_PRIMARY;
 }
 

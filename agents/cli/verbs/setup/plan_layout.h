@@ -8,7 +8,7 @@
 
 #include "agents/cli/verbs/setup/plan.h"
 
-/* Redis, its gate and its Sentinel have one port each, and HAProxy has two. */
+/* Redis, its gate and its Sentinel have one port each, and HAProxy has three. */
 #define PLAN_SECOND_PORTS_MAX 6
 
 /* Returns the number of proxy nodes. All other nodes have a vote. */

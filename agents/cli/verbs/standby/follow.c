@@ -44,7 +44,7 @@ static int query_node(const struct site *site, const struct report_node *node,
 {
     struct redis_endpoint endpoint;
 
-    if (!node || !site_runs(node))
+    if (!site_runs(node))
         return -1;
     endpoint = dump_endpoint(&site->dump, node);
     return dump_query_info(&endpoint, info);
@@ -231,14 +231,6 @@ static void describe_replacement(const struct follow *run)
            site->resource);
 }
 
-static bool has_lost_data(const struct report *report)
-{
-    for_each_node (node, report)
-        if (node->upstream.state == UPSTREAM_LOST_DATA)
-            return true;
-    return false;
-}
-
 /* Returns a running server that has no complete copy of the tested upstream yet, or NULL. */
 static const struct report_node *find_unlinked(const struct follow *run)
 {
@@ -299,7 +291,7 @@ static void report_saved_data(const struct site *site)
 static int replace_dataset(struct follow *run)
 {
     struct site *site = &run->site;
-    bool must_accept = has_lost_data(&site->report);
+    bool must_accept = cli_has_upstream_state(&site->report, UPSTREAM_LOST_DATA);
     const char *problem;
     int rc;
 
