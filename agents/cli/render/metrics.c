@@ -55,12 +55,8 @@ static double is_standby(const struct view *view)
 
 static double upstream_links(const struct view *view)
 {
-    size_t count = 0;
-
-    for_each_node (node, view->facts)
-        count += facts_is_replicating(node) && node->redis.upstream.state == UPSTREAM_READY;
     return if_known(facts_upstream(view->facts) && view->facts->watch == FACTS_RESPONDED,
-                    (double)count);
+                    (double)facts_count_linked(view->facts));
 }
 
 static double upstream_lag_s(const struct view *view)

@@ -91,6 +91,9 @@ static bool is_difference(const struct finding *finding)
 enum change_effect change_effect_on(const struct change *change, const struct facts *facts,
                                     const struct finding *finding)
 {
+    /* The promotion is the remedy for this one. */
+    if (finding->id == FINDING_TAKEOVER_PENDING && change->promoted)
+        return CHANGE_IGNORES;
     if (would_worsen(change, facts, finding))
         return CHANGE_WORSENS;
     if (is_difference(finding) && change->copies_settings)

@@ -26,9 +26,8 @@
 #define INSPECT_TASK_UPSTREAM     "upstream"
 #define INSPECT_UPSTREAM_USER     "upstream-user"
 #define INSPECT_UPSTREAM_PASSWORD "upstream-password"
-#define INSPECT_TEST                                                                               \
-    "test" /* If this is present, the next two are tested as a replica's login.                    \
-            */
+/* If the first of these is present, the other two are tested as a replica's login. */
+#define INSPECT_TEST                 "test"
 #define INSPECT_REPLICATION_USER     "replication-user"
 #define INSPECT_REPLICATION_PASSWORD "replication-password"
 

@@ -68,8 +68,6 @@ bool preflight_allows(const char *resource, const struct change *change, unsigne
     for_each_finding (finding, &findings) {
         enum change_effect effect = change_effect_on(change, gathered.facts[0], finding);
 
-        if (change->promoted && finding->id == FINDING_TAKEOVER_PENDING)
-            continue; /* The change is the remedy. */
         if (effect == CHANGE_WORSENS && !(flags & PREFLIGHT_FORCED)) {
             print_with_remedy(finding);
             is_allowed = false;

@@ -283,9 +283,7 @@ static void report_saved_data(const struct site *site)
                     site->report.standby.replacing_epoch, name ? name : "dump.rdb");
 
     if (access(path, F_OK) == 0)
-        printf("The previous dataset was saved to %s on %s.\nEach other node keeps its own in the "
-               "same way.\n",
-               path, site->report.node);
+        printf("The previous dataset was saved to %s on %s.\n", path, site->report.node);
 }
 
 static int replace_dataset(struct follow *run)
