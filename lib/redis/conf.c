@@ -34,6 +34,7 @@ struct setting {
     sds *tokens;
     int count; /* Number of tokens, including the key. */
     bool is_included;
+    bool is_repeated; /* It follows a line of the main file, or one with the same value. */
 };
 
 struct redis_conf {
@@ -70,6 +71,11 @@ static char *canonical_key(const char *name)
 static int compare_keys(const void *a, const void *b)
 {
     return strcmp(((const struct setting *)a)->key, ((const struct setting *)b)->key);
+}
+
+static bool has_same_value(const struct setting *a, const struct setting *b)
+{
+    return a->count == 2 && b->count == 2 && str_eq(a->tokens[1], b->tokens[1]);
 }
 
 /* Wipes and frees tokens, since any of them may be a password. */
@@ -128,6 +134,13 @@ bool redis_conf_is_included(const struct redis_conf *conf, const char *key)
     const struct setting *setting = find_setting(conf, key);
 
     return setting && setting->is_included;
+}
+
+bool redis_conf_may_be_rewritten(const struct redis_conf *conf, const char *key)
+{
+    const struct setting *setting = find_setting(conf, key);
+
+    return setting && !setting->is_included && !setting->is_repeated;
 }
 
 const struct strlist *redis_conf_outline(const struct redis_conf *conf)
@@ -328,10 +341,12 @@ static int reader_add(struct reader *reader, const struct source *source, sds *t
     slot = tsearch(setting, &conf->settings, compare_keys);
     if (!slot)
         abort();
-    if (*slot == setting)
+    if (*slot == setting) {
         conf->count++;
-    else
+    } else {
+        setting->is_repeated = !(*slot)->is_included || has_same_value(*slot, setting);
         setting_free(*slot);
+    }
     *slot = setting;
     return 0;
 }

@@ -79,6 +79,11 @@ const char *redis_conf_argument(const struct redis_conf *conf, const char *key, 
 /* Returns true if the last line with this key is in an included file or in the ACL file. */
 bool redis_conf_is_included(const struct redis_conf *conf, const char *key);
 /*
+ * Returns true if the value may come from CONFIG REWRITE alone. That command leaves one line for
+ * the key in the main file, and changes no included file.
+ */
+bool redis_conf_may_be_rewritten(const struct redis_conf *conf, const char *key);
+/*
  * Returns the names of the first 10000 directives of the main file, in order and except for `user`.
  * Only `include` is followed by its argument, so the list has no secrets. `conf` owns it.
  */

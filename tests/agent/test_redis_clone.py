@@ -2,7 +2,9 @@
 """Tests the agent as an instance of a promotable clone without redis-watch, which cannot run because there is no
 corosync. The agent must report that, and must not promote."""
 
+import shutil
 import socket
+from pathlib import Path
 
 import pytest
 
@@ -186,3 +188,23 @@ def test_address_of_an_adopted_server_is_saved_even_if_it_denies_access(node, sp
     until(lambda: (one.directory / "pid").exists() and (one.directory / "pid").read_text(), "it wrote its pid file")
     one.probe(ocf.SUCCESS)
     assert (one.agent.run_dir / "server").read_text().startswith(f"address=127.0.0.5 port={one.port} ")
+
+
+@pytest.mark.parametrize("lines, priority", [
+    ("", 150), ("replica-priority 0", 0), ("slave-priority 100\nslave-priority 0", 0), ("include {other}", 0),
+    ("replica-priority 70", 70)])
+def test_a_priority_that_is_added_after_config_rewrite_is_the_users(node, directory, lines, priority):
+    other = directory / "priority.conf"
+    other.write_text("replica-priority 0\n")
+    one = node("slave-priority 100", "slave-priority 150")
+    one.must("start")
+    config = Path(one.info()["config_file"])
+    for path in config.parent, config:
+        shutil.chown(path, "redis")
+    one.call("CONFIG", "SET", "min-replicas-to-write", "1")  # As redis-watch does.
+    one.call("CONFIG", "REWRITE")
+    one.must("stop")
+    assert "repl-backlog-ttl 0" in config.read_text()
+    config.write_text(f"{config.read_text()}\n{lines.format(other=other)}\n")
+    one.must("start")
+    assert [int((one.agent.state_dir / name).read_text()) for name in ("priority", "min-replicas")] == [priority, 0]

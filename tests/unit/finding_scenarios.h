@@ -1095,6 +1095,8 @@ static void report_reason(const char *name, char *reason)
       facts.config.promote_demotes_on_failure = false) \
     X(priorities, DEGRADED, "no-promotable-replica node=n3", \
       report(n1, "priority=0"); report(n3, "priority=0")) \
+    X(priority_rewritten, OK, "setting-rewritten node=n3 value=150", \
+      report(n3, "priority=150"); report(n3, "rewritten.priority=0")) \
     X(priority_of_a_server_unknown, OK, "node-not-checked node=n1", \
       strlist_clear(&n1->selfcheck); report(n3, "priority=0")) \
     X(old_redis, OK, "version-too-old software=Redis version=6.2.6 minimum=7.0", \

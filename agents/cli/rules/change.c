@@ -101,6 +101,8 @@ enum change_effect change_effect_on(const struct change *change, const struct fa
     /* A new redis.conf causes differences too, so only the loss of a whole user is refused. */
     if (is_difference(finding) && change->restarted)
         return CHANGE_REVERTS;
+    if (finding->id == FINDING_SETTING_REWRITTEN && change->restarted)
+        return CHANGE_WARNS;
     if (finding->id == FINDING_NODE_CHECK_FAILED && change->restarted)
         return CHANGE_WARNS;
     /* The lock belongs to the verb itself, or is reported when the verb tries to take it. */

@@ -167,6 +167,25 @@ static void check_min_replicas(const struct facts *facts, const struct facts_nod
                     "current", format_integer(required));
 }
 
+static void check_rewritten(const struct facts *facts, const struct facts_node *node,
+                            struct findings *findings)
+{
+    static const struct {
+        const char *fact, *name;
+    } settings[] = {{"priority", "replica-priority"}, {"min-replicas", "min-replicas-to-write"}};
+
+    for (size_t i = 0; i < ARRAY_SIZE(settings); i++) {
+        const char *fact = settings[i].fact, *name = settings[i].name;
+        int64_t ignored = facts_selfcheck_number(node, text_format("rewritten.%s", fact));
+        const char *used = format_integer(facts_selfcheck_number(node, fact));
+
+        if (ignored >= 0)
+            finding_set(
+                add_with_setting(facts, node, findings, FINDING_SETTING_REWRITTEN, name, used),
+                "ignored", text_format("%s %s", name, format_integer(ignored)));
+    }
+}
+
 static void check_persistence(const struct facts *facts, const struct facts_node *node,
                               struct findings *findings)
 {
@@ -419,6 +438,7 @@ const struct node_check node_checks[] = {
     {"Redis could replicate from every other node", check_peers, "port"},
     {"the gates of the other nodes are reachable", check_gate_ports, "gate-unreachable"},
     {"writes continue after a single failure", check_min_replicas, "min-replicas"},
+    {"CONFIG REWRITE has hidden no setting", check_rewritten, "priority"},
     {"Redis persists its data", check_persistence, "saves"},
     {"a save fits in the stop timeout", check_save, "end"},
     {"Redis is not bound to another service's address", check_foreign_bind, "running-bind"},

@@ -445,6 +445,12 @@ static void report_settings(const struct redis_server *server)
     print_fact("port", "%d", server->port);
     print_fact("priority", "%d", server->priority);
     print_fact("min-replicas", "%d", server->min_replicas);
+    if (server->priority != 0 && redis_conf_equals(server->conf, "replica-priority", "0"))
+        print_fact("rewritten.priority", "0");
+    if (server->min_replicas != 1 &&
+        redis_conf_equals(server->conf, "min-replicas-to-write", "1") &&
+        !redis_conf_equals(server->conf, "min-replicas-max-lag", "0"))
+        print_fact("rewritten.min-replicas", "1");
     for (size_t i = 0; i < ARRAY_SIZE(settings); i++) {
         const char *value = redis_conf_value(server->conf, settings[i][0]);
 

@@ -168,28 +168,19 @@ static int conf_number(const struct redis_server *server, const char *key, int f
 }
 
 /*
- * Returns true if redis.conf appears to contain the agent's run-time settings. The server runs with
- * replica-priority 0, so that Sentinel never promotes it. If an operator runs CONFIG REWRITE, that
- * value and our min-replicas-to-write end up in redis.conf. This case is recognized by
- * repl-backlog-ttl 0, which redis-watch sets along with them.
- */
-static bool has_rewritten_config(const struct redis_server *server)
-{
-    return conf_number(server, "replica-priority", PRIORITY_DEFAULT) == 0 &&
-           conf_number(server, "repl-backlog-ttl", 1) == 0;
-}
-
-/*
- * Returns the value of `key` in redis.conf, unless it is `managed_value` and was put there by
- * CONFIG REWRITE. In that case the user's own value is read from the state file `name`.
+ * Returns the value of `key` in redis.conf, unless it is `managed_value`, with which the server
+ * runs, and CONFIG REWRITE may have put it there. The user's own value is then read from the state
+ * file `name`. A rewritten file has repl-backlog-ttl 0, which redis-watch sets too.
  */
 static int user_setting(const struct redis_server *server, const char *key, int fallback,
                         int managed_value, const char *name)
 {
     int value = conf_number(server, key, fallback), saved;
+    bool is_rewritten = conf_number(server, "repl-backlog-ttl", 1) == 0 &&
+                        redis_conf_may_be_rewritten(server->conf, key);
     cleanup_free char *text = NULL;
 
-    if (value != managed_value || !has_rewritten_config(server))
+    if (value != managed_value || !is_rewritten)
         return value;
     text = state_file_read(server->context->state_dir, name);
     if (!text || sscanf(text, "%d", &saved) != 1)

@@ -41,6 +41,7 @@ FAULTS = (
     ("n1 n2 n3", "redis-cli CONFIG SET maxmemory 1000gb", "maxmemory-too-high", "maxmemory is 1073 GB"),
     ("n2", f"echo 'databases 32' >>{CONF}", "setting-mismatch", "databases is 32 on n2, and 16 on other nodes"),
     ("n2 n3", f"echo 'replica-priority 0' >>{CONF}", "no-promotable-replica", ""),
+    ("n2", f"printf 'replica-priority 0\\nrepl-backlog-ttl 0\\n' >>{CONF}", "setting-rewritten", "earlier value, 100"),
     ("n3", "pkill -KILL redis-server", "past-failure", "n3"),
     ("n1", "pcs node standby n3 --wait=60", "node-standby", "n3"),
     ("n1", "pcs node maintenance n3 --wait=60", "node-maintenance", "n3"),
