@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* Tests which addresses and versions an upstream may have. */
 #include "lib/ha/redis_resource/upstream.h"
+#include "lib/ha/resource/versions.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -37,19 +38,19 @@ static void address_needs_host_and_port(void **state)
 
 static void upstream_must_not_be_newer(void **state)
 {
-    assert_true(upstream_version_fits("Redis 7.0.11", "Redis 7.0.15"));
-    assert_true(upstream_version_fits("Redis 8.10.0", "Redis 8.2.0"));
-    assert_false(upstream_version_fits("Redis 7.0.15", "Redis 7.2.0"));
-    assert_false(upstream_version_fits("Valkey 8.1.1", "Valkey 9.0.0"));
+    assert_true(version_can_replicate("Redis 7.0.11", "Redis 7.0.15"));
+    assert_true(version_can_replicate("Redis 8.10.0", "Redis 8.2.0"));
+    assert_false(version_can_replicate("Redis 7.0.15", "Redis 7.2.0"));
+    assert_false(version_can_replicate("Valkey 8.1.1", "Valkey 9.0.0"));
 }
 
 static void products_share_only_the_format_of_the_fork(void **state)
 {
-    assert_true(upstream_version_fits("Valkey 9.0.0", "Redis 7.2.4"));
-    assert_false(upstream_version_fits("Valkey 9.0.0", "Redis 7.4.0"));
-    assert_true(upstream_version_fits("Redis 7.2.4", "Valkey 8.1.1"));
-    assert_false(upstream_version_fits("Redis 7.0.15", "Valkey 7.2.5"));
-    assert_false(upstream_version_fits("Redis 8.0.2", "Valkey 9.0.0"));
+    assert_true(version_can_replicate("Valkey 9.0.0", "Redis 7.2.4"));
+    assert_false(version_can_replicate("Valkey 9.0.0", "Redis 7.4.0"));
+    assert_true(version_can_replicate("Redis 7.2.4", "Valkey 8.1.1"));
+    assert_false(version_can_replicate("Redis 7.0.15", "Valkey 7.2.5"));
+    assert_false(version_can_replicate("Redis 8.0.2", "Valkey 9.0.0"));
 }
 
 int main(void)

@@ -7,6 +7,7 @@
 
 #include "lib/ha/redis_resource/differences.h"
 #include "lib/ha/redis_resource/probe.h"
+#include "lib/ha/resource/versions.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -120,7 +121,7 @@ static void check_compatibility(const struct server *own, const struct server *u
         set_problem(status, "it is a Sentinel, or a node of a Redis Cluster");
     else if (upstream->denies_config)
         set_problem(status, "the user may not run CONFIG GET, which tells a cluster from a server");
-    else if (!upstream_version_fits(own->config.version, upstream->config.version))
+    else if (!version_can_replicate(own->config.version, upstream->config.version))
         set_problem(status, "its version is %s, whose data %s on this node cannot load",
                     upstream->config.version, own->config.version);
     else if (databases > 0 && upstream->info.highest_database >= databases)

@@ -7,10 +7,6 @@
 #include "lib/ha/redis_resource/server.h"
 #include <string.h>
 
-#define RELEASE(major, minor) ((major)*1000 + (minor))
-#define LAST_COMMON_RELEASE   RELEASE(7, 2) /* Valkey was forked from this release of Redis. */
-#define VALKEY_OWN_FORMAT     RELEASE(9, 0) /* From this release on, Redis cannot read its RDB. */
-
 #define SPARSE(name, member, ...)                                                                  \
     FIELD(name, struct upstream_status, member, .omits_zero = true, __VA_ARGS__)
 
@@ -83,23 +79,4 @@ void upstream_login_close(struct upstream_login *login)
     credentials_clear(&login->credentials);
     free(login->problem);
     memset(login, 0, sizeof(*login));
-}
-
-static int release_of(const char *version)
-{
-    int major, minor;
-
-    return sscanf(version, "%*s %3d.%3d", &major, &minor) == 2 ? RELEASE(major, minor) : 0;
-}
-
-/* A later release may send new commands even if its RDB format is the same. */
-bool upstream_version_fits(const char *own, const char *upstream)
-{
-    bool is_valkey = str_starts(upstream, "Valkey ");
-
-    if (is_valkey == str_starts(own, "Valkey "))
-        return release_of(upstream) <= release_of(own);
-    if (!is_valkey)
-        return release_of(upstream) <= LAST_COMMON_RELEASE;
-    return release_of(upstream) < VALKEY_OWN_FORMAT && release_of(own) >= LAST_COMMON_RELEASE;
 }

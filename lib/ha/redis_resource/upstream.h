@@ -81,10 +81,4 @@ bool upstream_login_open(struct upstream_login *login, const struct redis_server
 void upstream_login_close(struct upstream_login *login);
 #define cleanup_upstream_login __attribute__((cleanup(upstream_login_close)))
 
-/*
- * Returns true if a server of the version `own` can replicate from one of the version `upstream`.
- * Both have the form "Redis 7.0.15" or "Valkey 8.1.1".
- */
-bool upstream_version_fits(const char *own, const char *upstream);
-
 #endif

@@ -108,3 +108,28 @@ const char *software_shortcoming(enum software software, const char *version)
     }
     return shortcoming;
 }
+
+/* ---- Replication between versions ---- */
+
+#define RELEASE(major, minor) ((major)*1000 + (minor))
+#define LAST_COMMON_RELEASE   RELEASE(7, 2) /* Valkey was forked from this release of Redis. */
+#define VALKEY_OWN_FORMAT     RELEASE(9, 0) /* From this release on, Redis cannot read its RDB. */
+
+static int release_of(const char *version)
+{
+    int major, minor;
+
+    return sscanf(version, "%*s %3d.%3d", &major, &minor) == 2 ? RELEASE(major, minor) : 0;
+}
+
+/* A later release may send new commands even if its RDB format is the same. */
+bool version_can_replicate(const char *replica, const char *primary)
+{
+    bool is_valkey = str_starts(primary, "Valkey ");
+
+    if (is_valkey == str_starts(replica, "Valkey "))
+        return release_of(primary) <= release_of(replica);
+    if (!is_valkey)
+        return release_of(primary) <= LAST_COMMON_RELEASE;
+    return release_of(primary) < VALKEY_OWN_FORMAT && release_of(replica) >= LAST_COMMON_RELEASE;
+}

@@ -33,4 +33,10 @@ const char *software_minimum(enum software software);
 /* Returns a clause that says what fails with this version, or NULL if it is recent or unknown. */
 const char *software_shortcoming(enum software software, const char *version);
 
+/*
+ * Returns true if a server of the version `replica` is sure to understand one of the version
+ * `primary`. Both have the form "Redis 7.0.15" or "Valkey 8.1.1".
+ */
+bool version_can_replicate(const char *replica, const char *primary);
+
 #endif
