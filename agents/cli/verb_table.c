@@ -127,7 +127,8 @@ const struct verb verb_table[] = {
                          "replica."},
                 {.name = "force",
                  .help = "Accept a target whose running configuration differs from the primary's, "
-                         "or whose promotion would make a finding worse. "
+                         "whose version is too new for another replica, or whose promotion would "
+                         "make a finding worse. "
                          "The target must still catch up, so this never loses writes."},
                 RESOURCE_OPTION,
             },

@@ -68,7 +68,7 @@ def helper_modules():
 
 GATE = ("-m", "gate and not other_profile")
 GUARANTEES = "tests/cluster/profiles/test_guarantees.py"
-SERVER_VERSIONS = [f"tests/cluster/deployment/test_{name}_versions.py" for name in ("durable", "server")]
+SERVER_VERSIONS = [f"tests/cluster/deployment/test_{name}_versions.py" for name in ("durable", "mixed", "server")]
 
 INSTALL = prepare("build", "install", "plain")
 BUILD_TESTS = prepare("build-tests", "make", "plain", "check", "TESTS=")

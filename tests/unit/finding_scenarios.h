@@ -685,6 +685,13 @@ static void report_reason(const char *name, char *reason)
     X(replica_too_old, DEGRADED, "rdb-version-unsupported", \
       n3->redis.status = PROTOCOL_STATUS_SYNCING; \
       degrade(&n3->redis_failure, finding_reason(FINDING_RDB_VERSION_UNSUPPORTED, "log", "11"))) \
+    X(replica_older, DEGRADED, "replica-version-incompatible node=n3", \
+      strcpy(n2->redis.info.redis_version, "8.0.2"); strcpy(n3->redis.info.redis_version, "7.0.15")) \
+    X(older_replica_syncs, DEGRADED, "replica-version-incompatible node=n3", \
+      replica_older(); n3->redis.status = PROTOCOL_STATUS_SYNCING) \
+    X(valkey_below_redis_8, DEGRADED, "replica-version-incompatible node=n3", \
+      replica_older(); strcpy(n3->redis.info.valkey_version, "9.0.0")) \
+    X(replica_newer, OK, "", replica_older(); strcpy(n3->redis.info.redis_version, "8.2.0")) \
     X(replica_lags, DEGRADED, "replica-lagging node=n3", n3->redis.offset = 100; n3->redis.lag_s = 5) \
     X(standby, OK, "", follow_upstream(UPSTREAM_READY)) \
     X(standby_lags, DEGRADED, "upstream-lagging node=n3", \

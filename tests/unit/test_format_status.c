@@ -9,7 +9,9 @@
 // clang-format off
 #define INFO_LINE(info) \
     FIXED("\ninfo"), \
-    VALUE(" maxmemory=4096", info.maxmemory, "4096")
+    VALUE(" maxmemory=4096", info.maxmemory, "4096"), \
+    VALUE(" redis_version=7.2.4", info.redis_version, "7.2.4"), \
+    VALUE(" valkey_version=8.1.1", info.valkey_version, "8.1.1")
 
 #define STATUSES(prefix, name) \
     VALUE(prefix "primary", name, PROTOCOL_STATUS_PRIMARY), \

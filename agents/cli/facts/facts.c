@@ -4,6 +4,7 @@
  */
 #include "agents/cli/facts/facts.h"
 
+#include "lib/ha/resource/versions.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <string.h>
@@ -138,6 +139,20 @@ bool facts_is_replicating(const struct facts_node *node)
     bool is_responding = node->redis.presence == REPORT_PRESENT && !node->redis.is_hung;
 
     return node->has_redis && is_responding && node->redis.status == PROTOCOL_STATUS_REPLICA;
+}
+
+const char *facts_server_version(const struct report_node *server)
+{
+    if (*server->info.valkey_version)
+        return text_format("Valkey %s", server->info.valkey_version);
+    return *server->info.redis_version ? text_format("Redis %s", server->info.redis_version) : NULL;
+}
+
+bool facts_is_incompatible(const struct report_node *replica, const struct report_node *primary)
+{
+    const char *own = facts_server_version(replica), *other = facts_server_version(primary);
+
+    return own && other && !version_can_replicate(own, other);
 }
 
 size_t facts_count_linked(const struct facts *facts)

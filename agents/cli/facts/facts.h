@@ -258,6 +258,11 @@ const struct report_promotion *facts_last_promotion(const struct report *report)
 /* Returns true if the node's server is a responding replica whose link is up. */
 bool facts_is_replicating(const struct facts_node *node);
 
+/* Returns a text such as "Valkey 8.1.1", or NULL if the server's version is unknown. */
+const char *facts_server_version(const struct report_node *server);
+/* Returns true if both versions are known, and `replica` may not understand `primary`. */
+bool facts_is_incompatible(const struct report_node *replica, const struct report_node *primary);
+
 /* Returns true if Pacemaker lists the server as started, but no daemon reports on it. */
 bool facts_lacks_watch(const struct facts_node *node);
 /* Returns the number of such replicas, and the number of nodes that should be one. */

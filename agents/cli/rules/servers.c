@@ -146,6 +146,8 @@ static void explain_replica(const struct facts *facts, const struct facts_node *
                     "address", text_format("%s:%d", primary->redis.host, primary->redis.port));
     } else if (*reason) {
         add_from_reason(findings, FINDING_FULL_SYNC_FAILED, node->name, reason);
+    } else if (facts_is_incompatible(&node->redis, &primary->redis)) {
+        return; /* The findings below would say that no action is needed. */
     } else if (status == PROTOCOL_STATUS_LOADING || status == PROTOCOL_STATUS_SYNCING) {
         report_progress(node, findings);
     } else {
@@ -197,7 +199,13 @@ void rule_replication(const struct facts *facts, const struct facts_node *node,
         explain_standby_server(facts, node, findings);
     else if (!primary && node->redis.status == PROTOCOL_STATUS_LOADING && node->redis.progress.done)
         report_progress(node, findings);
-    if (!primary || node->standby || facts_is_replicating(node))
+    if (!primary || node->standby)
+        return;
+    if (facts_is_incompatible(&node->redis, &primary->redis))
+        findings_add(findings, FINDING_REPLICA_VERSION_INCOMPATIBLE, node->name, "version",
+                     facts_server_version(&node->redis), "primary_version",
+                     facts_server_version(&primary->redis));
+    if (facts_is_replicating(node))
         return;
     if (node->redis.is_hung)
         findings_add(findings, FINDING_REPLICA_UNRESPONSIVE, node->name);

@@ -9,7 +9,7 @@
 #include "lib/base/fields.h"
 
 /* Each entry is NUMBER(field) or TEXT(field). The name of the field is also its JSON key. */
-#define INFO_VALUES(NUMBER, TEXT) NUMBER(maxmemory)
+#define INFO_VALUES(NUMBER, TEXT) NUMBER(maxmemory) TEXT(redis_version) TEXT(valkey_version)
 
 #define INFO_VALUE_SIZE       128
 #define INFO_VALUES_EXPIRY_MS 7000 /* A node sends its values at least every five seconds. */

@@ -4,6 +4,7 @@
  */
 #include "agents/cli/verbs/promotion/target_check.h"
 
+#include "agents/cli/facts/facts.h"
 #include "agents/cli/support/cli.h"
 #include "agents/cli/support/dump.h"
 #include "lib/ha/redis_resource/inspect.h"
@@ -30,12 +31,39 @@ static void compare_now(const struct dump *dump, const struct report_node *repli
     *is_too_small = found.is_too_small;
 }
 
+/*
+ * Sets `incompatibility`, and returns true if it names a replica. The primary alone is no obstacle,
+ * because every upgrade restarts it after a switchover.
+ */
+static bool compare_versions(const struct report *report, const struct report_node *target,
+                             struct target_check *check)
+{
+    const struct report_node *primary = report_find(report, report->primary);
+    const char *names = "";
+    bool has_replica = false;
+
+    for_each_node (node, report) {
+        bool is_compatible_now = primary && !facts_is_incompatible(node, primary);
+
+        if (!is_compatible_now || !facts_is_incompatible(node, target))
+            continue;
+        names = text_format("%s%s%s (%s)", names, *names ? ", " : "", node->name,
+                            facts_server_version(node));
+        has_replica |= node != primary;
+    }
+    check->incompatibility = *names
+                                 ? text_format("%s runs %s, so a full sync from it may fail on %s",
+                                               target->name, facts_server_version(target), names)
+                                 : "";
+    return has_replica;
+}
+
 struct target_check target_check(const struct report *report, const struct report_node *replica)
 {
     const struct report_node *primary = report_find(report, report->primary);
     struct report_comparison result = replica->comparison;
     struct target_check check = {.differences = ""};
-    bool is_too_small = false;
+    bool is_too_small = false, is_too_new = compare_versions(report, replica, &check);
     struct dump dump = {0};
 
     if (!*result.primary)
@@ -54,8 +82,12 @@ struct target_check target_check(const struct report *report, const struct repor
     check.unknown = result.unknown;
     if (result.has_rejected_writes)
         check.risk = TARGET_INCOMPLETE;
+    else if (*check.differences && is_too_small)
+        check.risk = TARGET_TOO_SMALL;
+    else if (is_too_new)
+        check.risk = TARGET_TOO_NEW;
     else if (*check.differences)
-        check.risk = is_too_small ? TARGET_TOO_SMALL : TARGET_DIFFERS;
+        check.risk = TARGET_DIFFERS;
     return check;
 }
 
@@ -77,11 +109,18 @@ int target_accept(const struct target_check *check, const char *node, enum targe
         return cli_refuse("%s has rejected writes from the primary, so its dataset is incomplete. "
                           "See redis-ha status.",
                           node);
+    if (check->risk > accepted && check->risk == TARGET_TOO_NEW)
+        return cli_refuse("%s.\nUpgrade the other replicas first. To accept that %s may be left "
+                          "without replicas, run:\nredis-ha switchover %s --force",
+                          check->incompatibility, node, shell_quoted(node));
     if (check->risk > accepted)
         return cli_refuse("%s %s: %s.\nTo copy the primary's users and settings, run:\nredis-ha "
                           "sync\nTo accept the difference, run:\nredis-ha switchover %s --force",
                           node, consequence, check->differences, shell_quoted(node));
-    if (check->risk != TARGET_SAFE)
+    if (*check->incompatibility)
+        printf("Warning: %s. Complete the upgrade right after the switchover.\n",
+               check->incompatibility);
+    if (*check->differences)
         printf("Warning: %s %s: %s.\n", node, consequence, check->differences);
     if (*check->harmless)
         printf("Warning: %s differs from the primary, which clients may notice: %s.\n", node,

@@ -12,15 +12,17 @@
 enum target_risk {
     TARGET_SAFE,
     TARGET_DIFFERS, /* It has a harmful difference, which a restart may have been meant to make. */
+    TARGET_TOO_NEW, /* Another replica may be unable to replicate from its version. */
     TARGET_TOO_SMALL,  /* The primary's dataset exceeds its maxmemory. */
     TARGET_INCOMPLETE, /* It has rejected writes. */
 };
 
 struct target_check {
     enum target_risk risk;
-    const char *differences; /* The harmful ones, or "". */
-    const char *harmless;    /* The others, or "". */
-    unsigned unknown;        /* Bits of enum report_unknown. */
+    const char *differences;     /* The harmful ones, or "". */
+    const char *harmless;        /* The others, or "". */
+    const char *incompatibility; /* A clause about the servers that are too old for it, or "". */
+    unsigned unknown;            /* Bits of enum report_unknown. */
 };
 
 /*

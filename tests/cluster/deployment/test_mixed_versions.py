@@ -1,0 +1,34 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""An upgrade from the distribution's Redis to each `--server`, which must be a later release, one node at a time."""
+
+import pytest
+
+from cluster.helpers.findings import wait_finding
+from cluster.helpers.other_servers import PREFIX, copy_server
+
+
+def pytest_generate_tests(metafunc):
+    metafunc.parametrize("server", [pytest.param(path, id=path.parents[1].name) for path in metafunc.config.getoption("--server")])
+
+
+def upgrade(cluster, name, server):
+    node = cluster.node(name)
+    copy_server(node, server)
+    node.run(["redis-ha", "restart", name, "--run", f"ln -sf {PREFIX}/bin/{server.name} /usr/bin/redis-server"], timeout=300)
+    cluster.wait_healthy()
+
+
+def test_only_the_last_step_of_an_upgrade_promotes_a_newer_server(cluster, observed, server):
+    cluster.discard_after_test()
+    old, (first, second) = cluster.wait_healthy(), cluster.replicas()
+    node = cluster.node(old)
+    upgrade(cluster, first, server)
+    refused = node.run(["redis-ha", "switchover", first], check=False)
+    assert refused.returncode == 1 and f"{second} (Redis" in " ".join(refused.stderr.split())
+    assert f"target: {second}" in node.output("redis-ha switchover --dry-run")
+
+    upgrade(cluster, second, server)
+    assert f"may fail on {old} (Redis" in node.output(["redis-ha", "switchover", first])
+    assert wait_finding(cluster, first, "replica-version-incompatible", state="degraded")["node"] == old
+    upgrade(cluster, old, server)
+    cluster.wait(lambda: node.output("redis-ha"), 60, "the status is OK")
