@@ -37,6 +37,13 @@ def test_rules_and_dashboard_use_only_existing_metrics():
     assert len(json.loads(dashboard)["panels"]) == 11
 
 
+def test_dashboard_shows_the_name_of_the_current_primary():
+    """By default, Grafana shows the value, which is 1, and every node that was the primary in the time range."""
+    (panel,) = (panel for panel in json.loads((MONITORING / "grafana.json").read_text())["panels"] if panel["title"] == "Primary")
+    assert panel["options"]["textMode"] == "name"
+    assert [(target["legendFormat"], target["instant"]) for target in panel["targets"]] == [("{{node}}", True)]
+
+
 def test_dashboard_keeps_two_clusters_with_the_same_resource_name_apart(tmp_path):
     """Each cluster has its own job. No query may return anything about the other cluster."""
     dashboard = json.loads((MONITORING / "grafana.json").read_text())
