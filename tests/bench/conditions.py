@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""The conditions under which faults are injected. Each differs from Empty in one respect."""
+"""The conditions under which faults are injected."""
 
 import re
 from contextlib import contextmanager
@@ -71,6 +71,17 @@ class Connections(Empty):
         return crowd(system.cluster, int(self.amount))
 
 
+class Production(Data):
+    """A dataset and idle clients at once."""
+
+    title, amount, axis = "1 GB and 1,000 connections", 1, None
+
+    @contextmanager
+    def around(self, system):
+        with super().around(system), crowd(system.cluster, Connections.amount):
+            yield
+
+
 class Fsync(Empty):
     """Disks that take longer for each sync."""
 
@@ -108,7 +119,7 @@ class Busy(Empty):
                 loop.wait(10)
 
 
-CONDITIONS = {"empty": Empty, "data": Data, "connections": Connections, "fsync": Fsync, "plain-checks": PlainChecks, "busy": Busy}
+CONDITIONS = {"empty": Empty, "data": Data, "connections": Connections, "production": Production, "fsync": Fsync, "plain-checks": PlainChecks, "busy": Busy}
 
 
 def parse_condition(text):

@@ -23,6 +23,7 @@ PARTITION_SECONDS, AFTER_HEAL = 12.0, 30.0
 LAG_SECONDS, FIREWALL_SECONDS = 0.5, 30.0
 SECOND_FAULT_AFTER = 10.0
 FROZEN_AFTER_RING_CHANGE = 10.0
+AFTER_THAW = 5.0
 LOSS_PERCENT, LOSS_SECONDS = 1, 30.0
 
 
@@ -114,6 +115,26 @@ def freeze(system):
 def freeze_replica(system):
     """A replica's node without the virtual IP is frozen until 10 s after corosync's timeout"""
     return freeze_node(system, plain_replica(system))
+
+
+def pause(system, seconds=2):
+    """The node with the primary and the virtual IP is paused for 2 s"""
+    system.move_vip(system.primary())
+    with recorded(system) as record:
+        node = system.lab.node(system.primary())
+        record.fault(node.freeze)
+        system.replace_isolated_vip(node.name)
+        record.until(seconds)
+        node.thaw()
+        record.wait_writes_resume()
+        record.keep_writing(AFTER_THAW)
+        record.wait_healthy()
+    return record.result
+
+
+def long_pause(system):
+    """The node with the primary and the virtual IP is paused for 10 s"""
+    return pause(system, 10)
 
 
 def packet_loss(system):
@@ -271,7 +292,7 @@ def haproxy_crash(system):
 FAULTS = {fault.__name__.replace("_", "-"): fault
           for fault in (crash, segfault, hang, power_off, switchover, second_crash, switchover_after_crash,
                         cluster_stop, standby, reboot, cut, haproxy_crash, power_off_both, power_off_vip, power_off_dc,
-                        power_off_replica, freeze, freeze_replica, packet_loss, cut_both, two_faults, firewall)}
+                        power_off_replica, pause, long_pause, freeze, freeze_replica, packet_loss, cut_both, two_faults, firewall)}
 
 
 @contextmanager

@@ -27,6 +27,7 @@ class Recording:
         self.started = self.injected = None    # Start and end of the fault injection
         self.load = os.getloadavg()[0]
         self.back, self.moved = True, True
+        self.boots = {node: node.pid for node in system.lab.nodes}
         self.redundant_s = self.result = None
         self.recorded_before_s = system.recorded_downtime_s()
 
@@ -101,6 +102,7 @@ class Recording:
                 "reads": verdict.reads, "oldest_read_s": verdict.oldest_read_s,
                 "two_primaries_s": round(sum(o["to"] - o["from"] for o in verdict.two_at_once), 3),
                 "redundant_s": self.redundant_s,
+                "nodes_lost": sum(node.pid != pid for node, pid in self.boots.items()),
                 "recorded_s": None if None in (before_s, after_s) else round(after_s - before_s, 3),
                 "load": round(self.load, 2),
                 "curve": curve(verdict.times["plain"], self.started, end)}

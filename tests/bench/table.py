@@ -25,7 +25,7 @@ def runs_of(results, fault, condition, system, failed=False):
 
 def _table(results, fault, text):
     head = ["condition", "system", "runs", "outage, s", "errors", "confirmed again, s", "lost, no WAIT",
-            "lost, WAIT 1", "two primaries, s", "oldest read, s", "outage in its history, s", "redundant again, s"]
+            "lost, WAIT 1", "two primaries, s", "oldest read, s", "outage in its history, s", "redundant again, s", "nodes lost or fenced"]
     rows = [_row(results, fault, *both) for both in product(results["conditions"], results["systems"])]
     return f"**{text}**\n\n{_grid(head, [row for row in rows if row])}" if any(rows) else None
 
@@ -37,13 +37,14 @@ def _row(results, fault, condition, system):
     titles = [results["conditions"][condition], results["systems"][system]]
     count = f"{len(runs)}" + (f", {len(failed)} failed" if failed else "")
     if not runs:
-        return [*titles, count, *[NONE] * 9]
+        return [*titles, count, *[NONE] * 10]
     return [*titles, count, outages(runs, "plain"), _errors(runs),
             outages(runs, "confirmed"), _lost(runs, "plain"), _lost(runs, "confirmed"),
             spread([run["two_primaries_s"] for run in runs], "{:.1f}"),
             spread([run["oldest_read_s"] for run in runs], "{:.1f}"),
             spread([run.get("recorded_s") for run in runs], "{:.2f}"),
-            spread([run.get("redundant_s") for run in runs], "{:.0f}")]
+            spread([run.get("redundant_s") for run in runs], "{:.0f}"),
+            spread([run.get("nodes_lost") for run in runs], "{:.0f}")]
 
 
 def outages(runs, writer):

@@ -62,6 +62,11 @@ class ReadmeSynchronous(Readme):
         super().healthy()
 
 
+class Standard(Readme):
+    name, title = "standard", "redis-ha-agents, standard"
+    profile = "standard"
+
+
 class Durable(Readme):
     name, title = "durable", "redis-ha-agents, durable"
     profile = "durable"
