@@ -10,6 +10,8 @@ from pathlib import Path
 
 import pytest
 
+from driver.resume import Record
+
 pytest.register_assert_rewrite("cluster.helpers")
 
 KNOWN_DEFECTS = Path(__file__).resolve().parents[1] / "docs/dev/known-defects.md"
@@ -22,7 +24,16 @@ MARKS = (
 )
 
 
+def pytest_addoption(parser):
+    parser.addoption("--results", metavar="FILE", help="record the result of each test in this file")
+    parser.addoption("--resume", action="store_true", help="omit the tests that have passed according to --results")
+
+
 def pytest_configure(config):
+    if config.option.results:
+        config.pluginmanager.register(Record(config.option.results, config.option.resume))
+    elif config.option.resume:
+        raise pytest.UsageError("--resume needs --results=FILE")
     for mark in MARKS:
         config.addinivalue_line("markers", mark)
     signal.signal(signal.SIGTERM, signal.default_int_handler)

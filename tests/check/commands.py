@@ -24,6 +24,7 @@ NOT_RUN = {
     "sudo ./quickstart test --release": "it is what runs these tests",
     "sudo ./quickstart test --all": "takes hours; it is what runs these tests",
     "sudo ./quickstart test --all cluster": "part of `quickstart test --all`",
+    "sudo ./quickstart test --all --resume cluster": "takes hours; tests/driver/test_resume.py resumes a small suite",
     "sudo ./quickstart test --all judges": "part of `quickstart test --all`",
     "sudo ./quickstart test --all apps": "part of `quickstart test --all`",
     "sudo ./quickstart test-selinux POLICY": "needs the policy of another system; it is what runs those tests",

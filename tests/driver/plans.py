@@ -7,17 +7,28 @@ so they do not overlap. Nothing runs beside the long suites, some of which measu
 """
 
 import os
+import shutil
+import subprocess
 import sys
 from dataclasses import replace
 from pathlib import Path
 
-from .runner import Job, Parallel
+from .runner import Job, Parallel, jobs_of
 
 TOP = Path(__file__).resolve().parents[2]
 BUILD = TOP / "build"
 LOG, TEMPORARY = BUILD / "log", BUILD / "tmp"
+RESULTS = BUILD / "results"
 ENVIRONMENT = {"RHA_INSTALL_DIR": str(BUILD / "root"), "NODE_PATH": str(BUILD / "npm/node_modules"),
                "PYTHONDONTWRITEBYTECODE": "1", "PYTHONUNBUFFERED": "1"}
+
+
+def commit():
+    """Returns the name of the commit under test, or "release" outside a clone."""
+    command = ["git", "--no-optional-locks", "-c", f"safe.directory={TOP}", "describe", "--always", "--dirty", "--abbrev=12"]
+    if not shutil.which("git"):
+        return "release"
+    return subprocess.run(command, cwd=TOP, capture_output=True, text=True, timeout=60).stdout.strip() or "release"
 
 
 def prepare(name, *arguments):
@@ -45,6 +56,13 @@ def idle(job):
 
 def with_sanitized_helpers(job):
     return replace(job, command=["env", f"RHA_SANITIZED_BUILD={BUILD / 'sanitized'}", *job.command])
+
+
+def record_results(plan, resumes):
+    """Gives each pytest job of a plan a file of its own in RESULTS. See resume.py."""
+    for job in jobs_of(plan):
+        if "pytest" in job.command:
+            job.command = [*job.command, f"--results={RESULTS / job.name}.txt", *["--resume"] * resumes]
 
 
 def simulation(name, *settings):

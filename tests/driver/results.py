@@ -39,16 +39,23 @@ def parse_check(text):
             re.findall(r"^(?:failed|skipped) .*(?:\n {8}.*)*", text, re.M))
 
 
-def count(path, code):
+def earlier(output):
+    """Returns the number of tests for each of OUTCOMES that a resumed run of pytest did not repeat."""
+    match = re.search(r"^figure: from earlier runs: (\d+) passed, (\d+) failed as expected$", output, re.M)
+    return [int(match[1]), 0, 0, int(match[2])] if match else [0, 0, 0, 0]
+
+
+def count(path, code, output):
     """Returns the number of tests for each of OUTCOMES, and a text for each test that did not pass.
 
     `path` is pytest's JUnit XML (.xml), automake's test-suite.log, or the output of tests/check/run or
-    of tests/bench/bench. `code` is the exit code of the run. A run that failed without reporting a
+    of tests/bench/bench. `code` and `output` are those of the run. A run that failed without reporting a
     failed test, or that had no tests, counts as one failure. So does an expected failure that passes.
     """
     try:
         if path.endswith(".xml"):
             numbers, details = parse_junit(path)
+            numbers = [now + before for now, before in zip(numbers, earlier(output))]
         else:
             with open(path, encoding="utf-8", errors="replace") as file:
                 text = file.read()

@@ -133,7 +133,9 @@ class Runner:
         return self.log(name).read_text(errors="replace")
 
     def report(self, job, code, seconds):
-        numbers, details = results.count(str(job.results), code) if job.results else ([0, int(code != 0), 0, 0], [])
+        numbers, details = [0, int(code != 0), 0, 0], []
+        if job.results:
+            numbers, details = results.count(str(job.results), code, self.output(job.name))
         for outcome, number in zip(results.OUTCOMES, numbers):
             self.totals[outcome] += number
         passed, failed, skipped, _ = numbers
