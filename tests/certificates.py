@@ -19,18 +19,39 @@ class Authority:
 
     def _request(self, name, *options):
         crt, key = (self.directory / f"{name}.{end}" for end in ("crt", "key"))
-        subprocess.run(["openssl", "req", "-x509", *options, *NEW_KEY, "-subj", f"/CN={name}", "-keyout", key, "-out", crt],
-                       check=True, capture_output=True, timeout=60)
+        subprocess.run(
+            ["openssl", "req", "-x509", *options, *NEW_KEY, "-subj", f"/CN={name}", "-keyout", key, "-out", crt],
+            check=True,
+            capture_output=True,
+            timeout=60,
+        )
         key.chmod(0o644)  # A test server may run as any user.
         return crt, key
 
     def sign(self, name):
-        return self._request(name, "-CA", self.file, "-CAkey", self.directory / f"{self.name}.key", "-days", "30", "-addext",
-                             "basicConstraints=critical,CA:FALSE")
+        return self._request(
+            name,
+            "-CA",
+            self.file,
+            "-CAkey",
+            self.directory / f"{self.name}.key",
+            "-days",
+            "30",
+            "-addext",
+            "basicConstraints=critical,CA:FALSE",
+        )
 
 
-FAULTS = ("missing intermediate", "wrong key", "server only", "client only", "expired", "not yet valid",
-          "another CA", "truncated")
+FAULTS = (
+    "missing intermediate",
+    "wrong key",
+    "server only",
+    "client only",
+    "expired",
+    "not yet valid",
+    "another CA",
+    "truncated",
+)
 
 
 def issue(authority, name, usage="serverAuth,clientAuth", days=(-1, 30), is_ca=False):
@@ -39,12 +60,34 @@ def issue(authority, name, usage="serverAuth,clientAuth", days=(-1, 30), is_ca=F
     dates = [time.strftime("%y%m%d%H%M%SZ", time.gmtime(time.time() + day * 86400)) for day in days]
     extensions = "basicConstraints=CA:TRUE" if is_ca else f"extendedKeyUsage={usage}"
     (directory / "index").write_text("")
-    (directory / "openssl.cnf").write_text("[ca]\ndefault_ca=test\n[test]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\n"
-                                        f"default_md=sha256\npolicy=any\n[any]\nCN=supplied\n[ext]\n{extensions}\n")
-    for command in (["req", *NEW_KEY, "-subj", f"/CN={name}", "-keyout", f"{name}.key", "-out", "request"],
-                    ["ca", "-batch", "-notext", "-config", "openssl.cnf", "-extensions", "ext", "-in", "request",
-                     "-cert", authority.file, "-keyfile", f"{authority.name}.key", "-out", f"{name}.crt",
-                     "-startdate", dates[0], "-enddate", dates[1]]):
+    (directory / "openssl.cnf").write_text(
+        "[ca]\ndefault_ca=test\n[test]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\n"
+        f"default_md=sha256\npolicy=any\n[any]\nCN=supplied\n[ext]\n{extensions}\n"
+    )
+    for command in (
+        ["req", *NEW_KEY, "-subj", f"/CN={name}", "-keyout", f"{name}.key", "-out", "request"],
+        [
+            "ca",
+            "-batch",
+            "-notext",
+            "-config",
+            "openssl.cnf",
+            "-extensions",
+            "ext",
+            "-in",
+            "request",
+            "-cert",
+            authority.file,
+            "-keyfile",
+            f"{authority.name}.key",
+            "-out",
+            f"{name}.crt",
+            "-startdate",
+            dates[0],
+            "-enddate",
+            dates[1],
+        ],
+    ):
         subprocess.run(["openssl", *command], cwd=directory, check=True, capture_output=True, timeout=60)
     return (directory / f"{name}.crt").read_text(), (directory / f"{name}.key").read_text()
 
@@ -55,8 +98,12 @@ def renewal(authority, fault=None):
         authority = Authority(authority.directory, "another")
     intermediate, _ = issue(authority, "intermediate", is_ca=True)
     signer = SimpleNamespace(directory=authority.directory, name="intermediate", file="intermediate.crt")
-    options = {"server only": {"usage": "serverAuth"}, "client only": {"usage": "clientAuth"},
-               "expired": {"days": (-2, -1)}, "not yet valid": {"days": (1, 30)}}.get(fault, {})
+    options = {
+        "server only": {"usage": "serverAuth"},
+        "client only": {"usage": "clientAuth"},
+        "expired": {"days": (-2, -1)},
+        "not yet valid": {"days": (1, 30)},
+    }.get(fault, {})
     leaf, key = issue(signer, "renewed", **options)
     if fault == "wrong key":
         _, key = issue(signer, "unrelated")

@@ -44,7 +44,9 @@ def pytest_itemcollected(item):
     for mark in item.iter_markers("xfail"):
         is_documented = f"## {mark.kwargs.get('reason')}" in KNOWN_DEFECTS.read_text().splitlines()
         if not (is_documented and mark.kwargs.get("strict") and mark.kwargs.get("raises")):
-            raise pytest.UsageError(f"{item.nodeid}: xfail needs strict=True, raises, and a heading of {KNOWN_DEFECTS} as its reason")
+            raise pytest.UsageError(
+                f"{item.nodeid}: xfail needs strict=True, raises, and a heading of {KNOWN_DEFECTS} as its reason"
+            )
 
 
 @pytest.hookimpl(hookwrapper=True, tryfirst=True)

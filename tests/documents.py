@@ -12,8 +12,25 @@ from pathlib import Path
 TOP = Path(__file__).resolve().parents[1]
 HEADING = re.compile(r"#+ +(.*)|\*\*(\d+\. [^*]*)\*\*")
 TAB, TAB_INDENT = re.compile(r'=== "(.*)"'), " " * 4
-PROGRAMS = ("apt-get", "crm", "crm_mon", "crm_resource", "dnf", "firewall-cmd", "make", "man", "mkdir", "openssl", "passwd",
-            "pcs", "redis-cli", "rpmbuild", "sed", "sh", "systemctl")
+PROGRAMS = (
+    "apt-get",
+    "crm",
+    "crm_mon",
+    "crm_resource",
+    "dnf",
+    "firewall-cmd",
+    "make",
+    "man",
+    "mkdir",
+    "openssl",
+    "passwd",
+    "pcs",
+    "redis-cli",
+    "rpmbuild",
+    "sed",
+    "sh",
+    "systemctl",
+)
 PATHS = ("./", "../", "tests/")
 
 
@@ -48,7 +65,12 @@ def blocks(document):
 
 def commands(document, heading, tab="apt"):
     """Returns the commands under a heading, in order, except those of other tabs."""
-    found = [command for name, title, block in blocks(document) if name == heading and title in (None, tab) for command in block]
+    found = [
+        command
+        for name, title, block in blocks(document)
+        if name == heading and title in (None, tab)
+        for command in block
+    ]
     if not found:
         raise ValueError(f"{document}: no `sh` block under the heading '{heading}'")
     return found

@@ -7,6 +7,8 @@ def busy_loop(seconds):
 
     In Redis 8, TIME stands still during a script. It has os.clock instead, which counts CPU time.
     """
-    return ("local has_clock, now = pcall(function() return os.clock end)"
-            " if not has_clock then now = function() local time = redis.call('TIME') return time[1] + time[2] / 1e6 end end"
-            f" local last = now() + {seconds:g} repeat for i = 1, 1e5 do end until now() > last")
+    return (
+        "local has_clock, now = pcall(function() return os.clock end)"
+        " if not has_clock then now = function() local time = redis.call('TIME') return time[1] + time[2] / 1e6 end end"
+        f" local last = now() + {seconds:g} repeat for i = 1, 1e5 do end until now() > last"
+    )

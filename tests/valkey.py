@@ -10,12 +10,18 @@ import os
 import re
 
 SERVER = os.environ.get("RHA_SERVER", "redis")  # This is also the name of Debian's system user.
-NAMES = [(re.compile(pattern), name) for pattern, name in (
-    (r"/etc/redis/redis\.conf", "/etc/valkey/valkey.conf"),
-    (r"/(etc|lib|log|run|backups)/redis\b(?!-)", r"/\1/valkey"),
-    (r"\bredis-(server|sentinel|cli)\b", r"valkey-\1"),
-    (r"\bredis(?=:redis\b|: )|(?<=redis:)redis\b|(?<=root:)redis\b|(?<=[ug]id=)redis\b|(?<=-[og] )redis\b", "valkey"),
-)]
+NAMES = [
+    (re.compile(pattern), name)
+    for pattern, name in (
+        (r"/etc/redis/redis\.conf", "/etc/valkey/valkey.conf"),
+        (r"/(etc|lib|log|run|backups)/redis\b(?!-)", r"/\1/valkey"),
+        (r"\bredis-(server|sentinel|cli)\b", r"valkey-\1"),
+        (
+            r"\bredis(?=:redis\b|: )|(?<=redis:)redis\b|(?<=root:)redis\b|(?<=[ug]id=)redis\b|(?<=-[og] )redis\b",
+            "valkey",
+        ),
+    )
+]
 
 
 def named(text):

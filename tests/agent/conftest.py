@@ -26,8 +26,7 @@ from sentinel_kit import redis_id, redis_port, sentinel  # noqa: E402
 from valkey import SERVER, named  # noqa: E402
 from vrrp_kit import vrrp  # noqa: E402
 
-__all__ = ["busy", "echo", "full", "node", "pair", "proxy", "redis", "redis_id", "redis_port", "sentinel",
-           "vrrp"]
+__all__ = ["busy", "echo", "full", "node", "pair", "proxy", "redis", "redis_id", "redis_port", "sentinel", "vrrp"]
 
 PROGRAMS = {"redis": "/usr/bin/redis-server", "sentinel": "/usr/bin/redis-sentinel"}
 # The agents use these absolute paths. If the host has our package, they would start its helper daemons, which are
@@ -90,8 +89,7 @@ def spawn(directory):
     started = []
 
     def start(*argv, **options):
-        options = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL,
-                   **options}
+        options = {"stdin": subprocess.DEVNULL, "stdout": subprocess.DEVNULL, "stderr": subprocess.DEVNULL, **options}
         started.append(subprocess.Popen([named(str(word)) for word in argv], **options))
         return started[-1]
 
@@ -105,12 +103,19 @@ def spawn(directory):
 def empty_run(spawn, until, directory):
     """empty_run(AGENT) gives that agent an empty /run, as after a boot, and returns its path. The test has to stop
     the server itself."""
+
     def make(one):
-        keeper = spawn("unshare", "--mount", "sh", "-c",
-                       f"mount -t tmpfs -o mode=755 none /run && touch {directory}/mounted && exec sleep infinity")
+        keeper = spawn(
+            "unshare",
+            "--mount",
+            "sh",
+            "-c",
+            f"mount -t tmpfs -o mode=755 none /run && touch {directory}/mounted && exec sleep infinity",
+        )
         until((directory / "mounted").exists, "/run is empty")
         one.inside = ["nsenter", f"--mount=/proc/{keeper.pid}/ns/mnt", "--"]
         return Path(f"/proc/{keeper.pid}/root/run")
+
     return make
 
 

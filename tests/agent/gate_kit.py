@@ -15,7 +15,7 @@ import certificates
 from waits import PATIENCE, until
 
 HOST = "127.0.0.1"
-PASSWORD = "it's a \"secret\""
+PASSWORD = 'it\'s a "secret"'
 NOBODY = 65534
 
 
@@ -35,8 +35,16 @@ class Deployment:
         self.begin_epoch()
         self.port = port()
         # LeakSanitizer cannot attach to a process that has dropped its privileges.
-        self.gate = spawn(program, directory / "gate.sock", NOBODY, NOBODY, self.port, HOST, stderr=None,
-                          env={"ASAN_OPTIONS": "detect_leaks=0"})
+        self.gate = spawn(
+            program,
+            directory / "gate.sock",
+            NOBODY,
+            NOBODY,
+            self.port,
+            HOST,
+            stderr=None,
+            env={"ASAN_OPTIONS": "detect_leaks=0"},
+        )
         self.wait_status(state="open", linked=2)
 
     def begin_epoch(self):
@@ -47,25 +55,63 @@ class Deployment:
     def _use_tls(self):
         authority = certificates.Authority(self.directory)
         certificate, key = authority.sign("server")
-        self.server_options = ["--tls-ca-cert-file", authority.file, "--tls-cert-file", certificate,
-                               "--tls-key-file", key, "--tls-replication", "yes", "--port", 0, "--tls-port"]
-        self.client_options = {"ssl": True, "ssl_ca_certs": str(authority.file), "ssl_certfile": str(certificate),
-                               "ssl_keyfile": str(key), "ssl_check_hostname": False}
+        self.server_options = [
+            "--tls-ca-cert-file",
+            authority.file,
+            "--tls-cert-file",
+            certificate,
+            "--tls-key-file",
+            key,
+            "--tls-replication",
+            "yes",
+            "--port",
+            0,
+            "--tls-port",
+        ]
+        self.client_options = {
+            "ssl": True,
+            "ssl_ca_certs": str(authority.file),
+            "ssl_certfile": str(certificate),
+            "ssl_keyfile": str(key),
+            "ssl_check_hostname": False,
+        }
         # The padding makes the request as large as one with the system's CAs.
-        self.settings.update(authorities="#\n" * 150_000 + authority.file.read_text(),
-                             identity=certificate.read_text() + key.read_text())
+        self.settings.update(
+            authorities="#\n" * 150_000 + authority.file.read_text(), identity=certificate.read_text() + key.read_text()
+        )
 
     def start_server(self, *options):
         port = self.unused_port()
-        process = self.spawn("redis-server", *self.server_options, port, "--bind", HOST, "--dir", self.directory,
-                             "--dbfilename", f"{port}.rdb", "--save", "", "--requirepass", PASSWORD,
-                             "--masterauth", PASSWORD, "--repl-diskless-sync", "no", "--maxclients", 12000,
-                             "--repl-ping-replica-period", 50, *options)
+        process = self.spawn(
+            "redis-server",
+            *self.server_options,
+            port,
+            "--bind",
+            HOST,
+            "--dir",
+            self.directory,
+            "--dbfilename",
+            f"{port}.rdb",
+            "--save",
+            "",
+            "--requirepass",
+            PASSWORD,
+            "--masterauth",
+            PASSWORD,
+            "--repl-diskless-sync",
+            "no",
+            "--maxclients",
+            12000,
+            "--repl-ping-replica-period",
+            50,
+            *options,
+        )
         server = SimpleNamespace(port=port, process=process, client=self.client(port))
 
         def responds():
             with suppress(redis.RedisError):
                 return server.client.ping()
+
         until(responds, "the server responds")
         return server
 
@@ -98,6 +144,7 @@ class Deployment:
         def matches():
             with suppress(FileNotFoundError, ConnectionRefusedError):
                 return expected.items() <= self.status().items()
+
         until(matches, f"the gate reports {expected}")
 
     def wait_holding(self):

@@ -56,16 +56,21 @@ class Proxy:
 
     def write(self, *listens, extra="", server=1, check=""):
         """Writes the configuration. `listens` are sections in addition to the listener on self.port."""
-        self.file.write_text(GLOBAL.format(socket=self.socket, extra=extra) + "\n".join(
-            (LISTEN.format(name="main", port=self.port, server=server, check=check), *listens)))
+        self.file.write_text(
+            GLOBAL.format(socket=self.socket, extra=extra)
+            + "\n".join((LISTEN.format(name="main", port=self.port, server=server, check=check), *listens))
+        )
 
     def write_example(self):
         """Writes the example's configuration, with this test's paths and ports."""
         example = ocf.TOP / "crm-examples/three-nodes"
         text = (example / "haproxy.cfg").read_text()
-        for old, new in (("/run/haproxy/admin.sock", self.socket), ("/etc/redis-ha/auth", example / "auth"),
-                         (":::6380 v4v6 transparent", f"127.0.0.1:{self.port}"),
-                         (":::6381 v4v6 transparent", f"127.0.0.1:{self.pick_port()}")):
+        for old, new in (
+            ("/run/haproxy/admin.sock", self.socket),
+            ("/etc/redis-ha/auth", example / "auth"),
+            (":::6380 v4v6 transparent", f"127.0.0.1:{self.port}"),
+            (":::6381 v4v6 transparent", f"127.0.0.1:{self.pick_port()}"),
+        ):
             assert old in text
             text = text.replace(old, str(new))
         self.file.write_text(text)
@@ -99,10 +104,12 @@ class Proxy:
     def worker(self):
         """The PID of the current worker. During a reload, the old worker may close the connection without a
         reply."""
+
         def pid():
             with suppress(ConnectionError, StopIteration):
                 info = self.send_command("show info")
                 return int(next(line for line in info.splitlines() if line.startswith("Pid:"))[4:])
+
         return until(pid, "a worker responds")
 
     def join_cluster(self, hangs=False):
@@ -130,6 +137,7 @@ def proxy(agent, directory, port):
 @pytest.fixture
 def echo():
     """Starts an echo server and returns its port."""
+
     class Handler(socketserver.BaseRequestHandler):
         def handle(self):
             with suppress(ConnectionError):

@@ -43,7 +43,7 @@ class Result:
     action: str
     code: int
     output: str  # Standard output.
-    log: str     # Standard error.
+    log: str  # Standard error.
 
     @property
     def reason(self):
@@ -65,18 +65,32 @@ class Agent:
     def environment(self, params, level, interval, timeout_ms, extra):
         values = {key: value for key, value in {**self.params, **params}.items() if value is not None}
         return {
-            "PATH": "/usr/sbin:/usr/bin:/sbin:/bin", "LC_ALL": "C", "OCF_ROOT": "/usr/lib/ocf",
-            "OCF_RESOURCE_PROVIDER": "redis-ha", "OCF_RESOURCE_TYPE": self.name,
-            "OCF_RESOURCE_INSTANCE": self.instance, "OCF_RA_VERSION_MAJOR": "1", "OCF_RA_VERSION_MINOR": "1",
-            "OCF_CHECK_LEVEL": str(level), "OCF_RESKEY_CRM_meta_timeout": str(timeout_ms),
+            "PATH": "/usr/sbin:/usr/bin:/sbin:/bin",
+            "LC_ALL": "C",
+            "OCF_ROOT": "/usr/lib/ocf",
+            "OCF_RESOURCE_PROVIDER": "redis-ha",
+            "OCF_RESOURCE_TYPE": self.name,
+            "OCF_RESOURCE_INSTANCE": self.instance,
+            "OCF_RA_VERSION_MAJOR": "1",
+            "OCF_RA_VERSION_MINOR": "1",
+            "OCF_CHECK_LEVEL": str(level),
+            "OCF_RESKEY_CRM_meta_timeout": str(timeout_ms),
             **({} if interval is None else {"OCF_RESKEY_CRM_meta_interval": str(interval)}),
-            **{f"OCF_RESKEY_{key}": str(value) for key, value in values.items()}, **self.extra, **extra}
+            **{f"OCF_RESKEY_{key}": str(value) for key, value in values.items()},
+            **self.extra,
+            **extra,
+        }
 
     def begin(self, action, *, level=0, interval=None, timeout_ms=20000, extra=(), **params):
         """Starts the action in the background, and returns the process for finish()."""
-        return subprocess.Popen([*self.inside, agent_path(self.name), action], text=True, stdin=subprocess.DEVNULL,
-                                stdout=subprocess.PIPE, stderr=subprocess.PIPE,
-                                env=self.environment(params, level, interval, timeout_ms, dict(extra)))
+        return subprocess.Popen(
+            [*self.inside, agent_path(self.name), action],
+            text=True,
+            stdin=subprocess.DEVNULL,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            env=self.environment(params, level, interval, timeout_ms, dict(extra)),
+        )
 
     def finish(self, process, action="", timeout_s=60):
         try:
@@ -90,8 +104,9 @@ class Agent:
     def __call__(self, action, *, timeout_ms=20000, **options):
         """Runs the action, which must return within its timeout. Keywords that are not options of begin() override
         parameters for this call, and None unsets one."""
-        return self.finish(self.begin(action, timeout_ms=timeout_ms, **options), action,
-                           timeout_ms / 1000 + STANDSTILL_S)
+        return self.finish(
+            self.begin(action, timeout_ms=timeout_ms, **options), action, timeout_ms / 1000 + STANDSTILL_S
+        )
 
     def must(self, action, code=SUCCESS, **options):
         """Runs the action and asserts its exit code. A failure shows the agent's log."""

@@ -73,9 +73,22 @@ class Redis:
         self.attributes_file = directory / "attributes"
 
     def write(self):
-        self.config.write_text("\n".join([
-            "bind 127.0.0.1", f"port {self.port}", f"dir {self.directory}", 'save ""', "protected-mode no",
-            "shutdown-timeout 0", "repl-diskless-sync-delay 0", f"logfile {self.directory}/log", *self.conf]) + "\n")
+        self.config.write_text(
+            "\n".join(
+                [
+                    "bind 127.0.0.1",
+                    f"port {self.port}",
+                    f"dir {self.directory}",
+                    'save ""',
+                    "protected-mode no",
+                    "shutdown-timeout 0",
+                    "repl-diskless-sync-delay 0",
+                    f"logfile {self.directory}/log",
+                    *self.conf,
+                ]
+            )
+            + "\n"
+        )
         self.config.chmod(0o644)
 
     def monitor(self, code=ocf.SUCCESS, **options):
@@ -148,9 +161,11 @@ class Redis:
 def redis(directory, agent, port):
     """redis(*CONF, **PARAMS) returns a standalone resource. Its directory is removed after its server has
     stopped."""
+
     def make(*conf, at=None, **params):
         number = at or port()
         return Redis(agent, directory / str(number), number, conf, params)
+
     return make
 
 
@@ -165,6 +180,7 @@ def promoted(redis, *conf, **params):
 @pytest.fixture
 def node(redis, directory):
     """node(*CONF, **PARAMS) returns an instance of a promotable clone on its own simulated node."""
+
     def make(*conf, clone=True, **params):
         made = redis(*conf, **{"address": "127.0.0.1", **params})
         made.agent.extra = fake_cluster_environment(made.directory, made.attributes_file)
@@ -172,12 +188,14 @@ def node(redis, directory):
         if clone:
             made.agent.extra.update(OCF_RESKEY_CRM_meta_clone="0", OCF_RESKEY_CRM_meta_promoted_max="1")
         return made
+
     return make
 
 
 @pytest.fixture
 def pair(node, until):
     """Creates two clone instances, and makes them a primary and its replica as redis-watch would."""
+
     def make(*conf, password=None, **params):
         one, two = node(*conf, **params), node(*conf, **params)
         for each in (one, two):
@@ -187,17 +205,20 @@ def pair(node, until):
         two.call("REPLICAOF", "127.0.0.1", one.port, password=password)
         until(lambda: two.info(password)["master_link_status"] == "up", "the replica is linked")
         return one, two
+
     return make
 
 
 @pytest.fixture
 def busy(spawn, until):
     """busy(REDIS) runs an endless script on the server, and returns a function that kills it."""
+
     def keep(server):
         server.call("CONFIG", "SET", "busy-reply-threshold", "50")
         spawn("redis-cli", "-p", server.port, "EVAL", "while true do end", 0)
         until(lambda: is_busy(server), "the server is in a script")
         return lambda: server.call("SCRIPT", "KILL")
+
     return keep
 
 
@@ -211,6 +232,7 @@ def full():
         holders.append(holder)
         holder.call("CONFIG", "SET", "maxclients", "1")
         return lambda: holder.call("CONFIG", "SET", "maxclients", "100")
+
     yield take
     for holder in holders:
         holder.close()

@@ -80,14 +80,28 @@ def sentinel(agent, port, redis_id):
 def redis_port(spawn, directory, port, until):
     """Returns a function that starts a Redis server with the given options and returns its port. As in a cluster,
     the replica priority defaults to 0."""
+
     def start(*options):
         number = port()
         data = directory / str(number)
         data.mkdir()
-        spawn("redis-server", "--port", number, "--dir", data, "--save", "", "--replica-priority", "0",
-              "--repl-diskless-sync-delay", "0", *options)
+        spawn(
+            "redis-server",
+            "--port",
+            number,
+            "--dir",
+            data,
+            "--save",
+            "",
+            "--replica-priority",
+            "0",
+            "--repl-diskless-sync-delay",
+            "0",
+            *options,
+        )
         until(lambda: responds(number) or "NOAUTH" in ping_error(number), f"Redis responds on port {number}")
         return number
+
     return start
 
 
@@ -107,8 +121,10 @@ class Report(socketserver.ThreadingUnixStreamServer):
     def __init__(self, redis_id, hosts, node):
         self.path = ocf.RUN_DIR / "status" / f"{redis_id}.sock"
         self.path.parent.mkdir(parents=True, exist_ok=True)
-        nodes = "".join(f"node name={name} presence=present status=replica priority=100 host={host} port={port}\n"
-                        for name, (host, port) in zip((node, "n2", "n3"), hosts))
+        nodes = "".join(
+            f"node name={name} presence=present status=replica priority=100 host={host} port={port}\n"
+            for name, (host, port) in zip((node, "n2", "n3"), hosts)
+        )
         self.text = f"redis-ha-report 2 resource={redis_id} node={node} state=has-primary primary={node}\n{nodes}end"
         super().__init__(str(self.path), ReportHandler)
         threading.Thread(target=self.serve_forever, args=(0.01,), daemon=True).start()

@@ -47,16 +47,35 @@ def authority(directory):
 @pytest.fixture
 def backend(directory, authority, spawn, port, until):
     """backend(PAIR, OPTION...) starts a Redis that requires client certificates, and returns its port."""
+
     def start(pair, *options):
         number = port()
-        spawn("redis-server", "--port", 0, "--tls-port", number, "--save", "", "--dir", directory,
-              "--tls-cert-file", pair.crt, "--tls-key-file", pair.key, "--tls-ca-cert-file", authority.file, *options)
+        spawn(
+            "redis-server",
+            "--port",
+            0,
+            "--tls-port",
+            number,
+            "--save",
+            "",
+            "--dir",
+            directory,
+            "--tls-cert-file",
+            pair.crt,
+            "--tls-key-file",
+            pair.key,
+            "--tls-ca-cert-file",
+            authority.file,
+            *options,
+        )
 
         def listens():
             with socket.socket() as client:
                 return client.connect_ex(("127.0.0.1", number)) == 0
+
         until(listens, "Redis listens")
         return number
+
     return start
 
 
@@ -71,7 +90,10 @@ def refuses_then_accepts(resources, authority, until, identity):
         pair.write(*renewal(authority, fault))
     loaded = []
     for fault, (resource, pair) in resources.items():
-        until(lambda one=resource, fault=fault: monitor(one).reason or identity(one) != before[fault], f"{fault}: a verdict")
+        until(
+            lambda one=resource, fault=fault: monitor(one).reason or identity(one) != before[fault],
+            f"{fault}: a verdict",
+        )
         if identity(resource) != before[fault]:
             loaded.append(fault)
     assert loaded == []
@@ -80,8 +102,10 @@ def refuses_then_accepts(resources, authority, until, identity):
         assert result.code == ocf.DEGRADED and str(pair.crt) in result.reason, fault
         pair.write(*renewal(authority))
     for fault, (resource, _) in resources.items():
-        until(lambda one=resource, fault=fault: monitor(one).code == ocf.SUCCESS and identity(one) != before[fault],
-              f"{fault}: the corrected files are loaded")
+        until(
+            lambda one=resource, fault=fault: monitor(one).code == ocf.SUCCESS and identity(one) != before[fault],
+            f"{fault}: the corrected files are loaded",
+        )
 
 
 def test_haproxy_tests_the_certificate_that_it_shares_with_redis(agent, directory, port, authority, backend, until):
@@ -89,7 +113,9 @@ def test_haproxy_tests_the_certificate_that_it_shares_with_redis(agent, director
     for number, fault in enumerate(FAULTS):
         pair = Pair(directory / str(number), authority)
         proxy = Proxy(agent, pair.directory, port)
-        proxy.write(server=backend(pair), check=f"check check-ssl verify required ca-file {authority.file} crt {pair.crt}")
+        proxy.write(
+            server=backend(pair), check=f"check check-ssl verify required ca-file {authority.file} crt {pair.crt}"
+        )
         proxy.agent.must("start")
         resources[fault] = proxy, pair
     refuses_then_accepts(resources, authority, until, lambda proxy: proxy.worker)
@@ -149,10 +175,13 @@ def test_only_a_backend_without_servers_relies_on_another_ones_test(agent, direc
             pair = Pair(directory / case.replace(" ", "-"), authority)
             other = Pair(directory / "other", authority) if case == "other files" else pair
             options = f"verify required ca-file {authority.file} crt"
-            reads = f"defaults reads:replicas-of:redis\n    mode tcp\n    default-server check-ssl {options} {other.crt}\n"
+            reads = (
+                f"defaults reads:replicas-of:redis\n    mode tcp\n    default-server check-ssl {options} {other.crt}\n"
+            )
             if case == "server is up":
-                reads = LISTEN.format(name="reads", port=port(), server=unresponsive.getsockname()[1],
-                                      check=f"ssl {options} {pair.crt}")
+                reads = LISTEN.format(
+                    name="reads", port=port(), server=unresponsive.getsockname()[1], check=f"ssl {options} {pair.crt}"
+                )
             special = "check-sni redis" if case == "no handshake" else ""
             proxy = proxies[case] = Proxy(agent, pair.directory, port)
             proxy.write(reads, server=server, check=f"check check-ssl {special} {options} {pair.crt}")
@@ -167,7 +196,9 @@ def test_only_a_backend_without_servers_relies_on_another_ones_test(agent, direc
 
 
 def test_a_server_that_drops_the_handshake_proves_nothing(proxy, directory, authority, backend, until):
-    pair, server = Pair(directory / "client", authority), backend(Pair(directory / "server", authority), "--maxclients", 4)
+    pair, server = Pair(directory / "client", authority), backend(
+        Pair(directory / "server", authority), "--maxclients", 4
+    )
     proxy.write(server=server, check=f"ssl verify required ca-file {authority.file} crt {pair.crt}")
     proxy.agent.must("start")
     worker = proxy.worker
@@ -181,14 +212,20 @@ def test_a_server_that_drops_the_handshake_proves_nothing(proxy, directory, auth
     until(lambda: monitor(proxy).code == ocf.SUCCESS and proxy.worker != worker, "the corrected files are loaded")
 
 
-def test_slow_handshakes_do_not_hide_a_file_that_changed_right_after_the_start(proxy, directory, authority, backend, port):
+def test_slow_handshakes_do_not_hide_a_file_that_changed_right_after_the_start(
+    proxy, directory, authority, backend, port
+):
     pair, server = Pair(directory / "client", authority), backend(Pair(directory / "server", authority))
     options = f"ssl verify required ca-file {authority.file} crt {pair.crt}"
     faulty = renewal(authority, "missing intermediate")
     with socket.create_server(("127.0.0.1", 0)) as unresponsive:
         slow = unresponsive.getsockname()[1]
-        proxy.write(LISTEN.format(name="slow", port=port(), server=slow, check=options),
-                    LISTEN.format(name="last", port=port(), server=server, check=options), server=slow, check=options)
+        proxy.write(
+            LISTEN.format(name="slow", port=port(), server=slow, check=options),
+            LISTEN.format(name="last", port=port(), server=server, check=options),
+            server=slow,
+            check=options,
+        )
         proxy.agent.must("start")
         pair.write(*faulty)
         worker = proxy.worker
@@ -203,8 +240,12 @@ def test_a_requested_reload_tests_files_under_a_new_path(proxy, directory, autho
 
     def configure(**changed):
         paths = {"server": old.crt, "bind": old.crt, "ca-file": authority.file, **changed}
-        proxy.write(f"listen tls\n    bind 127.0.0.1:{listener} ssl crt {paths['bind']}\n", server=server,
-                    check=f"ssl verify required ca-file {paths['ca-file']} crt {paths['server']}")
+        proxy.write(
+            f"listen tls\n    bind 127.0.0.1:{listener} ssl crt {paths['bind']}\n",
+            server=server,
+            check=f"ssl verify required ca-file {paths['ca-file']} crt {paths['server']}",
+        )
+
     configure()
     proxy.agent.must("start")
     worker, path = proxy.worker, ca_file if role == "ca-file" else new.crt
@@ -224,8 +265,19 @@ class OwnSentinel:
 
     def __init__(self, agent, redis_id, number, pair, ca_file, *lines):
         self.port, config = number, pair.directory / "sentinel.conf"
-        config.write_text("\n".join(["port 0", f"tls-port {number}", f"tls-cert-file {pair.crt}",
-                                     f"tls-key-file {pair.key}", f"tls-ca-cert-file {ca_file}", *lines, ""]))
+        config.write_text(
+            "\n".join(
+                [
+                    "port 0",
+                    f"tls-port {number}",
+                    f"tls-cert-file {pair.crt}",
+                    f"tls-key-file {pair.key}",
+                    f"tls-ca-cert-file {ca_file}",
+                    *lines,
+                    "",
+                ]
+            )
+        )
         self.agent = agent("sentinel", config=config, port=number, redis=redis_id, address="127.0.0.1")
         self.agent.must("start")
 
@@ -270,11 +322,16 @@ def test_a_new_ca_has_to_be_loaded_before_its_certificate(sentinel_with, directo
     for files in (old_files, new_files):
         pid = sentinel.agent.recorded_pid()
         pair.write(*files)
-        until(lambda pid=pid: monitor(sentinel).code == ocf.SUCCESS and sentinel.agent.recorded_pid() != pid, "it is loaded")
+        until(
+            lambda pid=pid: monitor(sentinel).code == ocf.SUCCESS and sentinel.agent.recorded_pid() != pid,
+            "it is loaded",
+        )
         assert monitor(sentinel).code == ocf.SUCCESS
 
 
-def test_a_ca_file_that_does_not_verify_the_running_certificate_can_be_corrected(sentinel_with, directory, authority, until):
+def test_a_ca_file_that_does_not_verify_the_running_certificate_can_be_corrected(
+    sentinel_with, directory, authority, until
+):
     pair, ca_file = Pair(directory / "pair", authority), directory / "trusted.crt"
     ca_file.write_text(Authority(directory, "wrong").file.read_text())
     sentinel = sentinel_with(pair, ca_file)

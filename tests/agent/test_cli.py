@@ -18,9 +18,16 @@ MAN_PAGE = ocf.INSTALLED / "usr/share/man/man8/redis-ha.8"
 def run_as_nobody(*arguments):
     """Runs the program through a descriptor, because others may not enter the build directory."""
     with open(PROGRAM, "rb") as program:
-        return subprocess.run([f"/proc/self/fd/{program.fileno()}", *arguments], user="nobody", group="nogroup",
-                              extra_groups=[], pass_fds=[program.fileno()], capture_output=True, text=True,
-                              timeout=60)
+        return subprocess.run(
+            [f"/proc/self/fd/{program.fileno()}", *arguments],
+            user="nobody",
+            group="nogroup",
+            extra_groups=[],
+            pass_fds=[program.fileno()],
+            capture_output=True,
+            text=True,
+            timeout=60,
+        )
 
 
 def output_of(*arguments):
@@ -33,8 +40,20 @@ def output_of(*arguments):
 def options_by_verb():
     """The verbs that `--help` lists, each with the options that its own help describes."""
     verbs = re.findall(r"^  ([a-z-]+)  +[A-Z]", output_of("--help"), re.M)
-    assert {"status", "check", "history", "switchover", "sync", "restart", "force-promote", "backup", "restore",
-            "metrics", "setup", "append-config"} <= set(verbs)
+    assert {
+        "status",
+        "check",
+        "history",
+        "switchover",
+        "sync",
+        "restart",
+        "force-promote",
+        "backup",
+        "restore",
+        "metrics",
+        "setup",
+        "append-config",
+    } <= set(verbs)
     return {verb: re.findall(r"^  (?:-h, )?(--[a-z-]+)", output_of(verb, "--help"), re.M) for verb in verbs}
 
 
@@ -54,29 +73,40 @@ def test_every_verb_has_help(options_by_verb):
         assert max(map(len, text.splitlines())) <= 80
 
 
-@pytest.mark.parametrize("arguments, code, message", [
-    ("switchover --fast", 1, "redis-ha switchover: unknown option '--fast'"),
-    ("switchover -x", 1, "redis-ha switchover: unknown option '-x'"),
-    ("setup --password=secret", 1, "redis-ha setup: unknown option '--password'"),
-    ("backup /tmp --keep", 1, "redis-ha backup: option '--keep' requires a value (N)"),
-    ("history --json=yes", 1, "redis-ha history: option '--json' does not take a value"),
-    ("restart n1 n2", 1, "redis-ha restart: unexpected argument 'n2'"),
-    ("password add secret", 1, "redis-ha password: too many arguments; the password is read from standard input"),
-    ("status n1", 3, "redis-ha status: unexpected argument 'n1'"),
-    ("--fast", 3, "redis-ha status: unknown option '--fast'"),
-    ("failover", 1, "redis-ha: unknown verb 'failover'"),
-    ("help failover", 1, "redis-ha: unknown verb 'failover'"),
-])
+@pytest.mark.parametrize(
+    "arguments, code, message",
+    [
+        ("switchover --fast", 1, "redis-ha switchover: unknown option '--fast'"),
+        ("switchover -x", 1, "redis-ha switchover: unknown option '-x'"),
+        ("setup --password=secret", 1, "redis-ha setup: unknown option '--password'"),
+        ("backup /tmp --keep", 1, "redis-ha backup: option '--keep' requires a value (N)"),
+        ("history --json=yes", 1, "redis-ha history: option '--json' does not take a value"),
+        ("restart n1 n2", 1, "redis-ha restart: unexpected argument 'n2'"),
+        ("password add secret", 1, "redis-ha password: too many arguments; the password is read from standard input"),
+        ("status n1", 3, "redis-ha status: unexpected argument 'n1'"),
+        ("--fast", 3, "redis-ha status: unknown option '--fast'"),
+        ("failover", 1, "redis-ha: unknown verb 'failover'"),
+        ("help failover", 1, "redis-ha: unknown verb 'failover'"),
+    ],
+)
 def test_usage_error_is_one_line(arguments, code, message):
     result = run_as_nobody(*arguments.split())
     command = message.partition(":")[0]
     assert (result.returncode, result.stdout, result.stderr) == (code, "", f"{message}. See '{command} --help'.\n")
 
 
-@pytest.mark.parametrize("step, text, reason", [
-    ("secret", "", "expected the step"), ("add", "\n", "1 to 512 bytes"), ("add", "secret" * 100, "1 to 512 bytes"),
-    ("add", "secret\nport 1\n", "control character"), ("add", "secret\0x", "control character"), ("use", "secret \n", "space"),
-], ids=lambda text: repr(text[:16]))
+@pytest.mark.parametrize(
+    "step, text, reason",
+    [
+        ("secret", "", "expected the step"),
+        ("add", "\n", "1 to 512 bytes"),
+        ("add", "secret" * 100, "1 to 512 bytes"),
+        ("add", "secret\nport 1\n", "control character"),
+        ("add", "secret\0x", "control character"),
+        ("use", "secret \n", "space"),
+    ],
+    ids=lambda text: repr(text[:16]),
+)
 def test_a_bad_password_is_refused_and_not_shown(step, text, reason):
     result = subprocess.run([PROGRAM, "password", step], input=text, capture_output=True, text=True, timeout=60)
     assert (result.returncode, result.stdout) == (1, "")
@@ -85,8 +115,9 @@ def test_a_bad_password_is_refused_and_not_shown(step, text, reason):
 
 def test_man_page_and_reference_describe_every_option(options_by_verb):
     assert MAN_PAGE.read_text() == output_of("help", "--man")
-    rendered = subprocess.run(["man", "--warnings", "-E", "ascii", "-l", MAN_PAGE], capture_output=True, text=True,
-                              timeout=60, check=True)
+    rendered = subprocess.run(
+        ["man", "--warnings", "-E", "ascii", "-l", MAN_PAGE], capture_output=True, text=True, timeout=60, check=True
+    )
     assert rendered.stderr == ""
     markdown = output_of("help", "--markdown")
     for verb, options in options_by_verb.items():
@@ -100,8 +131,9 @@ def complete(*words):
     """Returns what Bash offers for the last of the words that follow `redis-ha`."""
     script = 'source "$0"; COMP_WORDS=(redis-ha "$@"); COMP_CWORD=$#; _redis_ha; echo "${COMPREPLY[@]}"'
     environment = {**os.environ, "PATH": f"{PROGRAM.parent}:{os.environ['PATH']}"}
-    return subprocess.check_output(["bash", "-c", script, COMPLETION, *words], env=environment, text=True,
-                                   timeout=60).split()
+    return subprocess.check_output(
+        ["bash", "-c", script, COMPLETION, *words], env=environment, text=True, timeout=60
+    ).split()
 
 
 def test_completion_matches_the_table(options_by_verb):

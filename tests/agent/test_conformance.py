@@ -14,21 +14,67 @@ DATA = "usr/share/redis-ha-agents"
 RNG = "/usr/share/pcs/data/ocf-1.1.rng"
 # The default of each parameter, or None if it has no fixed one. Changing these affects existing clusters.
 PARAMETERS = {
-    "redis": {"binary": None, "config": None, "user": None, "port": None, "address": None, "auth_file": None,
-              "down_after": "2000", "max_lag": "0", "early_promotion": "true", "synchronous": "false",
-              "gate_port": None, "tls": None, "tls_ca_file": None,
-              "tls_cert_file": None, "tls_key_file": None, "node_down_after": "0", "startup_wait": "0",
-              "upstream": None, "upstream_auth_file": None},
-    "sentinel": {"binary": None, "user": None, "redis": None, "port": "26379", "master_name": "mymaster",
-                 "quorum": "2", "down_after": "1000", "config": None, "auth_file": None, "address": None},
-    "haproxy": {"binary": None, "user": None, "config": "/etc/haproxy/haproxy.cfg",
-                "extra_config": None, "environment": None, "backend": None, "drain_timeout": "10", "max_old_workers": "8", "reload_token": None},
+    "redis": {
+        "binary": None,
+        "config": None,
+        "user": None,
+        "port": None,
+        "address": None,
+        "auth_file": None,
+        "down_after": "2000",
+        "max_lag": "0",
+        "early_promotion": "true",
+        "synchronous": "false",
+        "gate_port": None,
+        "tls": None,
+        "tls_ca_file": None,
+        "tls_cert_file": None,
+        "tls_key_file": None,
+        "node_down_after": "0",
+        "startup_wait": "0",
+        "upstream": None,
+        "upstream_auth_file": None,
+    },
+    "sentinel": {
+        "binary": None,
+        "user": None,
+        "redis": None,
+        "port": "26379",
+        "master_name": "mymaster",
+        "quorum": "2",
+        "down_after": "1000",
+        "config": None,
+        "auth_file": None,
+        "address": None,
+    },
+    "haproxy": {
+        "binary": None,
+        "user": None,
+        "config": "/etc/haproxy/haproxy.cfg",
+        "extra_config": None,
+        "environment": None,
+        "backend": None,
+        "drain_timeout": "10",
+        "max_old_workers": "8",
+        "reload_token": None,
+    },
     "vrrp": dict.fromkeys(["ip", "cidr_netmask", "nic", "router_id", "haproxy", "binary"]),
 }
-RELOADABLE = {"redis": {"down_after", "node_down_after", "startup_wait", "max_lag", "early_promotion", "synchronous",
-                        "upstream", "upstream_auth_file"},
-              "sentinel": {"down_after"},
-              "haproxy": {"drain_timeout", "max_old_workers", "reload_token"}, "vrrp": set()}
+RELOADABLE = {
+    "redis": {
+        "down_after",
+        "node_down_after",
+        "startup_wait",
+        "max_lag",
+        "early_promotion",
+        "synchronous",
+        "upstream",
+        "upstream_auth_file",
+    },
+    "sentinel": {"down_after"},
+    "haproxy": {"drain_timeout", "max_old_workers", "reload_token"},
+    "vrrp": set(),
+}
 UNIQUE = {"redis": {"config", "port"}, "sentinel": {"port"}, "haproxy": {"config"}, "vrrp": {"ip"}}
 
 
@@ -99,10 +145,19 @@ def run_ocf_tester(resource, directory):
     options = [word for key, value in resource.agent.params.items() for word in ("-o", f"{key}={value}")]
     # The DTD is not installed at the path that the meta-data refers to.
     catalog = directory / "catalog.xml"
-    catalog.write_text(f"""<catalog xmlns="urn:oasis:names:tc:entity:xmlns:xml:catalog"><rewriteSystem
-        systemIdStartString="/usr/share/redis-ha-agents/" rewritePrefix="{(ocf.INSTALLED / DATA).resolve().as_uri()}/"/></catalog>""")
-    report = output(*resource.agent.inside, "ocf-tester", "-n", resource.agent.instance, *options,
-                    ocf.open_copy(resource.agent.name, directory), env={**os.environ, "XML_CATALOG_FILES": str(catalog)})
+    catalog.write_text(
+        f"""<catalog xmlns="urn:oasis:names:tc:entity:xmlns:xml:catalog"><rewriteSystem
+        systemIdStartString="/usr/share/redis-ha-agents/" rewritePrefix="{(ocf.INSTALLED / DATA).resolve().as_uri()}/"/></catalog>"""
+    )
+    report = output(
+        *resource.agent.inside,
+        "ocf-tester",
+        "-n",
+        resource.agent.instance,
+        *options,
+        ocf.open_copy(resource.agent.name, directory),
+        env={**os.environ, "XML_CATALOG_FILES": str(catalog)},
+    )
     assert "passed all tests" in report, report
 
 

@@ -16,6 +16,7 @@ NOT_RUN = "is not running"
 @pytest.fixture
 def inject_fault(proxy, spawn, until, request):
     """Returns a function that causes the named fault and returns the strings expected in the exit reason."""
+
     def port_in_use():
         other = socket.create_server(("127.0.0.1", proxy.port))
         request.addfinalizer(other.close)
@@ -61,14 +62,17 @@ def check_alive(process):
 # cause (True), says that HAProxy is not running (NOT_RUN), or is absent (None).
 OK, FAILED, ARGS, GONE = ocf.SUCCESS, ocf.ERR_GENERIC, ocf.ERR_ARGS, ocf.NOT_RUNNING
 EXPECTED = {
-    "port_in_use":      [(FAILED, True), (GONE, None), (FAILED, NOT_RUN)],
-    "bad_file":         [(ARGS, True), (GONE, None), (FAILED, NOT_RUN)],
-    "foreign_record":   [(OK, None), (GONE, True), (FAILED, NOT_RUN)],
-    "no_worker":        [(FAILED, True), (FAILED, True), (OK, True)],
-    "killed_worker":    [(OK, None), (GONE, True), (FAILED, NOT_RUN)],
+    "port_in_use": [(FAILED, True), (GONE, None), (FAILED, NOT_RUN)],
+    "bad_file": [(ARGS, True), (GONE, None), (FAILED, NOT_RUN)],
+    "foreign_record": [(OK, None), (GONE, True), (FAILED, NOT_RUN)],
+    "no_worker": [(FAILED, True), (FAILED, True), (OK, True)],
+    "killed_worker": [(OK, None), (GONE, True), (FAILED, NOT_RUN)],
 }
-CASES = [(fault, action, *expected) for fault, line in EXPECTED.items()
-         for action, expected in zip(("start", "monitor", "reload-agent"), line)]
+CASES = [
+    (fault, action, *expected)
+    for fault, line in EXPECTED.items()
+    for action, expected in zip(("start", "monitor", "reload-agent"), line)
+]
 
 
 @pytest.mark.parametrize("fault, action, code, expected", CASES)
@@ -78,7 +82,9 @@ def test_exit_code_and_reason(proxy, inject_fault, fault, action, code, expected
     if expected is None:
         assert result.reason is None
     else:
-        assert all(fragment in result.reason for fragment in (fragments if expected is True else [expected])), result.reason
+        assert all(
+            fragment in result.reason for fragment in (fragments if expected is True else [expected])
+        ), result.reason
 
 
 @pytest.mark.parametrize("fault", EXPECTED)

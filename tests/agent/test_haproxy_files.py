@@ -66,4 +66,6 @@ def test_malformed_environment_is_rejected(proxy):
 @pytest.mark.gate
 def test_pacemaker_environment_is_not_inherited(proxy, more):
     """HAProxy must get the same environment whether the agent or haproxy-watch starts it."""
-    assert "REDIS_IP" in proxy.agent.must("start", ocf.ERR_ARGS, environment=None, extra={"REDIS_IP": "127.0.0.1"}).reason
+    assert (
+        "REDIS_IP" in proxy.agent.must("start", ocf.ERR_ARGS, environment=None, extra={"REDIS_IP": "127.0.0.1"}).reason
+    )

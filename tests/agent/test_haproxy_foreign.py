@@ -28,14 +28,20 @@ def test_start_fails_while_another_instance_runs(proxy, spawn, until):
     proxy.agent.must("start")
 
 
-@pytest.mark.parametrize("unit, shown", [("haproxy.service", "haproxy.service"), (r"a\x2db.service", r"'a\x2db.service'")])
+@pytest.mark.parametrize(
+    "unit, shown", [("haproxy.service", "haproxy.service"), (r"a\x2db.service", r"'a\x2db.service'")]
+)
 def test_exit_reason_names_the_systemd_unit(proxy, spawn, until, directory, unit, shown):
     """systemd would restart a process that is merely killed. The test uses a fake systemctl."""
     process = start_manually(proxy, spawn, until)
     systemctl = directory / "systemctl"
-    systemctl.write_text(f"#!/bin/sh\ncat <<'END'\nId=other.service\nMainPID=0\n\nId={unit}\nMainPID={process.pid}\nEND\n")
+    systemctl.write_text(
+        f"#!/bin/sh\ncat <<'END'\nId=other.service\nMainPID=0\n\nId={unit}\nMainPID={process.pid}\nEND\n"
+    )
     systemctl.chmod(0o755)
-    reason = proxy.agent.must("start", ocf.ERR_GENERIC, extra={"PATH": f"{directory}:/usr/sbin:/usr/bin:/sbin:/bin"}).reason
+    reason = proxy.agent.must(
+        "start", ocf.ERR_GENERIC, extra={"PATH": f"{directory}:/usr/sbin:/usr/bin:/sbin:/bin"}
+    ).reason
     assert reason.endswith(f"systemctl disable --now {shown}") and len(reason.encode()) < 128
 
 

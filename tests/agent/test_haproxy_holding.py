@@ -44,10 +44,24 @@ class Site:
     def __init__(self, spawn, directory, port):
         self.directory, self.sockets = directory, []
         self.ports = {name: port() for name in ("writes", "reads", "old", "new")}
-        self.servers = {name: spawn("/usr/bin/redis-server", "--port", self.ports[name], "--bind", "127.0.0.1",
-                                    "--save", "", "--dir", directory) for name in ("old", "new")}
+        self.servers = {
+            name: spawn(
+                "/usr/bin/redis-server",
+                "--port",
+                self.ports[name],
+                "--bind",
+                "127.0.0.1",
+                "--save",
+                "",
+                "--dir",
+                directory,
+            )
+            for name in ("old", "new")
+        }
         script = ocf.INSTALLED / "usr/share/redis-ha-agents/hold.lua"
-        (directory / "haproxy.cfg").write_text(CONFIG.format(directory=directory, maxconn=MAXCONN, script=script, **self.ports))
+        (directory / "haproxy.cfg").write_text(
+            CONFIG.format(directory=directory, maxconn=MAXCONN, script=script, **self.ports)
+        )
         self.haproxy = spawn("haproxy", "-db", "-f", directory / "haproxy.cfg")
         for name in ("old", "new", "writes"):
             until(lambda name=name: self.ask(b"PING", name) == PONG, f"{name} responds")
@@ -75,6 +89,7 @@ class Site:
         def sessions():
             rows = csv.DictReader(self.admin("show stat").splitlines())
             return next(int(row["scur"]) for row in rows if (row["# pxname"], row["svname"]) == (frontend, "FRONTEND"))
+
         until(lambda: sessions() == count, f"{count} connections are held")
 
     def demote(self, change="state maint"):
@@ -99,8 +114,10 @@ def site(spawn, directory, port):
         client.close()
 
 
-@pytest.mark.parametrize("frontend, change", [("writes", "health down"), ("writes", "health stopping"),
-                                              ("writes", "state drain"), ("reads", "health down")])
+@pytest.mark.parametrize(
+    "frontend, change",
+    [("writes", "health down"), ("writes", "health stopping"), ("writes", "state drain"), ("reads", "health down")],
+)
 def test_a_held_connection_reaches_the_next_primary(site, frontend, change):
     """This also applies during a handover, and to a frontend that falls back to the write backend."""
     site.demote(change)

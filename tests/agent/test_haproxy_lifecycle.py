@@ -41,10 +41,12 @@ def test_configuration_directory(proxy, agent, directory, port):
 def test_creates_missing_directories_under_run(proxy):
     directory = Path("/run") / f"redis-ha-test-{uuid.uuid4().hex}"
     proxy.socket = directory / "deeper" / "admin.sock"
-    proxy.write(LISTEN.format(name="more", port=proxy.pick_port(), server=1, check="")
-                + f"    bind unix@{directory}/clients/redis.sock mode 666\n",
-                extra=f"stats socket {directory}/second/exporter.sock\n    pidfile {directory}/pids/haproxy.pid\n"
-                      f"    chroot {directory}/empty")
+    proxy.write(
+        LISTEN.format(name="more", port=proxy.pick_port(), server=1, check="")
+        + f"    bind unix@{directory}/clients/redis.sock mode 666\n",
+        extra=f"stats socket {directory}/second/exporter.sock\n    pidfile {directory}/pids/haproxy.pid\n"
+        f"    chroot {directory}/empty",
+    )
     try:
         proxy.agent.must("start")
         assert proxy.worker

@@ -13,7 +13,10 @@ from haproxy_kit import CHECKED, LISTEN
 
 def degraded_reason(proxy, until, **options):
     """Returns the exit reason of the first degraded deep monitor. An outage is reported after 5 s."""
-    result = until(lambda: (outcome := proxy.agent("monitor", level=10, **options)).code and outcome, "the monitor reports a problem")
+    result = until(
+        lambda: (outcome := proxy.agent("monitor", level=10, **options)).code and outcome,
+        "the monitor reports a problem",
+    )
     assert result.code == ocf.DEGRADED, result.log
     return result.reason
 
@@ -77,6 +80,7 @@ def test_connection_closed_without_a_reply_is_retried(proxy):
                     server.sendall(client.recv(4096))
                     while data := server.recv(65536):
                         client.sendall(data)
+
     with socket.socket(socket.AF_UNIX) as listener:
         listener.bind(str(socket_path))
         listener.listen()
@@ -130,9 +134,16 @@ CIB = """<cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="1" n
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("bind, address, reached", [
-    ("", "fd00::10", False), (":::{} v4v6", "fd00:0::10", True), (":::{} v4v6", "192.0.2.10", True),
-    ("127.0.0.1:{}", "192.0.2.10", False), ("192.0.2.10:{} transparent", "192.0.2.10", True)])
+@pytest.mark.parametrize(
+    "bind, address, reached",
+    [
+        ("", "fd00::10", False),
+        (":::{} v4v6", "fd00:0::10", True),
+        (":::{} v4v6", "192.0.2.10", True),
+        ("127.0.0.1:{}", "192.0.2.10", False),
+        ("192.0.2.10:{} transparent", "192.0.2.10", True),
+    ],
+)
 def test_virtual_ip_without_a_listener_is_reported(proxy, echo, until, bind, address, reached):
     """Healthy servers do not help if connections to the virtual IP are refused."""
     status = proxy.join_cluster()
@@ -140,8 +151,9 @@ def test_virtual_ip_without_a_listener_is_reported(proxy, echo, until, bind, add
     cib.write_text(CIB.format(haproxy=proxy.agent.instance, address=address))
     proxy.agent.extra["CIB_file"] = str(cib)
     proxy.write(server=echo)
-    proxy.file.write_text(proxy.file.read_text().replace("127.0.0.1:{}".format(proxy.port),
-                                                         (bind or ":{}").format(proxy.port)))
+    proxy.file.write_text(
+        proxy.file.read_text().replace("127.0.0.1:{}".format(proxy.port), (bind or ":{}").format(proxy.port))
+    )
     proxy.agent.must("start")
     assert status()[-1] == ("up" if reached else "degraded")
     if reached:

@@ -102,7 +102,9 @@ def test_reload_with_a_port_in_use_keeps_the_running_worker(proxy):
 
 def test_a_slow_reload_succeeds_without_a_log_server(proxy, directory):
     """The master prints an alert about the missing socket, long before the new worker responds."""
-    (directory / "slow.lua").write_text('core.register_init(function() core.Warning("slow") os.execute("sleep 2") end)\n')
+    (directory / "slow.lua").write_text(
+        'core.register_init(function() core.Warning("slow") os.execute("sleep 2") end)\n'
+    )
     proxy.write(extra=f"log {directory}/missing local0\n    lua-load {directory}/slow.lua")
     proxy.agent.must("start", reload_token="1")
     worker = proxy.worker
@@ -155,12 +157,14 @@ def reload_manually(proxy, until):
 
     def reloads_logged():
         return (proxy.agent.run_dir / "haproxy.log").read_text().count("Reloading HAProxy")
+
     before = reloads_logged()
 
     def is_new():
         if next(turn) % 25 == 0 and reloads_logged() == before:
             os.kill(master, signal.SIGUSR2)
         return proxy.worker != old
+
     until(is_new, "a new worker responds")
 
 
@@ -227,5 +231,7 @@ def test_no_connection_is_refused_or_lost_during_reloads(proxy, until, spawn, di
         client.terminate()
         client.wait()
     per_second, outcomes = (Counter(column) for column in zip(*connections()))
-    print(f"{len(reloads_under_load())} of {len(reloads)} reloads; connections by the second: {list(per_second.values())}; {dict(outcomes)}")
+    print(
+        f"{len(reloads_under_load())} of {len(reloads)} reloads; connections by the second: {list(per_second.values())}; {dict(outcomes)}"
+    )
     assert list(outcomes) == ["served"]

@@ -32,8 +32,13 @@ class Watch:
         (proxy.agent.run_dir / "watch.params").write_text(f"config {proxy.file}\n")
         self.log = directory / "watch.log"
         with open(self.log, "w") as log:
-            self.process = spawn(ocf.resident_path("haproxy/haproxy-watch"), proxy.agent.instance, "n1", stderr=log,
-                                 env={**os.environ, "PATH": TOOL_PATH, "CIB_file": str(directory / "cib.xml")})
+            self.process = spawn(
+                ocf.resident_path("haproxy/haproxy-watch"),
+                proxy.agent.instance,
+                "n1",
+                stderr=log,
+                env={**os.environ, "PATH": TOOL_PATH, "CIB_file": str(directory / "cib.xml")},
+            )
         until((proxy.agent.run_dir / "watch.sock").exists, "it runs")
 
     def has_logged(self, text):
@@ -151,6 +156,8 @@ def test_shutdown_during_a_restart(proxy, watch, until):
     proxy.write(*(f"backend b{number}\n    server one 127.0.0.1:1\n" for number in range(20000)))
     watch = watch()
     os.kill(proxy.agent.recorded_pid(), signal.SIGTERM)
-    until(lambda: watch.has_logged("exited unexpectedly") and is_haproxy_running(proxy), "haproxy-watch restarts HAProxy")
+    until(
+        lambda: watch.has_logged("exited unexpectedly") and is_haproxy_running(proxy), "haproxy-watch restarts HAProxy"
+    )
     watch.process.terminate()
     finish(proxy, watch, proxy.agent.begin("stop"))

@@ -15,5 +15,21 @@ INSTALL = 'mount -t overlay -o "lowerdir=$0/usr/libexec:/usr/libexec" none /usr/
 def test_installed_helper_daemons_take_no_part():
     """That test counts the writes of an attribute for five seconds, which is long enough for haproxy-watch to join in."""
     test = f"{ocf.TOP}/tests/agent/test_haproxy_monitor.py::test_closed_listeners"
-    subprocess.run(["unshare", "--mount", "sh", "-c", INSTALL, ocf.INSTALLED,
-                    sys.executable, "-m", "pytest", "-p", "no:cacheprovider", test], check=True, timeout=180)
+    subprocess.run(
+        [
+            "unshare",
+            "--mount",
+            "sh",
+            "-c",
+            INSTALL,
+            ocf.INSTALLED,
+            sys.executable,
+            "-m",
+            "pytest",
+            "-p",
+            "no:cacheprovider",
+            test,
+        ],
+        check=True,
+        timeout=180,
+    )

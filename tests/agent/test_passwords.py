@@ -13,7 +13,16 @@ from observer.resp import Refused
 from sentinel_kit import ping_error, send_command
 
 EXAMPLE = documents.TOP / "crm-examples"
-PASSWORDS = ["Ab/cd+ef==", "R&D $HOME ${PATH} $(id) `id`", "it's \"so\"", "back\\slash \\1 \\n \\", "'", '"', "# %[x] %", "pâté"]
+PASSWORDS = [
+    "Ab/cd+ef==",
+    "R&D $HOME ${PATH} $(id) `id`",
+    'it\'s "so"',
+    "back\\slash \\1 \\n \\",
+    "'",
+    '"',
+    "# %[x] %",
+    "pâté",
+]
 
 
 @pytest.fixture(params=PASSWORDS)
@@ -39,7 +48,19 @@ def usable(path, backend):
 def test_redis_and_haproxy_accept_any_password(example, port, spawn, until):
     directory, password = example
     number, stats = port(), directory / "stats"
-    spawn("redis-server", directory / "redis.conf", "--port", number, "--dir", directory, "--logfile", "", "--replicaof", "no", "one")
+    spawn(
+        "redis-server",
+        directory / "redis.conf",
+        "--port",
+        number,
+        "--dir",
+        directory,
+        "--logfile",
+        "",
+        "--replicaof",
+        "no",
+        "one",
+    )
     until(lambda: "NOAUTH" in ping_error(number), "Redis wants a password")
     assert send_command(number, "PING", password=password) == "PONG"
     assert send_command(number, "CONFIG", "GET", "masterauth", password=password) == ["masterauth", password]
@@ -49,8 +70,11 @@ def test_redis_and_haproxy_accept_any_password(example, port, spawn, until):
 
     config = directory / "haproxy.cfg"
     text = config.read_text().replace("/etc/redis-ha/auth", str(directory / "auth"))
-    for old, new in (("/run/haproxy/admin.sock", stats), (":6380 transparent", f"127.0.0.1:{port()}"),
-                     (":6381 transparent", f"127.0.0.1:{port()}")):
+    for old, new in (
+        ("/run/haproxy/admin.sock", stats),
+        (":6380 transparent", f"127.0.0.1:{port()}"),
+        (":6381 transparent", f"127.0.0.1:{port()}"),
+    ):
         text = text.replace(old, str(new))
     # The agent would generate this backend.
     text += f"backend writes from writes:primary-of:redis\n    server n1 127.0.0.1:{number} check\nbackend reads\n"

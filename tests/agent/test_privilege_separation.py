@@ -50,6 +50,7 @@ while True:
 def listener(directory, spawn, until):
     """listener(PLACE, USER) listens on a port or socket as that user. It returns a function that gives the data
     received."""
+
     def listen(place, user=NOBODY, mode=0o666):
         received = directory / "received"
         received.touch()
@@ -57,6 +58,7 @@ def listener(directory, spawn, until):
         spawn(sys.executable, "-c", LISTENER, place, mode, received, user=user, cwd="/")
         until(received.read_text, "it listens")
         return lambda: received.read_text().removeprefix("listens.")
+
     return listen
 
 
@@ -83,8 +85,10 @@ def directory_of(user, path):
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("line", ["pidfile /run/{}/x", "unixsocket /run/{}/x", "unixsocket /run/../var/lib/{}/x",
-                                  "pidfile /var/run/{}/deeper/x"])
+@pytest.mark.parametrize(
+    "line",
+    ["pidfile /run/{}/x", "unixsocket /run/{}/x", "unixsocket /run/../var/lib/{}/x", "pidfile /var/run/{}/deeper/x"],
+)
 def test_directories_named_in_redis_conf_are_not_created(redis, line):
     name = f"redis-ha-test-{os.getpid()}"
     one = redis(line.format(name))
@@ -105,7 +109,9 @@ def test_distribution_run_directory_is_created_after_a_boot(redis, empty_run):
 
 def test_no_directory_is_created_through_a_symlink(proxy, directory):
     """HAProxy's configuration belongs to root, but the directory of its sockets belongs to its user."""
-    roots, run = directory_of("root", directory / "roots"), directory_of(NOBODY, Path("/run") / f"redis-ha-test-{os.getpid()}")
+    roots, run = directory_of("root", directory / "roots"), directory_of(
+        NOBODY, Path("/run") / f"redis-ha-test-{os.getpid()}"
+    )
     (run / "sub").symlink_to(roots)
     proxy.socket = run / "sub/deeper/stats"
     proxy.write()
@@ -175,8 +181,23 @@ def state_of(directory):
 
 @pytest.mark.gate
 @pytest.mark.parametrize("put", [link, fifo, foreign_directory, huge_file, deep_pattern])
-@pytest.mark.parametrize("key", ["dir", "dbfilename", "logfile", "pidfile", "aclfile", "unixsocket", "include", "appenddirname",
-                                 "tls-ca-cert-file", "tls-ca-cert-dir", "tls-cert-file", "tls-key-file"])
+@pytest.mark.parametrize(
+    "key",
+    [
+        "dir",
+        "dbfilename",
+        "logfile",
+        "pidfile",
+        "aclfile",
+        "unixsocket",
+        "include",
+        "appenddirname",
+        "tls-ca-cert-file",
+        "tls-ca-cert-dir",
+        "tls-cert-file",
+        "tls-key-file",
+    ],
+)
 def test_path_in_redis_conf_cannot_block_or_be_read_as_root(redis, directory, port, listener, key, put):
     """While the server is running, its user adds the setting and puts a malicious file at that path."""
     number, lines, roots = port(), [], directory_of("root", directory / "roots")
@@ -185,8 +206,13 @@ def test_path_in_redis_conf_cannot_block_or_be_read_as_root(redis, directory, po
     elif key.startswith("tls"):
         authority = Authority(directory)
         crt, private = authority.sign("server")
-        lines = ["port 0", f"tls-port {number}", f"tls-ca-cert-file {authority.file}", f"tls-cert-file {crt}",
-                 f"tls-key-file {private}"]
+        lines = [
+            "port 0",
+            f"tls-port {number}",
+            f"tls-ca-cert-file {authority.file}",
+            f"tls-cert-file {crt}",
+            f"tls-key-file {private}",
+        ]
     (roots / "secret").write_text(SECRET)
     (roots / "secret").chmod(0o600)
     os.utime(roots / "secret", (0, 0))  # With relatime, only an old access time is updated by a read.
@@ -285,7 +311,9 @@ def test_a_link_as_sentinels_config_is_not_copied(sentinel, secret, directory):
 
 
 def redis_ha(*arguments, **how):
-    return subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", *arguments], capture_output=True, text=True, timeout=60, **how)
+    return subprocess.run(
+        [ocf.INSTALLED / "usr/sbin/redis-ha", *arguments], capture_output=True, text=True, timeout=60, **how
+    )
 
 
 def link_of(user, path, target):
@@ -359,7 +387,9 @@ def test_documented_commands_use_the_directories_of_redis_only_as_that_user():
             for command in commands:
                 unquoted = re.sub(r"'[^']*'", "''", command)  # Quoted text is data, such as a line for redis.conf.
                 parts = [part.strip() for part in re.split(r"\||;|&&|\(\) \{", unquoted)]
-                unsafe += [f"{document}: {command}" for part in parts if untrusted.search(part) and not safe.match(part)]
+                unsafe += [
+                    f"{document}: {command}" for part in parts if untrusted.search(part) and not safe.match(part)
+                ]
     assert unsafe == []
 
 
@@ -395,7 +425,9 @@ def test_password_is_sent_only_to_our_server(redis, listener, directory):
     assert received() == ""
 
 
-def test_sentinel_agent_sends_the_password_only_to_our_server(sentinel, redis_id, redis_port, listener, directory, port):
+def test_sentinel_agent_sends_the_password_only_to_our_server(
+    sentinel, redis_id, redis_port, listener, directory, port
+):
     auth = directory / "auth"
     auth.write_text("password ours\n")
     auth.chmod(0o600)
@@ -445,8 +477,16 @@ def test_an_haproxy_of_another_user_is_not_adopted(proxy, directory, spawn, unti
     theirs = directory_of(NOBODY, directory / "theirs")
     proxy.socket = theirs / "stats"
     proxy.write()
-    process = spawn("haproxy", "-W", "-db", "-f", proxy.file, user=NOBODY, cwd="/",
-                    env={"PATH": "/usr/sbin:/usr/bin", "LD_DEBUG": "libs", "LD_DEBUG_OUTPUT": f"{theirs}/debug"})
+    process = spawn(
+        "haproxy",
+        "-W",
+        "-db",
+        "-f",
+        proxy.file,
+        user=NOBODY,
+        cwd="/",
+        env={"PATH": "/usr/sbin:/usr/bin", "LD_DEBUG": "libs", "LD_DEBUG_OUTPUT": f"{theirs}/debug"},
+    )
     until(lambda: proxy.socket.exists() and proxy.worker, "HAProxy serves")
     if not responds:
         proxy.socket.unlink()

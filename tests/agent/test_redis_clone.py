@@ -32,10 +32,14 @@ def test_user_settings_survive_config_rewrite(node):
     one = node("slave-priority 150")
     ours = ["replica-priority 0", "repl-backlog-ttl 0"]
     for lines, priority, replicas in (
-            (["slave-priority 150"], 150, 0), ([*ours, "min-replicas-to-write 1"], 150, 0),
-            ([*ours, "min-slaves-to-write 2"], 150, 2), (["replica-priority 120", "min-replicas-to-write 1"], 120, 1),
-            ([*ours, "min-replicas-to-write 1"], 120, 1), (["replica-priority 0"], 0, 0),
-            (["min-replicas-to-write 2", "min-replicas-max-lag 0"], 100, 0)):
+        (["slave-priority 150"], 150, 0),
+        ([*ours, "min-replicas-to-write 1"], 150, 0),
+        ([*ours, "min-slaves-to-write 2"], 150, 2),
+        (["replica-priority 120", "min-replicas-to-write 1"], 120, 1),
+        ([*ours, "min-replicas-to-write 1"], 120, 1),
+        (["replica-priority 0"], 0, 0),
+        (["min-replicas-to-write 2", "min-replicas-max-lag 0"], 100, 0),
+    ):
         one.conf = lines
         one.write()
         one.must("start")
@@ -190,9 +194,16 @@ def test_address_of_an_adopted_server_is_saved_even_if_it_denies_access(node, sp
     assert (one.agent.run_dir / "server").read_text().startswith(f"address=127.0.0.5 port={one.port} ")
 
 
-@pytest.mark.parametrize("lines, priority", [
-    ("", 150), ("replica-priority 0", 0), ("slave-priority 100\nslave-priority 0", 0), ("include {other}", 0),
-    ("replica-priority 70", 70)])
+@pytest.mark.parametrize(
+    "lines, priority",
+    [
+        ("", 150),
+        ("replica-priority 0", 0),
+        ("slave-priority 100\nslave-priority 0", 0),
+        ("include {other}", 0),
+        ("replica-priority 70", 70),
+    ],
+)
 def test_a_priority_that_is_added_after_config_rewrite_is_the_users(node, directory, lines, priority):
     other = directory / "priority.conf"
     other.write_text("replica-priority 0\n")

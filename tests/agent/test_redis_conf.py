@@ -15,8 +15,12 @@ from valkey import SERVER
 
 REASON_MAX = 128  # Pacemaker shows this many bytes of an exit reason.
 USERS = re.findall(r"^user \S+ on .*$", (TOP / "docs/how-to/acl-users.md").read_text(), re.M)
-ACL_RULES = [(line, rule) for line in USERS[:2] for rule in re.findall(r" ([~+]\S+)", line)
-          if rule not in ("+sync", "+bgsave", "+client|list", "+acl|list")]  # The server starts and fails over without these.
+ACL_RULES = [
+    (line, rule)
+    for line in USERS[:2]
+    for rule in re.findall(r" ([~+]\S+)", line)
+    if rule not in ("+sync", "+bgsave", "+client|list", "+acl|list")
+]  # The server starts and fails over without these.
 
 
 def refused(one, *texts, code=ocf.ERR_ARGS):
@@ -81,10 +85,14 @@ def test_acl_errors_do_not_leak_passwords(redis, rule):
 # ---- Settings that Redis accepts, but that break replication or promotion ----
 
 
-@pytest.mark.parametrize("lines, texts", [
-    (['requirepass ""'], ["no password"]),
-    (["requirepass x", "user default on nopass ~* +@all"], ["no password"]),
-    (["cluster-enabled YES"], ["cluster-enabled yes", "expected no"])])
+@pytest.mark.parametrize(
+    "lines, texts",
+    [
+        (['requirepass ""'], ["no password"]),
+        (["requirepass x", "user default on nopass ~* +@all"], ["no password"]),
+        (["cluster-enabled YES"], ["cluster-enabled yes", "expected no"]),
+    ],
+)
 def test_configuration_that_prevents_replication_is_rejected(node, lines, texts):
     one = node("protected-mode Yes", *lines)
     refused(one, *texts)
@@ -106,9 +114,15 @@ def test_boolean_settings_are_case_insensitive(node):
     node("protected-mode NO").must("start")
 
 
-@pytest.mark.parametrize("lines", [
-    ["requirepass a"], ["requirepass a", "masterauth b"], ['requirepass ""', "masterauth a"],
-    ["user default on >a ~* &* +@all", "user copy on >c +psync +replconf", "masteruser copy", "masterauth a"]])
+@pytest.mark.parametrize(
+    "lines",
+    [
+        ["requirepass a"],
+        ["requirepass a", "masterauth b"],
+        ['requirepass ""', "masterauth a"],
+        ["user default on >a ~* &* +@all", "user copy on >c +psync +replconf", "masteruser copy", "masterauth a"],
+    ],
+)
 def test_wrong_masterauth_is_rejected(node, lines):
     refused(node(*lines), "masterauth must match ", "replicas cannot authenticate: ")
 
@@ -116,8 +130,11 @@ def test_wrong_masterauth_is_rejected(node, lines):
 @pytest.mark.parametrize("command", ["REPLICAOF", "CLIENT", "CONFIG", "PSYNC"])
 @pytest.mark.parametrize("name", ['""', "secret-name"])
 def test_renamed_required_command_is_rejected(node, command, name):
-    refused(node(f"rename-command {command} {name}"), f"remove `rename-command {command}` from redis.conf",
-            "ERR unknown command")
+    refused(
+        node(f"rename-command {command} {name}"),
+        f"remove `rename-command {command}` from redis.conf",
+        "ERR unknown command",
+    )
 
 
 def test_other_commands_may_be_renamed(node):
@@ -128,8 +145,12 @@ def test_other_commands_may_be_renamed(node):
 
 def with_users(node, lines):
     """Returns a resource whose agent and replicas authenticate as these ACL users."""
-    one = node("user default off", *(line.replace("HASH", sha256(b"secret").hexdigest()) for line in lines), "masteruser copy",
-               "masterauth secret")
+    one = node(
+        "user default off",
+        *(line.replace("HASH", sha256(b"secret").hexdigest()) for line in lines),
+        "masteruser copy",
+        "masterauth secret",
+    )
     auth = one.directory / "auth"
     auth.touch(0o600)
     auth.write_text("username ha\npassword secret\n")
@@ -139,7 +160,9 @@ def with_users(node, lines):
 
 def test_documented_acl_permissions_are_sufficient_to_start(node):
     """tests/cluster/security/test_acl_users.py covers the operations after the start."""
-    text = ElementTree.fromstring(node().must("meta-data").output).findtext("parameters/parameter[@name='auth_file']/longdesc")
+    text = ElementTree.fromstring(node().must("meta-data").output).findtext(
+        "parameters/parameter[@name='auth_file']/longdesc"
+    )
     assert [line.strip() for line in text.splitlines() if line.startswith("    user ")] == USERS[:4]
     one = with_users(node, USERS[:2])
     one.must("start")
@@ -170,7 +193,11 @@ def test_hashed_password_requires_auth_file(node):
 
 
 def test_default_user_without_dangerous_commands_is_not_sufficient(node):
-    refused(node("user default on >a ~* &* +@all -@dangerous", "masterauth a"), "[acl-missing user=default rules=+info]", "NOPERM")
+    refused(
+        node("user default on >a ~* &* +@all -@dangerous", "masterauth a"),
+        "[acl-missing user=default rules=+info]",
+        "NOPERM",
+    )
 
 
 def test_redis_watch_is_not_started_until_permissions_are_granted(node, spawn, until):

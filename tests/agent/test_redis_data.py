@@ -27,9 +27,14 @@ def test_server_of_another_user_is_adopted_if_user_is_set(redis, spawn, until):
     assert one.call("GET", "kept") == "here"
 
 
-@pytest.mark.parametrize("args, line", [
-    (("--dbfilename", "mine.rdb"), "dbfilename mine.rdb"), (("--appendonly", "yes"), "appendonly yes"),
-    ((), "dir {directory}/data")])
+@pytest.mark.parametrize(
+    "args, line",
+    [
+        (("--dbfilename", "mine.rdb"), "dbfilename mine.rdb"),
+        (("--appendonly", "yes"), "appendonly yes"),
+        ((), "dir {directory}/data"),
+    ],
+)
 def test_monitor_warns_that_a_restart_would_load_other_data(redis, spawn, until, args, line):
     """The location may come from the options of a unit, or from the directory in which `redis-server` was run."""
     one = redis()

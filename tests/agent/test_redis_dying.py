@@ -52,6 +52,7 @@ def freeze(until):
         (group / "cgroup.procs").write_text(str(pid))
         (group / "freezer.state").write_text("FROZEN")
         until(lambda: (group / "freezer.state").read_text() == "FROZEN\n", "the process is frozen")
+
     yield stop
     (group / "freezer.state").write_text("THAWED")
     until(lambda: not (group / "cgroup.procs").read_text(), "it is gone")
@@ -108,6 +109,8 @@ def test_unkillable_server_fails_after_a_minute(watched, freeze):
     watched.must("monitor", interval=10000)
     actions = watched.agent.run_dir / "actions"
     for seconds, code in ((20, ocf.DEGRADED), (40, ocf.ERR_GENERIC)):
-        actions.write_text(re.sub(r"(?<=dying-since-ms=)\d+", lambda since: str(int(since[0]) - seconds * 1000), actions.read_text()))
+        actions.write_text(
+            re.sub(r"(?<=dying-since-ms=)\d+", lambda since: str(int(since[0]) - seconds * 1000), actions.read_text())
+        )
         assert f"(pid {pid}) does not exit" in watched.must("monitor", code, interval=10000).reason
     assert "hangs in the kernel" in watched.must("stop", ocf.ERR_GENERIC, timeout_ms=3000).reason

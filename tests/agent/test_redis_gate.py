@@ -72,7 +72,7 @@ def test_a_reply_is_held_until_enough_replicas_have_the_write(gated, required):
     gated.settings["required"] = required
     gated.wait_status(required=required)
     with gated.connect() as connection:
-        with suspended(*(replica.process for replica in gated.replicas[required - 1:])):
+        with suspended(*(replica.process for replica in gated.replicas[required - 1 :])):
             connection.sendall(b"SET key value\r\n")
             connection.shutdown(socket.SHUT_WR)
             gated.wait_holding()
@@ -80,7 +80,9 @@ def test_a_reply_is_held_until_enough_replicas_have_the_write(gated, required):
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("command", ["CLIENT KILL TYPE normal", f"REPLICAOF {HOST} 1", pytest.param(None, id="end of epoch")])
+@pytest.mark.parametrize(
+    "command", ["CLIENT KILL TYPE normal", f"REPLICAOF {HOST} 1", pytest.param(None, id="end of epoch")]
+)
 def test_a_held_reply_is_discarded_when_the_session_ends(gated, command):
     with gated.connect() as connection, without_replicas(gated):
         connection.sendall(b"SET key value\r\n")
@@ -149,7 +151,9 @@ def test_a_client_that_resets_its_connection_leaves_no_port_in_use(gated):
         with gated.connect() as connection:
             connection.setsockopt(socket.SOL_SOCKET, socket.SO_LINGER, struct.pack("ii", 1, 0))
     gated.wait_status(clients=0)
-    assert not subprocess.check_output(["ss", "-Htn", "state", "time-wait", "dport", str(gated.primary.port)], timeout=60)
+    assert not subprocess.check_output(
+        ["ss", "-Htn", "state", "time-wait", "dport", str(gated.primary.port)], timeout=60
+    )
 
 
 def test_connections_are_refused_while_the_server_is_down(gated, until):
@@ -212,7 +216,7 @@ def test_ten_thousand_connections_need_bounded_memory(deploy):
     gated.primary.client.setrange("large", MEGABYTE // 2, "x")
     with ExitStack() as stack:
         connections = [stack.enter_context(gated.connect()) for _ in range(count)]
-        deaf, active = connections[:count // 10], connections[count // 10:]
+        deaf, active = connections[: count // 10], connections[count // 10 :]
         with suspended(gated.gate):
             for connection in deaf:
                 connection.sendall(b"GET large\r\n")

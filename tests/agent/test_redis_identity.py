@@ -36,8 +36,10 @@ def unresponsive_port(port):
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("role, args, code", [
-    ("master", (), ocf.RUNNING_PROMOTED), ("slave", ("--replicaof", "127.0.0.1", "9"), ocf.SUCCESS)])
+@pytest.mark.parametrize(
+    "role, args, code",
+    [("master", (), ocf.RUNNING_PROMOTED), ("slave", ("--replicaof", "127.0.0.1", "9"), ocf.SUCCESS)],
+)
 def test_running_server_is_adopted_with_its_role(redis, spawn, until, role, args, code):
     one = redis()
     server = one.start_unmanaged(spawn, *args)
@@ -236,18 +238,23 @@ def test_unreadable_record_is_not_mistaken_for_a_stopped_server(redis):
 def test_stop_with_an_invalid_port_ignores_the_default_port(redis, spawn, until):
     """The test runs in a network namespace in which an unrelated Redis has port 6379."""
     one = redis()
-    with_network = [spawn("unshare", "--net", "sh", "-c",
-                          "ip link set lo up && exec redis-server --port 6379 --save '' --dir /tmp")]
+    with_network = [
+        spawn("unshare", "--net", "sh", "-c", "ip link set lo up && exec redis-server --port 6379 --save '' --dir /tmp")
+    ]
     inside = ["nsenter", "--net", "--target", str(with_network[0].pid)]
 
     def responds():
-        return ocf.subprocess.run([*inside, named("redis-cli"), "PING"], capture_output=True, text=True).stdout == "PONG\n"
+        return (
+            ocf.subprocess.run([*inside, named("redis-cli"), "PING"], capture_output=True, text=True).stdout == "PONG\n"
+        )
+
     until(responds, "their server responds")
     for config in (None, one.config, one.directory / "missing"):
         for action, expected in (("stop", ocf.SUCCESS), ("monitor", ocf.NOT_RUNNING)):
             environment = one.agent.environment({"port": "sixthousand", "config": config}, 0, None, 20000, {})
-            done = ocf.subprocess.run([*inside, ocf.agent_path("redis"), action], env=environment,
-                                      capture_output=True, text=True, timeout=20)
+            done = ocf.subprocess.run(
+                [*inside, ocf.agent_path("redis"), action], env=environment, capture_output=True, text=True, timeout=20
+            )
             assert done.returncode == expected, done.stderr
             assert "port" in done.stderr
     assert responds()

@@ -81,8 +81,10 @@ def test_server_at_maxclients(pair, full):
     """The server responds with an error, so it is alive. Its last known role is reported."""
     one, two = pair()
     scores, pids = (one.score, two.score), (one.pid, two.pid)
-    for each, code, found, status in ((one, ocf.DEGRADED_PROMOTED, ocf.RUNNING_PROMOTED, "primary"),
-                                      (two, ocf.DEGRADED, ocf.SUCCESS, "replica")):
+    for each, code, found, status in (
+        (one, ocf.DEGRADED_PROMOTED, ocf.RUNNING_PROMOTED, "primary"),
+        (two, ocf.DEGRADED, ocf.SUCCESS, "replica"),
+    ):
         free_some = full(each)
         assert "maxclients" in each.monitor(code).reason[:128]
         each.monitor(code, level=10)
@@ -101,7 +103,9 @@ def test_detached_replica(node, until):
     one = node()
     one.must("start")
     one.monitor()
-    result = until(lambda: (result := one.agent("monitor", interval=10000)).code and result, "the grace period has passed")
+    result = until(
+        lambda: (result := one.agent("monitor", interval=10000)).code and result, "the grace period has passed"
+    )
     assert result.code == ocf.DEGRADED and "is detached" in result.reason[:128]
     assert one.status == "waiting" and one.score == "-INFINITY"
 
@@ -111,12 +115,18 @@ def test_replica_with_a_wrong_password(pair, until):
     with one.client() as client:
         client.call("CONFIG", "SET", "requirepass", "changed")
         client.call("CLIENT", "KILL", "TYPE", "replica")
-    until(lambda: int(two.info().get("master_link_down_since_seconds", "-1")) >= 5,
-          "the link has been down for longer than a failover takes")
+    until(
+        lambda: int(two.info().get("master_link_down_since_seconds", "-1")) >= 5,
+        "the link has been down for longer than a failover takes",
+    )
     # After the rejection Redis falls back to SYNC, and briefly reports a sync in progress. A monitor also succeeds
     # once whenever the reason changes.
-    result = until(lambda: (result := two.agent("monitor", interval=10000)).code == ocf.DEGRADED
-                   and result.reason.startswith("[replica-auth-failed]") and result, "a monitor runs between two attempts")
+    result = until(
+        lambda: (result := two.agent("monitor", interval=10000)).code == ocf.DEGRADED
+        and result.reason.startswith("[replica-auth-failed]")
+        and result,
+        "a monitor runs between two attempts",
+    )
     assert str(one.port) in result.reason[:128] and "masterauth" in result.reason[:128]
     assert two.status == "disconnected"
 

@@ -28,13 +28,20 @@ def refused(one, code, *texts, **params):
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("name, value, code", [
-    ("port", "sixthousand", ocf.ERR_CONFIGURED),
-    ("down_after", "soon", ocf.ERR_ARGS),  # ERR_CONFIGURED on one node would make Pacemaker stop all servers.
-    ("binary", "/nowhere/redis", ocf.ERR_INSTALLED), ("binary", "/etc/passwd", ocf.ERR_INSTALLED),
-    ("config", "/nowhere/redis.conf", ocf.ERR_INSTALLED), ("config", "/etc", ocf.ERR_ARGS),
-    ("user", "nobody-at-all", ocf.ERR_INSTALLED),
-    ("auth_file", "/nowhere/auth", ocf.ERR_INSTALLED), ("auth_file", "/etc/passwd", ocf.ERR_ARGS)])
+@pytest.mark.parametrize(
+    "name, value, code",
+    [
+        ("port", "sixthousand", ocf.ERR_CONFIGURED),
+        ("down_after", "soon", ocf.ERR_ARGS),  # ERR_CONFIGURED on one node would make Pacemaker stop all servers.
+        ("binary", "/nowhere/redis", ocf.ERR_INSTALLED),
+        ("binary", "/etc/passwd", ocf.ERR_INSTALLED),
+        ("config", "/nowhere/redis.conf", ocf.ERR_INSTALLED),
+        ("config", "/etc", ocf.ERR_ARGS),
+        ("user", "nobody-at-all", ocf.ERR_INSTALLED),
+        ("auth_file", "/nowhere/auth", ocf.ERR_INSTALLED),
+        ("auth_file", "/etc/passwd", ocf.ERR_ARGS),
+    ],
+)
 def test_bad_parameter(redis, name, value, code):
     refused(redis(), code, f"{name}:", value, **{name: value})
 
@@ -116,8 +123,6 @@ def test_address_may_be_a_host_name(node):
     one.write()
     one.must("start")
     assert one.call("CONFIG", "GET", "replica-announce-ip")[1] in ("127.0.0.1", "::1")
-
-
 
 
 def test_node_attribute_overrides_the_address(node):
@@ -207,17 +212,28 @@ def test_no_password_is_shown(node, directory, until, in_file):
     conf = [f"{key} {value}" for key, value in secrets.items()]
     params = {}
     if in_file:
-        auth(directory, "password hunter2-client\nreplication_username hunter2-user\n"
-                     "replication_password hunter2-replica\n")
+        auth(
+            directory,
+            "password hunter2-client\nreplication_username hunter2-user\n" "replication_password hunter2-replica\n",
+        )
         params = {"auth_file": directory / "auth"}
         conf = conf[:1]
     conf.append(f"user {secrets['masteruser']} on >{secrets['masterauth']} +replconf +psync")
     one, two = node(*conf, **params), node(*conf, **params)
     seen, logs = [], []
     for each, action, options in (
-            (one, "start", {}), (one, "promote", {}), (two, "start", {}), (two, "monitor", {"interval": 10000}),
-            (two, "promote", {}), (one, "monitor", {"level": 10}), (one, "monitor", {"down_after": 100}),
-            (one, "demote", {}), (two, "notify", {}), (one, "stop", {}), (two, "stop", {})):
+        (one, "start", {}),
+        (one, "promote", {}),
+        (two, "start", {}),
+        (two, "monitor", {"interval": 10000}),
+        (two, "promote", {}),
+        (one, "monitor", {"level": 10}),
+        (one, "monitor", {"down_after": 100}),
+        (one, "demote", {}),
+        (two, "notify", {}),
+        (one, "stop", {}),
+        (two, "stop", {}),
+    ):
         process = each.agent.begin(action, extra={"HA_debug": "1"}, **options)
         while process.poll() is None:
             seen.extend(command_lines())

@@ -52,17 +52,21 @@ def setting(one, name):
 
 def settle(one, value):
     """Runs monitors until the configured `appendonly` is in effect and the AOF has been written."""
+
     def settled():
         one.agent("monitor", interval=10000)
         info = one.info()
         return info["aof_enabled"] == value and info["aof_rewrite_in_progress"] == info["aof_rewrite_scheduled"] == "0"
+
     until(settled, f"aof_enabled is {value}")
 
 
 # ---- Persistence mode ----
 
 
-@pytest.mark.parametrize("lines", [(), ("save 900 1", "save 60 5 30 7", "auto-aof-rewrite-percentage 70"), ("save 9 9", 'save ""')])
+@pytest.mark.parametrize(
+    "lines", [(), ("save 900 1", "save 60 5 30 7", "auto-aof-rewrite-percentage 70"), ("save 9 9", 'save ""')]
+)
 def test_saves_and_rewrites_resume_after_an_aof_has_loaded(node, lines):
     one = primary_with_aof(node, *lines)
     names = ("save", "auto-aof-rewrite-percentage")
@@ -143,9 +147,15 @@ def test_aof_enabled_at_run_time_is_loaded_after_a_crash(redis):
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("before, config_set, after", [
-    ('save ""', None, "save 3600 1"), ('save ""', None, "appendonly yes"),
-    ("save 3600 1", ("save", ""), None), ("appendonly yes", ("appendonly", "no"), None)])
+@pytest.mark.parametrize(
+    "before, config_set, after",
+    [
+        ('save ""', None, "save 3600 1"),
+        ('save ""', None, "appendonly yes"),
+        ("save 3600 1", ("save", ""), None),
+        ("appendonly yes", ("appendonly", "no"), None),
+    ],
+)
 def test_stop_saves_if_redis_conf_expects_persistence(redis, before, config_set, after):
     """The running server has persistence disabled, either since its start or by CONFIG SET."""
     one = promoted(redis, before)
@@ -190,13 +200,17 @@ def test_exit_reason_explains_an_unreadable_data_file(redis):
     assert "Permission denied" in one.must("start", ocf.ERR_GENERIC).reason[:128]
 
 
-@pytest.mark.parametrize("persistence, name, position", [
-    (AOF, "appendonlydir/appendonly.aof.1.incr.aof", 0.5),
-    (AOF, "appendonlydir/appendonly.aof.manifest", 0),
-    (RDB, "dump.rdb", 0),
-    (RDB, "dump.rdb", 0.5),
-    (RDB, "dump.rdb", 1),
-], ids=["aof", "manifest", "rdb header", "rdb", "rdb checksum"])
+@pytest.mark.parametrize(
+    "persistence, name, position",
+    [
+        (AOF, "appendonlydir/appendonly.aof.1.incr.aof", 0.5),
+        (AOF, "appendonlydir/appendonly.aof.manifest", 0),
+        (RDB, "dump.rdb", 0),
+        (RDB, "dump.rdb", 0.5),
+        (RDB, "dump.rdb", 1),
+    ],
+    ids=["aof", "manifest", "rdb header", "rdb", "rdb checksum"],
+)
 def test_corrupt_files_are_to_be_moved_aside(node, persistence, name, position):
     """Other nodes have the data. Redis's own advice would discard everything after the corruption."""
     one = node(*persistence)
@@ -206,7 +220,7 @@ def test_corrupt_files_are_to_be_moved_aside(node, persistence, name, position):
     one.must("stop")
     data = bytearray((one.directory / name).read_bytes())
     start, length = int((len(data) - 8) * position), 20 if position < 1 else 8
-    data[start:start + length] = b"?" * length
+    data[start : start + length] = b"?" * length
     (one.directory / name).write_bytes(data)
     result = one.agent("start")
     if not result.code:  # The server is still loading.
@@ -244,9 +258,12 @@ def test_number_of_databases_is_not_reduced(redis, persistence):
 # ---- Data location ----
 
 
-PLACES = [("dir {directory}/other", "dir {directory}"), ("dbfilename other.rdb", "dbfilename dump.rdb"),
-          ("appendfilename other.aof", "appendfilename appendonly.aof"),
-          ("appenddirname other", "appenddirname appendonlydir")]
+PLACES = [
+    ("dir {directory}/other", "dir {directory}"),
+    ("dbfilename other.rdb", "dbfilename dump.rdb"),
+    ("appendfilename other.aof", "appendfilename appendonly.aof"),
+    ("appenddirname other", "appenddirname appendonlydir"),
+]
 
 
 @EACH_PERSISTENCE
@@ -260,7 +277,9 @@ def test_changed_location_does_not_abandon_the_data(redis, persistence, line, or
     result = restart(one)
     if result.code:
         assert result.code == ocf.ERR_ARGS and one.pid is None
-        assert f"`{original.format(directory=one.directory)}`" in result.reason[:128] and str(one.config) in result.reason
+        assert (
+            f"`{original.format(directory=one.directory)}`" in result.reason[:128] and str(one.config) in result.reason
+        )
         one.config.write_text(before)
         one.must("start")
     assert keys(one) == KEYS
@@ -360,8 +379,13 @@ def test_dir_changed_with_config_set_is_detected(redis):
 # ---- Address, port and credentials ----
 
 
-LISTENS = [pytest.param("port {port}", marks=pytest.mark.gate), "bind 127.0.0.2", "requirepass new\nmasterauth new",
-           "user default on >new ~* &* +@all", "aclfile {directory}/users"]
+LISTENS = [
+    pytest.param("port {port}", marks=pytest.mark.gate),
+    "bind 127.0.0.2",
+    "requirepass new\nmasterauth new",
+    "user default on >new ~* &* +@all",
+    "aclfile {directory}/users",
+]
 
 
 @EACH_PERSISTENCE
@@ -467,8 +491,12 @@ def test_file_of_another_resource_is_rejected(redis, port, what, key):
     one.write()
     (one.directory / "users").write_text("user default on nopass ~* &* +@all\n")
     one.must("start")
-    own = {"dbfilename": "dbfilename other.rdb", "appenddirname": "appenddirname other",
-           "aclfile": 'aclfile ""', "unixsocket": 'unixsocket ""'}
+    own = {
+        "dbfilename": "dbfilename other.rdb",
+        "appenddirname": "appenddirname other",
+        "aclfile": 'aclfile ""',
+        "unixsocket": 'unixsocket ""',
+    }
     other = copied(redis, one, port, *(line for name, line in own.items() if name != what))
     result = other.must("start", ocf.ERR_ARGS)
     assert f"resource {one.agent.instance} " in result.reason and f"`{key} " in result.reason
@@ -558,8 +586,12 @@ def test_unmanaged_server_with_the_same_files_is_reported(redis, port, spawn):
 
     def start_unit():
         unit = copy.start_unmanaged(spawn, user=SERVER)
-        until(lambda: (one.directory / "pid").exists() and (one.directory / "pid").read_text() == f"{unit.pid}\n", "it runs")
+        until(
+            lambda: (one.directory / "pid").exists() and (one.directory / "pid").read_text() == f"{unit.pid}\n",
+            "it runs",
+        )
         return unit
+
     unit = start_unit()
     assert f"`kill {unit.pid}`, or set a different dir" in one.must("start", ocf.ERR_ARGS).reason
     unit.kill()

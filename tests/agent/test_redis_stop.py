@@ -95,7 +95,10 @@ def test_slow_command_is_allowed_to_finish(redis, spawn, until):
     """The server does not respond, not even with BUSY, but it is not hung."""
     one = promoted(redis, "save 900 1", "busy-reply-threshold 0")
     client = spawn("redis-cli", "-p", one.port, "EVAL", SCRIPT, 0)
-    until(lambda: one.agent("monitor", interval=10000, down_after=200).code != ocf.RUNNING_PROMOTED, "the server is unresponsive")
+    until(
+        lambda: one.agent("monitor", interval=10000, down_after=200).code != ocf.RUNNING_PROMOTED,
+        "the server is unresponsive",
+    )
     one.must("stop", down_after=200)
     assert client.wait(30) is not None
     one.must("start")

@@ -18,8 +18,14 @@ def run_selfcheck(one):
     agent = one.agent
     agent.run_dir.mkdir(parents=True, exist_ok=True)
     (agent.run_dir / "watch.params").write_text("".join(f"{key} {value}\n" for key, value in agent.params.items()))
-    output = subprocess.run([ocf.INSTALLED / "usr/libexec/redis-ha/redis-selfcheck", agent.instance, "n1"],
-                            env=agent.extra, capture_output=True, text=True, timeout=60, check=True).stdout
+    output = subprocess.run(
+        [ocf.INSTALLED / "usr/libexec/redis-ha/redis-selfcheck", agent.instance, "n1"],
+        env=agent.extra,
+        capture_output=True,
+        text=True,
+        timeout=60,
+        check=True,
+    ).stdout
     assert "secret" not in output
     return dict(line.split("=", 1) for line in output.splitlines())
 
@@ -27,9 +33,11 @@ def run_selfcheck(one):
 @pytest.fixture
 def obstacle(until):
     """obstacle(REDIS) returns why the server would not start, or "". A loaded machine may need several attempts."""
+
     def verified_facts(one):
         facts = run_selfcheck(one)
         return None if "start-unverified" in facts else facts
+
     return lambda one: until(lambda: verified_facts(one), "the start has been verified")["start"]
 
 
@@ -68,8 +76,14 @@ def test_invalid_tls_setting(node, directory, port, obstacle):
     """The paths are relative to the data directory, in which the scratch server does not run."""
     authority, number = Authority(directory), port()
     crt, key, ca = (str(path).replace(str(directory), "..") for path in (*authority.sign("server"), authority.file))
-    one = node("port 0", f"tls-port {number}", f"tls-cert-file {crt}", f"tls-key-file {key}", f"tls-ca-cert-file {ca}",
-               at=number)
+    one = node(
+        "port 0",
+        f"tls-port {number}",
+        f"tls-cert-file {crt}",
+        f"tls-key-file {key}",
+        f"tls-ca-cert-file {ca}",
+        at=number,
+    )
     assert obstacle(one) == ""
     one.conf.append('tls-protocols "TLSv1.4"')
     one.write()
@@ -116,19 +130,35 @@ def test_updated_executable_needs_a_restart(node, directory, update):
     assert run_selfcheck(one)[fact] == str(link if update == "redirect" else first)
 
 
-@pytest.mark.parametrize("rules", [pytest.param("off", marks=pytest.mark.gate), "off ~* &* +@all", "off ~other:* +@all",
-                                   "off ~* +@all -@hash", "off ~* +@all -@dangerous"])
+@pytest.mark.parametrize(
+    "rules",
+    [
+        pytest.param("off", marks=pytest.mark.gate),
+        "off ~* &* +@all",
+        "off ~other:* +@all",
+        "off ~* +@all -@hash",
+        "off ~* +@all -@dangerous",
+    ],
+)
 def test_rejected_transactions_are_predicted_and_fail_a_plain_resource(node, directory, until, rules):
     """Whether the default user's permissions apply to an AOF depends on the release, so a restart is the judge."""
     auth_file = write_auth_file(directory, "secret\nusername admin")
-    one = node("appendonly yes", f"user default {rules}", "user admin on >secret ~* &* +@all",
-               "masteruser admin", "masterauth secret", auth_file=auth_file, clone=False)
+    one = node(
+        "appendonly yes",
+        f"user default {rules}",
+        "user admin on >secret ~* &* +@all",
+        "masteruser admin",
+        "masterauth secret",
+        auth_file=auth_file,
+        clone=False,
+    )
     one.must("start")
 
     def call(*args):
         with one.client() as client:
             client.call("AUTH", "admin", "secret")
             return client.call(*args)
+
     call("EVAL", "redis.call('SET', 'string', 1) redis.call('HSET', 'hash', 'field', 1)", 0)
     predicts_loss = until(lambda: run_selfcheck(one).get("aof-replay-errors"), "the replay has been tested") != "0"
     one.must("stop")

@@ -84,12 +84,19 @@ def test_clients_may_only_query_and_subscribe(sentinel):
     assert send_command(sentinel.port, "PSUBSCRIBE", "*")[0] == "psubscribe"
     send_command(sentinel.port, "CLIENT", "SETNAME", "app")
     hello = f"127.0.0.1,7,{'a' * 40},9,mymaster,127.0.0.9,7,9"
-    for command in (("PUBLISH", "__sentinel__:hello", hello), ("SENTINEL", "REMOVE", "mymaster"),
-                    ("SENTINEL", "RESET", "*"),
-                    ("SENTINEL", "SET", "mymaster", "quorum", "1"), ("SENTINEL", "MONITOR", "other", "127.0.0.1", "7", "1"),
-                    ("SENTINEL", "FAILOVER", "mymaster"), ("SENTINEL", "CONFIG", "SET", "announce-ip", "127.0.0.9"),
-                    ("SENTINEL", "IS-MASTER-DOWN-BY-ADDR", "127.0.0.1", "6379", "9", "a" * 40),
-                    ("SHUTDOWN",), ("ACL", "SETUSER", "default", "allcommands"), ("CLIENT", "KILL", "TYPE", "normal")):
+    for command in (
+        ("PUBLISH", "__sentinel__:hello", hello),
+        ("SENTINEL", "REMOVE", "mymaster"),
+        ("SENTINEL", "RESET", "*"),
+        ("SENTINEL", "SET", "mymaster", "quorum", "1"),
+        ("SENTINEL", "MONITOR", "other", "127.0.0.1", "7", "1"),
+        ("SENTINEL", "FAILOVER", "mymaster"),
+        ("SENTINEL", "CONFIG", "SET", "announce-ip", "127.0.0.9"),
+        ("SENTINEL", "IS-MASTER-DOWN-BY-ADDR", "127.0.0.1", "6379", "9", "a" * 40),
+        ("SHUTDOWN",),
+        ("ACL", "SETUSER", "default", "allcommands"),
+        ("CLIENT", "KILL", "TYPE", "normal"),
+    ):
         with pytest.raises(Refused, match="NOPERM"):
             send_command(sentinel.port, *command)
 

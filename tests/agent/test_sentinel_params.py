@@ -8,17 +8,20 @@ from sentinel_kit import responds
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("params, code, fragments", [
-    ({"quorum": "two"}, ocf.ERR_CONFIGURED, ["quorum", "two", "expected"]),
-    ({"down_after": "soon"}, ocf.ERR_ARGS, ["down_after", "soon", "expected"]),
-    ({"master_name": "my master"}, ocf.ERR_CONFIGURED, ["master_name", "my master", "expected"]),
-    ({"address": "n1.example"}, ocf.ERR_CONFIGURED, ["address", "n1.example", "expected"]),
-    ({"binary": "/nowhere/redis-sentinel"}, ocf.ERR_INSTALLED, ["binary", "/nowhere/redis-sentinel", "expected"]),
-    ({"user": "nobody-at-all"}, ocf.ERR_INSTALLED, ["user", "nobody-at-all", "expected"]),
-    ({"config": "/nowhere/sentinel.conf"}, ocf.ERR_INSTALLED, ["config", "/nowhere/sentinel.conf", "expected"]),
-    ({"config": "/usr"}, ocf.ERR_ARGS, ["config", "/usr", "expected"]),
-    ({"auth_file": "/etc/passwd"}, ocf.ERR_ARGS, ["auth_file", "/etc/passwd"]),
-])
+@pytest.mark.parametrize(
+    "params, code, fragments",
+    [
+        ({"quorum": "two"}, ocf.ERR_CONFIGURED, ["quorum", "two", "expected"]),
+        ({"down_after": "soon"}, ocf.ERR_ARGS, ["down_after", "soon", "expected"]),
+        ({"master_name": "my master"}, ocf.ERR_CONFIGURED, ["master_name", "my master", "expected"]),
+        ({"address": "n1.example"}, ocf.ERR_CONFIGURED, ["address", "n1.example", "expected"]),
+        ({"binary": "/nowhere/redis-sentinel"}, ocf.ERR_INSTALLED, ["binary", "/nowhere/redis-sentinel", "expected"]),
+        ({"user": "nobody-at-all"}, ocf.ERR_INSTALLED, ["user", "nobody-at-all", "expected"]),
+        ({"config": "/nowhere/sentinel.conf"}, ocf.ERR_INSTALLED, ["config", "/nowhere/sentinel.conf", "expected"]),
+        ({"config": "/usr"}, ocf.ERR_ARGS, ["config", "/usr", "expected"]),
+        ({"auth_file": "/etc/passwd"}, ocf.ERR_ARGS, ["auth_file", "/etc/passwd"]),
+    ],
+)
 def test_bad_parameter(sentinel, params, code, fragments):
     for action in ("validate-all", "start"):
         result = sentinel.agent.must(action, code, **params)
@@ -26,8 +29,10 @@ def test_bad_parameter(sentinel, params, code, fragments):
     assert sentinel.agent.recorded_pid() is None and not sentinel.file.exists()
 
 
-@pytest.mark.parametrize("params", [
-    {"port": "x"}, {"quorum": "two", "config": "/usr", "auth_file": "/nowhere/auth", "binary": "/nowhere/sentinel"}])
+@pytest.mark.parametrize(
+    "params",
+    [{"port": "x"}, {"quorum": "two", "config": "/usr", "auth_file": "/nowhere/auth", "binary": "/nowhere/sentinel"}],
+)
 def test_stop_succeeds_with_invalid_parameters(sentinel, params):
     sentinel.agent.must("start")
     pid = sentinel.agent.recorded_pid()
@@ -36,9 +41,12 @@ def test_stop_succeeds_with_invalid_parameters(sentinel, params):
     sentinel.agent.must("stop", **params)
 
 
-@pytest.mark.parametrize("text, fragments", [
-    ("port 1\nsentinel monitor mymaster 127.0.0.1 7 2\n", ["port", "has port 1", "expected"]),
-])
+@pytest.mark.parametrize(
+    "text, fragments",
+    [
+        ("port 1\nsentinel monitor mymaster 127.0.0.1 7 2\n", ["port", "has port 1", "expected"]),
+    ],
+)
 def test_unusable_config_is_rejected(sentinel, directory, text, fragments):
     config = directory / "sentinel.conf"
     config.write_text(text.format(port=sentinel.port))

@@ -11,7 +11,11 @@ from sentinel_kit import ping_error, send_command, simulate_redis
 def is_authenticated(sentinel):
     """Returns whether Sentinel is connected to the primary and receives replies."""
     fields = sentinel.master()
-    return "disconnected" not in fields["flags"] and "s_down" not in fields["flags"] and int(fields["last-ok-ping-reply"]) < 2000
+    return (
+        "disconnected" not in fields["flags"]
+        and "s_down" not in fields["flags"]
+        and int(fields["last-ok-ping-reply"]) < 2000
+    )
 
 
 def change_password(server, old, new):
@@ -75,7 +79,7 @@ def auth_file(directory, text):
 
 @pytest.mark.gate
 def test_passwords_with_special_characters_work_and_are_not_logged(sentinel, redis_port, redis_id, directory, until):
-    secret, own = "s3cret \"quoted\" \\ one", "another's #1"
+    secret, own = 's3cret "quoted" \\ one', "another's #1"
     primary = redis_port()
     send_command(primary, "CONFIG", "SET", "requirepass", secret)  # Valkey 8.1 rejects this value on its command line.
     simulate_redis(redis_id, primary)
@@ -87,6 +91,7 @@ def test_passwords_with_special_characters_work_and_are_not_logged(sentinel, red
     def linked():
         fields = send_command(sentinel.port, "SENTINEL", "MASTER", "mymaster", password=own)
         return "disconnected" not in fields[fields.index("flags") + 1]
+
     until(linked, "Sentinel is authenticated")
     sentinel.agent.must("stop")
     for hidden in (secret, own):

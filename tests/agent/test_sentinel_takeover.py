@@ -32,11 +32,13 @@ def test_saved_state_in_config_is_ignored(sentinel, agent, port, redis_port, red
     local, replica, previous, foreign = redis_port(), redis_port(), redis_port(), redis_port()
     replicate_from(replica, local)
     simulate_redis(redis_id, local, replica)
-    text = (f"port {{port}}\nsentinel myid {ID}\nsentinel monitor mymaster 127.0.0.1 {previous} 2\n"
-            "sentinel down-after-milliseconds mymaster 1000\nsentinel config-epoch mymaster 7\n"
-            f"sentinel leader-epoch mymaster 7\nSentinel Known-Slave mymaster 127.0.0.1 {foreign}\n"
-            f"sentinel known-sentinel mymaster 127.0.0.1 7 {ID[::-1]}\nsentinel current-epoch 7\n"
-            "sentinel client-reconfig-script mymaster /bin/true\n")
+    text = (
+        f"port {{port}}\nsentinel myid {ID}\nsentinel monitor mymaster 127.0.0.1 {previous} 2\n"
+        "sentinel down-after-milliseconds mymaster 1000\nsentinel config-epoch mymaster 7\n"
+        f"sentinel leader-epoch mymaster 7\nSentinel Known-Slave mymaster 127.0.0.1 {foreign}\n"
+        f"sentinel known-sentinel mymaster 127.0.0.1 7 {ID[::-1]}\nsentinel current-epoch 7\n"
+        "sentinel client-reconfig-script mymaster /bin/true\n"
+    )
     other = Sentinel(agent, port, redis=redis_id)
     start_with_config(sentinel, directory, text.format(port=sentinel.port))
     start_with_config(other, directory, text.format(port=other.port))
@@ -54,9 +56,11 @@ def test_a_config_is_read_at_each_start(sentinel, redis_port, redis_id, director
     """An additional primary keeps the file's settings, while the parameters apply to master_name."""
     primary, other = redis_port(), redis_port()
     simulate_redis(redis_id, primary)
-    text = (f"port {sentinel.port}\nbind 127.0.0.1\ndaemonize yes\npidfile {directory}/pid\n"
-            "sentinel monitor shop 127.0.0.1 7 2\nsentinel down-after-milliseconds shop 10000\n"
-            f"sentinel monitor other 127.0.0.1 {other} 1\nsentinel down-after-milliseconds other 12345\n")
+    text = (
+        f"port {sentinel.port}\nbind 127.0.0.1\ndaemonize yes\npidfile {directory}/pid\n"
+        "sentinel monitor shop 127.0.0.1 7 2\nsentinel down-after-milliseconds shop 10000\n"
+        f"sentinel monitor other 127.0.0.1 {other} 1\nsentinel down-after-milliseconds other 12345\n"
+    )
     start_with_config(sentinel, directory, text, master_name="shop", down_after=700)
     assert (sentinel.primary_port("shop"), sentinel.primary_port("other")) == (primary, other)
     assert [sentinel.master(name)["down-after-milliseconds"] for name in ("shop", "other")] == ["700", "12345"]
@@ -106,8 +110,14 @@ def test_running_sentinel_is_replaced(sentinel, spawn, directory, until):
 
 
 def test_sentinel_with_additional_primaries_is_not_replaced(sentinel, spawn, directory, until):
-    process = start_manually(sentinel, spawn, directory, until, "sentinel monitor mymaster 127.0.0.1 7 2\n"
-                      "sentinel monitor shop 127.0.0.1 7 2\nsentinel monitor cache 127.0.0.1 7 2\n")
+    process = start_manually(
+        sentinel,
+        spawn,
+        directory,
+        until,
+        "sentinel monitor mymaster 127.0.0.1 7 2\n"
+        "sentinel monitor shop 127.0.0.1 7 2\nsentinel monitor cache 127.0.0.1 7 2\n",
+    )
     reason = sentinel.agent.must("start", ocf.ERR_ARGS).reason
     assert "also monitors" in reason and "shop" in reason and "cache" in reason and "mymaster" not in reason
     assert process.poll() is None
@@ -116,9 +126,13 @@ def test_sentinel_with_additional_primaries_is_not_replaced(sentinel, spawn, dir
 
 
 def test_replacing_a_sentinel_requires_its_password(sentinel, spawn, directory, until):
-    process = start_manually(sentinel, spawn, directory, until, "requirepass own\nsentinel monitor mymaster 127.0.0.1 7 2\n")
+    process = start_manually(
+        sentinel, spawn, directory, until, "requirepass own\nsentinel monitor mymaster 127.0.0.1 7 2\n"
+    )
     assert "sentinel_password" in sentinel.agent.must("start", ocf.ERR_GENERIC).reason
-    assert "password for clients" in sentinel.agent.must("start", ocf.ERR_ARGS, config=directory / "by-hand.conf").reason
+    assert (
+        "password for clients" in sentinel.agent.must("start", ocf.ERR_ARGS, config=directory / "by-hand.conf").reason
+    )
     auth = directory / "auth"
     auth.touch(mode=0o600)
     auth.write_text("sentinel_password own\n")

@@ -20,8 +20,10 @@ def format_report(primary, ports, presence="present", is_hung=False):
     lines = [f"state=has-primary primary={primary} down-since-exact=1"]
     for name, port in ports.items():
         state = (presence, "primary", int(is_hung)) if name == primary else ("present", "replica", 0)
-        lines.append("node name={} presence={} status={} since=1 epoch=1 offset=1 priority=100 hung={} "
-                     "host=127.0.0.1 port={}".format(name, *state, port))
+        lines.append(
+            "node name={} presence={} status={} since=1 epoch=1 offset=1 priority=100 hung={} "
+            "host=127.0.0.1 port={}".format(name, *state, port)
+        )
     return "\n".join([*lines, "end"])
 
 
@@ -29,11 +31,19 @@ def format_report(primary, ports, presence="present", is_hung=False):
 def status():
     """status(REDIS, REPORT) returns the JSON of `status`, with that resource's credentials. REPORT is a function that
     is called for each request to redis-watch."""
+
     def run(one, report):
         instance = one.agent.instance
         with stub_watch(one, lambda: f"redis-ha-report 2 resource={instance} node=n0 {report()}"):
-            return json.loads(subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", "status", "--json", "--resource",
-                                              instance], capture_output=True, timeout=60, check=False).stdout)
+            return json.loads(
+                subprocess.run(
+                    [ocf.INSTALLED / "usr/sbin/redis-ha", "status", "--json", "--resource", instance],
+                    capture_output=True,
+                    timeout=60,
+                    check=False,
+                ).stdout
+            )
+
     return run
 
 
@@ -60,9 +70,11 @@ def test_write_that_spans_a_switchover_is_repeated_on_the_new_primary(redis, sta
 
 def wait_for_finding(until, status, one, finding_id):
     """Returns the first result with that finding. No monitor runs, so only the test write can cause it."""
+
     def attempt():
         result = status(one, lambda: format_report("n1", {"n1": one.port}))
         return result if finding_id in finding_ids(result) else None
+
     return until(attempt, f"status reports {finding_id}")
 
 

@@ -22,19 +22,27 @@ SECRET = "c0rrect-h0rse"
 @pytest.fixture
 def sync():
     """sync(PRIMARY, REPLICA, OPTION...) returns the exit code and the output. With `typed`, there is a terminal."""
+
     def run(primary, replica, *options, typed=None):
         instance = primary.agent.instance
         keyboard, terminal = pty.openpty()
         os.write(keyboard, f"{typed}\n".encode())
         with stub_watch(primary, lambda: REPORT.format(instance, primary.port, replica.port)):
-            result = subprocess.run([ocf.INSTALLED / "usr/sbin/redis-ha", "sync", "--resource", instance, *options],
-                                    stdin=subprocess.DEVNULL if typed is None else terminal, text=True,
-                                    stdout=subprocess.PIPE, stderr=subprocess.STDOUT, timeout=60, check=False)
+            result = subprocess.run(
+                [ocf.INSTALLED / "usr/sbin/redis-ha", "sync", "--resource", instance, *options],
+                stdin=subprocess.DEVNULL if typed is None else terminal,
+                text=True,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.STDOUT,
+                timeout=60,
+                check=False,
+            )
         os.close(keyboard)
         os.close(terminal)
         print(result.stdout)
         assert SECRET not in result.stdout and hashlib.sha256(SECRET.encode()).hexdigest() not in result.stdout
         return result.returncode, result.stdout
+
     return run
 
 
@@ -48,8 +56,16 @@ def test_users_and_settings_are_copied(redis, sync):
     primary.call("ACL", "SETUSER", "app", "on", f">{SECRET}", "~a*", "%R~b", "&c", "+@read", "-keys", "(~z* +set)")
     primary.call("ACL", "SETUSER", "empty")
     primary.call("ACL", "SETUSER", "default", "-flushall")
-    primary.call("CONFIG", "SET", "save", "900 1", "notify-keyspace-events", "Ex", "client-output-buffer-limit",
-                 "pubsub 1mb 1mb 9")
+    primary.call(
+        "CONFIG",
+        "SET",
+        "save",
+        "900 1",
+        "notify-keyspace-events",
+        "Ex",
+        "client-output-buffer-limit",
+        "pubsub 1mb 1mb 9",
+    )
     replica.call("ACL", "SETUSER", "app", "on", ">old", "~*", "+@all", "(~y +get)")
     code, output = sync(primary, replica, "--yes")
     assert code == 0 and "maxmemory is 52428800 instead of 0: copied" in output
@@ -61,16 +77,20 @@ def test_users_and_settings_are_copied(redis, sync):
 APP = f"ACL SETUSER app on >{SECRET} ~* +get"
 
 
-@pytest.mark.parametrize("on_primary, on_replica", [
-    ("PING", APP),
-    ("PING", "ACL SETUSER disabled off >x"),
-    (APP, f"{APP} >second"),
-    (f"{APP} >retired", APP),
-    (APP, f"{APP} +set"),
-    (APP, f"{APP} off"),
-    ("CONFIG SET maxmemory 1gb", "CONFIG SET maxmemory 2gb"),
-    ("PING", "CONFIG SET notify-keyspace-events Ex"),
-], ids=["user", "disabled user", "password", "retired password", "permission", "revoked user", "limit", "setting"])
+@pytest.mark.parametrize(
+    "on_primary, on_replica",
+    [
+        ("PING", APP),
+        ("PING", "ACL SETUSER disabled off >x"),
+        (APP, f"{APP} >second"),
+        (f"{APP} >retired", APP),
+        (APP, f"{APP} +set"),
+        (APP, f"{APP} off"),
+        ("CONFIG SET maxmemory 1gb", "CONFIG SET maxmemory 2gb"),
+        ("PING", "CONFIG SET notify-keyspace-events Ex"),
+    ],
+    ids=["user", "disabled user", "password", "retired password", "permission", "revoked user", "limit", "setting"],
+)
 def test_nothing_is_changed_without_confirmation(redis, sync, on_primary, on_replica):
     primary, replica = promoted(redis, "hz 20"), promoted(redis)
     primary.call(*on_primary.split())
@@ -115,7 +135,10 @@ def test_the_primary_gets_no_limit_below_its_dataset(redis, sync):
 def test_what_needs_a_restart_is_reported(redis, sync):
     code, output = sync(promoted(redis, "hz 20"), promoted(redis, "databases 4", "tcp-backlog 100"))
     assert code == 2 and "hz is 10 instead of 20: copied" in output
-    assert "databases is 4 instead of 16: NOT copied" in output and "tcp-backlog is 100 instead of 511: NOT copied" in output
+    assert (
+        "databases is 4 instead of 16: NOT copied" in output
+        and "tcp-backlog is 100 instead of 511: NOT copied" in output
+    )
 
 
 def test_users_that_cannot_be_read_are_unknown(redis, sync):

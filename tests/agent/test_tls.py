@@ -25,8 +25,14 @@ def authority(directory, monkeypatch):
 def lines(authority, port, name="server"):
     """Returns the TLS settings for redis.conf."""
     crt, key = authority.sign(name)
-    return ("port 0", f"tls-port {port}", "tls-replication yes", f"tls-cert-file {crt}", f"tls-key-file {key}",
-            f"tls-ca-cert-file {authority.file}")
+    return (
+        "port 0",
+        f"tls-port {port}",
+        "tls-replication yes",
+        f"tls-cert-file {crt}",
+        f"tls-key-file {key}",
+        f"tls-ca-cert-file {authority.file}",
+    )
 
 
 @pytest.fixture
@@ -143,7 +149,9 @@ def test_replication_uses_tls(node, port, authority, until):
 
 def test_unusable_certificates_are_named(encrypted, directory):
     assert "/nowhere/ca" in encrypted.must("validate-all", ocf.ERR_ARGS, tls_ca_file="/nowhere/ca").reason[:128]
-    reason = encrypted.must("start", ocf.ERR_ARGS, tls_cert_file=directory / "server.crt").reason  # The file has no key.
+    reason = encrypted.must(
+        "start", ocf.ERR_ARGS, tls_cert_file=directory / "server.crt"
+    ).reason  # The file has no key.
     assert reason.startswith("TLS: key") and "server.crt" in reason[:128]
     (directory / "server.key").chmod(0o600)
     reason = encrypted.must("start", ocf.ERR_ARGS).reason
@@ -164,10 +172,20 @@ def test_certificates_can_be_replaced_without_a_restart(encrypted, authority, di
             file.replace(directory / file.name)
         reason = encrypted.monitor(ocf.DEGRADED_PROMOTED).reason
         assert "TLS: the server's certificate: " in reason[:128]
-        operator.call("CONFIG", "SET", "tls-ca-cert-file", authority.file, "tls-cert-file", directory / "server.crt",
-                      "tls-key-file", directory / "server.key")
+        operator.call(
+            "CONFIG",
+            "SET",
+            "tls-ca-cert-file",
+            authority.file,
+            "tls-cert-file",
+            directory / "server.crt",
+            "tls-key-file",
+            directory / "server.key",
+        )
     encrypted.monitor(ocf.RUNNING_PROMOTED)
-    monkeypatch.setattr(Connection, "tls", context(authority.file, (directory / "server.crt", directory / "server.key")))
+    monkeypatch.setattr(
+        Connection, "tls", context(authority.file, (directory / "server.crt", directory / "server.key"))
+    )
     assert encrypted.role == "master" and encrypted.pid == pid
 
 
@@ -213,8 +231,10 @@ def test_sentinel_started_before_redis_switches_to_tls(encrypted, sentinel, redi
 def test_tls_settings_of_sentinel_override_those_of_redis(encrypted, sentinel, redis_id, authority, directory):
     crt, key = authority.sign("sentinel")
     config = directory / "sentinel.conf"
-    config.write_text(f"port 0\ntls-port {sentinel.port}\ntls-cert-file {crt}\ntls-key-file {key}\n"
-                      f"tls-ca-cert-file {authority.file}\n")
+    config.write_text(
+        f"port 0\ntls-port {sentinel.port}\ntls-cert-file {crt}\ntls-key-file {key}\n"
+        f"tls-ca-cert-file {authority.file}\n"
+    )
     encrypted.must("start")
     copy_state_files(encrypted, redis_id)
     sentinel.agent.must("start", config=config)
@@ -227,7 +247,9 @@ def test_tls_settings_of_sentinel_override_those_of_redis(encrypted, sentinel, r
 def test_running_sentinel_is_replaced(encrypted, sentinel, redis_id, authority, directory, spawn, until, has_config):
     """The agent queries it with the certificates of redis.conf, or with those of the parameter `config`."""
     config = directory / "by-hand.conf"
-    config.write_text("\n".join([*lines(authority, sentinel.port, "sentinel"), "sentinel monitor mymaster 127.0.0.1 7 2\n"]))
+    config.write_text(
+        "\n".join([*lines(authority, sentinel.port, "sentinel"), "sentinel monitor mymaster 127.0.0.1 7 2\n"])
+    )
     process = spawn("redis-sentinel", config)
     until(lambda: responds(sentinel.port), "Sentinel responds")
     if has_config:
@@ -265,16 +287,23 @@ def test_sentinel_loads_replaced_files_once_they_are_valid(encrypted, sentinel, 
     pid = sentinel.agent.recorded_pid()
     authority.sign("next")
     Authority(directory, "another").sign("untrusted")
-    for source, suffixes, why in (("next", ["crt"], "server.key: key values mismatch"),
-                              ("untrusted", ["crt", "key"], "server.crt fails as a server certificate")):
+    for source, suffixes, why in (
+        ("next", ["crt"], "server.key: key values mismatch"),
+        ("untrusted", ["crt", "key"], "server.crt fails as a server certificate"),
+    ):
         for suffix in suffixes:
             replace(directory, suffix, source)
-        until(lambda why=why: why in (sentinel.agent("monitor", interval=5000).reason or ""), f"the monitor reports: {why}")
+        until(
+            lambda why=why: why in (sentinel.agent("monitor", interval=5000).reason or ""),
+            f"the monitor reports: {why}",
+        )
         assert sentinel.agent.recorded_pid() == pid and certificate_at(sentinel.port) == "server"
     for suffix in ("crt", "key"):
         replace(directory, suffix, "next")
-    until(lambda: sentinel.agent("monitor", interval=5000).reason is None and certificate_at(sentinel.port) == "next",
-          "Sentinel presents the new certificate")
+    until(
+        lambda: sentinel.agent("monitor", interval=5000).reason is None and certificate_at(sentinel.port) == "next",
+        "Sentinel presents the new certificate",
+    )
     pid = sentinel.agent.recorded_pid()
     sentinel.agent.must("monitor", interval=5000)
     assert sentinel.agent.recorded_pid() == pid
@@ -295,8 +324,10 @@ def test_haproxy_loads_replaced_files_once_they_are_valid(proxy, echo, authority
         assert "server.crt" in reason and "not reloaded" in reason
         assert proxy.worker == worker and certificate_at(port) == "server"
         (directory / "next.key").replace(f"{crt}.key")
-        until(lambda: proxy.agent("monitor", interval=5000).code == ocf.SUCCESS and certificate_at(port) == "next",
-              "HAProxy presents the new certificate")
+        until(
+            lambda: proxy.agent("monitor", interval=5000).code == ocf.SUCCESS and certificate_at(port) == "next",
+            "HAProxy presents the new certificate",
+        )
         assert echoes(client)
     worker = proxy.worker
     proxy.agent.must("monitor", interval=5000)

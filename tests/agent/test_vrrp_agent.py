@@ -20,12 +20,15 @@ def start(vrrp, address=VIP, **params):
     return [*ocf.children(parent), parent]
 
 
-@pytest.mark.parametrize("params, address", [
-    ({}, VIP),
-    ({"cidr_netmask": "255.255.255.128"}, "192.0.2.10/25"),
-    ({"ip": "198.51.100.0", "nic": "eth0"}, "198.51.100.0/32"),
-    pytest.param({"ip": "2001:DB8:0::10"}, "2001:db8::10/64", marks=pytest.mark.gate),
-])
+@pytest.mark.parametrize(
+    "params, address",
+    [
+        ({}, VIP),
+        ({"cidr_netmask": "255.255.255.128"}, "192.0.2.10/25"),
+        ({"ip": "198.51.100.0", "nic": "eth0"}, "198.51.100.0/32"),
+        pytest.param({"ip": "2001:DB8:0::10"}, "2001:db8::10/64", marks=pytest.mark.gate),
+    ],
+)
 def test_stop_removes_the_address_of_a_frozen_keepalived(vrrp, params, address):
     before = vrrp.addresses()
     processes = start(vrrp, address, **params)
@@ -55,19 +58,22 @@ def test_address_of_another_resource_is_left_alone(vrrp):
 
 
 @pytest.mark.gate
-@pytest.mark.parametrize("name, value, code", [
-    ("ip", None, ocf.ERR_CONFIGURED),
-    ("ip", VIP, ocf.ERR_CONFIGURED),
-    ("ip", "198.51.100.1", ocf.ERR_GENERIC),
-    ("ip", "192.0.2.1", ocf.ERR_GENERIC),
-    ("cidr_netmask", "33", ocf.ERR_CONFIGURED),
-    ("cidr_netmask", "255.0.255.0", ocf.ERR_CONFIGURED),
-    ("nic", "eth9", ocf.ERR_INSTALLED),
-    ("nic", "peer", ocf.ERR_GENERIC),
-    ("router_id", "256", ocf.ERR_CONFIGURED),
-    ("haproxy", "../redis", ocf.ERR_CONFIGURED),
-    ("binary", "/nowhere/keepalived", ocf.ERR_INSTALLED),
-])
+@pytest.mark.parametrize(
+    "name, value, code",
+    [
+        ("ip", None, ocf.ERR_CONFIGURED),
+        ("ip", VIP, ocf.ERR_CONFIGURED),
+        ("ip", "198.51.100.1", ocf.ERR_GENERIC),
+        ("ip", "192.0.2.1", ocf.ERR_GENERIC),
+        ("cidr_netmask", "33", ocf.ERR_CONFIGURED),
+        ("cidr_netmask", "255.0.255.0", ocf.ERR_CONFIGURED),
+        ("nic", "eth9", ocf.ERR_INSTALLED),
+        ("nic", "peer", ocf.ERR_GENERIC),
+        ("router_id", "256", ocf.ERR_CONFIGURED),
+        ("haproxy", "../redis", ocf.ERR_CONFIGURED),
+        ("binary", "/nowhere/keepalived", ocf.ERR_INSTALLED),
+    ],
+)
 def test_invalid_parameter_is_named(vrrp, name, value, code):
     for action in "validate-all", "start":
         assert f"{name}:" in vrrp.agent.must(action, code, **{name: value}).reason

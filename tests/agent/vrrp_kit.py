@@ -30,8 +30,9 @@ class Router:
 
 @pytest.fixture
 def vrrp(agent):
-    with subprocess.Popen(["unshare", "--net", "sh", "-ec", NETWORK], text=True,
-                          stdin=subprocess.PIPE, stdout=subprocess.PIPE) as namespace:
+    with subprocess.Popen(
+        ["unshare", "--net", "sh", "-ec", NETWORK], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    ) as namespace:
         assert namespace.stdout.readline() == "ready\n"
         router = Router(agent("vrrp", ip="192.0.2.10"))
         router.agent.inside = ["nsenter", "--net", f"--target={namespace.pid}"]

@@ -37,10 +37,19 @@ def _both_roles(interpreter, program):
 
 
 APPLICATIONS = (
-    Application("Sidekiq", "sidekiq", {"worker": ["sidekiq", "-r", PROGRAMS / "sidekiq_app.rb"],
-                                       "producer": ["ruby", PROGRAMS / "sidekiq_app.rb"]}),
-    Application("Celery", "celery", {"worker": [PYTHON, "-m", "celery", "-A", "celery_app", "worker"],
-                                     "producer": [PYTHON, PROGRAMS / "celery_app.py"]}),
+    Application(
+        "Sidekiq",
+        "sidekiq",
+        {"worker": ["sidekiq", "-r", PROGRAMS / "sidekiq_app.rb"], "producer": ["ruby", PROGRAMS / "sidekiq_app.rb"]},
+    ),
+    Application(
+        "Celery",
+        "celery",
+        {
+            "worker": [PYTHON, "-m", "celery", "-A", "celery_app", "worker"],
+            "producer": [PYTHON, PROGRAMS / "celery_app.py"],
+        },
+    ),
     Application("RQ", "rq", _both_roles(PYTHON, "rq_app.py")),
     # BullMQ finds a stalled job after two checks, which are 30 s apart.
     Application("BullMQ", "bullmq", _both_roles("node", "bullmq_app.js"), redelivery_s=65.0),
@@ -53,9 +62,15 @@ APPLICATIONS = (
 
 def applications_with(python):
     """Returns all applications. With another interpreter, those in Python also run with its libraries."""
-    others = [replace(each, name=f"{each.name} current",
-                      commands={role: [python, *argv[1:]] for role, argv in each.commands.items()})
-              for each in APPLICATIONS if python and each.commands["worker"][0] == PYTHON]
+    others = [
+        replace(
+            each,
+            name=f"{each.name} current",
+            commands={role: [python, *argv[1:]] for role, argv in each.commands.items()},
+        )
+        for each in APPLICATIONS
+        if python and each.commands["worker"][0] == PYTHON
+    ]
     return (*APPLICATIONS, *others)
 
 
@@ -94,8 +109,9 @@ class Supervised:
         self._records, self._offset = [], 0
         self._lock = threading.Lock()  # Guards the three members below.
         self._processes, self._killed, self._is_stopping = {}, set(), False
-        self._threads = [threading.Thread(target=self._supervise, args=item, daemon=True)
-                         for item in application.commands.items()]
+        self._threads = [
+            threading.Thread(target=self._supervise, args=item, daemon=True) for item in application.commands.items()
+        ]
         for thread in self._threads:
             thread.start()
 
@@ -136,15 +152,25 @@ class Supervised:
             thread.join(30)
 
     def _supervise(self, role, argv):
-        environment = {"PYTHONPATH": f"{PROGRAMS}:{self.directory}", "PYTHONDONTWRITEBYTECODE": "1",
-                       "NODE_PATH": os.environ.get("NODE_PATH", str(TOP / "build/npm/node_modules"))}
+        environment = {
+            "PYTHONPATH": f"{PROGRAMS}:{self.directory}",
+            "PYTHONDONTWRITEBYTECODE": "1",
+            "NODE_PATH": os.environ.get("NODE_PATH", str(TOP / "build/npm/node_modules")),
+        }
         while True:
             with self._lock:
                 if self._is_stopping:
                     return
                 process = self._processes[role] = self.host.popen(
-                    ["env", "-C", self.directory, *argv], env=environment, start_new_session=True, text=True,
-                    errors="replace", stdin=subprocess.DEVNULL, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+                    ["env", "-C", self.directory, *argv],
+                    env=environment,
+                    start_new_session=True,
+                    text=True,
+                    errors="replace",
+                    stdin=subprocess.DEVNULL,
+                    stdout=subprocess.PIPE,
+                    stderr=subprocess.STDOUT,
+                )
             reader = threading.Thread(target=self._copy_output, args=(role, process.stdout), daemon=True)
             reader.start()
             code = process.wait()

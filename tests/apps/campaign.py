@@ -10,8 +10,14 @@ from dataclasses import dataclass
 
 from .applications import APPLICATIONS, Supervised
 
-EVENTS = {"switchover": "planned_switchover", "crash": "crash", "restart": "rolling_restart", "node-loss": "lose_node",
-          "move": "move_address", "holder-loss": "lose_holder"}
+EVENTS = {
+    "switchover": "planned_switchover",
+    "crash": "crash",
+    "restart": "rolling_restart",
+    "node-loss": "lose_node",
+    "move": "move_address",
+    "holder-loss": "lose_holder",
+}
 PLANNED = ("switchover", "restart")
 ADDRESS_EVENTS = ("move", "holder-loss")  # These affect the virtual IP, and leave the primary alone.
 MOVES_PER_LOST_JOB = 20
@@ -76,7 +82,12 @@ class Campaign:
         self.events.append(Event(name, start, time.time(), recovered))
 
     def _first_accepted_after(self, since):
-        return min(moment for each in self.running for moment, kind, _ in each.records() if kind == "accepted" and moment > since)
+        return min(
+            moment
+            for each in self.running
+            for moment, kind, _ in each.records()
+            if kind == "accepted" and moment > since
+        )
 
     def results(self):
         """Waits for outstanding jobs, and returns a row for each event and application."""
@@ -86,6 +97,7 @@ class Campaign:
             # A job that is still queued behind a slow worker is not lost.
             is_overdue = time.time() > end + each.application.redelivery_s and each.has_worked_since(end)
             return is_overdue or set(each.values("accepted", until=end)) <= set(each.values("done"))
+
         _remaining(self.running, is_settled, START_WITHIN)
         return [tally(each, event) for event in self.events for each in self.running]
 
@@ -100,20 +112,32 @@ def _remaining(items, condition, seconds):
 
 def tally(supervised, event):
     """Counts an application's records. A job belongs to the event during which it was accepted."""
+
     def during(kind):
         return supervised.values(kind, event.start, event.end)
+
     accepted, runs = during("accepted"), Counter(supervised.values("done"))
     undone = sum(job not in runs for job in accepted)
     late = sum(job not in runs for job in supervised.values("accepted", event.recovered + LATE_AFTER, event.end))
     is_pubsub = supervised.application.is_pubsub
-    moments = sorted(moment for moment, kind, _ in supervised.records() if kind == "done" and event.start < moment <= event.end)
-    return {"event": event.name, "start": event.start, "application": supervised.application.name,
-            "accepted": len(accepted), "done": len(accepted) - undone,
-            "lost": 0 if is_pubsub else undone, "late": 0 if is_pubsub else late, "missed": undone if is_pubsub else 0,
-            "duplicated": sum(runs[job] > 1 for job in accepted),
-            "exits": len(during("exit")), "hangs": len(during("hang")),
-            "exceptions": dict(Counter(map(exception_type, during("error")))),
-            "pause_s": round(max(b - a for a, b in zip([event.start, *moments], [*moments, event.end])), 2)}
+    moments = sorted(
+        moment for moment, kind, _ in supervised.records() if kind == "done" and event.start < moment <= event.end
+    )
+    return {
+        "event": event.name,
+        "start": event.start,
+        "application": supervised.application.name,
+        "accepted": len(accepted),
+        "done": len(accepted) - undone,
+        "lost": 0 if is_pubsub else undone,
+        "late": 0 if is_pubsub else late,
+        "missed": undone if is_pubsub else 0,
+        "duplicated": sum(runs[job] > 1 for job in accepted),
+        "exits": len(during("exit")),
+        "hangs": len(during("hang")),
+        "exceptions": dict(Counter(map(exception_type, during("error")))),
+        "pause_s": round(max(b - a for a, b in zip([event.start, *moments], [*moments, event.end])), 2),
+    }
 
 
 def exception_type(text):
@@ -146,8 +170,10 @@ def missed_address_targets(rows):
 
 def table(rows):
     """Formats rows as a Markdown table, with a line for each application and kind of event."""
-    lines = [f"| Application | Events | {' | '.join(map(str.capitalize, COUNTS))} | Pause: median, maximum | Exceptions |",
-             "|---" * (len(COUNTS) + 4) + "|"]
+    lines = [
+        f"| Application | Events | {' | '.join(map(str.capitalize, COUNTS))} | Pause: median, maximum | Exceptions |",
+        "|---" * (len(COUNTS) + 4) + "|",
+    ]
     for name in dict.fromkeys(row["application"] for row in rows):
         for event in EVENTS:
             group = [row for row in rows if (row["application"], row["event"]) == (name, event)]
@@ -155,8 +181,12 @@ def table(rows):
                 continue
             pauses = sorted(row["pause_s"] for row in group)
             exceptions = sum((Counter(row["exceptions"]) for row in group), Counter())
-            cells = (name, f"{len(group)} {event}", *(total(group, field) for field in COUNTS),
-                     f"{pauses[len(pauses) // 2]:.1f}, {pauses[-1]:.1f}",
-                     ", ".join(f"{count} {name}" for name, count in exceptions.most_common()))
+            cells = (
+                name,
+                f"{len(group)} {event}",
+                *(total(group, field) for field in COUNTS),
+                f"{pauses[len(pauses) // 2]:.1f}, {pauses[-1]:.1f}",
+                ", ".join(f"{count} {name}" for name, count in exceptions.most_common()),
+            )
             lines.append(f"| {' | '.join(map(str, cells))} |")
     return "\n".join(lines)

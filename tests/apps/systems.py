@@ -159,5 +159,10 @@ def deployed(kind, install_dir, evidence, infrastructure=Infrastructure()):
 
 
 def endpoint_of(system, is_documented=False, heading=None):
-    return Endpoint(heading or system.heading, system.example.vip, tuple(node.address for node in system.lab.nodes),
-                    system.example.password, is_documented)
+    return Endpoint(
+        heading or system.heading,
+        system.example.vip,
+        tuple(node.address for node in system.lab.nodes),
+        system.example.password,
+        is_documented,
+    )

@@ -32,12 +32,16 @@ def names_with(rows, field, **wanted):
 
 
 @pytest.mark.release
-def test_default_settings_resume_after_the_loss_of_the_primary_and_the_virtual_ip(readme_system, tmp_path, report_figure):
+def test_default_settings_resume_after_the_loss_of_the_primary_and_the_virtual_ip(
+    readme_system, tmp_path, report_figure
+):
     """Blocked workers and subscribers send nothing, so they depend on the reset by the address's new holder."""
     readme_system.move_vip(readme_system.primary())
     rows = run(readme_system, endpoint_of(readme_system), tmp_path, ["node-loss"])
     for row in rows:
-        report_figure(f"{row['application']} after a lost node: pause {row['pause_s']} s, {row['exits']} exits, {row['lost']} jobs lost")
+        report_figure(
+            f"{row['application']} after a lost node: pause {row['pause_s']} s, {row['exits']} exits, {row['lost']} jobs lost"
+        )
     assert names_with(rows, "hangs") == set()
 
 
@@ -45,7 +49,9 @@ def assert_default_settings_survive(system, directory):
     """Nothing hangs, and no client sees a role change as an error reply. Unless a library gives up on
     closed connections, its worker keeps running and a planned change loses no job.
     """
-    rows = run(system, endpoint_of(system, heading=VIRTUAL_IP), directory, ["switchover", "switchover", "crash", "restart"])
+    rows = run(
+        system, endpoint_of(system, heading=VIRTUAL_IP), directory, ["switchover", "switchover", "crash", "restart"]
+    )
     assert names_with(rows, "hangs") == set()
     assert names_with(rows, "exits") - {RQ} == {SUBSCRIBER}
     for event in PLANNED:
@@ -53,8 +59,10 @@ def assert_default_settings_survive(system, directory):
     dropped_tasks = len(DROPPED_TASK.findall((directory / "celery/worker.log").read_text()))
     assert sum(total(rows, "lost", application="Celery", event=event) for event in PLANNED) <= dropped_tasks
     dropped_jobs = len(DROPPED_JOB.findall((directory / "rq/worker.log").read_text()))
-    assert sum(max(0, row["lost"] - row["exits"]) for row in rows
-               if row["application"] == RQ and row["event"] in PLANNED) <= dropped_jobs
+    assert (
+        sum(max(0, row["lost"] - row["exits"]) for row in rows if row["application"] == RQ and row["event"] in PLANNED)
+        <= dropped_jobs
+    )
     assert all(row["lost"] <= 1 for row in rows if row["application"] == RQ), "only the current job is at risk"
     assert not {name for row in rows for name in row["exceptions"]} & {"UNBLOCKED", "READONLY"}
     return rows
@@ -74,8 +82,13 @@ def test_default_settings_survive_through_the_virtual_ip(readme_system, tmp_path
 
 @pytest.mark.release
 def test_documented_settings_survive_moves_and_the_loss_of_the_holder(readme_system, pytestconfig, tmp_path):
-    rows = run(readme_system, endpoint_of(readme_system, is_documented=True), tmp_path, ["move", "move", "holder-loss"],
-               applications_with(pytestconfig.getoption("--python")))
+    rows = run(
+        readme_system,
+        endpoint_of(readme_system, is_documented=True),
+        tmp_path,
+        ["move", "move", "holder-loss"],
+        applications_with(pytestconfig.getoption("--python")),
+    )
     assert list(missed_address_targets(rows)) == []
 
 

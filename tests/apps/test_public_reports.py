@@ -26,19 +26,28 @@ def node_program(name):
 
 
 def celery_program(name):
-    return Application(name, "celery", {"worker": [PYTHON, "-m", "celery", "-A", "reports_celery", "worker"],
-                                        "producer": [PYTHON, PROGRAMS / "reports_celery.py", name]})
+    return Application(
+        name,
+        "celery",
+        {
+            "worker": [PYTHON, "-m", "celery", "-A", "reports_celery", "worker"],
+            "producer": [PYTHON, PROGRAMS / "reports_celery.py", name],
+        },
+    )
 
 
 @pytest.fixture
 def start(system, tmp_path):
     """Returns a function that runs an application until the end of the test."""
     with ExitStack() as stack:
+
         def start_application(application, heading=VIRTUAL_IP):
-            running = Supervised(application, endpoint_of(system, heading=heading), system.lab.client,
-                                 tmp_path / heading.split()[-1])
+            running = Supervised(
+                application, endpoint_of(system, heading=heading), system.lab.client, tmp_path / heading.split()[-1]
+            )
             stack.callback(running.stop)
             return running
+
         yield start_application
 
 
@@ -64,13 +73,18 @@ def test_ioredis_is_not_left_with_readonly_errors(system, start):
 def test_sidekiq_jobs_that_fail_during_the_outage_are_retried(system, start, event):
     """Report 2: jobs that ended during a failover disappeared."""
     program = PROGRAMS / "reports_sidekiq.rb"
-    sidekiq = start(Application("outage", "sidekiq", {"worker": ["sidekiq", "-r", program], "producer": ["ruby", program]}))
+    sidekiq = start(
+        Application("outage", "sidekiq", {"worker": ["sidekiq", "-r", program], "producer": ["ruby", program]})
+    )
     until(lambda: len(sidekiq.values("started")) == 5, "five jobs are running")
     jobs = sidekiq.values("started")
     getattr(system, event)()
 
     def is_retried(job):
-        return sidekiq.values("started").count(job) > 1 or job in system.cluster.via_vip_retrying("ZRANGE", "retry", "0", "-1")
+        return sidekiq.values("started").count(job) > 1 or job in system.cluster.via_vip_retrying(
+            "ZRANGE", "retry", "0", "-1"
+        )
+
     until(lambda: all(map(is_retried, jobs)), "every job is in the retry set, or has run again")
 
 
@@ -123,8 +137,10 @@ def test_celery_runs_reserved_countdown_tasks_after_a_switchover(system, start, 
 
 def test_rq_keeps_working_even_if_its_command_channel_is_lost(system, start, report_figure):
     """Report 7: after a reconnect, the worker ignored commands such as shutdown."""
+
     def channels():
         return len(system.cluster.via_vip_retrying("PUBSUB", "CHANNELS", "rq:pubsub:*").split())
+
     rq = wait_for_work(start(BY_NAME["RQ"]))
     assert channels() == 1
     system.planned_switchover()
@@ -165,7 +181,10 @@ def test_php_does_not_wait_forever_for_a_session_lock(system, start):
     """Report 11: a request that waited for the lock looped on its broken connection."""
     argv = ["php", PROGRAMS / "reports_sessions.php"]
     php = start(Application("locking", "php-sessions", {"first": argv, "second": argv}))
-    until(lambda: len(php.values("started")) == 2 and "LOCK" in system.cluster.via_vip("KEYS", "*"), "the session is locked")
+    until(
+        lambda: len(php.values("started")) == 2 and "LOCK" in system.cluster.via_vip("KEYS", "*"),
+        "the session is locked",
+    )
     system.planned_switchover()
     (php.directory / "finish").touch()
     until(lambda: len(php.values("done")) == 2, "both requests have ended")
@@ -191,8 +210,11 @@ def test_lock_survives_a_switchover_but_not_a_crash_before_it_is_replicated(syst
 def test_ioredis_resends_blpop_in_the_right_database(system, start):
     """Report 13: a command was resent before SELECT."""
     client = start(node_program("blpop"))
-    until(lambda: "db=1" in system.cluster.via_vip("CLIENT", "LIST") and "cmd=blpop" in system.cluster.via_vip("CLIENT", "LIST"),
-          "the client is blocked")
+    until(
+        lambda: "db=1" in system.cluster.via_vip("CLIENT", "LIST")
+        and "cmd=blpop" in system.cluster.via_vip("CLIENT", "LIST"),
+        "the client is blocked",
+    )
     system.crash()
     for database in "01":
         system.cluster.via_vip_retrying("-n", database, "RPUSH", "list", f"database {database}")
@@ -209,5 +231,7 @@ def test_ioredis_subscriber_resumes_but_may_miss_messages(system, start, report_
         wait_for_work(pubsub)
     published = set(pubsub.values("accepted", since))
     wait_for_work(pubsub)
-    report_figure(f"report 14: {len(published - set(pubsub.values('done')))} of {len(published)} messages missed in 5 switchovers")
+    report_figure(
+        f"report 14: {len(published - set(pubsub.values('done')))} of {len(published)} messages missed in 5 switchovers"
+    )
     assert pubsub.values("exit") == []

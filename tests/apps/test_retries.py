@@ -10,8 +10,10 @@ from apps.systems import endpoint_of
 def survivors(system, directory, python, page, is_documented):
     endpoint_of(system, is_documented, VIRTUAL_IP).write_settings(page, directory)
     primary = system.lab.node(system.primary()).address
-    return system.lab.client.output([python, "-B", PROGRAMS / "retries.py", primary],
-                                    env={"PYTHONPATH": str(directory), "REDISCLI_AUTH": system.example.password}).split()
+    return system.lab.client.output(
+        [python, "-B", PROGRAMS / "retries.py", primary],
+        env={"PYTHONPATH": str(directory), "REDISCLI_AUTH": system.example.password},
+    ).split()
 
 
 @pytest.mark.release

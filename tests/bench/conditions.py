@@ -9,8 +9,10 @@ from cluster.helpers.load import VALUE_BYTES, crowd, fill
 LOOPS = 8
 
 # The lines that haproxy.cfg needs in order to work. Everything else is left at HAProxy's defaults.
-NEEDED = re.compile(r"^(\S| +(stats socket|user|group|set-var|mode|timeout (connect|client|server)|option tcp-check"
-                    r"|tcp-check|bind|server)\b)")
+NEEDED = re.compile(
+    r"^(\S| +(stats socket|user|group|set-var|mode|timeout (connect|client|server)|option tcp-check"
+    r"|tcp-check|bind|server)\b)"
+)
 
 
 class Empty:
@@ -18,7 +20,7 @@ class Empty:
 
     title = "empty, quiet"
     amount = None  # The default of a condition that is an axis
-    axis = None    # Its label in a chart
+    axis = None  # Its label in a chart
 
     def __repr__(self):
         return self.title
@@ -44,7 +46,7 @@ class Data(Empty):
     @contextmanager
     def around(self, system):
         primary = system.primary()
-        fill(system.cluster, primary, int(self.amount * 10 ** 9 / VALUE_BYTES))
+        fill(system.cluster, primary, int(self.amount * 10**9 / VALUE_BYTES))
         for node in system.lab.nodes:  # Periodic saves would compete for the shared CPUs and disk.
             system.cluster.redis(node.name, "CONFIG", "SET", "save", "")
         save(system, primary)
@@ -56,8 +58,10 @@ def save(system, name):
 
     This models a site where saves are more frequent than failovers.
     """
+
     def is_saving():
         return system.cluster.info(name, "persistence")["rdb_bgsave_in_progress"] != "0"
+
     system.lab.wait(lambda: not is_saving() and system.cluster.redis(name, "BGSAVE"), 120, f"{name} begins to save")
     system.lab.wait(lambda: not is_saving(), 120, f"{name} has saved")
 
@@ -119,7 +123,15 @@ class Busy(Empty):
                 loop.wait(10)
 
 
-CONDITIONS = {"empty": Empty, "data": Data, "connections": Connections, "production": Production, "fsync": Fsync, "plain-checks": PlainChecks, "busy": Busy}
+CONDITIONS = {
+    "empty": Empty,
+    "data": Data,
+    "connections": Connections,
+    "production": Production,
+    "fsync": Fsync,
+    "plain-checks": PlainChecks,
+    "busy": Busy,
+}
 
 
 def parse_condition(text):

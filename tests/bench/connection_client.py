@@ -44,8 +44,14 @@ def main(host, port, seconds, rate):
     with Pool(WORKERS) as pool:
         job = (host, int(port)), time.monotonic(), period_s, WORKERS / int(rate)
         counts = sum(pool.starmap(work, [job] * WORKERS, chunksize=1), Counter())
-    print(json.dumps([{"until_s": (i + 1) * period_s, "rate": counts[i, True] / period_s, "failed": counts[i, False]}
-                      for i in range(PERIODS)]))
+    print(
+        json.dumps(
+            [
+                {"until_s": (i + 1) * period_s, "rate": counts[i, True] / period_s, "failed": counts[i, False]}
+                for i in range(PERIODS)
+            ]
+        )
+    )
 
 
 if __name__ == "__main__":

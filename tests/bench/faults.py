@@ -199,19 +199,27 @@ def leave(system, go, come_back):
 
 def cluster_stop(system):
     """`pcs cluster stop` on the primary's node"""
-    return leave(system, lambda node: node.run("pcs cluster stop", timeout=120), lambda node: node.run("pcs cluster start"))
+    return leave(
+        system, lambda node: node.run("pcs cluster stop", timeout=120), lambda node: node.run("pcs cluster start")
+    )
 
 
 def standby(system):
     """The primary's node goes to standby"""
-    return leave(system, lambda node: node.run(f"pcs node standby {node.name}"), lambda node: node.run(f"pcs node unstandby {node.name}"))
+    return leave(
+        system,
+        lambda node: node.run(f"pcs node standby {node.name}"),
+        lambda node: node.run(f"pcs node unstandby {node.name}"),
+    )
 
 
 def reboot(system):
     """Reboot of the primary's node: systemd stops the cluster services, then the node powers off"""
+
     def go(node):
         node.run("systemctl stop pacemaker corosync", timeout=120)
         node.power_off()
+
     return leave(system, go, lambda node: node.power_on())
 
 
@@ -289,10 +297,35 @@ def haproxy_crash(system):
     return record.result
 
 
-FAULTS = {fault.__name__.replace("_", "-"): fault
-          for fault in (crash, segfault, hang, power_off, switchover, second_crash, switchover_after_crash,
-                        cluster_stop, standby, reboot, cut, haproxy_crash, power_off_both, power_off_vip, power_off_dc,
-                        power_off_replica, pause, long_pause, freeze, freeze_replica, packet_loss, cut_both, two_faults, firewall)}
+FAULTS = {
+    fault.__name__.replace("_", "-"): fault
+    for fault in (
+        crash,
+        segfault,
+        hang,
+        power_off,
+        switchover,
+        second_crash,
+        switchover_after_crash,
+        cluster_stop,
+        standby,
+        reboot,
+        cut,
+        haproxy_crash,
+        power_off_both,
+        power_off_vip,
+        power_off_dc,
+        power_off_replica,
+        pause,
+        long_pause,
+        freeze,
+        freeze_replica,
+        packet_loss,
+        cut_both,
+        two_faults,
+        firewall,
+    )
+}
 
 
 @contextmanager

@@ -6,9 +6,9 @@ from dataclasses import dataclass
 
 @dataclass(frozen=True)
 class Infrastructure:
-    token: float = 1          # Seconds
+    token: float = 1  # Seconds
     transport: str = "knet"
-    fence_delay: float = 0    # Seconds
+    fence_delay: float = 0  # Seconds
     fence_fails: bool = False
 
     def describe(self):

@@ -37,9 +37,11 @@ def _verdict(results, fault, system):
     if any(run["lost"]["confirmed"] or run["lost"][protected] for run in runs):
         return False, "writes were lost"
     downtimes, limit = [run["outage_s"]["plain"] for run in runs], SECONDS[fault]
-    return (median(downtimes) <= limit and max(downtimes) <= WORST_RUN_FACTOR * limit,
-            f"median write downtime {median(downtimes):.2f} s (limit {limit} s),"
-            f" longest {max(downtimes):.2f} s (limit {WORST_RUN_FACTOR * limit:g} s)")
+    return (
+        median(downtimes) <= limit and max(downtimes) <= WORST_RUN_FACTOR * limit,
+        f"median write downtime {median(downtimes):.2f} s (limit {limit} s),"
+        f" longest {max(downtimes):.2f} s (limit {WORST_RUN_FACTOR * limit:g} s)",
+    )
 
 
 def report(results):

@@ -21,12 +21,17 @@ def next_pid():
 
 def once(argv, env, null):
     before, began = next_pid(), time.perf_counter()
-    child = os.posix_spawn(argv[0], argv, env, file_actions=[
-        (os.POSIX_SPAWN_DUP2, null, number) for number in (0, 1, 2)])
+    child = os.posix_spawn(
+        argv[0], argv, env, file_actions=[(os.POSIX_SPAWN_DUP2, null, number) for number in (0, 1, 2)]
+    )
     _, status, usage = os.wait4(child, 0)
     wall = time.perf_counter() - began
-    return {"wall_ms": round(wall * 1000, 3), "cpu_ms": round((usage.ru_utime + usage.ru_stime) * 1000, 3),
-            "processes": next_pid() - before - 1, "code": os.waitstatus_to_exitcode(status)}
+    return {
+        "wall_ms": round(wall * 1000, 3),
+        "cpu_ms": round((usage.ru_utime + usage.ru_stime) * 1000, 3),
+        "processes": next_pid() - before - 1,
+        "code": os.waitstatus_to_exitcode(status),
+    }
 
 
 def main(job):

@@ -11,15 +11,22 @@ from .table import downtimes, rounded, runs_of
 
 FAULT = "crash"
 WIDTH, LEFT, RIGHT, TOP, LANE, GAP, BOTTOM = 900, 20, 20, 46, 56, 40, 40
-BEFORE, AFTER = 2.0, 10.0        # Seconds shown before and after the crash
-GRID_STEP = 1                        # Seconds between grid lines
+BEFORE, AFTER = 2.0, 10.0  # Seconds shown before and after the crash
+GRID_STEP = 1  # Seconds between grid lines
 COLOURS = ("#0b7a4b", "#b3541e", "#8a6d00", "#2f5d9b", "#6b4a9b")
 BAR, BAR_LEFT = 17, 300
-BAR_FAULTS = {"crash": "The primary crashes", "hang": "The primary hangs", "power-off": "The primary's node is lost",
-              "power-off-both": "The node with the primary and the virtual IP is lost", "switchover": "Planned switchover"}
+BAR_FAULTS = {
+    "crash": "The primary crashes",
+    "hang": "The primary hangs",
+    "power-off": "The primary's node is lost",
+    "power-off-both": "The node with the primary and the virtual IP is lost",
+    "switchover": "Planned switchover",
+}
 PANEL_WIDTH, PANEL_HEIGHT, PANEL_MARGIN = 350, 150, 50
-SIZING_FIGURES = {"Write downtime after a crash, s": lambda run: run["outage_s"]["plain"],
-                  "Time until both replicas are back, s": lambda run: run.get("redundant_s")}
+SIZING_FIGURES = {
+    "Write downtime after a crash, s": lambda run: run["outage_s"]["plain"],
+    "Time until both replicas are back, s": lambda run: run.get("redundant_s"),
+}
 AXIS, GRID, TEXT = "#444444", "#dddddd", "#222222"
 
 
@@ -35,19 +42,23 @@ def svg(results):
         return None
     height = TOP + len(shown) * (LANE + GAP) + BOTTOM
     scale = Scale(max(max(run["curve"]["rate"]) for run in shown.values()) or 1)
-    parts = [text(LEFT, 24, "Writes per second when the primary's process is killed at 0 s", 16),
-             *axis(scale, height)]
+    parts = [text(LEFT, 24, "Writes per second when the primary's process is killed at 0 s", 16), *axis(scale, height)]
     for number, (system, run) in enumerate(shown.items()):
-        parts += lane(scale, TOP + number * (LANE + GAP) + GAP, results["systems"][system], run,
-                      COLOURS[number % len(COLOURS)])
+        parts += lane(
+            scale, TOP + number * (LANE + GAP) + GAP, results["systems"][system], run, COLOURS[number % len(COLOURS)]
+        )
     return document(parts, height)
 
 
 def downtime_svg(results):
     """Returns a bar for the median downtime of each fault and system, or None if none of these faults was measured."""
     condition = next(iter(results["conditions"]))
-    seconds = {(fault, system): value for fault in BAR_FAULTS
-               for system, value in downtimes(results, fault, condition).items() if value is not None}
+    seconds = {
+        (fault, system): value
+        for fault in BAR_FAULTS
+        for system, value in downtimes(results, fault, condition).items()
+        if value is not None
+    }
     if not seconds:
         return None
     # The bar of a system that did not recover is somewhat longer than all others.
@@ -62,9 +73,11 @@ def downtime_svg(results):
                 continue
             y += BAR
             width, label = min(value, longest) * unit, rounded(value)
-            parts += [text(BAR_LEFT - 8, y, title, 12, "end"),
-                      f'<rect x="{BAR_LEFT}" y="{y - 11}" width="{width:.1f}" height="{BAR - 4}" fill="{colour}"/>',
-                      text(BAR_LEFT + width + 6, y, label, 12)]
+            parts += [
+                text(BAR_LEFT - 8, y, title, 12, "end"),
+                f'<rect x="{BAR_LEFT}" y="{y - 11}" width="{width:.1f}" height="{BAR - 4}" fill="{colour}"/>',
+                text(BAR_LEFT + width + 6, y, label, 12),
+            ]
     return document(parts, y + BAR)
 
 
@@ -102,7 +115,9 @@ def panel(left, top, title, label, lines):
     highest, bottom = (max(values) // magnitude + 1) * magnitude, top + PANEL_HEIGHT
 
     def place(amount, value):
-        return round(left + amount / (max(amounts) or 1) * PANEL_WIDTH, 1), round(bottom - value / highest * PANEL_HEIGHT, 1)
+        return round(left + amount / (max(amounts) or 1) * PANEL_WIDTH, 1), round(
+            bottom - value / highest * PANEL_HEIGHT, 1
+        )
 
     yield text(left, top - 14, title, 14)
     yield text(left + PANEL_WIDTH / 2, bottom + 36, label, 12, "middle")
@@ -119,9 +134,11 @@ def panel(left, top, title, label, lines):
 
 def document(parts, height):
     body = "\n".join(parts)
-    return (f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" width="{WIDTH}"'
-            f' height="{height}" font-family="sans-serif">\n'
-            f'<rect width="100%" height="100%" fill="#ffffff"/>\n{body}\n</svg>\n')
+    return (
+        f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" width="{WIDTH}"'
+        f' height="{height}" font-family="sans-serif">\n'
+        f'<rect width="100%" height="100%" fill="#ffffff"/>\n{body}\n</svg>\n'
+    )
 
 
 def typical(runs):
@@ -161,16 +178,20 @@ def lane(scale, top, title, run, colour):
     base = top + LANE
     points = [f"{scale.x(second):.1f},{base - scale.up(rate):.1f}" for second, rate in steps(run["curve"])]
     yield text(LEFT + 4, top - 8, f"{title}: {caption(run)}", 13)
-    yield (f'<path d="M{points[0].split(",")[0]},{base} L{" L".join(points)} L{points[-1].split(",")[0]},{base} Z"'
-           f' fill="{colour}" fill-opacity="0.25"/>')
+    yield (
+        f'<path d="M{points[0].split(",")[0]},{base} L{" L".join(points)} L{points[-1].split(",")[0]},{base} Z"'
+        f' fill="{colour}" fill-opacity="0.25"/>'
+    )
     yield f'<polyline points="{" ".join(points)}" fill="none" stroke="{colour}" stroke-width="1.5"/>'
     yield f'<line x1="{LEFT}" y1="{base}" x2="{WIDTH - RIGHT}" y2="{base}" stroke="{AXIS}"/>'
 
 
 def caption(run):
     lost = run["lost"]
-    return (f"{run['outage_s']['plain']:.1f} s of write downtime, {lost['plain']} lost,"
-            f" {lost['confirmed']} of them confirmed by WAIT 1")
+    return (
+        f"{run['outage_s']['plain']:.1f} s of write downtime, {lost['plain']} lost,"
+        f" {lost['confirmed']} of them confirmed by WAIT 1"
+    )
 
 
 def steps(curve):
@@ -184,6 +205,8 @@ def steps(curve):
 
 
 def text(x, y, content, size, anchor="start"):
-    return (f'<text x="{x:.1f}" y="{y:.1f}" font-size="{size}" text-anchor="{anchor}" fill="{TEXT}"'
-            f' stroke="#ffffff" stroke-width="4" paint-order="stroke">'
-            f"{escape(content)}</text>")
+    return (
+        f'<text x="{x:.1f}" y="{y:.1f}" font-size="{size}" text-anchor="{anchor}" fill="{TEXT}"'
+        f' stroke="#ffffff" stroke-width="4" paint-order="stroke">'
+        f"{escape(content)}</text>"
+    )

@@ -8,15 +8,15 @@ from contextlib import contextmanager
 from lab import LabTimeout
 from observer import ObserverError
 
-WARM_UP = 5.0            # Seconds of writes before the fault
-RESUME_TIMEOUT = 120.0      # Seconds until the benchmark gives up and restores the system itself
-HEALTHY_TIMEOUT = 60.0    # Seconds for the running servers to become healthy
+WARM_UP = 5.0  # Seconds of writes before the fault
+RESUME_TIMEOUT = 120.0  # Seconds until the benchmark gives up and restores the system itself
+HEALTHY_TIMEOUT = 60.0  # Seconds for the running servers to become healthy
 REDUNDANT_TIMEOUT = 900.0  # Seconds for a failed server to be refilled
-COOL_DOWN = 2.0              # Seconds of writes after that
-STEP = 0.1               # Resolution of the write rate curve, in seconds
-SILENT = 2.0             # A writer that is idle this long at the end counts as not recovered
+COOL_DOWN = 2.0  # Seconds of writes after that
+STEP = 0.1  # Resolution of the write rate curve, in seconds
+SILENT = 2.0  # A writer that is idle this long at the end counts as not recovered
 WRITERS = ("plain", "confirmed")
-TIMEOUT = 5.0            # Timeout of the writers, typical of applications
+TIMEOUT = 5.0  # Timeout of the writers, typical of applications
 
 
 class Recording:
@@ -24,7 +24,7 @@ class Recording:
 
     def __init__(self, system, observer):
         self.system, self.observer = system, observer
-        self.started = self.injected = None    # Start and end of the fault injection
+        self.started = self.injected = None  # Start and end of the fault injection
         self.load = os.getloadavg()[0]
         self.back, self.moved = True, True
         self.boots = {node: node.pid for node in system.lab.nodes}
@@ -43,8 +43,9 @@ class Recording:
     def wait_writes_resume(self):
         """Waits until both writers have had a write acknowledged since the fault was injected."""
         try:
-            self.system.lab.wait(lambda: self.observer.has_written_after(self.injected), RESUME_TIMEOUT,
-                                 "writes resume")
+            self.system.lab.wait(
+                lambda: self.observer.has_written_after(self.injected), RESUME_TIMEOUT, "writes resume"
+            )
         except LabTimeout:
             self.back = False
 
@@ -64,8 +65,9 @@ class Recording:
 
     def _wait(self, condition, why):
         try:
-            return self.system.lab.wait(condition, HEALTHY_TIMEOUT + self.system.ring_change_s,
-                                        f"{self.system.title}: {why}", every=0.3)
+            return self.system.lab.wait(
+                condition, HEALTHY_TIMEOUT + self.system.ring_change_s, f"{self.system.title}: {why}", every=0.3
+            )
         except LabTimeout:
             return False
 
@@ -97,15 +99,21 @@ class Recording:
         outage = {name: round(longest_gap(verdict.times[name], self.started, end), 3) for name in WRITERS}
         back = {name: self.back and verdict.times[name][-1] > end - SILENT for name in WRITERS}
         before_s, after_s = self.recorded_before_s, self.system.recorded_downtime_s()
-        return {"outage_s": outage, "came_back": back, "lost": lost, "errors": verdict.errors["plain"],
-                "acknowledged": {name: len(verdict.times[name]) for name in WRITERS},
-                "reads": verdict.reads, "oldest_read_s": verdict.oldest_read_s,
-                "two_primaries_s": round(sum(o["to"] - o["from"] for o in verdict.two_at_once), 3),
-                "redundant_s": self.redundant_s,
-                "nodes_lost": sum(node.pid != pid for node, pid in self.boots.items()),
-                "recorded_s": None if None in (before_s, after_s) else round(after_s - before_s, 3),
-                "load": round(self.load, 2),
-                "curve": curve(verdict.times["plain"], self.started, end)}
+        return {
+            "outage_s": outage,
+            "came_back": back,
+            "lost": lost,
+            "errors": verdict.errors["plain"],
+            "acknowledged": {name: len(verdict.times[name]) for name in WRITERS},
+            "reads": verdict.reads,
+            "oldest_read_s": verdict.oldest_read_s,
+            "two_primaries_s": round(sum(o["to"] - o["from"] for o in verdict.two_at_once), 3),
+            "redundant_s": self.redundant_s,
+            "nodes_lost": sum(node.pid != pid for node, pid in self.boots.items()),
+            "recorded_s": None if None in (before_s, after_s) else round(after_s - before_s, 3),
+            "load": round(self.load, 2),
+            "curve": curve(verdict.times["plain"], self.started, end),
+        }
 
 
 @contextmanager

@@ -24,7 +24,10 @@ TIMEOUT_S, INTERVAL_S = 120, 0.02
 def first_write(addresses):
     end = time.monotonic() + TIMEOUT_S
     for address in itertools.cycle(addresses.split(",")):
-        with suppress(OSError, Refused), closing(Connection(endpoint(address), os.environ["REDISCLI_AUTH"], 0.1)) as server:
+        with (
+            suppress(OSError, Refused),
+            closing(Connection(endpoint(address), os.environ["REDISCLI_AUTH"], 0.1)) as server,
+        ):
             server.call("SET", "key", "value")
             return time.monotonic()
         if time.monotonic() > end:

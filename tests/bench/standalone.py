@@ -43,16 +43,22 @@ class Standalone(System):
     name, title = "standalone", "Sentinel + HAProxy"
     bare = restarts_servers = True
     _vip_node = None
-    extra_conf = ""           # Additional lines for redis.conf
+    extra_conf = ""  # Additional lines for redis.conf
 
     def deploy(self):
         first = self.lab.nodes[0]
         for node in self.lab.nodes:
             self.example.install(node)
-            conf = self.example.redis_conf(node.name).replace("replicaof 127.0.0.1 1\n", "")  # The first node starts as primary.
+            conf = self.example.redis_conf(node.name).replace(
+                "replicaof 127.0.0.1 1\n", ""
+            )  # The first node starts as primary.
             node.write("/etc/redis/redis.conf", conf + self.extra_conf, 0o640, "redis:redis")
-            node.write("/etc/redis/sentinel.conf", SENTINEL_CONF.format(
-                address=first.address, password=self.example.password), 0o640, "redis:redis")
+            node.write(
+                "/etc/redis/sentinel.conf",
+                SENTINEL_CONF.format(address=first.address, password=self.example.password),
+                0o640,
+                "redis:redis",
+            )
             self._start(node, None if node is first else first.name)
         self.move_vip(first.name)
         self._wait_healthy()
@@ -65,15 +71,18 @@ class Standalone(System):
         commands = {
             "redis-server": [*AS_REDIS, "redis-server", "/etc/redis/redis.conf", "--daemonize", "yes", *replicaof],
             "redis-sentinel": [*AS_REDIS, "redis-sentinel", "/etc/redis/sentinel.conf", "--daemonize", "yes"],
-            "haproxy": "mkdir -p /run/haproxy && haproxy -D -f /etc/haproxy/haproxy.cfg"}
+            "haproxy": "mkdir -p /run/haproxy && haproxy -D -f /etc/haproxy/haproxy.cfg",
+        }
         for program in PROGRAMS:
             if not self.cluster.processes(node.name, program):
                 node.run(commands[program])
 
     def primary(self):
         """Returns the node that all Sentinels report as the primary, or None."""
-        addresses = {self.cluster.sentinel(node.name, "GET-MASTER-ADDR-BY-NAME", MASTER).split("\n")[0]
-                 for node in self.lab.nodes_on()}
+        addresses = {
+            self.cluster.sentinel(node.name, "GET-MASTER-ADDR-BY-NAME", MASTER).split("\n")[0]
+            for node in self.lab.nodes_on()
+        }
         names = [node.name for node in self.lab.nodes if node.address in addresses]
         return names[0] if len(addresses) == len(names) == 1 else None
 
@@ -84,8 +93,11 @@ class Standalone(System):
         if self.cluster.info(primary)["role"] != "master":
             return f"Redis on {primary} is not a primary, although the Sentinels report it as one"
         for node in self.lab.nodes_on():
-            if (node.name != primary and self.cluster.processes(node.name, "redis-server")
-                    and not self.cluster.is_linked(node.name, primary)):
+            if (
+                node.name != primary
+                and self.cluster.processes(node.name, "redis-server")
+                and not self.cluster.is_linked(node.name, primary)
+            ):
                 return f"Redis on {node.name} is not replicating from {primary}"
         self.cluster.via_vip("SET", "probe:healthy", "1")
         return None
@@ -107,8 +119,12 @@ class Standalone(System):
         return True
 
     def _wait_healthy(self):
-        self.lab.wait(lambda: self.health_problem() is None and self._all_are_known(), HEALTHY_WITHIN,
-                      "one primary, two connected replicas, known to every Sentinel", every=0.3)
+        self.lab.wait(
+            lambda: self.health_problem() is None and self._all_are_known(),
+            HEALTHY_WITHIN,
+            "one primary, two connected replicas, known to every Sentinel",
+            every=0.3,
+        )
 
     def switchover(self):
         old = self.primary()
@@ -186,7 +202,9 @@ class StandaloneTuned(Standalone):
         self.cluster.reads_port = None
         routes = "".join(f"    use_backend {node.name} if {{ nbsrv({node.name}) gt 0 }}\n" for node in self.lab.nodes)
         backends = "".join(ASK_SENTINEL.format(name=node.name, address=node.address) for node in self.lab.nodes)
-        (self.directory / "haproxy.cfg").write_text(f"{HAPROXY_DEFAULTS}\nfrontend writes\n    bind :{WRITES}\n{routes}{backends}")
+        (self.directory / "haproxy.cfg").write_text(
+            f"{HAPROXY_DEFAULTS}\nfrontend writes\n    bind :{WRITES}\n{routes}{backends}"
+        )
         super().deploy()
 
     def switchover(self):

@@ -49,8 +49,16 @@ class Ours:
 
     def rate(self, _primary, operation, clients):
         """Returns the same figures as benchmark()."""
+
         def run(requests):
-            return benchmark(self, self.example.vip, f"-c {clients} -d {len(VALUE)}", requests, "set" if operation == "write" else "get")
+            return benchmark(
+                self,
+                self.example.vip,
+                f"-c {clients} -d {len(VALUE)}",
+                requests,
+                "set" if operation == "write" else "get",
+            )
+
         return run(int(run(100 + 40 * clients)[0] * RUN_S))
 
     def connect(self):
@@ -104,15 +112,24 @@ class Etcd:
 
     def _ask(self, node, path, **request):
         """Returns the reply of a member, or None."""
-        with suppress(*FAILURES), self.lab.client.network(), closing(HTTPConnection(node.address, self.port, 2)) as connection:
+        with (
+            suppress(*FAILURES),
+            self.lab.client.network(),
+            closing(HTTPConnection(node.address, self.port, 2)) as connection,
+        ):
             return self._post(connection, path, **request)
         return None
 
     def ready(self):
         def leader():
-            states = {node: self._ask(node, "kv/range", key=encoded("key")) and self._ask(node, "maintenance/status")
-                      for node in self.lab.nodes}
-            return all(states.values()) and [node for node, state in states.items() if state.get("leader") == state["header"]["member_id"]]
+            states = {
+                node: self._ask(node, "kv/range", key=encoded("key")) and self._ask(node, "maintenance/status")
+                for node in self.lab.nodes
+            }
+            return all(states.values()) and [
+                node for node, state in states.items() if state.get("leader") == state["header"]["member_id"]
+            ]
+
         site_outage.boot(self.lab)
         self.start()
         return self.lab.wait(leader, 30, "all members serve reads")[0]
@@ -124,17 +141,35 @@ class Etcd:
         with self.lab.client.network(), closing(HTTPConnection(node.address, self.port, 10)) as connection:
             connection.request("GET", "/metrics")
             text = connection.getresponse().read().decode()
-        return float(re.search(rf'^grpc_server_handled_total{{grpc_code="OK",grpc_method="{method}".* (\S+)$', text, re.M)[1])
+        return float(
+            re.search(rf'^grpc_server_handled_total{{grpc_code="OK",grpc_method="{method}".* (\S+)$', text, re.M)[1]
+        )
 
     def rate(self, primary, operation, clients):
-        method, message = ("Put", grpc_message("key", VALUE)) if operation == "write" else ("Range", grpc_message("key"))
+        method, message = (
+            ("Put", grpc_message("key", VALUE)) if operation == "write" else ("Range", grpc_message("key"))
+        )
         before = self._successes(primary, method)
         with tempfile.TemporaryDirectory(dir=self.lab.state_dir.path) as directory:
             request, log = Path(directory, "request"), Path(directory, "log")
             request.write_bytes(message)
-            self.lab.client.run(["h2load", "-c", clients, "-D", f"{RUN_S * 1000:.0f}ms", "-d", request, f"--log-file={log}",
-                                 "-H", "content-type: application/grpc", "-H", "te: trailers",
-                                 f"http://{primary.address}:{self.port}/etcdserverpb.KV/{method}"])
+            self.lab.client.run(
+                [
+                    "h2load",
+                    "-c",
+                    clients,
+                    "-D",
+                    f"{RUN_S * 1000:.0f}ms",
+                    "-d",
+                    request,
+                    f"--log-file={log}",
+                    "-H",
+                    "content-type: application/grpc",
+                    "-H",
+                    "te: trailers",
+                    f"http://{primary.address}:{self.port}/etcdserverpb.KV/{method}",
+                ]
+            )
             latencies = [int(line.split()[2]) / 1000 for line in log.read_text().splitlines()]
         if self._successes(primary, method) - before < len(latencies):  # h2load does not read the status of gRPC.
             raise LabError(f"etcd has refused some requests for {method}")
@@ -148,8 +183,13 @@ class Etcd:
         self._post(connection, "kv/put", key=encoded(key), value=encoded(VALUE))
 
     def keys(self):
-        reply = self.lab.wait(lambda: self._ask(next(self._turns), "kv/range", key=encoded("\0"), range_end=encoded("\0"), keys_only=True),
-                              30, "a member lists the keys")
+        reply = self.lab.wait(
+            lambda: self._ask(
+                next(self._turns), "kv/range", key=encoded("\0"), range_end=encoded("\0"), keys_only=True
+            ),
+            30,
+            "a member lists the keys",
+        )
         return [b64decode(entry["key"]).decode() for entry in reply["kvs"]]
 
     def signal(self, node, name):
@@ -161,10 +201,12 @@ class Etcd:
         members = ",".join(f"{node.name}=http://{node.address}:{self.peer_port}" for node in self.lab.nodes)
         for node in self.lab.nodes_on():
             clients, peers = (f"http://{node.address}:{port}" for port in (self.port, self.peer_port))
-            node.run(f"test -e /run/etcd.pid && exit; etcd --name {node.name} --data-dir {self.directory} --pre-vote"
-                     f" --listen-client-urls {clients} --advertise-client-urls {clients} --listen-peer-urls {peers}"
-                     f" --initial-advertise-peer-urls {peers} --initial-cluster {members} >>/var/log/etcd.log 2>&1 &"
-                     " echo $! >/run/etcd.pid")
+            node.run(
+                f"test -e /run/etcd.pid && exit; etcd --name {node.name} --data-dir {self.directory} --pre-vote"
+                f" --listen-client-urls {clients} --advertise-client-urls {clients} --listen-peer-urls {peers}"
+                f" --initial-advertise-peer-urls {peers} --initial-cluster {members} >>/var/log/etcd.log 2>&1 &"
+                " echo $! >/run/etcd.pid"
+            )
 
     def stop(self):
         site_outage.at_once(lambda node: self.signal(node, "TERM"), self.lab.nodes)

@@ -14,7 +14,7 @@ from lab.corosync import seconds_to_notice_loss
 
 from .infrastructure import Infrastructure
 
-DOWN_AFTER = 1000        # Milliseconds, for every system that has such a setting
+DOWN_AFTER = 1000  # Milliseconds, for every system that has such a setting
 # The beginning of a tuned haproxy.cfg.
 HAPROXY_DEFAULTS = """global
     user haproxy
@@ -37,10 +37,10 @@ class System:
     """
 
     name = title = None
-    bare = False             # Whether to run without corosync and Pacemaker
+    bare = False  # Whether to run without corosync and Pacemaker
     generates_backends = False
     restarts_servers = False  # Whether a failed server returns during a run
-    token = None             # Seconds, if the system does not use the token of the infrastructure
+    token = None  # Seconds, if the system does not use the token of the infrastructure
     cluster_class = Cluster
 
     def __init__(self, lab, directory):
@@ -55,8 +55,15 @@ class System:
 
     @classmethod
     def new_lab(cls, install_dir, evidence, infrastructure=Infrastructure()):
-        return Lab(nodes=3, name=f"bench-{os.getpid()}", install_dir=install_dir, bare=cls.bare,
-                   dump_dir=evidence, token=cls.token or infrastructure.token, transport=infrastructure.transport)
+        return Lab(
+            nodes=3,
+            name=f"bench-{os.getpid()}",
+            install_dir=install_dir,
+            bare=cls.bare,
+            dump_dir=evidence,
+            token=cls.token or infrastructure.token,
+            transport=infrastructure.transport,
+        )
 
     def deploy(self):
         """Deploys the system on running nodes, and waits until it is healthy."""
@@ -100,7 +107,9 @@ class System:
     def is_redundant(self):
         """Returns true if both replicas have a complete copy and follow the primary."""
         primary = self.primary()
-        return primary and all(self.cluster.is_linked(node.name, primary) for node in self.lab.nodes if node.name != primary)
+        return primary and all(
+            self.cluster.is_linked(node.name, primary) for node in self.lab.nodes if node.name != primary
+        )
 
     def restore(self):
         """Undoes any fault, and waits until all three servers are healthy."""

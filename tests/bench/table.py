@@ -18,14 +18,29 @@ def markdown(results):
 
 def runs_of(results, fault, condition, system, failed=False):
     """Returns the runs that have a result or, with `failed`, those that do not."""
-    return [run for run in results["runs"]
-            if (run["fault"], run["condition"], run["system"]) == (fault, condition, system)
-            and ("error" in run) == failed]
+    return [
+        run
+        for run in results["runs"]
+        if (run["fault"], run["condition"], run["system"]) == (fault, condition, system) and ("error" in run) == failed
+    ]
 
 
 def _table(results, fault, text):
-    head = ["condition", "system", "runs", "outage, s", "errors", "confirmed again, s", "lost, no WAIT",
-            "lost, WAIT 1", "two primaries, s", "oldest read, s", "outage in its history, s", "redundant again, s", "nodes lost or fenced"]
+    head = [
+        "condition",
+        "system",
+        "runs",
+        "outage, s",
+        "errors",
+        "confirmed again, s",
+        "lost, no WAIT",
+        "lost, WAIT 1",
+        "two primaries, s",
+        "oldest read, s",
+        "outage in its history, s",
+        "redundant again, s",
+        "nodes lost or fenced",
+    ]
     rows = [_row(results, fault, *both) for both in product(results["conditions"], results["systems"])]
     return f"**{text}**\n\n{_grid(head, [row for row in rows if row])}" if any(rows) else None
 
@@ -38,13 +53,20 @@ def _row(results, fault, condition, system):
     count = f"{len(runs)}" + (f", {len(failed)} failed" if failed else "")
     if not runs:
         return [*titles, count, *[NONE] * 10]
-    return [*titles, count, outages(runs, "plain"), _errors(runs),
-            outages(runs, "confirmed"), _lost(runs, "plain"), _lost(runs, "confirmed"),
-            spread([run["two_primaries_s"] for run in runs], "{:.1f}"),
-            spread([run["oldest_read_s"] for run in runs], "{:.1f}"),
-            spread([run.get("recorded_s") for run in runs], "{:.2f}"),
-            spread([run.get("redundant_s") for run in runs], "{:.0f}"),
-            spread([run.get("nodes_lost") for run in runs], "{:.0f}")]
+    return [
+        *titles,
+        count,
+        outages(runs, "plain"),
+        _errors(runs),
+        outages(runs, "confirmed"),
+        _lost(runs, "plain"),
+        _lost(runs, "confirmed"),
+        spread([run["two_primaries_s"] for run in runs], "{:.1f}"),
+        spread([run["oldest_read_s"] for run in runs], "{:.1f}"),
+        spread([run.get("recorded_s") for run in runs], "{:.2f}"),
+        spread([run.get("redundant_s") for run in runs], "{:.0f}"),
+        spread([run.get("nodes_lost") for run in runs], "{:.0f}"),
+    ]
 
 
 def outages(runs, writer):
@@ -77,7 +99,9 @@ def _errors(runs):
 
 
 def _throughput(results):
-    rows = [[results["systems"][name], spread(ratios, "{:.2f}")] for name, ratios in results.get("throughput", {}).items()]
+    rows = [
+        [results["systems"][name], spread(ratios, "{:.2f}")] for name, ratios in results.get("throughput", {}).items()
+    ]
     title = "**SET from 50 clients through the virtual IP**"
     return f"{title}\n\n{_grid(['system', 'rate, relative to a direct connection'], rows)}" if rows else None
 
@@ -88,10 +112,16 @@ def comparison(results):
         return None
     condition, rows = next(iter(results["conditions"])), []
     for fault in results["faults"]:
-        lost = pooled({system: [run["lost"]["plain"] for run in runs_of(results, fault, condition, system)]
-                       for system in results["systems"]})
-        rows += [[f"{fault}: write downtime, s", *map(rounded, downtimes(results, fault, condition).values())],
-                 [f"{fault}: writes lost", *map(rounded, lost.values())]]
+        lost = pooled(
+            {
+                system: [run["lost"]["plain"] for run in runs_of(results, fault, condition, system)]
+                for system in results["systems"]
+            }
+        )
+        rows += [
+            [f"{fault}: write downtime, s", *map(rounded, downtimes(results, fault, condition).values())],
+            [f"{fault}: writes lost", *map(rounded, lost.values())],
+        ]
     if ratios := results.get("throughput"):
         rates = pooled({system: ratios.get(system, []) for system in results["systems"]})
         rows.append(["relative throughput", *map(rounded, rates.values())])
@@ -101,8 +131,15 @@ def comparison(results):
 
 def downtimes(results, fault, condition):
     """Returns the pooled() write downtimes in seconds. Infinity stands for no recovery."""
-    return pooled({system: [run["outage_s"]["plain"] if run["came_back"]["plain"] else inf
-                            for run in runs_of(results, fault, condition, system)] for system in results["systems"]})
+    return pooled(
+        {
+            system: [
+                run["outage_s"]["plain"] if run["came_back"]["plain"] else inf
+                for run in runs_of(results, fault, condition, system)
+            ]
+            for system in results["systems"]
+        }
+    )
 
 
 def pooled(samples):
@@ -117,7 +154,9 @@ def pooled(samples):
             groups[-1] = joined
         else:
             groups.append([system])
-    medians = {system: median(value for name in group for value in samples[name]) for group in groups for system in group}
+    medians = {
+        system: median(value for name in group for value in samples[name]) for group in groups for system in group
+    }
     return {system: medians.get(system) for system in samples}
 
 
@@ -131,8 +170,15 @@ def rounded(value):
 def _monitors(results):
     """Returns the table with the cost of one monitor action on the primary."""
     head = ["one monitor of the primary", "wall, ms", "user + system CPU, ms", "processes and threads"]
-    rows = [[results["systems"][system], spread(cost["wall_ms"], "{:.1f}"), spread(cost["cpu_ms"], "{:.1f}"),
-             f"{median(cost['processes']):.0f}"] for system, cost in results["monitors"].items()]
+    rows = [
+        [
+            results["systems"][system],
+            spread(cost["wall_ms"], "{:.1f}"),
+            spread(cost["cpu_ms"], "{:.1f}"),
+            f"{median(cost['processes']):.0f}",
+        ]
+        for system, cost in results["monitors"].items()
+    ]
     return _grid(head, rows) if rows else ""
 
 
@@ -140,11 +186,13 @@ def _origin(results):
     host = results["host"]
     loads = [run["load"] for run in results["runs"] if "load" in run] or [0]
     packages = ", ".join(f"{name} {version}" for name, version in host["packages"].items())
-    return (f"Measured {host['date']} at commit {host['commit']}: {host['cores']} cores ({host['processor']}),"
-            f" {host['memory_gb']:g} GB, {host['system']}, Linux {host['kernel']}; {packages}."
-            " Three nodes, clients and servers share these cores;"
-            f" the load was {min(loads):.0f} to {max(loads):.0f} when runs began."
-            f" {results.get('infrastructure', '')}").rstrip()
+    return (
+        f"Measured {host['date']} at commit {host['commit']}: {host['cores']} cores ({host['processor']}),"
+        f" {host['memory_gb']:g} GB, {host['system']}, Linux {host['kernel']}; {packages}."
+        " Three nodes, clients and servers share these cores;"
+        f" the load was {min(loads):.0f} to {max(loads):.0f} when runs began."
+        f" {results.get('infrastructure', '')}"
+    ).rstrip()
 
 
 def _grid(head, rows):

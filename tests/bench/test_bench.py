@@ -15,11 +15,16 @@ from bench.with_pacemaker import Heartbeat, HeartbeatMoving, HeartbeatTuned, Sui
 from cluster.helpers.example import EXAMPLE_DIR, OWN_BACKENDS_CFG  # noqa: E402
 
 
-@pytest.mark.parametrize("kind, has, has_not", [
-    (Suite, "down_after=1000", "ocf:heartbeat:redis"), (Heartbeat, "ocf:heartbeat:redis", "ocf:redis-ha:redis"),
-    (HeartbeatMoving, "migration-threshold=1\n", "ocf:redis-ha:redis"),
-    (HeartbeatTuned, "role=Promoted timeout=2s", "timeout=10s"),
-    (SystemdHaproxy, "ocf:bench:haproxy-unit", "ocf:redis-ha:haproxy")])
+@pytest.mark.parametrize(
+    "kind, has, has_not",
+    [
+        (Suite, "down_after=1000", "ocf:heartbeat:redis"),
+        (Heartbeat, "ocf:heartbeat:redis", "ocf:redis-ha:redis"),
+        (HeartbeatMoving, "migration-threshold=1\n", "ocf:redis-ha:redis"),
+        (HeartbeatTuned, "role=Promoted timeout=2s", "timeout=10s"),
+        (SystemdHaproxy, "ocf:bench:haproxy-unit", "ocf:redis-ha:haproxy"),
+    ],
+)
 def test_system_can_be_substituted_into_the_example(kind, has, has_not):
     script = kind.edit(kind.__new__(kind), (EXAMPLE_DIR / "cluster.pcs.sh").read_text())
     assert has in script and has_not not in script
@@ -29,11 +34,16 @@ def test_system_can_be_substituted_into_the_example(kind, has, has_not):
 def test_plain_checks_remove_the_tuning_of_the_example():
     text = PlainChecks().haproxy_cfg("", OWN_BACKENDS_CFG.read_text())
     assert text.count(" check inter 1s\n") == text.count("    server ") > 0 and "role:master" in text
-    assert not [word for word in ("retries", "inspect-delay", "default-server", "on-marked-down") if f" {word} " in text]
+    assert not [
+        word for word in ("retries", "inspect-delay", "default-server", "on-marked-down") if f" {word} " in text
+    ]
 
 
 def test_only_an_axis_takes_an_amount():
-    assert [parse_condition(text).title for text in ("data", "connections=9000")] == ["2 GB of data", "9,000 connections"]
+    assert [parse_condition(text).title for text in ("data", "connections=9000")] == [
+        "2 GB of data",
+        "9,000 connections",
+    ]
     for text in ("busy=2", "data=0", "data=much", "size"):
         with pytest.raises(ValueError):
             parse_condition(text)
@@ -43,10 +53,14 @@ def test_missing_figure_is_shown_as_a_dash():
     assert table.spread([None, None], "{:.1f}") == table.NONE
 
 
-@pytest.mark.parametrize("samples, expected", [
-    ({"a": [1, 2, 3], "b": [3, 4, 5], "c": [9], "d": []}, {"a": 3, "b": 3, "c": 9, "d": None}),
-    ({"a": [1, 2, 3], "b": [3, 4, 5], "c": [5, 6, 7]}, {"a": 3, "b": 3, "c": 6}),
-    ({"a": [0, 0], "b": [1, 1]}, {"a": 0, "b": 1})])
+@pytest.mark.parametrize(
+    "samples, expected",
+    [
+        ({"a": [1, 2, 3], "b": [3, 4, 5], "c": [9], "d": []}, {"a": 3, "b": 3, "c": 9, "d": None}),
+        ({"a": [1, 2, 3], "b": [3, 4, 5], "c": [5, 6, 7]}, {"a": 3, "b": 3, "c": 6}),
+        ({"a": [0, 0], "b": [1, 1]}, {"a": 0, "b": 1}),
+    ],
+)
 def test_figures_within_the_scatter_are_equal(samples, expected):
     assert table.pooled(samples) == expected
 
@@ -56,8 +70,17 @@ def test_figures_have_two_digits():
 
 
 def results_with(fault, outages, system="readme", **last_run):
-    runs = [{"fault": fault, "condition": "empty", "system": system, "outage_s": {"plain": seconds},
-             "came_back": {"plain": True}, "lost": {"confirmed": 0, "plain": 0}} for seconds in outages]
+    runs = [
+        {
+            "fault": fault,
+            "condition": "empty",
+            "system": system,
+            "outage_s": {"plain": seconds},
+            "came_back": {"plain": True},
+            "lost": {"confirmed": 0, "plain": 0},
+        }
+        for seconds in outages
+    ]
     runs[-1].update(last_run)
     return {"faults": [fault], "systems": [system], "conditions": ["empty"], "runs": runs}
 
@@ -70,7 +93,9 @@ def test_median_beyond_the_limit_fails(fault, limit):
     assert limits.report(results_with(fault, [20], "standalone"))
 
 
-@pytest.mark.parametrize("last_run", [{"error": "timeout"}, {"came_back": {"plain": False}}, {"lost": {"confirmed": 1}},
-                                      {"outage_s": {"plain": 20}}])
+@pytest.mark.parametrize(
+    "last_run",
+    [{"error": "timeout"}, {"came_back": {"plain": False}}, {"lost": {"confirmed": 1}}, {"outage_s": {"plain": 20}}],
+)
 def test_median_does_not_hide_a_failed_run(last_run):
     assert not limits.report(results_with("crash", [0.1] * 3, **last_run))

@@ -11,8 +11,24 @@ RUN_S = 1.5
 def benchmark(system, host, options, requests, command="set"):
     """Returns the rate per second, and the median and 99th percentile of the latency in milliseconds."""
     port = system.cluster.writes_port if host == system.example.vip else REDIS
-    output = system.lab.client.output(["redis-benchmark", "-h", host, "-p", str(port), "-a", system.example.password,
-                                       "-t", command, "-n", str(requests), "--csv", *options.split()], timeout=120)
+    output = system.lab.client.output(
+        [
+            "redis-benchmark",
+            "-h",
+            host,
+            "-p",
+            str(port),
+            "-a",
+            system.example.password,
+            "-t",
+            command,
+            "-n",
+            str(requests),
+            "--csv",
+            *options.split(),
+        ],
+        timeout=120,
+    )
     (row,) = csv.DictReader(line for line in output.splitlines() if line.startswith('"'))
     return float(row["rps"]), float(row["p50_latency_ms"]), float(row["p99_latency_ms"])
 

@@ -78,6 +78,7 @@ class Durable(Readme):
 
 def durable_with(server):
     """Returns a system with the profile `durable` and the server at that path."""
+
     class WithServer(Durable):
         profile = f"durable --binary {PREFIX}/bin/{server.name}"
 
@@ -85,6 +86,7 @@ def durable_with(server):
             for node in self.lab.nodes:
                 copy_server(node, server)
             super().deploy()
+
     return WithServer
 
 
@@ -102,9 +104,11 @@ class HeartbeatAddress(Readme):
 
     def deploy(self):
         for node in self.lab.nodes:
-            node.run(f"sed -i 's/^bind .*/bind * -::*/' /etc/redis/redis.conf; "
-                     f"printf 'requirepass %s\\nmasterauth %s\\n' {self.example.password} {self.example.password}"
-                     " >>/etc/redis/redis.conf")
+            node.run(
+                f"sed -i 's/^bind .*/bind * -::*/' /etc/redis/redis.conf; "
+                f"printf 'requirepass %s\\nmasterauth %s\\n' {self.example.password} {self.example.password}"
+                " >>/etc/redis/redis.conf"
+            )
         self.lab.node("n1").run(HEARTBEAT.format(address=self.example.vip))
         self.healthy()
 
@@ -112,5 +116,6 @@ class HeartbeatAddress(Readme):
         """Does nothing, because the virtual IP is colocated with the primary."""
 
     def switchover(self, target=None):
-        self.cluster.pcs("resource", "move-with-constraint", "redis-clone", target or self.cluster.replicas()[0],
-                         "--promoted")
+        self.cluster.pcs(
+            "resource", "move-with-constraint", "redis-clone", target or self.cluster.replicas()[0], "--promoted"
+        )

@@ -20,9 +20,9 @@ SCRIPT = "cluster.pcs.sh"
 class Clustered(System):
     """Pacemaker performs the failover. A subclass names the agent and edits the pcs script."""
 
-    agent = None             # PROVIDER:redis
+    agent = None  # PROVIDER:redis
     parameters = {"config": "/etc/redis/redis.conf"}
-    move = "move"            # The pcs subcommand that moves the promoted role
+    move = "move"  # The pcs subcommand that moves the promoted role
 
     def edit(self, script):
         """Returns the example's script with this system's Redis resource."""
@@ -214,7 +214,9 @@ class HeartbeatTuned(HeartbeatMoving):
     def deploy(self):
         self.cluster.reads_port = None
         servers = "".join(f"    server {node.name} {node.address}:{REDIS} check\n" for node in self.lab.nodes)
-        (self.directory / "haproxy.cfg").write_text(HAPROXY_DEFAULTS + FAST_CHECKS.format(password=self.example.password) + servers)
+        (self.directory / "haproxy.cfg").write_text(
+            HAPROXY_DEFAULTS + FAST_CHECKS.format(password=self.example.password) + servers
+        )
         super().deploy()
 
 

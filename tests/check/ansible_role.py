@@ -21,10 +21,14 @@ FORBIDDEN = {
 
 def role_interfaces():
     """Finds the usual ways in which the role could bypass the documented commands and JSON."""
-    return [f"{path}:{number}: {what} ({match.group()}); use a documented command of redis-ha"
-            for path in source.files() if path.is_relative_to(DIRECTORY)
-            for number, line in enumerate(source.text(path).splitlines(), 1)
-            for what, pattern in FORBIDDEN.items() if (match := re.search(pattern, line))]
+    return [
+        f"{path}:{number}: {what} ({match.group()}); use a documented command of redis-ha"
+        for path in source.files()
+        if path.is_relative_to(DIRECTORY)
+        for number, line in enumerate(source.text(path).splitlines(), 1)
+        for what, pattern in FORBIDDEN.items()
+        if (match := re.search(pattern, line))
+    ]
 
 
 def ansible_lint():
@@ -33,8 +37,18 @@ def ansible_lint():
     with tempfile.TemporaryDirectory(prefix="redis-ha-check-") as home:
         # Some versions write a cache into the project, so they get a copy.
         copy = shutil.copytree(source.TOP / DIRECTORY, f"{home}/ansible")
-        lines, succeeded = tools.output("env", "-C", copy, "ansible-lint", "--offline", "--strict", "--nocolor", "-f", "pep8",
-                                        env={**os.environ, "HOME": home, "LC_ALL": "C.UTF-8"})
+        lines, succeeded = tools.output(
+            "env",
+            "-C",
+            copy,
+            "ansible-lint",
+            "--offline",
+            "--strict",
+            "--nocolor",
+            "-f",
+            "pep8",
+            env={**os.environ, "HOME": home, "LC_ALL": "C.UTF-8"},
+        )
     return [] if succeeded else tools.findings(lines, succeeded)
 
 

@@ -34,11 +34,9 @@ def copy():
 def steps(directory, *commands, **environment):
     """Runs commands until one fails. Returns its diagnostics or last lines, or [] if all succeed."""
     for command in commands:
-        lines, succeeded = tools.output("env", "-C", directory, *command,
-                                      env={**os.environ, **environment})
+        lines, succeeded = tools.output("env", "-C", directory, *command, env={**os.environ, **environment})
         if not succeeded:
-            marked = [line for line in lines
-                      if re.search(r"(error|warning): |^(FAIL|ERROR): ", line)]
+            marked = [line for line in lines if re.search(r"(error|warning): |^(FAIL|ERROR): ", line)]
             return [line.replace(f"{directory}/", "") for line in marked or lines[-15:]]
     return []
 
@@ -51,8 +49,14 @@ def shell(directory, compiler, *commands, **environment):
     tools.need(compiler, compiler)
     site = directory / "config.site"
     site.write_text("enable_werror=yes\n")
-    return steps(directory, *[["sh", "-c", documents.without_sudo(command)] for command in commands],
-                 CONFIG_SITE=str(site), CC=compiler, MAKEFLAGS=f"-j{os.cpu_count()}", **environment)
+    return steps(
+        directory,
+        *[["sh", "-c", documents.without_sudo(command)] for command in commands],
+        CONFIG_SITE=str(site),
+        CC=compiler,
+        MAKEFLAGS=f"-j{os.cpu_count()}",
+        **environment,
+    )
 
 
 def files_under(directory):
@@ -64,9 +68,16 @@ def as_documented():
     commands = documents.commands(GUIDE, "Building and testing")
     with copy() as top:
         root = top / "installed"
-        added = [documents.inline_command(GUIDE, command) for command in (
-            "make check TESTS=tests/unit/test_param", "make install DESTDIR=DIR", "tests/check/run --list",
-            "make site", "make update-reference")]
+        added = [
+            documents.inline_command(GUIDE, command)
+            for command in (
+                "make check TESTS=tests/unit/test_param",
+                "make install DESTDIR=DIR",
+                "tests/check/run --list",
+                "make site",
+                "make update-reference",
+            )
+        ]
         found = shell(top, "gcc", *commands, *added, DESTDIR=str(root))
         if not found and not files_under(root):
             return ["make install: nothing is installed"]
@@ -77,15 +88,24 @@ def as_documented():
 def out_of_tree():
     """Builds the programs and the tests with clang, in a separate build directory."""
     with copy() as top:
-        return shell(top, "clang", "./autogen.sh",
-                     documents.inline_command(GUIDE, "mkdir out && cd out && ../configure && make"),
-                     "make -C out check TESTS=")
+        return shell(
+            top,
+            "clang",
+            "./autogen.sh",
+            documents.inline_command(GUIDE, "mkdir out && cd out && ../configure && make"),
+            "make -C out check TESTS=",
+        )
 
 
 def distcheck():
     with copy() as top:
-        return shell(top, "gcc", "./autogen.sh", "./configure",
-                     documents.inline_command(GUIDE, "make distcheck") + " TESTS=tests/unit/test_param")
+        return shell(
+            top,
+            "gcc",
+            "./autogen.sh",
+            "./configure",
+            documents.inline_command(GUIDE, "make distcheck") + " TESTS=tests/unit/test_param",
+        )
 
 
 CHECKS = {

@@ -47,8 +47,13 @@ BLOCKS_NOT_RUN = {
 
 def tests():
     """Returns the contents of all test files and test scripts, except this one."""
-    return [source.text(path) for path in source.files()
-            if path.parts[0] in ("tests", ".ci", "quickstart") and path.suffix != ".md" and str(path) not in (HERE, PLATFORMS)]
+    return [
+        source.text(path)
+        for path in source.files()
+        if path.parts[0] in ("tests", ".ci", "quickstart")
+        and path.suffix != ".md"
+        and str(path) not in (HERE, PLATFORMS)
+    ]
 
 
 def with_helpers(text):
@@ -68,24 +73,38 @@ def unknown_commands():
         for heading, tab, commands in documents.blocks(document):
             known.update(part for command in commands for part in (command, *command.split(" && ")))
             if (str(document), heading) not in BLOCKS_NOT_RUN and not any(
-                    f'"{heading}"' in text and f'"{document}"' in with_helpers(text) and (tab in (None, "apt") or f'"{tab}"' in text)
-                    for text in runners):
+                f'"{heading}"' in text
+                and f'"{document}"' in with_helpers(text)
+                and (tab in (None, "apt") or f'"{tab}"' in text)
+                for text in runners
+            ):
                 yield f"{document}: no test runs the commands under '{heading}': {'; '.join(commands)}"
     for document in documents.paths():
         for command in documents.inline(document):
             spelling = SPELLED_IN_TESTS.get(command, documents.without_sudo(command))
-            if not (any(each == command or each.startswith(command + " ") for each in {*known, *NOT_RUN})
-                    or any(spelling in text for text in runners)):
+            if not (
+                any(each == command or each.startswith(command + " ") for each in {*known, *NOT_RUN})
+                or any(spelling in text for text in runners)
+            ):
                 yield f"{document}: no test runs `{command}`"
 
 
 def stale_entries():
     """Yields the entries of the tables above that no longer match the documentation."""
     mentioned = [command for document in documents.paths() for command in documents.inline(document)]
-    yield from (f"{HERE}: no document mentions `{command}`" for command in {*SPELLED_IN_TESTS, *NOT_RUN} if command not in mentioned)
-    headings = {(str(document), heading) for document in documents.paths() for heading, *_ in documents.blocks(document)}
-    yield from (f"{HERE}: {document} has no commands under '{heading}'"
-                for document, heading in BLOCKS_NOT_RUN if (document, heading) not in headings)
+    yield from (
+        f"{HERE}: no document mentions `{command}`"
+        for command in {*SPELLED_IN_TESTS, *NOT_RUN}
+        if command not in mentioned
+    )
+    headings = {
+        (str(document), heading) for document in documents.paths() for heading, *_ in documents.blocks(document)
+    }
+    yield from (
+        f"{HERE}: {document} has no commands under '{heading}'"
+        for document, heading in BLOCKS_NOT_RUN
+        if (document, heading) not in headings
+    )
 
 
 CHECKS = {"commands": lambda: [*unknown_commands(), *stale_entries()]}

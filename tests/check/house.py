@@ -23,8 +23,10 @@ def sizes():
                 start = number
             elif line == "}" and start:
                 if number - start - 1 > FUNCTION_LINES:
-                    yield (f"{path}:{start - 1}: function of {number - start - 1} lines, "
-                           f"at most {FUNCTION_LINES}: {lines[start - 2].strip()}")
+                    yield (
+                        f"{path}:{start - 1}: function of {number - start - 1} lines, "
+                        f"at most {FUNCTION_LINES}: {lines[start - 2].strip()}"
+                    )
                 start = 0
 
 
@@ -103,8 +105,9 @@ def lists():
             name = path.with_suffix("") if path.match("test_*.c") else path
             if str(name) not in makefile:
                 yield f"Makefile.am: {name} is missing"
-    for directory in sorted({path.parts[1] for path in source.files()
-                          if path.parts[0] == "tests" and path.parts[1] != "unit"}):
+    for directory in sorted(
+        {path.parts[1] for path in source.files() if path.parts[0] == "tests" and path.parts[1] != "unit"}
+    ):
         if f"tests/{directory}" not in makefile:
             yield f"Makefile.am: tests/{directory} is missing in EXTRA_DIST"
 
@@ -135,9 +138,14 @@ def runbooks():
 def defects():
     """Requires the page of known defects to name exactly the scenarios that are expected to fail."""
     page = Path("docs/dev/known-defects.md")
-    listed = {name for cell in re.findall(r"^\| (`.*?) \|", source.text(page), re.M) for name in re.findall(r"`(.*?)`", cell)}
-    failing = {path.stem for path in source.files()
-               if path.match("sim/scenarios/*.txt") and "# Expected failure" in source.text(path)}
+    listed = {
+        name for cell in re.findall(r"^\| (`.*?) \|", source.text(page), re.M) for name in re.findall(r"`(.*?)`", cell)
+    }
+    failing = {
+        path.stem
+        for path in source.files()
+        if path.match("sim/scenarios/*.txt") and "# Expected failure" in source.text(path)
+    }
     yield from (f"{page}: the list differs from the scenarios in {name}" for name in sorted(listed ^ failing))
 
 
@@ -167,6 +175,21 @@ def independence():
                 yield f"{path}:{number}: imports {match[1]}; move what both need to a helper module"
 
 
-CHECKS = {check.__name__: (lambda check=check: list(check()))
-          for check in (sizes, cleanups, conditions, cib, heads, words, lists, links, runbooks, defects, roles, upgrade,
-                        independence)}
+CHECKS = {
+    check.__name__: (lambda check=check: list(check()))
+    for check in (
+        sizes,
+        cleanups,
+        conditions,
+        cib,
+        heads,
+        words,
+        lists,
+        links,
+        runbooks,
+        defects,
+        roles,
+        upgrade,
+        independence,
+    )
+}

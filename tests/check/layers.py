@@ -79,7 +79,7 @@ def directories():
             if there != here and there not in uses[here]:
                 yield f"{path}:{number}: \"{header}\": {path.parent}/README.md does not list {there or 'it'} under Uses"
             if there != here and header.endswith("private.h"):
-                yield f"{path}:{number}: \"{header}\" is private to {there}"
+                yield f'{path}:{number}: "{header}" is private to {there}'
             used[here].add(there)
     for directory, named in uses.items():
         for unused in sorted(named - used[directory]):
@@ -92,8 +92,12 @@ def level(directory):
 
 
 def upward_uses():
-    return [f"{directory} must not use {used}; see lib/README.md" for directory, named in declared_uses().items()
-            for used in sorted(named) if level(used) > level(directory)]
+    return [
+        f"{directory} must not use {used}; see lib/README.md"
+        for directory, named in declared_uses().items()
+        for used in sorted(named)
+        if level(used) > level(directory)
+    ]
 
 
 def in_cycles(uses):
@@ -109,7 +113,9 @@ def cycles():
 
 
 # The functions and variables that a file exports. Except for inline functions, `nm` lists the same.
-EXPORTED = re.compile(r"^(?!static|typedef|extern)[a-z][^\n;=(]*?\b(\w+)(?:\([^;{]*\)\n\{|(?:\[[^]\n]*\])* =)", re.MULTILINE)
+EXPORTED = re.compile(
+    r"^(?!static|typedef|extern)[a-z][^\n;=(]*?\b(\w+)(?:\([^;{]*\)\n\{|(?:\[[^]\n]*\])* =)", re.MULTILINE
+)
 INLINE = re.compile(r"^static inline [^\n;=(]*?\b(\w+)\([^;{]*\)\n\{.*?^\}", re.MULTILINE | re.DOTALL)
 
 
@@ -125,7 +131,10 @@ def used_files(paths):
         codes[path] = code
         defined_in |= dict.fromkeys(set(names) - {"main"}, path)
     identifier = re.compile(r"(?<![.>\w])(?<!struct )(?<!enum )[a-z]\w*")
-    return {path: {defined_in[name] for name in identifier.findall(code) if name in defined_in} - {path} for path, code in codes.items()}
+    return {
+        path: {defined_in[name] for name in identifier.findall(code) if name in defined_in} - {path}
+        for path, code in codes.items()
+    }
 
 
 def transitive_uses(uses, start):
@@ -162,15 +171,22 @@ def owners():
         written = source.code(path) if path.suffix == ".c" and "protocol" in path.parts else ""
         for part in re.findall(r"\bp->(\w+)(?:\.\w+|\[[^]]*\])*\s*(?:=(?!=)|\+\+|[-+]=)", written):
             writers.setdefault(part, set()).add(path.name)
-    return [f"lib/ha/protocol/core/state.h: {part} is written by {', '.join(sorted(files))}"
-            for part, files in writers.items() if part != "record" and len(files - {"protocol.c"}) > 1]
+    return [
+        f"lib/ha/protocol/core/state.h: {part} is written by {', '.join(sorted(files))}"
+        for part, files in writers.items()
+        if part != "record" and len(files - {"protocol.c"}) > 1
+    ]
 
 
 def core_calls():
     """Requires the protocol's core to use nothing that is defined above it, whichever header declares that."""
     paths = [path for path in source.c_files("lib") if "protocol" in path.parts]
-    return [f"{path} uses {used}, but the core must not call a policy" for path, uses in used_files(paths).items()
-            for used in sorted(uses) if path.parent.name == "core" and used.parent.name != "core"]
+    return [
+        f"{path} uses {used}, but the core must not call a policy"
+        for path, uses in used_files(paths).items()
+        for used in sorted(uses)
+        if path.parent.name == "core" and used.parent.name != "core"
+    ]
 
 
 def outside_writers():
@@ -189,6 +205,15 @@ def outside_writers():
 
 
 CHECKS = {
-    "layers": lambda: [*foreign_headers(), *forbidden_calls(), *directories(), *upward_uses(), *cycles(),
-                       *file_cycles(), *owners(), *core_calls(), *outside_writers()],
+    "layers": lambda: [
+        *foreign_headers(),
+        *forbidden_calls(),
+        *directories(),
+        *upward_uses(),
+        *cycles(),
+        *file_cycles(),
+        *owners(),
+        *core_calls(),
+        *outside_writers(),
+    ],
 }

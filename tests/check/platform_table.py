@@ -25,8 +25,13 @@ def names(facts, *rows):
 
 def arguments(document, heading, tab, program):
     """Returns the arguments of the documented commands that begin with `program`, without their options."""
-    return {argument for command in documents.commands(document, heading, tab) if command.startswith(f"{program} ")
-            for argument in command.removeprefix(program).split() if not argument.startswith("-")}
+    return {
+        argument
+        for command in documents.commands(document, heading, tab)
+        if command.startswith(f"{program} ")
+        for argument in command.removeprefix(program).split()
+        if not argument.startswith("-")
+    }
 
 
 def differences(what, actual, expected):
@@ -41,14 +46,22 @@ def quickstart_packages(platform, *variables):
         print(f'ID={distribution.lower()}\nVERSION_ID="{version}"', file=os_release, flush=True)
         script = text("quickstart").partition("\nusage()")[0].replace("/etc/os-release", os_release.name)
         script += "\necho " + " ".join(f"${{{name}[@]}}" for name in variables)
-        return set(subprocess.check_output(["env", "-u", "RHA_SERVER", "bash", "-c", script], text=True, timeout=60).split())
+        return set(
+            subprocess.check_output(["env", "-u", "RHA_SERVER", "bash", "-c", script], text=True, timeout=60).split()
+        )
 
 
 def quickstart(platform, facts):
-    yield from differences("quickstart", quickstart_packages(platform, "cluster_packages", "fence_package"),
-                           names(facts, "Cluster stack", "IPaddr2", "IPMI fence agent", "Proxy", "Server", "Sentinel"))
-    yield from differences("docs/dev/building.md", arguments("docs/dev/building.md", "Dependencies", "apt", "apt-get install"),
-                           quickstart_packages(platform, "build_packages", "unit_packages"))
+    yield from differences(
+        "quickstart",
+        quickstart_packages(platform, "cluster_packages", "fence_package"),
+        names(facts, "Cluster stack", "IPaddr2", "IPMI fence agent", "Proxy", "Server", "Sentinel"),
+    )
+    yield from differences(
+        "docs/dev/building.md",
+        arguments("docs/dev/building.md", "Dependencies", "apt", "apt-get install"),
+        quickstart_packages(platform, "build_packages", "unit_packages"),
+    )
 
 
 def debian_package(facts):
@@ -63,30 +76,52 @@ def debian_package(facts):
 def rpm_package(facts):
     spec = text("rpm/redis-ha-agents.spec.in")
     needed = set(re.findall(r"^(?:Requires|Recommends|Suggests): +(\S+)", spec, re.M)) - {"openssl-libs"}
-    yield from differences("rpm/redis-ha-agents.spec.in", needed, names(facts, "Cluster stack", "IPaddr2", "Proxy", "Server"))
-    yield from differences("docs/dev/building.md", arguments("docs/dev/building.md", "Dependencies", "dnf", "dnf install"),
-                           {*re.findall(r"^BuildRequires: +(\S+)", spec, re.M), "autoconf", "automake", "rpm-build", "xz"})
+    yield from differences(
+        "rpm/redis-ha-agents.spec.in", needed, names(facts, "Cluster stack", "IPaddr2", "Proxy", "Server")
+    )
+    yield from differences(
+        "docs/dev/building.md",
+        arguments("docs/dev/building.md", "Dependencies", "dnf", "dnf install"),
+        {*re.findall(r"^BuildRequires: +(\S+)", spec, re.M), "autoconf", "automake", "rpm-build", "xz"},
+    )
 
 
 def role(facts):
     """Our package brings IPaddr2 along, so neither the role nor the tutorial names its package."""
     is_rhel = facts["Package manager"] == ["dnf"]
-    entry = yaml.safe_load((ROLE / "vars/main.yml").read_text())["redis_ha_platforms"]["RedHat" if is_rhel else "Debian"]
+    entry = yaml.safe_load((ROLE / "vars/main.yml").read_text())["redis_ha_platforms"][
+        "RedHat" if is_rhel else "Debian"
+    ]
     (product,) = facts["User"]
-    actual = {*entry["packages"], entry["corosync_log"],
-              *(entry[key].replace("NAME", product) for key in ("server_package", "sentinel_package"))}
-    yield from differences("the role", actual - {"tar"}, names(facts, "Cluster stack", "Server", "Sentinel", "Corosync's log"))
+    actual = {
+        *entry["packages"],
+        entry["corosync_log"],
+        *(entry[key].replace("NAME", product) for key in ("server_package", "sentinel_package")),
+    }
+    yield from differences(
+        "the role", actual - {"tar"}, names(facts, "Cluster stack", "Server", "Sentinel", "Corosync's log")
+    )
 
 
 def tutorial(facts):
     (tab,) = facts["Package manager"]
     installed = arguments(TUTORIAL, INSTALL, tab, "apt-get install" if tab == "apt" else "dnf install")
-    yield from differences(TUTORIAL, installed - {"epel-release"}, names(facts, "Cluster stack", "Proxy", "Server", "Sentinel"))
-    yield from differences(TUTORIAL, arguments(TUTORIAL, INSTALL, tab, "dnf config-manager"), names(facts, "Repositories"))
+    yield from differences(
+        TUTORIAL, installed - {"epel-release"}, names(facts, "Cluster stack", "Proxy", "Server", "Sentinel")
+    )
+    yield from differences(
+        TUTORIAL, arguments(TUTORIAL, INSTALL, tab, "dnf config-manager"), names(facts, "Repositories")
+    )
     if tab == "apt":
-        yield from differences(TUTORIAL, arguments(TUTORIAL, INSTALL, tab, "systemctl disable"), {*facts["Units of the server"], "haproxy"})
+        yield from differences(
+            TUTORIAL, arguments(TUTORIAL, INSTALL, tab, "systemctl disable"), {*facts["Units of the server"], "haproxy"}
+        )
     for heading in ("5. Write a key", "8. Verify the result"):
-        yield from differences(TUTORIAL, set(re.findall(r"\w+-cli", str(documents.commands(TUTORIAL, heading, tab)))), names(facts, "Client"))
+        yield from differences(
+            TUTORIAL,
+            set(re.findall(r"\w+-cli", str(documents.commands(TUTORIAL, heading, tab)))),
+            names(facts, "Client"),
+        )
 
 
 def agents(facts):
@@ -98,7 +133,11 @@ def agents(facts):
 
 def disagreements():
     for platform, facts in platforms.table().items():
-        packaging = rpm_package(facts) if facts["Package manager"] == ["dnf"] else [*quickstart(platform, facts), *debian_package(facts)]
+        packaging = (
+            rpm_package(facts)
+            if facts["Package manager"] == ["dnf"]
+            else [*quickstart(platform, facts), *debian_package(facts)]
+        )
         for finding in (*packaging, *role(facts), *tutorial(facts), *agents(facts)):
             yield f"{platform}: {finding}; see {platforms.DOCUMENT}"
 

@@ -12,9 +12,30 @@ from pathlib import Path
 
 TOP = Path(__file__).resolve().parents[2]
 
-GENERATED = {".git", "autom4te.cache", "bench-results", "bench-root", "build", "build-aux", "deb", "man", "site",
-             "__pycache__", ".pytest_cache", ".deps", "aclocal.m4", "config.h", "config.h.in", "config.status", "config.log", "configure",
-             "Makefile", "Makefile.in", "stamp-h1", "libtool"}
+GENERATED = {
+    ".git",
+    "autom4te.cache",
+    "bench-results",
+    "bench-root",
+    "build",
+    "build-aux",
+    "deb",
+    "man",
+    "site",
+    "__pycache__",
+    ".pytest_cache",
+    ".deps",
+    "aclocal.m4",
+    "config.h",
+    "config.h.in",
+    "config.status",
+    "config.log",
+    "configure",
+    "Makefile",
+    "Makefile.in",
+    "stamp-h1",
+    "libtool",
+}
 
 
 @cache
@@ -23,12 +44,15 @@ def files():
     found = []
     for directory, directories, names in os.walk(TOP):
         here = Path(directory)
-        directories[:] = sorted(name for name in directories if name not in GENERATED
-                            and not (here / name / "config.status").exists())
-        found += [(here / name).relative_to(TOP) for name in sorted(names)
-                  if here != TOP or name not in GENERATED]
-    return [path for path in found if path.suffix not in (".o", ".a", ".log", ".trs", ".dirstamp")
-            and not path.name.endswith("~")]  # Backup files of autoconf and editors
+        directories[:] = sorted(
+            name for name in directories if name not in GENERATED and not (here / name / "config.status").exists()
+        )
+        found += [(here / name).relative_to(TOP) for name in sorted(names) if here != TOP or name not in GENERATED]
+    return [
+        path
+        for path in found
+        if path.suffix not in (".o", ".a", ".log", ".trs", ".dirstamp") and not path.name.endswith("~")
+    ]  # Backup files of autoconf and editors
 
 
 @cache
@@ -40,8 +64,9 @@ def text(path):
 
 
 def c_files(*directories):
-    return [path for path in files() if path.suffix in (".c", ".h")
-            and (not directories or path.parts[0] in directories)]
+    return [
+        path for path in files() if path.suffix in (".c", ".h") and (not directories or path.parts[0] in directories)
+    ]
 
 
 def scripts(*interpreters):
@@ -50,16 +75,17 @@ def scripts(*interpreters):
     return [path for path in files() if first_line.match(text(path)[:80])]
 
 
-TOKEN = re.compile(r"""//[^\n]* | /\*.*?\*/ | "(?:\\.|[^"\\\n])*" | '(?:\\.|[^'\\\n])*'""",
-                   re.DOTALL | re.VERBOSE)
+TOKEN = re.compile(r"""//[^\n]* | /\*.*?\*/ | "(?:\\.|[^"\\\n])*" | '(?:\\.|[^'\\\n])*'""", re.DOTALL | re.VERBOSE)
 
 
 @cache
 def code(path):
     """Returns C source with comments and string contents removed, and line numbers preserved."""
+
     def blank(match):
         token = match.group()
         return token[0] * 2 if token[0] in "\"'" else re.sub(r"[^\n]", "", token)
+
     return TOKEN.sub(blank, text(path))
 
 

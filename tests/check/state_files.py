@@ -17,10 +17,12 @@ Row = namedtuple("Row", "name directory agents writer exists lifetime contents")
 DIRECTORY = r"[\w>.-]*?(?P<directory>run|state)_dir\b"
 NAME = r"(?P<name>\w[\w./-]*)"
 # These are the ways to name a file, once macros are expanded.
-USES = (rf'\bstate_(?:file|record)_\w+\((?:{DIRECTORY}|[^,()]+), "{NAME}"',
-        rf'\("%s/{NAME}", {DIRECTORY}',
-        rf'\("%s/%s", {DIRECTORY}, "{NAME}"',
-        rf'RHA_(?P<directory>RUN|STATE)_DIR "/\w+/(?:%s|\*)/{NAME}"')
+USES = (
+    rf'\bstate_(?:file|record)_\w+\((?:{DIRECTORY}|[^,()]+), "{NAME}"',
+    rf'\("%s/{NAME}", {DIRECTORY}',
+    rf'\("%s/%s", {DIRECTORY}, "{NAME}"',
+    rf'RHA_(?P<directory>RUN|STATE)_DIR "/\w+/(?:%s|\*)/{NAME}"',
+)
 # These functions put a prefix before their second argument.
 PREFIXES = {"helper_path": ("watch", "feed"), "gate_path": ("gate",), "keepalived_path": ("keepalived",)}
 
@@ -28,8 +30,10 @@ PREFIXES = {"helper_path": ("watch", "feed"), "gate_path": ("gate",), "keepalive
 def table():
     lines = [line for line in source.text(PAGE).splitlines() if line.startswith("| `")]
     rows = [Row(*(cell.strip() for cell in line.strip("|").split("|"))) for line in lines]
-    return [row._replace(name=row.name.strip("`"), agents=AGENTS if row.agents == "all" else row.agents.split(", "))
-            for row in rows]
+    return [
+        row._replace(name=row.name.strip("`"), agents=AGENTS if row.agents == "all" else row.agents.split(", "))
+        for row in rows
+    ]
 
 
 def string_macros(path):

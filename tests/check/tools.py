@@ -28,9 +28,16 @@ def need(program, package):
 
 def output(*argv, **options):
     """Runs a tool. Returns the lines of its combined output, and whether it succeeded."""
-    result = subprocess.run([str(arg) for arg in argv], cwd=source.TOP, text=True, timeout=DEADLINE_S,
-                          stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
-                          stderr=subprocess.STDOUT, **options)
+    result = subprocess.run(
+        [str(arg) for arg in argv],
+        cwd=source.TOP,
+        text=True,
+        timeout=DEADLINE_S,
+        stdin=subprocess.DEVNULL,
+        stdout=subprocess.PIPE,
+        stderr=subprocess.STDOUT,
+        **options,
+    )
     return result.stdout.splitlines(), result.returncode == 0
 
 
@@ -51,10 +58,16 @@ def c_sources():
     return [path for path in source.c_files("agents", "lib") if path.suffix == ".c"]
 
 
-OWN_FLAGS = ["-D_GNU_SOURCE", "-DPACKAGE_VERSION=\"0\"", "-DPACKAGE_TARNAME=\"redis-ha-agents\"",
-             "-DRHA_RUN_DIR=\"/run/redis-ha\"",
-             "-DRHA_STATE_DIR=\"/var/lib/redis-ha\"", "-DRHA_LIBEXEC_DIR=\"/usr/libexec/redis-ha\"",
-             "-DRHA_DATA_DIR=\"/usr/share/redis-ha-agents\"", f"-I{source.TOP}"]
+OWN_FLAGS = [
+    "-D_GNU_SOURCE",
+    '-DPACKAGE_VERSION="0"',
+    '-DPACKAGE_TARNAME="redis-ha-agents"',
+    '-DRHA_RUN_DIR="/run/redis-ha"',
+    '-DRHA_STATE_DIR="/var/lib/redis-ha"',
+    '-DRHA_LIBEXEC_DIR="/usr/libexec/redis-ha"',
+    '-DRHA_DATA_DIR="/usr/share/redis-ha-agents"',
+    f"-I{source.TOP}",
+]
 
 
 def compile_flags():
@@ -74,27 +87,43 @@ def clang_format():
         match = re.match(r"([^:]+):(\d+):\d+: error:", line)
         if match:
             places.setdefault(match.group(1), []).append(int(match.group(2)))
-    return [f"{path}:{min(numbers)}: {len(set(numbers))} lines are not formatted; run: "
-            f"clang-format -i {path}" for path, numbers in places.items()]
+    return [
+        f"{path}:{min(numbers)}: {len(set(numbers))} lines are not formatted; run: " f"clang-format -i {path}"
+        for path, numbers in places.items()
+    ]
 
 
 # These cppcheck findings are false positives here. A NULL that terminates variable arguments is a
 # pointer in every supported libc, and the `sentinel` attribute checks for it. The compilers check
 # casts better, and configure checks the system headers. The last one is only cppcheck 2.17's notice
 # that it limits its analysis.
-SUPPRESSED = ("varFuncNullUB", "CastIntegerToAddressAtReturn", "missingIncludeSystem",
-               "normalCheckLevelMaxBranches")
+SUPPRESSED = ("varFuncNullUB", "CastIntegerToAddressAtReturn", "missingIncludeSystem", "normalCheckLevelMaxBranches")
 
 
 def cppcheck():
     """Runs cppcheck's checks for bugs. Its style checks are not enabled."""
     need("cppcheck", "cppcheck")
-    return findings(*output("cppcheck", "--quiet", "--std=c11", "--language=c", *OWN_FLAGS,
-                            "--enable=warning,performance,portability", "--inline-suppr",
-                            *[f"--suppress={name}" for name in SUPPRESSED], "--error-exitcode=1",
-                            "-j", os.cpu_count() or 1,
-                            "--template={file}:{line}: {severity}: {message} [{id}]", *c_sources()),
-                    "error:", "warning:", "performance:", "portability:")
+    return findings(
+        *output(
+            "cppcheck",
+            "--quiet",
+            "--std=c11",
+            "--language=c",
+            *OWN_FLAGS,
+            "--enable=warning,performance,portability",
+            "--inline-suppr",
+            *[f"--suppress={name}" for name in SUPPRESSED],
+            "--error-exitcode=1",
+            "-j",
+            os.cpu_count() or 1,
+            "--template={file}:{line}: {severity}: {message} [{id}]",
+            *c_sources(),
+        ),
+        "error:",
+        "warning:",
+        "performance:",
+        "portability:",
+    )
 
 
 def clang_tidy():
@@ -145,17 +174,27 @@ def bench():
     lines, succeeded = output(sys.executable, "-m", "pytest", "--version")
     if not succeeded:
         raise Missing("pytest is not installed: apt-get install python3-pytest")
-    return findings(*output(sys.executable, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "tests/bench"),
-                    "FAILED ", "ERROR ")
+    return findings(
+        *output(sys.executable, "-B", "-m", "pytest", "-q", "-p", "no:cacheprovider", "tests/bench"),
+        "FAILED ",
+        "ERROR ",
+    )
 
 
 def mkdocs():
     """Builds the documentation site. In strict mode, a broken link or navigation entry is an error."""
     need("mkdocs", "mkdocs mkdocs-material")
     with tempfile.TemporaryDirectory(prefix="redis-ha-check-") as site:
-        return findings(*output("mkdocs", "build", "--strict", "--site-dir", site,
-                                env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"}), "WARNING", "ERROR")
+        return findings(
+            *output(
+                "mkdocs", "build", "--strict", "--site-dir", site, env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"}
+            ),
+            "WARNING",
+            "ERROR",
+        )
 
 
-CHECKS = {check.__name__.replace("_", "-"): check
-          for check in (clang_format, cppcheck, clang_tidy, shellcheck, py_compile, pyflakes, bench, mkdocs)}
+CHECKS = {
+    check.__name__.replace("_", "-"): check
+    for check in (clang_format, cppcheck, clang_tidy, shellcheck, py_compile, pyflakes, bench, mkdocs)
+}

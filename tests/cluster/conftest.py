@@ -47,25 +47,43 @@ PASSED = pytest.StashKey()  # Whether the latest test has passed so far
 
 
 def pytest_addoption(parser):
-    parser.addoption("--install-dir", default=os.environ.get("RHA_INSTALL_DIR", TESTS.parent / "build/root"),
-                     help="DESTDIR of `make install` (default: $RHA_INSTALL_DIR, or build/root)")
+    parser.addoption(
+        "--install-dir",
+        default=os.environ.get("RHA_INSTALL_DIR", TESTS.parent / "build/root"),
+        help="DESTDIR of `make install` (default: $RHA_INSTALL_DIR, or build/root)",
+    )
     parser.addoption("--package", type=Path, help="prebuilt package to test (default: build one in a fresh clone)")
     parser.addoption("--package-2-0", type=Path, help="package of release 2.0.0 (default: build it)")
     parser.addoption("--next-package", type=Path, help="package of a simulated future release (default: build it)")
     parser.addoption("--events", type=int, default=3, help="number of events in tests with random faults (default: 3)")
     parser.addoption("--seed", type=int, default=1, help="seed of the power failures of the site (default: 1)")
-    parser.addoption("--outages", default="", help="regular expression that selects among those, such as 'primary absent'")
+    parser.addoption(
+        "--outages", default="", help="regular expression that selects among those, such as 'primary absent'"
+    )
     parser.addoption("--moves", type=int, default=3, help="number of consecutive moves by pcs (default: 3)")
-    parser.addoption("--join-crashes", type=int, default=2, help="number of crashes shortly after a node has joined (default: 2)")
+    parser.addoption(
+        "--join-crashes", type=int, default=2, help="number of crashes shortly after a node has joined (default: 2)"
+    )
     parser.addoption("--minutes", type=float, default=1, help="duration of the test on a busy machine (default: 1)")
-    parser.addoption("--megabytes", type=int, default=100, help="size of the dataset to back up and restore (default: 100)")
-    parser.addoption("--server", type=Path, action="append", default=[],
-                     help="PREFIX/bin/NAME of another Redis or Valkey server, for test_*_versions.py and "
-                          "test_backup_servers.py")
-    parser.addoption("--client", action="append", default=[],
-                     help="additional Sentinel client with the interface of the programs in tests/clients")
-    parser.addoption("--evidence", default=None,
-                     help="directory for the logs and state of failed tests (default: under /tmp)")
+    parser.addoption(
+        "--megabytes", type=int, default=100, help="size of the dataset to back up and restore (default: 100)"
+    )
+    parser.addoption(
+        "--server",
+        type=Path,
+        action="append",
+        default=[],
+        help="PREFIX/bin/NAME of another Redis or Valkey server, for test_*_versions.py and " "test_backup_servers.py",
+    )
+    parser.addoption(
+        "--client",
+        action="append",
+        default=[],
+        help="additional Sentinel client with the interface of the programs in tests/clients",
+    )
+    parser.addoption(
+        "--evidence", default=None, help="directory for the logs and state of failed tests (default: under /tmp)"
+    )
 
 
 def marked_profiles(item):
@@ -93,14 +111,18 @@ def pytest_generate_tests(metafunc):
         metafunc.parametrize("topology", topologies)
     first, *others = marked_profiles(metafunc.definition)
     if others:
-        metafunc.parametrize("profile", [first, *(pytest.param(name, marks=pytest.mark.other_profile) for name in others)])
+        metafunc.parametrize(
+            "profile", [first, *(pytest.param(name, marks=pytest.mark.other_profile) for name in others)]
+        )
 
 
 @pytest.hookimpl(trylast=True)
 def pytest_collection_modifyitems(items):
     """Runs the tests with their own lab first, and the others by profile and topology, so that one lab runs at a time."""
+
     def stage(item):
         return PROFILES.index(profile_of(item)), list(TOPOLOGIES).index(topology_of(item))
+
     items.sort(key=lambda item: stage(item) if "_stage" in item.fixturenames else ())
 
 
@@ -118,8 +140,9 @@ def package(pytestconfig):
         return
     build, _ = commands("docs/tutorial.md", "2. Install the agents")
     with builds.copy() as clone:
-        subprocess.run(build, shell=True, cwd=clone, check=True, timeout=1800,
-                       env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"})  # Unit tests run separately.
+        subprocess.run(
+            build, shell=True, cwd=clone, check=True, timeout=1800, env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"}
+        )  # Unit tests run separately.
         (result,) = clone.glob("build/*.deb")
         yield result
 
@@ -130,7 +153,9 @@ def package_2_0(pytestconfig, tmp_path_factory):
     if prebuilt := pytestconfig.getoption("--package-2-0"):
         return prebuilt.resolve()
     directory = tmp_path_factory.mktemp("release")
-    subprocess.run(f"git archive {RELEASE_2_0} | tar --extract --directory {directory}", shell=True, cwd=TESTS.parent, check=True)
+    subprocess.run(
+        f"git archive {RELEASE_2_0} | tar --extract --directory {directory}", shell=True, cwd=TESTS.parent, check=True
+    )
     return build(directory)
 
 
@@ -184,7 +209,9 @@ class SharedCluster:
             self.close()
             self.kind, layout = (profile, topology), TOPOLOGIES[topology]
             self.lab = new_lab(self.config, profile, token=TOKEN, **layout.lab_options)
-            self.cluster = deploy(Screen(), self.lab, profile) if topology == "plain" else layout.deploy(self.lab, profile)
+            self.cluster = (
+                deploy(Screen(), self.lab, profile) if topology == "plain" else layout.deploy(self.lab, profile)
+            )
             self.cluster.record_baseline()
         self.config.stash[PASSED] = False
         return self.cluster
@@ -271,11 +298,17 @@ def external_replica(cluster):
     primary = cluster.wait_healthy()
     passwords = re.findall("^(?:requirepass|masterauth) .*\n", cluster.example.text("redis.conf"), re.M)
     with tempfile.TemporaryDirectory(prefix="redis-ha-outsider-") as directory:
-        server = cluster.lab.client.popen(["redis-server", "-"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True)
-        server.stdin.write(f'port {REDIS}\ndir {directory}\nsave ""\nreplicaof {cluster.host_of(primary)} {REDIS}\n'
-                           + "".join(passwords))
+        server = cluster.lab.client.popen(
+            ["redis-server", "-"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True
+        )
+        server.stdin.write(
+            f'port {REDIS}\ndir {directory}\nsave ""\nreplicaof {cluster.host_of(primary)} {REDIS}\n'
+            + "".join(passwords)
+        )
         server.stdin.close()
-        cluster.wait(lambda: int(cluster.info(primary)["connected_slaves"]) == 3, 30, "the external replica is connected")
+        cluster.wait(
+            lambda: int(cluster.info(primary)["connected_slaves"]) == 3, 30, "the external replica is connected"
+        )
         yield cluster.lab.client.address
         server.kill()
         server.wait()
@@ -284,16 +317,20 @@ def external_replica(cluster):
 @pytest.fixture
 def report_figure(request):
     """Returns a function that adds a line to the final report, whether or not the test passes."""
+
     def report(line):
         request.config.stash.setdefault(FIGURES, []).append(line)
+
     return report
 
 
 def pytest_terminal_summary(terminalreporter, config):
     figures, ages = config.stash.get(FIGURES, []), sorted(config.stash.get(READ_AGES, []))
     if ages:
-        figures.append(f"reads through HAProxy during {len(ages)} tests: at most {ages[-1]:.1f} s stale, median of the maxima"
-                    f" {ages[len(ages) // 2]:.1f} s (documented: 6 s)")
+        figures.append(
+            f"reads through HAProxy during {len(ages)} tests: at most {ages[-1]:.1f} s stale, median of the maxima"
+            f" {ages[len(ages) // 2]:.1f} s (documented: 6 s)"
+        )
     if figures:
         terminalreporter.section("figures")
         for line in figures:
@@ -303,10 +340,12 @@ def pytest_terminal_summary(terminalreporter, config):
 @pytest.fixture
 def random_delay():
     """Returns a function that draws a random delay in seconds, and prints it for the failure report."""
+
     def draw(low, high):
         delay = random.uniform(low, high)
         print(f"random delay: {delay:.3f} s")
         return delay
+
     return draw
 
 
@@ -317,8 +356,14 @@ def pytest_runtest_makereport(item, call):
     report = outcome.get_result()
     if report.when == "call" or report.failed:
         item.config.stash[PASSED] = report.passed
-    lab = next((item.funcargs[name].lab for name in ("cluster", "bare_cluster", "machines", "packaged", "backup_cluster", "durable")
-                if name in item.funcargs), None)
+    lab = next(
+        (
+            item.funcargs[name].lab
+            for name in ("cluster", "bare_cluster", "machines", "packaged", "backup_cluster", "durable")
+            if name in item.funcargs
+        ),
+        None,
+    )
     if report.failed and lab and call.excinfo and not getattr(call.excinfo.value, "dump", None):
         parent = item.config.getoption("--evidence") or tempfile.gettempdir()
         Path(parent).mkdir(parents=True, exist_ok=True)

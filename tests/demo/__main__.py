@@ -23,8 +23,9 @@ NAME = "demo"
 
 def arguments():
     parser = argparse.ArgumentParser(prog="demo", description=__doc__.splitlines()[0])
-    parser.add_argument("--install-dir", metavar="DIR",
-                        help="DESTDIR of `make install` (default: use the agents installed on the host)")
+    parser.add_argument(
+        "--install-dir", metavar="DIR", help="DESTDIR of `make install` (default: use the agents installed on the host)"
+    )
     parser.add_argument("--keep", action="store_true", help="leave the cluster running")
     return parser.parse_args()
 

@@ -12,8 +12,8 @@ class Timeline:
 
     def __init__(self, observer, old):
         self.observer, self.old = observer, old
-        self.killed = None           # When the observer saw the server go down
-        self.promoted = None         # (node, time) of the latest promotion
+        self.killed = None  # When the observer saw the server go down
+        self.promoted = None  # (node, time) of the latest promotion
         self._seen = len(observer.events)
         self._writing = set()
         self._last = time.monotonic()
@@ -23,7 +23,7 @@ class Timeline:
 
         After `quiet` seconds without an event, it returns a progress entry instead.
         """
-        events = self.observer.events[self._seen:]
+        events = self.observer.events[self._seen :]
         self._seen += len(events)
         entries = [entry for event in events for entry in self._entries_for(event)]
         if entries:
@@ -52,8 +52,17 @@ class Timeline:
             self.promoted = (node, when)
             return [(when, node, "promoted")]
         if state == "replica" and self.promoted:
-            return [(when, node, f"replicates from {self.promoted[0]}" if node != self.old
-                     else f"restarted as a replica of {self.promoted[0]}")]
+            return [
+                (
+                    when,
+                    node,
+                    (
+                        f"replicates from {self.promoted[0]}"
+                        if node != self.old
+                        else f"restarted as a replica of {self.promoted[0]}"
+                    ),
+                )
+            ]
         return []
 
     def _write_entries(self, event):

@@ -37,8 +37,13 @@ FIRST_RESULTS = {
 @pytest.fixture(scope="module")
 def site(tmp_path_factory):
     directory = tmp_path_factory.mktemp("site")
-    subprocess.run(["mkdocs", "build", "--strict", "--site-dir", directory], cwd=TOP, check=True,
-                   env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"}, timeout=DEADLINE_S)
+    subprocess.run(
+        ["mkdocs", "build", "--strict", "--site-dir", directory],
+        cwd=TOP,
+        check=True,
+        env={**os.environ, "PYTHONDONTWRITEBYTECODE": "1"},
+        timeout=DEADLINE_S,
+    )
     return directory
 
 
@@ -55,8 +60,14 @@ def base_url(site):
 def browser():
     options = webdriver.ChromeOptions()
     # Chromium's sandbox does not work for root. The resolver rule keeps the browser off the network.
-    for argument in ("--headless", "--no-sandbox", "--disable-dev-shm-usage", "--window-size=1400,1000",
-                     "--no-proxy-server", "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1"):
+    for argument in (
+        "--headless",
+        "--no-sandbox",
+        "--disable-dev-shm-usage",
+        "--window-size=1400,1000",
+        "--no-proxy-server",
+        "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
+    ):
         options.add_argument(argument)
     with webdriver.Chrome(service=Service(shutil.which("chromedriver")), options=options) as driver:
         driver.set_page_load_timeout(DEADLINE_S)
@@ -68,7 +79,8 @@ def test_search_finds_the_right_page_first(browser, base_url, query, page):
     # Passing the query in the URL avoids the intermediate results that typing would produce.
     browser.get(f"{base_url}index.html?q={query}")
     link = WebDriverWait(browser, DEADLINE_S).until(
-        lambda _: browser.find_element(By.CSS_SELECTOR, ".md-search-result__link"))
+        lambda _: browser.find_element(By.CSS_SELECTOR, ".md-search-result__link")
+    )
     assert urlsplit(link.get_attribute("href")).path == f"/{page}"
 
 

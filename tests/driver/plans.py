@@ -19,13 +19,26 @@ TOP = Path(__file__).resolve().parents[2]
 BUILD = TOP / "build"
 LOG, TEMPORARY = BUILD / "log", BUILD / "tmp"
 RESULTS = BUILD / "results"
-ENVIRONMENT = {"RHA_INSTALL_DIR": str(BUILD / "root"), "NODE_PATH": str(BUILD / "npm/node_modules"),
-               "PYTHONDONTWRITEBYTECODE": "1", "PYTHONUNBUFFERED": "1"}
+ENVIRONMENT = {
+    "RHA_INSTALL_DIR": str(BUILD / "root"),
+    "NODE_PATH": str(BUILD / "npm/node_modules"),
+    "PYTHONDONTWRITEBYTECODE": "1",
+    "PYTHONUNBUFFERED": "1",
+}
 
 
 def commit():
     """Returns the name of the commit under test, or "release" outside a clone."""
-    command = ["git", "--no-optional-locks", "-c", f"safe.directory={TOP}", "describe", "--always", "--dirty", "--abbrev=12"]
+    command = [
+        "git",
+        "--no-optional-locks",
+        "-c",
+        f"safe.directory={TOP}",
+        "describe",
+        "--always",
+        "--dirty",
+        "--abbrev=12",
+    ]
     if not shutil.which("git"):
         return "release"
     return subprocess.run(command, cwd=TOP, capture_output=True, text=True, timeout=60).stdout.strip() or "release"
@@ -41,8 +54,24 @@ def make(name, build, *arguments):
 
 def pytest(name, *arguments):
     results = LOG / f"{name}.xml"
-    return Job(name, [sys.executable, "-m", "pytest", "-p", "no:cacheprovider", f"--basetemp={TEMPORARY / name}", "-ra",
-                      "--verbose", "-o", "console_output_style=count", f"--junit-xml={results}", *arguments], results)
+    return Job(
+        name,
+        [
+            sys.executable,
+            "-m",
+            "pytest",
+            "-p",
+            "no:cacheprovider",
+            f"--basetemp={TEMPORARY / name}",
+            "-ra",
+            "--verbose",
+            "-o",
+            "console_output_style=count",
+            f"--junit-xml={results}",
+            *arguments,
+        ],
+        results,
+    )
 
 
 def script(name, *command):
@@ -66,8 +95,15 @@ def record_results(plan, resumes):
 
 
 def simulation(name, *settings):
-    return make(name, "plain", "check", "check_PROGRAMS=tests/sim/sim", "TESTS=tests/sim/sample",
-                f"SIM_JOBS={len(os.sched_getaffinity(0))}", *settings)
+    return make(
+        name,
+        "plain",
+        "check",
+        "check_PROGRAMS=tests/sim/sim",
+        "TESTS=tests/sim/sample",
+        f"SIM_JOBS={len(os.sched_getaffinity(0))}",
+        *settings,
+    )
 
 
 def conda(name):
@@ -81,7 +117,11 @@ def cluster_modules(*names):
 
 def helper_modules():
     """Returns the modules of the agent tests that start a helper daemon."""
-    return [path.relative_to(TOP) for path in sorted(TOP.glob("tests/agent/test_*.py")) if "resident_path(" in path.read_text()]
+    return [
+        path.relative_to(TOP)
+        for path in sorted(TOP.glob("tests/agent/test_*.py"))
+        if "resident_path(" in path.read_text()
+    ]
 
 
 GATE = ("-m", "gate and not other_profile")
@@ -100,31 +140,80 @@ DRIVER = pytest("driver", "tests/driver", "--ignore=tests/driver/test_make_check
 # The parts of `quickstart test --all`
 PARTS = {
     "source": [script("source", "tests/check/run"), pytest("site", "tests/docs_site")],
-    "unit": [UNIT_SANITIZED, UNPRIVILEGED, make("valgrind", "plain", "check-valgrind"),
-             make("fuzz", "sanitized", "check", "TESTS=tests/fuzz/sample", "FUZZ_SECONDS=180")],
+    "unit": [
+        UNIT_SANITIZED,
+        UNPRIVILEGED,
+        make("valgrind", "plain", "check-valgrind"),
+        make("fuzz", "sanitized", "check", "TESTS=tests/fuzz/sample", "FUZZ_SECONDS=180"),
+    ],
     "protocol": [simulation("protocol", "SIM_TIMES=10", "SIM_RULES=1"), pytest("model", "tests/model")],
     "agent": [BUILD_SANITIZED, with_sanitized_helpers(pytest("agent", "tests/agent"))],
-    "lab": [DRIVER, prepare("build-probe", "make", "plain", "tests/probe/connection_probe"),
-            pytest("lab", "tests/lab", "tests/observer", "tests/probe", "tests/demo", "tests/bench")],
-    "cluster": pytest("cluster", "tests/cluster", "--ignore=tests/cluster/judges", "--ignore=tests/cluster/platforms",
-                      *(f"--ignore={path}" for path in SERVER_VERSIONS)),
+    "lab": [
+        DRIVER,
+        prepare("build-probe", "make", "plain", "tests/probe/connection_probe"),
+        pytest("lab", "tests/lab", "tests/observer", "tests/probe", "tests/demo", "tests/bench"),
+    ],
+    "cluster": pytest(
+        "cluster",
+        "tests/cluster",
+        "--ignore=tests/cluster/judges",
+        "--ignore=tests/cluster/platforms",
+        *(f"--ignore={path}" for path in SERVER_VERSIONS),
+    ),
     "judges": [NPM, pytest("judges", "tests/cluster/judges")],
     "apps": [NPM, pytest("apps", "tests/apps")],
-    "speed": script("speed", sys.executable, "tests/bench/bench", "--install-dir", BUILD / "root",
-                    "--out", BUILD / "speed-results", "--systems", "readme",
-                    "--faults", "crash", "switchover", "power-off-both", "--token", "3", "--fence-delay", "5"),
+    "speed": script(
+        "speed",
+        sys.executable,
+        "tests/bench/bench",
+        "--install-dir",
+        BUILD / "root",
+        "--out",
+        BUILD / "speed-results",
+        "--systems",
+        "readme",
+        "--faults",
+        "crash",
+        "switchover",
+        "power-off-both",
+        "--token",
+        "3",
+        "--fence-delay",
+        "5",
+    ),
     "versions": [
-        [conda("redis-8"), conda("valkey-9"),
-         pytest("versions", *SERVER_VERSIONS, f"--server={BUILD}/conda/redis-8/bin/redis-server",
-                f"--server={BUILD}/conda/valkey-9/bin/valkey-server")],
-        [NPM, conda("clients"),
-         pytest("client-versions", "tests/apps", "-k", "test_retries or loss_of_the_holder",
-                f"--python={BUILD}/conda/clients/bin/python")]],
+        [
+            conda("redis-8"),
+            conda("valkey-9"),
+            pytest(
+                "versions",
+                *SERVER_VERSIONS,
+                f"--server={BUILD}/conda/redis-8/bin/redis-server",
+                f"--server={BUILD}/conda/valkey-9/bin/valkey-server",
+            ),
+        ],
+        [
+            NPM,
+            conda("clients"),
+            pytest(
+                "client-versions",
+                "tests/apps",
+                "-k",
+                "test_retries or loss_of_the_holder",
+                f"--python={BUILD}/conda/clients/bin/python",
+            ),
+        ],
+    ],
     "platforms": [conda("redis-6"), conda("valkey-9"), pytest("platforms", "tests/cluster/platforms")],
     # The system is installed from scratch, so that it has the current packages.
-    "debian-testing": [Job("remove-debian-testing", ["rm", "-rf", "--one-file-system", BUILD / "debian/testing"]),
-                       Job("debian-testing", ["tests/on-debian", "testing", "./quickstart", "test-stack"],
-                           BUILD / "debian/testing/build/log/stack.xml")],
+    "debian-testing": [
+        Job("remove-debian-testing", ["rm", "-rf", "--one-file-system", BUILD / "debian/testing"]),
+        Job(
+            "debian-testing",
+            ["tests/on-debian", "testing", "./quickstart", "test-stack"],
+            BUILD / "debian/testing/build/log/stack.xml",
+        ),
+    ],
 }
 
 
@@ -132,8 +221,10 @@ def quick():
     """quickstart test: the unit tests, the simulation, the agents with ocf-tester, and real failovers"""
     programs = "check_PROGRAMS=$(unit_tests)"
     build_unit = prepare("build-unit", "make", "plain", "check", programs, "TESTS=")
-    without_lab = [Parallel([pytest("agent", "tests/agent", *GATE), [idle(build_unit), idle(simulation("simulation"))]]),
-                   make("unit", "plain", "check", programs, "TESTS=$(unit_tests)")]
+    without_lab = [
+        Parallel([pytest("agent", "tests/agent", *GATE), [idle(build_unit), idle(simulation("simulation"))]]),
+        make("unit", "plain", "check", programs, "TESTS=$(unit_tests)"),
+    ]
     return [INSTALL, Parallel([pytest("cluster", GUARANTEES, *GATE), without_lab])]
 
 
@@ -142,16 +233,25 @@ def extra():
     cluster = pytest("cluster-extra", "tests/cluster", f"--ignore={GUARANTEES}", *GATE)
     build = prepare("build-sanitized", "make", "sanitized", "check", "TESTS=")
     helpers = with_sanitized_helpers(pytest("agent-sanitized", *helper_modules(), *GATE))
-    return [INSTALL, Parallel([cluster, idle(build)]), Parallel([[UNIT_SANITIZED, helpers, UNPRIVILEGED], [SOURCE, DRIVER]])]
+    return [
+        INSTALL,
+        Parallel([cluster, idle(build)]),
+        Parallel([[UNIT_SANITIZED, helpers, UNPRIVILEGED], [SOURCE, DRIVER]]),
+    ]
 
 
 def release():
     """quickstart test --release: what every release must pass"""
     agent = with_sanitized_helpers(pytest("agent", "tests/agent", *GATE))
-    return [INSTALL, Parallel([[UNIT_SANITIZED, agent, UNPRIVILEGED], [SOURCE, DRIVER]]),
-            simulation("simulation", "SIM_TIMES=10"), pytest("model", "tests/model", "-m", "release"), PARTS["speed"],
-            [NPM, pytest("apps", "tests/apps", "-m", "release")],
-            pytest("cluster", "tests/cluster", "-m", "gate or release", "--moves=100", "--join-crashes=30")]
+    return [
+        INSTALL,
+        Parallel([[UNIT_SANITIZED, agent, UNPRIVILEGED], [SOURCE, DRIVER]]),
+        simulation("simulation", "SIM_TIMES=10"),
+        pytest("model", "tests/model", "-m", "release"),
+        PARTS["speed"],
+        [NPM, pytest("apps", "tests/apps", "-m", "release")],
+        pytest("cluster", "tests/cluster", "-m", "gate or release", "--moves=100", "--join-crashes=30"),
+    ]
 
 
 def parts(*names):
@@ -161,9 +261,17 @@ def parts(*names):
 
 def stack():
     """quickstart test-stack: whether this system's cluster stack works with the agents"""
-    return [prepare("build", "install", "strict"),
-            pytest("stack", *cluster_modules("guarantees", "synchronous_routing", "racing_routes"), "-m", "not other_profile",
-                   "-k", "test_guarantees or haproxy or backend or reload or bypass or racing")]
+    return [
+        prepare("build", "install", "strict"),
+        pytest(
+            "stack",
+            *cluster_modules("guarantees", "synchronous_routing", "racing_routes"),
+            "-m",
+            "not other_profile",
+            "-k",
+            "test_guarantees or haproxy or backend or reload or bypass or racing",
+        ),
+    ]
 
 
 def selinux(policy):

@@ -19,24 +19,26 @@ def parse_junit(path):
                 cases[name] = (outcome, (child.get("message") or "").splitlines()[:1])
         cases.setdefault(name, ("passed", []))
     outcomes = [outcome for outcome, _ in cases.values()]
-    return ([outcomes.count(outcome) for outcome in OUTCOMES],
-            [f"{outcome} {name}: {' '.join(message)}" for name, (outcome, message) in cases.items() if outcome != "passed"])
+    return (
+        [outcomes.count(outcome) for outcome in OUTCOMES],
+        [f"{outcome} {name}: {' '.join(message)}" for name, (outcome, message) in cases.items() if outcome != "passed"],
+    )
 
 
 def parse_automake(text):
     """Parses the totals at the top of test-suite.log, and its TAP result lines."""
     number = {outcome: int(count) for outcome, count in re.findall(r"^# ([A-Z]+): +(\d+)$", text, re.M)}
     lines = re.findall(r"^(?:FAIL|ERROR|SKIP|XFAIL|XPASS): .* (?:\d+|-) .*$", text, re.M)
-    return ([number["PASS"], number["FAIL"] + number["XPASS"] + number["ERROR"],
-             number["SKIP"], number["XFAIL"]],
-            [re.sub(r"^XFAIL: (\S+) \d+ (?:- )?(.*) # [A-Z]+ ", r"expected failure \1 \2: ", line) for line in lines])
+    return (
+        [number["PASS"], number["FAIL"] + number["XPASS"] + number["ERROR"], number["SKIP"], number["XFAIL"]],
+        [re.sub(r"^XFAIL: (\S+) \d+ (?:- )?(.*) # [A-Z]+ ", r"expected failure \1 \2: ", line) for line in lines],
+    )
 
 
 def parse_check(text):
     """Parses the totals of tests/check/run, and the output of each check that did not pass."""
     numbers = re.findall(r"^(\d+) passed, (\d+) failed, (\d+) skipped$", text, re.M)[-1]
-    return ([*map(int, numbers), 0],
-            re.findall(r"^(?:failed|skipped) .*(?:\n {8}.*)*", text, re.M))
+    return ([*map(int, numbers), 0], re.findall(r"^(?:failed|skipped) .*(?:\n {8}.*)*", text, re.M))
 
 
 def earlier(output):

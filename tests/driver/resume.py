@@ -48,7 +48,9 @@ class Record:
     @pytest.hookimpl(hookwrapper=True)
     def pytest_collection_modifyitems(self, config, items):
         yield  # -k and -m select first.
-        self.names = {item.nodeid: f"{os.path.relpath(item.path, TOP)}::{item.nodeid.split('::', 1)[1]}" for item in items}
+        self.names = {
+            item.nodeid: f"{os.path.relpath(item.path, TOP)}::{item.nodeid.split('::', 1)[1]}" for item in items
+        }
         if self.resumes:
             outcomes = {name: result[0] for name, result in self.read().items() if result[0] in COMPLETE}
             done = {item: outcomes[self.names[item.nodeid]] for item in items if self.names[item.nodeid] in outcomes}
@@ -68,7 +70,9 @@ class Record:
         if not any(each.when == "call" for each in reports):
             outcomes.add("skipped")
         outcome = next(name for name in ("failed", "skipped", "xfailed", "passed") if name in outcomes)
-        self.update({self.names[report.nodeid]: [outcome, self.commit, f"{sum(each.duration for each in reports):.0f}"]})
+        self.update(
+            {self.names[report.nodeid]: [outcome, self.commit, f"{sum(each.duration for each in reports):.0f}"]}
+        )
 
     def pytest_sessionfinish(self, session):
         if self.earlier and session.exitstatus == pytest.ExitCode.NO_TESTS_COLLECTED:

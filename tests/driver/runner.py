@@ -28,10 +28,11 @@ TAIL_LINES = 15
 @dataclass
 class Job:
     """A command. One without `results` prepares the rest of its list, which is not run if it fails."""
+
     name: str
     command: list
-    results: Path = None    # The file in which it reports its tests; see results.py.
-    is_idle: bool = False   # It gets only the CPU time that the others leave, so it must have no deadlines.
+    results: Path = None  # The file in which it reports its tests; see results.py.
+    is_idle: bool = False  # It gets only the CPU time that the others leave, so it must have no deadlines.
 
 
 class Parallel(list):
@@ -108,8 +109,13 @@ class Runner:
             job.results.unlink(missing_ok=True)
         with open(self.log(job.name), "wb") as log:
             self.running[job.name] = process = subprocess.Popen(
-                job.command, stdin=subprocess.DEVNULL, stdout=log, stderr=log, start_new_session=True,
-                preexec_fn=lower_priority if job.is_idle else None)
+                job.command,
+                stdin=subprocess.DEVNULL,
+                stdout=log,
+                stderr=log,
+                start_new_session=True,
+                preexec_fn=lower_priority if job.is_idle else None,
+            )
         while process.poll() is None:
             yield
         del self.running[job.name]
@@ -139,7 +145,9 @@ class Runner:
         for outcome, number in zip(results.OUTCOMES, numbers):
             self.totals[outcome] += number
         passed, failed, skipped, _ = numbers
-        outcome = f"{passed} passed, {failed} failed, {skipped} skipped" if job.results else "failed" if code else "done"
+        outcome = (
+            f"{passed} passed, {failed} failed, {skipped} skipped" if job.results else "failed" if code else "done"
+        )
         summary = f"{job.name} ... {outcome} ({seconds:.0f} s)"
         with open(self.history, "a", encoding="utf-8") as history:
             print(time.strftime("%FT%TZ", time.gmtime()), self.name, "\n".join([summary, *details]), file=history)
@@ -158,9 +166,11 @@ class Runner:
             return
         self.shown = now
         minutes, seconds = divmod(int(now - self.started), 60)
-        line = f"  [{minutes}:{seconds:02}] " + "; ".join(f"{name}: {results.progress(self.output(name))}" for name in self.running)
+        line = f"  [{minutes}:{seconds:02}] " + "; ".join(
+            f"{name}: {results.progress(self.output(name))}" for name in self.running
+        )
         if self.is_terminal:
-            self.print(line[:shutil.get_terminal_size().columns - 1], end="")
+            self.print(line[: shutil.get_terminal_size().columns - 1], end="")
         else:
             self.print(line)
 

@@ -12,8 +12,10 @@ import pytest
 
 from driver.plans import TOP
 
-DOCKER_CAPABILITIES = ("-all,+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,+net_bind_service,"
-                       "+net_raw,+sys_chroot,+mknod,+audit_write,+setfcap")
+DOCKER_CAPABILITIES = (
+    "-all,+chown,+dac_override,+fowner,+fsetid,+kill,+setgid,+setuid,+setpcap,+net_bind_service,"
+    "+net_raw,+sys_chroot,+mknod,+audit_write,+setfcap"
+)
 # Debian's default lacks the directory of HAProxy, and `su` can leave one that the user cannot search.
 USER_PATH = "/usr/local/bin:/usr/bin:/bin:/root/bin"
 
@@ -22,8 +24,13 @@ USER_PATH = "/usr/local/bin:/usr/bin:/bin:/root/bin"
 def tree():
     """A copy of the source and of build/plain, because the originals may be in a private home directory."""
     with tempfile.TemporaryDirectory(prefix="redis-ha-make-check-") as directory:
-        shutil.copytree(TOP, directory, symlinks=True, dirs_exist_ok=True,
-                        ignore=lambda parent, _: (".git", "build") if Path(parent) == TOP else ())
+        shutil.copytree(
+            TOP,
+            directory,
+            symlinks=True,
+            dirs_exist_ok=True,
+            ignore=lambda parent, _: (".git", "build") if Path(parent) == TOP else (),
+        )
         shutil.copytree(TOP / "build/plain", f"{directory}/build/plain", symlinks=True)
         yield Path(directory)
 

@@ -37,7 +37,11 @@ def run(tmp_path):
     (tmp_path / "test_suite.py").write_text(SUITE)
 
     def run_suite(fault, *options):
-        command = [sys.executable, *"-B -m pytest -v -p conftest --results=record --junit-xml=run.xml".split(), *options]
+        command = [
+            sys.executable,
+            *"-B -m pytest -v -p conftest --results=record --junit-xml=run.xml".split(),
+            *options,
+        ]
         environment = {**os.environ, "FAULT": fault, "PYTHONPATH": str(TOP / "tests")}
         done = subprocess.run(command, cwd=tmp_path, env=environment, capture_output=True, text=True, timeout=60)
         started = [name for name in ("first", "second") if f"::test_{name}" in done.stdout]

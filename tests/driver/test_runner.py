@@ -33,9 +33,17 @@ def start(tmp_path):
     os.mkfifo(tmp_path / "pipe")
 
     def start_driver(plan, stdout=subprocess.PIPE):
-        started.append(subprocess.Popen([sys.executable, "-B", "-c", PROGRAM % plan], cwd=tmp_path, stdout=stdout, text=True,
-                                        env={**os.environ, "PYTHONPATH": str(TOP / "tests"), "TERM": "xterm"}))
+        started.append(
+            subprocess.Popen(
+                [sys.executable, "-B", "-c", PROGRAM % plan],
+                cwd=tmp_path,
+                stdout=stdout,
+                text=True,
+                env={**os.environ, "PYTHONPATH": str(TOP / "tests"), "TERM": "xterm"},
+            )
+        )
         return started[-1]
+
     yield start_driver
     for driver in started:
         driver.terminate()
@@ -48,15 +56,22 @@ def outcome(driver, lines=1):
 
 
 def test_parallel_jobs_run_at_the_same_time(start):
-    assert outcome(start('Parallel([suite("a", "echo >pipe"), suite("b", "cat pipe")])')) == (0, "2 passed, 0 failed, 0 skipped")
+    assert outcome(start('Parallel([suite("a", "echo >pipe"), suite("b", "cat pipe")])')) == (
+        0,
+        "2 passed, 0 failed, 0 skipped",
+    )
 
 
-@pytest.mark.parametrize("job, totals", [
-    ('suite("a", "false")', "2 passed, 1 failed, 0 skipped"),
-    ('suite("a", totals="")', "1 passed, 1 failed, 0 skipped"),
-    ('suite("a", totals="0 passed, 0 failed, 1 skipped")', "1 passed, 0 failed, 1 skipped"),
-    ('[Job("build", ["false"]), suite("a")]', "1 passed, 1 failed, 0 skipped"),
-], ids=["exit-code", "no-results", "skipped", "preparation"])
+@pytest.mark.parametrize(
+    "job, totals",
+    [
+        ('suite("a", "false")', "2 passed, 1 failed, 0 skipped"),
+        ('suite("a", totals="")', "1 passed, 1 failed, 0 skipped"),
+        ('suite("a", totals="0 passed, 0 failed, 1 skipped")', "1 passed, 0 failed, 1 skipped"),
+        ('[Job("build", ["false"]), suite("a")]', "1 passed, 1 failed, 0 skipped"),
+    ],
+    ids=["exit-code", "no-results", "skipped", "preparation"],
+)
 def test_a_failure_fails_the_run_but_does_not_end_it(start, job, totals):
     assert outcome(start(f'[Parallel([{job}]), suite("last")]')) == (1, totals)
 
@@ -64,7 +79,10 @@ def test_a_failure_fails_the_run_but_does_not_end_it(start, job, totals):
 def test_expected_failures_take_one_line(start, tmp_path):
     (tmp_path / "saved").write_text("# PASS: 1\n# SKIP: 0\n# XFAIL: 2\n# FAIL: 0\n# XPASS: 0\n# ERROR: 0\n")
     assert outcome(start('Job("a", ["cp", "saved", "test-suite.log"], Path("test-suite.log"))'), 2) == (
-        0, "2 expected failures (known defects; see docs/dev/known-defects.md)", "1 passed, 0 failed, 0 skipped")
+        0,
+        "2 expected failures (known defects; see docs/dev/known-defects.md)",
+        "1 passed, 0 failed, 0 skipped",
+    )
 
 
 def test_an_idle_job_has_the_lowest_priority(start):
@@ -77,9 +95,12 @@ def test_progress_is_shown_while_a_job_runs(start, connect, ending):
     reader, writer = connect()
     os.set_blocking(reader, False)
     with open(reader, "rb", 0) as screen, open(writer, "wb") as stdout:
-        start('''suite("a", "echo 'x.py::test_x FAILED [ 3/20]'; cat pipe")''', stdout)
+        start("""suite("a", "echo 'x.py::test_x FAILED [ 3/20]'; cat pipe")""", stdout)
         shown = bytearray()
-        until(lambda: shown.extend(screen.read() or b"") or b"a: 3 of 20 tests, 1 failed" + ending in shown, "progress is shown")
+        until(
+            lambda: shown.extend(screen.read() or b"") or b"a: 3 of 20 tests, 1 failed" + ending in shown,
+            "progress is shown",
+        )
 
 
 @pytest.mark.parametrize("number", [signal.SIGINT, signal.SIGTERM, signal.SIGHUP])

@@ -33,9 +33,24 @@ BOOT_DEADLINE = 60.0
 class Lab:
     """A lab with the nodes n1 to nN. It is started by up(), or by entering it as a context manager."""
 
-    def __init__(self, nodes=None, name="lab", install_dir=None, bare=False, ipv6=False, named=True, dump_dir=None,
-                 progress=None, patience=0.0, token=1, transport="knet", data_disks=False, systemd=False, proxies=0,
-                 routed=False):
+    def __init__(
+        self,
+        nodes=None,
+        name="lab",
+        install_dir=None,
+        bare=False,
+        ipv6=False,
+        named=True,
+        dump_dir=None,
+        progress=None,
+        patience=0.0,
+        token=1,
+        transport="knet",
+        data_disks=False,
+        systemd=False,
+        proxies=0,
+        routed=False,
+    ):
         """Describes a lab without starting it.
 
         nodes: the number of nodes, including the proxies (default: three more than those).
@@ -67,9 +82,19 @@ class Lab:
         self.state_dir = StateDir(name)
         self.name = name
         self.settings = {
-            "count": nodes, "bare": bare, "ipv6": ipv6, "named": named, "install_dir": _install_dir(install_dir), "hidden": HIDDEN,
-            "token_ms": round(token * 1000), "transport": transport, "data_disks": data_disks, "systemd": systemd,
-            "routed": routed, "proxies": [f"n{number}" for number in range(nodes - proxies + 1, nodes + 1)]}
+            "count": nodes,
+            "bare": bare,
+            "ipv6": ipv6,
+            "named": named,
+            "install_dir": _install_dir(install_dir),
+            "hidden": HIDDEN,
+            "token_ms": round(token * 1000),
+            "transport": transport,
+            "data_disks": data_disks,
+            "systemd": systemd,
+            "routed": routed,
+            "proxies": [f"n{number}" for number in range(nodes - proxies + 1, nodes + 1)],
+        }
         self.dump_dir = dump_dir
         self.patience = patience
         self.progress = progress or (lambda text: None)
@@ -214,8 +239,12 @@ class Lab:
         """
         nodes = [self.node(n) for n in names] if names else self.nodes_on()
         expected = sorted(n.name for n in nodes)
-        self.wait(lambda: all(n.online() == expected for n in nodes), deadline,
-                  f"{', '.join(expected)} online in one quorate partition", every=0.2)
+        self.wait(
+            lambda: all(n.online() == expected for n in nodes),
+            deadline,
+            f"{', '.join(expected)} online in one quorate partition",
+            every=0.2,
+        )
 
     def wait(self, condition, deadline, why, every=0.1):
         """Polls `condition()` until it is true, and returns its value.
@@ -262,8 +291,9 @@ def _install_dir(path):
         return None
     resolved = Path(path).resolve()
     if not (resolved / "usr").is_dir():
-        raise LabError(f"install dir '{path}': expected a directory that contains usr/,"
-                       " created by: make install DESTDIR=DIR")
+        raise LabError(
+            f"install dir '{path}': expected a directory that contains usr/," " created by: make install DESTDIR=DIR"
+        )
     return str(resolved)
 
 

@@ -20,9 +20,19 @@ def up(options):
     def progress(text):
         print(f"{time.monotonic() - began:5.1f} s  {text}", flush=True)
 
-    lab = Lab(nodes=options.nodes, name=options.name, install_dir=options.install_dir, ipv6=options.ipv6,
-              named=not options.unnamed, progress=progress, token=options.token, transport=options.transport,
-              systemd=options.systemd, proxies=options.proxies, routed=options.routed)
+    lab = Lab(
+        nodes=options.nodes,
+        name=options.name,
+        install_dir=options.install_dir,
+        ipv6=options.ipv6,
+        named=not options.unnamed,
+        progress=progress,
+        token=options.token,
+        transport=options.transport,
+        systemd=options.systemd,
+        proxies=options.proxies,
+        routed=options.routed,
+    )
     lab.up()
     lab.detach()
     progress("all nodes online in one quorate partition")
@@ -129,9 +139,10 @@ def dump(options):
 
 def parser():
     top = argparse.ArgumentParser(
-        prog="lab", description="Run real cluster nodes in namespaces on one machine. Requires root.",
-        epilog="Each verb has its own --help. Example: lab up; lab on n1 pcs status; lab cut n1;"
-               " lab heal; lab down")
+        prog="lab",
+        description="Run real cluster nodes in namespaces on one machine. Requires root.",
+        epilog="Each verb has its own --help. Example: lab up; lab on n1 pcs status; lab cut n1;" " lab heal; lab down",
+    )
     verbs = top.add_subparsers(metavar="VERB", required=True)
 
     def verb(function, text, *arguments):
@@ -147,41 +158,65 @@ def parser():
 
     node = argument("node", metavar="NODE")
     command = argument("command", metavar="CMD", nargs=argparse.REMAINDER)
-    verb(up, "start a lab and wait until all nodes are online",
-         argument("--nodes", type=int, help="number of nodes, including the proxies (default: 3 more than those)"),
-         argument("--proxies", type=int, default=0,
-                  help="give the last nodes no vote and no Redis, and the others no HAProxy and no keepalived"),
-         argument("--token", type=float, default=1, metavar="SECONDS", help="corosync's token timeout (default: 1)"),
-         argument("--transport", choices=TRANSPORTS, default="knet", help="corosync's transport (default: knet)"),
-         argument("--ipv6", action="store_true", help="use IPv6 only"),
-         argument("--routed", action="store_true", help="put the nodes into separate subnets, 2 ms apart"),
-         argument("--systemd", action="store_true", help="boot the nodes with the host's systemd"),
-         argument("--unnamed", action="store_true", help="omit the node names from corosync.conf"),
-         argument("--install-dir", metavar="DIR",
-                  help="overlay the output of `make install DESTDIR=DIR` on the nodes' /usr, /etc and /var"))
-    verb(down, "stop a lab and remove all its files",
-         argument("--all", action="store_true", help="remove all labs, running or not"),
-         argument("--left", action="store_true", help="remove only the leftovers of labs that were killed"))
+    verb(
+        up,
+        "start a lab and wait until all nodes are online",
+        argument("--nodes", type=int, help="number of nodes, including the proxies (default: 3 more than those)"),
+        argument(
+            "--proxies",
+            type=int,
+            default=0,
+            help="give the last nodes no vote and no Redis, and the others no HAProxy and no keepalived",
+        ),
+        argument("--token", type=float, default=1, metavar="SECONDS", help="corosync's token timeout (default: 1)"),
+        argument("--transport", choices=TRANSPORTS, default="knet", help="corosync's transport (default: knet)"),
+        argument("--ipv6", action="store_true", help="use IPv6 only"),
+        argument("--routed", action="store_true", help="put the nodes into separate subnets, 2 ms apart"),
+        argument("--systemd", action="store_true", help="boot the nodes with the host's systemd"),
+        argument("--unnamed", action="store_true", help="omit the node names from corosync.conf"),
+        argument(
+            "--install-dir",
+            metavar="DIR",
+            help="overlay the output of `make install DESTDIR=DIR` on the nodes' /usr, /etc and /var",
+        ),
+    )
+    verb(
+        down,
+        "stop a lab and remove all its files",
+        argument("--all", action="store_true", help="remove all labs, running or not"),
+        argument("--left", action="store_true", help="remove only the leftovers of labs that were killed"),
+    )
     verb(status, "show the labs, their nodes and the active faults")
     verb(on, "run a command on a node and return its exit code", node, command)
     verb(shell, "open a shell on a node", node)
     verb(client, "run a command in the client's network, outside the cluster", command)
-    verb(power, "power a node off (kill all its processes) or on (boot from the same disk)",
-         argument("to", choices=("off", "on")), node)
-    verb(cut, "partition a node, or a group of nodes, from the other nodes", argument("nodes", metavar="NODE", nargs="+"))
+    verb(
+        power,
+        "power a node off (kill all its processes) or on (boot from the same disk)",
+        argument("to", choices=("off", "on")),
+        node,
+    )
+    verb(
+        cut, "partition a node, or a group of nodes, from the other nodes", argument("nodes", metavar="NODE", nargs="+")
+    )
     verb(heal, "remove all partitions")
-    verb(drop, "block one TCP port between NODE and the other nodes", node,
-         argument("--port", type=int, required=True))
+    verb(drop, "block one TCP port between NODE and the other nodes", node, argument("--port", type=int, required=True))
     verb(clear, "unblock all ports")
-    verb(fencing, "make the fence device slow or make it fail; without options, make it instant again",
-         argument("--delay", type=float, default=0, metavar="SECONDS"), argument("--fail", action="store_true"))
+    verb(
+        fencing,
+        "make the fence device slow or make it fail; without options, make it instant again",
+        argument("--delay", type=float, default=0, metavar="SECONDS"),
+        argument("--fail", action="store_true"),
+    )
     verb(freeze, "pause NODE like a virtual machine", node)
     verb(thaw, "resume a frozen node", node)
-    verb(lose, "drop a share of the packets between nodes; 0 ends the loss",
-         argument("percent", type=float, metavar="PERCENT"))
+    verb(
+        lose,
+        "drop a share of the packets between nodes; 0 ends the loss",
+        argument("percent", type=float, metavar="PERCENT"),
+    )
     verb(dc, "print the name of Pacemaker's DC")
-    verb(dump, "save the state and logs of all nodes to a directory",
-         argument("directory", metavar="DIR"))
+    verb(dump, "save the state and logs of all nodes to a directory", argument("directory", metavar="DIR"))
     return top
 
 

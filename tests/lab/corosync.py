@@ -50,11 +50,18 @@ def conf(config):
     """Returns the corosync.conf for all nodes of the lab."""
     quorum = "    two_node: 1\n" if len(config["nodes"]) == 2 and not config["proxies"] else ""
     named = "        name: {}\n" if config["named"] else ""
-    nodes = "".join(NODE.format(name=named.format(name), id=i, address=address,
-                                votes="        quorum_votes: 0\n" if name in config["proxies"] else "")
-                    for i, (name, address) in enumerate(config["nodes"].items(), 1))
-    return CONF.format(name=config["name"], quorum=quorum, nodes=nodes, token=config["token_ms"],
-                       transport=config["transport"])
+    nodes = "".join(
+        NODE.format(
+            name=named.format(name),
+            id=i,
+            address=address,
+            votes="        quorum_votes: 0\n" if name in config["proxies"] else "",
+        )
+        for i, (name, address) in enumerate(config["nodes"].items(), 1)
+    )
+    return CONF.format(
+        name=config["name"], quorum=quorum, nodes=nodes, token=config["token_ms"], transport=config["transport"]
+    )
 
 
 def seconds_to_notice_loss(config):

@@ -41,7 +41,7 @@ def main(name):
     while True:
         pid, status = os.wait()
         if pid == daemon:
-            return os.waitstatus_to_exitcode(status) & 0xff
+            return os.waitstatus_to_exitcode(status) & 0xFF
 
 
 def _serve(state_dir, identity):
@@ -114,9 +114,16 @@ class Daemon:
 
     def _write_state(self):
         with self.state_lock:
-            self.state_dir.write("state.json", dict(
-                self.identity, ready=True, client=self.client.pid, faults=self.faults.rules,
-                nodes={m.name: m.pid for m in self.machines.values()}))
+            self.state_dir.write(
+                "state.json",
+                dict(
+                    self.identity,
+                    ready=True,
+                    client=self.client.pid,
+                    faults=self.faults.rules,
+                    nodes={m.name: m.pid for m in self.machines.values()},
+                ),
+            )
 
     def dispatch(self, sender, request):
         """Handles one request. `sender` is the node whose fence socket received it, or None for the

@@ -30,7 +30,9 @@ def _format(image):
 
 
 def _mount(image, path):
-    switch.call(["mount", "-o", "loop,noinit_itable", str(image), str(path)], timeout=COPY_TIMEOUT)  # This syncs a new copy.
+    switch.call(
+        ["mount", "-o", "loop,noinit_itable", str(image), str(path)], timeout=COPY_TIMEOUT
+    )  # This syncs a new copy.
 
 
 class DataDisk:

@@ -16,18 +16,48 @@ from pathlib import Path
 from . import corosync, kernel, systemd, units
 
 PARTS = ("usr", "etc", "var")
-NOT_INHERITED = ("var/lib/corosync", "var/lib/pacemaker", "var/lib/pcsd", "var/lib/redis",
-                 "var/lib/valkey", "etc/corosync", "etc/pacemaker", "etc/systemd/system")
+NOT_INHERITED = (
+    "var/lib/corosync",
+    "var/lib/pacemaker",
+    "var/lib/pcsd",
+    "var/lib/redis",
+    "var/lib/valkey",
+    "etc/corosync",
+    "etc/pacemaker",
+    "etc/systemd/system",
+)
 AGENT_STATE = "var/upper/lib/redis-ha"
 PROGRAMS = {"fence_lab": "usr/sbin", "systemctl": "usr/bin"}
 # In a lab with proxies, each node lacks the packages of the other kind of node, with their users and their files.
 SERVER_PACKAGES, PROXY_PACKAGES = "(redis|valkey)-(server|sentinel|tools)", "haproxy|keepalived"
 SERVER_USERS, PROXY_USERS = ("redis", "valkey"), ("haproxy",)
-SERVER_FILES = tuple(pattern.format(name) for name in SERVER_USERS for pattern in (
-    "usr/bin/{}-server", "usr/bin/{}-sentinel", "usr/bin/{}-cli", "usr/bin/{}-benchmark", "usr/bin/{}-check-*", "etc/{}",
-    "var/lib/{}", "usr/lib/systemd/system/{}-se*", "etc/init.d/{}-se*"))
-PROXY_FILES = tuple(pattern.format(name) for name in ("haproxy", "keepalived") for pattern in (
-    "usr/sbin/{}", "etc/{}", "var/lib/{}", "usr/lib/systemd/system/{}.service", "usr/lib/tmpfiles.d/{}.conf", "etc/init.d/{}"))
+SERVER_FILES = tuple(
+    pattern.format(name)
+    for name in SERVER_USERS
+    for pattern in (
+        "usr/bin/{}-server",
+        "usr/bin/{}-sentinel",
+        "usr/bin/{}-cli",
+        "usr/bin/{}-benchmark",
+        "usr/bin/{}-check-*",
+        "etc/{}",
+        "var/lib/{}",
+        "usr/lib/systemd/system/{}-se*",
+        "etc/init.d/{}-se*",
+    )
+)
+PROXY_FILES = tuple(
+    pattern.format(name)
+    for name in ("haproxy", "keepalived")
+    for pattern in (
+        "usr/sbin/{}",
+        "etc/{}",
+        "var/lib/{}",
+        "usr/lib/systemd/system/{}.service",
+        "usr/lib/tmpfiles.d/{}.conf",
+        "etc/init.d/{}",
+    )
+)
 
 
 def create_disks_dir(state_dir):
@@ -95,7 +125,10 @@ def _uninstall(root, packages, users, patterns):
 
 def _unregister(dpkg, users, packages):
     """Tells dpkg that the packages are not installed. It would fail on the name of a missing user."""
-    for name, pattern in (("status", rf"^Package: ({packages})\n(.+\n)*\n"), ("statoverride", rf"^({'|'.join(users)}) .*\n")):
+    for name, pattern in (
+        ("status", rf"^Package: ({packages})\n(.+\n)*\n"),
+        ("statoverride", rf"^({'|'.join(users)}) .*\n"),
+    ):
         if (dpkg / name).exists():
             (dpkg / name).write_text(re.sub(pattern, "", (dpkg / name).read_text(), flags=re.M))
 

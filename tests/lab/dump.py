@@ -40,8 +40,10 @@ def write_dump(lab, directory):
             (directory / node.name).mkdir(exist_ok=True)
             work.append(pool.submit(_write_logs, node, directory / node.name))
             if node.is_on:
-                work += [pool.submit(_write_output, node, command, directory / node.name / file)
-                         for file, command in COMMANDS.items()]
+                work += [
+                    pool.submit(_write_output, node, command, directory / node.name / file)
+                    for file, command in COMMANDS.items()
+                ]
             else:
                 (directory / node.name / "switched-off").write_text(f"{node.name} is switched off\n")
         for result in work:

@@ -15,7 +15,7 @@ import sys
 from contextlib import contextmanager
 
 FREEZE, THAW = 0xC0045877, 0xC0045878  # From linux/fs.h
-LOOP = 7                               # Major number of loop devices
+LOOP = 7  # Major number of loop devices
 MAX_SECONDS = 300.0
 
 

@@ -27,8 +27,10 @@ def require(bare):
     required = PROGRAMS if bare else PROGRAMS + CLUSTER_PROGRAMS
     missing = [p for p in required if not shutil.which(p, path=ENVIRONMENT["PATH"])]
     if missing:
-        raise LabError(f"not installed: {', '.join(missing)} (Debian: apt install iproute2 nftables"
-                       f" util-linux corosync pacemaker)")
+        raise LabError(
+            f"not installed: {', '.join(missing)} (Debian: apt install iproute2 nftables"
+            f" util-linux corosync pacemaker)"
+        )
 
 
 def start(state_dir, settings, progress):
@@ -48,9 +50,17 @@ def start(state_dir, settings, progress):
         down(state_dir)
         slot = state.free_slot()
         state_dir.path.mkdir(mode=0o700)
-        state_dir.write("config.json", dict(
-            settings, slot=slot, name=state_dir.name, token=uuid.uuid4().hex,
-            starter=[os.getpid(), kernel.start_time(os.getpid())], **_addresses(slot, settings)))
+        state_dir.write(
+            "config.json",
+            dict(
+                settings,
+                slot=slot,
+                name=state_dir.name,
+                token=uuid.uuid4().hex,
+                starter=[os.getpid(), kernel.start_time(os.getpid())],
+                **_addresses(slot, settings),
+            ),
+        )
     process = _spawn(state_dir)
     try:
         _wait_ready(state_dir, process, progress, time.monotonic() + BOOT_TIMEOUT)
@@ -62,17 +72,32 @@ def start(state_dir, settings, progress):
 
 def _addresses(slot, settings):
     prefix = f"fd00:{slot}::" if settings["ipv6"] else f"10.{slot}.0."
-    nodes = {f"n{i}": f"10.{slot}.{i}.{i}" if settings["routed"] else f"{prefix}{i}" for i in range(1, settings["count"] + 1)}
+    nodes = {
+        f"n{i}": f"10.{slot}.{i}.{i}" if settings["routed"] else f"{prefix}{i}" for i in range(1, settings["count"] + 1)
+    }
     return {"nodes": nodes, "client": f"{prefix}250"}
 
 
 def _spawn(state_dir):
     with open(state_dir.log, "ab") as log:
         return subprocess.Popen(
-            ["unshare", "--mount", "--net", "--pid", "--fork", "--kill-child", "--",
-             *python("_daemon", state_dir.name)],
-            stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
-            env=ENVIRONMENT, cwd="/", start_new_session=True)
+            [
+                "unshare",
+                "--mount",
+                "--net",
+                "--pid",
+                "--fork",
+                "--kill-child",
+                "--",
+                *python("_daemon", state_dir.name),
+            ],
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=log,
+            env=ENVIRONMENT,
+            cwd="/",
+            start_new_session=True,
+        )
 
 
 def _wait_ready(state_dir, process, progress, deadline):

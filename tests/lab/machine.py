@@ -59,10 +59,20 @@ class Machine:
             namespaces = CLIENT_NAMESPACES if self.name == CLIENT else NAMESPACES
             with open(self.home / "log" / "init.out", "ab") as log:
                 self.process = subprocess.Popen(
-                    ["unshare", *namespaces, "--fork", "--kill-child", "--",
-                     *python("_init", self.state_dir.name, self.name)],
-                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log,
-                    env=ENVIRONMENT, cwd="/")
+                    [
+                        "unshare",
+                        *namespaces,
+                        "--fork",
+                        "--kill-child",
+                        "--",
+                        *python("_init", self.state_dir.name, self.name),
+                    ],
+                    stdin=subprocess.PIPE,
+                    stdout=subprocess.PIPE,
+                    stderr=log,
+                    env=ENVIRONMENT,
+                    cwd="/",
+                )
             try:
                 self._boot(time.monotonic() + BOOT_TIMEOUT)
             except (LabError, OSError):
@@ -83,8 +93,7 @@ class Machine:
         """Reads the next message from the node's init, and returns its value for `key`."""
         ready, _, _ = select.select([self.process.stdout], [], [], max(0, deadline - time.monotonic()))
         if not ready:
-            raise LabError(f"{self.name} did not boot within {BOOT_TIMEOUT:g} s;"
-                           f" see {self.home}/log/init.out")
+            raise LabError(f"{self.name} did not boot within {BOOT_TIMEOUT:g} s;" f" see {self.home}/log/init.out")
         line = self.process.stdout.readline()
         message = json.loads(line) if line else {"error": f"its init exited; see {self.home}/log/init.out"}
         if key not in message:
@@ -119,9 +128,11 @@ class Machine:
             return False
         try:
             result = subprocess.run(
-                ["nsenter", "-t", str(self.pid), "-m", "-i", "-n", "-p", "--",
-                 "corosync-cmapctl", "runtime.members."],
-                capture_output=True, text=True, timeout=2)
+                ["nsenter", "-t", str(self.pid), "-m", "-i", "-n", "-p", "--", "corosync-cmapctl", "runtime.members."],
+                capture_output=True,
+                text=True,
+                timeout=2,
+            )
         except (subprocess.TimeoutExpired, OSError):
             return False
         ids = re.findall(rf"members\.(\d+)\.ip .* ip\({re.escape(address)}\)", result.stdout)

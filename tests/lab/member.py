@@ -48,16 +48,25 @@ class Member:
         With `check`, a non-zero exit code raises a LabError that quotes the last line of output.
         """
         try:
-            result = subprocess.run(self.command(cmd), input=input, timeout=timeout, text=True,
-                                  errors="replace", env=self.environment(env),
-                                  stdin=subprocess.DEVNULL if input is None else None,
-                                  stdout=subprocess.PIPE, stderr=subprocess.PIPE)
+            result = subprocess.run(
+                self.command(cmd),
+                input=input,
+                timeout=timeout,
+                text=True,
+                errors="replace",
+                env=self.environment(env),
+                stdin=subprocess.DEVNULL if input is None else None,
+                stdout=subprocess.PIPE,
+                stderr=subprocess.PIPE,
+            )
         except subprocess.TimeoutExpired:
             raise LabError(f"{self.name}: timed out after {timeout:g} s: {_format_command(cmd)}") from None
         if check and result.returncode != 0:
             lines = (result.stderr.strip() or result.stdout.strip()).splitlines()
-            raise LabError(f"{self.name}: {_format_command(cmd)}: exit {result.returncode}:"
-                           f" {lines[-1] if lines else 'no output'}")
+            raise LabError(
+                f"{self.name}: {_format_command(cmd)}: exit {result.returncode}:"
+                f" {lines[-1] if lines else 'no output'}"
+            )
         return result
 
     def output(self, cmd, **options):
@@ -130,8 +139,21 @@ class Node(Member):
         return pid
 
     def command(self, cmd):
-        return ["nsenter", "-t", str(self._require_pid()), "-m", "-u", "-i", "-n", "-p", "--",
-                "setpriv", "--pdeathsig", "KILL", *_argv(cmd)]
+        return [
+            "nsenter",
+            "-t",
+            str(self._require_pid()),
+            "-m",
+            "-u",
+            "-i",
+            "-n",
+            "-p",
+            "--",
+            "setpriv",
+            "--pdeathsig",
+            "KILL",
+            *_argv(cmd),
+        ]
 
     # Power and cluster services
 
@@ -165,8 +187,9 @@ class Node(Member):
 
     def wait_booted(self):
         """Waits until systemd has started the enabled units. It requires the lab's option `systemd`."""
-        self.lab.wait(lambda: self.run(["systemctl", "is-active", "multi-user.target"]), RUN_TIMEOUT,
-                      f"{self.name} has booted")
+        self.lab.wait(
+            lambda: self.run(["systemctl", "is-active", "multi-user.target"]), RUN_TIMEOUT, f"{self.name} has booted"
+        )
 
     def cluster_stop(self, deadline=60.0):
         """Stops Pacemaker and then corosync cleanly, and returns when both have exited."""
@@ -210,8 +233,19 @@ class Node(Member):
 
     def write(self, path, text, mode=0o644, owner="root:root"):
         """Writes a file on the node atomically, because a monitor may read it at any time."""
-        self.run(["sh", "-c", 'umask 077; mkdir -p "$(dirname "$1")" && cat >"$1.new" && chown "$3" "$1.new"'
-                  ' && chmod "$2" "$1.new" && mv -f "$1.new" "$1"', "sh", str(path), f"{mode:o}", owner], input=named(text))
+        self.run(
+            [
+                "sh",
+                "-c",
+                'umask 077; mkdir -p "$(dirname "$1")" && cat >"$1.new" && chown "$3" "$1.new"'
+                ' && chmod "$2" "$1.new" && mv -f "$1.new" "$1"',
+                "sh",
+                str(path),
+                f"{mode:o}",
+                owner,
+            ],
+            input=named(text),
+        )
 
     def read(self, path):
         return self.run(["cat", str(path)]).stdout
@@ -238,9 +272,11 @@ class Node(Member):
         dc = status.find("summary/current_dc")
         if dc is None or dc.get("with_quorum") != "true":
             return []
-        return sorted(n.get("name") for n in status.iterfind("nodes/node")
-                      if n.get("online") == "true" and n.get("pending") == "false"
-                      and n.get("unclean") == "false")
+        return sorted(
+            n.get("name")
+            for n in status.iterfind("nodes/node")
+            if n.get("online") == "true" and n.get("pending") == "false" and n.get("unclean") == "false"
+        )
 
 
 def _argv(cmd):
@@ -253,5 +289,4 @@ def _format_command(cmd):
 
 def copy_logs(node, target):
     """Copies the logs of a node to `target`. This also works if the node is off."""
-    shutil.copytree(node.log_dir, Path(target), dirs_exist_ok=True, symlinks=True,
-                    ignore_dangling_symlinks=True)
+    shutil.copytree(node.log_dir, Path(target), dirs_exist_ok=True, symlinks=True, ignore_dangling_symlinks=True)

@@ -27,11 +27,17 @@ def create(config):
     for name, value in SETTINGS.items():
         Path("/proc/sys/net/ipv4", name).write_text(f"{value}\n")
     devices = [_open_tun(switch.delayed(name)) for name in config["nodes"]]
-    lines = ["link set lo up", f"route add blackhole 10.{config['slot']}.0.0/16",
-             f"rule add priority 1 to {config['client']}/24 lookup main"]
+    lines = [
+        "link set lo up",
+        f"route add blackhole 10.{config['slot']}.0.0/16",
+        f"rule add priority 1 to {config['client']}/24 lookup main",
+    ]
     for table, name in enumerate(config["nodes"], 1):
-        lines += [f"link set {switch.delayed(name)} up", f"route add default dev {switch.delayed(name)} table {table}",
-                  f"rule add priority 2 iif {name} lookup {table}"]
+        lines += [
+            f"link set {switch.delayed(name)} up",
+            f"route add default dev {switch.delayed(name)} table {table}",
+            f"rule add priority 2 iif {name} lookup {table}",
+        ]
     switch.call(["ip", "-batch", "-"], "\n".join(lines) + "\n")
     threading.Thread(target=_delay_packets, args=(devices,), daemon=True).start()
 

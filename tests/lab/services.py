@@ -57,8 +57,16 @@ class Service:
         _make_directories(unit)
         with open(f"/var/log/{unit.name}.out", "ab") as out:
             child = subprocess.Popen(
-                unit.command(environment), env=environment, stdin=subprocess.DEVNULL, stdout=out, stderr=out,
-                cwd="/", start_new_session=True, umask=int(unit.last("UMask", "022"), 8), **unit.identity())
+                unit.command(environment),
+                env=environment,
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+                stderr=out,
+                cwd="/",
+                start_new_session=True,
+                umask=int(unit.last("UMask", "022"), 8),
+                **unit.identity(),
+            )
         child.returncode = 0  # PID 1 reaps it, so Popen must not.
         self.pid, self.sigterm_sent = child.pid, False
 
@@ -119,21 +127,26 @@ class Services:
     def dependents(self, service):
         """Returns the services that are stopped together with this service, in any order."""
         name = service.unit.name
-        return [other for other in self.known.values()
-                if name in other.unit.services("Requires") + other.unit.services("PartOf")]
+        return [
+            other
+            for other in self.known.values()
+            if name in other.unit.services("Requires") + other.unit.services("PartOf")
+        ]
 
     def must_wait(self, service):
         """Returns true if a service that must stop before this one is still stopping."""
-        return any(other.pid and other.state == "deactivating" for other in self.known.values()
-                   if service.unit.name in other.unit.services("After"))
+        return any(
+            other.pid and other.state == "deactivating"
+            for other in self.known.values()
+            if service.unit.name in other.unit.services("After")
+        )
 
     def start(self, name):
         service = self.service(name)
         if service.state == "deactivating":
             raise LabError(f"unit {name}.service: it is being stopped")
         if service.unit.last("Type", "simple") not in TYPES:
-            raise LabError(f"unit {name}.service: Type={service.unit.last('Type')}:"
-                           f" expected {', '.join(TYPES)}")
+            raise LabError(f"unit {name}.service: Type={service.unit.last('Type')}:" f" expected {', '.join(TYPES)}")
         service.starts = []
         self._request_start(service, None)
 
@@ -242,11 +255,9 @@ class Services:
         with contextlib.suppress(BlockingIOError):
             while True:
                 message, extra, _, _ = self.notify.recvmsg(4096, socket.CMSG_SPACE(CREDENTIALS.size))
-                sender = [CREDENTIALS.unpack(data)[0] for _, kind, data in extra
-                          if kind == socket.SCM_CREDENTIALS]
+                sender = [CREDENTIALS.unpack(data)[0] for _, kind, data in extra if kind == socket.SCM_CREDENTIALS]
                 for service in self.known.values():
-                    if service.pid in sender and service.state == "activating" \
-                            and b"READY=1" in message.split(b"\n"):
+                    if service.pid in sender and service.state == "activating" and b"READY=1" in message.split(b"\n"):
                         service.state, service.due = "active", None
 
     def handle_requests(self):

@@ -23,10 +23,12 @@ def call(argv, text=None, timeout=10):
 
 def create():
     """Creates the switch in the current network namespace."""
-    call(["ip", "-batch", "-"],
-         f"link set lo up\n"
-         f"link add {BRIDGE} type bridge stp_state 0 forward_delay 0 mcast_snooping 0\n"
-         f"link set {BRIDGE} up\n")
+    call(
+        ["ip", "-batch", "-"],
+        f"link set lo up\n"
+        f"link add {BRIDGE} type bridge stp_state 0 forward_delay 0 mcast_snooping 0\n"
+        f"link set {BRIDGE} up\n",
+    )
 
 
 def gateway(address):
@@ -43,12 +45,16 @@ def plug(port, number, pid, routed_address=None):
     """Connects the network namespace of `pid` to the switch, as its eth0. With its address, it is
     connected to the router instead.
     """
-    attach = f"address add {gateway(routed_address)}/24 dev {port}" if routed_address else f"link set {port} master {BRIDGE}"
-    call(["ip", "-batch", "-"],
-         f"link add {port} type veth peer name eth0 address 02:00:00:00:00:{number:02x}"
-         f" netns /proc/{pid}/ns/net\n"
-         f"{attach}\n"
-         f"link set {port} up\n")
+    attach = (
+        f"address add {gateway(routed_address)}/24 dev {port}" if routed_address else f"link set {port} master {BRIDGE}"
+    )
+    call(
+        ["ip", "-batch", "-"],
+        f"link add {port} type veth peer name eth0 address 02:00:00:00:00:{number:02x}"
+        f" netns /proc/{pid}/ns/net\n"
+        f"{attach}\n"
+        f"link set {port} up\n",
+    )
 
 
 def unplug(port):
@@ -61,10 +67,12 @@ def configure_inside(address, is_routed):
 
     Duplicate address detection is skipped for IPv6, because lab addresses are unique.
     """
-    call(["ip", "-batch", "-"],
-         f"link set lo up\n"
-         f"address add {f'{address}/64 nodad' if ':' in address else f'{address}/24'} dev eth0\n"
-         f"link set eth0 up\n")
+    call(
+        ["ip", "-batch", "-"],
+        f"link set lo up\n"
+        f"address add {f'{address}/64 nodad' if ':' in address else f'{address}/24'} dev eth0\n"
+        f"link set eth0 up\n",
+    )
     if is_routed:
         call(["ip", "route", "add", "default", "via", gateway(address)])
 
@@ -118,18 +126,22 @@ def ruleset(family, rules, nodes, frozen, loss_percent):
     if loss_percent:
         lines.append(f"{_between(nodes, nodes)} numgen random mod 10000 <= {round(loss_percent * 100) - 1} drop")
     body = "".join(f"    {line}\n" for line in lines)
-    return (f"table {family} lab\n"
-            f"delete table {family} lab\n"
-            f"table {family} lab {{\n"
-            "  chain faults {\n"
-            "    type filter hook forward priority 0; policy accept;\n"
-            f"{body}"
-            "  }\n"
-            "}\n")
+    return (
+        f"table {family} lab\n"
+        f"delete table {family} lab\n"
+        f"table {family} lab {{\n"
+        "  chain faults {\n"
+        "    type filter hook forward priority 0; policy accept;\n"
+        f"{body}"
+        "  }\n"
+        "}\n"
+    )
 
 
 def _between(sources, targets):
-    incoming, outgoing = (", ".join(f'"{name}"' for name in names) for names in ([*sources, *map(delayed, sources)], targets))
+    incoming, outgoing = (
+        ", ".join(f'"{name}"' for name in names) for names in ([*sources, *map(delayed, sources)], targets)
+    )
     return f"iifname {{ {incoming} }} oifname {{ {outgoing} }}"
 
 
@@ -139,5 +151,8 @@ def _lines(rule, nodes):
     if not group or not others:
         return []
     matches = [""] if port is None else [f"tcp dport {port} ", f"tcp sport {port} "]
-    return [f"{_between(source, target)} {match}drop" for source, target in ((group, others), (others, group))
-            for match in matches]
+    return [
+        f"{_between(source, target)} {match}drop"
+        for source, target in ((group, others), (others, group))
+        for match in matches
+    ]

@@ -16,8 +16,15 @@ from .errors import LabError
 PROGRAM = "/lib/systemd/systemd"
 UNITS = "usr/lib/systemd/system"
 BOOT_TARGETS = ("sysinit", "sockets", "timers", "multi-user")
-BOOT_UNITS = ("systemd-journald.service", "systemd-journald.socket", "systemd-journald-dev-log.socket",
-              "systemd-journal-flush.service", "systemd-tmpfiles-setup.service", "dbus.service", "dbus.socket")
+BOOT_UNITS = (
+    "systemd-journald.service",
+    "systemd-journald.socket",
+    "systemd-journald-dev-log.socket",
+    "systemd-journal-flush.service",
+    "systemd-tmpfiles-setup.service",
+    "dbus.service",
+    "dbus.socket",
+)
 DROPPED_CAPABILITIES = "-sys_time,-sys_module,-sys_rawio,-syslog,-audit_control,-audit_read"
 
 # Generators would start the host's init scripts and mount its file systems.
@@ -68,5 +75,15 @@ def confine():
 
 def execute():
     """Replaces this process with systemd."""
-    os.execvpe("setpriv", ["setpriv", "--bounding-set", DROPPED_CAPABILITIES, PROGRAM, "--unit=multi-user.target",
-                           "--log-target=journal"], {**os.environ, **ENVIRONMENT})
+    os.execvpe(
+        "setpriv",
+        [
+            "setpriv",
+            "--bounding-set",
+            DROPPED_CAPABILITIES,
+            PROGRAM,
+            "--unit=multi-user.target",
+            "--log-target=journal",
+        ],
+        {**os.environ, **ENVIRONMENT},
+    )

@@ -41,8 +41,11 @@ def is_silent(member, address):
 def start_redis(node, port=6379):
     """Starts a Redis server, and waits until it responds."""
     node.run(["redis-server", "--port", port, "--bind", "0.0.0.0", "--protected-mode", "no", "--daemonize", "yes"])
-    return node.lab.wait(lambda: node.run(["redis-cli", "-p", port, "PING"], check=False).stdout == "PONG\n", 10,
-                         f"Redis responds on port {port} of {node.name}")
+    return node.lab.wait(
+        lambda: node.run(["redis-cli", "-p", port, "PING"], check=False).stdout == "PONG\n",
+        10,
+        f"Redis responds on port {port} of {node.name}",
+    )
 
 
 @pytest.fixture
@@ -69,8 +72,9 @@ def networks_in_use():
 def assert_nothing_left(name, networks):
     """Asserts that no process, mount, link or directory of the lab is left."""
     assert not networks & networks_in_use()
-    assert not [line for line in Path("/proc/self/mountinfo").read_text().splitlines()
-                if f"/redis-ha-lab/{name}/" in line]
+    assert not [
+        line for line in Path("/proc/self/mountinfo").read_text().splitlines() if f"/redis-ha-lab/{name}/" in line
+    ]
     links = subprocess.run(["ip", "-brief", "link"], capture_output=True, text=True, check=True)
     assert not {line.split("@")[0].split()[0] for line in links.stdout.splitlines()} & {"lab0", "n1", "n2"}
     assert not (state.ROOT / name).exists()
@@ -102,10 +106,13 @@ def test_down_leaves_nothing():
 def test_killed_up_leaves_nothing(number):
     name = f"{RUN}-killed"
     state_dir = state.StateDir(name)
-    up = subprocess.Popen([sys.executable, "-B", str(PROGRAM), "up", "--nodes", "2", "--name", name],
-                          stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL,
-                          # SIGINT is ignored if the tests run as a shell's background job.
-                          preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL))
+    up = subprocess.Popen(
+        [sys.executable, "-B", str(PROGRAM), "up", "--nodes", "2", "--name", name],
+        stdout=subprocess.DEVNULL,
+        stderr=subprocess.DEVNULL,
+        # SIGINT is ignored if the tests run as a shell's background job.
+        preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
+    )
     until(lambda: state_dir.state(), "the nodes have booted")
     running = state_dir.state()
     networks = {network(pid) for pid in running["nodes"].values()}
@@ -132,8 +139,16 @@ def test_readme_commands(tmp_path):
     }
     try:
         for command in commands("tests/lab/README.md", "From the command line"):
-            result = subprocess.run(command, shell=True, cwd=tmp_path, env=dict(os.environ, LAB=name),
-                                  input="PING\n", capture_output=True, text=True, timeout=90)
+            result = subprocess.run(
+                command,
+                shell=True,
+                cwd=tmp_path,
+                env=dict(os.environ, LAB=name),
+                input="PING\n",
+                capture_output=True,
+                text=True,
+                timeout=90,
+            )
             assert result.returncode == 0, f"{command}: {result.stderr}"
             if command.split()[1] != "down":
                 lab = Lab.attach(name, patience=PATIENCE)
@@ -226,7 +241,9 @@ def test_proxies_have_no_vote_and_no_redis_and_servers_no_haproxy():
         lab.cut("n1", "n4", "n5")
         assert pings(n1, n4.address) and is_silent(n1, n2.address) and is_silent(n2, n5.address)
         assert n4.run("fence_lab -o off -n n2", check=False).returncode == 1
-        lab.wait(lambda: lab.online("n2") == ["n2", "n3"] and lab.online("n1") == [], 30, "two servers outvote the others")
+        lab.wait(
+            lambda: lab.online("n2") == ["n2", "n3"] and lab.online("n1") == [], 30, "two servers outvote the others"
+        )
 
 
 # Production conditions

@@ -14,8 +14,10 @@ from pathlib import Path
 
 from .errors import LabError
 
-UNIT_DIRS = [Path(p) for p in ("/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system",
-                             "/usr/lib/systemd/system")]
+UNIT_DIRS = [
+    Path(p)
+    for p in ("/etc/systemd/system", "/run/systemd/system", "/usr/local/lib/systemd/system", "/usr/lib/systemd/system")
+]
 ENABLED = "etc/systemd/system/multi-user.target.wants"
 TIMES = ("RestartSec", "StartLimitIntervalSec", "TimeoutStartSec", "TimeoutStopSec")
 SPAN = {"": 1, "s": 1, "sec": 1, "ms": 0.001, "min": 60, "h": 3600}
@@ -92,13 +94,14 @@ class Unit:
         if not user:
             return {}
         account = pwd.getpwnam(user)
-        return {"user": account.pw_uid, "group": account.pw_gid,
-                "extra_groups": os.getgrouplist(user, account.pw_gid)}
+        return {"user": account.pw_uid, "group": account.pw_gid, "extra_groups": os.getgrouplist(user, account.pw_gid)}
 
 
 def _drop_ins(name):
-    return sorted((path for directory in UNIT_DIRS for path in Path(directory, f"{name}.d").glob("*.conf")),
-                  key=lambda path: path.name)
+    return sorted(
+        (path for directory in UNIT_DIRS for path in Path(directory, f"{name}.d").glob("*.conf")),
+        key=lambda path: path.name,
+    )
 
 
 def _assignments(text):
@@ -118,8 +121,7 @@ def load(name):
 
 
 def names():
-    return sorted({path.stem for directory in UNIT_DIRS for path in directory.glob("*.service")
-                   if path.is_file()})
+    return sorted({path.stem for directory in UNIT_DIRS for path in directory.glob("*.service") if path.is_file()})
 
 
 def enabled(root="/"):

@@ -32,9 +32,12 @@ SAMPLED = {
     "NODES=4 EPOCHS=4 CHANGES=0x840 CLAIMANTS=0x112": "committed",
     "NODES=4 EPOCHS=4 CHANGES=0x840 CLAIMANTS=0x121 SERVERS=4": "one_change",
 }
-CASES = [pytest.param(size, rule, marks=marks)
-         for table, marks in ((SMALL, pytest.mark.release), (LARGE | SAMPLED, ()))
-         for size, rules in table.items() for rule in ("nothing", *rules.split())]
+CASES = [
+    pytest.param(size, rule, marks=marks)
+    for table, marks in ((SMALL, pytest.mark.release), (LARGE | SAMPLED, ()))
+    for size, rules in table.items()
+    for rule in ("nothing", *rules.split())
+]
 
 
 @pytest.mark.parametrize("size, without", CASES)
@@ -46,8 +49,19 @@ def test_the_guarantee_needs_exactly_these_rules(tmp_path, size, without):
     run("spin", f"-DWITHOUT={without}", *(f"-D{name}={int(value, 0)}" for name, value in settings.items()), "-a", MODEL)
     # HC4 stores a hash of each state instead of the state, which saves most of the memory.
     storage, table = ("-DBITSTATE", "-w24") if size in SAMPLED else ("-DHC4", "-w26")
-    run("cc", "-O1" if without == "nothing" else "-O0", "-w", "-DSAFETY", "-DNOREDUCE", "-DNOFAIR", storage,
-        "-DMEMLIM=4000", "-o", "pan", "pan.c")
+    run(
+        "cc",
+        "-O1" if without == "nothing" else "-O0",
+        "-w",
+        "-DSAFETY",
+        "-DNOREDUCE",
+        "-DNOFAIR",
+        storage,
+        "-DMEMLIM=4000",
+        "-o",
+        "pan",
+        "pan.c",
+    )
     output = run("./pan", "-m1000000", table, "-E", "-n")
     if without == "nothing":
         assert "errors: 0" in output and not re.search("not completed|too small", output), output

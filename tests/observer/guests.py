@@ -51,8 +51,9 @@ class Client(threading.Thread):
     def connect(self):
         """Connects if necessary, and returns true if there is a connection."""
         try:
-            self.connection = self.connection or Connection(self.address, self.password, self.connect_within,
-                                                              self.answer_within)
+            self.connection = self.connection or Connection(
+                self.address, self.password, self.connect_within, self.answer_within
+            )
         except ConnectionRefusedError:
             self.count("refused")
         except TimeoutError:
@@ -153,6 +154,6 @@ class Reader(Client):
             self.drop()
             return
         self.count("read")
-        superseded = self.clock.acknowledged_at[found + 1:found + 2]
+        superseded = self.clock.acknowledged_at[found + 1 : found + 2]
         if superseded:
             self.oldest = max(self.oldest, sent - superseded[0])

@@ -12,7 +12,7 @@ from pathlib import Path
 
 OBSERVE, VISIT, OLD_AND_NEW = (Path(__file__).with_name(name) for name in ("observe", "visit", "old_and_new"))
 CROWD, POLL_READY = (Path(__file__).with_name(name) for name in ("crowd", "poll_ready"))
-REPORT_TIMEOUT = 120.0    # `finish` reads all writes back, which takes a while.
+REPORT_TIMEOUT = 120.0  # `finish` reads all writes back, which takes a while.
 
 
 class ObserverError(Exception):
@@ -23,15 +23,15 @@ class ObserverError(Exception):
 class Verdict:
     """The outcome of all writes and reads of an observation."""
 
-    acknowledged: int        # Writes that were acknowledged, of both writers
-    confirmed: int           # Those that WAIT 1 also confirmed
+    acknowledged: int  # Writes that were acknowledged, of both writers
+    confirmed: int  # Those that WAIT 1 also confirmed
     lost_acknowledged: list  # Acknowledged writes that are missing
-    lost_confirmed: list     # Confirmed writes that are missing; must be empty
-    two_at_once: list        # Pairs of servers that accepted writes at the same time; must be empty
-    reads: int               # Successful reads
-    oldest_read_s: float     # Age of the stalest read, or None without a reader
-    times: dict              # {writer: times at which its writes succeeded, including any WAIT}
-    errors: dict             # {writer: {error name: count}}
+    lost_confirmed: list  # Confirmed writes that are missing; must be empty
+    two_at_once: list  # Pairs of servers that accepted writes at the same time; must be empty
+    reads: int  # Successful reads
+    oldest_read_s: float  # Age of the stalest read, or None without a reader
+    times: dict  # {writer: times at which its writes succeeded, including any WAIT}
+    errors: dict  # {writer: {error name: count}}
 
     def longest_gap(self, writer):
         """Returns the longest time in seconds between two successful writes of a writer."""
@@ -44,7 +44,7 @@ class Program:
 
     def __init__(self, client, *argv):
         self.client, self.argv = client, [str(arg) for arg in argv]
-        self.events = []         # All events, in the order received
+        self.events = []  # All events, in the order received
         self._reports = queue.Queue()
         self._changed = threading.Condition()
         self._process = self._reader = None
@@ -56,8 +56,9 @@ class Program:
         self.end()
 
     def start(self):
-        self._process = self.client.popen(self.argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                          stderr=subprocess.PIPE, text=True)
+        self._process = self.client.popen(
+            self.argv, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True
+        )
         self._reader = threading.Thread(target=self._read, daemon=True)
         self._reader.start()
         return self
@@ -111,8 +112,17 @@ class Program:
 class Observer(Program):
     """Runs two writers, a poller for each server, and optionally a reader."""
 
-    def __init__(self, client, write_to, servers, password_file=None, read_back_within=45.0, patience=0.0, read_from=None,
-                 timeout=None):
+    def __init__(
+        self,
+        client,
+        write_to,
+        servers,
+        password_file=None,
+        read_back_within=45.0,
+        patience=0.0,
+        read_from=None,
+        timeout=None,
+    ):
         """Describes an observation without starting it.
 
         read_from: the address for reads. Without it, there is no reader.
@@ -129,8 +139,8 @@ class Observer(Program):
         if password_file:
             self.argv += ["--password-file", str(password_file)]
         self.patience = patience
-        self.state = {}          # {server: latest state}
-        self.verdict = None      # Set by finish()
+        self.state = {}  # {server: latest state}
+        self.verdict = None  # Set by finish()
 
     def _on_event(self, event):
         super()._on_event(event)
@@ -152,15 +162,18 @@ class Observer(Program):
         deadline = time.monotonic() + within
         while not self.has_written_after(moment):
             if time.monotonic() >= deadline:
-                raise ObserverError(f"no write was acknowledged within {within:g} s; servers: {self.state},"
-                                    f" last events: {self.events[-5:]}")
+                raise ObserverError(
+                    f"no write was acknowledged within {within:g} s; servers: {self.state},"
+                    f" last events: {self.events[-5:]}"
+                )
             time.sleep(0.05)
 
     def states(self, server, since=0.0):
         """Returns the states that a server has entered since the given time, in order."""
         with self._changed:
-            return [e["state"] for e in self.events
-                    if e["event"] == "server" and e["server"] == server and e["t"] >= since]
+            return [
+                e["state"] for e in self.events if e["event"] == "server" and e["server"] == server and e["t"] >= since
+            ]
 
     def first_answer_after_silence(self, server, since):
         """Returns the first state of a server after it was down or hung since `since`, or None."""
@@ -195,8 +208,11 @@ class Observer(Program):
             lost_acknowledged=[f"{name} {n}" for name, m in missing.items() for n in m["acknowledged"]],
             lost_confirmed=[n for m in missing.values() for n in m["confirmed"]],
             two_at_once=report["two_at_once"],
-            reads=report["reads"], oldest_read_s=report["oldest_read_s"],
-            times=report["times"], errors=report["errors"])
+            reads=report["reads"],
+            oldest_read_s=report["oldest_read_s"],
+            times=report["times"],
+            errors=report["errors"],
+        )
         return self.verdict
 
 
@@ -204,8 +220,17 @@ class Visits(Program):
     """Runs clients with short-lived and with persistent connections, and a reader. See guests.py."""
 
     def __init__(self, client, writes, reads, password_file, **numbers):
-        super().__init__(client, VISIT, "--write", _text(writes), "--read", _text(reads),
-                         "--password-file", password_file, *(f"--{name}={value}" for name, value in numbers.items()))
+        super().__init__(
+            client,
+            VISIT,
+            "--write",
+            _text(writes),
+            "--read",
+            _text(reads),
+            "--password-file",
+            password_file,
+            *(f"--{name}={value}" for name, value in numbers.items()),
+        )
 
     def report(self):
         """Returns {outcome: count} under "visitors", "guests" and "reader", and "oldest_read_s"."""

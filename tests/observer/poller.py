@@ -20,9 +20,9 @@ class SplitBrainDetector:
 
     def __init__(self, emit):
         self.emit = emit
-        self.overlaps = {}       # {sorted pair of servers: [from, to]}
-        self._since = {}         # {server: reply time of the first write in its current period}
-        self._suspects = {}      # {server: {other server: reply time of a write that it accepted meanwhile}}
+        self.overlaps = {}  # {sorted pair of servers: [from, to]}
+        self._since = {}  # {server: reply time of the first write in its current period}
+        self._suspects = {}  # {server: {other server: reply time of a write that it accepted meanwhile}}
         self._lock = threading.Lock()
 
     def accepted(self, server, sent, replied):
@@ -53,8 +53,7 @@ class SplitBrainDetector:
 
     def report(self):
         with self._lock:
-            return [{"servers": pair, "from": start, "to": end}
-                    for pair, (start, end) in self.overlaps.items()]
+            return [{"servers": pair, "from": start, "to": end} for pair, (start, end) in self.overlaps.items()]
 
 
 class Poller(threading.Thread):

@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tests of the observer itself, which must detect lost writes, split-brain and outages.
 
-        writers ----> a (primary)        pollers ----> a, b
+writers ----> a (primary)        pollers ----> a, b
 """
 
 import subprocess
@@ -33,8 +33,22 @@ def redis(directory, *options):
     """Runs a Redis server, and yields its address."""
     address = (HOST, unused_port())
     server = subprocess.Popen(
-        ["redis-server", "--port", str(address[1]), "--bind", HOST, "--dir", str(directory), "--save", "",
-         "--repl-diskless-sync-delay", "0", *options], stdout=subprocess.DEVNULL)
+        [
+            "redis-server",
+            "--port",
+            str(address[1]),
+            "--bind",
+            HOST,
+            "--dir",
+            str(directory),
+            "--save",
+            "",
+            "--repl-diskless-sync-delay",
+            "0",
+            *options,
+        ],
+        stdout=subprocess.DEVNULL,
+    )
     try:
         until(lambda: call(address, "PING") == "PONG", f"Redis responds at {address}")
         yield address

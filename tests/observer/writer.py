@@ -11,9 +11,9 @@ import time
 
 from .resp import Connection, Refused
 
-INTERVAL = 0.005          # Seconds between successful writes
-RETRY = 0.02          # Seconds between consecutive failures
-WAIT_MS = 500         # Timeout of WAIT
+INTERVAL = 0.005  # Seconds between successful writes
+RETRY = 0.02  # Seconds between consecutive failures
+WAIT_MS = 500  # Timeout of WAIT
 BATCH = 500
 
 
@@ -27,11 +27,11 @@ class Writer(threading.Thread):
         self.address, self.password, self.confirm, self.emit = address, password, confirm, emit
         self.prefix = f"observer:{run}:{name}:"
         self.attempts = 0
-        self.acknowledged = []        # Numbers of the acknowledged writes
-        self.confirmed = []      # Numbers of those that a replica also confirmed
-        self.last_ok = None      # Time of the last successful write
-        self.times = []          # Times of all successful writes
-        self.errors = {}         # {error name: count}
+        self.acknowledged = []  # Numbers of the acknowledged writes
+        self.confirmed = []  # Numbers of those that a replica also confirmed
+        self.last_ok = None  # Time of the last successful write
+        self.times = []  # Times of all successful writes
+        self.errors = {}  # {error name: count}
         self._stopping = threading.Event()
         self._connection = None
         self._last_error = None  # Error of the last write, if it failed
@@ -66,8 +66,7 @@ class Writer(threading.Thread):
     def _succeeded(self):
         now = time.monotonic()
         if self._last_error or self.last_ok is None:
-            self.emit(event="writes", writer=self.name, t=now, up=True,
-                      gap=now - self.last_ok if self.last_ok else 0.0)
+            self.emit(event="writes", writer=self.name, t=now, up=True, gap=now - self.last_ok if self.last_ok else 0.0)
         self.last_ok, self._last_error = now, None
         self.times.append(now)
 
@@ -86,8 +85,7 @@ class Writer(threading.Thread):
             self._connection = None
 
     def report(self):
-        return {"acknowledged": len(self.acknowledged),
-                "confirmed": len(self.confirmed), "last_ok": self.last_ok}
+        return {"acknowledged": len(self.acknowledged), "confirmed": len(self.confirmed), "last_ok": self.last_ok}
 
     def missing(self, deadline):
         """Returns the numbers of the acknowledged writes that are missing, read through the same

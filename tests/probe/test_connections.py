@@ -39,8 +39,9 @@ class Probe:
         self.node = node
         self.lines = []
         self._seen = 0
-        self._process = node.popen([program, GROUP], stdin=subprocess.PIPE, stdout=subprocess.PIPE,
-                                   stderr=subprocess.STDOUT, text=True)
+        self._process = node.popen(
+            [program, GROUP], stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT, text=True
+        )
         self._reader = threading.Thread(target=self._read, daemon=True)
         self._reader.start()
 
@@ -54,7 +55,7 @@ class Probe:
 
     def events(self, start=""):
         """Return the events since the last forget() that begin with `start`."""
-        return [line for line in self.lines[self._seen:] if line.startswith(start)]
+        return [line for line in self.lines[self._seen :] if line.startswith(start)]
 
     def send(self, command):
         self._process.stdin.write(command + "\n")
@@ -62,10 +63,16 @@ class Probe:
 
     def expect(self, start, contains="", deadline=PATIENCE):
         """Wait for an event that begins with `start` and includes `contains`, and return it."""
+
         def found():
             return next((line for line in self.events(start) if contains in f"{line} "), None)
-        return self.node.lab.wait(found, deadline, f"{self.node.name}'s probe prints '{start}...{contains}';"
-                                                   f" printed: {self.events()}", every=0.02)
+
+        return self.node.lab.wait(
+            found,
+            deadline,
+            f"{self.node.name}'s probe prints '{start}...{contains}';" f" printed: {self.events()}",
+            every=0.02,
+        )
 
     def request(self, command, start, contains=""):
         """Send a command and wait for the resulting event."""
@@ -213,8 +220,11 @@ def test_stopped_corosync_does_not_block_the_loop(lab, probes):
         n1.assert_responsive()
         n1.forget()
     for probe in (n1, n2):
-        lab.wait(lambda probe=probe: len(probe.events("group message from=1 text=flood")) == 64, LIMIT,
-                 "all queued messages are delivered")
+        lab.wait(
+            lambda probe=probe: len(probe.events("group message from=1 text=flood")) == 64,
+            LIMIT,
+            "all queued messages are delivered",
+        )
     lab.wait(lambda: field(n1.request("links", "did links"), "rc") == "0", LIMIT, "the link query works again")
 
 

@@ -13,13 +13,47 @@ import subprocess
 from contextlib import contextmanager
 from pathlib import Path
 
-PACKAGES = ("base-files", "bash", "coreutils", "corosync", "dash", "diffutils", "findutils", "grep", "haproxy", "iproute2",
-            "keepalived", "kmod", "libc-bin", "mount", "pacemaker", "pacemaker-cli-utils", "pcs", "policycoreutils", "procps",
-            "redis-sentinel", "redis-server", "sed", "util-linux", "libevent-dev", "libhiredis-dev")
+PACKAGES = (
+    "base-files",
+    "bash",
+    "coreutils",
+    "corosync",
+    "dash",
+    "diffutils",
+    "findutils",
+    "grep",
+    "haproxy",
+    "iproute2",
+    "keepalived",
+    "kmod",
+    "libc-bin",
+    "mount",
+    "pacemaker",
+    "pacemaker-cli-utils",
+    "pcs",
+    "policycoreutils",
+    "procps",
+    "redis-sentinel",
+    "redis-server",
+    "sed",
+    "util-linux",
+    "libevent-dev",
+    "libhiredis-dev",
+)
 UNNEEDED = re.compile(r"/usr/(share/(doc|man|locale|ri)|lib/ruby)/|/etc/corosync/")
 # The scripts of Debian's packages create these, so no package lists them.
-GENERATED = ("/etc/passwd", "/etc/group", "/etc/nsswitch.conf", "/etc/ld.so.cache", "/var/log/pacemaker", "/var/log/redis",
-             "/var/lib/redis", "/var/lib/pacemaker", "/var/lib/pacemaker/cib", "/var/lib/pacemaker/pengine")
+GENERATED = (
+    "/etc/passwd",
+    "/etc/group",
+    "/etc/nsswitch.conf",
+    "/etc/ld.so.cache",
+    "/var/log/pacemaker",
+    "/var/log/redis",
+    "/var/lib/redis",
+    "/var/lib/pacemaker",
+    "/var/lib/pacemaker/cib",
+    "/var/lib/pacemaker/pengine",
+)
 CONTEXTS = "contexts/files/file_contexts"
 TIMEOUT = 900.0  # Seconds of the host's clock
 
@@ -32,14 +66,23 @@ def _package_files():
     """Returns the paths of PACKAGES and of their dependencies, as a system with a merged /usr has them."""
     tree = _run("apt-cache", "depends", "--recurse", "--installed", "--important", *PACKAGES)
     names = [line for line in tree.splitlines() if line[0].isalnum()]
-    listed = subprocess.run(["dpkg-query", "--listfiles", *names], capture_output=True, text=True, timeout=TIMEOUT).stdout
+    listed = subprocess.run(
+        ["dpkg-query", "--listfiles", *names], capture_output=True, text=True, timeout=TIMEOUT
+    ).stdout
     paths = {re.sub(r"^/(s?bin|lib|lib64)/", r"/usr/\1/", line) for line in listed.splitlines() if line.startswith("/")}
-    return sorted(path for path in paths if not UNNEEDED.match(path) and (Path(path).exists() or Path(path).is_symlink()))
+    return sorted(
+        path for path in paths if not UNNEEDED.match(path) and (Path(path).exists() or Path(path).is_symlink())
+    )
 
 
 def _copy_system(root, kernel, install_dir):
     root.mkdir()
-    _run("sh", "-c", f"tar -c --no-recursion -P -T - | tar -xp -C {root} 2>/dev/null", input="\n".join([*_package_files(), *GENERATED]))
+    _run(
+        "sh",
+        "-c",
+        f"tar -c --no-recursion -P -T - | tar -xp -C {root} 2>/dev/null",
+        input="\n".join([*_package_files(), *GENERATED]),
+    )
     _run("cp", "-a", f"{install_dir}/usr", root)
     shutil.copytree(next(kernel.glob("**/lib/modules")), root / "usr/lib/modules", dirs_exist_ok=True)
     _run("depmod", "--basedir", root, next((root / "usr/lib/modules").iterdir()).name)
@@ -61,7 +104,16 @@ def _install_policy(root, policy, module):
         return
     source, contexts = root.with_name("policy.cil"), root.with_name("module.contexts")
     _run("checkpolicy", "--binary", "--mls", "--cil", "--output", source, compiled)
-    _run("secilc", "--disable-neverallow", "--output", target / "policy/policy", "--filecontext", contexts, source, module)
+    _run(
+        "secilc",
+        "--disable-neverallow",
+        "--output",
+        target / "policy/policy",
+        "--filecontext",
+        contexts,
+        source,
+        module,
+    )
     with open(target / CONTEXTS, "a") as out:
         out.write(contexts.read_text())
 
@@ -104,7 +156,9 @@ class Guest:
     def take_denials(self):
         """Returns the denials since the last call. Without auditd, they go to the kernel's log."""
         lines = self.run("dmesg --read-clear").splitlines()
-        return sorted({re.sub(r".*avc: +| (pid|ino|dev)=\S+", "", line) for line in lines if re.search("avc: +denied", line)})
+        return sorted(
+            {re.sub(r".*avc: +| (pid|ino|dev)=\S+", "", line) for line in lines if re.search("avc: +denied", line)}
+        )
 
 
 @contextmanager
@@ -116,12 +170,32 @@ def booted(directory, kernel, install_dir, policy, module=None):
     """
     disk = _make_disk(directory, kernel, install_dir, policy, module)
     ours, theirs = socket.socketpair()
-    argv = ["qemu-system-x86_64", "-icount", "shift=0", "-m", "1024", "-nodefaults", "-display", "none",
-            "-no-reboot", "-serial", f"file:{directory}/console.log", "-chardev", f"socket,id=port,fd={theirs.fileno()}",
-            "-serial", "chardev:port", "-drive", f"file={disk},format=raw,if=none,id=disk,cache=unsafe",
-            "-device", "nvme,drive=disk,serial=1", "-kernel", next(kernel.glob("**/vmlinuz-*")),
-            "-append", "console=ttyS0 loglevel=3 log_buf_len=4M panic=-1 root=/dev/nvme0n1 rootwait rw init=/init "
-                       "security=selinux mitigations=off"]
+    argv = [
+        "qemu-system-x86_64",
+        "-icount",
+        "shift=0",
+        "-m",
+        "1024",
+        "-nodefaults",
+        "-display",
+        "none",
+        "-no-reboot",
+        "-serial",
+        f"file:{directory}/console.log",
+        "-chardev",
+        f"socket,id=port,fd={theirs.fileno()}",
+        "-serial",
+        "chardev:port",
+        "-drive",
+        f"file={disk},format=raw,if=none,id=disk,cache=unsafe",
+        "-device",
+        "nvme,drive=disk,serial=1",
+        "-kernel",
+        next(kernel.glob("**/vmlinuz-*")),
+        "-append",
+        "console=ttyS0 loglevel=3 log_buf_len=4M panic=-1 root=/dev/nvme0n1 rootwait rw init=/init "
+        "security=selinux mitigations=off",
+    ]
     with ours, subprocess.Popen(argv, stdin=subprocess.DEVNULL, pass_fds=[theirs.fileno()]) as machine:
         theirs.close()
         try:

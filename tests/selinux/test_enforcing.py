@@ -88,9 +88,11 @@ def failures(guest):
 
 def wait_for_write(guest, value):
     """Fails as soon as Pacemaker has recorded a failed action."""
+
     def is_written():
         assert failures(guest) == []
         return ask(guest, 6379, f"SET key {value}") == "OK"
+
     until(is_written, "a client writes through the virtual IP", TIMEOUT)
 
 
@@ -152,7 +154,11 @@ def guest(machine, module):
 def test_all_agents_start_and_a_client_writes(guest):
     wait_for_write(guest, "first")
     assert ask(guest, 6381, "GET key") == "first"
-    wait(guest, f"{AS_CLIENT} redis-cli -h {NODE} -p 26379 {TLS} PING 2>&1 | grep -q 'PONG\\|NOAUTH'", "Sentinel responds")
+    wait(
+        guest,
+        f"{AS_CLIENT} redis-cli -h {NODE} -p 26379 {TLS} PING 2>&1 | grep -q 'PONG\\|NOAUTH'",
+        "Sentinel responds",
+    )
 
 
 def test_processes_run_in_the_documented_domains(guest, module):
@@ -186,7 +192,9 @@ def test_haproxy_is_reloaded_and_serves_tls_readiness_and_the_port_of_the_gate(g
 
 def test_haproxy_applies_routes(guest):
     """Its backend loses the server when Redis stops, and gets it back after the next promotion."""
-    has_route = "grep -A 5 '^backend writes' /run/redis-ha/haproxy/haproxy/backends.cfg | grep 'server n1' | grep -v disabled"
+    has_route = (
+        "grep -A 5 '^backend writes' /run/redis-ha/haproxy/haproxy/backends.cfg | grep 'server n1' | grep -v disabled"
+    )
     before = pids(guest, "haproxy")
     guest.run(has_route)
     guest.run("crm_resource --meta -r redis-clone -p target-role -v Stopped; crm_resource --wait")
@@ -209,7 +217,11 @@ def test_keepalived_is_reloaded(guest):
     """vrrp-watch sends this signal when another node joins."""
     before = pids(guest, "keepalived")
     guest.run("pkill -HUP --oldest -x keepalived")
-    wait(guest, "grep -c Reloading /run/redis-ha/vrrp/floating-ip/keepalived.log | grep -x 2", "both processes have reloaded")
+    wait(
+        guest,
+        "grep -c Reloading /run/redis-ha/vrrp/floating-ip/keepalived.log | grep -x 2",
+        "both processes have reloaded",
+    )
     wait_for_write(guest, "after-reload")
     assert pids(guest, "keepalived") == before
 
@@ -228,7 +240,9 @@ def test_all_agents_stop(guest):
     assert VIP + "/" not in guest.run("ip address")
 
 
-@pytest.mark.parametrize("agent, parameter", [("redis", ""), ("sentinel", ""), ("haproxy", ""), ("vrrp", f"OCF_RESKEY_ip={VIP}")])
+@pytest.mark.parametrize(
+    "agent, parameter", [("redis", ""), ("sentinel", ""), ("haproxy", ""), ("vrrp", f"OCF_RESKEY_ip={VIP}")]
+)
 def test_silent_failure_points_to_the_audit_log(guest, agent, parameter):
     """Pacemaker shows only the first 128 bytes of an exit reason."""
     status, output = guest.call(f"OCF_RESKEY_binary=/usr/bin/false {parameter} {by_hand(agent, 'silent')} start")

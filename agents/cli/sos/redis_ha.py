@@ -46,7 +46,6 @@ def read_untrusted(path):
 
 
 class RedisHA(Plugin, RedHatPlugin, DebianPlugin):  # The sos of Debian 12 ignores an IndependentPlugin.
-
     short_desc = "Redis high availability with Pacemaker"
     plugin_name = "redis_ha"
     profiles = ("cluster", "services")
@@ -54,8 +53,14 @@ class RedisHA(Plugin, RedHatPlugin, DebianPlugin):  # The sos of Debian 12 ignor
 
     def setup(self):
         self.add_cmd_output(["redis-ha --all", "redis-ha check --all", "redis-ha history"])
-        self.add_copy_spec(["/etc/haproxy/haproxy.cfg", "/etc/haproxy/redis.cfg",
-                            "/run/redis-ha/haproxy/*/backends.cfg", "/run/redis-ha/*/*/*.log"])
+        self.add_copy_spec(
+            [
+                "/etc/haproxy/haproxy.cfg",
+                "/etc/haproxy/redis.cfg",
+                "/run/redis-ha/haproxy/*/backends.cfg",
+                "/run/redis-ha/*/*/*.log",
+            ]
+        )
         for pattern in UNTRUSTED:
             for path in glob.glob(pattern):
                 self.add_untrusted(path)

@@ -35,6 +35,8 @@ def survives(request):
         return not result.exception()
 
 
-requests = {"command": lambda: connection.blpop("retries", 30),
-            "pipeline": lambda: connection.pipeline(transaction=False).blpop("retries", 30).execute()}
+requests = {
+    "command": lambda: connection.blpop("retries", 30),
+    "pipeline": lambda: connection.pipeline(transaction=False).blpop("retries", 30).execute(),
+}
 print(*(name for name, request in requests.items() if survives(request)))

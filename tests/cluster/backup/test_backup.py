@@ -30,6 +30,7 @@ def back_up(cluster):
         print(f"root@{name}:~# redis-ha backup {' '.join(options)}")
         print(f"{result.stdout}{result.stderr}exit code {result.returncode}")
         return result
+
     return run
 
 
@@ -118,6 +119,7 @@ def make_backup(cluster, back_up):
 
     The key `state` is "good" in the backup, and "modified" afterwards.
     """
+
     def make(name):
         cluster.wait_healthy()
         cluster.via_vip_retrying("SET", "state", "good")
@@ -127,6 +129,7 @@ def make_backup(cluster, back_up):
         cluster.via_vip_retrying("SET", "state", "modified")
         cluster.wait_replicated()
         return f"{BACKUPS}/{files(cluster, name)[0]}"
+
     return make
 
 
@@ -145,6 +148,7 @@ def large_dataset(unfenced, persistence, pytestconfig):
             unfenced.via_vip_retrying("EVAL", script, 0, first + 1, min(first + 100, size))
         unfenced.wait_replicated()
         return size
+
     yield fill
     unfenced.via_vip_retrying("FLUSHALL")
     unfenced.wait_replicated()
@@ -181,8 +185,10 @@ def test_restore_while_clients_write(unfenced, large_dataset, make_backup, repor
         assert state_values(unfenced) == ["good"] * 3
         assert int(unfenced.via_vip_retrying("DBSIZE")) >= size
         assert unfenced.configuration() == before
-        report_figure(f"{size} MB, {kind}: write downtime {gap:.2f} s during the backup,"
-                      f" and {verdict.longest_gap('plain'):.1f} s during the restore")
+        report_figure(
+            f"{size} MB, {kind}: write downtime {gap:.2f} s during the backup,"
+            f" and {verdict.longest_gap('plain'):.1f} s during the restore"
+        )
     kept = unfenced.node("n1").output("ls /var/lib/redis/before-restore*").split()
     assert "/var/lib/redis/before-restore-2:" in kept
 
@@ -193,6 +199,7 @@ def test_status_reports_a_restore_in_progress(cluster, make_backup):
     def is_reported():
         status = output_of(cluster, "n2", "redis-ha")
         return "Finding maintenance-lock-held" in status and "is in progress on n1." in status
+
     with ThreadPoolExecutor(1) as pool:
         running = pool.submit(restore, cluster, "n1", path)
         cluster.wait(is_reported, 60, "n2 reports the restore on n1", every=0)
@@ -226,8 +233,9 @@ def test_killed_restore_leaves_either_the_old_or_the_new_dataset(cluster, make_b
     for _ in range(pytestconfig.getoption("--events")):
         path = make_backup("n1")
         delay = f"{random_delay(0, duration):.3f}"
-        cluster.node("n1").run(["timeout", "-s", "KILL", delay, "redis-ha", "restore", path],
-                               input="restore\n", check=False, timeout=60)
+        cluster.node("n1").run(
+            ["timeout", "-s", "KILL", delay, "redis-ha", "restore", path], input="restore\n", check=False, timeout=60
+        )
         cluster.wait_healthy(240)
         cluster.wait_replicated()
         remaining = state_values(cluster)

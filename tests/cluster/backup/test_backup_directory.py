@@ -16,8 +16,9 @@ def back_up(backup_cluster, *options, directory=BACKUPS):
 
 
 def key_counts(backup_cluster):
-    return sorted(int(backup_cluster.query_file("n1", f"{BACKUPS}/{name}", "DBSIZE"))
-                  for name in backup_cluster.files("n1"))
+    return sorted(
+        int(backup_cluster.query_file("n1", f"{BACKUPS}/{name}", "DBSIZE")) for name in backup_cluster.files("n1")
+    )
 
 
 def test_empty_backups_do_not_replace_good_ones(backup_cluster):
@@ -39,9 +40,10 @@ def test_empty_backups_do_not_replace_good_ones(backup_cluster):
 def test_backups_with_far_fewer_keys_or_bytes_do_not_replace_good_ones(backup_cluster):
     back_up(backup_cluster)
     (good,) = backup_cluster.files("n1")
-    for script in ("for i = 1, 200 do redis.call('SET', 'key:' .. i, '') end return 1",
-                   "redis.call('FLUSHALL') for i = 1, 9000 do"
-                   " redis.call('APPEND', 'large', redis.sha1hex(i)) end return 1"):
+    for script in (
+        "for i = 1, 200 do redis.call('SET', 'key:' .. i, '') end return 1",
+        "redis.call('FLUSHALL') for i = 1, 9000 do" " redis.call('APPEND', 'large', redis.sha1hex(i)) end return 1",
+    ):
         backup_cluster.via_vip_retrying("EVAL", script, 0)
         backup_cluster.wait_replicated()
         back_up(backup_cluster, "--keep", "1")
@@ -94,9 +96,11 @@ def test_the_owner_of_the_directory_cannot_redirect_root(backup_cluster):
     node = backup_cluster.node("n1")
     node.run(f"install -d -o backup {BACKUPS}; rm -rf /tmp/root; mkdir /tmp/root; echo intact >/tmp/root/file")
     for target in ("/tmp/root/file", "/tmp/root"):
-        attack = (f"cd {BACKUPS}; while :; do for f in .*part*; do"
-                  f' [ -L "$f" ] || ! [ -e "$f" ] || {{ mv "$f" "moved$f"; ln -s {target} "$f"; }};'
-                  " done; sleep 0.01; done")
+        attack = (
+            f"cd {BACKUPS}; while :; do for f in .*part*; do"
+            f' [ -L "$f" ] || ! [ -e "$f" ] || {{ mv "$f" "moved$f"; ln -s {target} "$f"; }};'
+            " done; sleep 0.01; done"
+        )
         with node.popen(["setpriv", "--reuid=backup", "sh", "-c", attack]) as attacker:
             try:
                 backup_cluster.command("n1", "backup", BACKUPS)
@@ -112,12 +116,18 @@ def test_the_owner_of_the_directory_cannot_redirect_root(backup_cluster):
 
 def test_a_directory_whose_files_redis_cannot_read_gets_a_verified_backup(backup_cluster):
     """A default ACL has the same effect as a CIFS or FUSE mount that only root may use."""
-    backup_cluster.node("n1").run(["/usr/bin/python3", "-c", f"""import os, pwd, struct
+    backup_cluster.node("n1").run(
+        [
+            "/usr/bin/python3",
+            "-c",
+            f"""import os, pwd, struct
 entries = [(1, 7, -1), (2, 0, pwd.getpwnam("{SERVER}").pw_uid), (4, 5, -1), (16, 5, -1), (32, 5, -1)]
 acl = struct.pack("<I", 2) + b"".join(struct.pack("<HHi", *entry) for entry in entries)
 os.makedirs("{BACKUPS}")
 os.system("mount -t tmpfs tmpfs {BACKUPS}")
-os.setxattr("{BACKUPS}", "system.posix_acl_default", acl)"""])
+os.setxattr("{BACKUPS}", "system.posix_acl_default", acl)""",
+        ]
+    )
     result = backup_cluster.command("n1", "backup", BACKUPS)
     assert result.returncode == 0 and "to the local disk" in result.stdout
     (name,) = backup_cluster.files("n1")

@@ -12,8 +12,12 @@ from cluster.helpers.backup_kit import BACKUPS, DATA, NODES
 from cluster.helpers.example import REDIS
 
 RESTORE_STEPS = {
-    "copy": "Copying /", "scratch": "Loading the file", "backup": "Copying the dataset",
-    "stop": "Stopping Redis", "start": "Starting Redis", "promoted": "is primary and accepts",
+    "copy": "Copying /",
+    "scratch": "Loading the file",
+    "backup": "Copying the dataset",
+    "stop": "Stopping Redis",
+    "start": "Starting Redis",
+    "promoted": "is primary and accepts",
     "sync": "Waiting for the replicas",
 }
 
@@ -49,8 +53,9 @@ CASES = [(fault, step) for fault in ("KILL", "TERM", "disk", "crash", "link") fo
 def test_a_fault_during_a_restore(backup_cluster, fault, step):
     backup_cluster.fill(3000)
     path, settings = backup_cluster.make_backup("n2"), backup_cluster.settings()
-    result = backup_cluster.command_with_fault("n2", ["restore", path], RESTORE_STEPS[step],
-                                               lambda pid: inject(backup_cluster, fault, step, pid))
+    result = backup_cluster.command_with_fault(
+        "n2", ["restore", path], RESTORE_STEPS[step], lambda pid: inject(backup_cluster, fault, step, pid)
+    )
     if result.returncode == 0:
         assert backup_cluster.states() == ["good"] * 3
     backup_cluster.lab.clear()
@@ -85,11 +90,17 @@ def test_a_fault_during_a_backup(backup_cluster, fault, step):
     node.run(f"mkdir -p {BACKUPS}; mount -t tmpfs -o size=32m tmpfs {BACKUPS}")
     backup_cluster.fill(3000)
     old = backup_cluster.make_backup()
-    faults = {"disk": lambda pid: backup_cluster.fill_disk("n1", BACKUPS),
-              "crash": lambda pid: crash(backup_cluster, "n2"),
-              "link": lambda pid: backup_cluster.node("n2").drop(REDIS)}
-    result = backup_cluster.command_with_fault("n1", ["backup", BACKUPS, "--keep", "1"], step,
-                                               faults.get(fault, lambda pid: node.run(["kill", f"-{fault}", pid])))
+    faults = {
+        "disk": lambda pid: backup_cluster.fill_disk("n1", BACKUPS),
+        "crash": lambda pid: crash(backup_cluster, "n2"),
+        "link": lambda pid: backup_cluster.node("n2").drop(REDIS),
+    }
+    result = backup_cluster.command_with_fault(
+        "n1",
+        ["backup", BACKUPS, "--keep", "1"],
+        step,
+        faults.get(fault, lambda pid: node.run(["kill", f"-{fault}", pid])),
+    )
     node.run(["rm", "-f", f"{BACKUPS}/filler"])
     found = [f"{BACKUPS}/{name}" for name in backup_cluster.files("n1") if name.endswith(".rdb")]
     states = [backup_cluster.query_file("n1", path, "GET", "state") for path in found]

@@ -23,8 +23,11 @@ class PasswordlessCluster(BackupCluster):
 
 
 def pytest_generate_tests(metafunc):
-    metafunc.parametrize("server", [None, *metafunc.config.getoption("--server")],
-                         ids=lambda path: path.parents[1].name if path else "installed")
+    metafunc.parametrize(
+        "server",
+        [None, *metafunc.config.getoption("--server")],
+        ids=lambda path: path.parents[1].name if path else "installed",
+    )
 
 
 def deploy(undeployed, server):
@@ -35,8 +38,16 @@ def deploy(undeployed, server):
             copy_server(node, server)
     binary = [f"binary={PREFIX}/bin/{server.name}"] if server else []
     undeployed.pcs("property", "set", "stonith-enabled=false")
-    undeployed.pcs("resource", "create", "redis", "ocf:redis-ha:redis", *binary, f"user={SERVER}",
-                   named("config=/etc/redis/redis.conf"), "promotable")
+    undeployed.pcs(
+        "resource",
+        "create",
+        "redis",
+        "ocf:redis-ha:redis",
+        *binary,
+        f"user={SERVER}",
+        named("config=/etc/redis/redis.conf"),
+        "promotable",
+    )
     return PasswordlessCluster(undeployed.lab, undeployed.example)
 
 

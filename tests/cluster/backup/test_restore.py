@@ -16,10 +16,12 @@ GOOD, MODIFIED = ["good"] * 3, ["modified"] * 3
 
 def make_file(backup_cluster, options, *command):
     """Returns the path on n1 of an RDB file from a server with other settings."""
-    backup_cluster.node("n1").run(f"""set -e; mkdir -p {BACKUPS}; cd {BACKUPS}
+    backup_cluster.node("n1").run(
+        f"""set -e; mkdir -p {BACKUPS}; cd {BACKUPS}
         redis-server --port 0 --unixsocket s --save '' {options} >/dev/null &
         until redis-cli -s s PING; do sleep 0.05; done
-        redis-cli -s s {' '.join(command)}; redis-cli -s s SHUTDOWN SAVE; wait""")
+        redis-cli -s s {' '.join(command)}; redis-cli -s s SHUTDOWN SAVE; wait"""
+    )
     return f"{BACKUPS}/dump.rdb"
 
 
@@ -34,13 +36,16 @@ def little_memory(backup_cluster):
 
 # The previous dataset
 
+
 def test_every_acknowledged_write_is_in_the_saved_dataset(backup_cluster):
     """The writer never reconnects, so all its writes are from before the restore."""
     path = backup_cluster.make_backup("n2")
     settings, configured = backup_cluster.settings(), backup_cluster.configuration()
-    script = ("import redis, sys\nc = redis.Connection(sys.argv[1], password=sys.argv[2]); n = 0\n"
-              "try:\n while True:\n  c.send_command('INCR', 'counter'); n = c.read_response()\n"
-              "except redis.RedisError: print(n)")
+    script = (
+        "import redis, sys\nc = redis.Connection(sys.argv[1], password=sys.argv[2]); n = 0\n"
+        "try:\n while True:\n  c.send_command('INCR', 'counter'); n = c.read_response()\n"
+        "except redis.RedisError: print(n)"
+    )
     command = ["/usr/bin/python3", "-c", script, backup_cluster.host_of("n1"), backup_cluster.example.password]
     with backup_cluster.lab.client.popen(command, stdout=subprocess.PIPE, text=True) as writer:
         backup_cluster.wait(lambda: backup_cluster.redis("n1", "GET", "counter"), 30, "the client writes")
@@ -56,10 +61,13 @@ def test_every_acknowledged_write_is_in_the_saved_dataset(backup_cluster):
 def test_an_overwrite_during_the_pause_is_noticed(backup_cluster):
     """The number of keys stays the same."""
     path = backup_cluster.make_backup("n2")
-    overwrite = (f"printf 'CLIENT UNPAUSE\\nSET state latest\\n' |"
-                 f" REDISCLI_AUTH={backup_cluster.example.password} redis-cli -h {backup_cluster.host_of('n1')}")
-    result = backup_cluster.command_with_fault("n2", ["restore", path], "Copying the dataset",
-                                               lambda pid: backup_cluster.node("n1").run(overwrite))
+    overwrite = (
+        f"printf 'CLIENT UNPAUSE\\nSET state latest\\n' |"
+        f" REDISCLI_AUTH={backup_cluster.example.password} redis-cli -h {backup_cluster.host_of('n1')}"
+    )
+    result = backup_cluster.command_with_fault(
+        "n2", ["restore", path], "Copying the dataset", lambda pid: backup_cluster.node("n1").run(overwrite)
+    )
     assert result.returncode == 1 and "did not stay paused" in result.stdout
     assert backup_cluster.via_vip_retrying("GET", "state") == "latest"
 
@@ -68,20 +76,26 @@ def test_writes_after_a_lost_pause_are_kept_in_the_files_of_the_primary(backup_c
     """The link fails after the backup, and returns when the primary has stopped."""
     path = backup_cluster.make_backup("n2")
     node = backup_cluster.node("n2")
-    node.write("/usr/local/sbin/cibadmin", """#!/bin/sh
+    node.write(
+        "/usr/local/sbin/cibadmin",
+        """#!/bin/sh
 case "$*" in *'operation="ne"'*) touch /tmp/stopping; until [ -e /tmp/go ]; do sleep 0.05; done;; esac
 exec /usr/sbin/cibadmin "$@"
-""", 0o755)
+""",
+        0o755,
+    )
     try:
         with ThreadPoolExecutor(1) as pool:
             running = pool.submit(backup_cluster.command, "n2", "restore", path)
             backup_cluster.wait(lambda: node.run("ls /tmp/stopping"), 60, "the backup is complete")
             node.drop(REDIS)
-            backup_cluster.wait(lambda: backup_cluster.redis("n1", "SET", "state", "latest") == "OK", 30,
-                                "the pause expires")
+            backup_cluster.wait(
+                lambda: backup_cluster.redis("n1", "SET", "state", "latest") == "OK", 30, "the pause expires"
+            )
             node.run("touch /tmp/go")
-            backup_cluster.wait(lambda: not backup_cluster.processes("n1", "redis-server"), 60,
-                                "the primary has stopped")
+            backup_cluster.wait(
+                lambda: not backup_cluster.processes("n1", "redis-server"), 60, "the primary has stopped"
+            )
             backup_cluster.lab.clear()
             result = running.result()
     finally:
@@ -140,12 +154,17 @@ def test_a_node_that_cannot_reach_the_primary_refuses(backup_cluster):
 
 # Success and rollback
 
+
 def test_a_crash_before_the_replicas_have_synced_is_not_reported_as_success(backup_cluster):
     path = backup_cluster.make_backup()
     with backup_cluster.configured_with("repl-diskless-sync-delay 5", ["n1"]), ThreadPoolExecutor(1) as pool:
         running = pool.submit(backup_cluster.command, "n1", "restore", path)
-        backup_cluster.wait(lambda: backup_cluster.redis("n1", "GET", "state") == "good"
-                            and backup_cluster.info("n1")["role"] == "master", 120, "n1 is primary with the backup")
+        backup_cluster.wait(
+            lambda: backup_cluster.redis("n1", "GET", "state") == "good"
+            and backup_cluster.info("n1")["role"] == "master",
+            120,
+            "n1 is primary with the backup",
+        )
         backup_cluster.kill_redis("n1")
         result = running.result()
     assert result.returncode == 2 and "the cluster serves the previous dataset" in result.stderr
@@ -171,13 +190,17 @@ def test_a_configuration_that_does_not_start_is_refused(backup_cluster, line):
 
 def test_a_module_with_a_relative_path_is_loaded_by_the_scratch_server(backup_cluster):
     node, path = backup_cluster.node("n1"), backup_cluster.make_backup()
-    node.run(f"mkdir {DATA}/modules && cc -shared -fPIC -x c -o {DATA}/modules/empty.so -", input="""
+    node.run(
+        f"mkdir {DATA}/modules && cc -shared -fPIC -x c -o {DATA}/modules/empty.so -",
+        input="""
         int RedisModule_OnLoad(void **context) {
             void (*set_name)(void *, const char *, int, int);
             ((int (*)(const char *, void *))*context)("RedisModule_SetModuleAttribs", &set_name);
             set_name(context, "empty", 1, 1);
             return 0;
-        }""", timeout=60)
+        }""",
+        timeout=60,
+    )
     try:
         for module, is_verified in (("./modules/empty.so", True), ("../redis/modules/empty.so", False)):
             with backup_cluster.configured_with(f"loadmodule {module}", ["n1"]):
@@ -199,13 +222,17 @@ def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(ba
     assert backup_cluster.states() == MODIFIED and backup_cluster.via_vip_retrying("SET", "writes", "resume") == "OK"
 
 
-@pytest.mark.parametrize("name, line, cause", [
-    ("n1", "bind 127.0.0.1 {host} 203.0.113.99", "203.0.113.99"),
-    ("n2", "bind 127.0.0.1", "bind 127.0.0.1"),
-    ("n2", "logfile /var/log/missing/redis.log", "logfile"),
-    ("n1", "unixsocket /root/redis.sock", "unixsocket"),
-    ("n2", "cluster-enabled yes", "cluster-enabled"),
-], ids=["foreign address", "loopback only", "log file", "socket", "cluster mode"])
+@pytest.mark.parametrize(
+    "name, line, cause",
+    [
+        ("n1", "bind 127.0.0.1 {host} 203.0.113.99", "203.0.113.99"),
+        ("n2", "bind 127.0.0.1", "bind 127.0.0.1"),
+        ("n2", "logfile /var/log/missing/redis.log", "logfile"),
+        ("n1", "unixsocket /root/redis.sock", "unixsocket"),
+        ("n2", "cluster-enabled yes", "cluster-enabled"),
+    ],
+    ids=["foreign address", "loopback only", "log file", "socket", "cluster mode"],
+)
 def test_a_node_where_redis_would_not_start_is_refused_before_anything_stops(backup_cluster, name, line, cause):
     """The scratch server has no port, socket or log file, so it notices none of these."""
     path, servers = backup_cluster.make_backup(name), backup_cluster.server_processes()
@@ -220,8 +247,10 @@ def test_the_printed_remedy_works_if_redis_conf_breaks_during_the_restore(backup
     path = backup_cluster.make_backup(name)
     bind = f"bind 127.0.0.1 {backup_cluster.host_of(name)} 203.0.113.99"
     with ExitStack() as broken:
+
         def break_config(_):
             broken.enter_context(backup_cluster.configured_with(bind, [name]))
+
         result = backup_cluster.command_with_fault(name, ["restore", path], "Pausing writes", break_config)
         assert result.returncode == 2 and "The rollback failed" in result.stdout
         (printed,) = [line for line in result.stdout.splitlines() if line.startswith("redis-ha force-promote")]
@@ -237,9 +266,18 @@ def test_the_printed_remedy_works_if_redis_conf_breaks_during_the_restore(backup
 
 def test_a_rule_that_forbids_the_promotion_is_found_before_anything_stops(backup_cluster):
     path, servers = backup_cluster.make_backup("n2"), backup_cluster.server_processes()
-    backup_cluster.node("n1").run(["cibadmin", "--create", "--scope", "constraints", "--xml-text", """
+    backup_cluster.node("n1").run(
+        [
+            "cibadmin",
+            "--create",
+            "--scope",
+            "constraints",
+            "--xml-text",
+            """
         <rsc_location id="not-n2" rsc="redis-clone"><rule id="not-n2-rule" role="Promoted" score="-INFINITY">
-        <expression id="not-n2-name" attribute="#uname" operation="eq" value="n2"/></rule></rsc_location>"""])
+        <expression id="not-n2-name" attribute="#uname" operation="eq" value="n2"/></rule></rsc_location>""",
+        ]
+    )
     try:
         result = backup_cluster.command("n2", "restore", path)
         allowed = backup_cluster.command("n3", "restore", backup_cluster.make_backup("n3"), answer="")
@@ -249,14 +287,23 @@ def test_a_rule_that_forbids_the_promotion_is_found_before_anything_stops(backup
     assert result.returncode == 1 and "not-n2" in result.stderr and backup_cluster.server_processes() == servers
 
 
-@pytest.mark.parametrize("hangup, step, code, states", [
-    ("ignore", "Stopping Redis", 0, GOOD),
-    ("default", "Stopping Redis", 2, MODIFIED),
-    ("default", "is primary and accepts", 0, GOOD),
-], ids=["nohup", "early", "late"])
+@pytest.mark.parametrize(
+    "hangup, step, code, states",
+    [
+        ("ignore", "Stopping Redis", 0, GOOD),
+        ("default", "Stopping Redis", 2, MODIFIED),
+        ("default", "is primary and accepts", 0, GOOD),
+    ],
+    ids=["nohup", "early", "late"],
+)
 def test_a_hangup_interrupts_only_before_the_promotion_and_without_nohup(backup_cluster, hangup, step, code, states):
-    result = backup_cluster.command_with_fault("n1", ["restore", backup_cluster.make_backup()], step,
-                                               lambda pid: backup_cluster.node("n1").run(["kill", "-HUP", pid]), hangup)
+    result = backup_cluster.command_with_fault(
+        "n1",
+        ["restore", backup_cluster.make_backup()],
+        step,
+        lambda pid: backup_cluster.node("n1").run(["kill", "-HUP", pid]),
+        hangup,
+    )
     assert (result.returncode, backup_cluster.states()) == (code, states)
 
 
@@ -269,11 +316,15 @@ def make_large_backup(backup_cluster):
     return path
 
 
-@pytest.mark.parametrize("names, policy, consequence", [
-    (NODES, "noeviction", "reject writes"),
-    (["n1"], "allkeys-lru", "evict restored keys"),
-    (["n3"], "noeviction", "reject writes"),
-], ids=["everywhere", "evicting", "another node"])
+@pytest.mark.parametrize(
+    "names, policy, consequence",
+    [
+        (NODES, "noeviction", "reject writes"),
+        (["n1"], "allkeys-lru", "evict restored keys"),
+        (["n3"], "noeviction", "reject writes"),
+    ],
+    ids=["everywhere", "evicting", "another node"],
+)
 def test_a_dataset_above_maxmemory_is_refused_before_anything_stops(backup_cluster, names, policy, consequence):
     path, servers = make_large_backup(backup_cluster), backup_cluster.server_processes()
     with backup_cluster.configured_with(f"maxmemory 6mb\nmaxmemory-policy {policy}", names):
@@ -318,15 +369,18 @@ def test_a_cluster_without_persistence_is_restored(backup_cluster):
 
 # Redis is down
 
+
 def corrupt_data_files(backup_cluster, names):
     """Leaves Redis down on these nodes, with files that it cannot load and an empty /run."""
     backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
     for name in names:
-        backup_cluster.node(name).run(f"echo damaged on {name} >{DATA}/dump.rdb;"
-                                      " rm -r /run/redis-ha/redis /run/redis-ha/status")
+        backup_cluster.node(name).run(
+            f"echo damaged on {name} >{DATA}/dump.rdb;" " rm -r /run/redis-ha/redis /run/redis-ha/status"
+        )
     backup_cluster.pcs("resource", "enable", "redis-clone")
-    backup_cluster.wait(lambda: all(backup_cluster.exit_reason(name, "start") for name in names), 90,
-                        "the starts have failed")
+    backup_cluster.wait(
+        lambda: all(backup_cluster.exit_reason(name, "start") for name in names), 90, "the starts have failed"
+    )
     backup_cluster.settle()
 
 
@@ -373,19 +427,32 @@ def test_a_disabled_resource_is_enabled_after_confirmation(backup_cluster):
 def test_an_interrupted_restore_waits_until_the_other_nodes_have_kept_their_files(backup_cluster):
     path = backup_cluster.make_backup()
     backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
-    result = backup_cluster.command_with_fault("n1", ["restore", path], "is primary and accepts",
-                                               lambda pid: backup_cluster.node("n1").run(["kill", "-TERM", pid]))
+    result = backup_cluster.command_with_fault(
+        "n1",
+        ["restore", path],
+        "is primary and accepts",
+        lambda pid: backup_cluster.node("n1").run(["kill", "-TERM", pid]),
+    )
     assert result.returncode == 2 and "did not confirm" not in result.stdout
     assert [backup_cluster.preserved_values(name) for name in NODES] == [["modified"]] * 3
 
 
 def test_an_expired_request_moves_no_files(backup_cluster):
-    backup_cluster.node("n1").run(["cibadmin", "--create", "--scope", "constraints", "--xml-text", """
+    backup_cluster.node("n1").run(
+        [
+            "cibadmin",
+            "--create",
+            "--scope",
+            "constraints",
+            "--xml-text",
+            """
         <rsc_location id="redis-restart" rsc="redis-clone">
         <rule id="redis-restart-rule" score="-INFINITY" boolean-op="and" role="Promoted">
         <expression id="redis-restart-set-aside-1" attribute="#uname" operation="ne" value="n1"/>
         <date_expression id="redis-restart-by-n1" operation="lt" end="2020-01-01T00:00:00Z"/>
-        </rule></rsc_location>"""])
+        </rule></rsc_location>""",
+        ]
+    )
     try:
         backup_cluster.pcs("resource", "ban", "redis-clone", "n3", "--wait=90", timeout=120)
         backup_cluster.pcs("resource", "clear", "redis-clone")
@@ -416,8 +483,10 @@ def test_a_killed_restore_can_be_repeated_at_once(backup_cluster):
     path = backup_cluster.make_backup()
 
     def kill_after_stop(pid):
-        backup_cluster.node("n1").run(f"kill -CONT {pid}; while pidof redis-server; do sleep 0.01; done;"
-                                      f" kill -KILL {pid}")
+        backup_cluster.node("n1").run(
+            f"kill -CONT {pid}; while pidof redis-server; do sleep 0.01; done;" f" kill -KILL {pid}"
+        )
+
     backup_cluster.command_with_fault("n1", ["restore", path], "Stopping Redis", kill_after_stop)
     backup_cluster.wait(lambda: not backup_cluster.roles(), 60, "Pacemaker has stopped all servers")
     assert backup_cluster.command("n1", "restore", path).returncode == 0
@@ -426,13 +495,18 @@ def test_a_killed_restore_can_be_repeated_at_once(backup_cluster):
 
 # Settings and privileges
 
+
 def test_an_interrupted_restore_changes_no_setting(backup_cluster):
     """The command is killed as soon as its constraint bans all nodes."""
     path, settings = backup_cluster.make_backup(), backup_cluster.settings()
-    backup_cluster.node("n1").write("/usr/local/sbin/cibadmin", """#!/bin/sh
+    backup_cluster.node("n1").write(
+        "/usr/local/sbin/cibadmin",
+        """#!/bin/sh
 case "$*" in *'operation="ne"'*) kill -KILL $PPID; exit 1;; esac
 exec /usr/sbin/cibadmin "$@"
-""", 0o755)
+""",
+        0o755,
+    )
     try:
         assert backup_cluster.command("n1", "restore", path).returncode not in (0, 1, 2)
     finally:
@@ -444,8 +518,25 @@ exec /usr/sbin/cibadmin "$@"
 def test_root_opens_the_file_once_and_does_not_run_redis_programs(backup_cluster):
     path = backup_cluster.make_backup()
     node = backup_cluster.node("n1")
-    node.run(["strace", "-f", "-y", "-s", "200", "-o", "/tmp/trace", "-e", "trace=execve,setresuid,openat,bind",
-              "redis-ha", "restore", path], input="no\n", check=False, timeout=120)
+    node.run(
+        [
+            "strace",
+            "-f",
+            "-y",
+            "-s",
+            "200",
+            "-o",
+            "/tmp/trace",
+            "-e",
+            "trace=execve,setresuid,openat,bind",
+            "redis-ha",
+            "restore",
+            path,
+        ],
+        input="no\n",
+        check=False,
+        timeout=120,
+    )
     lines = node.read("/tmp/trace").splitlines()
     uid = node.output(["id", "-u", SERVER])
     unprivileged = {line.split()[0] for line in lines if f"setresuid({uid}, {uid}, {uid}" in line}
@@ -461,8 +552,10 @@ def test_root_opens_the_file_once_and_does_not_run_redis_programs(backup_cluster
 def test_a_link_of_another_user_does_not_reveal_a_file_of_root(backup_cluster, link):
     node, own = backup_cluster.node("n1"), f"{BACKUPS}/theirs"
     secret = f"{BACKUPS}/root-only"
-    node.run(f"p={backup_cluster.make_backup()}; chmod 755 {BACKUPS}; mkdir -m 700 {secret}; mv $p {secret}/x.rdb;"
-             f" install -d -o redis {own}")
+    node.run(
+        f"p={backup_cluster.make_backup()}; chmod 755 {BACKUPS}; mkdir -m 700 {secret}; mv $p {secret}/x.rdb;"
+        f" install -d -o redis {own}"
+    )
     if link == "hard":
         node.run(f"ln {secret}/x.rdb {own}/x.rdb")
     else:
@@ -473,8 +566,10 @@ def test_a_link_of_another_user_does_not_reveal_a_file_of_root(backup_cluster, l
 
 def test_files_in_another_users_directory_can_be_restored(backup_cluster):
     node, path = backup_cluster.node("n1"), backup_cluster.make_backup()
-    node.run(f"cd {BACKUPS}; chown backup .; install -o backup -m 600 {path} own.rdb;"
-             " runuser -u backup -- ln -s own.rdb latest.rdb; mkfifo fifo.rdb")
+    node.run(
+        f"cd {BACKUPS}; chown backup .; install -o backup -m 600 {path} own.rdb;"
+        " runuser -u backup -- ln -s own.rdb latest.rdb; mkfifo fifo.rdb"
+    )
     for name in (path, f"{BACKUPS}/latest.rdb"):
         assert "to continue" in backup_cluster.command("n1", "restore", name, answer="no\n").stdout
     assert "not a regular file" in backup_cluster.command("n1", "restore", f"{BACKUPS}/fifo.rdb").stderr

@@ -98,18 +98,21 @@ def test_one_run_creates_the_cluster_and_a_second_changes_nothing(playbook):
     assert playbook.on_all(f"grep -rls {SECRET} /var/log /var/lib/pacemaker /tmp /run/ansible-redis-ha") == [""] * 3
 
 
-@pytest.mark.parametrize("failure, arguments", [
-    ("--limit", {"options": "--limit n1"}),
-    ("must be one of", {"redis_ha_profile": "quick"}),
-    ("differs from", {"redis_ha_password": SECRET}),
-    ("existing address", {"redis_ha_vip": "192.0.2.99/24"}),
-    ("cannot be renamed", {"redis_ha_node_name": "other-{{ inventory_hostname }}"}),
-    ("must be a memory value", {"redis_ha_settings": ["maxmemory plenty"]}),
-    ("the user app has no password", {"redis_ha_settings": ["user app on"]}),
-    ("the user app has no password", {"redis_ha_settings": ["user other on nopass", "USER app on ~* +@all"]}),
-    ("must not contain dir,", {"redis_ha_settings": ["hz 10\n DIR\t/tmp"]}),
-    ("must not contain user default,", {"redis_ha_settings": [f"user  default on >{SECRET}"]}),
-])
+@pytest.mark.parametrize(
+    "failure, arguments",
+    [
+        ("--limit", {"options": "--limit n1"}),
+        ("must be one of", {"redis_ha_profile": "quick"}),
+        ("differs from", {"redis_ha_password": SECRET}),
+        ("existing address", {"redis_ha_vip": "192.0.2.99/24"}),
+        ("cannot be renamed", {"redis_ha_node_name": "other-{{ inventory_hostname }}"}),
+        ("must be a memory value", {"redis_ha_settings": ["maxmemory plenty"]}),
+        ("the user app has no password", {"redis_ha_settings": ["user app on"]}),
+        ("the user app has no password", {"redis_ha_settings": ["user other on nopass", "USER app on ~* +@all"]}),
+        ("must not contain dir,", {"redis_ha_settings": ["hz 10\n DIR\t/tmp"]}),
+        ("must not contain user default,", {"redis_ha_settings": [f"user  default on >{SECRET}"]}),
+    ],
+)
 def test_bad_input_changes_nothing(playbook, failure, arguments):
     assert playbook.run(failure=failure, **arguments) == 0
 
@@ -169,14 +172,20 @@ def test_changed_settings_are_applied(playbook):
 
 def test_other_resources_of_an_existing_cluster_are_untouched(playbook):
     """Replaces Redis with another service, and then lets the role add Redis again."""
-    playbook.first.run("pcs resource disable floating-ip-clone haproxy-clone sentinel-clone redis-clone --wait=120"
-                       " && for id in floating-ip haproxy sentinel redis; do pcs resource delete $id-clone; done"
-                       " && pcs resource create other ocf:heartbeat:Dummy meta resource-stickiness=100 --wait=60",
-                       timeout=RUN_TIMEOUT)
-    playbook.on_all("rm -rf /var/lib/redis/* /var/lib/redis-ha/* /run/redis-ha/* /etc/redis-ha;"
-                    "crm_attribute --node $(hostname) --name redis-epoch --delete")
-    others = ("cibadmin -Q --xpath \"//primitive[@id='other']\"; cibadmin -Q -o crm_config; pidof corosync;"
-              "stat -c '%n %y' /etc/corosync/* /etc/haproxy/haproxy.cfg /run/resource-agents/Dummy-*")
+    playbook.first.run(
+        "pcs resource disable floating-ip-clone haproxy-clone sentinel-clone redis-clone --wait=120"
+        " && for id in floating-ip haproxy sentinel redis; do pcs resource delete $id-clone; done"
+        " && pcs resource create other ocf:heartbeat:Dummy meta resource-stickiness=100 --wait=60",
+        timeout=RUN_TIMEOUT,
+    )
+    playbook.on_all(
+        "rm -rf /var/lib/redis/* /var/lib/redis-ha/* /run/redis-ha/* /etc/redis-ha;"
+        "crm_attribute --node $(hostname) --name redis-epoch --delete"
+    )
+    others = (
+        "cibadmin -Q --xpath \"//primitive[@id='other']\"; cibadmin -Q -o crm_config; pidof corosync;"
+        "stat -c '%n %y' /etc/corosync/* /etc/haproxy/haproxy.cfg /run/resource-agents/Dummy-*"
+    )
     before = playbook.on_all(others)
     assert "Dummy-other" in "".join(before)
     playbook.variables.update(redis_ha_vrrp=False, redis_ha_voters=["n1"])

@@ -53,8 +53,11 @@ def test_a_dead_primary_is_replaced_once_it_is_known_to_be_off(machines):
     with machines.writers():
         machines.lab.set_fencing(fails=True)
         machines.hosts[name].power_off()
-        machines.lab.wait(lambda: machines.member().crm_mon().find("nodes/node[@unclean='true']") is not None, 60,
-                          "the node is unclean")
+        machines.lab.wait(
+            lambda: machines.member().crm_mon().find("nodes/node[@unclean='true']") is not None,
+            60,
+            "the node is unclean",
+        )
         assert_refused(machines, f"differs in {name}.")
         machines.hosts[new := next(NEW_NAMES)] = machines.spare()
         old = machines.remove(name)
@@ -91,7 +94,10 @@ def test_a_running_primary_stays_fenceable_while_it_is_replaced_under_its_name(m
 
     name, before = machines.primary(), devices()
     machines.write_inventory()
-    mistyped = {**machines.variables["redis_ha_fence_devices"], f"fence-{name}": f"fence_mistyped pcmk_host_list={name}"}
+    mistyped = {
+        **machines.variables["redis_ha_fence_devices"],
+        f"fence-{name}": f"fence_mistyped pcmk_host_list={name}",
+    }
     machines.playbook.run(failure="fence_mistyped", redis_ha_fence_devices=mistyped)
     assert devices() == before
     with machines.writers():
@@ -154,7 +160,12 @@ def test_the_manual_guide_works_without_pcsd(machines, package):
 def wait_complete(machines):
     def is_complete():
         status, count = machines.status(), len(machines.hosts)
-        return (status["state"], status["replicas_linked"], status["replicas_required"]) == ("ok", count - 1, count // 2)
+        return (status["state"], status["replicas_linked"], status["replicas_required"]) == (
+            "ok",
+            count - 1,
+            count // 2,
+        )
+
     machines.lab.wait(is_complete, 180, "all servers count", every=1)
 
 
@@ -165,12 +176,17 @@ def test_a_running_primary_that_holds_the_virtual_ip_is_replaced_without_a_resta
         machines.member().run(["redis-ha", "switchover", name], timeout=180)
     machines.hosts[new := next(NEW_NAMES)] = machines.spare()
     old = machines.remove(name)
-    before = {name: machine.output("pgrep --oldest redis-server") for name, machine in machines.hosts.items() if name != new}
+    before = {
+        name: machine.output("pgrep --oldest redis-server") for name, machine in machines.hosts.items() if name != new
+    }
     with machines.writers() as observer:
         machines.apply()
     assert observer.verdict.lost_acknowledged == []
     assert before.items() <= server_processes(machines).items()
-    assert old.run("systemctl is-enabled corosync pacemaker; pidof corosync redis-server", check=False).stdout == "disabled\n" * 2
+    assert (
+        old.run("systemctl is-enabled corosync pacemaker; pidof corosync redis-server", check=False).stdout
+        == "disabled\n" * 2
+    )
 
 
 @with_profile("standard")

@@ -32,7 +32,9 @@ class Rotation:
         del self.playbook.variables["redis_ha_old_password"]
 
     def cli(self, password, host, *command):
-        return self.lab.client.run(["redis-cli", "-h", host, *command], env={"REDISCLI_AUTH": password}, check=False).stdout
+        return self.lab.client.run(
+            ["redis-cli", "-h", host, *command], env={"REDISCLI_AUTH": password}, check=False
+        ).stdout
 
     def answers(self, password):
         """Returns the set of answers to the question whether a server, or the virtual IP, accepts the password."""
@@ -47,7 +49,10 @@ class Rotation:
 
     def info(self, name, field):
         replies = (self.cli(password, self.lab.node(name).address, "INFO", "server") for password in (self.old, NEW))
-        return next((line.partition(":")[2] for reply in replies for line in reply.split() if line.startswith(f"{field}:")), None)
+        return next(
+            (line.partition(":")[2] for reply in replies for line in reply.split() if line.startswith(f"{field}:")),
+            None,
+        )
 
     def wait_ok(self):
         self.lab.wait(lambda: self.status()["state"] == "ok", 120, "the state is OK")
@@ -67,12 +72,18 @@ class Rotation:
         file = self.playbook.directory / "client-password"
         file.write_text(f"{password}\n")
         servers = [self.run_id(node.name) for node in self.lab.nodes]
-        with Visits(self.lab.client, (self.playbook.vip, 6380), (self.playbook.vip, 6381), file, visitors=1, guests=1) as visits:
+        with Visits(
+            self.lab.client, (self.playbook.vip, 6380), (self.playbook.vip, 6381), file, visitors=1, guests=1
+        ) as visits:
             visits.wait_served()
             yield
             visits.wait_served()
             report = visits.finish()
-        assert [list(report[kind]) for kind in ("visitors", "guests", "reader")] == [["served"], ["answered"], ["read"]], report
+        assert [list(report[kind]) for kind in ("visitors", "guests", "reader")] == [
+            ["served"],
+            ["answered"],
+            ["read"],
+        ], report
         assert [self.run_id(node.name) for node in self.lab.nodes] == servers
 
     def assert_old_is_gone(self):
@@ -86,17 +97,21 @@ class Rotation:
 @pytest.fixture
 def deploy(pytestconfig, package, tmp_path):
     with undeployed_cluster(pytestconfig, "rotation", bare=True, install_dir=None) as cluster:
+
         def create(**variables):
             playbook = Playbook(cluster.lab, tmp_path, package)
             playbook.variables.update(variables)
             return Rotation(playbook)
+
         yield create
 
 
 def test_an_interrupted_change_is_completed_although_servers_restart(deploy):
     rotation = deploy(redis_ha_profile="fast")
     playbook = rotation.playbook
-    assert playbook.run(failure="redis_ha_old_password", redis_ha_password=NEW, redis_ha_old_password=PASSWORD + "x") == 0
+    assert (
+        playbook.run(failure="redis_ha_old_password", redis_ha_password=NEW, redis_ha_old_password=PASSWORD + "x") == 0
+    )
     rotation.name_both()
     assert playbook.preview() > 0
     assert rotation.answers(NEW) == {False}

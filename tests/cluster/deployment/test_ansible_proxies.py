@@ -25,15 +25,18 @@ def holder(machines):
 
 def redis_state(machines):
     """Returns what no change of a proxy node may change."""
-    return machines.primary(), [machine.output("pgrep --oldest redis-server") for machine in machines.hosts.values()
-                                if not machine.is_proxy]
+    return machines.primary(), [
+        machine.output("pgrep --oldest redis-server") for machine in machines.hosts.values() if not machine.is_proxy
+    ]
 
 
 def apply_under_writers(machines, report_figure, what):
     before = redis_state(machines)
     with machines.writers() as observer:
         machines.apply()
-    report_figure(f"role, {machines.variables['redis_ha_profile']}, {what}: {observer.verdict.longest_gap('plain'):.2f} s without writes")
+    report_figure(
+        f"role, {machines.variables['redis_ha_profile']}, {what}: {observer.verdict.longest_gap('plain'):.2f} s without writes"
+    )
     assert (redis_state(machines), observer.verdict.lost_acknowledged) == (before, [])
     assert machines.member().crm_mon().findall("failures/failure") == []
 
@@ -87,8 +90,12 @@ def test_the_settings_and_the_password_are_changed(machines):
         machines.apply()
     assert str(100 << 20) in "".join(machines.playbook.on_all("redis-cli CONFIG GET maxmemory"))
     for machine in machines.hosts.values():
-        assert (machine.run("systemctl is-enabled redis-ha-backup.timer", check=False).returncode == 0) != machine.is_proxy
-    variables.update(redis_ha_old_password=variables["redis_ha_password"], redis_ha_password=variables["redis_ha_password"] + "2")
+        assert (
+            machine.run("systemctl is-enabled redis-ha-backup.timer", check=False).returncode == 0
+        ) != machine.is_proxy
+    variables.update(
+        redis_ha_old_password=variables["redis_ha_password"], redis_ha_password=variables["redis_ha_password"] + "2"
+    )
     machines.apply()
     with machines.writers():
         del variables["redis_ha_old_password"]
@@ -106,7 +113,11 @@ def test_the_manual_guide_adds_a_proxy(machines, package):
         machines.member().run(f"pcs stonith create fence-{name} fence_lab plug={machine.name} pcmk_host_list={name}")
         exchange_nodes(members, new=(name, machine))
         machines.hosts[name] = machine
-        machines.lab.wait(lambda: [proxy["state"] for proxy in machines.status()["proxies"]] == ["up"] * 3, 120, "three proxies are up")
+        machines.lab.wait(
+            lambda: [proxy["state"] for proxy in machines.status()["proxies"]] == ["up"] * 3,
+            120,
+            "three proxies are up",
+        )
         machines.member().run("crm_resource --wait --timeout=60", timeout=90)
     machines.assert_matches_inventory()
 
@@ -118,7 +129,9 @@ def test_the_active_proxy_is_replaced_while_it_runs(machines, report_figure):
     apply_under_writers(machines, report_figure, "the active proxy is replaced")
 
 
-def test_a_proxy_is_replaced_with_tls_in_synchronous_mode(pytestconfig, role_clusters, package, tmp_path, report_figure):
+def test_a_proxy_is_replaced_with_tls_in_synchronous_mode(
+    pytestconfig, role_clusters, package, tmp_path, report_figure
+):
     role_clusters.close()
     with role_cluster(pytestconfig, tmp_path, package, "durable", machines=3, proxies=3) as machines:
         directory = machines.playbook.directory / "tls"

@@ -27,8 +27,14 @@ class Certificates:
         chain, key = renewal(self.authority, fault)
         (self.directory / "redis.crt").write_text(chain)
         (self.directory / "redis.key").write_text(key)
-        subprocess.run(["ansible-vault", "encrypt", self.directory / "redis.key"], env=self.playbook.env, check=True,
-                       stdin=subprocess.DEVNULL, capture_output=True, timeout=60)
+        subprocess.run(
+            ["ansible-vault", "encrypt", self.directory / "redis.key"],
+            env=self.playbook.env,
+            check=True,
+            stdin=subprocess.DEVNULL,
+            capture_output=True,
+            timeout=60,
+        )
         changes = self.playbook.run(failure=failure)
         assert key.splitlines()[1] not in self.playbook.output
         assert base64.b64encode(key.encode()).decode()[60:120] not in self.playbook.output
@@ -45,8 +51,10 @@ def test_cluster_is_created_with_tls_and_renewed(pytestconfig, package, tmp_path
         assert playbook.on_all(f"ls -d {TLS_DIR} /usr/sbin/redis-ha") == [""] * 3
 
         assert certificates.run() > 0
-        assert playbook.on_all(f"cd {TLS_DIR} && stat -c '%n %U:%G %a' *") == [
-            "ca.crt root:root 644\nredis.crt root:root 644\nredis.crt.key root:redis 640\n"] * 3
+        assert (
+            playbook.on_all(f"cd {TLS_DIR} && stat -c '%n %U:%G %a' *")
+            == ["ca.crt root:root 644\nredis.crt root:root 644\nredis.crt.key root:redis 640\n"] * 3
+        )
         cluster = TlsCluster(machines.lab, ConfigFiles(tmp_path, playbook.vip, PASSWORD))
         cluster.fetch_certificates()
         assert cluster.via_vip("SET", "greeting", "hello") == "OK"
@@ -54,7 +62,9 @@ def test_cluster_is_created_with_tls_and_renewed(pytestconfig, package, tmp_path
 
         servers = playbook.on_all("pidof redis-server")
         assert certificates.run() == 3
-        assert cluster.all_serve_serial(playbook.first.run(f"openssl x509 -noout -serial -in {TLS_DIR}/redis.crt").stdout)
+        assert cluster.all_serve_serial(
+            playbook.first.run(f"openssl x509 -noout -serial -in {TLS_DIR}/redis.crt").stdout
+        )
         assert playbook.on_all("pidof redis-server") == servers
 
         certificates.authority = Authority(certificates.directory)

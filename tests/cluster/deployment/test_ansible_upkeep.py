@@ -33,7 +33,9 @@ def deployed(config, package, home, profile):
         playbook.run()
         password_file = lab.state_dir.path / "password"
         password_file.write_text(PASSWORD)
-        yield playbook, RoleCluster(lab, SimpleNamespace(vip=playbook.vip, password=PASSWORD, password_file=password_file))
+        yield playbook, RoleCluster(
+            lab, SimpleNamespace(vip=playbook.vip, password=PASSWORD, password_file=password_file)
+        )
 
 
 def timer_state(node):
@@ -59,8 +61,10 @@ def test_updated_programs_are_restarted_one_node_at_a_time(pytestconfig, package
         # An earlier run was killed while a Sentinel or HAProxy was stopped, and has left its constraint.
         first = cluster.replicas()[0]
         banned = "cibadmin -Q --xpath \"//rsc_location[@id='redis-restart'][@rsc!='redis-clone']\""
-        playbook.first.run(f"redis-ha restart --updated {first} & until {banned}; do kill -0 $! || exit; done; kill -KILL $!",
-                           timeout=300)
+        playbook.first.run(
+            f"redis-ha restart --updated {first} & until {banned}; do kill -0 $! || exit; done; kill -KILL $!",
+            timeout=300,
+        )
         assert primary == cluster.promoted()
         restarted = cluster.run_id(first)
 
@@ -68,7 +72,9 @@ def test_updated_programs_are_restarted_one_node_at_a_time(pytestconfig, package
         assert not any(map(outdated_processes, nodes))
         assert cluster.run_id(first) == restarted
         assert "restart" not in cluster.configuration()["constraints"]
-        counters = re.findall(r"^redis_ha_(failovers|switchovers)_total\S+ (\d+)", playbook.first.output("redis-ha metrics"), re.M)
+        counters = re.findall(
+            r"^redis_ha_(failovers|switchovers)_total\S+ (\d+)", playbook.first.output("redis-ha metrics"), re.M
+        )
         assert counters == [("failovers", "0"), ("switchovers", "1")]
         verdict = observer.finish()
         assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
@@ -95,12 +101,16 @@ def test_backups_are_scheduled_and_survive_the_loss_of_a_node(pytestconfig, pack
         assert "redis-ha" not in verified.stdout + verified.stderr
         first.run("\n".join(commands(BACKUP_GUIDE, "Schedule backups")))
         assert timer_state(first) == ["enabled", "active"]
-        first.run(f"systemctl start {SERVICE} || {{ journalctl -u {SERVICE} | tail -5 | tr '\\n' ' ' >&2; false; }}", timeout=120)
+        first.run(
+            f"systemctl start {SERVICE} || {{ journalctl -u {SERVICE} | tail -5 | tr '\\n' ' ' >&2; false; }}",
+            timeout=120,
+        )
         assert len(backups(first, "/var/backups/redis")) == 1
 
         assert playbook.run(failure="expected a future calendar event", redis_ha_backup_schedule="often") == 0
-        playbook.variables.update(redis_ha_backup_schedule="*:*:0/20", redis_ha_backup_directory=directory,
-                                  redis_ha_backup_keep=1)
+        playbook.variables.update(
+            redis_ha_backup_schedule="*:*:0/20", redis_ha_backup_directory=directory, redis_ha_backup_keep=1
+        )
         assert playbook.preview() > 0
         assert timer_state(nodes[1]) == ["disabled", "inactive"]
         assert playbook.run() > 0
@@ -113,8 +123,11 @@ def test_backups_are_scheduled_and_survive_the_loss_of_a_node(pytestconfig, pack
         cluster.wait_promoted_elsewhere(lost.name, 90)
         for node in others:
             old = set(backups(node, directory))
-            cluster.wait(lambda: len(names := backups(node, directory)) == 1 and not old & set(names), 180,
-                         f"a new backup has replaced the old one on {node.name}")
+            cluster.wait(
+                lambda: len(names := backups(node, directory)) == 1 and not old & set(names),
+                180,
+                f"a new backup has replaced the old one on {node.name}",
+            )
             assert "\nredis_ha_last_backup_time_seconds{" in node.output("redis-ha metrics")
         if lost not in cluster.lab.nodes_on():
             lost.power_on()

@@ -74,8 +74,10 @@ def test_node_by_node_upgrade_loses_no_write(stack, tool, report_figure):
             wait_until_ok(stack, name)
         verdict = observer.finish()
     assert (verdict.lost_acknowledged, verdict.lost_confirmed, verdict.two_at_once) == ([], [], [])
-    report_figure(f"longest write gap with {tool}: {verdict.longest_gap('plain'):.2f} s, "
-                  f"{verdict.acknowledged} writes acknowledged")
+    report_figure(
+        f"longest write gap with {tool}: {verdict.longest_gap('plain'):.2f} s, "
+        f"{verdict.acknowledged} writes acknowledged"
+    )
 
 
 @pytest.mark.parametrize("everywhere", [False, True], ids=["primary", "all"])
@@ -97,8 +99,9 @@ def test_stopping_corosync_in_maintenance_mode_stops_writes_until_it_is_started(
         assert not any(accepts_writes(stack, name) for name in stack.names)
 
         run_together(stack, stopped, "pcs cluster start")
-        stack.wait(lambda: any(accepts_writes(stack, name) for name in stack.names), 90,
-                   "writes resume in maintenance mode")
+        stack.wait(
+            lambda: any(accepts_writes(stack, name) for name in stack.names), 90, "writes resume in maintenance mode"
+        )
         stack.lab.wait_online()
     stack.wait_healthy()
     assert [stack.run_id(name) for name in stack.names] == servers, "a server was restarted"

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Deploys the crmsh example on nodes where Redis is already in use.
 
-     n1                n2                          n3
-                       Redis, started manually,    Redis, started manually,
-                       primary, with data <------- replicates from n2 by host name
-        +-- crm configure load update cluster.crm --+
+n1                n2                          n3
+                  Redis, started manually,    Redis, started manually,
+                  primary, with data <------- replicates from n2 by host name
+   +-- crm configure load update cluster.crm --+
 """
 
 import time

@@ -8,12 +8,23 @@ from cluster.helpers.ledger import Ledger
 from cluster.helpers.load import full_syncs
 from cluster.helpers.other_servers import PREFIX, copy_server
 from cluster.helpers.setup_cluster import TOKEN
-from cluster.helpers.site_outage import DiskCluster, assert_nothing_lost, boot, damage, is_set_aside, kept, power_failure, rewrite
+from cluster.helpers.site_outage import (
+    DiskCluster,
+    assert_nothing_lost,
+    boot,
+    damage,
+    is_set_aside,
+    kept,
+    power_failure,
+    rewrite,
+)
 from cluster.helpers.topologies import wait_ok
 
 
 def pytest_generate_tests(metafunc):
-    metafunc.parametrize("server", [pytest.param(path, id=path.parents[1].name) for path in metafunc.config.getoption("--server")])
+    metafunc.parametrize(
+        "server", [pytest.param(path, id=path.parents[1].name) for path in metafunc.config.getoption("--server")]
+    )
 
 
 @pytest.fixture

@@ -174,14 +174,23 @@ def snapshot(node, names=None):
     An action is a tuple of node, operation and call ID. `names` selects the resources.
     """
     cib = ElementTree.fromstring(node.output(["cibadmin", "--query"]))
-    config = {element.get("id"): ElementTree.tostring(element).strip()
-              for path in CONFIG_PATHS for element in cib.iterfind(f"configuration/{path}")}
-    names = names or {primitive.get("id") for primitive in cib.iterfind("configuration/resources//primitive")
-                      if primitive.get("class") != "stonith"}
-    actions = {(member.get("uname"), operation.get("id"), operation.get("call-id"))
-               for member in cib.iterfind("status/node_state")
-               for resource in member.iterfind(".//lrm_resource") if resource.get("id").split(":")[0] in names
-               for operation in resource.iterfind("lrm_rsc_op")}
+    config = {
+        element.get("id"): ElementTree.tostring(element).strip()
+        for path in CONFIG_PATHS
+        for element in cib.iterfind(f"configuration/{path}")
+    }
+    names = names or {
+        primitive.get("id")
+        for primitive in cib.iterfind("configuration/resources//primitive")
+        if primitive.get("class") != "stonith"
+    }
+    actions = {
+        (member.get("uname"), operation.get("id"), operation.get("call-id"))
+        for member in cib.iterfind("status/node_state")
+        for resource in member.iterfind(".//lrm_resource")
+        if resource.get("id").split(":")[0] in names
+        for operation in resource.iterfind("lrm_rsc_op")
+    }
     return config, names, actions
 
 
@@ -232,8 +241,9 @@ def test_existing_services_are_not_disturbed(pytestconfig, tmp_path, guide):
             first.run(switchover)
             old = lab.wait(lambda: healthy_primary(lab, expected_errors), 60, "the switchover is complete")
             lab.node(old).run("kill -KILL $(pidof redis-server)")
-            new = lab.wait(lambda: (name := healthy_primary(lab, expected_errors)) != old and name, 60,
-                           "the failover is complete")
+            new = lab.wait(
+                lambda: (name := healthy_primary(lab, expected_errors)) != old and name, 60, "the failover is complete"
+            )
             victim = next(node for node in lab.nodes if f" {address}/" not in node.output("ip -brief address"))
             if new != victim.name:
                 first.run(f"{switchover} {victim.name}")
@@ -266,9 +276,13 @@ def test_second_resource_in_an_opt_in_cluster(pytestconfig):
             resources = read_status(lab)["resources"]
             (resource,) = (resource for resource in resources if resource["resource"] == name)
             return resource["primary"] and resource["replicas_linked"]
+
         lab.wait(lambda: connected_replicas("second") == 1, 90, "the second resource has a primary and a replica")
         assert connected_replicas("redis") == 2
-        lab.wait(lambda: role_at_read_only_vip(lab, setup.password, 6390) == "slave", 60,
-                 "the read-only virtual IP runs on that replica")
+        lab.wait(
+            lambda: role_at_read_only_vip(lab, setup.password, 6390) == "slave",
+            60,
+            "the read-only virtual IP runs on that replica",
+        )
         after, _, _ = snapshot(first)
         assert before == {name: after.get(name) for name in before}

@@ -28,14 +28,18 @@ class FiveNodes(Cluster):
             lab.node("n1").write(f"/tmp/five-nodes/{name}", example.text(name))
         for node in lab.nodes:
             example.install(node)
-        (command,) = {"pcs": documents.commands(README, "Deploy"),
-                      "crmsh": [documents.inline_command(README, "crm configure load update cluster.crm")]}[tool]
+        (command,) = {
+            "pcs": documents.commands(README, "Deploy"),
+            "crmsh": [documents.inline_command(README, "crm configure load update cluster.crm")],
+        }[tool]
         lab.node("n1").run(f"cd /tmp/five-nodes && {command}", timeout=300)
 
     def bans(self, node):
         constraints = ElementTree.fromstring(self.node("n1").output("cibadmin --query --scope constraints"))
-        return {(ban.get("rsc"), ban.get("score"), ban.get("resource-discovery"))
-                for ban in constraints.iterfind(f"rsc_location[@node='{node}']")}
+        return {
+            (ban.get("rsc"), ban.get("score"), ban.get("resource-discovery"))
+            for ban in constraints.iterfind(f"rsc_location[@node='{node}']")
+        }
 
 
 @pytest.mark.parametrize("tool", ["pcs", "crmsh"])
@@ -44,7 +48,9 @@ def test_the_example_serves_clients_and_fails_over(pytestconfig, tmp_path, tool)
         cluster = FiveNodes(lab, tmp_path, tool)
         old = cluster.wait_healthy()
         assert cluster.vip_node() in ("n4", "n5")
-        cluster.wait(lambda: set(cluster.sentinel_master_field("quorum").values()) == {"2"}, 60, "Sentinel's quorum is 2")
+        cluster.wait(
+            lambda: set(cluster.sentinel_master_field("quorum").values()) == {"2"}, 60, "Sentinel's quorum is 2"
+        )
         assert cluster.failures() == []
 
         cluster.via_vip("SET", "old", "data")
@@ -79,8 +85,11 @@ def test_setup_accepts_proxies_once_they_have_no_vote(pytestconfig):
         for node in lab.nodes:
             node.run(["sed", "-i", "/name: n[45]$/a quorum_votes: 0", COROSYNC_CONF])
         first.run(reload)
-        lab.wait(lambda: all(re.search(r"^Quorum: +2\b", node.output("corosync-quorumtool -s"), re.M) for node in lab.nodes),
-                 30, "two servers are a quorum")
+        lab.wait(
+            lambda: all(re.search(r"^Quorum: +2\b", node.output("corosync-quorumtool -s"), re.M) for node in lab.nodes),
+            30,
+            "two servers are a quorum",
+        )
 
         assert try_setup(first).returncode == 0
         assert_refused(lab.node("n4"), "", "on a server")

@@ -20,26 +20,34 @@ GUIDE_TITLE = (TOP / GUIDE).read_text().splitlines()[0].removeprefix("# ").repla
 PASSWORD = "existing-password"
 ENV = {"REDISCLI_AUTH": PASSWORD}
 CREATE_VIP = "pcs resource create floating-ip ocf:heartbeat:IPaddr2 ip={address} cidr_netmask=24\n"
-OLD_RESOURCES = ("pcs resource create redis ocf:heartbeat:redis config={config}"
-                 " promotable notify=true interleave=true\n" + CREATE_VIP)
+OLD_RESOURCES = (
+    "pcs resource create redis ocf:heartbeat:redis config={config}"
+    " promotable notify=true interleave=true\n" + CREATE_VIP
+)
 CONSTRAINTS = """pcs constraint colocation add floating-ip with Promoted redis-clone
 pcs constraint order promote redis-clone then start floating-ip
 """
 # https://github.com/ClusterLabs/pcs/issues/244
 # Without notify=true, the old agent never points the replicas to the primary.
-GROUPED = "pcs resource create p_redis ocf:heartbeat:redis promotable\n" + CREATE_VIP + """\
+GROUPED = (
+    "pcs resource create p_redis ocf:heartbeat:redis promotable\n"
+    + CREATE_VIP
+    + """\
 pcs resource group add vip_group floating-ip
 pcs constraint colocation add vip_group with Promoted p_redis-clone
 pcs constraint order promote p_redis-clone then start vip_group
 """
+)
 
 
 @pytest.fixture
 def lab(pytestconfig):
     with new_lab(pytestconfig, "heartbeat") as lab:
         for node in lab.nodes:
-            node.run(f"sed -i 's/^bind .*/bind * -::*/' /etc/redis/redis.conf; "
-                     f"printf 'requirepass {PASSWORD}\\nmasterauth {PASSWORD}\\n' >>/etc/redis/redis.conf")
+            node.run(
+                f"sed -i 's/^bind .*/bind * -::*/' /etc/redis/redis.conf; "
+                f"printf 'requirepass {PASSWORD}\\nmasterauth {PASSWORD}\\n' >>/etc/redis/redis.conf"
+            )
         lab.address = lab.node("n1").address.removesuffix("1") + "100"
         yield lab
 
@@ -50,8 +58,11 @@ def deploy_old_agent(lab, script, config="/etc/redis/redis.conf", links=2):
     # pcs replaces the whole configuration, which could erase the property in which the old agent records the primary.
     lab.node("n1").run(f"set -e\npcs property set stonith-enabled=false stop-all-resources=true\n{resources}")
     lab.node("n1").run("crm_attribute --name stop-all-resources --delete")
-    lab.wait(lambda: crm_mon_shows(lab, "* Promoted: [", "IPaddr2):\t Started") and count_connected(lab) == links,
-             90, f"{links} replicas are connected")
+    lab.wait(
+        lambda: crm_mon_shows(lab, "* Promoted: [", "IPaddr2):\t Started") and count_connected(lab) == links,
+        90,
+        f"{links} replicas are connected",
+    )
 
 
 def roles(lab):
@@ -109,11 +120,15 @@ def migrate(lab, observer, overrides=""):
     assert "type=redis" in n1.output(inline_command(GUIDE, "pcs resource config"))
     run_section(n1, "2. Enter maintenance mode", overrides)
     run_section(n1, "3. Replace the resource", overrides)
-    lab.wait(lambda: all(text in status_of(n1) for text in ("Clients can write", "Finding cluster-maintenance")), 30,
-             "redis-ha has found the servers")
+    lab.wait(
+        lambda: all(text in status_of(n1) for text in ("Clients can write", "Finding cluster-maintenance")),
+        30,
+        "redis-ha has found the servers",
+    )
     run_section(n1, "4. Leave maintenance mode", overrides)
-    lab.wait(lambda: n1.run("redis-ha", check=False).returncode == 0 and count_connected(lab) == 2, 60,
-             "the status is OK")
+    lab.wait(
+        lambda: n1.run("redis-ha", check=False).returncode == 0 and count_connected(lab) == 2, 60, "the status is OK"
+    )
     assert primary(lab) == old and server_pids(lab) == before
     for command in commands(GUIDE, "5. Verify the result"):
         output = n1.run(command, check=False).stdout
@@ -137,10 +152,14 @@ def roll_back(lab, overrides=""):
         if history:
             run_section(n1, "8. Restore the old configuration", overrides, slice(-1, None))
         return not history
+
     lab.wait(is_ready, 60, "the old agent has found the servers")
     run_section(n1, "9. Resume with the old agent", overrides, slice(1, None))
-    lab.wait(lambda: crm_mon_shows(lab, f"Promoted: [ {new} ]") and count_connected(lab) == 2, 60,
-             "the old agent manages the servers")
+    lab.wait(
+        lambda: crm_mon_shows(lab, f"Promoted: [ {new} ]") and count_connected(lab) == 2,
+        60,
+        "the old agent manages the servers",
+    )
 
 
 def test_migration_and_rollback_while_clients_write(lab, tmp_path):
@@ -164,11 +183,16 @@ def test_custom_names_a_group_and_replicas_that_never_connected(lab, tmp_path):
 
 def test_virtual_ip_of_an_unmanaged_haproxy_is_not_colocated(lab, tmp_path):
     """No constraint ties the virtual IP to the primary, as in https://github.com/redhat-openstack/astapor/pull/545."""
-    lines = "\n".join(f"    server {node.name} {node.address}:{REDIS} check inter 200ms"
-                      " on-marked-down shutdown-sessions" for node in lab.nodes)
+    lines = "\n".join(
+        f"    server {node.name} {node.address}:{REDIS} check inter 200ms" " on-marked-down shutdown-sessions"
+        for node in lab.nodes
+    )
     for node in lab.nodes:
-        node.write("/etc/haproxy/haproxy.cfg", HAPROXY_CFG + HAPROXY_REDIS.format(password=PASSWORD, servers=lines)
-                   .replace("${CLIENTS_PORT}", str(WRITES)))
+        node.write(
+            "/etc/haproxy/haproxy.cfg",
+            HAPROXY_CFG
+            + HAPROXY_REDIS.format(password=PASSWORD, servers=lines).replace("${CLIENTS_PORT}", str(WRITES)),
+        )
         node.run("mkdir -p /run/haproxy && systemctl start haproxy")
     deploy_old_agent(lab, OLD_RESOURCES)
     with writers(lab, tmp_path, WRITES) as observer:

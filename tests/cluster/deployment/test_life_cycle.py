@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The playbook alone runs a durable cluster with TLS for its whole life, on machines with systemd and fencing.
 
-    n1 n2 n3  ->  the primary dies, and n4 replaces it  ->  n5 and n6 join  ->  the primary and another leave
-              ->  a new password  ->  new packages
+n1 n2 n3  ->  the primary dies, and n4 replaces it  ->  n5 and n6 join  ->  the primary and another leave
+          ->  a new password  ->  new packages
 """
 
 import time
@@ -79,8 +79,10 @@ def update_packages(machines, package):
 
 def redis(machines, command, host=None, password=None):
     files = " ".join(f"{option} {TLS_DIR}/{name}" for option, name in zip(("--cacert", "--cert", "--key"), FILES))
-    return machines.member().output(f"redis-cli --tls {files} -h {host or machines.playbook.vip} {command}",
-                                    env={"REDISCLI_AUTH": password or machines.variables["redis_ha_password"]})
+    return machines.member().output(
+        f"redis-cli --tls {files} -h {host or machines.playbook.vip} {command}",
+        env={"REDISCLI_AUTH": password or machines.variables["redis_ha_password"]},
+    )
 
 
 def test_life_cycle(machines, package, report_figure):
@@ -89,7 +91,9 @@ def test_life_cycle(machines, package, report_figure):
         stage(machines, *arguments)
         observer.wait_writes_after(time.monotonic(), 60)
         gap = max((event["gap"] for event in observer.events if event.get("up") and event["t"] > begun), default=0)
-        report_figure(f"{stage.__name__}: {time.monotonic() - begun:.0f} s, longest write gap after an error {gap:.2f} s")
+        report_figure(
+            f"{stage.__name__}: {time.monotonic() - begun:.0f} s, longest write gap after an error {gap:.2f} s"
+        )
 
     create(machines)
     with machines.writers() as old_clients:
@@ -103,4 +107,6 @@ def test_life_cycle(machines, package, report_figure):
         assert machines.run() == 0
     assert len(old_keys) >= old_clients.verdict.acknowledged
     assert old_keys <= set(redis(machines, "--scan --pattern 'observer:*'").split())
-    report_figure(f"{old_clients.verdict.acknowledged + new_clients.verdict.acknowledged} acknowledged writes, none lost")
+    report_figure(
+        f"{old_clients.verdict.acknowledged + new_clients.verdict.acknowledged} acknowledged writes, none lost"
+    )

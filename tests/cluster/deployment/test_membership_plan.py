@@ -27,24 +27,56 @@ def entry(number):
     return {"name": f"n{number}", "id": number, "address": f"192.0.2.{number}", "votes": int(number < PROXY_A)}
 
 
-def plan(listed, inventory, dead=(), addresses=None, replaced=(), voters=(), wanted_voters=None, wanted_votes=None, **view):
+def plan(
+    listed, inventory, dead=(), addresses=None, replaced=(), voters=(), wanted_voters=None, wanted_votes=None, **view
+):
     """Nodes are given by their numbers. Those that the inventory lacks are named for removal."""
     without_redis = [*voters, *(f"n{each}" for each in listed if each >= PROXY_A)]
-    view = {"nodes": list(map(entry, listed)), "alive": [each for each in listed if each not in dead], "stale": [],
-            "unfenced": [], "without_redis": without_redis, "servers": [f"n{each}" for each in listed if f"n{each}" not in without_redis],
-            "has_quorum": True, "two_node": len(listed) == 2, "has_fencing": True, "replaces_haproxy_cfg": False,
-            "skips_fencing": False, "fence_targets": [None], "is_synchronous": False, "sentinel_quorum": 0,
-            "obstacle": "", "obstacle_to_adding": "", "last_id": 0, "ids_in_file": sorted(listed), **view}
+    view = {
+        "nodes": list(map(entry, listed)),
+        "alive": [each for each in listed if each not in dead],
+        "stale": [],
+        "unfenced": [],
+        "without_redis": without_redis,
+        "servers": [f"n{each}" for each in listed if f"n{each}" not in without_redis],
+        "has_quorum": True,
+        "two_node": len(listed) == 2,
+        "has_fencing": True,
+        "replaces_haproxy_cfg": False,
+        "skips_fencing": False,
+        "fence_targets": [None],
+        "is_synchronous": False,
+        "sentinel_quorum": 0,
+        "obstacle": "",
+        "obstacle_to_adding": "",
+        "last_id": 0,
+        "ids_in_file": sorted(listed),
+        **view,
+    }
     hosts, views = [], []
     for number in inventory:
         is_member = number in listed and number not in replaced
-        hosts.append({"host": f"n{number}", "name": f"n{number}", "address": entry((addresses or {}).get(number, number))["address"],
-                      "votes": (wanted_votes or {}).get(number, entry(number)["votes"]), "config": "redis.conf",
-                      "cluster": "running" if is_member else "none", "resource": "redis" * is_member})
+        hosts.append(
+            {
+                "host": f"n{number}",
+                "name": f"n{number}",
+                "address": entry((addresses or {}).get(number, number))["address"],
+                "votes": (wanted_votes or {}).get(number, entry(number)["votes"]),
+                "config": "redis.conf",
+                "cluster": "running" if is_member else "none",
+                "resource": "redis" * is_member,
+            }
+        )
         views.append({**view, "id": number} if is_member else {"id": 0, "last_id": 0, "ids_in_file": []})
-    return make_plan(hosts, views, removed=[f"n{each}" for each in listed if each not in inventory],
-                     replaced=[f"n{each}" for each in replaced], voters=list(voters) if wanted_voters is None else wanted_voters,
-                     devices={}, routes={})
+    return make_plan(
+        hosts,
+        views,
+        removed=[f"n{each}" for each in listed if each not in inventory],
+        replaced=[f"n{each}" for each in replaced],
+        voters=list(voters) if wanted_voters is None else wanted_voters,
+        devices={},
+        routes={},
+    )
 
 
 def node_lists(result):
@@ -57,7 +89,7 @@ def layouts():
         staying = count - dead - alive
         if 2 * dead < count and staying >= 1 and staying + added >= 3:
             listed = list(range(1, count + 1))
-            yield listed, listed[:staying] + list(range(10, 10 + added)), listed[count - dead:]
+            yield listed, listed[:staying] + list(range(10, 10 + added)), listed[count - dead :]
 
 
 def test_no_plan_loses_quorum_passes_through_two_nodes_or_reuses_an_id():
@@ -99,27 +131,34 @@ def test_a_running_node_is_stopped_before_another_machine_gets_its_name():
 
 def test_the_device_of_a_name_changes_between_the_stop_of_one_machine_and_the_start_of_the_next():
     actions = plan([1, 2, 3], [1, 2, 3], addresses={3: 9}, replaced=[3])["actions"]
-    steps = [(each["action"], each["arguments"].get("retiring")) for each in actions if each["action"] in ("fence", "retire", "start")]
+    steps = [
+        (each["action"], each["arguments"].get("retiring"))
+        for each in actions
+        if each["action"] in ("fence", "retire", "start")
+    ]
     assert steps == [("fence", ["n3"]), ("retire", None), ("fence", []), ("start", None)]
 
 
-@pytest.mark.parametrize("refusal, inventory, arguments", [
-    ("Two nodes would remain", [1, 2], {"skips_fencing": True}),
-    ("Two nodes would remain", [1, 2], {"has_fencing": False}),
-    ("Too few Redis servers", [1, 2], {"is_synchronous": True}),
-    ("Too few Redis servers", [1, 2], {"voters": ["n2"]}),
-    ("Sentinel has quorum=3", [1, 2], {"sentinel_quorum": 3}),
-    ("n3 may still be running", [1, 2, 4], {"dead": [3], "unfenced": [3]}),
-    ("No fence device covers n4", [1, 2, 3, 4], {"fence_targets": ["n1", "n2", "n3"]}),
-    ("Another node uses the address of n4", [1, 2, 4], {"addresses": {4: 3}}),
-    ("No host of the inventory belongs to a cluster with Redis", [4, 5, 6], {}),
-    ("No host of the inventory belongs to a cluster with Redis", [1, 2, 3], {"replaced": [1, 2, 3]}),
-    ("No Redis server would stay", [3, 4, 5], {"voters": ["n3"]}),
-    ("n2, n3 are running", [1, 2, 3], {"addresses": {2: 8, 3: 9}, "replaced": [2, 3]}),
-    ("Redis runs on n2", [1, 2, 3], {"wanted_voters": ["n2"]}),
-    ("keeps Redis off n2", [1, 2, 3], {"voters": ["n2"], "wanted_voters": []}),
-    ("partitioned from the others: n3", [1, 2, 3, 4], {"dead": [3]}),
-])
+@pytest.mark.parametrize(
+    "refusal, inventory, arguments",
+    [
+        ("Two nodes would remain", [1, 2], {"skips_fencing": True}),
+        ("Two nodes would remain", [1, 2], {"has_fencing": False}),
+        ("Too few Redis servers", [1, 2], {"is_synchronous": True}),
+        ("Too few Redis servers", [1, 2], {"voters": ["n2"]}),
+        ("Sentinel has quorum=3", [1, 2], {"sentinel_quorum": 3}),
+        ("n3 may still be running", [1, 2, 4], {"dead": [3], "unfenced": [3]}),
+        ("No fence device covers n4", [1, 2, 3, 4], {"fence_targets": ["n1", "n2", "n3"]}),
+        ("Another node uses the address of n4", [1, 2, 4], {"addresses": {4: 3}}),
+        ("No host of the inventory belongs to a cluster with Redis", [4, 5, 6], {}),
+        ("No host of the inventory belongs to a cluster with Redis", [1, 2, 3], {"replaced": [1, 2, 3]}),
+        ("No Redis server would stay", [3, 4, 5], {"voters": ["n3"]}),
+        ("n2, n3 are running", [1, 2, 3], {"addresses": {2: 8, 3: 9}, "replaced": [2, 3]}),
+        ("Redis runs on n2", [1, 2, 3], {"wanted_voters": ["n2"]}),
+        ("keeps Redis off n2", [1, 2, 3], {"voters": ["n2"], "wanted_voters": []}),
+        ("partitioned from the others: n3", [1, 2, 3, 4], {"dead": [3]}),
+    ],
+)
 def test_refusals(refusal, inventory, arguments):
     result = plan([1, 2, 3], inventory, **arguments)
     assert refusal in result["refusal"] and result["actions"] == []
@@ -129,7 +168,9 @@ def layouts_with_proxies():
     """Each of a server and two proxies stays, is dead or is retired. New nodes may have the address of a dead one."""
     listed = [1, 2, 3, PROXY_A, PROXY_B]
     for fates in itertools.product(("stays", "is dead", "is retired"), repeat=3):
-        staying, dead = ([each for each, fate in zip(listed[2:], fates) if fate == wanted] for wanted in ("stays", "is dead"))
+        staying, dead = (
+            [each for each, fate in zip(listed[2:], fates) if fate == wanted] for wanted in ("stays", "is dead")
+        )
         if not {PROXY_A, PROXY_B} <= set(dead):
             for new in itertools.permutations([4, PROXY_C, PROXY_D]):
                 yield listed, [1, 2, *staying, *new], dead, dict(zip(new, dead))
@@ -157,27 +198,49 @@ def test_no_plan_with_proxies_loses_a_vote_or_the_last_proxy():
                 running.remove(f"n{arguments['id']}")
             voting = {node["name"] for node in nodes if node["votes"]}
             assert len(voting) >= 3 and 2 * len(running & voting) > len(voting) and (running & serving) - voting
-        assert {node["name"]: node["votes"] for node in nodes} == {f"n{each}": entry(each)["votes"] for each in inventory}
+        assert {node["name"]: node["votes"] for node in nodes} == {
+            f"n{each}": entry(each)["votes"] for each in inventory
+        }
 
 
 def test_a_new_node_gets_the_files_of_a_running_one_with_its_job():
     preparations = plan([1, 2, 3, PROXY_A, PROXY_B], [PROXY_C, 1, 2, 3, 4], dead=[PROXY_A])["preparations"]
     assert {host: each["export"]["arguments"] for host, each in preparations.items()} == {
-        "n4": {"id": 1, "config": "redis.conf"}, f"n{PROXY_C}": {"id": PROXY_B, "config": ""}}
+        "n4": {"id": 1, "config": "redis.conf"},
+        f"n{PROXY_C}": {"id": PROXY_B, "config": ""},
+    }
 
 
-@pytest.mark.parametrize("refusal, listed, inventory, arguments", [
-    ("No Redis server would stay", [PROXY_A], [4, 5, 6, PROXY_A], {}),
-    ("only to a cluster that has some", [], [1, 2, 3, PROXY_A], {}),
-    ("No proxy node would remain", [PROXY_A], [1, 2, 3], {}),
-    ("at least three other nodes", [PROXY_A], [1, 2, PROXY_A], {}),
-    ("No proxy node is running", [PROXY_A, PROXY_B], [1, 2, 3, PROXY_C], {"dead": [PROXY_A, PROXY_B]}),
-    ("n21 is the only running proxy", [PROXY_A], [1, 2, 3, PROXY_A], {"addresses": {PROXY_A: 9}, "replaced": [PROXY_A]}),
-    ("makes n4 a proxy node", [4, PROXY_A], [1, 2, 3, 4, PROXY_A], {"wanted_votes": {4: 0}}),
-    ("n21 has no vote in Corosync", [PROXY_A, PROXY_B], [1, 2, 3, PROXY_A, PROXY_B], {"wanted_votes": {PROXY_A: 1}}),
-    ("n21 has no vote in Corosync", [PROXY_A, PROXY_B], [1, 2, 3, PROXY_A, PROXY_B], {"wanted_votes": {PROXY_A: 1}, "dead": [PROXY_A], "replaced": [PROXY_A]}),
-    ("both a voter and a proxy node", [PROXY_A], [1, 2, 3, PROXY_A], {"wanted_voters": ["n21"]}),
-])
+@pytest.mark.parametrize(
+    "refusal, listed, inventory, arguments",
+    [
+        ("No Redis server would stay", [PROXY_A], [4, 5, 6, PROXY_A], {}),
+        ("only to a cluster that has some", [], [1, 2, 3, PROXY_A], {}),
+        ("No proxy node would remain", [PROXY_A], [1, 2, 3], {}),
+        ("at least three other nodes", [PROXY_A], [1, 2, PROXY_A], {}),
+        ("No proxy node is running", [PROXY_A, PROXY_B], [1, 2, 3, PROXY_C], {"dead": [PROXY_A, PROXY_B]}),
+        (
+            "n21 is the only running proxy",
+            [PROXY_A],
+            [1, 2, 3, PROXY_A],
+            {"addresses": {PROXY_A: 9}, "replaced": [PROXY_A]},
+        ),
+        ("makes n4 a proxy node", [4, PROXY_A], [1, 2, 3, 4, PROXY_A], {"wanted_votes": {4: 0}}),
+        (
+            "n21 has no vote in Corosync",
+            [PROXY_A, PROXY_B],
+            [1, 2, 3, PROXY_A, PROXY_B],
+            {"wanted_votes": {PROXY_A: 1}},
+        ),
+        (
+            "n21 has no vote in Corosync",
+            [PROXY_A, PROXY_B],
+            [1, 2, 3, PROXY_A, PROXY_B],
+            {"wanted_votes": {PROXY_A: 1}, "dead": [PROXY_A], "replaced": [PROXY_A]},
+        ),
+        ("both a voter and a proxy node", [PROXY_A], [1, 2, 3, PROXY_A], {"wanted_voters": ["n21"]}),
+    ],
+)
 def test_refusals_with_proxies(refusal, listed, inventory, arguments):
     result = plan([1, 2, 3, *listed], inventory, **arguments)
     assert refusal in result["refusal"] and result["actions"] == []
@@ -187,10 +250,15 @@ def fence_commands(nodes, existing, devices, removed=(), new=(), retiring=()):
     primitives = "".join(
         f"<primitive id='{id}' class='stonith' type='agent'><instance_attributes>"
         + "".join(f"<nvpair name='{name}' value='{value}'/>" for name, value in settings.items())
-        + "</instance_attributes></primitive>" for id, settings in existing.items())
+        + "</instance_attributes></primitive>"
+        for id, settings in existing.items()
+    )
     entries = "".join(f"<node uname='{name}'/>" for name in nodes.split())
-    return list(members()["fence_commands"](ElementTree.fromstring(f"<cib><nodes>{entries}</nodes>{primitives}</cib>"),
-                                          devices, removed, new, retiring))
+    return list(
+        members()["fence_commands"](
+            ElementTree.fromstring(f"<cib><nodes>{entries}</nodes>{primitives}</cib>"), devices, removed, new, retiring
+        )
+    )
 
 
 def test_a_shared_device_covers_a_node_until_it_has_left():
@@ -201,7 +269,9 @@ def test_a_shared_device_covers_a_node_until_it_has_left():
 
 def test_a_device_follows_the_inventory_but_keeps_its_secrets():
     existing = {"a": {"ip": "old", "ipport": "624", "password": "secret"}}
-    assert fence_commands("n1", existing, {"a": "agent ip=new op monitor interval=9s"}) == [["update", "a", "ip=new", "ipport="]]
+    assert fence_commands("n1", existing, {"a": "agent ip=new op monitor interval=9s"}) == [
+        ["update", "a", "ip=new", "ipport="]
+    ]
     assert fence_commands("n1", existing, {}) == []
 
 
@@ -212,30 +282,39 @@ def test_the_device_of_a_removed_or_replaced_machine_is_deleted():
     assert fence_commands("n3", existing, {"new": "agent pcmk_host_list=n3"}, new=["n3"])[1:] == [["delete", "old"]]
 
 
-@pytest.mark.parametrize("existing, devices", [
-    ({"a": {"ip": "old", "pcmk_host_list": "n3"}}, {"a": "agent ip=new pcmk_host_list=n3"}),
-    ({"a": {"ip": "old", "pcmk_host_list": "n3"}}, {"b": "agent ip=new pcmk_host_list=n3"}),
-    ({"a": {"pcmk_host_map": "n1:1;n3:old"}}, {"a": "agent pcmk_host_map=n1:1;n3:new"}),
-])
+@pytest.mark.parametrize(
+    "existing, devices",
+    [
+        ({"a": {"ip": "old", "pcmk_host_list": "n3"}}, {"a": "agent ip=new pcmk_host_list=n3"}),
+        ({"a": {"ip": "old", "pcmk_host_list": "n3"}}, {"b": "agent ip=new pcmk_host_list=n3"}),
+        ({"a": {"pcmk_host_map": "n1:1;n3:old"}}, {"a": "agent pcmk_host_map=n1:1;n3:new"}),
+    ],
+)
 def test_a_running_machine_keeps_its_device_until_its_namesake_takes_over(existing, devices):
     assert fence_commands("n1 n3", existing, devices, new=["n3"], retiring=["n3"]) == []
     assert "new" in str(fence_commands("n1 n3", existing, devices, new=["n3"]))
 
 
-@pytest.mark.parametrize("devices, removed", [
-    ({"a": "agent ip=new pcmk_host_list=n4"}, ["n3"]),
-    ({"b": "agent pcmk_host_map=n1:1;n3:new"}, []),
-])
+@pytest.mark.parametrize(
+    "devices, removed",
+    [
+        ({"a": "agent ip=new pcmk_host_list=n4"}, ["n3"]),
+        ({"b": "agent pcmk_host_map=n1:1;n3:new"}, []),
+    ],
+)
 def test_no_device_is_pointed_at_another_machine_than_the_running_one(devices, removed):
     with pytest.raises(members()["Failure"], match="n3 is still running"):
         fence_commands("n1 n3", {"a": {"ip": "old", "pcmk_host_list": "n3"}}, devices, removed, retiring=["n3"])
 
 
-@pytest.mark.parametrize("before, after", [
-    ("", ""),
-    ("* -::*", "* -::*"),
-    ("127.0.0.1 -192.0.2.1", "127.0.0.1 -192.0.2.1 -192.0.2.4"),
-    ("192.0.2.1 -192.0.2.4", "-192.0.2.4"),
-])
+@pytest.mark.parametrize(
+    "before, after",
+    [
+        ("", ""),
+        ("* -::*", "* -::*"),
+        ("127.0.0.1 -192.0.2.1", "127.0.0.1 -192.0.2.1 -192.0.2.4"),
+        ("192.0.2.1 -192.0.2.4", "-192.0.2.4"),
+    ],
+)
 def test_the_copy_of_redis_conf_listens_once_on_the_new_address(before, after):
     assert members()["with_bind_address"](before.split(), "192.0.2.4", "192.0.2.1") == after.split()

@@ -48,8 +48,11 @@ def redis_ha(cluster, name, verb):
 
 
 def wait_for_finding(cluster, name):
-    cluster.wait(lambda: "releases-mixed" in [finding["id"] for finding in redis_ha(cluster, name, "status")["findings"]],
-                 30, f"redis-ha on {name} reports the mixed releases")
+    cluster.wait(
+        lambda: "releases-mixed" in [finding["id"] for finding in redis_ha(cluster, name, "status")["findings"]],
+        30,
+        f"redis-ha on {name} reports the mixed releases",
+    )
 
 
 def upgrade_too_early(cluster, name, tree):
@@ -92,8 +95,11 @@ def test_releases_stay_apart_and_the_service_continues(cluster, trees):
 
         # A daemon that the monitor starts again takes no part either.
         cluster.signal(primary, "redis-watch")
-        cluster.wait(lambda: cluster.log_lines(primary, "/run/redis-ha/redis/redis/watch.log", "takes no part"), 60,
-                     "redis-watch logs why it exits")
+        cluster.wait(
+            lambda: cluster.log_lines(primary, "/run/redis-ha/redis/redis/watch.log", "takes no part"),
+            60,
+            "redis-watch logs why it exits",
+        )
         replace_release(cluster, latecomer, new)
         cluster.wait_healthy()
         verdict = observer.finish()

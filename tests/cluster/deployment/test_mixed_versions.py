@@ -8,13 +8,17 @@ from cluster.helpers.other_servers import PREFIX, copy_server
 
 
 def pytest_generate_tests(metafunc):
-    metafunc.parametrize("server", [pytest.param(path, id=path.parents[1].name) for path in metafunc.config.getoption("--server")])
+    metafunc.parametrize(
+        "server", [pytest.param(path, id=path.parents[1].name) for path in metafunc.config.getoption("--server")]
+    )
 
 
 def upgrade(cluster, name, server):
     node = cluster.node(name)
     copy_server(node, server)
-    node.run(["redis-ha", "restart", name, "--run", f"ln -sf {PREFIX}/bin/{server.name} /usr/bin/redis-server"], timeout=300)
+    node.run(
+        ["redis-ha", "restart", name, "--run", f"ln -sf {PREFIX}/bin/{server.name} /usr/bin/redis-server"], timeout=300
+    )
     cluster.wait_healthy()
 
 

@@ -40,7 +40,7 @@ def test_setup_names_a_version_that_is_too_old(lab):
     assert "too old" not in node.run(SETUP).stderr
     for program, line, name, consequence in OLD:
         output = run_with_version(node, program, line, lambda: node.run(SETUP).stderr)
-        warning, = [text for text in output.splitlines() if "too old" in text]
+        (warning,) = [text for text in output.splitlines() if "too old" in text]
         assert name in warning and consequence in warning
 
 
@@ -49,7 +49,8 @@ def test_check_names_a_version_that_is_too_old(lab):
 
     def too_old():
         return [found for found in report(cluster, "n1", "check")["findings"] if found["id"] == "version-too-old"]
+
     assert too_old() == []
     for program, line, name, consequence in OLD:
-        finding, = run_with_version(lab.node("n3"), program, line, too_old)
+        (finding,) = run_with_version(lab.node("n3"), program, line, too_old)
         assert finding["node"] == "n3" and name in finding["text"] and consequence in finding["text"]

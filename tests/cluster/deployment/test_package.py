@@ -41,8 +41,11 @@ def packaged(pytestconfig, package):
 
 def process_ids(cluster):
     """Returns the PIDs of all servers and helper daemons, by node and program."""
-    return cluster.server_processes() | {(node.name, program): cluster.processes(node.name, program)
-                                         for node in cluster.lab.nodes for program in HELPER_DAEMONS}
+    return cluster.server_processes() | {
+        (node.name, program): cluster.processes(node.name, program)
+        for node in cluster.lab.nodes
+        for program in HELPER_DAEMONS
+    }
 
 
 def files(node):
@@ -59,8 +62,14 @@ def test_lintian_reports_nothing(package):
 def test_build_is_reproducible(package):
     """The second build uses a different time, directory, umask, locale and time zone."""
     with builds.copy() as top:
-        subprocess.run("umask 077 && ./autogen.sh && ./configure && make deb", shell=True, cwd=top, check=True,
-                       timeout=1800, env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck", "LC_ALL": "C", "TZ": "JST-9"})
+        subprocess.run(
+            "umask 077 && ./autogen.sh && ./configure && make deb",
+            shell=True,
+            cwd=top,
+            check=True,
+            timeout=1800,
+            env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck", "LC_ALL": "C", "TZ": "JST-9"},
+        )
         (rebuilt,) = top.glob("*.deb")
         assert rebuilt.name == package.name
         assert filecmp.cmp(rebuilt, package, shallow=False)
@@ -85,8 +94,10 @@ def test_autopkgtest_passes(pytestconfig, package):
         shutil.copytree(source, f"/proc/{node.pid}/root/tmp/source", symlinks=True)
         shutil.copy(package, f"/proc/{node.pid}/root/tmp")
         # autopkgtest expects debian/changelog, which our build generates.
-        node.run(f"dpkg-deb --fsys-tarfile /tmp/{package.name} | tar -xO ./usr/share/doc/redis-ha-agents/changelog.gz"
-                 " | gunzip >/tmp/source/debian/changelog")
+        node.run(
+            f"dpkg-deb --fsys-tarfile /tmp/{package.name} | tar -xO ./usr/share/doc/redis-ha-agents/changelog.gz"
+            " | gunzip >/tmp/source/debian/changelog"
+        )
         result = node.run(f"autopkgtest /tmp/{package.name} /tmp/source -- null", check=False, timeout=900)
         assert result.returncode == 0, result.stdout[-4000:]
 
@@ -135,8 +146,11 @@ def verify_failover(cluster):
 def helper_executables(cluster, name):
     """Returns the executable of each helper daemon on a node. The kernel marks a replaced file as deleted."""
     node = cluster.node(name)
-    return {program: node.output(["readlink", f"/proc/{pid}/exe"])
-            for program in HELPER_DAEMONS for pid in cluster.processes(name, program)}
+    return {
+        program: node.output(["readlink", f"/proc/{pid}/exe"])
+        for program in HELPER_DAEMONS
+        for pid in cluster.processes(name, program)
+    }
 
 
 def replace_package(cluster, name, package, command=None):

@@ -17,8 +17,10 @@ BLOCKED_REPLY = "/tmp/blocked"
 
 
 def cache(cluster, port, *args):
-    return cluster.lab.client.output(["timeout", "5", "redis-cli", "-e", "-h", cluster.address, "-p", str(port), *args],
-                                     env={"REDISCLI_AUTH": cluster.password})
+    return cluster.lab.client.output(
+        ["timeout", "5", "redis-cli", "-e", "-h", cluster.address, "-p", str(port), *args],
+        env={"REDISCLI_AUTH": cluster.password},
+    )
 
 
 def refusal(cluster, options):
@@ -39,14 +41,18 @@ def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, pr
             node.write(HAPROXY_CFG, node.read(HAPROXY_CFG) + EDIT, 0o644)
         if proxies:  # A server may have an HAProxy that is not the cluster's.
             cluster.node("n1").run(f"install -D -m 644 /dev/stdin {HAPROXY_CFG}", input="global\n")
-        cluster.node("n1").run(f"timeout 600 redis-cli -h {cluster.address} BLPOP jobs 0 >{BLOCKED_REPLY} 2>&1 &",
-                               env={"REDISCLI_AUTH": cluster.password})
+        cluster.node("n1").run(
+            f"timeout 600 redis-cli -h {cluster.address} BLPOP jobs 0 >{BLOCKED_REPLY} 2>&1 &",
+            env={"REDISCLI_AUTH": cluster.password},
+        )
         cluster.wait(lambda: "cmd=blpop" in cluster.redis(primary, "CLIENT", "LIST"), 30, "a worker is blocked")
 
         (command,) = documents.commands(GUIDE, "Add a second instance behind HAProxy")
         extend_setup(lab, f"{command} {option}")
 
-        cluster.wait(lambda: cache(cluster, 6390, "SET", "page", "1") == "OK", HEALTHY_WITHIN, "the cache accepts writes")
+        cluster.wait(
+            lambda: cache(cluster, 6390, "SET", "page", "1") == "OK", HEALTHY_WITHIN, "the cache accepts writes"
+        )
         assert cache(cluster, 6391, "GET", "page") == "1"
         cluster.wait(lambda: cache(cluster, 6392, "ROLE").startswith("slave"), 60, "a replica serves the reads")
         assert cluster.via_vip("EXISTS", "page") == "0"
@@ -60,27 +66,44 @@ def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, pr
         assert EDIT in extended and re.findall(r"^ +maxconn (\d+)", extended, re.M) == 2 * ["4096", "256"]
         front.run(f"sh {SETUP_DIR}/files/install.sh")
         assert front.read(HAPROXY_CFG) == extended, "a second run has changed the file"
-        front.write(HAPROXY_CFG, front.read(f"{HAPROXY_CFG}~").replace("\nglobal\n", "\nglobal\n    maxconn 1000\n"), 0o644)
+        front.write(
+            HAPROXY_CFG, front.read(f"{HAPROXY_CFG}~").replace("\nglobal\n", "\nglobal\n    maxconn 1000\n"), 0o644
+        )
         assert "share the global maxconn" in front.run(f"sh {SETUP_DIR}/files/install.sh").stderr
         front.write(HAPROXY_CFG, extended, 0o644)
         assert "reserved for cache" in refusal(cluster, "--second third:6392 --profile fast")
         for resource in ("redis", "cache"):
-            cluster.wait(lambda: cluster.node("n1").output(f"redis-ha --resource {resource}"), HEALTHY_WITHIN, f"{resource} is OK", every=2)
+            cluster.wait(
+                lambda: cluster.node("n1").output(f"redis-ha --resource {resource}"),
+                HEALTHY_WITHIN,
+                f"{resource} is OK",
+                every=2,
+            )
 
 
 def test_proxies_behind_a_load_balancer_serve_both_instances(pytestconfig):
     with new_lab(pytestconfig, "second-balanced", proxies=2, token=TOKEN) as lab:
-        password = run_setup(lab, "redis-ha setup --profile durable --load-balancer --proxy n4 --proxy n5 >redis.sh").password
+        password = run_setup(
+            lab, "redis-ha setup --profile durable --load-balancer --proxy n4 --proxy n5 >redis.sh"
+        ).password
 
         def wait_writable(port):
             for proxy in lab.proxies:
                 command = ["timeout", "5", "redis-cli", "-e", "-h", proxy.address, "-p", str(port), "SET", "key", "1"]
-                lab.wait(lambda: lab.client.output(command, env={"REDISCLI_AUTH": password}) == "OK",
-                         HEALTHY_WITHIN, f"{proxy.name} accepts writes on port {port}")
+                lab.wait(
+                    lambda: lab.client.output(command, env={"REDISCLI_AUTH": password}) == "OK",
+                    HEALTHY_WITHIN,
+                    f"{proxy.name} accepts writes on port {port}",
+                )
 
         wait_writable(6380)
         extend_setup(lab, "redis-ha setup --second cache:6390 --profile fast >cache.sh")
         wait_writable(6391)
         wait_writable(6380)
         for resource in ("redis", "cache"):
-            lab.wait(lambda: lab.node("n1").output(f"redis-ha --resource {resource}"), HEALTHY_WITHIN, f"{resource} is OK", every=2)
+            lab.wait(
+                lambda: lab.node("n1").output(f"redis-ha --resource {resource}"),
+                HEALTHY_WITHIN,
+                f"{resource} is OK",
+                every=2,
+            )

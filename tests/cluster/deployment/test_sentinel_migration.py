@@ -68,8 +68,11 @@ def wait_for_priorities(site, title, is_expected):
     """Repeats the last command of a section until the Sentinels report the expected priorities."""
     query = commands(GUIDE, title)[-1:]
     lines = "\n".join([*commands(GUIDE, SHELL_SETUP), *query])
-    site.wait(lambda: is_expected(parse_priorities(site.node("n1").run(lines).stdout)), 30,
-              f"Sentinel has seen the priorities: {title}")
+    site.wait(
+        lambda: is_expected(parse_priorities(site.node("n1").run(lines).stdout)),
+        30,
+        f"Sentinel has seen the priorities: {title}",
+    )
 
 
 def prepare(site, enter_maintenance, guide=GUIDE):
@@ -110,7 +113,7 @@ def replace_haproxy(site):
     endpoint = site.example.vip, WRITES
     with Visits(site.lab.client, endpoint, endpoint, site.example.password_file, guests=PERSISTENT_CLIENTS) as clients:
         clients.wait_served()
-        for name, step in (("n1", lines[:second]), (vip_node, [stop_command]), ("n1", lines[second + 1:])):
+        for name, step in (("n1", lines[:second]), (vip_node, [stop_command]), ("n1", lines[second + 1 :])):
             script = "\n".join(["set -eu", *commands(GUIDE, SHELL_SETUP), *step])
             site.node(name).run(script.replace("haproxy-clone n1", f"haproxy-clone {vip_node}"), timeout=300)
             clients.wait_served()
@@ -122,13 +125,18 @@ def replace_haproxy(site):
 
 def wait_adopted(site, status_command, primary, stopped):
     """Repeats the status command of step 6 until Redis is adopted, and `stopped` clones are not running yet."""
+
     def is_adopted():
         output = site.node("n1").run(status_command).stdout
         assert site.failures() == [], output
-        return (f"Promoted {primary} (unmanaged)" in output and output.count("Unpromoted n") == 2
-                and output.count("Stopped: [") == stopped
-                and sorted(site.attributes("redis-status").values()) == ["primary", "replica", "replica"]
-                and site.attributes("master-redis")[primary] == "1000")
+        return (
+            f"Promoted {primary} (unmanaged)" in output
+            and output.count("Unpromoted n") == 2
+            and output.count("Stopped: [") == stopped
+            and sorted(site.attributes("redis-status").values()) == ["primary", "replica", "replica"]
+            and site.attributes("master-redis")[primary] == "1000"
+        )
+
     site.wait(is_adopted, 60, "Pacemaker and redis-watch have adopted all servers")
 
 
@@ -140,8 +148,11 @@ def finish_migration(site, status_command, primary):
     replace_haproxy(site)
     query = commands(GUIDE, "8. Hand over HAProxy and the virtual IP")[-1]
     script = "\n".join([*commands(GUIDE, SHELL_SETUP), query])
-    site.wait(lambda: n1.run(script).stdout.count("OK 3 usable Sentinels") == 3, 60,
-              "the cluster's Sentinels have discovered each other")
+    site.wait(
+        lambda: n1.run(script).stdout.count("OK 3 usable Sentinels") == 3,
+        60,
+        "the cluster's Sentinels have discovered each other",
+    )
     site.wait_healthy()
     assert site.failures() == []
 
@@ -161,22 +172,33 @@ def roll_back(site):
     run_section(n1, "9. Enter maintenance mode again")
     run_section_everywhere(site, "10. Stop the helper daemons")
     run_section_everywhere(site, "11. Restore the server settings")
-    wait_for_priorities(site, "12. Wait for Sentinel to see the priorities",
-                        lambda seen: seen <= set(PRIORITIES.values()))
+    wait_for_priorities(
+        site, "12. Wait for Sentinel to see the priorities", lambda seen: seen <= set(PRIORITIES.values())
+    )
     run_section_everywhere(site, "13. Stop the cluster")
     run_section_everywhere(site, "14. Return the services to systemd")
     for node in site.lab.nodes:
         run_section(node, "15. Start your own Sentinels")
         status_command = commands(GUIDE, "15. Start your own Sentinels")[-1]
-        site.wait(lambda node=node: node.output(status_command).split() == [site.host_of("n3"), "6379"], 30,
-                  f"the Sentinel of {node.name} announces the primary")
-    site.wait(lambda: run_section(n1, "16. Verify the standalone installation").count("OK 3 usable Sentinels") == 3,
-              60, "the standalone Sentinels have discovered each other")
+        site.wait(
+            lambda node=node: node.output(status_command).split() == [site.host_of("n3"), "6379"],
+            30,
+            f"the Sentinel of {node.name} announces the primary",
+        )
+    site.wait(
+        lambda: run_section(n1, "16. Verify the standalone installation").count("OK 3 usable Sentinels") == 3,
+        60,
+        "the standalone Sentinels have discovered each other",
+    )
 
 
 def sentinel_log_lines(site, text):
-    return [line for node in site.lab.nodes
-            for line in node.output(["cat", "/var/log/redis/redis-sentinel.log"]).splitlines() if text in line]
+    return [
+        line
+        for node in site.lab.nodes
+        for line in node.output(["cat", "/var/log/redis/redis-sentinel.log"]).splitlines()
+        if text in line
+    ]
 
 
 def server_identities(site):
@@ -209,7 +231,10 @@ def verify_migration_and_rollback(site):
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
     assert sentinel_log_lines(site, "+promoted-slave") == promotions, "Sentinel has promoted no server"
     assert {name: configured_primaries(site, name) for name in PRIORITIES} == {
-        "n1": [site.host_of("n3")], "n2": [site.host_of("n3")], "n3": []}
+        "n1": [site.host_of("n3")],
+        "n2": [site.host_of("n3")],
+        "n3": [],
+    }
 
     site.sentinel_command("n1", "SENTINEL", "FAILOVER", MASTER)
     site.wait(lambda: site.is_healthy("n1"), 90, "Sentinel has promoted the replica with the lowest priority value")
@@ -226,8 +251,11 @@ def verify_adopted_services_are_managed(site):
     """The resource's parameters apply to Sentinel, and the agents restart what systemd had started."""
     identity, old = site.sentinel_command("n1", "SENTINEL", "MYID"), site.wait_healthy()
     site.node("n1").run(inline_command(GUIDE, "pcs resource update sentinel down_after=1000"))
-    site.wait(lambda: {site.sentinel_master(name)["down-after-milliseconds"] for name in PRIORITIES} == {"1000"}, 30,
-              "every Sentinel has the new value")
+    site.wait(
+        lambda: {site.sentinel_master(name)["down-after-milliseconds"] for name in PRIORITIES} == {"1000"},
+        30,
+        "every Sentinel has the new value",
+    )
 
     with site.observer() as observer:
         observer.wait_writes_after(0, 30)
@@ -235,13 +263,19 @@ def verify_adopted_services_are_managed(site):
         site.wait_promoted_elsewhere(old)
         observer.wait_writes_after(time.monotonic(), 30)
         site.signal("n1", "redis-sentinel")
-        site.wait(lambda: site.sentinel_master("n1")["num-other-sentinels"] == "2" and
-                  site.sentinel_command("n1", "SENTINEL", "MYID") == identity, 60,
-                  "the agent has restarted Sentinel with the same ID and peers")
+        site.wait(
+            lambda: site.sentinel_master("n1")["num-other-sentinels"] == "2"
+            and site.sentinel_command("n1", "SENTINEL", "MYID") == identity,
+            60,
+            "the agent has restarted Sentinel with the same ID and peers",
+        )
         before = set(site.processes("n1", "haproxy"))
         site.signal("n1", "haproxy")
-        site.wait(lambda: not before & {*site.processes("n1", "haproxy")} and site.accepts_write_via("n1"), 60,
-                  "a new HAProxy runs with both configuration files and the environment variable")
+        site.wait(
+            lambda: not before & {*site.processes("n1", "haproxy")} and site.accepts_write_via("n1"),
+            60,
+            "a new HAProxy runs with both configuration files and the environment variable",
+        )
         site.wait_healthy()
         observer.wait_writes_after(time.monotonic(), 60)
         verdict = observer.finish()

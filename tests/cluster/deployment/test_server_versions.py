@@ -44,7 +44,9 @@ def tool_option(server):
 def deployed(pytestconfig, server):
     with new_lab(pytestconfig, "versions") as lab:
         install(lab, server)
-        result = SetupCluster(lab, DOCUMENT, HEADING, {DOCUMENTED_BINARY: f"{PREFIX}/bin/{server.name} {tool_option(server)}"})
+        result = SetupCluster(
+            lab, DOCUMENT, HEADING, {DOCUMENTED_BINARY: f"{PREFIX}/bin/{server.name} {tool_option(server)}"}
+        )
         yield result
 
 
@@ -94,15 +96,16 @@ def test_setup_refuses_an_unusable_binary(cluster, server):
     node, path = cluster.node("n1"), "/var/other/redis-server"
     node.run("mkdir /var/other")
     for preparation, options, message in (
-            ("true", "redis-server", "expected the absolute path"),
-            ("true", "/usr/bin/redis-cli", "expected the absolute path"),
-            ("true", "'/a b/redis-server'", "only letters"),
-            ("true", path, "is not an executable"),
-            (f"echo '#!/bin/sh' >{path}; chmod 755 {path}", path, "is a script"),
-            (f"cp /usr/bin/true {path}", f"{path} --second cache:6390", "does not report the version"),
-            (f"cp /usr/bin/redis-server {path}", path, f"already runs {PREFIX}"),
-            ("true", f"{path} --second cache:6390 --sentinel", "/var/other/redis-sentinel is missing"),
-            ("chmod 700 /var/other", f"{path} --second cache:6390", "the user redis cannot run")):
+        ("true", "redis-server", "expected the absolute path"),
+        ("true", "/usr/bin/redis-cli", "expected the absolute path"),
+        ("true", "'/a b/redis-server'", "only letters"),
+        ("true", path, "is not an executable"),
+        (f"echo '#!/bin/sh' >{path}; chmod 755 {path}", path, "is a script"),
+        (f"cp /usr/bin/true {path}", f"{path} --second cache:6390", "does not report the version"),
+        (f"cp /usr/bin/redis-server {path}", path, f"already runs {PREFIX}"),
+        ("true", f"{path} --second cache:6390 --sentinel", "/var/other/redis-sentinel is missing"),
+        ("chmod 700 /var/other", f"{path} --second cache:6390", "the user redis cannot run"),
+    ):
         node.run(preparation)
         result = node.run(f"cd /var/other && redis-ha setup --binary {options}", check=False)
         assert (result.returncode, result.stdout) == (1, "") and message in result.stderr, result.stderr

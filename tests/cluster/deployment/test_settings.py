@@ -23,8 +23,11 @@ def cluster(pytestconfig):
 def find(cluster, finding_id=None):
     """Returns what `check` finds on n2, apart from the host's overcommit setting."""
     findings = report(cluster, "n1", "check")["findings"]
-    return [finding for finding in findings if finding["node"] == "n2" and finding["id"] != "overcommit-disabled"
-            and finding_id in (None, finding["id"])]
+    return [
+        finding
+        for finding in findings
+        if finding["node"] == "n2" and finding["id"] != "overcommit-disabled" and finding_id in (None, finding["id"])
+    ]
 
 
 def apply_remedy(cluster, finding_id):
@@ -43,14 +46,18 @@ def test_setup_sizes_the_backlog_for_the_users_maxmemory(cluster):
     assert not find(cluster)
 
 
-@pytest.mark.parametrize("setting, value, finding_id", [
-    ("repl-backlog-size", "64mb", "backlog-too-large"),
-    ("client-output-buffer-limit", "replica 1mb 0 0", "replica-buffer-too-small"),
-    ("repl-ping-replica-period", "10", "repl-timeout-too-short"),
-    ("repl-ping-replica-period", "6", "ping-period-too-long"),
-    ("replica-read-only", "no", "replica-writable"),
-    ("replica-ignore-maxmemory", "no", "replica-evicts"),
-    ("maxclients", "1000", "maxclients-too-low")])
+@pytest.mark.parametrize(
+    "setting, value, finding_id",
+    [
+        ("repl-backlog-size", "64mb", "backlog-too-large"),
+        ("client-output-buffer-limit", "replica 1mb 0 0", "replica-buffer-too-small"),
+        ("repl-ping-replica-period", "10", "repl-timeout-too-short"),
+        ("repl-ping-replica-period", "6", "ping-period-too-long"),
+        ("replica-read-only", "no", "replica-writable"),
+        ("replica-ignore-maxmemory", "no", "replica-evicts"),
+        ("maxclients", "1000", "maxclients-too-low"),
+    ],
+)
 def test_a_clash_is_found_and_remedied(cluster, setting, value, finding_id):
     """`check` finds a running value that clashes with ours, and its remedy works."""
     cluster.redis("n2", "CONFIG", "SET", setting, value)

@@ -1,10 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Creates the clusters of docs/how-to/setup.md by following the output of `redis-ha setup`, with pcs and crmsh.
 
-     client: continuous writers
-        |
-     virtual IP, port 6379 -- on the primary's node, or on a node whose HAProxy can reach the primary
-        n1 Redis    n2 Redis    n3 Redis, or only a quorum vote
+client: continuous writers
+   |
+virtual IP, port 6379 -- on the primary's node, or on a node whose HAProxy can reach the primary
+   n1 Redis    n2 Redis    n3 Redis, or only a quorum vote
 """
 
 import re
@@ -24,13 +24,24 @@ from observer import Observer
 
 def wait_haproxies_up(lab):
     """Waits until the state is OK with HAProxy on all three nodes."""
-    lab.wait(lambda: "HAProxy is up on 3 nodes" in " ".join(lab.node("n1").output("redis-ha").split()), 90,
-             "redis-ha reports OK with three HAProxies")
+    lab.wait(
+        lambda: "HAProxy is up on 3 nodes" in " ".join(lab.node("n1").output("redis-ha").split()),
+        90,
+        "redis-ha reports OK with three HAProxies",
+    )
 
 
-@pytest.mark.parametrize("title, nodes, crmsh", [
-    (WITH_HAPROXY, 2, True), (WITH_HAPROXY, 3, False), (WITHOUT_HAPROXY, 2, False), (WITHOUT_HAPROXY, 3, True),
-    ("With Sentinel", 3, False), ("Two Redis servers", 3, False)])
+@pytest.mark.parametrize(
+    "title, nodes, crmsh",
+    [
+        (WITH_HAPROXY, 2, True),
+        (WITH_HAPROXY, 3, False),
+        (WITHOUT_HAPROXY, 2, False),
+        (WITHOUT_HAPROXY, 3, True),
+        ("With Sentinel", 3, False),
+        ("Two Redis servers", 3, False),
+    ],
+)
 def test_new_cluster_accepts_writes_and_survives_a_crash(pytestconfig, tmp_path, report_figure, title, nodes, crmsh):
     (command,) = commands(GUIDE, title)
     with new_lab(pytestconfig, "setup", nodes=nodes) as lab:
@@ -70,8 +81,15 @@ def assert_untrusted_directories_are_refused(node):
     node.run("mkdir -p /tmp/open /tmp/theirs /tmp/taken /tmp/linked; chmod 777 /tmp/open; chown nobody /tmp/theirs")
     node.run("runuser -u nobody -- mkdir /tmp/files; ln -s /root /tmp/linked/files; mkdir -m 777 /tmp/taken/files")
     node.run("mkdir /tmp/open/roots /tmp/theirs/roots")
-    for directory in ("/tmp", "/tmp/open", "/tmp/open/roots", "/tmp/theirs", "/tmp/theirs/roots", "/tmp/taken",
-                      "/tmp/linked"):
+    for directory in (
+        "/tmp",
+        "/tmp/open",
+        "/tmp/open/roots",
+        "/tmp/theirs",
+        "/tmp/theirs/roots",
+        "/tmp/taken",
+        "/tmp/linked",
+    ):
         result = node.run(f"cd {directory} && redis-ha setup", check=False)
         assert result.returncode == 1 and result.stderr.startswith("Not done: ") and not result.stdout, result
     node.run("! ls /root/auth /root/install.sh && ! find /tmp -path '*/files/*' | grep .")
@@ -117,6 +135,7 @@ def test_read_only_vip_prefers_a_replica_and_falls_back_to_the_primary(pytestcon
             result = first.run(f"cd {SETUP_DIR} && redis-ha setup {options}", check=False)
             assert (result.returncode, result.stdout, result.stderr.count("\n")) == (1, "", 1), result
             return result.stderr
+
         created = run_setup(lab, smallest if crmsh else command)
         if crmsh:
             extend_setup(lab, command.replace(" setup ", " setup --crmsh "))
@@ -154,13 +173,22 @@ crm_resource --wait --timeout=60
 def cib_snapshot(lab):
     """Returns the elements of each CIB section by ID, and the operation history of the resources that are not clones."""
     cib = ElementTree.fromstring(lab.node("n1").output(["cibadmin", "--query"]))
-    paths = {"properties": "configuration/crm_config//nvpair", "defaults": "configuration/rsc_defaults//nvpair",
-             "resources": "configuration/resources/primitive", "constraints": "configuration/constraints/*"}
-    snapshot = {section: {element.get("id"): ElementTree.tostring(element).strip() for element in cib.iterfind(path)}
-                for section, path in paths.items()}
-    snapshot["actions"] = {(node.get("uname"), operation.get("id"), operation.get("call-id")): b""
-                           for node in cib.iterfind("status/node_state") for name in snapshot["resources"]
-                           for operation in node.iterfind(f".//lrm_resource[@id='{name}']/lrm_rsc_op")}
+    paths = {
+        "properties": "configuration/crm_config//nvpair",
+        "defaults": "configuration/rsc_defaults//nvpair",
+        "resources": "configuration/resources/primitive",
+        "constraints": "configuration/constraints/*",
+    }
+    snapshot = {
+        section: {element.get("id"): ElementTree.tostring(element).strip() for element in cib.iterfind(path)}
+        for section, path in paths.items()
+    }
+    snapshot["actions"] = {
+        (node.get("uname"), operation.get("id"), operation.get("call-id")): b""
+        for node in cib.iterfind("status/node_state")
+        for name in snapshot["resources"]
+        for operation in node.iterfind(f".//lrm_resource[@id='{name}']/lrm_rsc_op")
+    }
     return snapshot
 
 

@@ -14,8 +14,13 @@ import re
 from cluster.helpers.node_guide import exchange_nodes, prepare_node
 from cluster.helpers.package import install
 from cluster.helpers.setup_steps import run_setup
-from cluster.helpers.tutorial import (COMMAND_TIMEOUT, apply_debian_defaults, install_cluster_stack,
-                                      on_all_nodes, run_documented)
+from cluster.helpers.tutorial import (
+    COMMAND_TIMEOUT,
+    apply_debian_defaults,
+    install_cluster_stack,
+    on_all_nodes,
+    run_documented,
+)
 from documents import commands, inline_command, sample_output
 
 
@@ -59,8 +64,11 @@ def check_and_switch_over(lab):
 def exercise_standby_and_fencing(lab):
     standby, unstandby, fence = commands("docs/how-to/fencing.md", "Test standby and fencing")
     # Pacemaker rejects `pcs node` if it races with the creation of a node's first permanent attribute.
-    lab.wait(lambda: lab.node("n1").output(["crm_mon", "-1A"]).count("redis-epoch") == 3, 60,
-             "every node has its epoch attribute")
+    lab.wait(
+        lambda: lab.node("n1").output(["crm_mon", "-1A"]).count("redis-epoch") == 3,
+        60,
+        "every node has its epoch attribute",
+    )
     run_documented(lab.node("n3"), standby)
     lab.wait(lambda: not lab.node("n1").run("pidof redis-server", check=False).stdout, 60, "Redis on n1 is stopped")
     run_documented(lab.node("n3"), unstandby)
@@ -81,8 +89,10 @@ def node_and_replica_count(lab):
 def replace_node(lab):
     """Stops and erases n3, and then exchanges it for a new node on the same machine."""
     *members, n3 = lab.nodes
-    n3.run("systemctl disable --now pacemaker corosync && rm -r /var/lib/pacemaker/cib/* /var/lib/redis-ha/* /var/lib/redis/*",
-           timeout=COMMAND_TIMEOUT)
+    n3.run(
+        "systemctl disable --now pacemaker corosync && rm -r /var/lib/pacemaker/cib/* /var/lib/redis-ha/* /var/lib/redis/*",
+        timeout=COMMAND_TIMEOUT,
+    )
     lab.wait(lambda: "node-offline" in members[0].run("redis-ha", check=False).stdout, 90, "n3 is reported as offline")
     prepare_node(members[0], n3)
     exchange_nodes(members, old="n3", new=("n3", n3))

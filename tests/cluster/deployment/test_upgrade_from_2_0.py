@@ -110,9 +110,11 @@ def test_a_durable_cluster_keeps_its_data_and_proofs_in_both_directions(pytestco
     with cluster_of_2_0(pytestconfig, package_2_0, "durable") as cluster:
         wait_counted(cluster)
         assert_refused(cluster.node("n2"), package)
-        for change in ((package, resources_stopped),
-                       (package_2_0, resources_stopped, commands(GUIDE, "Go back to 2.0.0")),
-                       (package, cluster_stopped)):
+        for change in (
+            (package, resources_stopped),
+            (package_2_0, resources_stopped, commands(GUIDE, "Go back to 2.0.0")),
+            (package, cluster_stopped),
+        ):
             change_release(cluster, *change)
             wait_counted(cluster)
             assert last_promotion(cluster)["proven"]
@@ -138,9 +140,13 @@ def rpm_with_our_scripts(directory, version):
     scripts = re.search(r"^%pre .*?(?=^%files)", (TOP / "rpm/redis-ha-agents.spec.in").read_text(), re.M | re.S)[0]
     scripts = "" if version == "2.0.0" else scripts.replace("debian/", f"{TOP}/debian/")
     spec = directory / f"{version}.spec"
-    spec.write_text(f"Name: redis-ha-agents\nVersion: {version}\nRelease: 1\nSummary: Scripts\nLicense: GPL-2.0-or-later\n"
-                    f"%description\n{scripts}%files\n")
-    subprocess.run(["rpmbuild", "-bb", "--define", f"_topdir {directory}", "--dbpath", directory / "db", spec], check=True)
+    spec.write_text(
+        f"Name: redis-ha-agents\nVersion: {version}\nRelease: 1\nSummary: Scripts\nLicense: GPL-2.0-or-later\n"
+        f"%description\n{scripts}%files\n"
+    )
+    subprocess.run(
+        ["rpmbuild", "-bb", "--define", f"_topdir {directory}", "--dbpath", directory / "db", spec], check=True
+    )
     (result,) = directory.glob(f"RPMS/*/redis-ha-agents-{version}-*.rpm")
     return result
 

@@ -45,8 +45,7 @@ def watch_pids(lab, name):
 def exhaust_clients(lab, layout, name):
     """Uses up the server's connections, and restarts its redis-watch, which then cannot connect either."""
     assert layout.query(name, "CONFIG", "SET", "maxclients", "40") == "OK"
-    filler = lab.client.popen(["python3", "-c", EXHAUST_CLIENTS, lab.node(name).address, PORT],
-                              stdout=PIPE, text=True)
+    filler = lab.client.popen(["python3", "-c", EXHAUST_CLIENTS, lab.node(name).address, PORT], stdout=PIPE, text=True)
     assert filler.stdout.readline() == "full\n"
     old = watch_pids(lab, name)
     lab.node(name).run(["kill", "-KILL", *old], check=False)  # One of them may be a short-lived child.
@@ -60,8 +59,9 @@ def test_a_write_confirmed_by_a_replica_with_priority_0_survives(pytestconfig):
         primary = write_confirmed(lab, layout, "first")
         other = next(name for name in ("n1", "n2") if name != primary)
         lab.node(other).drop(PORT)
-        replies = lab.client.run(["redis-cli", "-h", lab.node(primary).address, "-p", PORT],
-                                 input="SET kept here\nWAIT 1 5000\n").stdout
+        replies = lab.client.run(
+            ["redis-cli", "-h", lab.node(primary).address, "-p", PORT], input="SET kept here\nWAIT 1 5000\n"
+        ).stdout
         assert replies.split() == ["OK", "1"]
         crash(lab, primary)
         lab.clear()
@@ -73,8 +73,9 @@ def test_a_write_confirmed_by_a_replica_with_priority_0_survives(pytestconfig):
 def test_a_replica_emptied_by_a_failed_full_sync_is_not_promoted_empty(pytestconfig):
     """The sync fails because dump.rdb is a directory. Redis 7.0 has dropped its data by then, unlike later ones."""
     with new_lab(pytestconfig, "empty") as lab:
-        layout = Layout(lab, 3, more="repl-backlog-size 16kb\nrepl-diskless-sync-delay 0\n",
-                        own={"n3": "replica-priority 0\n"})
+        layout = Layout(
+            lab, 3, more="repl-backlog-size 16kb\nrepl-diskless-sync-delay 0\n", own={"n3": "replica-priority 0\n"}
+        )
         primary = write_confirmed(lab, layout, "kept")
         other = next(name for name in ("n1", "n2") if name != primary)
 
@@ -84,6 +85,7 @@ def test_a_replica_emptied_by_a_failed_full_sync_is_not_promoted_empty(pytestcon
 
         def full_syncs():
             return int(re.search(r"sync_full:(\d+)", layout.query(primary, "INFO", "stats"))[1])
+
         lab.wait(lambda: epoch() != "0", 60, "the epoch of its data is in the CIB")
         before = full_syncs()
         lab.node(other).run("rm /var/lib/redis/dump.rdb && mkdir /var/lib/redis/dump.rdb")
@@ -94,8 +96,11 @@ def test_a_replica_emptied_by_a_failed_full_sync_is_not_promoted_empty(pytestcon
             assert layout.query(primary, "SET", "large", "x" * 50000) == "OK"
         lab.clear()
         lab.wait(lambda: full_syncs() >= before + 2, 60, "a full sync has failed")
-        lab.wait(lambda: layout.query(other, "DBSIZE") != "0" or epoch() == "0", 60,
-                 "the replica has kept its keys, or has reset its epoch")
+        lab.wait(
+            lambda: layout.query(other, "DBSIZE") != "0" or epoch() == "0",
+            60,
+            "the replica has kept its keys, or has reset its epoch",
+        )
         lab.node(primary).power_off()
         lab.node(other).run("rmdir /var/lib/redis/dump.rdb")
         assert lab.wait(layout.writable, 90, "a server accepts writes") == other
@@ -107,8 +112,9 @@ def test_a_primary_at_maxclients_survives_a_restart_of_its_watch(pytestconfig):
         layout = Layout(lab, 3)
         primary = write_confirmed(lab, layout, "first")
         server = server_pid(lab, primary)
-        writer = lab.client.popen(["redis-cli", "-h", lab.node(primary).address, "-p", PORT],
-                                  stdin=PIPE, stdout=PIPE, text=True)
+        writer = lab.client.popen(
+            ["redis-cli", "-h", lab.node(primary).address, "-p", PORT], stdin=PIPE, stdout=PIPE, text=True
+        )
 
         def write():
             writer.stdin.write("SET last written\n")

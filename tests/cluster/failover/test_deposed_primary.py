@@ -20,6 +20,7 @@ def wait_successor(cluster, old):
     def successor():
         promoted = witness.crm_mon().findall(".//clone[@id='redis-clone']/resource[@role='Promoted']/node")
         return next((node.get("name") for node in promoted if node.get("name") != old), None)
+
     return cluster.wait(successor, 60, "another node is promoted")
 
 
@@ -60,5 +61,7 @@ def test_a_partitioned_primary_steps_down_when_it_rejoins(unfenced, observed, re
     unfenced.signal(old, "pacemaker-execd", "CONT")
     unfenced.lab.wait_online()
     primary = unfenced.wait_healthy(deadline=240)
-    report_figure(f"afterwards: successor kept the role: {primary == new}; old primary restarted:"
-                  f" {unfenced.run_id(old) != server}; failed actions: {unfenced.failures()}")
+    report_figure(
+        f"afterwards: successor kept the role: {primary == new}; old primary restarted:"
+        f" {unfenced.run_id(old) != server}; failed actions: {unfenced.failures()}"
+    )

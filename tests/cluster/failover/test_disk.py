@@ -39,6 +39,7 @@ def primary_on(cluster):
         cluster.wait_healthy()
         cluster.cleanup()
         return cluster.move_primary_to(name)
+
     yield mount_and_promote
     for name in mounted:
         cluster.node(name).power_off()
@@ -58,6 +59,7 @@ def break_replica_saves(cluster):
             set_process_limit(cluster, name, 0)
             wait_save_status(cluster, name, "err")
         return broken
+
     yield break_saves
     for name in broken:
         set_process_limit(cluster, name, 1000)
@@ -68,16 +70,29 @@ def break_replica_saves(cluster):
 def wait_save_status(cluster, name, status):
     """Makes a server save often, and waits until its last save has that status. Redis retries after 5 s."""
     cluster.redis(name, "CONFIG", "SET", "save", "1 1")
-    cluster.wait(lambda: cluster.info(name, "persistence")["rdb_last_bgsave_status"] == status, 60,
-                 f"the status of the last save on {name} is {status}")
+    cluster.wait(
+        lambda: cluster.info(name, "persistence")["rdb_last_bgsave_status"] == status,
+        60,
+        f"the status of the last save on {name} is {status}",
+    )
 
 
 def set_process_limit(cluster, name, count):
     """Sets the server's RLIMIT_NPROC. With 0, the fork for a save fails as it does when memory is short."""
     pid = str(cluster.pid(name))
     user = cluster.node(name).output(["ps", "-o", "user:32=", "-p", pid]).strip()
-    cluster.node(name).run(["setpriv", f"--reuid={user}", f"--regid={user}", "--clear-groups",
-                            "prlimit", f"--nproc={count}:", "--pid", pid])
+    cluster.node(name).run(
+        [
+            "setpriv",
+            f"--reuid={user}",
+            f"--regid={user}",
+            "--clear-groups",
+            "prlimit",
+            f"--nproc={count}:",
+            "--pid",
+            pid,
+        ]
+    )
 
 
 def fill_disk(cluster):
@@ -85,8 +100,12 @@ def fill_disk(cluster):
     script = 'head -c 500000 /dev/urandom | redis-cli -h "$1" -p 6380 -x SET "$(date +%N)"'
 
     def write():
-        return cluster.lab.client.run(["sh", "-c", script, "sh", cluster.example.vip], check=False,
-                                      env={"REDISCLI_AUTH": cluster.example.password}).stdout
+        return cluster.lab.client.run(
+            ["sh", "-c", script, "sh", cluster.example.vip],
+            check=False,
+            env={"REDISCLI_AUTH": cluster.example.password},
+        ).stdout
+
     cluster.wait(lambda: "MISCONF" in write(), 60, "the primary rejects writes")
 
 
@@ -96,8 +115,11 @@ def test_full_disk_causes_a_switchover_to_a_replica_that_can_save(cluster, prima
     pid, (other, successor) = cluster.pid(old), break_replica_saves(old)
     wait_save_status(cluster, old, "ok")
     fill_disk(cluster)
-    cluster.wait(lambda: (cluster.exit_reason(old, "monitor") or "").startswith("[save-disk-full]"), 60,
-                 "the monitor reports the full disk")
+    cluster.wait(
+        lambda: (cluster.exit_reason(old, "monitor") or "").startswith("[save-disk-full]"),
+        60,
+        "the monitor reports the full disk",
+    )
     assert f"free space in {DATA}" in cluster.exit_reason(old, "monitor")
     cluster.wait_attributes("redis-status", {other: "replica", successor: "replica", old: "paused"})
     cluster.wait_attributes("haproxy-status", dict.fromkeys((old, other, successor), "up"))
@@ -115,15 +137,21 @@ def test_full_disk_causes_a_switchover_to_a_replica_that_can_save(cluster, prima
 def test_node_with_a_hung_disk_is_fenced_without_blocking_the_failover(cluster, primary_on, observed):
     old = primary_on(MOUNT_LOOP_DEVICE)
     cluster.redis(old, "CONFIG", "SET", "appendonly", "yes")
-    cluster.wait(lambda: cluster.info(old, "persistence")["aof_rewrite_in_progress"] == "0", 60,
-                 "the append-only file is written")
+    cluster.wait(
+        lambda: cluster.info(old, "persistence")["aof_rewrite_in_progress"] == "0",
+        60,
+        "the append-only file is written",
+    )
 
     def fencing_requests():
         return sum(event.get("target") == old for event in cluster.crm_mon().iterfind("fence_history/fence_event"))
+
     before = fencing_requests()
     with frozen(f"/proc/{cluster.node(old).pid}/root{DATA}"):
         observed.wait_writes_after(time.monotonic(), 30)
-        cluster.wait(lambda: fencing_requests() > before, 60 + 120 + 30, f"{old} has had a minute and its stop timeout", every=2)
+        cluster.wait(
+            lambda: fencing_requests() > before, 60 + 120 + 30, f"{old} has had a minute and its stop timeout", every=2
+        )
         assert "hangs in the kernel" in cluster.exit_reason(old, "stop")
     cluster.lab.wait_online()
     cluster.wait(lambda: cluster.was_fenced(old), 60, f"{old} was fenced")

@@ -43,8 +43,9 @@ def test_the_prediction_stays_valid_when_promotion_scores_change(cluster, observ
     """In a real failover, the score of the failed primary drops within milliseconds of the crash."""
     old = wait_successor_scheduled(cluster)
     with scheduler_frozen(cluster), crm_simulate_missing(cluster):
-        cluster.node(old).run(["crm_attribute", "--node", old, "--name", "master-redis", "--lifetime", "reboot",
-                               "--update=-INFINITY"])
+        cluster.node(old).run(
+            ["crm_attribute", "--node", old, "--name", "master-redis", "--lifetime", "reboot", "--update=-INFINITY"]
+        )
         cluster.kill_redis(old)
         wait_early_promotion(cluster, old)
     cluster.wait_promoted_elsewhere(old)

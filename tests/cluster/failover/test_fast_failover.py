@@ -70,8 +70,10 @@ def test_writes_resume_although_fencing_fails(fast, report_figure, holds_vip):
     fast.pcs("property", "set", "batch-limit=0")
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
     gap = min(verdict.longest_gap(writer) for writer in verdict.times)
-    report_figure(f"power-off of the primary and {'the virtual IP' if holds_vip else 'the DC'}, token 1 s,"
-                  f" fencing fails after 3 s: {gap:.1f} s without writes")
+    report_figure(
+        f"power-off of the primary and {'the virtual IP' if holds_vip else 'the DC'}, token 1 s,"
+        f" fencing fails after 3 s: {gap:.1f} s without writes"
+    )
 
 
 def test_a_node_that_returns_gets_no_score_while_its_fencing_is_pending(fast):
@@ -84,8 +86,11 @@ def test_a_node_that_returns_gets_no_score_while_its_fencing_is_pending(fast):
         fast.lab.heal()
         fast.wait(lambda: fast.log_lines(old, WATCH_LOG, "about to be fenced"), 30, f"{old} knows of its fencing")
         fast.wait(lambda: fast.is_linked(old, fast.promoted()), 30, f"{old} replicates")
-        fast.wait(lambda: "-INFINITY" in fast.node(old).output("attrd_updater --query --name master-redis"), 30,
-                  f"{old} has no score")
+        fast.wait(
+            lambda: "-INFINITY" in fast.node(old).output("attrd_updater --query --name master-redis"),
+            30,
+            f"{old} has no score",
+        )
     finally:
         fast.lab.heal()
         fast.lab.set_fencing()
@@ -94,10 +99,18 @@ def test_a_node_that_returns_gets_no_score_while_its_fencing_is_pending(fast):
     fast.lab.wait_online(fast.names)
 
 
-@pytest.mark.parametrize("change, undo, reason", [
-    ("resource update redis early_promotion=false", "resource update redis early_promotion=", "early_promotion is false"),
-    ("resource unmanage redis-clone", "resource manage redis-clone", "would not promote"),
-], ids=["early_promotion", "unmanaged"])
+@pytest.mark.parametrize(
+    "change, undo, reason",
+    [
+        (
+            "resource update redis early_promotion=false",
+            "resource update redis early_promotion=",
+            "early_promotion is false",
+        ),
+        ("resource unmanage redis-clone", "resource manage redis-clone", "would not promote"),
+    ],
+    ids=["early_promotion", "unmanaged"],
+)
 def test_pacemaker_keeps_the_last_word(fast, change, undo, reason):
     fast.clear_probe_history()
     fast.pcs(*change.split())

@@ -14,8 +14,9 @@ UNSAFE = "fast-failover-unsafe"
 
 def wait_ok(lab):
     """Returns the primary once `redis-ha` reports OK."""
-    return lab.wait(lambda: (status := report(lab, "n1"))["state"] == "ok" and status["primary"], 180,
-                    "the state is OK", every=0.5)
+    return lab.wait(
+        lambda: (status := report(lab, "n1"))["state"] == "ok" and status["primary"], 180, "the state is OK", every=0.5
+    )
 
 
 def test_two_servers_and_a_voter_fail_over_although_fencing_fails(pytestconfig, report_figure):
@@ -25,25 +26,40 @@ def test_two_servers_and_a_voter_fail_over_although_fencing_fails(pytestconfig, 
         assert "frozen node" in setup.output
 
         def redis(*args):
-            return lab.client.run(["timeout", "1", "redis-cli", "-h", setup.address, *args], check=False,
-                                  env={"REDISCLI_AUTH": setup.password}).stdout.strip()
+            return lab.client.run(
+                ["timeout", "1", "redis-cli", "-h", setup.address, *args],
+                check=False,
+                env={"REDISCLI_AUTH": setup.password},
+            ).stdout.strip()
 
         old = wait_ok(lab)
         new = "n2" if old == "n1" else "n1"
         # As under load, the fencing keeps Pacemaker from doing anything else.
         lab.node("n3").run("crm configure property batch-limit=1")
         lab.node("n3").run("crm configure location on-voter floating-ip inf: n3 && crm_resource --wait", timeout=120)
-        lab.wait(lambda: lab.client.run(["redis-cli", "-h", setup.address], input="SET confirmed 1\nWAIT 1 5000\n",
-                                        env={"REDISCLI_AUTH": setup.password}).stdout.split() == ["OK", "1"],
-                 60, "a write is confirmed")
+        lab.wait(
+            lambda: lab.client.run(
+                ["redis-cli", "-h", setup.address],
+                input="SET confirmed 1\nWAIT 1 5000\n",
+                env={"REDISCLI_AUTH": setup.password},
+            ).stdout.split()
+            == ["OK", "1"],
+            60,
+            "a write is confirmed",
+        )
         lab.set_fencing(delay=3, fails=True)
         lab.node(old).power_off()
         lost = time.monotonic()
         lab.wait(lambda: redis("SET", "after", "1") == "OK", 60, "writes resume")
-        report_figure(f"two servers and a voter, token 1 s, fencing fails: {time.monotonic() - lost:.1f} s without writes")
+        report_figure(
+            f"two servers and a voter, token 1 s, fencing fails: {time.monotonic() - lost:.1f} s without writes"
+        )
         assert redis("GET", "confirmed") == "1"
-        lab.wait(lambda: "promoting it early" in lab.node(new).read("/run/redis-ha/redis/redis/watch.log"), 30,
-                 "the scheduler has approved")
+        lab.wait(
+            lambda: "promoting it early" in lab.node(new).read("/run/redis-ha/redis/redis/watch.log"),
+            30,
+            "the scheduler has approved",
+        )
         wait_finding(lab, new, "fencing-failed", on=old, state="degraded")
 
 

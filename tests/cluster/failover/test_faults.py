@@ -43,6 +43,7 @@ def test_a_slow_command_causes_no_failover(cluster, observed, report_figure):
         began = time.monotonic()
         cluster.node(old).run("redis-cli", input=commands, env={"REDISCLI_AUTH": cluster.example.password}, timeout=120)
         return time.monotonic() - began
+
     times, took = 20, count(20)
     while took <= 4:  # The speed varies with the load of the machine.
         times = round(times * 6 / took)
@@ -56,8 +57,16 @@ def test_a_slow_command_causes_no_failover(cluster, observed, report_figure):
 def test_the_hung_primary_wakes_while_another_is_being_promoted(cluster, observed, random_delay):
     """The old primary wakes before the promotion of another server, or just after."""
     old = cluster.wait_healthy()
-    cluster.node(old).run(["sh", "-c", 'kill -STOP "$1"; sleep "$2"; kill -CONT "$1" 2>/dev/null || true',
-                           "sh", str(cluster.pid(old)), f"{random_delay(1.9, 2.6):.3f}"])
+    cluster.node(old).run(
+        [
+            "sh",
+            "-c",
+            'kill -STOP "$1"; sleep "$2"; kill -CONT "$1" 2>/dev/null || true',
+            "sh",
+            str(cluster.pid(old)),
+            f"{random_delay(1.9, 2.6):.3f}",
+        ]
+    )
 
 
 def test_repeated_crashes_are_reported_and_do_not_delay_the_failover(cluster, observed):
@@ -68,8 +77,11 @@ def test_repeated_crashes_are_reported_and_do_not_delay_the_failover(cluster, ob
         cluster.kill_redis(flaky)
         cluster.wait_promoted_elsewhere(flaky)
 
-    cluster.wait(lambda: re.search(r"crashed \d times", cluster.exit_reason(flaky, "monitor") or ""), 30,
-                 "the monitor reports the crashes")
+    cluster.wait(
+        lambda: re.search(r"crashed \d times", cluster.exit_reason(flaky, "monitor") or ""),
+        30,
+        "the monitor reports the crashes",
+    )
     assert cluster.exit_reason(flaky, "demote") is None
     assert cluster.wait_healthy() != flaky
 
@@ -94,8 +106,11 @@ def test_attributes_survive_a_restart_of_the_controller(cluster):
     attribute manager does not notice that."""
     primary = cluster.wait_healthy()
     names = [node.name for node in cluster.lab.nodes]
-    expected = {"redis-status": {**dict.fromkeys(names, "replica"), primary: "primary"},
-                "sentinel-status": dict.fromkeys(names, "ok"), "haproxy-status": dict.fromkeys(names, "up")}
+    expected = {
+        "redis-status": {**dict.fromkeys(names, "replica"), primary: "primary"},
+        "sentinel-status": dict.fromkeys(names, "ok"),
+        "haproxy-status": dict.fromkeys(names, "up"),
+    }
     for name, values in expected.items():
         cluster.wait_attributes(name, values)
     replica = cluster.replicas()[0]
@@ -104,6 +119,7 @@ def test_attributes_survive_a_restart_of_the_controller(cluster):
         """The result includes the node's init process, because the controller may reuse its pid after a fencing."""
         found = cluster.processes(replica, "pacemaker-controld")
         return found and (cluster.node(replica).pid, found)
+
     old = controller()
     cluster.signal(replica, "pacemaker-controld")
     cluster.wait(lambda: controller() not in ([], old), 30, "the controller runs again")

@@ -35,8 +35,12 @@ def fill(cluster):
     primary = cluster.wait_healthy()
     for number in range(LARGE_KEYS):  # SETRANGE allocates the value without sending it over the network.
         cluster.redis(primary, "SETRANGE", f"large:{number}", LARGE_SIZE, "x")
-    with cluster.lab.client.popen(["redis-cli", "-h", cluster.node(primary).address, "--pipe"], stdin=subprocess.PIPE,
-                                  stdout=subprocess.DEVNULL, env={"REDISCLI_AUTH": cluster.example.password}) as pipe:
+    with cluster.lab.client.popen(
+        ["redis-cli", "-h", cluster.node(primary).address, "--pipe"],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.DEVNULL,
+        env={"REDISCLI_AUTH": cluster.example.password},
+    ) as pipe:
         for command in small_key_commands():
             pipe.stdin.write(command)
         pipe.stdin.close()
@@ -121,8 +125,9 @@ def test_replica_that_flushes_many_keys_for_a_full_sync_is_not_considered_hung(l
     large_cluster.redis(primary, "CLIENT", "KILL", "TYPE", "replica")
     large_cluster.redis(primary, "SET", "more", "x" * 100_000)
     large_cluster.lab.clear()
-    large_cluster.wait(lambda: int(large_cluster.info(primary, "stats")["sync_full"]) > full_syncs, 60,
-                       "a full sync has begun")
+    large_cluster.wait(
+        lambda: int(large_cluster.info(primary, "stats")["sync_full"]) > full_syncs, 60, "a full sync has begun"
+    )
     large_cluster.wait_healthy()
     large_cluster.redis(primary, "CONFIG", "SET", "repl-backlog-size", DEFAULT_BACKLOG)
     assert (large_cluster.pid(replica), large_cluster.failures()) == (pid, [])

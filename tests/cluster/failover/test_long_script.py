@@ -21,14 +21,18 @@ def test_replicas_return_when_the_script_ends(cluster, report_figure):
     """They neither back off, as after failed full syncs, nor need a full sync."""
     primary = wait_counted(cluster)
     replicas, before, states = cluster.replicas(), full_syncs(cluster, primary), set()
-    reply = cluster.lab.client.output(["redis-cli", "-h", cluster.host_of(primary), "EVAL", SCRIPT, "0"],
-                                      env={"REDISCLI_AUTH": cluster.example.password}, timeout=90)
+    reply = cluster.lab.client.output(
+        ["redis-cli", "-h", cluster.host_of(primary), "EVAL", SCRIPT, "0"],
+        env={"REDISCLI_AUTH": cluster.example.password},
+        timeout=90,
+    )
     ended = time.monotonic()
     assert reply == "done"
 
     def have_returned():
         states.update(reason for *_, reason in cluster.failures())
         return all(cluster.is_linked(name, primary) for name in replicas)
+
     cluster.wait(have_returned, 60, "the replicas have returned")
     cluster.via_vip_retrying("SET", "after-script", "1")
     report_figure(f"a write was confirmed {time.monotonic() - ended:.1f} s after a script of 22 s")

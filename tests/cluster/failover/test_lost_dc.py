@@ -30,20 +30,28 @@ def test_new_dc_does_not_wait_for_a_canceled_monitor(long_token, report_figure):
     cluster.settle()
     replicas = cluster.replicas()
     cluster.configure("dbfilename other.rdb")  # The deep monitor reports that a restart would change this.
-    cluster.wait(lambda: all(degraded_results(cluster, name, "dbfilename") for name in replicas), 60,
-                 "the replicas are degraded while the ring is stable")
+    cluster.wait(
+        lambda: all(degraded_results(cluster, name, "dbfilename") for name in replicas),
+        60,
+        "the replicas are degraded while the ring is stable",
+    )
     assert cluster.lab.dc() == dc
 
     began = time.monotonic()
     cluster.node(dc).power_off()
     new = cluster.wait_promoted_elsewhere(dc, 90)
-    report_figure(f"lost DC and primary, token {TOKEN} s: promoted after {time.monotonic() - began:.1f} s,"
-                  f" of which corosync takes {2.2 * TOKEN:.0f} s")
+    report_figure(
+        f"lost DC and primary, token {TOKEN} s: promoted after {time.monotonic() - began:.1f} s,"
+        f" of which corosync takes {2.2 * TOKEN:.0f} s"
+    )
 
     new_dc = cluster.lab.dc(new)
     assert cluster.log_lines(new_dc, LOG, "Cancellation of redis_monitor_"), "Pacemaker no longer logs this"
     assert not [line for name in replicas for line in cluster.log_lines(name, LOG, "did not send cancel result")]
     (other,) = set(replicas) - {new}
     before = len(degraded_results(cluster, other, "dbfilename"))
-    cluster.wait(lambda: len(degraded_results(cluster, other, "dbfilename")) > before, 90,
-                 "the remaining problem is reported again")
+    cluster.wait(
+        lambda: len(degraded_results(cluster, other, "dbfilename")) > before,
+        90,
+        "the remaining problem is reported again",
+    )

@@ -8,8 +8,17 @@ import time
 import pytest
 
 from cluster.helpers.findings import report
-from cluster.helpers.heartbeats import (frozen, keep_writing, others, partitioned, port_closed, powered_off, promotions,
-                                        stays_primary, wait_ready)
+from cluster.helpers.heartbeats import (
+    frozen,
+    keep_writing,
+    others,
+    partitioned,
+    port_closed,
+    powered_off,
+    promotions,
+    stays_primary,
+    wait_ready,
+)
 from cluster.helpers.vrrp import address_stays
 
 NODE_DOWN_AFTER = 1.0  # Seconds, as `setup` writes it
@@ -110,9 +119,11 @@ def test_random_faults_lose_no_confirmed_write(fast, report_figure, pytestconfig
             keep_writing(observer, 2)
             wait_ready(fast)
             verdict = observer.finish()
-        report_figure(f"{'primary' if name == primary else 'replica'} {fault.__name__} for {seconds:.1f} s:"
-                      f" longest gap {verdict.longest_gap('plain'):.2f} s, {verdict.confirmed} writes confirmed,"
-                      f" {len(verdict.lost_acknowledged)} unconfirmed ones lost")
+        report_figure(
+            f"{'primary' if name == primary else 'replica'} {fault.__name__} for {seconds:.1f} s:"
+            f" longest gap {verdict.longest_gap('plain'):.2f} s, {verdict.confirmed} writes confirmed,"
+            f" {len(verdict.lost_acknowledged)} unconfirmed ones lost"
+        )
         assert verdict.lost_confirmed == []
         assert fault is frozen or verdict.two_at_once == []  # A node that resumes may acknowledge a few writes.
         fast.cleanup()

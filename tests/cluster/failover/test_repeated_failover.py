@@ -29,8 +29,9 @@ echo "CIB, kB: $(($(cibadmin --query | wc -c) / 1024))"
 def footprint(cluster):
     """Returns the highest value of each measurement among the nodes, by name."""
     outputs = [node.output(["sh", "-c", MEASURE]).splitlines() for node in cluster.lab.nodes]
-    return {lines[0].rpartition(": ")[0]: max(int(line.rpartition(": ")[2]) for line in lines)
-            for lines in zip(*outputs)}
+    return {
+        lines[0].rpartition(": ")[0]: max(int(line.rpartition(": ")[2]) for line in lines) for lines in zip(*outputs)
+    }
 
 
 def test_repeated_failovers_leak_nothing_and_disconnect_all_clients(observed, cluster, pytestconfig, report_figure):

@@ -30,8 +30,13 @@ LOG_DELAY_S = 1.0  # On a busy machine, an event may be logged this long after i
 RECONNECT_TIMEOUT_S = 60  # The actual times are reported as figures.
 CLIENTS = ("redis_py", "redis_perl")
 # The events that Sentinel logs when it promotes or reconfigures a server.
-INTERFERENCE_EVENTS = ("+convert-to-slave", "+fix-slave-config", "+selected-slave",
-                       "+failover-state-send-slaveof-noone", "+promoted-slave")
+INTERFERENCE_EVENTS = (
+    "+convert-to-slave",
+    "+fix-slave-config",
+    "+selected-slave",
+    "+failover-state-send-slaveof-noone",
+    "+promoted-slave",
+)
 
 Term = namedtuple("Term", "server start end")  # The period during which a server was the primary.
 
@@ -87,9 +92,10 @@ class LogHistory:
         for sent, replied, server in client.writes:
             while terms[index].end < sent:
                 index += 1
-            nearby = terms[max(0, index - 1):index + 3]
-            if not any(term.server == server and term.start - LOG_DELAY_S <= replied and sent <= term.end
-                       for term in nearby):
+            nearby = terms[max(0, index - 1) : index + 3]
+            if not any(
+                term.server == server and term.start - LOG_DELAY_S <= replied and sent <= term.end for term in nearby
+            ):
                 stale.append((sent, replied, server))
         if stale:
             print(f"{client.name}: {len(stale)} stale writes from {stale[0]} to {stale[-1]}; terms: {terms}")
@@ -100,8 +106,11 @@ class LogHistory:
         delays = []
         for term in self.terms():
             for node in self.cluster.lab.nodes:
-                times = [when for when, name, server in self.switches
-                         if (name, server) == (node.name, term.server) and term.start - LOG_DELAY_S <= when < term.end]
+                times = [
+                    when
+                    for when, name, server in self.switches
+                    if (name, server) == (node.name, term.server) and term.start - LOG_DELAY_S <= when < term.end
+                ]
                 if times:
                     delays.append(max(0.0, min(times) - term.start))
         return delays
@@ -128,8 +137,11 @@ class Soak:
 
     def wait_clients(self, server, since):
         for client in self.clients:
-            self.cluster.wait(lambda client=client: client.has_written(server, since), RECONNECT_TIMEOUT_S,
-                              f"{client.name} writes to {server}")
+            self.cluster.wait(
+                lambda client=client: client.has_written(server, since),
+                RECONNECT_TIMEOUT_S,
+                f"{client.name} writes to {server}",
+            )
 
     def inject(self, event):
         old, start = self.cluster.wait_healthy(), time.time()
@@ -153,8 +165,10 @@ class Soak:
     def summary(self):
         yield ", ".join(f"{count} {name}" for name, count in sorted(self.event_counts.items()))
         for client in self.clients:
-            yield (f"{client.name}: {len(client.writes)} writes, {len(client.failures)} errors; from an event to the "
-                   f"first write to the new primary: {summarize(self.reconnect_times[client.name])}")
+            yield (
+                f"{client.name}: {len(client.writes)} writes, {len(client.failures)} errors; from an event to the "
+                f"first write to the new primary: {summarize(self.reconnect_times[client.name])}"
+            )
         yield f"from a promotion to +switch-master on a reachable Sentinel: {summarize(self.history.switch_delays())}"
 
 

@@ -18,9 +18,11 @@ from valkey import SERVER
 NODES = ("n1", "n2", "n3")
 DATA, BACKUPS, CONF = "/var/lib/redis", "/var/backups/redis", "/etc/redis/redis.conf"
 LONG = 400  # seconds
-FILL = ("for i = 1, ARGV[1] do local parts = {} for j = 1, 25 do"
-        " parts[j] = redis.sha1hex(ARGV[2] .. i .. ':' .. j) end"
-        " redis.call('SET', 'key:' .. i, table.concat(parts)) end return 1")
+FILL = (
+    "for i = 1, ARGV[1] do local parts = {} for j = 1, 25 do"
+    " parts[j] = redis.sha1hex(ARGV[2] .. i .. ':' .. j) end"
+    " redis.call('SET', 'key:' .. i, table.concat(parts)) end return 1"
+)
 # This script loads the RDB file $1 into a private server, and prints the reply to a command.
 QUERY_FILE = """set -e
 d=$(mktemp -d); cp "$1" $d/dump.rdb; shift
@@ -51,8 +53,13 @@ class BackupCluster(Cluster):
         """
         node = self.node(name)
         script = f'echo $$; exec env --{hangup}-signal=HUP redis-ha "$@"'
-        process = node.popen(["sh", "-c", script, "sh", *args], text=True,
-                             stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        process = node.popen(
+            ["sh", "-c", script, "sh", *args],
+            text=True,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT,
+        )
         # A shell that is already running sends the signal sooner than a new process could.
         with process, node.popen(["sh"], stdin=subprocess.PIPE, text=True) as shell:
             pid, output = process.stdout.readline().strip(), ""
@@ -108,8 +115,9 @@ class BackupCluster(Cluster):
         for name in NODES:
             args = self.redis(name, "CONFIG", "GET", "*").split("\n")
             pairs = dict(zip(args[::2], args[1::2]))
-            found[name] = {key: value for key, value in pairs.items()
-                           if value and "slave" not in key and "replica" not in key}
+            found[name] = {
+                key: value for key, value in pairs.items() if value and "slave" not in key and "replica" not in key
+            }
         return found
 
     def fill_disk(self, name, directory=DATA):
@@ -134,8 +142,10 @@ class BackupCluster(Cluster):
     def reset(self):
         self.lab.clear()
         for node in self.lab.nodes:
-            node.run(f"umount {BACKUPS}; rm -rf {BACKUPS} {DATA}/filler {DATA}/before-restore*"
-                     f" /run/redis-ha/redis/redis/crashes; mount -o remount,size=64m {DATA}")
+            node.run(
+                f"umount {BACKUPS}; rm -rf {BACKUPS} {DATA}/filler {DATA}/before-restore*"
+                f" /run/redis-ha/redis/redis/crashes; mount -o remount,size=64m {DATA}"
+            )
         self.node("n1").run(["crm_resource", "--cleanup"])
         self.wait_healthy()
         self.settle()
@@ -164,7 +174,9 @@ def assert_round_trip(cluster):
 def deploy_backup_cluster(lab):
     (command,) = commands("docs/how-to/setup.md", "With HAProxy")
     for node in lab.nodes:
-        node.run(f"mkdir -p {DATA}; mount -t tmpfs -o size=64m,mode=750,uid=$(id -u {SERVER}),"
-                 f"gid=$(id -g {SERVER}) tmpfs {DATA}")
+        node.run(
+            f"mkdir -p {DATA}; mount -t tmpfs -o size=64m,mode=750,uid=$(id -u {SERVER}),"
+            f"gid=$(id -g {SERVER}) tmpfs {DATA}"
+        )
     setup = run_setup(lab, command)
     return BackupCluster(lab, SimpleNamespace(vip=setup.address, password=setup.password))

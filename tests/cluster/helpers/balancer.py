@@ -24,10 +24,13 @@ class Balancer:
 
         def servers(block):
             return "".join(f"    server {node.name} {node.address}:{block[1]}\n" for node in nodes)
+
         text += f"listen cache\n    bind :{CACHE_PORT + 1}\n    server n1 192.0.2.11:{CACHE_PORT + 1}\n"
         text = re.sub(r"(?:^ +server n\d 192\.0\.2\.\d+:(\d+)\n)+", servers, text, flags=re.M)
         config.write_text(f"global\n    maxconn 500\n    stats socket {self.socket}\n{text}")
-        self.process = lab.client.popen(["haproxy", "-db", "-f", config], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.process = lab.client.popen(
+            ["haproxy", "-db", "-f", config], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+        )
         lab.wait(self.socket.exists, 30, "the balancer has started")
 
     def statistics(self, field):
@@ -64,12 +67,19 @@ class BalancedCluster(SetupCluster):
 
     def readiness(self):
         """Returns a poller of /ready that is not started yet."""
-        return Readiness(self.lab.client, {node.name: f"http://{node.address}:{READY_PORT}/ready" for node in self.fronts()})
+        return Readiness(
+            self.lab.client, {node.name: f"http://{node.address}:{READY_PORT}/ready" for node in self.fronts()}
+        )
 
     def visits(self, **numbers):
         """The balancer accepts writes only on Redis's own port."""
-        return Visits(self.lab.client, (self.address, self.writes_port), (self.address, self.reads_port),
-                      self.example.password_file, **numbers)
+        return Visits(
+            self.lab.client,
+            (self.address, self.writes_port),
+            (self.address, self.reads_port),
+            self.example.password_file,
+            **numbers,
+        )
 
     def _vip_problem(self):
         status = self.balancer.statistics("status")

@@ -22,7 +22,9 @@ LOSSES = ("all", "sent", "tcp", "requests")  # Which large packets of a node van
 @contextmanager
 def dropping(node, verdict="drop", **matches):
     """Drops the packets that match at each of the given netfilter hooks, or applies another verdict."""
-    chains = " ".join(f"chain {hook} {{ type filter hook {hook} priority 0; {match} {verdict}; }};" for hook, match in matches.items())
+    chains = " ".join(
+        f"chain {hook} {{ type filter hook {hook} priority 0; {match} {verdict}; }};" for hook, match in matches.items()
+    )
     node.run(["nft", f"table inet links {{ {chains} }}"])
     try:
         yield
@@ -34,8 +36,10 @@ def dropping(node, verdict="drop", **matches):
 @contextmanager
 def link_broken(cluster, one, other):
     """Both ends drop the packets, so that the fault outlasts the fencing of either."""
-    with dropping(cluster.node(one), input=f"ip saddr {cluster.host_of(other)}"), \
-            dropping(cluster.node(other), input=f"ip saddr {cluster.host_of(one)}"):
+    with (
+        dropping(cluster.node(one), input=f"ip saddr {cluster.host_of(other)}"),
+        dropping(cluster.node(other), input=f"ip saddr {cluster.host_of(one)}"),
+    ):
         yield
 
 
@@ -45,7 +49,9 @@ def large_packets_lost(cluster, name, kind):
     large = f"{'meta l4proto tcp ' if kind == 'tcp' else ''}meta length > 1400"
     with ExitStack() as faults:
         for node in set(cluster.names) - ({name} if kind == "sent" else set()):
-            senders = ", ".join(cluster.host_of(peer) for peer in cluster.names if peer != node and name in (peer, node))
+            senders = ", ".join(
+                cluster.host_of(peer) for peer in cluster.names if peer != node and name in (peer, node)
+            )
             source = "iif != lo" if (kind, node) == ("requests", name) else f"ip saddr {{ {senders} }}"
             faults.enter_context(dropping(cluster.node(node), input=f"{source} {large}"))
         yield
@@ -73,10 +79,10 @@ def watching_holders(cluster):
 
 @dataclass
 class Outcome:
-    gaps: dict        # {phase: the longest time in it without an acknowledged write, in seconds}
+    gaps: dict  # {phase: the longest time in it without an acknowledged write, in seconds}
     duplicates: list  # Nodes that have held the virtual IP together
     verdict: object
-    fenced: list      # Nodes that were fenced during the fault
+    fenced: list  # Nodes that were fenced during the fault
 
 
 def fenced_nodes(cluster):
@@ -140,6 +146,7 @@ def assert_limit(cluster, ends, observer):
 
 def observe_broken_link(cluster, ends, holder, crash_after=None, checks_status=False):
     """Breaks a link. With `crash_after`, the Redis of PRIMARY is killed that many seconds later."""
+
     def link(observer):
         began = time.monotonic()
         if checks_status:
@@ -166,7 +173,18 @@ def observe_large_packets(cluster, kind, holder=None, hold_s=2 * LOOP_S):
 
     def writes_large_value():
         """Gives up after a second, because a connection to the affected node just hangs."""
-        command = ["timeout", "1", "redis-cli", "-h", cluster.example.vip, "-p", cluster.writes_port, "SET", "large", "x" * 2048]
+        command = [
+            "timeout",
+            "1",
+            "redis-cli",
+            "-h",
+            cluster.example.vip,
+            "-p",
+            cluster.writes_port,
+            "SET",
+            "large",
+            "x" * 2048,
+        ]
         return cluster.lab.client.output(command, env={"REDISCLI_AUTH": cluster.example.password}) == "OK"
 
     def wait_large_value(name):

@@ -19,8 +19,10 @@ class ClientNetwork:
         lab.client.run(f"ip link add clients up type bridge && ip address add {SUBNET}.250/24 dev clients")
         for node in lab.nodes:
             lab.client.run(f"ip link add to-{node.name} up master clients type veth peer name eth1 netns {node.pid}")
-            for args in (["address", "add", f"{SUBNET}.{node.name[1:]}/24", "dev", "eth1"],
-                         ["link", "set", "eth1", "up"]):
+            for args in (
+                ["address", "add", f"{SUBNET}.{node.name[1:]}/24", "dev", "eth1"],
+                ["link", "set", "eth1", "up"],
+            ):
                 subprocess.run(["nsenter", "--net", "--target", str(node.pid), "ip", *args], check=True, timeout=10)
 
     def set_link(self, name, state):
@@ -38,7 +40,9 @@ class ClientNetwork:
 
     def wait_probed(self):
         """Waits until the status is OK and other nodes have reached the virtual IP. Returns the node that has it."""
+
         def probed_vip_node():
             name, status = self.vip_node(), self.lab.node("n1").output("redis-ha")
             return f"Clients connect to {VIP}, now on {name}." in status and UNVERIFIED not in status and name
+
         return self.lab.wait(probed_vip_node, 120, "the status is OK, and the virtual IP was probed")

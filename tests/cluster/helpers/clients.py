@@ -19,7 +19,9 @@ class SentinelClient:
         with open(self.path, "w") as out:
             self.process = cluster.lab.client.popen(
                 [*command, "mymaster", cluster.example.password_file, self.key, *sentinels],
-                stdin=subprocess.DEVNULL, stdout=out)
+                stdin=subprocess.DEVNULL,
+                stdout=out,
+            )
         self.writes, self.failures = [], []
         self.confirmed = {}  # {write number: (reply time, server)} for writes confirmed by a replica
         self._read = self._number = 0
@@ -69,7 +71,9 @@ class SentinelClient:
     def lost(self):
         """Returns the numbers of the confirmed writes that are missing."""
         numbers = list(self.confirmed)
-        return [number for start in range(0, len(numbers), 1000) for number in self._missing(numbers[start:start + 1000])]
+        return [
+            number for start in range(0, len(numbers), 1000) for number in self._missing(numbers[start : start + 1000])
+        ]
 
     def _missing(self, numbers):
         found = self.cluster.via_vip_retrying("MGET", *(f"{self.key}:{number}" for number in numbers)).split("\n")

@@ -6,7 +6,8 @@ from cluster.helpers.example import EPOCHS
 PERSISTENCE = {"RDB": ("no", "3600 1"), "AOF": ("yes", ""), "neither": ("no", "")}
 DAMAGE = {
     "RDB": "printf XXXXXXXXXXXX | dd of=/var/lib/redis/dump.rdb conv=notrunc bs=1 seek=150",
-    "AOF": "echo damaged >>$(ls /var/lib/redis/appendonlydir/*.incr.aof)"}
+    "AOF": "echo damaged >>$(ls /var/lib/redis/appendonlydir/*.incr.aof)",
+}
 MOVE_AWAY = "mv /var/lib/redis/* $(mktemp -d /root/damaged.XXXXXX)"
 DATA = "/var/lib/redis"
 MOUNT_SMALL_DISK = f"mount -t tmpfs -o size=4m,uid=$(id -u redis),gid=$(id -g redis) tmpfs {DATA}"
@@ -32,11 +33,14 @@ def set_persistence(cluster, kind):
         cluster.redis(node.name, "CONFIG", "SET", "save", save)
         node.run(["rm", "-f", "/var/lib/redis/dump.rdb"])
         text = cluster.example.redis_conf(node.name)
-        node.write("/etc/redis/redis.conf", f'{text}\nappendonly {appendonly}\nsave "{save}"\n', 0o640,
-                   "root:redis")
+        node.write("/etc/redis/redis.conf", f'{text}\nappendonly {appendonly}\nsave "{save}"\n', 0o640, "root:redis")
         if kind != "AOF":
             node.run(["rm", "-rf", "/var/lib/redis/appendonlydir"])
-        cluster.wait(lambda name=node.name: aof_rewrite_flags(cluster, name) == {"0"}, 60, f"{node.name} has no AOF rewrite pending")
+        cluster.wait(
+            lambda name=node.name: aof_rewrite_flags(cluster, name) == {"0"},
+            60,
+            f"{node.name} has no AOF rewrite pending",
+        )
         if kind == "neither":  # Until redis-watch has noticed the change, the deleted files rightly count as missing.
             cluster.wait(lambda node=node: not expects_data_files(node), 30, f"{node.name} expects no data files")
 

@@ -18,6 +18,7 @@ def wait_successor_scheduled(cluster):
         if version != seen[0]:
             seen[:] = version, time.monotonic()
         return time.monotonic() > seen[1] + QUIET_S
+
     cluster.wait(quiet, 120, "the CIB does not change", every=0.5)
     return primary
 
@@ -36,7 +37,9 @@ def scheduler_frozen(cluster):
 
 def wait_early_promotion(cluster, old):
     """Returns the node that has become the primary while Pacemaker still has the role on `old`."""
+
     def new_primary():
         candidates = (name for name in cluster.replicas() if name != old)
         return next((name for name in candidates if cluster.info(name)["role"] == "master"), None)
+
     return cluster.wait(new_primary, 30, "a replica is promoted early")

@@ -26,6 +26,7 @@ def wait_status_contains(cluster, name, *texts):
         nonlocal status
         status = cluster.node(name).run(["redis-ha"], check=False).stdout
         return all(text in " ".join(status.split()) for text in texts)
+
     try:
         cluster.wait(contains_all, 60, f"the status on {name} contains {texts}")
     finally:
@@ -34,7 +35,9 @@ def wait_status_contains(cluster, name, *texts):
 
 def wait_all_probes_succeeded(cluster):
     """Waits until every node has reached the virtual IP, because a node's failed probes count only after that."""
+
     def successful_nodes():
         report = cluster.node("n1").output(["python3", "-c", REQUEST_PROBES])
         return set(re.findall(rf"^probe node=(\S+) host={cluster.example.vip} port={WRITES} error=0 ", report, re.M))
+
     cluster.wait(lambda: len(successful_nodes()) == len(cluster.lab.nodes), 90, "all nodes have reached the virtual IP")

@@ -32,9 +32,8 @@ SENTINEL_LOG = "/var/lib/redis-ha/sentinel/sentinel/sentinel.log"
 DEVICES = re.compile(r"^(?:[^#\n].*\bDEVICE\b.*\n)+", re.M)  # Placeholder lines for the site's fence devices
 FENCING = {
     "cluster.pcs.sh": 'pcs -f "$cib" stonith create fence-lab fence_lab'
-                      ' pcmk_host_list="{}" op monitor interval=60s\n',
-    "cluster.crm": 'primitive fence-lab stonith:fence_lab params pcmk_host_list="{}"'
-                   ' op monitor interval=60s\n',
+    ' pcmk_host_list="{}" op monitor interval=60s\n',
+    "cluster.crm": 'primitive fence-lab stonith:fence_lab params pcmk_host_list="{}"' " op monitor interval=60s\n",
 }
 
 
@@ -98,11 +97,19 @@ class Example(ConfigFiles):
         if ":" in self.vip:
             values["cidr_netmask=24"] = "cidr_netmask=64"
         table = self.directory / "site.sed"
-        table.write_text(re.sub(r"^s/(.*)/(.*)/g$",
-                                lambda line: f"s/{line[1]}/{values.get(line[2], line[2])}/g",
-                                table.read_text(), flags=re.M))
-        self.change_password(subprocess.check_output(documents.inline_command(GUIDE, "openssl rand -base64 24").split(),
-                                                     text=True).strip())
+        table.write_text(
+            re.sub(
+                r"^s/(.*)/(.*)/g$",
+                lambda line: f"s/{line[1]}/{values.get(line[2], line[2])}/g",
+                table.read_text(),
+                flags=re.M,
+            )
+        )
+        self.change_password(
+            subprocess.check_output(
+                documents.inline_command(GUIDE, "openssl rand -base64 24").split(), text=True
+            ).strip()
+        )
         if SERVER == "valkey":
             self._run("Use Valkey instead of Redis")
         for name in FENCING:
@@ -123,8 +130,9 @@ class Example(ConfigFiles):
 
     def redis_conf(self, node):
         """Returns the redis.conf for a node."""
-        text, count = re.subn(r"^replica-priority .*$", f"replica-priority {PRIORITIES[node]}",
-                              self.text("redis.conf"), flags=re.M)
+        text, count = re.subn(
+            r"^replica-priority .*$", f"replica-priority {PRIORITIES[node]}", self.text("redis.conf"), flags=re.M
+        )
         if count != 1:
             raise ValueError("redis.conf: expected exactly one replica-priority line")
         return text
@@ -133,8 +141,10 @@ class Example(ConfigFiles):
         """Installs the files on every node, and configures the cluster from n1 with `pcs` or `crmsh`."""
         for node in self.lab.nodes:
             self.install(node)
-        commands = {"pcs": documents.commands(GUIDE, "Deploy"),
-                    "crmsh": [documents.inline_command(GUIDE, "crm configure load update cluster.crm")]}
+        commands = {
+            "pcs": documents.commands(GUIDE, "Deploy"),
+            "crmsh": [documents.inline_command(GUIDE, "crm configure load update cluster.crm")],
+        }
         first = self.lab.node("n1")
         for name in FENCING:
             first.write(f"{NODE_COPY}/{name}", self.text(name))

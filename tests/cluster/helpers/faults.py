@@ -82,14 +82,23 @@ def switchover(cluster, primary):
 
 def on_random_node(event):
     """Returns a variant of an event that affects a random node instead of the primary."""
+
     def variant(cluster, _):
         event(cluster, random.choice(cluster.lab.nodes).name)
+
     variant.__name__ = event.__name__
     return variant
 
 
-KINDS = (crash, hang, switchover, partition, power_loss, on_random_node(sentinel_killed),
-         on_random_node(sentinel_stopped))
+KINDS = (
+    crash,
+    hang,
+    switchover,
+    partition,
+    power_loss,
+    on_random_node(sentinel_killed),
+    on_random_node(sentinel_stopped),
+)
 
 
 def parse_time(text, time_format):

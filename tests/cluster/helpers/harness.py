@@ -32,13 +32,24 @@ CRASH_HISTORY = "/run/redis-ha/redis/redis/crashes"  # A third crash within ten 
 CRASH_HISTORIES = "/run/redis-ha/redis/*/crashes"  # Those of all Redis resources
 HEALTHY_WITHIN = 180.0
 # The exit reasons with which the deep monitors of HAProxy and Sentinel report a fault of other nodes or servers
-NO_PRIMARY_OR_QUORUM = re.compile(r"\[haproxy-no-server\] no usable server in .+: 0 of [1-9]"
-                                  r"|Sentinel cannot reach its quorum: NOQUORUM ")
+NO_PRIMARY_OR_QUORUM = re.compile(
+    r"\[haproxy-no-server\] no usable server in .+: 0 of [1-9]" r"|Sentinel cannot reach its quorum: NOQUORUM "
+)
 DEGRADED = ("190", "191")  # Exit codes, because crm_mon's text differs between Pacemaker versions
 FAILED_PROMOTED = "9"
 SECTIONS = ("resources", "rsc_defaults", "constraints")
-ERRORS = ("(error)", "ERR", "NOAUTH", "WRONGPASS", "LOADING", "READONLY", "MASTERDOWN", "NOREPLICAS",
-          "Could not connect", "Error:")
+ERRORS = (
+    "(error)",
+    "ERR",
+    "NOAUTH",
+    "WRONGPASS",
+    "LOADING",
+    "READONLY",
+    "MASTERDOWN",
+    "NOREPLICAS",
+    "Could not connect",
+    "Error:",
+)
 
 
 def is_controller_idle(node):
@@ -90,9 +101,11 @@ class Cluster:
     def roles(self, clone="redis-clone", view=None):
         """Returns {node: role} for the active instances of a clone, according to Pacemaker."""
         view = self.crm_mon() if view is None else view
-        return {node.get("name"): instance.get("role")
-                for instance in view.iterfind(f"resources/clone[@id='{clone}']/resource[@active='true']")
-                for node in instance.iterfind("node")}
+        return {
+            node.get("name"): instance.get("role")
+            for instance in view.iterfind(f"resources/clone[@id='{clone}']/resource[@active='true']")
+            for node in instance.iterfind("node")
+        }
 
     def promoted(self):
         """Returns the name of the promoted node, or None unless there is exactly one."""
@@ -105,8 +118,11 @@ class Cluster:
 
     def vip_holders(self):
         """Returns the names of the running nodes that have the virtual IP on an interface."""
-        return [node.name for node in self.lab.nodes_on()
-                if node.output(["ip", "-oneline", "address", "show", "to", self.example.vip])]
+        return [
+            node.name
+            for node in self.lab.nodes_on()
+            if node.output(["ip", "-oneline", "address", "show", "to", self.example.vip])
+        ]
 
     def vip_node(self):
         """Returns the name of the node that has the virtual IP, or None unless there is exactly one."""
@@ -119,9 +135,11 @@ class Cluster:
 
     def attributes(self, name):
         """Returns {node: value} for the nodes on which an attribute is set."""
-        return {node.get("name"): found.get("value")
-                for node in self.crm_mon().iterfind("node_attributes/node")
-                for found in node.iterfind(f"attribute[@name='{name}']")}
+        return {
+            node.get("name"): found.get("value")
+            for node in self.crm_mon().iterfind("node_attributes/node")
+            for found in node.iterfind(f"attribute[@name='{name}']")
+        }
 
     def failures(self, deep_monitors=False, expected=None):
         """Returns (node, operation, exit code, exit reason) for each failed action that crm_mon
@@ -131,8 +149,11 @@ class Cluster:
         degraded results are only included with `deep_monitors`. Failures whose exit reason contains
         `expected` are omitted.
         """
-        failed = [(f.get("node"), f.get("op_key"), f.get("exitcode"), f.get("exitreason"))
-                  for f in self.crm_mon().iterfind("failures/failure") if not (expected and expected in f.get("exitreason", ""))]
+        failed = [
+            (f.get("node"), f.get("op_key"), f.get("exitcode"), f.get("exitreason"))
+            for f in self.crm_mon().iterfind("failures/failure")
+            if not (expected and expected in f.get("exitreason", ""))
+        ]
         return [f for f in failed if deep_monitors or not (f[2] in DEGRADED and NO_PRIMARY_OR_QUORUM.match(f[3] or ""))]
 
     def failures_except_crashes(self, expected=None):
@@ -155,8 +176,10 @@ class Cluster:
 
     def was_fenced(self, node):
         """Returns true if the fencing history has a successful fencing of the node."""
-        return any(event.get("target") == node and event.get("status") == "success"
-                   for event in self.crm_mon().iterfind("fence_history/fence_event"))
+        return any(
+            event.get("target") == node and event.get("status") == "success"
+            for event in self.crm_mon().iterfind("fence_history/fence_event")
+        )
 
     # State of the servers
 
@@ -195,8 +218,9 @@ class Cluster:
 
     def _cli(self, host, port, args, password=True):
         env = {"REDISCLI_AUTH": self.example.password} if password else {}
-        text = self.lab.client.output(["timeout", "10", "redis-cli", "-h", host, "-p", port, *args],
-                                      env=env, timeout=30)
+        text = self.lab.client.output(
+            ["timeout", "10", "redis-cli", "-h", host, "-p", port, *args], env=env, timeout=30
+        )
         if text.startswith(ERRORS):
             raise LabError(f"{host}:{port}: {text}")
         return text
@@ -226,9 +250,12 @@ class Cluster:
         adopted while running may still know its primary by host name.
         """
         info = self.info(node)
-        return (info["role"] == "slave" and info["master_link_status"] == "up"
-                and info["master_host"] in (self.host_of(primary), primary)
-                and (max_idle_s is None or int(info["master_last_io_seconds_ago"]) <= max_idle_s))
+        return (
+            info["role"] == "slave"
+            and info["master_link_status"] == "up"
+            and info["master_host"] in (self.host_of(primary), primary)
+            and (max_idle_s is None or int(info["master_last_io_seconds_ago"]) <= max_idle_s)
+        )
 
     def host_of(self, node):
         """Returns the host that replicas use to connect to a node."""
@@ -243,14 +270,20 @@ class Cluster:
         """
         lines = self.node(node).output(["ps", "-eo", "pid=,ppid=,args="]).splitlines()
         rows = (line.split() for line in lines if "/tmp/redis-ha-check." not in line)
-        parents = {int(pid): int(parent) for pid, parent, path, *rest in rows
-                   if Path(path).name == named(program) and "resource.d" not in path and not {"-c", "-v"} & set(rest)}
+        parents = {
+            int(pid): int(parent)
+            for pid, parent, path, *rest in rows
+            if Path(path).name == named(program) and "resource.d" not in path and not {"-c", "-v"} & set(rest)
+        }
         runs_tools = program in ("redis-watch", "haproxy-watch")
         return sorted(pid for pid, parent in parents.items() if not (runs_tools and parent in parents))
 
     def server_processes(self):
-        return {(node.name, program): self.processes(node.name, program)
-                for node in self.lab.nodes_on() for program in SERVERS}
+        return {
+            (node.name, program): self.processes(node.name, program)
+            for node in self.lab.nodes_on()
+            for program in SERVERS
+        }
 
     # Health
 
@@ -296,7 +329,10 @@ class Cluster:
 
     def _is_vrrp_ready(self):
         status = self.attributes("floating-ip-status")
-        return all(status.get(name) in ("holder", "backup") for name in self.roles("haproxy-clone" if self.lab.proxies else "redis-clone"))
+        return all(
+            status.get(name) in ("holder", "backup")
+            for name in self.roles("haproxy-clone" if self.lab.proxies else "redis-clone")
+        )
 
     # Waiting
 
@@ -307,6 +343,7 @@ class Cluster:
         def healthy():
             problems[:] = [self.health_problem()]
             return problems == [None] and self.promoted()
+
         try:
             return self.wait(healthy, deadline, "one primary that accepts writes, with all replicas", every=0.2)
         except LabError as failure:
@@ -317,16 +354,19 @@ class Cluster:
         """Waits until Pacemaker and Redis agree that a node other than `old` is primary. Returns
         its name.
         """
+
         def moved():
             name = self.promoted()
             return name if name not in (None, old) and self.info(name)["role"] == "master" else None
+
         return self.wait(moved, deadline, f"a node other than {old} is promoted")
 
     def wait_replicated(self):
         """Waits until every server has reached the primary's current offset."""
         now = int(fields(self.via_vip_retrying("INFO", "replication"))["master_repl_offset"])
-        self.wait(lambda: all(self.offset(node.name) >= now for node in self.servers_on()),
-                  60, "all replicas are caught up")
+        self.wait(
+            lambda: all(self.offset(node.name) >= now for node in self.servers_on()), 60, "all replicas are caught up"
+        )
 
     def wait_attributes(self, name, values, deadline=30.0):
         self.wait(lambda: self.attributes(name) == values, deadline, f"{name} is {values}")
@@ -334,10 +374,14 @@ class Cluster:
     def wait_sentinels_report(self, primary, deadline=30.0):
         """Waits until every Sentinel reports the given node as the primary."""
         expected = f"{self.node(primary).address}\n{REDIS}"
-        self.wait(lambda: all(
-            self.sentinel(node.name, "GET-MASTER-ADDR-BY-NAME", "mymaster") == expected
-            for node in self.servers_on()),
-            deadline, f"every Sentinel reports {primary}")
+        self.wait(
+            lambda: all(
+                self.sentinel(node.name, "GET-MASTER-ADDR-BY-NAME", "mymaster") == expected
+                for node in self.servers_on()
+            ),
+            deadline,
+            f"every Sentinel reports {primary}",
+        )
 
     def promotions_by_sentinel(self):
         """Returns the number of promotions that the logs of all Sentinels record."""
@@ -355,8 +399,11 @@ class Cluster:
         self.lab.nodes_on()[0].run(["crm_resource", "--wait", "--timeout=100"], timeout=120)
         # Pacemaker 2.1 shows a recurring monitor as pending forever if its first result is
         # degraded.
-        self.wait(lambda: not [r for r in self.crm_mon().iter("resource") if r.get("pending", "Monitoring") != "Monitoring"], 30,
-                  "no action is pending")
+        self.wait(
+            lambda: not [r for r in self.crm_mon().iter("resource") if r.get("pending", "Monitoring") != "Monitoring"],
+            30,
+            "no action is pending",
+        )
 
     # Administration
 
@@ -383,7 +430,9 @@ class Cluster:
 
         A node reports its probes to Pacemaker again whenever it rejoins.
         """
-        self.lab.nodes_on()[0].run("\n".join(commands("docs/how-to/haproxy.md", "Reload the configuration")), check=False)
+        self.lab.nodes_on()[0].run(
+            "\n".join(commands("docs/how-to/haproxy.md", "Reload the configuration")), check=False
+        )
 
     @contextmanager
     def maintenance(self):
@@ -424,8 +473,11 @@ class Cluster:
         command = ["crm_resource", "--resource", VRRP_CLONE]
         for other in self.roles(VRRP_CLONE).keys() - {name}:
             self.node(name).run([*command, "--ban", "--node", other])
-        self.wait(lambda: list(self.attributes("floating-ip-status").items()) == [(name, "holder")], 60,
-                  f"only {name} runs keepalived")
+        self.wait(
+            lambda: list(self.attributes("floating-ip-status").items()) == [(name, "holder")],
+            60,
+            f"only {name} runs keepalived",
+        )
         self.node(name).run([*command, "--clear"])
         self.wait(self._is_vrrp_ready, 60, "the other nodes are VRRP backups again")
 
@@ -436,8 +488,11 @@ class Cluster:
         names = nodes or [node.name for node in self.fronts()]
         self.clear_probe_history()
         self.lab.node("n1").run(inline_command("docs/how-to/haproxy.md", RELOAD).replace("=2", f"={token}"), timeout=90)
-        self.wait(lambda: all(f"token={token}" in self.node(name).read(RELOADED).split() for name in names), 90,
-                  f"{', '.join(names)}: HAProxy is reloaded")
+        self.wait(
+            lambda: all(f"token={token}" in self.node(name).read(RELOADED).split() for name in names),
+            90,
+            f"{', '.join(names)}: HAProxy is reloaded",
+        )
 
     @contextmanager
     def haproxy_config(self, text, token):
@@ -453,30 +508,45 @@ class Cluster:
 
     def haproxy_command(self, name, command):
         """Returns the reply of the HAProxy on a node to a command of its runtime API."""
-        script = f"import socket; s = socket.socket(socket.AF_UNIX); s.connect('{STATS_SOCKET}'); " \
-                   f"s.sendall(b'{command}\\n'); print(s.makefile().read())"
+        script = (
+            f"import socket; s = socket.socket(socket.AF_UNIX); s.connect('{STATS_SOCKET}'); "
+            f"s.sendall(b'{command}\\n'); print(s.makefile().read())"
+        )
         return self.node(name).output(["python3", "-c", script])
 
     def usable_servers(self, name, backend):
         """Returns the servers of a backend to which HAProxy on a node sends new connections."""
         rows = (line.split() for line in self.haproxy_command(name, f"show servers state {backend}").splitlines()[2:])
-        return {row[3] for row in rows if row and row[5] not in ("0", "3")}  # Stopped, which includes disabled, or stopping
+        return {
+            row[3] for row in rows if row and row[5] not in ("0", "3")
+        }  # Stopped, which includes disabled, or stopping
 
     def visits(self, writes=None, reads=None, **numbers):
         """Returns a group of HAProxy clients that is not started yet. They use the virtual IP by
         default.
         """
-        return Visits(self.lab.client, (writes or self.example.vip, WRITES),
-                      (reads or self.example.vip, READS), self.example.password_file, **numbers)
+        return Visits(
+            self.lab.client,
+            (writes or self.example.vip, WRITES),
+            (reads or self.example.vip, READS),
+            self.example.password_file,
+            **numbers,
+        )
 
     def observer(self, write_to=None, **options):
         """Returns an observer that is not started yet. It uses the virtual IP unless `write_to` is
         given.
         """
         write_to = write_to or (self.example.vip, self.writes_port)
-        return Observer(self.lab.client, write_to, {n.name: (n.address, self.redis_port) for n in self.lab.servers},
-                        self.example.password_file, patience=self.lab.patience,
-                        read_from=self.reads_port and (write_to[0], self.reads_port), **options)
+        return Observer(
+            self.lab.client,
+            write_to,
+            {n.name: (n.address, self.redis_port) for n in self.lab.servers},
+            self.example.password_file,
+            patience=self.lab.patience,
+            read_from=self.reads_port and (write_to[0], self.reads_port),
+            **options,
+        )
 
     def kill_redis(self, node, signal="KILL"):
         """Sends a signal to the Redis server process of a node, and not to its children."""
@@ -501,7 +571,9 @@ class Cluster:
         """Returns {section: XML text} for the resources, resource defaults and constraints."""
         text = self.lab.nodes_on()[0].output(["cibadmin", "--query", "--scope", "configuration"])
         found = {section.tag: section for section in ElementTree.fromstring(text)}
-        return {name: ElementTree.tostring(found[name], encoding="unicode").strip() for name in SECTIONS if name in found}
+        return {
+            name: ElementTree.tostring(found[name], encoding="unicode").strip() for name in SECTIONS if name in found
+        }
 
     def record_baseline(self):
         """Records the current configuration as the one that tests must leave behind, and the failures so far."""
@@ -522,11 +594,18 @@ class Cluster:
         active.
         """
         options = self.crm_mon().find("summary/cluster_options")
-        suspended = [node for node in self.crm_mon().iterfind("nodes/node")
-                if "true" in (node.get("standby"), node.get("maintenance"))]
-        return (self.lab.nodes_on() == self.lab.nodes and not self.lab.faults() and not suspended
-                and self.configuration() == self.baseline
-                and (options.get("stonith-enabled"), options.get("maintenance-mode")) == ("true", "false"))
+        suspended = [
+            node
+            for node in self.crm_mon().iterfind("nodes/node")
+            if "true" in (node.get("standby"), node.get("maintenance"))
+        ]
+        return (
+            self.lab.nodes_on() == self.lab.nodes
+            and not self.lab.faults()
+            and not suspended
+            and self.configuration() == self.baseline
+            and (options.get("stonith-enabled"), options.get("maintenance-mode")) == ("true", "false")
+        )
 
     def recovers(self):
         """Returns true if the cluster becomes healthy with nothing more than a cleanup."""

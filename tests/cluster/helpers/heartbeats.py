@@ -38,8 +38,11 @@ def wait_ready(cluster):
     """Returns the primary once the cluster is healthy, Pacemaker is idle, and every daemon knows both replicas."""
     cluster.wait_healthy()
     cluster.settle()
-    cluster.wait(lambda: all(report(cluster, name).get("replicas_linked") == 2 for name in cluster.names), 60,
-                 "all daemons report two replicas")
+    cluster.wait(
+        lambda: all(report(cluster, name).get("replicas_linked") == 2 for name in cluster.names),
+        60,
+        "all daemons report two replicas",
+    )
     return cluster.wait_healthy()
 
 
@@ -48,8 +51,14 @@ def set_token(cluster, seconds):
     for node in cluster.lab.nodes:
         node.run(["sed", "-i", f"s/token: .*/token: {seconds * 1000}/", "/etc/corosync/corosync.conf"])
     cluster.node("n1").run("corosync-cfgtool -R")
-    cluster.wait(lambda: all(node.output("corosync-cmapctl -g runtime.config.totem.token").endswith(f"= {seconds * 1000}")
-                             for node in cluster.lab.nodes), 30, "the token timeout is in effect")
+    cluster.wait(
+        lambda: all(
+            node.output("corosync-cmapctl -g runtime.config.totem.token").endswith(f"= {seconds * 1000}")
+            for node in cluster.lab.nodes
+        ),
+        30,
+        "the token timeout is in effect",
+    )
 
 
 def transport(cluster):
@@ -77,7 +86,9 @@ def stays_primary(cluster, report_figure, what):
 @contextmanager
 def port_closed(cluster, names, hooks=("input", "output")):
     """Drops the heartbeats in the firewall of these nodes, in the directions of the given netfilter hooks."""
-    chains = "".join(f"chain {hook} {{ type filter hook {hook} priority 0; udp dport {REDIS} drop; }}\n" for hook in hooks)
+    chains = "".join(
+        f"chain {hook} {{ type filter hook {hook} priority 0; udp dport {REDIS} drop; }}\n" for hook in hooks
+    )
     for name in names:
         cluster.node(name).run(["nft", "-f", "-"], input=f"table inet heartbeats {{\n{chains}}}\n")
     try:

@@ -14,7 +14,9 @@ from waits import PATIENCE
 
 def new_lab(config, name, nodes=None, **options):
     options = {"install_dir": config.getoption("--install-dir"), **options}
-    return Lab(nodes=nodes, name=f"{name}-{os.getpid()}", patience=PATIENCE, dump_dir=config.getoption("--evidence"), **options)
+    return Lab(
+        nodes=nodes, name=f"{name}-{os.getpid()}", patience=PATIENCE, dump_dir=config.getoption("--evidence"), **options
+    )
 
 
 @contextmanager

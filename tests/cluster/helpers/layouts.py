@@ -21,19 +21,25 @@ class Layout:
             node.write("/etc/redis/redis.conf", CONF + more + dict(own).get(node.name, ""), 0o640, "root:redis")
         first = lab.nodes[0]
         first.run("pcs property set stonith-enabled=false")
-        first.run("pcs resource create redis ocf:redis-ha:redis config=/etc/redis/redis.conf"
-                  " op monitor interval=10s role=Promoted op monitor interval=11s role=Unpromoted"
-                  f" promotable clone-max={servers} --disabled")
+        first.run(
+            "pcs resource create redis ocf:redis-ha:redis config=/etc/redis/redis.conf"
+            " op monitor interval=10s role=Promoted op monitor interval=11s role=Unpromoted"
+            f" promotable clone-max={servers} --disabled"
+        )
         for node in lab.nodes[servers:members]:
-            first.run(f"pcs node standby {node.name}" if standby else
-                      f"pcs constraint location redis-clone avoids {node.name}=INFINITY")
+            first.run(
+                f"pcs node standby {node.name}"
+                if standby
+                else f"pcs constraint location redis-clone avoids {node.name}=INFINITY"
+            )
         first.run("pcs resource enable redis")
 
     def query(self, name, *args):
         """Returns the reply of a node's server, or None after an error or a timeout."""
         try:
-            return self.lab.client.output(["timeout", "0.5", "redis-cli", "-e", "-h", self.lab.node(name).address,
-                                           "-p", PORT, *args], timeout=10)
+            return self.lab.client.output(
+                ["timeout", "0.5", "redis-cli", "-e", "-h", self.lab.node(name).address, "-p", PORT, *args], timeout=10
+            )
         except LabError:
             return None
 
@@ -51,8 +57,11 @@ def write_confirmed(lab, layout, value):
     primary = lab.wait(layout.writable, 60, "a server accepts writes")
     lab.wait(lambda: layout.linked(primary) == len(layout.servers) - 1, 60, "all replicas are connected")
     layout.query(primary, "SET", "confirmed", value)
-    lab.wait(lambda: all(layout.query(name, "GET", "confirmed") == value for name in layout.servers), 30,
-             "every server has the value")
+    lab.wait(
+        lambda: all(layout.query(name, "GET", "confirmed") == value for name in layout.servers),
+        30,
+        "every server has the value",
+    )
     return primary
 
 

@@ -13,9 +13,11 @@ VALUE = "v" * 100
 PAUSE_S = 0.02
 SCRIPT = "for _, key in ipairs(KEYS) do redis.call('APPEND', key, ARGV[1]) end"
 # Each write creates two keys at once. APPEND shows if it was applied twice.
-WRITES = (lambda a, b: [("MSET", a, VALUE, b, VALUE)],
-          lambda a, b: [("MULTI",), ("APPEND", a, VALUE), ("APPEND", b, VALUE), ("EXEC",)],
-          lambda a, b: [("EVAL", SCRIPT, 2, a, b, VALUE)])
+WRITES = (
+    lambda a, b: [("MSET", a, VALUE, b, VALUE)],
+    lambda a, b: [("MULTI",), ("APPEND", a, VALUE), ("APPEND", b, VALUE), ("EXEC",)],
+    lambda a, b: [("EVAL", SCRIPT, 2, a, b, VALUE)],
+)
 PRESENT, ABSENT = {(VALUE, VALUE)}, {(None, None)}
 EITHER = PRESENT | ABSENT
 
@@ -74,7 +76,9 @@ class Ledger:
 
     def wait_writes(self, count):
         goal = len(self.times) + count
-        self.cluster.wait(lambda: len(self.times) >= goal, 60, "writes are acknowledged without an operator", every=PAUSE_S)
+        self.cluster.wait(
+            lambda: len(self.times) >= goal, 60, "writes are acknowledged without an operator", every=PAUSE_S
+        )
 
     def write(self, count):
         with self.writing():
@@ -89,7 +93,9 @@ class Ledger:
     def memory_full(self, maxmemory):
         """Exceeds maxmemory on all servers. Redis then accepts no writes but deletions, so the writers send those."""
         self._stock = list(itertools.islice(self._numbers, 2000))
-        self.cluster.via_vip_retrying("MSET", *(part for number in self._stock for key in keys(number) for part in (key, VALUE)))
+        self.cluster.via_vip_retrying(
+            "MSET", *(part for number in self._stock for key in keys(number) for part in (key, VALUE))
+        )
         self.allowed.update(dict.fromkeys(self._stock, PRESENT))
         self.cluster.via_vip_retrying("SETRANGE", "ballast", maxmemory, "x")
         assert self.cluster.via_vip_retrying("SET", "refused", 1).startswith("OOM")

@@ -48,8 +48,14 @@ def disks_stalled(cluster, names, *directories):
 def connect(cluster, address=None, answer_within=120):
     """Returns a context with a connection from the client, by default to the write port."""
     with cluster.lab.client.network():
-        return closing(Connection(address or (cluster.example.vip, cluster.writes_port), cluster.example.password,
-                                  connect_within=5, answer_within=answer_within))
+        return closing(
+            Connection(
+                address or (cluster.example.vip, cluster.writes_port),
+                cluster.example.password,
+                connect_within=5,
+                answer_within=answer_within,
+            )
+        )
 
 
 def write_keys(connection, prefix, numbers):
@@ -76,18 +82,21 @@ def emulate_large_dataset(cluster, primary, pass_s=11):
     """Makes each load and each save of a small dataset take about `pass_s`, also after a restart."""
     fill(cluster, primary, EMULATED_KEYS)
     for node in cluster.lab.servers:
-        cluster.redis(node.name, "BGREWRITEAOF" if cluster.info(node.name, "persistence")["aof_enabled"] == "1" else "SAVE")
+        cluster.redis(
+            node.name, "BGREWRITEAOF" if cluster.info(node.name, "persistence")["aof_enabled"] == "1" else "SAVE"
+        )
         for setting in ("key-load-delay", "rdb-key-save-delay"):
-            delay_us = round(pass_s * 10 ** 6 / EMULATED_KEYS)
+            delay_us = round(pass_s * 10**6 / EMULATED_KEYS)
             cluster.redis(node.name, "CONFIG", "SET", setting, str(delay_us))
             node.run(f"echo {setting} {delay_us} >>{CONF}")
 
 
 def burst(cluster, megabytes, clients=50):
     """Has each client send its share in one pipeline. Returns the errors of those that did not get all replies."""
+
     def send(number):
         with connect(cluster, answer_within=600) as connection:
-            write_keys(connection, f"burst:{number}", range(megabytes * 10 ** 6 // VALUE_BYTES // clients))
+            write_keys(connection, f"burst:{number}", range(megabytes * 10**6 // VALUE_BYTES // clients))
 
     with ThreadPoolExecutor(clients) as pool:
         results = [pool.submit(send, number) for number in range(clients)]
@@ -97,21 +106,29 @@ def burst(cluster, megabytes, clients=50):
 @contextmanager
 def crowd(cluster, count):
     """Yields that many idle clients of the write port, once all are served."""
-    with Crowd(cluster.lab.client, (cluster.example.vip, cluster.writes_port), cluster.example.password_file, count) as clients:
+    with Crowd(
+        cluster.lab.client, (cluster.example.vip, cluster.writes_port), cluster.example.password_file, count
+    ) as clients:
         cluster.lab.wait(clients.is_served, 60, f"{count} clients are served", every=0.3)
         yield clients
 
 
 def full_syncs(cluster):
     """Returns the number of full syncs that the servers have begun so far, according to their logs."""
-    return sum(log.read_text().count("Full resync from") for node in cluster.lab.servers
-               for log in node.log_dir.glob("*/*-server.log"))
+    return sum(
+        log.read_text().count("Full resync from")
+        for node in cluster.lab.servers
+        for log in node.log_dir.glob("*/*-server.log")
+    )
 
 
 def fail_counts(cluster):
     """Returns {(node, resource): fail count}."""
-    return {(node.get("name"), resource.get("id")): resource.get("fail-count")
-            for node in cluster.crm_mon().iterfind("node_history/node") for resource in node.iterfind("*[@fail-count]")}
+    return {
+        (node.get("name"), resource.get("id")): resource.get("fail-count")
+        for node in cluster.crm_mon().iterfind("node_history/node")
+        for resource in node.iterfind("*[@fail-count]")
+    }
 
 
 def downtime(observer):

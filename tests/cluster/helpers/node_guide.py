@@ -28,14 +28,18 @@ def exchange_nodes(members, old=None, new=None):
         name, machine = new
         (entry,) = sample_output(GUIDE, "Change the node list")
         next_id = max(map(int, re.findall(r"nodeid: (\d+)", before))) + 1
-        entry = entry.replace(NEW_ADDRESS, machine.address).replace("n4", name).replace("nodeid: 4", f"nodeid: {next_id}")
+        entry = (
+            entry.replace(NEW_ADDRESS, machine.address).replace("n4", name).replace("nodeid: 4", f"nodeid: {next_id}")
+        )
         if machine.is_proxy:
             entry = entry.replace("    }", "        quorum_votes: 0\n    }")
         conf = conf.replace("nodelist {\n", "nodelist {\n" + entry)
         others.append(machine)
     first.write(CONF, conf)
     copy, reload, forget, delete_device, start = commands(GUIDE, "Change the node list")
-    run_with_fake_ssh(first.lab, first.name, re.sub(r" in [^;]*;", f" in {' '.join(each.name for each in others)};", copy))
+    run_with_fake_ssh(
+        first.lab, first.name, re.sub(r" in [^;]*;", f" in {' '.join(each.name for each in others)};", copy)
+    )
     first.run(reload)
     if old:
         first.run(forget.replace("n3", old))

@@ -86,8 +86,12 @@ class Operator:
     def wait_for_sample(self, name, heading, *texts, document=TROUBLESHOOTING, block=0):
         """Waits until the status output matches the sample under a heading and has all of the texts."""
         sample = sample_output(document, heading)[block]
-        return self.wait_until(name, lambda output: matches_sample(output, sample) and contains_all(output, texts),
-                               f"the sample of '{heading}' in {document}, and {texts}", timeout=60)
+        return self.wait_until(
+            name,
+            lambda output: matches_sample(output, sample) and contains_all(output, texts),
+            f"the sample of '{heading}' in {document}, and {texts}",
+            timeout=60,
+        )
 
 
 def wait_for_status(cluster, name, *texts):

@@ -20,8 +20,11 @@ def save(cluster, name):
     """Saves until the node's redis-watch has recorded that its file holds the current data."""
     offset = cluster.offset(name)
     # redis-watch detects a save by its timestamp, and credits it with the offset that it saw at the previous one.
-    cluster.wait(lambda: cluster.redis(name, "SAVE") and persisted_offset(cluster, name) >= offset, 30,
-                 f"redis-watch has recorded a save of {name}")
+    cluster.wait(
+        lambda: cluster.redis(name, "SAVE") and persisted_offset(cluster, name) >= offset,
+        30,
+        f"redis-watch has recorded a save of {name}",
+    )
 
 
 def assert_serves(cluster, keys):
@@ -40,11 +43,14 @@ def persisted_offset(cluster, name):
 
 
 def wait_offset_persisted(cluster, name, offset):
-    cluster.wait(lambda: persisted_offset(cluster, name) >= offset, 30, f"redis-watch has recorded what is on the disk of {name}")
+    cluster.wait(
+        lambda: persisted_offset(cluster, name) >= offset, 30, f"redis-watch has recorded what is on the disk of {name}"
+    )
 
 
 def save_in_background(cluster, name):
     """Saves without blocking the server. A primary that is in SAVE when it loses its lease cannot pause, and is killed."""
+
     def result():
         info = cluster.info(name, "persistence")
         return info["rdb_bgsave_in_progress"] == "0" and info["rdb_last_bgsave_status"]
@@ -57,8 +63,7 @@ def power_off_in_turn(cluster, nodes, save=True):
     """Powers the nodes off in order, each with its data on disk. Returns the value that only the last two have."""
     for number, name in enumerate(nodes):
         if number < 2:  # The last node has no quorum.
-            cluster.wait(lambda: cluster.via_vip("SET", "newest", f"write {number}") == "OK", 60,
-                         "a write succeeds")
+            cluster.wait(lambda: cluster.via_vip("SET", "newest", f"write {number}") == "OK", 60, "a write succeeds")
             cluster.wait_replicated()
         for node in cluster.lab.nodes_on() if save else ():
             save_in_background(cluster, node.name)
@@ -83,10 +88,12 @@ def start_with_different_origins(unfenced):
     """Starts Redis with an unrelated dataset on each node, as if the servers had existed before the cluster."""
     unfenced.pcs("resource", "disable", "redis-clone", "--wait=60")
     for node in unfenced.lab.nodes:
-        node.run("rm -rf /var/lib/redis-ha/redis /var/lib/redis/*; cd /var/lib/redis\n"
-                 "redis-server --port 0 --unixsocket /tmp/own --daemonize yes\n"
-                 f"until redis-cli -s /tmp/own SET origin {node.name}; do :; done\n"
-                 "redis-cli -s /tmp/own SHUTDOWN SAVE; chown redis: *")
+        node.run(
+            "rm -rf /var/lib/redis-ha/redis /var/lib/redis/*; cd /var/lib/redis\n"
+            "redis-server --port 0 --unixsocket /tmp/own --daemonize yes\n"
+            f"until redis-cli -s /tmp/own SET origin {node.name}; do :; done\n"
+            "redis-cli -s /tmp/own SHUTDOWN SAVE; chown redis: *"
+        )
     unfenced.pcs("resource", "enable", "redis-clone")
     wait_reason(unfenced, "n1", "redis-ha force-promote NODE. No primary: the datasets have different origins")
 

@@ -13,14 +13,28 @@ from documents import commands
 # extra fields and lines in state files and replies. The format is {file: [(pattern, replacement)]}.
 FUTURE_EDITS = {
     "configure.ac": [(r"(AC_INIT\(\[redis-ha-agents\], \[)", r"\g<1>9.")],
-    "lib/ha/protocol/core/message.c": [(r"    (NUMBER\(c, state->route.gate_port\)|FLAG\(c, heartbeat->has_entered\));\n",
-                                        r"\g<0>    if (c->at < c->size)\n        (void)walk_number(c, 9, 4, 9);\n")],
-    "agents/redis/watch/cluster/membership.c": [(r"    if \(display\)\n",
-                                                 r'\g<0>        (void)cpg_group_send(group, "RH\\013\\143\\013\\000later", 11);\n\g<0>')],
-    "agents/redis/watch/core/epoch_file.c": [(r"fputc\('\\n', out\)", r'fputs(" later\\n", out)'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
+    "lib/ha/protocol/core/message.c": [
+        (
+            r"    (NUMBER\(c, state->route.gate_port\)|FLAG\(c, heartbeat->has_entered\));\n",
+            r"\g<0>    if (c->at < c->size)\n        (void)walk_number(c, 9, 4, 9);\n",
+        )
+    ],
+    "agents/redis/watch/cluster/membership.c": [
+        (
+            r"    if \(display\)\n",
+            r'\g<0>        (void)cpg_group_send(group, "RH\\013\\143\\013\\000later", 11);\n\g<0>',
+        )
+    ],
+    "agents/redis/watch/core/epoch_file.c": [
+        (r"fputc\('\\n', out\)", r'fputs(" later\\n", out)'),
+        (r'(fputs\(")(end)', r"\1later 9\\n\2"),
+    ],
     "lib/ha/redis_resource/info_values.h": [(r"NUMBER\(maxmemory\)", r"\g<0> TEXT(gcc_version)")],
-    "lib/ha/redis_resource/report.c": [(r'( +FIELD\(")epoch(", struct \w+, \w+)', r'\1later\2),\n\g<0>'), (r'(fputs\(")(end)', r"\1later 9\\n\2")],
-    "lib/ha/routing/route.c": [(r'( +FIELD\(")(?:serial|stale)(", struct \w+, \w+)', r'\1later\2),\n\g<0>')],
+    "lib/ha/redis_resource/report.c": [
+        (r'( +FIELD\(")epoch(", struct \w+, \w+)', r"\1later\2),\n\g<0>"),
+        (r'(fputs\(")(end)', r"\1later 9\\n\2"),
+    ],
+    "lib/ha/routing/route.c": [(r'( +FIELD\(")(?:serial|stale)(", struct \w+, \w+)', r"\1later\2),\n\g<0>")],
     "agents/sentinel/watch/main.c": [(r"(redis-ha-sentinel 1 %s %s %d %s %s)", r"\1 later")],
 }
 
@@ -43,8 +57,14 @@ def add_future_fields(directory):
 
 def build(directory):
     """Builds the package from the source tree in a directory, and returns its path."""
-    subprocess.run("./autogen.sh && ./configure && make deb", shell=True, cwd=directory, check=True, timeout=1800,
-                   env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"})  # Unit tests run separately.
+    subprocess.run(
+        "./autogen.sh && ./configure && make deb",
+        shell=True,
+        cwd=directory,
+        check=True,
+        timeout=1800,
+        env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"},
+    )  # Unit tests run separately.
     (result,) = Path(directory).glob("*.deb")
     return result
 

@@ -42,14 +42,18 @@ def deploy(lab, profile, has_client_network=False):
 
 def track_connections(node):
     """Starts connection tracking, so that a later filter knows the established flows, as after a reload."""
-    node.run(["nft", "table inet tracking { chain input { type filter hook input priority 0; ct state new accept; }; }"])
+    node.run(
+        ["nft", "table inet tracking { chain input { type filter hook input priority 0; ct state new accept; }; }"]
+    )
 
 
 @contextmanager
 def filtered(node, fault, interface):
     hook, rules = FILTERS[fault]
     others = f"{hook[0]}ifname != {interface} accept; " if interface else ""
-    node.run(["nft", f"table inet partial {{ chain {hook} {{ type filter hook {hook} priority 0; {others}{rules}; }}; }}"])
+    node.run(
+        ["nft", f"table inet partial {{ chain {hook} {{ type filter hook {hook} priority 0; {others}{rules}; }}; }}"]
+    )
     try:
         yield
     finally:
@@ -58,8 +62,11 @@ def filtered(node, fault, interface):
 
 @contextmanager
 def without_address(cluster, node, interface):
-    (address,) = [a for a in node.output(f"ip -brief -4 address show dev {interface}").split()[2:]
-                  if not a.startswith(f"{cluster.address}/")]
+    (address,) = [
+        a
+        for a in node.output(f"ip -brief -4 address show dev {interface}").split()[2:]
+        if not a.startswith(f"{cluster.address}/")
+    ]
     node.run(f"ip address delete {address} dev {interface}")
     try:
         yield
@@ -111,11 +118,11 @@ class Outcome:
     began: float
     healed: float
     ended: float
-    before: tuple   # The placement() at each of those times
+    before: tuple  # The placement() at each of those times
     during: tuple
     after: tuple
-    status: dict    # The report of `redis-ha` just before the healing
-    times: dict     # {client: times at which its writes succeeded}
+    status: dict  # The report of `redis-ha` just before the healing
+    times: dict  # {client: times at which its writes succeeded}
     verdict: object
 
 
@@ -138,8 +145,13 @@ def observe_fault(cluster, fault, while_broken):
 
 @contextmanager
 def port_blocked(node, port):
-    node.run(["nft", f"table inet port {{ chain input {{ type filter hook input priority 0;"
-                     f" iifname eth0 tcp dport {port} tcp flags syn / syn,ack drop; }}; }}"])
+    node.run(
+        [
+            "nft",
+            f"table inet port {{ chain input {{ type filter hook input priority 0;"
+            f" iifname eth0 tcp dport {port} tcp flags syn / syn,ack drop; }}; }}",
+        ]
+    )
     try:
         yield
     finally:

@@ -29,9 +29,14 @@ class PassiveClients:
 
     def __init__(self, lab, address, password, port=REDIS):
         self.processes = {
-            kind: lab.client.popen([sys.executable, "-c", PASSIVE_CLIENT, address, str(port), *command], text=True,
-                                   stdin=subprocess.PIPE, stdout=subprocess.PIPE)
-            for kind, command in COMMANDS.items()}
+            kind: lab.client.popen(
+                [sys.executable, "-c", PASSIVE_CLIENT, address, str(port), *command],
+                text=True,
+                stdin=subprocess.PIPE,
+                stdout=subprocess.PIPE,
+            )
+            for kind, command in COMMANDS.items()
+        }
         for process in self.processes.values():
             process.stdin.write(f"{password}\n")
             process.stdin.flush()

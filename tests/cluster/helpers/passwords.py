@@ -20,8 +20,11 @@ def run_guide_step(cluster, heading):
 
 def accepting(cluster, password, names=NODES):
     """Returns the nodes whose server accepts the password."""
-    return [name for name in names
-            if "PONG" in cluster.node(name).run("redis-cli PING", env={"REDISCLI_AUTH": password}, check=False).stdout]
+    return [
+        name
+        for name in names
+        if "PONG" in cluster.node(name).run("redis-cli PING", env={"REDISCLI_AUTH": password}, check=False).stdout
+    ]
 
 
 def add_new_password(cluster, after_step=lambda number: None):

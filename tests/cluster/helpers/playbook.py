@@ -54,21 +54,32 @@ class Playbook:
     def __init__(self, lab, home, package):
         self.lab, self.first = lab, lab.node("n1")
         self.vip = re.sub(r"\d+$", "100", self.first.address)
-        self.env = {**os.environ, "HOME": str(home), "LC_ALL": "C.UTF-8", "ANSIBLE_SSH_EXECUTABLE": str(home / "ssh"),
-                    "ANSIBLE_SSH_TRANSFER_METHOD": "piped", "ANSIBLE_REMOTE_TMP": "/tmp/ansible"}
+        self.env = {
+            **os.environ,
+            "HOME": str(home),
+            "LC_ALL": "C.UTF-8",
+            "ANSIBLE_SSH_EXECUTABLE": str(home / "ssh"),
+            "ANSIBLE_SSH_TRANSFER_METHOD": "piped",
+            "ANSIBLE_REMOTE_TMP": "/tmp/ansible",
+        }
         self.variables = {
-            "ansible_python_interpreter": "/usr/bin/python3", "redis_ha_vip": f"{self.vip}/24",
-            "redis_ha_password": PASSWORD, "redis_ha_fence_packages": [],
-            "redis_ha_fence_devices": {"fence-lab": "fence_lab pcmk_host_list='n1 n2 n3'"}}
+            "ansible_python_interpreter": "/usr/bin/python3",
+            "redis_ha_vip": f"{self.vip}/24",
+            "redis_ha_password": PASSWORD,
+            "redis_ha_fence_packages": [],
+            "redis_ha_fence_devices": {"fence-lab": "fence_lab pcmk_host_list='n1 n2 n3'"},
+        }
         (home / "crm-examples").symlink_to(TOP / "crm-examples")
         (home / "build").mkdir()
         (home / "build" / package.name).symlink_to(package)
-        subprocess.run(" && ".join(commands(GUIDE, "Copy the example")), shell=True, cwd=home, env=self.env,
-                       check=True, timeout=60)
+        subprocess.run(
+            " && ".join(commands(GUIDE, "Copy the example")), shell=True, cwd=home, env=self.env, check=True, timeout=60
+        )
         self.directory = home / "redis-ansible"
         inventory = self.directory / "inventory.yml"
-        inventory.write_text(re.sub(r"192\.0\.2\.1([123])", lambda match: lab.node(f"n{match[1]}").address,
-                                    inventory.read_text()))
+        inventory.write_text(
+            re.sub(r"192\.0\.2\.1([123])", lambda match: lab.node(f"n{match[1]}").address, inventory.read_text())
+        )
         self._write_ssh()
 
     def _write_ssh(self):
@@ -86,22 +97,29 @@ class Playbook:
 
     def has_profile(self, name):
         """Returns true if the cluster has everything that `setup` includes in the profile."""
-        return "nothing to add" in self.first.run(f"cd /tmp && redis-ha setup --profile {name} 2>&1", check=False).stdout
+        return (
+            "nothing to add" in self.first.run(f"cd /tmp && redis-ha setup --profile {name} 2>&1", check=False).stdout
+        )
 
     def _execute(self, heading, options, variables, **env):
         """With -vvv, the output includes every command line and whatever a module sends to syslog."""
         (self.directory / "test.json").write_text(json.dumps({**self.variables, **variables}))
         (command,) = commands(GUIDE, heading)
-        result = subprocess.run(f"exec {command} -vvv --diff -e @test.json {options} >log 2>&1", shell=True,
-                                cwd=self.directory, env={**self.env, **env}, stdin=subprocess.DEVNULL,
-                                timeout=RUN_TIMEOUT)
+        result = subprocess.run(
+            f"exec {command} -vvv --diff -e @test.json {options} >log 2>&1",
+            shell=True,
+            cwd=self.directory,
+            env={**self.env, **env},
+            stdin=subprocess.DEVNULL,
+            timeout=RUN_TIMEOUT,
+        )
         self.output = (self.directory / "log").read_text()
         return result
 
     def _errors(self):
         """Returns the output from the first failure on. Ansible prints "failed" for an item of a loop."""
         first = re.search(r"^(fatal|failed): ", self.output, re.M)
-        return self.output[first.end():] if first else ""
+        return self.output[first.end() :] if first else ""
 
     def interrupt(self, task, occurrence=1, **variables):
         """Runs the playbook, and kills it just before the task with this name starts or is skipped."""

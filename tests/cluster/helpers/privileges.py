@@ -39,8 +39,10 @@ def senders(node, address):
 
 def assert_unprivileged(process):
     """Checks a description from senders()."""
+
     def values(name):
         return " ".join(re.findall(rf"^{name}:(.*)", process, re.M)).split()
+
     assert " uid:65534 " in process.splitlines()[0], process
     assert values("Uid") == values("Gid") == ["65534"] * 4 and values("Groups") == []
     assert [int(values(f"Cap{kind}")[0], 16) for kind in ("Inh", "Prm", "Eff", "Bnd", "Amb")] == [0] * 5

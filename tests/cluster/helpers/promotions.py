@@ -14,7 +14,9 @@ class Promotions:
         self.earlier = self._by_epoch()
 
     def _by_epoch(self):
-        return {epoch: name for name, epoch in re.findall(r"(\S+) is primary in epoch (\d+)", self.node.read(WATCH_LOG))}
+        return {
+            epoch: name for name, epoch in re.findall(r"(\S+) is primary in epoch (\d+)", self.node.read(WATCH_LOG))
+        }
 
     def since(self):
         """Returns the primary of each new epoch."""

@@ -18,10 +18,14 @@ CONDA = TOP / "build/conda"  # `quickstart test --all platforms` fills this.
 VALKEY = CONDA / "valkey-9/bin"
 PROGRAMS = ("server", "sentinel", "cli", "check-rdb", "check-aof")
 REPOSITORIES = "/var/repositories"
-REMOVE_REDIS = ("rm -rf /usr/bin/redis-* /etc/redis /var/lib/redis /var/log/redis /usr/lib/systemd/system/redis-*; userdel -f redis;"
-                " rm -rf /etc/haproxy/haproxy.cfg /run/haproxy /usr/lib/tmpfiles.d/haproxy.conf /var/backups")
+REMOVE_REDIS = (
+    "rm -rf /usr/bin/redis-* /etc/redis /var/lib/redis /var/log/redis /usr/lib/systemd/system/redis-*; userdel -f redis;"
+    " rm -rf /etc/haproxy/haproxy.cfg /run/haproxy /usr/lib/tmpfiles.d/haproxy.conf /var/backups"
+)
 REMOVE_DEBIAN = "rm -rf /usr/bin/apt* /usr/bin/dpkg* /etc/debian_version /etc/os-release"
-OS_RELEASE = 'NAME="Rocky Linux"\nID="rocky"\nID_LIKE="rhel centos fedora"\nVERSION_ID="10.0"\nPLATFORM_ID="platform:el10"\n'
+OS_RELEASE = (
+    'NAME="Rocky Linux"\nID="rocky"\nID_LIKE="rhel centos fedora"\nVERSION_ID="10.0"\nPLATFORM_ID="platform:el10"\n'
+)
 DEVELOPMENT = commands("docs/dev/building.md", "Dependencies", "dnf")
 
 VALKEY_SPEC = f"""
@@ -49,12 +53,31 @@ def _with_file(path, source, kind=""):
 
 def _build(directory, repository, name, body="%files\n", provides=()):
     spec = directory / f"{name}.spec"
-    spec.write_text(f"Name: {name}\nVersion: 9\nRelease: 1\nSummary: -\nLicense: -\nAutoReqProv: no\n"
-                    + "".join(f"Provides: {each}\n" for each in provides) + f"%description\n-\n{body}")
-    macros = {"_topdir": directory / "work", "_rpmdir": directory / repository, "__os_install_post": "%nil",
-              "_build_id_links": "none", "_binary_payload": "w1.gzdio"}
-    subprocess.run(["rpmbuild", "--quiet", "-bb", "--dbpath", directory / "work/db", spec,
-                    *(f"--define={name} {value}" for name, value in macros.items())], check=True, timeout=300)
+    spec.write_text(
+        f"Name: {name}\nVersion: 9\nRelease: 1\nSummary: -\nLicense: -\nAutoReqProv: no\n"
+        + "".join(f"Provides: {each}\n" for each in provides)
+        + f"%description\n-\n{body}"
+    )
+    macros = {
+        "_topdir": directory / "work",
+        "_rpmdir": directory / repository,
+        "__os_install_post": "%nil",
+        "_build_id_links": "none",
+        "_binary_payload": "w1.gzdio",
+    }
+    subprocess.run(
+        [
+            "rpmbuild",
+            "--quiet",
+            "-bb",
+            "--dbpath",
+            directory / "work/db",
+            spec,
+            *(f"--define={name} {value}" for name, value in macros.items()),
+        ],
+        check=True,
+        timeout=300,
+    )
 
 
 def _repository_file(name, is_enabled):
@@ -63,14 +86,32 @@ def _repository_file(name, is_enabled):
 
 def make_repositories(directory, rpm=None):
     """Creates the repositories. With our `rpm`, they also provide the libraries that it needs, hiredis only in EPEL."""
-    needed = subprocess.check_output(["rpm", "--query", "--requires", "--package", rpm], text=True, timeout=60).split() if rpm else []
+    needed = (
+        subprocess.check_output(["rpm", "--query", "--requires", "--package", rpm], text=True, timeout=60).split()
+        if rpm
+        else []
+    )
     libraries = [name for name in needed if re.match(r"/|lib.*\.so|ld-|rtld", name)]
     (directory / "epel.repo").write_text(_repository_file("epel", True))
     _build(directory, "baseos", "valkey", VALKEY_SPEC)
-    _build(directory, "baseos", "haproxy", _with_file("/etc/haproxy/haproxy.cfg", "/etc/haproxy/haproxy.cfg", "%config"))
+    _build(
+        directory, "baseos", "haproxy", _with_file("/etc/haproxy/haproxy.cfg", "/etc/haproxy/haproxy.cfg", "%config")
+    )
     _build(directory, "baseos", "epel-release", _with_file("/etc/yum.repos.d/epel.repo", directory / "epel.repo"))
-    _build(directory, "baseos", "base", provides={"/bin/sh", "openssl-libs", "keepalived", "tar", *(n for n in libraries if "hiredis" not in n),
-                                                 *DEVELOPMENT[0].split()[3:]} - {"valkey", "haproxy", "pacemaker-cli", "hiredis-devel", "libcmocka-devel"})
+    _build(
+        directory,
+        "baseos",
+        "base",
+        provides={
+            "/bin/sh",
+            "openssl-libs",
+            "keepalived",
+            "tar",
+            *(n for n in libraries if "hiredis" not in n),
+            *DEVELOPMENT[0].split()[3:],
+        }
+        - {"valkey", "haproxy", "pacemaker-cli", "hiredis-devel", "libcmocka-devel"},
+    )
     _build(directory, "crb", "libcmocka-devel")
     _build(directory, "epel", "hiredis", provides=["hiredis-devel", *(name for name in libraries if "hiredis" in name)])
     for name in (*FACTS["Cluster stack"], *FACTS["IPaddr2"]):
@@ -89,7 +130,10 @@ def become_rhel(node, repositories):
     node.write("/etc/rpm/macros", "%_dbpath /var/lib/rpm\n")
     node.write("/etc/dnf/plugins/local.conf", "[main]\nenabled=0\n")  # RHEL does not install this plugin.
     node.write("/etc/dnf/vars/releasever", "10\n")
-    node.write("/etc/yum.repos.d/rocky.repo", "".join(_repository_file(name, name == "baseos") for name in ("baseos", *FACTS["Repositories"])))
+    node.write(
+        "/etc/yum.repos.d/rocky.repo",
+        "".join(_repository_file(name, name == "baseos") for name in ("baseos", *FACTS["Repositories"])),
+    )
 
 
 def enable_repositories(node):

@@ -114,7 +114,10 @@ class Clients:
     def start(self, behaviour, address, *command):
         process = self.cluster.lab.client.popen(
             [sys.executable, "-B", __file__, behaviour.__name__, *map(str, (*address, *command))],
-            text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+            text=True,
+            stdin=subprocess.PIPE,
+            stdout=subprocess.PIPE,
+        )
         self.processes.append(process)
         process.stdin.write(f"{self.cluster.example.password}\n")
         process.stdin.flush()
@@ -123,6 +126,7 @@ class Clients:
 
     def blocked(self, address, node, *command):
         """Starts a client, and waits until the server on `node` has blocked it in the command."""
+
         def count():
             clients = self.cluster.redis(node, "CLIENT", "LIST").splitlines()
             return sum(" flags=b " in line and f" cmd={command[0].lower()} " in line for line in clients)

@@ -62,15 +62,18 @@ class RoleCluster:
     def write_inventory(self):
         """The proxy nodes come first, so that a task which runs once would run on one of them."""
         path = self.playbook.directory / "inventory.yml"
-        hosts = "".join(f"    {name}: {{ansible_host: {machine.address}}}\n"
-                        for name, machine in sorted(self.hosts.items(), key=lambda host: not host[1].is_proxy))
+        hosts = "".join(
+            f"    {name}: {{ansible_host: {machine.address}}}\n"
+            for name, machine in sorted(self.hosts.items(), key=lambda host: not host[1].is_proxy)
+        )
         if self.proxies():
             hosts += re.search(r"^  children:\n.*\n +hosts:\n", (TOP / GUIDE).read_text(), re.M)[0]
             hosts += "".join(f"        {name}:\n" for name in self.proxies())
         path.write_text(re.sub(r"(?s)(?<=  hosts:\n).*?(?=  vars:)", hosts, path.read_text()))
         self.variables["redis_ha_fence_devices"] = {
             f"fence-{name}": f"fence_lab plug={machine.name} pcmk_host_list={name} pcmk_reboot_action=off"
-            for name, machine in self.hosts.items()}
+            for name, machine in self.hosts.items()
+        }
 
     def remove(self, name):
         """Takes a node out of the inventory, and returns its machine."""
@@ -89,8 +92,11 @@ class RoleCluster:
     # The cluster
 
     def member(self):
-        return next(machine for machine in self.hosts.values()
-                    if machine.is_on and not machine.is_proxy and machine.run("pidof redis-watch", check=False).stdout)
+        return next(
+            machine
+            for machine in self.hosts.values()
+            if machine.is_on and not machine.is_proxy and machine.run("pidof redis-watch", check=False).stdout
+        )
 
     def status(self):
         return json.loads(self.member().run("redis-ha --json", check=False).stdout)
@@ -99,20 +105,28 @@ class RoleCluster:
         return self.lab.wait(lambda: self.status()["primary"], 120, "there is a primary")
 
     def node_ids(self):
-        return {name: int(id) for id, name in re.findall(r"^(\d+) (\S+)", self.member().output("crm_node --list"), re.M)}
+        return {
+            name: int(id) for id, name in re.findall(r"^(\d+) (\S+)", self.member().output("crm_node --list"), re.M)
+        }
 
     def kill(self, name):
         """Cuts the power of a node, and waits until it has been fenced."""
         self.hosts[name].power_off()
-        self.lab.wait(lambda: self.member().crm_mon().find(f"nodes/node[@name='{name}'][@online='false'][@unclean='false']")
-                      is not None, 120, f"{name} has been fenced")
+        self.lab.wait(
+            lambda: self.member().crm_mon().find(f"nodes/node[@name='{name}'][@online='false'][@unclean='false']")
+            is not None,
+            120,
+            f"{name} has been fenced",
+        )
         self.lab.wait(lambda: self.status()["primary"] not in (None, name), 120, "another node is the primary")
 
     def assert_matches_inventory(self):
         names, status = sorted(self.hosts), self.status()
         voting = set(names) - set(self.proxies())
         servers = sorted(voting - set(self.variables.get("redis_ha_voters", [])))
-        assert [(proxy["name"], proxy["state"]) for proxy in status["proxies"]] == [(name, "up") for name in self.proxies()]
+        assert [(proxy["name"], proxy["state"]) for proxy in status["proxies"]] == [
+            (name, "up") for name in self.proxies()
+        ]
         assert (status["state"], status["replicas_linked"]) == ("ok", len(servers) - 1), status
         assert sorted(node["name"] for node in status["nodes"]) == servers
         assert not status["synchronous"] or status["replicas_required"] == len(servers) // 2
@@ -123,7 +137,9 @@ class RoleCluster:
             assert f"Expected votes:   {len(voting)}\n" in quorum and ("2Node" in quorum) == (len(names) == 2)
         cib = self.member().output("cibadmin --query --scope configuration")
         assert sorted(re.findall(r'<node id="\d+" uname="([^"]+)"', cib)) == names
-        assert sorted(re.findall(r'name="plug" value="([^"]+)"', cib)) == sorted(each.name for each in self.hosts.values())
+        assert sorted(re.findall(r'name="plug" value="([^"]+)"', cib)) == sorted(
+            each.name for each in self.hosts.values()
+        )
 
     # Clients
 
@@ -131,9 +147,13 @@ class RoleCluster:
         """Returns an observer with the present password that is not started yet."""
         password_file = self.home / f"password-{time.monotonic_ns()}"
         password_file.write_text(self.variables["redis_ha_password"] + "\n")
-        observer = Observer(self.lab.client, (self.playbook.vip, WRITES),
-                            {machine.name: (machine.address, REDIS) for machine in self.lab.servers}, password_file,
-                            patience=self.lab.patience)
+        observer = Observer(
+            self.lab.client,
+            (self.playbook.vip, WRITES),
+            {machine.name: (machine.address, REDIS) for machine in self.lab.servers},
+            password_file,
+            patience=self.lab.patience,
+        )
         observer.argv += ["--tls", str(self.certificates)] if self.certificates else []
         return observer
 
@@ -155,7 +175,9 @@ def role_cluster(config, home, package, profile, machines=4, proxies=0):
 
     The playbook has not run yet.
     """
-    with new_lab(config, "role", nodes=machines + proxies, proxies=proxies, bare=True, install_dir=None, systemd=True) as lab:
+    with new_lab(
+        config, "role", nodes=machines + proxies, proxies=proxies, bare=True, install_dir=None, systemd=True
+    ) as lab:
         yield RoleCluster(lab, home, package, profile)
 
 
@@ -175,7 +197,8 @@ class RoleClusters(ExitStack):
         if profile != self.profile or not self.has_passed():
             self.close()
             self.cluster = self.enter_context(
-                role_cluster(self.config, self.directories.mktemp("ansible"), self.package, profile, **options))
+                role_cluster(self.config, self.directories.mktemp("ansible"), self.package, profile, **options)
+            )
             self.cluster.apply()
             self.profile = profile
         return self.cluster

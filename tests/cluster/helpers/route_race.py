@@ -41,8 +41,12 @@ def until(condition, what):
 def agent(action, **params):
     """Runs an action as Pacemaker does, and returns its exit reason if it fails or has a problem."""
     params = {"CRM_meta_on_node": socket.gethostname(), "CRM_meta_timeout": 20000, "drain_timeout": 0, **params}
-    environment = {**os.environ, "OCF_ROOT": "/usr/lib/ocf", "OCF_RESOURCE_INSTANCE": RUN_DIR.name,
-                   **{f"OCF_RESKEY_{name}": str(value) for name, value in params.items()}}
+    environment = {
+        **os.environ,
+        "OCF_ROOT": "/usr/lib/ocf",
+        "OCF_RESOURCE_INSTANCE": RUN_DIR.name,
+        **{f"OCF_RESKEY_{name}": str(value) for name, value in params.items()},
+    }
     result = subprocess.run([AGENT, action], env=environment, capture_output=True, text=True, timeout=DEADLINE_S)
     return result.stderr if result.returncode or "ocf-exit-reason" in result.stderr else None
 
@@ -53,8 +57,18 @@ def start_servers(tls):
     for host, port in itertools.product(HOSTS.values(), (REDIS, GATE)):
         listen = ["--port", port]
         if tls:
-            listen = ["--port", 0, "--tls-port", port, "--tls-ca-cert-file", tls / "ca.crt",
-                      "--tls-cert-file", tls / "redis.crt", "--tls-key-file", tls / "redis.crt.key"]
+            listen = [
+                "--port",
+                0,
+                "--tls-port",
+                port,
+                "--tls-ca-cert-file",
+                tls / "ca.crt",
+                "--tls-cert-file",
+                tls / "redis.crt",
+                "--tls-key-file",
+                tls / "redis.crt.key",
+            ]
         arguments = ["redis-server", "--bind", host, *listen, "--requirepass", "race", "--save", "", "--dir", "/tmp"]
         servers.append(subprocess.Popen(list(map(str, arguments)), stdout=subprocess.DEVNULL))
     return servers
@@ -110,10 +124,16 @@ class Race:
     def change_route(self, epoch):
         primary = "ab"[epoch % 2]
         port = (REDIS, GATE)[epoch // SWITCH_MODE_EVERY % 2]
-        lines = [f"redis-ha-route 1 resource=redis epoch={epoch} serial=1 state=open",
-                 f"primary node={primary} host={HOSTS[primary]} port={REDIS}",
-                 *(f"replica node={name} host={host} port={REDIS} stale=0" for name, host in HOSTS.items() if name != primary),
-                 *([f"gate port={GATE}"] if port == GATE else [])]
+        lines = [
+            f"redis-ha-route 1 resource=redis epoch={epoch} serial=1 state=open",
+            f"primary node={primary} host={HOSTS[primary]} port={REDIS}",
+            *(
+                f"replica node={name} host={host} port={REDIS} stale=0"
+                for name, host in HOSTS.items()
+                if name != primary
+            ),
+            *([f"gate port={GATE}"] if port == GATE else []),
+        ]
 
         def send_and_check():
             with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as relay, suppress(OSError):
@@ -137,12 +157,18 @@ class Race:
         """Returns the visits whose server no route named. A route counts from its sending until the next is applied."""
         ends = [applied for _, _, applied in self.routes[1:]] + [float("inf")]
         periods = [(server, sent, end) for (server, sent, _), end in zip(self.routes, ends)]
-        return [(began, ended, reached) for began, ended, reached in self.visits
-                if not any(reached == server and sent <= ended and began <= end for server, sent, end in periods)]
+        return [
+            (began, ended, reached)
+            for began, ended, reached in self.visits
+            if not any(reached == server and sent <= ended and began <= end for server, sent, end in periods)
+        ]
 
     def run(self, changes):
         self.run_action("start")
-        threads = [threading.Thread(target=work, daemon=True) for work in (self.keep_visiting, self.keep_visiting, self.keep_reloading)]
+        threads = [
+            threading.Thread(target=work, daemon=True)
+            for work in (self.keep_visiting, self.keep_visiting, self.keep_reloading)
+        ]
         for thread in threads:
             thread.start()
         for epoch in range(1, changes + 1):
@@ -152,8 +178,14 @@ class Race:
         for thread in threads:
             thread.join(DEADLINE_S)
         self.run_action("stop")
-        return {"changes": len(self.routes), "reloads": self.reloads, "kills": self.kills, "connections": len(self.visits),
-                "misrouted": self.misrouted(), "problems": self.problems}
+        return {
+            "changes": len(self.routes),
+            "reloads": self.reloads,
+            "kills": self.kills,
+            "connections": len(self.visits),
+            "misrouted": self.misrouted(),
+            "problems": self.problems,
+        }
 
 
 def main(changes, tls=None):

@@ -52,8 +52,9 @@ class Writer:
 @contextmanager
 def writing(cluster):
     hosts = [node.address for node in cluster.lab.nodes]
-    process = cluster.lab.client.popen([sys.executable, "-c", WRITER, *hosts], text=True,
-                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    process = cluster.lab.client.popen(
+        [sys.executable, "-c", WRITER, *hosts], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    )
     try:
         process.stdin.write(f"{cluster.example.password}\n")
         yield Writer(cluster, process)
@@ -67,8 +68,10 @@ def rogue_server(cluster, name, port=REDIS):
     """Yields a function that returns the number of keys that the rogue server has received."""
     node = cluster.node(name)
     cli = f"redis-cli -h {node.address} -p {port}"
-    node.run(f"cd /tmp && setpriv --reuid=nobody --regid=nogroup --clear-groups redis-server --bind {node.address}"
-             f" --port {port} --protected-mode no --save '' --daemonize yes >/dev/null")
+    node.run(
+        f"cd /tmp && setpriv --reuid=nobody --regid=nogroup --clear-groups redis-server --bind {node.address}"
+        f" --port {port} --protected-mode no --save '' --daemonize yes >/dev/null"
+    )
     cluster.wait(lambda: node.output(f"{cli} PING") == "PONG", 30, "the rogue server responds")
     try:
         yield lambda: int(node.output(f"{cli} DBSIZE"))

@@ -19,8 +19,10 @@ class Instance:
         self.writes = cluster.address, writes_port
 
     def call(self, host, port, *args):
-        return self.cluster.lab.client.output(["timeout", "10", "redis-cli", "-e", "-h", host, "-p", port, *args],
-                                              env={"REDISCLI_AUTH": self.cluster.password})
+        return self.cluster.lab.client.output(
+            ["timeout", "10", "redis-cli", "-e", "-h", host, "-p", port, *args],
+            env={"REDISCLI_AUTH": self.cluster.password},
+        )
 
     def info(self, node, section="replication"):
         return fields(self.call(self.cluster.node(node).address, self.port, "INFO", section))
@@ -31,13 +33,17 @@ class Instance:
 
     def wait_healthy(self):
         """Returns the primary once it accepts writes, and the other servers have all of them."""
+
         def healthy():
             primary = self.promoted()
             if not primary or self.call(*self.writes, "SET", "probe:healthy", "1") != "OK":
                 return None
             info = self.info(primary)
             replicas = [self.info(node.name) for node in self.cluster.servers_on() if node.name != primary]
-            return info["role"] == "master" and primary if all(_has_caught_up(each, info) for each in replicas) else None
+            return (
+                info["role"] == "master" and primary if all(_has_caught_up(each, info) for each in replicas) else None
+            )
+
         return self.cluster.wait(healthy, 180, f"{self.name} has a primary with all replicas", every=0.3)
 
     def make_primary(self, node):
@@ -51,13 +57,21 @@ class Instance:
 
     def observer(self):
         lab = self.cluster.lab
-        return Observer(lab.client, self.writes, {node.name: (node.address, self.port) for node in lab.servers},
-                        self.cluster.example.password_file, patience=lab.patience)
+        return Observer(
+            lab.client,
+            self.writes,
+            {node.name: (node.address, self.port) for node in lab.servers},
+            self.cluster.example.password_file,
+            patience=lab.patience,
+        )
 
 
 def _has_caught_up(replica, primary):
-    return (replica.get("master_link_status") == "up" and replica["master_replid"] == primary["master_replid"]
-            and int(replica["master_repl_offset"]) >= int(primary["master_repl_offset"]))
+    return (
+        replica.get("master_link_status") == "up"
+        and replica["master_replid"] == primary["master_replid"]
+        and int(replica["master_repl_offset"]) >= int(primary["master_repl_offset"])
+    )
 
 
 def add_cache(cluster):

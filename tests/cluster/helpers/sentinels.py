@@ -23,9 +23,17 @@ def expected_attributes(cluster, name):
     if not master or not info.startswith("# Sentinel"):
         return None
     flags, usable = master["flags"].split(","), re.search(r"(\d+) usable", quorum)
-    status = next(status for status, applies in (
-        ("tilt", "sentinel_tilt:1" in info), ("no-quorum", not quorum.startswith("OK")),
-        ("odown", "o_down" in flags), ("sdown", "s_down" in flags), ("ok", True)) if applies)
+    status = next(
+        status
+        for status, applies in (
+            ("tilt", "sentinel_tilt:1" in info),
+            ("no-quorum", not quorum.startswith("OK")),
+            ("odown", "o_down" in flags),
+            ("sdown", "s_down" in flags),
+            ("ok", True),
+        )
+        if applies
+    )
     return {"status": status, "master": f"{master['ip']}:{master['port']}", "sentinels": usable and usable[1]}
 
 
@@ -33,8 +41,10 @@ def compare_attributes(cluster):
     """Raises LabError unless the attributes match Sentinel's replies both before and after they were read."""
     for node in cluster.lab.nodes_on():
         before = expected_attributes(cluster, node.name)
-        actual = {suffix: cluster.attributes(f"sentinel-{suffix}").get(node.name)
-                  for suffix in ("status", "master", "sentinels")}
+        actual = {
+            suffix: cluster.attributes(f"sentinel-{suffix}").get(node.name)
+            for suffix in ("status", "master", "sentinels")
+        }
         after = expected_attributes(cluster, node.name)
         if after is None or after != before or after != actual:
             raise LabError(f"{node.name}: Sentinel reports {after}, but the attributes are {actual}")
@@ -52,8 +62,11 @@ def sentinel_killed(cluster, name):
 def sentinel_stopped(cluster, name):
     """Suspends Sentinel until it is reported as unreachable. It enters TILT mode when it resumes."""
     cluster.signal(name, "redis-sentinel", "STOP")
-    cluster.wait(lambda: cluster.attributes("sentinel-status").get(name) == "unreachable", 30,
-                 f"the Sentinel of {name} is reported as unreachable")
+    cluster.wait(
+        lambda: cluster.attributes("sentinel-status").get(name) == "unreachable",
+        30,
+        f"the Sentinel of {name} is reported as unreachable",
+    )
     cluster.signal(name, "redis-sentinel", "CONT")
 
 
@@ -63,8 +76,10 @@ def identity(cluster, name):
 
 
 def as_agent(cluster, name, *args):
-    cluster.lab.client.run(["redis-cli", "-e", "-h", cluster.node(name).address, "-p", SENTINEL, "--user", "redis-ha", *args],
-                           env={"REDISCLI_AUTH": identity(cluster, name)[1]})
+    cluster.lab.client.run(
+        ["redis-cli", "-e", "-h", cluster.node(name).address, "-p", SENTINEL, "--user", "redis-ha", *args],
+        env={"REDISCLI_AUTH": identity(cluster, name)[1]},
+    )
 
 
 def wait_in_sync(cluster):

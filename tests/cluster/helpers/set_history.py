@@ -9,8 +9,9 @@ from cluster.helpers.clients import PROGRAMS
 from cluster.helpers.faults import is_being_fenced
 from cluster.helpers.harness import CRASH_HISTORY, is_controller_idle
 
-OPERATION = re.compile(r":time (\d+), :process (\d+), :type :(\w+), :f :(\w+), "
-                       r":value \[(\d+) (?:#\{)?([\d ]*|nil)\}?\]")
+OPERATION = re.compile(
+    r":time (\d+), :process (\d+), :type :(\w+), :f :(\w+), " r":value \[(\d+) (?:#\{)?([\d ]*|nil)\}?\]"
+)
 
 
 def switchover(cluster, old):
@@ -21,8 +22,16 @@ def switchover(cluster, old):
 def recording(cluster, path, *options):
     """Runs the clients for the duration of the context, and writes their history to a file."""
     with open(path, "w") as out:
-        program = cluster.lab.client.popen([PROGRAMS / "set_history", f"{cluster.example.vip}:{cluster.writes_port}",
-                                            cluster.example.password_file, *options], stdin=subprocess.PIPE, stdout=out)
+        program = cluster.lab.client.popen(
+            [
+                PROGRAMS / "set_history",
+                f"{cluster.example.vip}:{cluster.writes_port}",
+                cluster.example.password_file,
+                *options,
+            ],
+            stdin=subprocess.PIPE,
+            stdout=out,
+        )
     try:
         yield
     finally:
@@ -37,6 +46,7 @@ def wait_for_sets(cluster, primary):
 
 def recover(cluster, meanwhile=lambda: None):
     """Waits until all nodes are back, and clears the failures, whose number would otherwise keep a server stopped."""
+
     def has_recovered():
         meanwhile()
         cluster.settle()
@@ -51,6 +61,7 @@ def recover(cluster, meanwhile=lambda: None):
             cluster.node("n1").run(["crm_resource", "--cleanup"])
             cluster.settle()
         return True
+
     cluster.wait(has_recovered, 180, "the cluster has recovered", every=0.5)
 
 
@@ -98,8 +109,10 @@ def constraints(operations):
     for number, (action, _, _, kind, value) in enumerate(operations):
         if action == "read" and kind == "ok":
             seen = set(value.split())
-            order = [f"(< {point} read{number})" if element in seen else f"(< read{number} {point})"
-                     for element, point in added.items()]
+            order = [
+                f"(< {point} read{number})" if element in seen else f"(< read{number} {point})"
+                for element, point in added.items()
+            ]
             yield f"(assert (and {str(seen <= set(added)).lower()} {' '.join(order)}))"
     yield "(check-sat) (pop)"
 

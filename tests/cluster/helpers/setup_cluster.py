@@ -45,7 +45,9 @@ class ProfileCluster(SetupCluster):
 
     def __init__(self, lab, profile, vip=DOCUMENTED_VIP):
         """`vip` has a prefix length. The default stands for a free address in the lab's network."""
-        super().__init__(lab, GUIDE, "Choose a profile", {"--profile fast": f"--profile {profile}", DOCUMENTED_VIP: vip})
+        super().__init__(
+            lab, GUIDE, "Choose a profile", {"--profile fast": f"--profile {profile}", DOCUMENTED_VIP: vip}
+        )
         self.profile = profile
 
 
@@ -73,8 +75,9 @@ class TutorialCluster(SetupCluster):
     def redis(self, name, *args):
         """Sends a command to the server of a node, or to the virtual IP if `name` is None."""
         host = self.node(name).address if name else self.address
-        return self.lab.client.output(["timeout", "20", "redis-cli", "-e", "-h", host, *args],
-                                      env={"REDISCLI_AUTH": self.password})
+        return self.lab.client.output(
+            ["timeout", "20", "redis-cli", "-e", "-h", host, *args], env={"REDISCLI_AUTH": self.password}
+        )
 
     def info(self, name, section="default"):
         return super().info(name, section)
@@ -87,10 +90,12 @@ class TutorialCluster(SetupCluster):
 
     def wait_healthy(self, deadline=HEALTHY_WITHIN):
         """Returns the primary once every other server replicates from it."""
+
         def primary():
             status = self.status()
             is_healthy = status["replicas_linked"] == len(self.names) - 1 and status["state"] != "down"
             return is_healthy and self.redis(None, "PING") == "PONG" and status["primary"]
+
         return self.wait(primary, deadline, "a primary with all replicas", every=0.5)
 
     def wait_ok(self):
@@ -154,5 +159,18 @@ def status(lab):
 
 def role_at_read_only_vip(lab, password, port=REDIS):
     """Returns the role of the server behind the read-only virtual IP. Raises LabError if none responds."""
-    return lab.client.output(["timeout", "2", "redis-cli", "--no-auth-warning", "-a", password,
-                              "-h", read_only_vip(lab.node("n1")), "-p", str(port), "ROLE"]).split()[0]
+    return lab.client.output(
+        [
+            "timeout",
+            "2",
+            "redis-cli",
+            "--no-auth-warning",
+            "-a",
+            password,
+            "-h",
+            read_only_vip(lab.node("n1")),
+            "-p",
+            str(port),
+            "ROLE",
+        ]
+    ).split()[0]

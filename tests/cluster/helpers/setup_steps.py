@@ -8,7 +8,9 @@ from cluster.helpers.example import DEVICES, with_fencing
 
 DOCUMENTED_VIP, DOCUMENTED_READ_ONLY_VIP = "192.0.2.10/24", "192.0.2.20/24"  # As in the documentation
 SETUP_DIR, SSH = "/tmp/setup", "/tmp/by-ssh"
-STEP_COMMAND = re.compile(r"^\d\. .*: ((?:sh|crm|crm_resource|cibadmin|firewall-cmd|rm) .*)$", re.M)  # The command at the end of a step.
+STEP_COMMAND = re.compile(
+    r"^\d\. .*: ((?:sh|crm|crm_resource|cibadmin|firewall-cmd|rm) .*)$", re.M
+)  # The command at the end of a step.
 TIMEOUT = 300.0
 
 
@@ -31,7 +33,9 @@ def run_setup(lab, command, has_fence_device=True):
     files = _install(lab, first, install)
     name = load.split()[-1]
     if "DEVICE" in output:
-        assert first.run(f"cd {SETUP_DIR} && {load}", check=False, timeout=TIMEOUT).returncode != 0, "loading must fail until a fence device is configured"
+        assert (
+            first.run(f"cd {SETUP_DIR} && {load}", check=False, timeout=TIMEOUT).returncode != 0
+        ), "loading must fail until a fence device is configured"
         text, example = first.read(f"{SETUP_DIR}/{name}"), "cluster.crm" if load.startswith("crm") else "cluster.pcs.sh"
         proxies = [node.name for node in lab.proxies]
         text = with_fencing(text, example, proxies) if has_fence_device else _without_fencing(first, text)
@@ -102,7 +106,9 @@ def _run_with_lab_addresses(first, command):
 
 
 def _install(lab, first, command):
-    files = {name: first.read(f"{SETUP_DIR}/files/{name}") for name in first.output(["ls", f"{SETUP_DIR}/files"]).split()}
+    files = {
+        name: first.read(f"{SETUP_DIR}/files/{name}") for name in first.output(["ls", f"{SETUP_DIR}/files"]).split()
+    }
     for node in lab.nodes:
         for name, text in files.items():
             node.write(f"{SETUP_DIR}/files/{name}", text, 0o600)

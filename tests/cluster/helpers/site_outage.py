@@ -19,7 +19,7 @@ BLOCK, TAIL = 4096, 300
 # What becomes of the contents of the file to which Redis appends. None removes the whole directory.
 DAMAGE = {
     "short": lambda data: data[:-BLOCK],
-    "short-by-whole-commands": lambda data: data[:data.rindex(b"*1\r\n$5\r\nMULTI", 0, -BLOCK)],
+    "short-by-whole-commands": lambda data: data[: data.rindex(b"*1\r\n$5\r\nMULTI", 0, -BLOCK)],
     "end-zeroed": lambda data: data[:-TAIL].ljust(len(data), b"\0"),
     "block-zeroed": lambda data: data[:-BLOCK].ljust(len(data), b"\0"),
     "zeros-appended": lambda data: data + bytes(TAIL),
@@ -60,10 +60,12 @@ def boot(lab, absent=None):
 
 def wait_majority_listens(lab, port):
     """Returns the time at which the servers of most nodes accept connections."""
+
     def listens(node):
         with suppress(OSError), lab.client.network(), socket.create_connection((node.address, port), timeout=0.1):
             return True
         return False
+
     lab.wait(lambda: 2 * sum(map(listens, lab.nodes_on())) > len(lab.nodes), 90, "most servers run", every=0.05)
     return time.monotonic()
 
@@ -77,7 +79,10 @@ def overwrite(path, data):
 
 def aof_file(node, kind):
     directory = node.on_disk(named(DATA)) / "appendonlydir"
-    return directory / re.findall(rf"^file (\S+) .*type {kind}", (directory / "appendonly.aof.manifest").read_text(), re.M)[-1]
+    return (
+        directory
+        / re.findall(rf"^file (\S+) .*type {kind}", (directory / "appendonly.aof.manifest").read_text(), re.M)[-1]
+    )
 
 
 def kept(cluster, pattern="damaged-*"):
@@ -86,11 +91,13 @@ def kept(cluster, pattern="damaged-*"):
 
 def rewrite(cluster, name):
     cluster.redis(name, "BGREWRITEAOF")
-    cluster.wait(lambda: cluster.info(name, "persistence")["aof_rewrite_in_progress"] == "0", 60, "the AOF is rewritten")
+    cluster.wait(
+        lambda: cluster.info(name, "persistence")["aof_rewrite_in_progress"] == "0", 60, "the AOF is rewritten"
+    )
 
 
 def zero_middle(data):
-    return data[:len(data) // 2] + bytes(200) + data[len(data) // 2 + 200:]
+    return data[: len(data) // 2] + bytes(200) + data[len(data) // 2 + 200 :]
 
 
 def damage(node, kind):
@@ -113,8 +120,13 @@ def is_set_aside(node, contents):
 def rejoin(cluster, node):
     """Boots a node that is off, once fencing would not switch it off again."""
     if not node.is_on:
-        cluster.wait(lambda: node.name not in cluster.lab.nodes_on()[0].online() and not is_unclean(cluster, node.name)
-                     and not is_being_fenced(cluster), 90, f"{node.name} needs no more fencing")
+        cluster.wait(
+            lambda: node.name not in cluster.lab.nodes_on()[0].online()
+            and not is_unclean(cluster, node.name)
+            and not is_being_fenced(cluster),
+            90,
+            f"{node.name} needs no more fencing",
+        )
         node.power_on()
 
 

@@ -91,10 +91,16 @@ class Standalone(Cluster):
         self.wait(lambda: self.is_healthy(primary), 60, "the standalone installation is healthy")
 
     def _write(self, node, primary):
-        values = {"address": node.address, "primary": self.node(primary).address, "writes": WRITES,
-                  "password": self.example.password, "priority": PRIORITIES[node.name],
-                  "servers": "\n".join(f"    server {n.name} {n.address}:{REDIS} check inter 200ms fall 2 rise 1"
-                                       for n in self.lab.nodes)}
+        values = {
+            "address": node.address,
+            "primary": self.node(primary).address,
+            "writes": WRITES,
+            "password": self.example.password,
+            "priority": PRIORITIES[node.name],
+            "servers": "\n".join(
+                f"    server {n.name} {n.address}:{REDIS} check inter 200ms fall 2 rise 1" for n in self.lab.nodes
+            ),
+        }
         replicaof = "" if node.name == primary else f"slaveof {values['primary']} {REDIS}\n"
         node.write("/etc/redis/redis.conf", REDIS_CONF.format(**values) + replicaof, 0o640, "redis:redis")
         node.write("/etc/redis/sentinel.conf", SENTINEL_CONF.format(**values), 0o640, "redis:redis")
@@ -121,10 +127,16 @@ class Standalone(Cluster):
         """
         others = [node.name for node in self.lab.nodes if node.name != primary]
         masters = [self.sentinel_master(node.name) for node in self.lab.nodes]
-        return (self.info(primary)["role"] == "master" and all(self.is_linked(name, primary) for name in others)
-                and all((t["ip"], t["flags"], t["num-slaves"], t["num-other-sentinels"])
-                        == (self.node(primary).address, "master", "2", "2") for t in masters)
-                and self.via_vip("SET", "probe:whole", "1") == "OK")
+        return (
+            self.info(primary)["role"] == "master"
+            and all(self.is_linked(name, primary) for name in others)
+            and all(
+                (t["ip"], t["flags"], t["num-slaves"], t["num-other-sentinels"])
+                == (self.node(primary).address, "master", "2", "2")
+                for t in masters
+            )
+            and self.via_vip("SET", "probe:whole", "1") == "OK"
+        )
 
     def identities(self):
         """Returns the PIDs and IDs of all servers, which must not change during a migration."""
@@ -133,6 +145,10 @@ class Standalone(Cluster):
             sentinel = fields(self.sentinel_command(node.name, "INFO", "server"))
             found[node.name] = {
                 "redis": (self.pid(node.name), self.run_id(node.name)),
-                "sentinel": (int(sentinel["process_id"]), sentinel["run_id"],
-                             self.sentinel_command(node.name, "SENTINEL", "MYID"))}
+                "sentinel": (
+                    int(sentinel["process_id"]),
+                    sentinel["run_id"],
+                    self.sentinel_command(node.name, "SENTINEL", "MYID"),
+                ),
+            }
         return found

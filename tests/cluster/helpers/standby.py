@@ -61,7 +61,9 @@ def kill_at_cib(cluster, command, parameter, when):
     tool = cluster.node("n1").output("command -v crm_resource")
     change = f'{tool}.real "$@"' if when == "after" else ":"
     cluster.node("n1").run(f"cp {tool} {tool}.real")
-    cluster.node("n1").write(tool, f'#!/bin/sh\n[ "$4" = {parameter} ] || exec {tool}.real "$@"\n{change}; kill -KILL $PPID\n', 0o755)
+    cluster.node("n1").write(
+        tool, f'#!/bin/sh\n[ "$4" = {parameter} ] || exec {tool}.real "$@"\n{change}; kill -KILL $PPID\n', 0o755
+    )
     run(cluster, f"{command}; exit $?", code=137)
     cluster.node("n1").run(f"mv {tool}.real {tool}")
 
@@ -72,12 +74,16 @@ def wait_state(cluster, state, on="n1"):
         if status["state"] != state:
             raise LabError(str([status["state"], *(finding["text"] for finding in status["findings"])]))
         return status
+
     return cluster.wait(has_state, 120, f"the state is {state}", every=0.5)
 
 
 def wait_value(cluster, key, value):
-    cluster.wait(lambda: all(cluster.redis(node.name, "GET", key) == value for node in cluster.servers_on()), 60,
-                 f"every server has {key}={value}")
+    cluster.wait(
+        lambda: all(cluster.redis(node.name, "GET", key) == value for node in cluster.servers_on()),
+        60,
+        f"every server has {key}={value}",
+    )
 
 
 class PlainServer:
@@ -86,8 +92,25 @@ class PlainServer:
     def __init__(self, lab, directory, *options, binary="redis-server", port=6379, password=OLD_PASSWORD):
         self.lab, self.port, self.password = lab, port, password
         self.address = f"{lab.client.address}:{port}"
-        self.argv = [str(part) for part in (binary, "--port", port, "--dir", directory, "--save", "", "--protected-mode", "no",
-                                            "--dbfilename", f"{port}.rdb", "--requirepass", password, *options)]
+        self.argv = [
+            str(part)
+            for part in (
+                binary,
+                "--port",
+                port,
+                "--dir",
+                directory,
+                "--save",
+                "",
+                "--protected-mode",
+                "no",
+                "--dbfilename",
+                f"{port}.rdb",
+                "--requirepass",
+                password,
+                *options,
+            )
+        ]
 
     def __enter__(self):
         self.process = self.lab.client.popen(self.argv, stdout=subprocess.DEVNULL)

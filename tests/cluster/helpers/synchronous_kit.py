@@ -16,11 +16,13 @@ def gates(cluster):
 
 def wait_counted(cluster):
     """Waits until the mode is on and every running replica confirms writes. Returns the primary."""
+
     def is_complete():
         status = report(cluster, "n1")
         if any(finding["id"] == "replica-not-counted" for finding in status["findings"]):
             return False
         return status.get("synchronous") and status["replicas_confirming"] == len(cluster.lab.nodes_on()) - 1
+
     cluster.wait_healthy()
     cluster.wait(is_complete, 90, "all replicas count", every=0.3)
     return cluster.wait_healthy()
@@ -59,8 +61,11 @@ def turn_on(cluster):
 
 def turn_off(cluster):
     cluster.pcs("resource", "update", "redis", "synchronous=false")
-    cluster.wait(lambda: not any(gates(cluster).values()) and not any(cluster.attributes("haproxy-synchronous").values()),
-                 90, "the gates have stopped")
+    cluster.wait(
+        lambda: not any(gates(cluster).values()) and not any(cluster.attributes("haproxy-synchronous").values()),
+        90,
+        "the gates have stopped",
+    )
 
 
 def replace_gate(cluster, name, signal):

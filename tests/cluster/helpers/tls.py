@@ -42,16 +42,24 @@ class TlsCluster(Cluster):
     def served_serials(self, name):
         """Returns the serial numbers of the certificates that Redis and Sentinel on a node present."""
         node = self.node(name)
-        return [node.run(f"openssl s_client -connect {node.address}:{port} </dev/null 2>&1"
-                         " | openssl x509 -noout -serial", check=False).stdout for port in (REDIS, SENTINEL)]
+        return [
+            node.run(
+                f"openssl s_client -connect {node.address}:{port} </dev/null 2>&1" " | openssl x509 -noout -serial",
+                check=False,
+            ).stdout
+            for port in (REDIS, SENTINEL)
+        ]
 
     def all_serve_serial(self, serial):
         """Returns whether every Redis and every Sentinel presents that certificate."""
         return all(self.served_serials(name) == [serial] * 2 for name in NODES)
 
     def _cli(self, host, port, args, password=True):
-        files = [part for option, name in zip(("--cacert", "--cert", "--key"), FILES)
-                 for part in (option, self.certificates / name)]
+        files = [
+            part
+            for option, name in zip(("--cacert", "--cert", "--key"), FILES)
+            for part in (option, self.certificates / name)
+        ]
         return super()._cli(host, port, ("--tls", *files, *args), password)
 
     def observer(self, write_to=None, **options):

@@ -54,6 +54,7 @@ def wait_ok(cluster, *options):
     def is_ok():
         last.update(report(cluster, "n2", "status", *options))
         return last["state"] == "ok"
+
     cluster.settle()
     try:
         cluster.wait(is_ok, 90, "the status is OK", every=0.5)
@@ -68,8 +69,11 @@ def assert_no_layout_finding(cluster, *options):
         status, check = (report(cluster, name, verb, *options) for verb in ("status", "check"))
         assert (name, status["state"]) == (name, "ok"), status["findings"]
         assert check["state"] != "unknown"
-        found = [(name, each["id"], each["text"]) for each in status["findings"] + check["findings"]
-                 if each["severity"] in ("warning", "error") and each["id"] not in LAB_FINDINGS]
+        found = [
+            (name, each["id"], each["text"])
+            for each in status["findings"] + check["findings"]
+            if each["severity"] in ("warning", "error") and each["id"] not in LAB_FINDINGS
+        ]
         assert not found, "\n".join(map(str, found))
 
 
@@ -81,7 +85,9 @@ def wait_writes(observer):
 
 def wait_replaced(observer, old, since):
     """Waits until a server other than `old` has become the primary, and both writers are served."""
-    observer.wait_event(60, lambda event: event.get("state") == "primary" and event["server"] != old and event["t"] > since)
+    observer.wait_event(
+        60, lambda event: event.get("state") == "primary" and event["server"] != old and event["t"] > since
+    )
     wait_writes(observer)
 
 
@@ -92,8 +98,10 @@ def downtime(times, began, ended):
 
 def describe_downtime(verdict, began, resumed):
     plain, confirmed = (downtime(verdict.times[writer], began, resumed) for writer in ("plain", "confirmed"))
-    return (f"{plain:.2f} s without writes, {confirmed:.2f} s with WAIT 1;"
-            f" {downtime(verdict.times['plain'], resumed, float('inf')):.2f} s during the recovery")
+    return (
+        f"{plain:.2f} s without writes, {confirmed:.2f} s with WAIT 1;"
+        f" {downtime(verdict.times['plain'], resumed, float('inf')):.2f} s during the recovery"
+    )
 
 
 class Ring:
@@ -115,7 +123,9 @@ def powered_off(cluster, name):
     needs_fencing = cluster.profile == "standard"
     with node_lost(cluster, name, fails=not needs_fencing):
         yield
-        cluster.wait(lambda: needs_fencing or is_unclean(cluster, name), 60, f"Pacemaker has noticed the loss of {name}")
+        cluster.wait(
+            lambda: needs_fencing or is_unclean(cluster, name), 60, f"Pacemaker has noticed the loss of {name}"
+        )
 
 
 @contextmanager

@@ -50,9 +50,15 @@ def apply_debian_defaults(node):
     node.run("echo PCSD_WORKER_COUNT=2 >>/etc/default/pcsd")  # The default is ten.
     node.write("/etc/first-cib.xml", first_cib())
     install_cib = f"install -m 600 -o hacluster -g haclient /etc/first-cib.xml {CIB}"
-    node.write("/etc/systemd/system/pacemaker.service",
-               re.sub(r"^ExecStart=(.*)$", rf"ExecStart=/bin/sh -c '[ -e {CIB} ] || {install_cib}; exec \1'",
-                      load("pacemaker").path.read_text(), flags=re.M))
+    node.write(
+        "/etc/systemd/system/pacemaker.service",
+        re.sub(
+            r"^ExecStart=(.*)$",
+            rf"ExecStart=/bin/sh -c '[ -e {CIB} ] || {install_cib}; exec \1'",
+            load("pacemaker").path.read_text(),
+            flags=re.M,
+        ),
+    )
     node.run(["systemctl", "enable", "--now", *SERVICES])
     assert node.run(["systemctl", "is-active", *SERVICES]).stdout.split() == ["active"] * len(SERVICES)
 

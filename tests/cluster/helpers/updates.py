@@ -3,7 +3,9 @@
 
 LIBCRYPTO = "/usr/lib/*/libcrypto.so.3"
 DAEMONS = "/usr/libexec/redis-ha/*"
-PROGRAMS = "redis-server|redis-sentinel|redis-watch|redis-gate|sentinel-feed|haproxy|haproxy-watch|keepalived|vrrp-watch"
+PROGRAMS = (
+    "redis-server|redis-sentinel|redis-watch|redis-gate|sentinel-feed|haproxy|haproxy-watch|keepalived|vrrp-watch"
+)
 
 
 def replace(node, paths):
@@ -13,5 +15,9 @@ def replace(node, paths):
 
 def outdated_processes(node):
     """Returns the names of the servers and helper daemons that run deleted code."""
-    return set(node.output(f"for pid in $(pgrep -x '{PROGRAMS}'); do"
-                           " if grep -qs ' r-xp .*(deleted)' /proc/$pid/maps; then cat /proc/$pid/comm; fi; done").split())
+    return set(
+        node.output(
+            f"for pid in $(pgrep -x '{PROGRAMS}'); do"
+            " if grep -qs ' r-xp .*(deleted)' /proc/$pid/maps; then cat /proc/$pid/comm; fi; done"
+        ).split()
+    )

@@ -13,15 +13,21 @@ def log_count(cluster, name, text):
 
 
 def wait_moved(cluster, old):
-    return cluster.wait(lambda: (name := cluster.vip_node()) != old and name, 30,
-                        f"one node other than {old} has the virtual IP", every=0.01)
+    return cluster.wait(
+        lambda: (name := cluster.vip_node()) != old and name,
+        30,
+        f"one node other than {old} has the virtual IP",
+        every=0.01,
+    )
 
 
 @contextmanager
 def address_stays(cluster):
     """Asserts that no keepalived takes the address in the meantime, not even briefly."""
+
     def takeovers():
         return cluster.vip_node(), cluster.log_lines_by_node(f"{RUN_DIR}/keepalived.log", "Entering MASTER")
+
     before = takeovers()
     yield before[0]
     assert takeovers() == before
@@ -30,10 +36,12 @@ def address_stays(cluster):
 @contextmanager
 def idle_subscriber(cluster, is_drained=False):
     """Asserts that a subscriber is reset, or closed in order if it is drained. It sends nothing, not even TCP keepalives."""
-    script = ("import socket\n"
-              f"s = socket.create_connection(('{cluster.example.vip}', 6379), 120)\n"
-              f"s.sendall(b'AUTH {cluster.example.password}\\r\\nSUBSCRIBE idle\\r\\n')\n"
-              "while s.recv(99): pass")
+    script = (
+        "import socket\n"
+        f"s = socket.create_connection(('{cluster.example.vip}', 6379), 120)\n"
+        f"s.sendall(b'AUTH {cluster.example.password}\\r\\nSUBSCRIBE idle\\r\\n')\n"
+        "while s.recv(99): pass"
+    )
     client = cluster.lab.client.popen(["python3", "-c", script], stderr=subprocess.PIPE, text=True)
     try:
         cluster.wait(lambda: cluster.via_vip("PUBLISH", "idle", "hello") != "0", 30, "the client has subscribed")

@@ -56,10 +56,14 @@ def version(name):
 
 @pytest.fixture
 def clients(cluster, tmp_path, pytestconfig):
-    commands = {"redis-py": [PROGRAMS / "redis_py"], "perl-redis": [PROGRAMS / "redis_perl"],
-                "go-redis": [go_redis(tmp_path)], "ioredis": [PROGRAMS / "node_js", "ioredis"],
-                "node-redis": [PROGRAMS / "node_js", "redis"],
-                **{Path(program).name: [program] for program in pytestconfig.getoption("--client")}}
+    commands = {
+        "redis-py": [PROGRAMS / "redis_py"],
+        "perl-redis": [PROGRAMS / "redis_perl"],
+        "go-redis": [go_redis(tmp_path)],
+        "ioredis": [PROGRAMS / "node_js", "ioredis"],
+        "node-redis": [PROGRAMS / "node_js", "redis"],
+        **{Path(program).name: [program] for program in pytestconfig.getoption("--client")},
+    }
     cluster.wait_healthy()
     started = [SentinelClient(cluster, name, command, tmp_path) for name, command in commands.items()]
     yield started
@@ -78,15 +82,20 @@ def test_clients_reconnect_after_every_change_of_primary(cluster, clients, repor
         assert new != old
         server = f"{cluster.host_of(new)}:{REDIS}"
         for client in clients:
-            cluster.wait(lambda client=client: client.has_written(server, start), RECONNECT_TIMEOUT_S,
-                         f"{client.name} writes to {new}")
+            cluster.wait(
+                lambda client=client: client.has_written(server, start),
+                RECONNECT_TIMEOUT_S,
+                f"{client.name} writes to {new}",
+            )
         if event is crash:
             cluster.cleanup()
 
     for client in clients:
         client.end()
         client.poll()
-        report_figure(f"{client.name} {version(client.name)}: {len(client.confirmed)} confirmed writes,"
-                      f" {MOVES} changes of primary; write downtime: median {statistics.median(client.pauses()):.1f} s,"
-                      f" max {max(client.pauses()):.1f} s")
+        report_figure(
+            f"{client.name} {version(client.name)}: {len(client.confirmed)} confirmed writes,"
+            f" {MOVES} changes of primary; write downtime: median {statistics.median(client.pauses()):.1f} s,"
+            f" max {max(client.pauses()):.1f} s"
+        )
     assert {client.name: client.lost() for client in clients} == {client.name: [] for client in clients}

@@ -29,7 +29,10 @@ def send_signal(node, name, program):
 # Each fault has a beginning and an end.
 FAULTS = {
     "crash": (lambda node: send_signal(node, "KILL", "redis-server"), lambda node: None),
-    "hang": (lambda node: send_signal(node, "STOP", "redis-server"), lambda node: send_signal(node, "CONT", "redis-server")),
+    "hang": (
+        lambda node: send_signal(node, "STOP", "redis-server"),
+        lambda node: send_signal(node, "CONT", "redis-server"),
+    ),
     "daemons killed": (lambda node: send_signal(node, "KILL", "redis-(gate|watch)"), lambda node: None),
     "power failure": (lambda node: node.power_off(), lambda node: node.power_on()),
     "pause": (lambda node: node.freeze(), lambda node: node.thaw()),

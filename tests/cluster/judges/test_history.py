@@ -41,7 +41,9 @@ def partition(cluster, old):
 @pytest.fixture
 def without_bans(unfenced):
     """Most of the six crashes and hangs can hit one node, which migration-threshold would then ban for minutes."""
-    threshold = unfenced.node("n1").output("crm_resource --resource redis-clone --meta --get-parameter migration-threshold")
+    threshold = unfenced.node("n1").output(
+        "crm_resource --resource redis-clone --meta --get-parameter migration-threshold"
+    )
     unfenced.pcs("resource", "meta", "redis-clone", f"migration-threshold={EVENTS}")
     yield unfenced
     unfenced.cleanup()
@@ -67,7 +69,9 @@ def test_history_is_linearizable(without_bans, tmp_path, report_figure):
     confirmed = next(value for action, _, _, kind, value in by_set["0"] if (action, kind) == ("add", "ok"))
     assert solve([with_lost_element(confirmed, by_set["0"])]) == ["unsat"], "the solver does not detect a lost write"
     outcomes = [kind for operations in by_set.values() for _, _, _, kind, _ in operations]
-    report_figure(f"{len(outcomes)} operations on {len(by_set)} sets during {EVENTS} events: "
-                  f"{outcomes.count('ok')} confirmed, {outcomes.count('info')} unknown, "
-                  f"{outcomes.count('fail')} rejected; {subprocess.getoutput('z3 --version')}; {path}")
+    report_figure(
+        f"{len(outcomes)} operations on {len(by_set)} sets during {EVENTS} events: "
+        f"{outcomes.count('ok')} confirmed, {outcomes.count('info')} unknown, "
+        f"{outcomes.count('fail')} rejected; {subprocess.getoutput('z3 --version')}; {path}"
+    )
     assert dict(zip(by_set, solve(by_set.values()))) == dict.fromkeys(by_set, "sat")

@@ -20,8 +20,16 @@ from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.labs import new_lab
 from cluster.helpers.ledger import Ledger
 from cluster.helpers.setup_cluster import CONF, TOKEN
-from cluster.helpers.site_outage import (DiskCluster, assert_nothing_lost, boot, damage, is_set_aside, power_failure,
-                                         wait_majority_listens, wait_ok)
+from cluster.helpers.site_outage import (
+    DiskCluster,
+    assert_nothing_lost,
+    boot,
+    damage,
+    is_set_aside,
+    power_failure,
+    wait_majority_listens,
+    wait_ok,
+)
 from cluster.helpers.synchronous_kit import lagging, wait_counted
 
 MAXMEMORY = 32 << 20
@@ -37,12 +45,21 @@ class AclCluster(DiskCluster):
 
     def __init__(self, lab):
         super().__init__(lab)
-        lines = "\n".join([ACL_LINES, *re.findall("`(user (?:app|default) .*?)`", DOCUMENT), "user test on #HASH ~* +@all",
-                           f"maxmemory {MAXMEMORY}", "maxmemory-policy noeviction\n"])
+        lines = "\n".join(
+            [
+                ACL_LINES,
+                *re.findall("`(user (?:app|default) .*?)`", DOCUMENT),
+                "user test on #HASH ~* +@all",
+                f"maxmemory {MAXMEMORY}",
+                "maxmemory-policy noeviction\n",
+            ]
+        )
         lines = lines.replace("HASH", sha256(self.password.encode()).hexdigest()).replace("PASSWORD", self.password)
         self.pcs("resource", "disable", "redis-clone", "--wait=60")
         for node in lab.nodes:
-            node.write(CONF, re.sub("(?m)^(requirepass|masterauth) .*", "", node.read(CONF)) + lines, 0o640, "root:redis")
+            node.write(
+                CONF, re.sub("(?m)^(requirepass|masterauth) .*", "", node.read(CONF)) + lines, 0o640, "root:redis"
+            )
             node.write(HAPROXY_CFG, node.read(HAPROXY_CFG).replace(*HAPROXY_EDIT))
             node.write(AUTH, f"username ha\npassword {self.password}\n", 0o600)
         self.login = ("--user", "test")
@@ -86,7 +103,11 @@ def run_round(cluster, ledger, draw, role, fault, load):
 
 def test_power_failures_of_the_site_lose_nothing(durable, pytestconfig, report_figure):
     draw, ledger, delays = random.Random(pytestconfig.getoption("--seed")), Ledger(durable, "app"), []
-    kinds = [kind for kind in itertools.product(ROLES, FAULTS, LOADS) if re.search(pytestconfig.getoption("--outages"), " ".join(kind))]
+    kinds = [
+        kind
+        for kind in itertools.product(ROLES, FAULTS, LOADS)
+        if re.search(pytestconfig.getoption("--outages"), " ".join(kind))
+    ]
     draw.shuffle(kinds)
     for number, kind in zip(range(pytestconfig.getoption("--events")), itertools.cycle(kinds)):
         print(f"\n{time.strftime('%T')} round {number + 1}, {' '.join(kind)}: ", end="", flush=True)
@@ -94,5 +115,7 @@ def test_power_failures_of_the_site_lose_nothing(durable, pytestconfig, report_f
         print(f"{delays[-1]:.1f} s", end="", flush=True)
         report_figure(f"{' '.join(kind)}: first write {delays[-1]:.1f} s after Redis ran on a majority")
     wait_ok(durable)
-    report_figure(f"{len(delays)} power failures lost none of {len(ledger.times)} acknowledged writes; the first write took"
-                  f" {median(delays):.1f} s ({min(delays):.1f} to {max(delays):.1f})")
+    report_figure(
+        f"{len(delays)} power failures lost none of {len(ledger.times)} acknowledged writes; the first write took"
+        f" {median(delays):.1f} s ({min(delays):.1f} to {max(delays):.1f})"
+    )

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs the test suite of the installed Redis version against the cluster, through HAProxy and through redis-gate.
 
-     client: runtest --host VIRTUAL_IP --port 6380 -> HAProxy -> primary
-     client: runtest --host PRIMARY --port 16379   -> redis-gate -> primary
+client: runtest --host VIRTUAL_IP --port 6380 -> HAProxy -> primary
+client: runtest --host PRIMARY --port 16379   -> redis-gate -> primary
 """
 
 import os
@@ -89,12 +89,24 @@ def download_redis_source(directory):
     """Downloads Debian's source package of the installed Redis. Returns its directory and the version."""
     sources, lists = directory / "sources.list", directory / "lists"
     codename = subprocess.check_output(["sh", "-c", ". /etc/os-release; echo $VERSION_CODENAME"], text=True).strip()
-    sources.write_text(f"deb-src http://deb.debian.org/debian {codename} main\n"
-                       f"deb-src http://deb.debian.org/debian-security {codename}-security main\n")
+    sources.write_text(
+        f"deb-src http://deb.debian.org/debian {codename} main\n"
+        f"deb-src http://deb.debian.org/debian-security {codename}-security main\n"
+    )
     lists.mkdir()
     version = subprocess.check_output(["dpkg-query", "-W", "-f=${source:Version}", "redis-server"], text=True)
-    apt = ["apt-get", "-qq", "-o", f"Dir::Etc::sourcelist={sources}", "-o", "Dir::Etc::sourceparts=-",
-           "-o", f"Dir::State::lists={lists}", "-o", "APT::Sandbox::User=root"]
+    apt = [
+        "apt-get",
+        "-qq",
+        "-o",
+        f"Dir::Etc::sourcelist={sources}",
+        "-o",
+        "Dir::Etc::sourceparts=-",
+        "-o",
+        f"Dir::State::lists={lists}",
+        "-o",
+        "APT::Sandbox::User=root",
+    ]
     subprocess.run([*apt, "update"], check=True)
     subprocess.run([*apt, "source", f"redis={version}"], check=True, cwd=directory, stdout=subprocess.DEVNULL)
     [source] = [path.parent for path in directory.glob("*/runtest")]
@@ -109,8 +121,9 @@ def run_suite(cluster, source, log, host, port, also_skipped, *options):
     skipped = [arg for pattern in (*SKIPPED, *also_skipped) for arg in ("--skiptest", pattern)]
     command = ["./runtest", "--host", host, "--port", str(port), "--durable", "--tags", TAGS, *options, *skipped]
     with open(log, "w") as out:
-        process = cluster.lab.client.popen(["env", "-C", source, *command], stdin=subprocess.DEVNULL, stdout=out,
-                                           stderr=subprocess.STDOUT)
+        process = cluster.lab.client.popen(
+            ["env", "-C", source, *command], stdin=subprocess.DEVNULL, stdout=out, stderr=subprocess.STDOUT
+        )
         try:
             process.wait(SUITE_TIMEOUT_S)
         finally:
@@ -147,8 +160,16 @@ def test_redis_suite_passes_before_and_after_a_switchover(open_cluster, tmp_path
     for name in (primary, open_cluster.replicas()[0]):
         open_cluster.move_primary_to(name)
         # The list tests use blocking commands, and may hang behind HAProxy.
-        passed, failed = run_suite(open_cluster, source, tmp_path / f"{name}.log", open_cluster.example.vip, WRITES,
-                                   SKIPPED_BEHIND_HAPROXY, "--skipunit", "unit/type/list")
+        passed, failed = run_suite(
+            open_cluster,
+            source,
+            tmp_path / f"{name}.log",
+            open_cluster.example.vip,
+            WRITES,
+            SKIPPED_BEHIND_HAPROXY,
+            "--skipunit",
+            "unit/type/list",
+        )
         report_figure(f"Redis's suite {version}, primary {name}: {passed} passed, {len(failed)} failed")
         assert failed == [] and passed > 1000
 
@@ -160,6 +181,8 @@ def test_redis_suite_passes_through_the_gate(open_cluster, tmp_path, report_figu
     host = open_cluster.host_of(wait_counted(open_cluster))
     by_design = [name for names in GATE_DIFFERENCES.values() for name in names]
     passed, failed = run_suite(open_cluster, source, tmp_path / "gate.log", host, GATE_PORT, by_design)
-    report_figure(f"Redis's suite {version} through redis-gate: {passed} passed, {len(failed)} failed, "
-                  f"{len(by_design)} skipped for differences by design")
+    report_figure(
+        f"Redis's suite {version} through redis-gate: {passed} passed, {len(failed)} failed, "
+        f"{len(by_design)} skipped for differences by design"
+    )
     assert failed == [] and passed > 1000

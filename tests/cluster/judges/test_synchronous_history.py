@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """In synchronous mode, random faults lose no acknowledged write, and the history is linearizable.
 
-     client: 50 connections send pipelines, and never WAIT
-        |
-     virtual IP -> HAProxy -> redis-gate -> primary      (the README's cluster)
+client: 50 connections send pipelines, and never WAIT
+   |
+virtual IP -> HAProxy -> redis-gate -> primary      (the README's cluster)
 """
 
 import random
@@ -14,8 +14,17 @@ import pytest
 
 from apps.systems import VirtualIp, deployed
 from cluster.helpers.faults import crash, hang, partition
-from cluster.helpers.set_history import (acknowledged, lost, operations_by_set, recording, recover, solve, switchover,
-                                         wait_for_sets, with_lost_element)
+from cluster.helpers.set_history import (
+    acknowledged,
+    lost,
+    operations_by_set,
+    recording,
+    recover,
+    solve,
+    switchover,
+    wait_for_sets,
+    with_lost_element,
+)
 from cluster.helpers.synchronous_kit import block_replication, gates, replace_gate, turn_on
 from waits import PATIENCE
 
@@ -59,7 +68,9 @@ def inject(cluster, fault):
     """Injects a fault once the clients have filled a few more sets, which shows that they are writing."""
     primary = cluster.wait_healthy()
     wait_for_sets(cluster, primary)
-    print(f"{time.monotonic():.3f} {fault.__name__}, primary {primary}, virtual IP on {cluster.vip_holders()}", flush=True)
+    print(
+        f"{time.monotonic():.3f} {fault.__name__}, primary {primary}, virtual IP on {cluster.vip_holders()}", flush=True
+    )
     fault(cluster, primary)
     recover(cluster)
 
@@ -67,9 +78,11 @@ def inject(cluster, fault):
 def summary(faults, by_set):
     kinds = ", ".join(f"{count} {name}" for name, count in sorted(Counter(fault.__name__ for fault in faults).items()))
     outcomes = Counter((action, kind) for operations in by_set.values() for action, _, _, kind, _ in operations)
-    return (f"{kinds}: {sum(len(lost(operations)) for operations in by_set.values())} of {outcomes['add', 'ok']} "
-            f"acknowledged writes lost; {outcomes['add', 'info']} unanswered writes, {outcomes['read', 'ok']} reads, "
-            f"{len(by_set)} sets")
+    return (
+        f"{kinds}: {sum(len(lost(operations)) for operations in by_set.values())} of {outcomes['add', 'ok']} "
+        f"acknowledged writes lost; {outcomes['add', 'info']} unanswered writes, {outcomes['read', 'ok']} reads, "
+        f"{len(by_set)} sets"
+    )
 
 
 @pytest.fixture

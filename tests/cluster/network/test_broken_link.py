@@ -8,8 +8,18 @@ from contextlib import ExitStack
 
 import pytest
 
-from cluster.helpers.broken_links import (FAILOVER_S, LOOP_S, LOSSES, PRIMARY, arrange, assert_link_is_named, keeps_writing,
-                                          link_broken, observe_broken_link, observe_large_packets)
+from cluster.helpers.broken_links import (
+    FAILOVER_S,
+    LOOP_S,
+    LOSSES,
+    PRIMARY,
+    arrange,
+    assert_link_is_named,
+    keeps_writing,
+    link_broken,
+    observe_broken_link,
+    observe_large_packets,
+)
 from cluster.helpers.example import WATCH_LOG
 from cluster.helpers.heartbeats import promotions
 from lua import busy_loop
@@ -30,7 +40,9 @@ def assert_safe(outcome, profile):
 
 
 @pytest.mark.profiles("fast", "durable")
-@pytest.mark.parametrize(("other", "holder", "crash_after"), [("n2", "n2", 2), pytest.param("n3", "n1", LOOP_S, marks=pytest.mark.release)])
+@pytest.mark.parametrize(
+    ("other", "holder", "crash_after"), [("n2", "n2", 2), pytest.param("n3", "n1", LOOP_S, marks=pytest.mark.release)]
+)
 def test_primary_is_replaced_behind_a_broken_link(disposable, profile, other, holder, crash_after):
     assert_safe(observe_broken_link(disposable, (PRIMARY, other), holder, crash_after, checks_status=True), profile)
 
@@ -63,8 +75,12 @@ def test_script_is_no_reason_to_resign(cluster, observed, busy):
     before = promotions(cluster, primary)
     with ExitStack() as scripts:
         for name in [primary] if busy == "primary" else cluster.replicas():
-            scripts.enter_context(cluster.lab.client.popen(["redis-cli", "-h", cluster.host_of(name), "EVAL", busy_loop(BUSY_S), "0"],
-                                                           env={"REDISCLI_AUTH": cluster.password}))
+            scripts.enter_context(
+                cluster.lab.client.popen(
+                    ["redis-cli", "-h", cluster.host_of(name), "EVAL", busy_loop(BUSY_S), "0"],
+                    env={"REDISCLI_AUTH": cluster.password},
+                )
+            )
     keeps_writing(observed, BUSY_S)
     assert (promotions(cluster, primary), cluster.log_lines(primary, WATCH_LOG, "resigns")) == (before, [])
 
@@ -73,7 +89,12 @@ def test_script_is_no_reason_to_resign(cluster, observed, busy):
 def test_firewall_that_drops_fragments_is_no_reason_to_resign(cluster, observed):
     """Neither TCP nor Corosync sends any."""
     node = cluster.node(cluster.wait_healthy())
-    node.run(["nft", "table ip fragments { chain c { type filter hook prerouting priority -450; ip frag-off & 0x1fff != 0 drop; }; }"])
+    node.run(
+        [
+            "nft",
+            "table ip fragments { chain c { type filter hook prerouting priority -450; ip frag-off & 0x1fff != 0 drop; }; }",
+        ]
+    )
     try:
         keeps_writing(observed, BUSY_S)
     finally:

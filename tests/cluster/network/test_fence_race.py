@@ -1,11 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Partitions a cluster of two nodes from `redis-ha setup`, while a client writes to the primary.
 
-    client
-      |
-    primary  -/-  replica       -/-: network partition
-        \\         /
-        fence device
+client
+  |
+primary  -/-  replica       -/-: network partition
+    \\         /
+    fence device
 """
 
 import time
@@ -38,9 +38,11 @@ def lab(pytestconfig):
 
 def wait_ok(lab):
     """Returns the primary and the replica."""
+
     def primary():
         status = report(lab, "n1")
         return status["state"] == "ok" and status["replicas_linked"] == 1 and status["primary"]
+
     name = lab.wait(primary, 180, "the state is OK", every=0.5)
     return sorted(lab.nodes, key=lambda node: node.name != name)
 
@@ -82,8 +84,10 @@ def test_primary_wins(lab, tmp_path, report_figure, fencing_s):
         assert primary.pid == boots[primary.name], "the primary was fenced"
         assert wait_ok(lab)[0].name == primary.name and primary.pid == boots[primary.name]
         verdict = observer.finish()
-    report_figure(f"two nodes, fencing takes {fencing_s} s: the replica is off after {fenced - began:.1f} s, and writes "
-                  f"were accepted from {describe_writes(verdict.times['plain'], began, fenced)}")
+    report_figure(
+        f"two nodes, fencing takes {fencing_s} s: the replica is off after {fenced - began:.1f} s, and writes "
+        f"were accepted from {describe_writes(verdict.times['plain'], began, fenced)}"
+    )
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
 
 
@@ -99,18 +103,26 @@ def test_primary_without_a_fence_device_loses_only_unconfirmed_writes(lab, tmp_p
         fenced = time.monotonic()
         lab.heal()
         assert wait_ok(lab)[0].name == replica.name
-        replica.run(f"crm_resource --wait && redis-ha switchover {primary.name}", timeout=120)  # The observer reads there.
+        replica.run(
+            f"crm_resource --wait && redis-ha switchover {primary.name}", timeout=120
+        )  # The observer reads there.
         verdict = observer.finish()
-    report_figure(f"two nodes, fencing takes {fencing_s} s: the isolated primary lost {len(verdict.lost_acknowledged)} "
-                  f"writes from {describe_writes(verdict.times['plain'], began, fenced)}")
+    report_figure(
+        f"two nodes, fencing takes {fencing_s} s: the isolated primary lost {len(verdict.lost_acknowledged)} "
+        f"writes from {describe_writes(verdict.times['plain'], began, fenced)}"
+    )
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
 
 
-@pytest.mark.parametrize("fault, reason", [
-    ("pcs property set priority-fencing-delay=", "is off"),
-    ("pcs resource meta redis-clone priority=", "no priority"),
-    ("pcs resource meta floating-ip priority=5", "priority of floating-ip"),
-    ("pcs stonith update fence-lab 'pcmk_delay_base=n1:0s;n2:30s'", "delays of the fence devices")])
+@pytest.mark.parametrize(
+    "fault, reason",
+    [
+        ("pcs property set priority-fencing-delay=", "is off"),
+        ("pcs resource meta redis-clone priority=", "no priority"),
+        ("pcs resource meta floating-ip priority=5", "priority of floating-ip"),
+        ("pcs stonith update fence-lab 'pcmk_delay_base=n1:0s;n2:30s'", "delays of the fence devices"),
+    ],
+)
 def test_check_warns_and_its_remedy_helps(lab, fault, reason):
     wait_ok(lab)
     assert RACE not in finding_ids(lab, "n1", "check")

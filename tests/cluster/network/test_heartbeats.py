@@ -12,8 +12,19 @@ from subprocess import PIPE
 import pytest
 
 from cluster.helpers.example import REDIS
-from cluster.helpers.heartbeats import (direct_observer, frozen, keep_writing, others, partitioned, port_closed,
-                                        powered_off, ring_changes, stays_primary, transport, wait_ready)
+from cluster.helpers.heartbeats import (
+    direct_observer,
+    frozen,
+    keep_writing,
+    others,
+    partitioned,
+    port_closed,
+    powered_off,
+    ring_changes,
+    stays_primary,
+    transport,
+    wait_ready,
+)
 from cluster.helpers.setup_cluster import cluster_from_setup
 
 TOKEN = 10
@@ -55,8 +66,10 @@ def test_a_partitioned_primary_stops_although_heartbeats_are_forged_and_replayed
     """The primary stops accepting writes while knet still reports its links as up."""
     primary = wait_ready(slow)
     node = slow.node(primary)
-    with direct_observer(slow, primary) as observer, \
-            node.popen(["python3", "-c", ATTACKER, node.address], stdin=PIPE, stdout=PIPE, text=True) as attacker:
+    with (
+        direct_observer(slow, primary) as observer,
+        node.popen(["python3", "-c", ATTACKER, node.address], stdin=PIPE, stdout=PIPE, text=True) as attacker,
+    ):
         keep_writing(observer, 0.5)
         assert attacker.stdout.readline() == "ready\n"
         print(file=attacker.stdin, flush=True)
@@ -79,7 +92,9 @@ def test_a_lost_replica_does_not_pause_the_primary(slow, report_figure, fault):
         with fault(slow, replica):
             keep_writing(observer, TOKEN)
             assert ring_changes(slow, primary) == rings
-            slow.wait(lambda: ring_changes(slow, primary) > rings + 1, 120, f"{replica} was fenced and is back", every=1)
+            slow.wait(
+                lambda: ring_changes(slow, primary) > rings + 1, 120, f"{replica} was fenced and is back", every=1
+            )
         keep_writing(observer, 1)
 
 

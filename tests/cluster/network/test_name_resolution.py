@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The cluster keeps working when corosync.conf has host names and name resolution fails.
 
-     client: a DNS server that never responds
-        |
-     n1 --- n2 --- n3      /etc/hosts has only localhost
+client: a DNS server that never responds
+   |
+n1 --- n2 --- n3      /etc/hosts has only localhost
 """
 
 import subprocess

@@ -18,7 +18,7 @@ from cluster.helpers.setup_cluster import TOKEN
 from cluster.helpers.vrrp import address_stays
 from lua import busy_loop
 
-VERDICT_S = 6    # A wrong verdict would have moved something by then.
+VERDICT_S = 6  # A wrong verdict would have moved something by then.
 DEGRADED_S = 20  # So would an HAProxy that has lost the primary.
 HOLD_CONNECTIONS = """import socket, sys
 held = [socket.socket() for _ in range(900)]
@@ -31,9 +31,12 @@ sys.stdin.read()"""
 
 def assert_survives(cluster, role, fault, interface="eth0", moves=("primary", "holder")):
     """Asserts that the given jobs leave the broken node, that all clients write, and that healing moves nothing."""
+
     def has_moved():
         primary, _, holders = placement(cluster)
-        return ("primary" not in moves or primary not in (None, BROKEN)) and ("holder" not in moves or holders not in ([], [BROKEN]))
+        return ("primary" not in moves or primary not in (None, BROKEN)) and (
+            "holder" not in moves or holders not in ([], [BROKEN])
+        )
 
     def while_broken(clients):
         wait_finding(cluster, "n2", "node-unreachable", on=BROKEN, state="degraded")
@@ -73,7 +76,9 @@ def test_clients_do_not_notice_a_firewall_reload_on_an_idle_node(cluster):
         assert refusal.returncode == 1 and f"port {REDIS} is blocked on {BROKEN}" in refusal.stderr
 
 
-@pytest.mark.parametrize("interface", [pytest.param("eth0", marks=pytest.mark.release), None], ids=["network", "loopback too"])
+@pytest.mark.parametrize(
+    "interface", [pytest.param("eth0", marks=pytest.mark.release), None], ids=["network", "loopback too"]
+)
 def test_primary_that_accepts_no_connections_hands_over(cluster, interface):
     outcome = assert_survives(cluster, "primary", "redis-port", interface)
     assert outcome.verdict.lost_acknowledged == [] and outcome.during[2] == outcome.before[2]
@@ -100,8 +105,9 @@ def test_crash_before_the_verdict_on_the_successor(cluster):
         old.run(["kill", "-KILL", pid])
         deadline = time.monotonic() + 2 * VERDICT_S
         cluster.wait(lambda: cluster.promoted() == BROKEN, 2 * VERDICT_S, f"{BROKEN} has won the tie")
-        cluster.wait(lambda: cluster.promoted() not in (None, BROKEN), deadline - time.monotonic(),
-                     f"{BROKEN} is replaced")
+        cluster.wait(
+            lambda: cluster.promoted() not in (None, BROKEN), deadline - time.monotonic(), f"{BROKEN} is replaced"
+        )
         cluster.wait(lambda: cluster.via_vip("SET", "key", "value") == "OK", 30, "clients can write")
 
 
@@ -119,8 +125,9 @@ def test_the_same_fault_everywhere_is_reported_and_moves_nothing(cluster, fault)
 @contextmanager
 def crowded(cluster, name):
     """Opens more connections to a server than its accept queue holds."""
-    with cluster.lab.client.popen(["python3", "-c", HOLD_CONNECTIONS, cluster.host_of(name)],
-                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE) as crowd:
+    with cluster.lab.client.popen(
+        ["python3", "-c", HOLD_CONNECTIONS, cluster.host_of(name)], stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    ) as crowd:
         crowd.stdout.readline()
         yield
 
@@ -129,12 +136,18 @@ def test_busy_primary_with_a_full_accept_queue_is_not_unreachable(cluster):
     script = busy_loop(VERDICT_S + 2)
     with nothing_moves(cluster) as primary:
         cluster.redis(primary, "CONFIG", "SET", "lua-time-limit", "60000")  # It does not even answer BUSY.
-        with cluster.lab.client.popen(["redis-cli", "-h", cluster.host_of(primary), "EVAL", script, "0"],
-                                      env={"REDISCLI_AUTH": cluster.password}) as busy:
-            cluster.wait(lambda: cluster.node(primary).run("timeout 0.3 redis-cli PING", check=False).returncode,
-                         10, "the script runs")
+        with cluster.lab.client.popen(
+            ["redis-cli", "-h", cluster.host_of(primary), "EVAL", script, "0"], env={"REDISCLI_AUTH": cluster.password}
+        ) as busy:
+            cluster.wait(
+                lambda: cluster.node(primary).run("timeout 0.3 redis-cli PING", check=False).returncode,
+                10,
+                "the script runs",
+            )
             with crowded(cluster, primary):
-                _, queued, limit, *_ = cluster.node(primary).output(f"ss -Hltn src {cluster.host_of(primary)}:{REDIS}").split()
+                _, queued, limit, *_ = (
+                    cluster.node(primary).output(f"ss -Hltn src {cluster.host_of(primary)}:{REDIS}").split()
+                )
                 assert int(queued) > int(limit)
                 busy.wait(60)
         cluster.redis(primary, "CONFIG", "SET", "lua-time-limit", "5000")

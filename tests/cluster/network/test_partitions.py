@@ -48,8 +48,10 @@ def test_the_configuration_is_changed_in_the_minority(unfenced, observed):
     old = unfenced.wait_healthy()
     unfenced.node(old).cut()
     for change in range(20):
-        unfenced.node(old).run(["crm_attribute", "--lifetime", "forever", "--node", old, "--name", "partitioned",
-                                "--update", change], timeout=30)
+        unfenced.node(old).run(
+            ["crm_attribute", "--lifetime", "forever", "--node", old, "--name", "partitioned", "--update", change],
+            timeout=30,
+        )
     unfenced.wait_promoted_elsewhere(old)
     heal_partition(unfenced, observed)
 
@@ -58,7 +60,8 @@ def test_a_long_script_runs_on_the_primary_when_its_node_is_partitioned(unfenced
     old = unfenced.wait_healthy()
     script = unfenced.lab.client.popen(
         ["redis-cli", "-h", unfenced.node(old).address, "EVAL", SCRIPT, "0"],
-        env={"REDISCLI_AUTH": unfenced.example.password})
+        env={"REDISCLI_AUTH": unfenced.example.password},
+    )
     unfenced.node(old).cut()
     unfenced.wait_promoted_elsewhere(old)
     script.wait(30)
@@ -83,6 +86,8 @@ def test_an_external_replica_does_not_keep_a_partitioned_primary_writable(unfenc
 def test_corosync_on_the_primarys_node_stalls_beyond_the_new_ring(unfenced, observed):
     old = unfenced.wait_healthy()
     [corosync] = unfenced.processes(old, "corosync")
-    unfenced.node(old).run(["sh", "-c", 'kill -STOP "$1"; sleep "$2"; kill -CONT "$1"', "sh", str(corosync),
-                            f"{NEW_RING_S + 4:.1f}"], timeout=30)
+    unfenced.node(old).run(
+        ["sh", "-c", 'kill -STOP "$1"; sleep "$2"; kill -CONT "$1"', "sh", str(corosync), f"{NEW_RING_S + 4:.1f}"],
+        timeout=30,
+    )
     unfenced.lab.wait_online()

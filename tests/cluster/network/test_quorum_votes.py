@@ -46,17 +46,22 @@ def test_two_of_three_nodes_wait_for_the_one_that_the_device_let_continue(pytest
         survivor, other = (name for name in layout.servers if name != primary)
         for name in (other, primary):
             lab.node(name).cut()
-        lab.wait(lambda: layout.query(survivor, "SET", "confirmed", "second") == "OK", 90,
-                 "the last node accepts writes")
+        lab.wait(
+            lambda: layout.query(survivor, "SET", "confirmed", "second") == "OK", 90, "the last node accepts writes"
+        )
         lab.node(survivor).run(["redis-cli", "SAVE"])
         lab.node(survivor).power_off()
         # The device refuses its vote to a new partition as long as it considers the old one connected.
-        lab.wait(lambda: "Node ID" not in lab.node("n4").output("corosync-qnetd-tool -l"), 60,
-                 "the device has dropped all nodes")
+        lab.wait(
+            lambda: "Node ID" not in lab.node("n4").output("corosync-qnetd-tool -l"),
+            60,
+            "the device has dropped all nodes",
+        )
         lab.heal()
 
         def waits():
             return f"{survivor} may have newer data" in lab.node(primary).read(WATCH_LOG)
+
         lab.wait(lambda: layout.writable() or waits(), 45, "the two nodes have decided")
         assert layout.writable() is None
 
@@ -71,6 +76,7 @@ def test_a_change_of_expected_votes_reaches_the_running_watch(pytestconfig):
         primary = write_confirmed(lab, layout, "kept")
         node = lab.node(primary)
         node.run("corosync-quorumtool -e 5", check=False)  # Its exit code also indicates whether the node is quorate.
-        lab.wait(lambda: "a quorum needs at least 3 of 3 nodes" in node.read(WATCH_LOG), 30,
-                 "redis-watch has the new quorum")
+        lab.wait(
+            lambda: "a quorum needs at least 3 of 3 nodes" in node.read(WATCH_LOG), 30, "redis-watch has the new quorum"
+        )
         lab.wait(lambda: layout.writable() == primary, 30, "the same primary accepts writes")

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Clusters whose settings allow split-brain. Every node warns of the risk beforehand, and logs the loss afterwards.
 
-    client: writes to both          two_node in corosync.conf, no fencing
-        |           |
-        n1   -/-    n2 (n3)         -/-: network partition
+client: writes to both          two_node in corosync.conf, no fencing
+    |           |
+    n1   -/-    n2 (n3)         -/-: network partition
 """
 
 import re
@@ -23,8 +23,7 @@ LOSS = re.compile(r"writes were lost: (\d+) bytes .* which (n\d) accepted from (
 def enable_two_node(lab):
     """Sets two_node, as if it had been left behind when a third node was added by hand."""
     for node in lab.nodes:
-        node.run(["sed", "-i", "s/provider: corosync_votequorum/&\\n    two_node: 1/",
-                  "/etc/corosync/corosync.conf"])
+        node.run(["sed", "-i", "s/provider: corosync_votequorum/&\\n    two_node: 1/", "/etc/corosync/corosync.conf"])
         node.cluster_stop()
     for node in lab.nodes:
         node.cluster_start()
@@ -50,13 +49,25 @@ def test_split_brain_is_predicted_and_its_loss_is_logged(pytestconfig, nodes, po
         layout = Layout(lab, nodes)
         old = write_confirmed(lab, layout, "kept")
         first = lab.nodes[0]
-        lab.wait(lambda: len(warnings(lab)) == nodes and all(RISK in text for text in warnings(lab)), 60,
-                 "each node warns of split-brain")
+        lab.wait(
+            lambda: len(warnings(lab)) == nodes and all(RISK in text for text in warnings(lab)),
+            60,
+            "each node warns of split-brain",
+        )
 
         lab.node(old).cut()
-        other = lab.wait(lambda: next((name for name in layout.servers if name != old
-                                       and layout.query(name, "SET", "last", "written") == "OK"), None), 60,
-                         "the other side accepts writes too")
+        other = lab.wait(
+            lambda: next(
+                (
+                    name
+                    for name in layout.servers
+                    if name != old and layout.query(name, "SET", "last", "written") == "OK"
+                ),
+                None,
+            ),
+            60,
+            "the other side accepts writes too",
+        )
         began = time.time()
         assert write_to(layout, old) and write_to(layout, other)
         lab.heal()
@@ -65,11 +76,16 @@ def test_split_brain_is_predicted_and_its_loss_is_logged(pytestconfig, nodes, po
         for node in lab.nodes:
             [(size, writer, *period)] = LOSS.findall(node.read(WATCH_LOG))
             assert 50 * 100 < int(size) < 50 * 200 and writer == old
-            since, until = (time.mktime(time.strptime(f"{time.localtime(began).tm_year} {text}", "%Y %b %d %H:%M:%S"))
-                            for text in period)
+            since, until = (
+                time.mktime(time.strptime(f"{time.localtime(began).tm_year} {text}", "%Y %b %d %H:%M:%S"))
+                for text in period
+            )
             assert since <= began and since < until
 
         first.run(f"pcs stonith create fence fence_lab pcmk_host_list='{' '.join(layout.servers)}'")
         first.run(f"pcs property set stonith-enabled=true no-quorum-policy={policy}")
-        lab.wait(lambda: [UNTIL_COLON.match(text)[1] for text in warnings(lab)] == remaining * nodes, 90,
-                 "the warning reflects the new settings")
+        lab.wait(
+            lambda: [UNTIL_COLON.match(text)[1] for text in warnings(lab)] == remaining * nodes,
+            90,
+            "the warning reflects the new settings",
+        )

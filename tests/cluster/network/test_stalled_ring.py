@@ -32,8 +32,12 @@ def stalling(_stalling):
     _stalling.wait_healthy()
     _stalling.move_vip_to(_stalling.replicas()[0])
     _stalling.settle()
-    _stalling.wait(lambda: "node_down_after is in effect" in output_of(_stalling, "n1", "redis-ha check --all"), 60,
-                   "node_down_after is in effect", every=1)
+    _stalling.wait(
+        lambda: "node_down_after is in effect" in output_of(_stalling, "n1", "redis-ha check --all"),
+        60,
+        "node_down_after is in effect",
+        every=1,
+    )
     return _stalling
 
 
@@ -52,6 +56,7 @@ def node_down_after_off(cluster):
         cluster.clear_probe_history()
         cluster.pcs("resource", "update", "redis", f"node_down_after={value}")
         cluster.settle()
+
     set_to(0)
     yield
     set_to(1000)
@@ -64,10 +69,16 @@ def counter(cluster, name, metric):
 
 def wait_routed_to(cluster, primary, names):
     address = cluster.node(primary).address
-    cluster.wait(lambda: all(cluster.sentinel_master(name)["ip"] == address for name in names), 20,
-                 f"the Sentinels name {primary}")
-    cluster.wait(lambda: all(list(cluster.usable_servers(name, "writes")) == [primary] for name in names), 20,
-                 f"the HAProxies route to {primary}")
+    cluster.wait(
+        lambda: all(cluster.sentinel_master(name)["ip"] == address for name in names),
+        20,
+        f"the Sentinels name {primary}",
+    )
+    cluster.wait(
+        lambda: all(list(cluster.usable_servers(name, "writes")) == [primary] for name in names),
+        20,
+        f"the HAProxies route to {primary}",
+    )
 
 
 def wait_replaced(cluster, old, seen_by):
@@ -156,8 +167,12 @@ def test_pause_in_maintenance_mode_does_not_depose_the_primary(stalling):
 def test_check_names_a_closed_port(stalling):
     primary = stalling.promoted()
     with heartbeats_blocked(stalling, "n3"):
-        stalling.wait(lambda: "UDP port 6379 do not get through between n1 and n3, and between n2 and n3"
-                      in output_of(stalling, "n1", "redis-ha check"), 60, "check names the port and the nodes")
+        stalling.wait(
+            lambda: "UDP port 6379 do not get through between n1 and n3, and between n2 and n3"
+            in output_of(stalling, "n1", "redis-ha check"),
+            60,
+            "check names the port and the nodes",
+        )
         assert f"{TOKEN_S / 2} s" in wait_finding(stalling, "n1", "lease-depends-on-corosync", "check")["text"]
         assert "blocked" in wait_finding(stalling, "n1", "node-down-after-ineffective", "check")["text"]
     assert stalling.wait_healthy() == primary

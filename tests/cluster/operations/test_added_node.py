@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Replicas find a primary that was added to the cluster later, or whose port or address has changed.
 
-        n1 --- n2 --- n3 - - - n4, added as described in docs/how-to/nodes.md
+n1 --- n2 --- n3 - - - n4, added as described in docs/how-to/nodes.md
 """
 
 import json
@@ -13,8 +13,13 @@ from cluster.helpers.example import WRITES
 from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.node_guide import exchange_nodes, prepare_node
 from cluster.helpers.setup_steps import run_setup
-from cluster.helpers.tutorial import (COMMAND_TIMEOUT, apply_debian_defaults, install_cluster_stack, on_all_nodes,
-                                      run_documented)
+from cluster.helpers.tutorial import (
+    COMMAND_TIMEOUT,
+    apply_debian_defaults,
+    install_cluster_stack,
+    on_all_nodes,
+    run_documented,
+)
 from documents import commands
 
 CONF = "/etc/redis/redis.conf"
@@ -46,11 +51,15 @@ class ExtendedCluster:
     def wait_replicas(self, count):
         def connected():
             return json.loads(self.n1.run("redis-ha --json", check=False).stdout)["replicas_linked"]
+
         self.lab.wait(lambda: connected() == count, 90, f"{count} replicas are connected")
 
     def redis(self, host, *args, port=6379):
-        return self.lab.client.output(["timeout", "10", "redis-cli", "-h", host, "-p", str(port), *args],
-                                      env={"REDISCLI_AUTH": self.password}, timeout=30)
+        return self.lab.client.output(
+            ["timeout", "10", "redis-cli", "-h", host, "-p", str(port), *args],
+            env={"REDISCLI_AUTH": self.password},
+            timeout=30,
+        )
 
     def switch_over(self, name, host, port=6379):
         """The command succeeds once one replica is connected. This then waits for the others."""
@@ -127,8 +136,11 @@ def verify_replicas_reconnect_when_the_address_attribute_changes(extended):
     extended.edit_config("n3", f"s/^bind .*/& -{address}/")
     extended.switch_over("n3", n3.address)
     extended.n1.run(["crm_attribute", "--node", "n3", "--name", "redis-address", "--update", address])
-    extended.lab.wait(lambda: f"master_host:{address}" in extended.redis(extended.n1.address, "INFO", "replication"),
-                      120, "n1 replicates from the new address")
+    extended.lab.wait(
+        lambda: f"master_host:{address}" in extended.redis(extended.n1.address, "INFO", "replication"),
+        120,
+        "n1 replicates from the new address",
+    )
     extended.wait_replicas(3)
 
 

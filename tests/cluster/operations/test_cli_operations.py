@@ -36,8 +36,10 @@ def operator(cluster, report_figure):
 
 def completions(node, line):
     """Returns what bash completion offers for the last word of a command line."""
-    script = (f'source /usr/share/bash-completion/completions/redis-ha; COMP_WORDS=({line} ""); COMP_CWORD=2; '
-              '_redis_ha; echo "${COMPREPLY[*]}"')
+    script = (
+        f'source /usr/share/bash-completion/completions/redis-ha; COMP_WORDS=({line} ""); COMP_CWORD=2; '
+        '_redis_ha; echo "${COMPREPLY[*]}"'
+    )
     return node.output(["bash", "-c", script])
 
 
@@ -89,8 +91,9 @@ def test_routine_commands(cluster, operator):
     cluster.move_primary_to("n2")
     n1.run("\n".join(commands("docs/how-to/switchover.md", "Switch to another node")))
     cluster.wait_promoted_elsewhere("n2")
-    output = operator.wait_for_sample("n1", "Show the current status", "Primary: n3.", "3 Sentinels agree on n3",
-                                      document=STATUS_GUIDE)
+    output = operator.wait_for_sample(
+        "n1", "Show the current status", "Primary: n3.", "3 Sentinels agree on n3", document=STATUS_GUIDE
+    )
     assert n1.output(commands(STATUS_GUIDE, "Show the current status")[0]).startswith("OK ")
 
     # A member of the group haclient may read the status, but not change anything.
@@ -171,8 +174,12 @@ def test_pending_and_failed_fencing(cluster, operator):
     cluster.pcs("stonith", "update", "fence-lab", "pcmk_delay_base=", "pcmk_host_list=n9")
     cluster.node(old).power_off()
     confirm = f"pcs stonith confirm {old}"
-    operator.wait_until(other, lambda output: contains_all(output, (f"{old} cannot be fenced.", confirm)),
-                        "that fencing has failed", timeout=60)
+    operator.wait_until(
+        other,
+        lambda output: contains_all(output, (f"{old} cannot be fenced.", confirm)),
+        "that fencing has failed",
+        timeout=60,
+    )
     cluster.node(other).run(f"{confirm} --force")
     cluster.wait_promoted_elsewhere(old, deadline=60)
     cluster.pcs("stonith", "update", "fence-lab", "pcmk_host_list=n1 n2 n3")
@@ -184,9 +191,14 @@ def test_disconnected_replica_and_outdated_sentinel(cluster, operator):
     primary = cluster.wait_healthy()
     blocked, connected = cluster.replicas()
     cluster.node(blocked).drop(cluster.redis_port)
-    operator.wait_for_sample(connected, "A replica is not replicating", f"write to {primary},", f"> {blocked} ",
-                             f"no replication link to {primary} at {cluster.host_of(primary)}",
-                             f"only {connected} can take over")
+    operator.wait_for_sample(
+        connected,
+        "A replica is not replicating",
+        f"write to {primary},",
+        f"> {blocked} ",
+        f"no replication link to {primary} at {cluster.host_of(primary)}",
+        f"only {connected} can take over",
+    )
     operator.wait_for_sample(blocked, "A replica is not replicating", f"write to {primary},")
     refused = operator.run(connected, "switchover", blocked)
     assert refused.returncode == 1 and f"redis-ha switchover {connected}" in refused.stderr, refused
@@ -194,7 +206,10 @@ def test_disconnected_replica_and_outdated_sentinel(cluster, operator):
     assert (status["state"], status["primary"]) == ("degraded", primary)
     assert (status["replicas_linked"], status["writes_off_since"]) == (1, None)
     assert {node["name"]: (node["role"], node["link"]) for node in status["nodes"]} == {
-        primary: ("primary", None), connected: ("replica", "up"), blocked: ("replica", "down")}
+        primary: ("primary", None),
+        connected: ("replica", "up"),
+        blocked: ("replica", "down"),
+    }
     assert ("replica-link-down", blocked) in [(finding["id"], finding["node"]) for finding in status["findings"]]
     cluster.lab.clear()
     cluster.wait_healthy()
@@ -251,8 +266,9 @@ def test_node_is_missing_after_a_full_outage(unfenced, operator):
     operator.wait_for("n2", "OK Clients can write.", "start after a full outage")
 
 
-def test_switchovers_lose_no_write_and_leave_no_constraint(cluster, observed, random_delay, pytestconfig,
-                                                           report_figure):
+def test_switchovers_lose_no_write_and_leave_no_constraint(
+    cluster, observed, random_delay, pytestconfig, report_figure
+):
     """Every second switchover is interrupted at a random point."""
     operator, configuration = Operator(cluster), cluster.configuration()
     for number in range(2 * pytestconfig.getoption("--events")):
@@ -310,7 +326,7 @@ def is_misleading(sample, write_times):
         return False
     first = bisect_left(write_times, sample.start - 1)
     if sample.first_line.startswith("DOWN"):
-        nearby = write_times[max(0, first - 1):bisect_left(write_times, sample.end) + 1]
+        nearby = write_times[max(0, first - 1) : bisect_left(write_times, sample.end) + 1]
         return all(later - earlier < 0.05 for earlier, later in zip(nearby, nearby[1:]))
     return first == len(write_times) or write_times[first] > sample.end + 0.5
 

@@ -57,8 +57,11 @@ def test_tutorial_key_survives_a_failover(tutorial):
     tutorial.redis(None, "DEL", "greeting")
     output = run(tutorial, "unset REDISCLI_AUTH", *commands(TUTORIAL, "5. Write a key"))
     assert output.split() == ["OK", "hello"]
-    tutorial.wait(lambda: all(tutorial.redis(name, "GET", "greeting") == "hello" for name in tutorial.names),
-                  60, "the key is replicated")
+    tutorial.wait(
+        lambda: all(tutorial.redis(name, "GET", "greeting") == "hello" for name in tutorial.names),
+        60,
+        "the key is replicated",
+    )
 
     previous = tutorial.wait_healthy()
     run(tutorial, *commands(TUTORIAL, "7. Trigger a failover"), node=previous)
@@ -73,10 +76,14 @@ def test_tutorial_key_survives_a_failover(tutorial):
 def test_a_client_is_found_by_the_port_that_redis_shows(tutorial):
     (command,) = commands("docs/how-to/clients.md", "Find a client's real address")
     primary = tutorial.wait_healthy()
-    with tutorial.lab.client.popen(["redis-cli", "-h", tutorial.address, "BLPOP", "found", "120"],
-                                   env={"REDISCLI_AUTH": tutorial.password}):
-        port = tutorial.wait(lambda: re.findall(r" addr=\S+:(\d+) .*cmd=blpop", tutorial.redis(primary, "CLIENT", "LIST")),
-                             30, "the client is blocked")[0]
+    with tutorial.lab.client.popen(
+        ["redis-cli", "-h", tutorial.address, "BLPOP", "found", "120"], env={"REDISCLI_AUTH": tutorial.password}
+    ):
+        port = tutorial.wait(
+            lambda: re.findall(r" addr=\S+:(\d+) .*cmd=blpop", tutorial.redis(primary, "CLIENT", "LIST")),
+            30,
+            "the client is blocked",
+        )[0]
         found = run(tutorial, command.replace("PORT", port), node=tutorial.vip_node()).split()
         tutorial.redis(None, "RPUSH", "found", "1")
     assert len(found) == 1 and f"{tutorial.lab.client.address}:" in found[0]
@@ -135,7 +142,8 @@ def test_flushall_recovery_from_the_append_only_file(tutorial):
     tutorial.write("later", 1)
 
     create, enter, copy, find, truncate, start, count, save, restore = commands(
-        FLUSHALL, "Recover from the append-only file")
+        FLUSHALL, "Recover from the append-only file"
+    )
     file, offset, _ = run(tutorial, create, enter, copy, find).splitlines()[-1].split(":")
     run(tutorial, enter, truncate.replace("OFFSET", offset).replace("FILE", file), start)
     tutorial.wait(lambda: run(tutorial, enter, count), 60, "the temporary server has loaded the file")
@@ -150,8 +158,12 @@ def test_maintenance_mode_allows_writes_until_the_cluster_is_stopped(tutorial):
     primary = tutorial.wait_healthy()
     servers = tutorial.run_ids()
     run(tutorial, *commands(MAINTENANCE, "Enter maintenance mode"))
-    tutorial.wait(lambda: "maintenance" in tutorial.shell("n1", "redis-ha", check=False).stdout.lower(),
-                  60, "redis-ha reports maintenance mode", every=0.5)
+    tutorial.wait(
+        lambda: "maintenance" in tutorial.shell("n1", "redis-ha", check=False).stdout.lower(),
+        60,
+        "redis-ha reports maintenance mode",
+        every=0.5,
+    )
     assert accepts_writes(tutorial, primary)
 
     run(tutorial, "pcs cluster stop --force", node=primary)

@@ -45,8 +45,11 @@ def test_nodes_without_redis_do_not_count_against_the_server_limit(cluster, obse
         for node in nodes:
             node.write(CONF, head + begin + added + rest)
         nodes[0].run(["corosync-cfgtool", "-R"])
-        cluster.wait(lambda: all(cluster.log_lines(node.name, WATCH_LOG, "(40 nodes)") for node in nodes), 60,
-                     "every redis-watch has read the new list")
+        cluster.wait(
+            lambda: all(cluster.log_lines(node.name, WATCH_LOG, "(40 nodes)") for node in nodes),
+            60,
+            "every redis-watch has read the new list",
+        )
         observed.wait_writes_after(time.monotonic(), 30)
         cluster.wait_healthy()
         cluster.pcs("resource", "disable", "redis-clone", "--wait=60")
@@ -82,8 +85,7 @@ def test_sentinels_forget_a_node_that_was_removed_from_the_cluster(cluster):
     """If its Sentinel still counted, the loss of one more would leave the others without a majority."""
     if cluster.wait_healthy() == "n3":
         cluster.move_primary_to("n1")
-    before = [line for node in cluster.lab.nodes
-              for line in cluster.log_lines(node.name, FEED_LOG, SENTINEL_RESET)]
+    before = [line for node in cluster.lab.nodes for line in cluster.log_lines(node.name, FEED_LOG, SENTINEL_RESET)]
     n3, remaining = cluster.node("n3"), [cluster.node("n1"), cluster.node("n2")]
     n3.cluster_stop()
     original = remaining[0].read(CONF)
@@ -93,10 +95,16 @@ def test_sentinels_forget_a_node_that_was_removed_from_the_cluster(cluster):
         remaining[0].run(["corosync-cfgtool", "-R"])
         remaining[0].run(["crm_node", "--force", "--remove", "n3"])
         n3.power_off()
-        cluster.wait(lambda: cluster.sentinel_master_field("num-other-sentinels") == {"n1": "1", "n2": "1"}, 180,
-                     "each Sentinel knows the other one only")
-        cluster.wait(lambda: cluster.sentinel_master_field("num-slaves") == {"n1": "1", "n2": "1"}, 60,
-                     "each Sentinel knows one replica")
+        cluster.wait(
+            lambda: cluster.sentinel_master_field("num-other-sentinels") == {"n1": "1", "n2": "1"},
+            180,
+            "each Sentinel knows the other one only",
+        )
+        cluster.wait(
+            lambda: cluster.sentinel_master_field("num-slaves") == {"n1": "1", "n2": "1"},
+            60,
+            "each Sentinel knows one replica",
+        )
         resets = [line for node in remaining for line in cluster.log_lines(node.name, FEED_LOG, SENTINEL_RESET)]
         assert len(resets) == len(before) + 2
         for node in remaining:
@@ -104,8 +112,11 @@ def test_sentinels_forget_a_node_that_was_removed_from_the_cluster(cluster):
             log = node.read(SENTINEL_LOG)
             assert "+try-failover" not in log.rpartition("+reset-master")[2]
             reset_at = logged_at(cluster.log_lines(node.name, FEED_LOG, SENTINEL_RESET)[-1])
-            assert not [line for line in cluster.log_lines(node.name, FEED_LOG, "sentinel-status=no-quorum")
-                        if reset_at <= logged_at(line) < reset_at + 2], "the reset must not cost the quorum"
+            assert not [
+                line
+                for line in cluster.log_lines(node.name, FEED_LOG, "sentinel-status=no-quorum")
+                if reset_at <= logged_at(line) < reset_at + 2
+            ], "the reset must not cost the quorum"
         wait_attributes_match_sentinels(cluster)
     finally:
         for node in remaining:
@@ -115,5 +126,8 @@ def test_sentinels_forget_a_node_that_was_removed_from_the_cluster(cluster):
     cluster.lab.wait_online()
     cluster.wait_healthy()
     expected = dict.fromkeys(("n1", "n2", "n3"), "2")
-    cluster.wait(lambda: cluster.sentinel_master_field("num-other-sentinels") == expected, 60,
-                 "all Sentinels know one another again")
+    cluster.wait(
+        lambda: cluster.sentinel_master_field("num-other-sentinels") == expected,
+        60,
+        "all Sentinels know one another again",
+    )

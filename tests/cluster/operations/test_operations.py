@@ -1,12 +1,12 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Routine operations, and what crm_mon shows about them.
 
-     client: writers and pollers, in the tests that must not lose writes
-        |
-     virtual IP -> HAProxy -> primary
-        |                 |                 |
-        n1 Redis          n2 Redis          n3 Redis
-        +-- corosync, Pacemaker, Sentinel, HAProxy on each --+-- fence_lab
+client: writers and pollers, in the tests that must not lose writes
+   |
+virtual IP -> HAProxy -> primary
+   |                 |                 |
+   n1 Redis          n2 Redis          n3 Redis
+   +-- corosync, Pacemaker, Sentinel, HAProxy on each --+-- fence_lab
 """
 
 import time
@@ -29,8 +29,11 @@ def test_down_after_is_reloaded_without_a_restart(cluster):
     for parameter, milliseconds in (("1234", 1234), ("", 2000)):
         counts = reload_counts(milliseconds)
         cluster.pcs("resource", "update", "redis", f"down_after={parameter}")
-        cluster.wait(lambda: all(new > old for new, old in zip(reload_counts(milliseconds), counts)), 30,
-                     f"every redis-watch uses {milliseconds} ms")
+        cluster.wait(
+            lambda: all(new > old for new, old in zip(reload_counts(milliseconds), counts)),
+            30,
+            f"every redis-watch uses {milliseconds} ms",
+        )
 
     cluster.settle()
     assert processes() == before

@@ -70,13 +70,26 @@ def ping_in_flight(cluster, primary):
     """
     node = cluster.node(primary)
     links = ", ".join(f"{address} . {port}" for address, port in replication_links(cluster, primary).items())
-    rules = "".join(f"ip daddr . tcp dport {{ {links} }} tcp sport {cluster.redis_port} tcp doff {words}"
-                    f" meta length {IP_HEADER_SIZE + 4 * words + PING_SIZE} counter drop; " for words in TCP_HEADER_WORDS)
-    node.run(["nft", "-f", "-"], input=f"table inet pings {{ chain out {{ type filter hook output priority 0; {rules}}}; }}")
-    script = cluster.lab.client.popen([sys.executable, "-c", PING_IN_PAUSE], text=True, stdin=subprocess.PIPE,
-                                      stdout=subprocess.PIPE)
+    rules = "".join(
+        f"ip daddr . tcp dport {{ {links} }} tcp sport {cluster.redis_port} tcp doff {words}"
+        f" meta length {IP_HEADER_SIZE + 4 * words + PING_SIZE} counter drop; "
+        for words in TCP_HEADER_WORDS
+    )
+    node.run(
+        ["nft", "-f", "-"], input=f"table inet pings {{ chain out {{ type filter hook output priority 0; {rules}}}; }}"
+    )
+    script = cluster.lab.client.popen(
+        [sys.executable, "-c", PING_IN_PAUSE], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    )
     try:
-        print(node.address, cluster.redis_port, cluster.example.password, skips_pings(cluster), file=script.stdin, flush=True)
+        print(
+            node.address,
+            cluster.redis_port,
+            cluster.example.password,
+            skips_pings(cluster),
+            file=script.stdin,
+            flush=True,
+        )
         assert script.stdout.readline() == "ready\n"
         yield lambda: bool(re.search(r"counter packets [1-9]", node.output("nft list table inet pings")))
     finally:
@@ -101,8 +114,12 @@ def move_with_late_ping(cluster, kind):
     with configured(cluster, PERIOD, 3600), configured(cluster, "hz", 100):
         with ping_in_flight(cluster, old) as is_in_flight:
             move = cluster.node(new).popen(MOVES[kind].format(old=old, new=new).split())
-            cluster.wait(lambda: count_in_logs(cluster, [new], "starting an election") > elections, 60,
-                         "the election has begun", every=0.02)
+            cluster.wait(
+                lambda: count_in_logs(cluster, [new], "starting an election") > elections,
+                60,
+                "the election has begun",
+                every=0.02,
+            )
             was_in_flight = is_in_flight()
         assert move.wait(90) == 0
         successor = cluster.wait_promoted_elsewhere(old)
@@ -153,7 +170,9 @@ def test_primary_fails_during_the_demotion(cluster, observed, signal):
     cluster.discard_after_test()
     block_replication(cluster, old)
     cluster.pcs("resource", "ban", "redis-clone", old, "--promoted")
-    cluster.wait(lambda: count_in_logs(cluster, [old], catching_up) > handovers, 60, "the demotion has begun", every=0.02)
+    cluster.wait(
+        lambda: count_in_logs(cluster, [old], catching_up) > handovers, 60, "the demotion has begun", every=0.02
+    )
     cluster.kill_redis(old, signal)
     cluster.node(old).run("nft delete table ip lag")
     successor = cluster.wait_promoted_elsewhere(old)

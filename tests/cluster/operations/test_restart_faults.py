@@ -204,7 +204,9 @@ def test_redis_starts_only_after_the_command_if_redis_ha_ends_first(tutorial, si
 def test_redis_stays_stopped_if_ssh_loses_its_connection(tutorial, tool):
     """ssh exits with 255, and the remote command continues."""
     prepare(tutorial, f"{tool}:")
-    tutorial.node("n2").write("/tmp/lost/ssh", '#!/bin/sh\n[ "$5" = true ] && exit 0\necho Broken pipe\nexit 255\n', 0o755)
+    tutorial.node("n2").write(
+        "/tmp/lost/ssh", '#!/bin/sh\n[ "$5" = true ] && exit 0\necho Broken pipe\nexit 255\n', 0o755
+    )
     lost = tutorial.shell("n2", "PATH=/tmp/lost:$PATH redis-ha restart --run upgrade", check=False)
     assert_n1_stays_stopped(tutorial)
     refusals = [tutorial.shell(name, "redis-ha restart", check=False) for name in tutorial.names]

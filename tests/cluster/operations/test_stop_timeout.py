@@ -43,6 +43,7 @@ def save(tutorial, name):
     def has_finished():
         info = tutorial.info(name)
         return info["rdb_saves"] != saves and info["rdb_bgsave_in_progress"] == "0"
+
     tutorial.wait(has_finished, 120, "the save has finished")
 
 
@@ -96,8 +97,11 @@ def test_a_foreground_save_does_not_count_as_a_measurement(tutorial):
 
 def test_an_append_only_file_needs_no_save(tutorial):
     tutorial.set_everywhere("appendonly", "yes")
-    tutorial.wait(lambda: all(tutorial.info(name)["aof_rewrite_in_progress"] == "0" for name in tutorial.names), 60,
-                  "the append-only files are written")
+    tutorial.wait(
+        lambda: all(tutorial.info(name)["aof_rewrite_in_progress"] == "0" for name in tutorial.names),
+        60,
+        "the append-only files are written",
+    )
     tutorial.set_everywhere("rdb-key-save-delay", "200000")
     assert warned_nodes(tutorial) == []
 

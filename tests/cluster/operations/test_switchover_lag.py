@@ -44,8 +44,9 @@ print(json.dumps(seen))
 def writing(cluster, host):
     """Writes to `host` meanwhile, and checks afterwards that no acknowledged write was lost."""
     seen = SimpleNamespace()
-    with cluster.node("n1").popen(["python3", "-c", WRITER], text=True, stdin=subprocess.PIPE,
-                                  stdout=subprocess.PIPE) as writer:
+    with cluster.node("n1").popen(
+        ["python3", "-c", WRITER], text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    ) as writer:
         print(host, cluster.redis_port, cluster.example.password, file=writer.stdin, flush=True)
         assert writer.stdout.readline() == "writing\n"
         yield seen
@@ -58,10 +59,16 @@ def writing(cluster, host):
 
 def limit_replication(cluster, names, rate):
     """Limits the stream from n1 to each of these replicas to `rate`, such as "200 kbytes"."""
-    rules = "".join(f"ip daddr {cluster.node(name).address} tcp sport {cluster.redis_port} meta length > 500"
-                    f" limit rate over {rate}/second burst 200 kbytes drop; " for name in names)
-    cluster.node("n1").run(["nft", "-f", "-"], input="table inet slow\ndelete table inet slow\n"
-                           f"table inet slow {{ chain out {{ type filter hook output priority 0; {rules}}}; }}")
+    rules = "".join(
+        f"ip daddr {cluster.node(name).address} tcp sport {cluster.redis_port} meta length > 500"
+        f" limit rate over {rate}/second burst 200 kbytes drop; "
+        for name in names
+    )
+    cluster.node("n1").run(
+        ["nft", "-f", "-"],
+        input="table inet slow\ndelete table inet slow\n"
+        f"table inet slow {{ chain out {{ type filter hook output priority 0; {rules}}}; }}",
+    )
 
 
 @contextmanager
@@ -101,8 +108,9 @@ def test_switchover_with_replicas_100_mb_behind(backup_cluster, report_figure):
                 finding = wait_finding(cluster, name, "replica-lagging", on="n2", state="degraded")
                 assert re.search(r"n2 is \d+ MB and \d+ (s|min).* behind n1", finding["text"])
             assert report(cluster, "n2")["nodes"][2]["behind_seconds"] >= 5
-            assert re.search(r'^redis_ha_replica_behind_seconds\{.*"n2"\} [1-9]',
-                             cluster.node("n1").output("redis-ha metrics"), re.M)
+            assert re.search(
+                r'^redis_ha_replica_behind_seconds\{.*"n2"\} [1-9]', cluster.node("n1").output("redis-ha metrics"), re.M
+            )
         assert refused.connections == 1 and promotions(cluster) == before
 
         cluster.via_vip("DEL", "counter")
@@ -118,8 +126,10 @@ def test_switchover_with_replicas_100_mb_behind(backup_cluster, report_figure):
     assert lags[-1] < lags[0]
     assert cluster.wait_healthy() == "n2"
     cluster.wait(lambda: "replica-lagging" not in finding_ids(cluster, "n1"), 30, "the finding has ended")
-    report_figure(f"switchover with replicas {lags[0]} MB behind: longest write pause {refused.longest_s:.2f} s when it"
-                  f" gives up, {moved.longest_s:.2f} s when it succeeds (documented: 1 s)")
+    report_figure(
+        f"switchover with replicas {lags[0]} MB behind: longest write pause {refused.longest_s:.2f} s when it"
+        f" gives up, {moved.longest_s:.2f} s when it succeeds (documented: 1 s)"
+    )
 
 
 def test_switchover_is_canceled_if_the_link_stalls_at_the_pause(backup_cluster, report_figure):
@@ -127,14 +137,17 @@ def test_switchover_is_canceled_if_the_link_stalls_at_the_pause(backup_cluster, 
     with the pause, and HAProxy returns them to the same primary."""
     cluster, n1, before = backup_cluster, backup_cluster.node("n1"), promotions(backup_cluster)
     executor = n1.output("pidof pacemaker-execd").strip()
-    stall = (f"table inet slow {{ chain out {{ type filter hook output priority 0; ip daddr"
-             f" {cluster.node('n2').address} tcp sport {cluster.redis_port} drop; }}; }}")
+    stall = (
+        f"table inet slow {{ chain out {{ type filter hook output priority 0; ip daddr"
+        f" {cluster.node('n2').address} tcp sport {cluster.redis_port} drop; }}; }}"
+    )
     try:
         with writing(cluster, cluster.example.vip) as seen:
             n1.run(["kill", "-STOP", executor])
             with start(cluster, "n3", "switchover", "n2") as command:
-                cluster.wait(lambda: "1000" in n1.output("attrd_updater -Q -n master-redis -N n2"), 8,
-                             "n2 has the top score")
+                cluster.wait(
+                    lambda: "1000" in n1.output("attrd_updater -Q -n master-redis -N n2"), 8, "n2 has the top score"
+                )
                 n1.run(f"nft -f -; kill -CONT {executor}", input=stall)
                 output = command.stdout.read()
             print(output)
@@ -153,8 +166,9 @@ def test_command_that_is_killed_while_it_waits_changes_nothing(backup_cluster):
     cluster, before = backup_cluster, promotions(backup_cluster)
     with behind(cluster, ["n2", "n3"], 20):
         for args, signal in ((["switchover"], "KILL"), (["restart", "n1"], "TERM")):
-            result = cluster.command_with_fault("n1", args, "Waiting for n",
-                                                lambda pid: cluster.node("n1").run(["kill", f"-{signal}", pid]))
+            result = cluster.command_with_fault(
+                "n1", args, "Waiting for n", lambda pid: cluster.node("n1").run(["kill", f"-{signal}", pid])
+            )
         assert result.returncode == 1 and "n1 is still the primary" in result.stdout
     cluster.wait_replicated()
     assert cluster.wait_healthy() == "n1" and promotions(cluster) == before
@@ -181,12 +195,16 @@ def test_steady_load_is_no_finding_and_no_obstacle(backup_cluster, report_figure
     cluster, n1 = backup_cluster, backup_cluster.node("n1")
     load = ["redis-cli", "-h", n1.address, "-r", "-1", "-i", "0.005", "PUBLISH", "load", "x" * 10000]
     end = cluster.offset("n1") + 15_000_000
-    with n1.popen(load, env={"REDISCLI_AUTH": cluster.example.password},
-                  stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
+    with n1.popen(
+        load, env={"REDISCLI_AUTH": cluster.example.password}, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL
+    ):
         try:
             found = []
-            cluster.wait(lambda: found.extend(finding_ids(cluster, "n2")) or cluster.offset("n1") > end, 90,
-                         "the load has lasted")
+            cluster.wait(
+                lambda: found.extend(finding_ids(cluster, "n2")) or cluster.offset("n1") > end,
+                90,
+                "the load has lasted",
+            )
             assert "replica-lagging" not in found
             with writing(cluster, cluster.example.vip) as seen:
                 assert cluster.command("n2", "switchover").returncode == 0

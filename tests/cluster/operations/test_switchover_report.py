@@ -17,10 +17,13 @@ LAG_IN_MB = r"replication lag \d+ MB"
 def lagging(backup_cluster, name):
     """Keeps a replica connected but about 30 MB behind, by slowing down its replication link."""
     primary = backup_cluster.node("n1")
-    rule = (f"ip daddr {backup_cluster.node(name).address} tcp sport {backup_cluster.redis_port} meta length > 500"
-            " limit rate over 200 kbytes/second burst 200 kbytes drop")
-    primary.run(["nft", "-f", "-"],
-                input=f"table inet slow {{ chain out {{ type filter hook output priority 0; {rule}; }}; }}")
+    rule = (
+        f"ip daddr {backup_cluster.node(name).address} tcp sport {backup_cluster.redis_port} meta length > 500"
+        " limit rate over 200 kbytes/second burst 200 kbytes drop"
+    )
+    primary.run(
+        ["nft", "-f", "-"], input=f"table inet slow {{ chain out {{ type filter hook output priority 0; {rule}; }}; }}"
+    )
     try:
         backup_cluster.redis("n1", "-r", 3000, "SET", "large", "x" * 10000)
         (other,) = {"n2", "n3"} - {name}
@@ -62,6 +65,7 @@ def test_switchover_avoids_the_lagging_replica_and_lists_the_result(backup_clust
 @contextmanager
 def priority_of_n3(backup_cluster, priority):
     """The agent reads replica-priority from redis.conf when it starts the server."""
+
     def restart():
         assert backup_cluster.command("n1", "restart", "n3").returncode == 0
         backup_cluster.wait_replicated()

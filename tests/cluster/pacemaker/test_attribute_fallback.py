@@ -15,8 +15,21 @@ LIBRARY = "/usr/lib/broken_attrd_ipc.so"
 
 def break_ipc(lab, function, directory):
     built = directory / "library.so"
-    subprocess.run(["cc", "-shared", "-fPIC", "-D_GNU_SOURCE", f'-DBROKEN="{function}"', "-o", built,
-                    Path(__file__).with_name("broken_attrd_ipc.c"), "-ldl"], check=True, timeout=120)
+    subprocess.run(
+        [
+            "cc",
+            "-shared",
+            "-fPIC",
+            "-D_GNU_SOURCE",
+            f'-DBROKEN="{function}"',
+            "-o",
+            built,
+            Path(__file__).with_name("broken_attrd_ipc.c"),
+            "-ldl",
+        ],
+        check=True,
+        timeout=120,
+    )
     for node in lab.nodes:
         node.run(f"base64 -d >{LIBRARY}", input=base64.encodebytes(built.read_bytes()).decode())
         node.write("/etc/ld.so.preload", f"{LIBRARY}\n", 0o644)

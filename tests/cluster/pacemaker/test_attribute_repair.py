@@ -18,8 +18,10 @@ LATEST_CRASH_S = 9
 
 def rejoin(cluster, name, primary):
     """Restarts the cluster stack of a node, and returns as soon as the primary's node has seen it join."""
+
     def full_rings():
         return cluster.log_lines(primary, WATCH_LOG, " of 3 nodes")
+
     cluster.node(name).cluster_stop()
     before = full_rings()
     cluster.node(name).cluster_start()
@@ -50,8 +52,16 @@ def test_an_outdated_score_is_corrected_without_a_refresh(cluster):
     primary = cluster.wait_healthy()
     score, before = cluster.attributes("master-redis")[primary], refreshes(cluster)
     node_id = cluster.node(primary).output(["crm_node", "--cluster-id"])
-    cluster.node(primary).run(["cibadmin", "--modify", "--scope", "status", "--xml-text",
-                               f'<nvpair id="status-{node_id}-master-redis" value="{int(score) + 1}"/>'])
+    cluster.node(primary).run(
+        [
+            "cibadmin",
+            "--modify",
+            "--scope",
+            "status",
+            "--xml-text",
+            f'<nvpair id="status-{node_id}-master-redis" value="{int(score) + 1}"/>',
+        ]
+    )
     cluster.wait(lambda: cluster.attributes("master-redis")[primary] == score, 30, "the score is correct")
     assert refreshes(cluster) == before
 
@@ -63,6 +73,7 @@ def test_lost_attributes_of_all_programs_are_restored(cluster):
 
     def is_complete():
         return {name: cluster.attributes(name).get(replica.name) for name in expected} == expected
+
     replica.run(["attrd_updater", "--name", "foreign", "--update", "1"])
     cluster.wait(is_complete, 30, "the CIB has the attributes")
     replica.run(["cibadmin", "--delete", "--xpath", attributes_of(replica.name)])
@@ -70,7 +81,9 @@ def test_lost_attributes_of_all_programs_are_restored(cluster):
     replica.run(["attrd_updater", "--name", "foreign", "--delete"])
 
 
-def test_a_crash_shortly_after_a_node_has_joined_causes_one_promotion(cluster, pytestconfig, random_delay, report_figure):
+def test_a_crash_shortly_after_a_node_has_joined_causes_one_promotion(
+    cluster, pytestconfig, random_delay, report_figure
+):
     delays = []
     for _ in range(pytestconfig.getoption("--join-crashes")):
         old = cluster.wait_healthy()

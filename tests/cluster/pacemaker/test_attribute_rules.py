@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The rules in crm-examples/rules are added to the example with pcs and with crmsh, and must react to the attributes.
 
-        n1 Sentinel                n2 Sentinel            n3 Sentinel
-           no-quorum                  ok                     ok
-        primary ---- the role moves to one of these, the read-only virtual IP to the other
+n1 Sentinel                n2 Sentinel            n3 Sentinel
+   no-quorum                  ok                     ok
+primary ---- the role moves to one of these, the read-only virtual IP to the other
 """
 
 import re
@@ -29,8 +29,7 @@ def deploy(cluster, tool, address):
         text = (DIRECTORY / name).read_text()
         assert text.count(EXAMPLE_IP) == 1
         first.write(f"{COPY}/{name}", text.replace(EXAMPLE_IP, address))
-    steps = {"pcs": commands(GUIDE, "Deploy"),
-             "crmsh": [inline_command(GUIDE, "crm configure load update rules.crm")]}
+    steps = {"pcs": commands(GUIDE, "Deploy"), "crmsh": [inline_command(GUIDE, "crm configure load update rules.crm")]}
     for command in steps[tool]:
         first.run(f"cd {COPY} && {command}", timeout=TIMEOUT_S)
 
@@ -57,8 +56,11 @@ def with_rules(cluster, request):
         yield cluster
     finally:
         cluster.lab.clear()
-        for arguments in (["resource", "clear", "redis-clone"], ["resource", "delete", "read-ip", "--force"],
-                          ["constraint", "delete", CONSTRAINT_IDS[request.param]]):
+        for arguments in (
+            ["resource", "clear", "redis-clone"],
+            ["resource", "delete", "read-ip", "--force"],
+            ["constraint", "delete", CONSTRAINT_IDS[request.param]],
+        ):
             cluster.node("n1").run(["pcs", *arguments], check=False, timeout=TIMEOUT_S)
         cluster.wait_healthy()
 
@@ -70,12 +72,14 @@ def read_ip_node(cluster):
 
 def wait_read_ip_on_replica(cluster):
     """Returns the node of the read-only virtual IP, once a client reaches that node's replica through it."""
+
     def serving_replica():
         name = read_ip_node(cluster)
         if name is None or not cluster.is_linked(name, cluster.promoted()):
             return None
         info = cluster._cli(cluster.read_ip, REDIS, ("INFO", "server"))
         return name if cluster.run_id(name) in info else None
+
     return cluster.wait(serving_replica, 60, "the read-only virtual IP runs on a connected replica")
 
 
@@ -126,8 +130,9 @@ def test_the_read_only_virtual_ip_runs_only_on_replicas(with_rules):
 
     with_rules.pcs("resource", "ban", "redis-clone", second)
     with_rules.wait(lambda: read_ip_node(with_rules) is None, 60, "the address is stopped for lack of a replica")
-    with_rules.wait(lambda: with_rules.via_vip("SET", "probe:no-replicas", "1") == "OK", 30,
-                    "the primary accepts writes")
+    with_rules.wait(
+        lambda: with_rules.via_vip("SET", "probe:no-replicas", "1") == "OK", 30, "the primary accepts writes"
+    )
 
     with_rules.pcs("resource", "clear", "redis-clone")
     with_rules.wait_healthy()

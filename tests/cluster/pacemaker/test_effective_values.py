@@ -49,15 +49,20 @@ def test_templates_inheritance_and_rules(cluster):
     node = cluster.node("n1")
     configuration = ElementTree.fromstring(node.output("cibadmin --query --scope configuration"))
     make_indirect(configuration)
-    node.run("cibadmin --replace --scope configuration --xml-pipe", input=ElementTree.tostring(configuration, "unicode"))
+    node.run(
+        "cibadmin --replace --scope configuration --xml-pipe", input=ElementTree.tostring(configuration, "unicode")
+    )
     cluster.wait_healthy()
     assert "nothing to add" in node.output("redis-ha setup --profile fast 2>&1; true")
     cluster.wait(lambda: report(cluster, "n1")["state"] == "ok", 90, "the status is OK")
 
     # haproxy-watch would leave an unmanaged HAProxy alone, and Pacemaker would record the failure.
     cluster.signal("n1", "haproxy", "KILL")
-    cluster.wait(lambda: "Restarted HAProxy" in node.output("cat /run/redis-ha/haproxy/haproxy/watch.log"), 30,
-                 "haproxy-watch has restarted HAProxy")
+    cluster.wait(
+        lambda: "Restarted HAProxy" in node.output("cat /run/redis-ha/haproxy/haproxy/watch.log"),
+        30,
+        "haproxy-watch has restarted HAProxy",
+    )
 
     cluster.redis(cluster.wait_healthy(), "EVAL", "for i = 1, 1000 do redis.call('SET', i, i) end", "0")
     cluster.wait(lambda: int(cluster.redis("n1", "DBSIZE")) >= 1000, 30, "n1 has the keys")
@@ -68,5 +73,7 @@ def test_templates_inheritance_and_rules(cluster):
 
     backup = re.search(r"^/.*\.rdb$", node.run("redis-ha backup /var/backups/redis", timeout=120).stdout, re.M)[0]
     node.run(["cibadmin", "--create", "--scope", "rsc_defaults", "--xml-text", REDIS_STOPPED])
-    cluster.wait(lambda: cluster.crm_mon().find(".//resource[@id='redis'][@active='true']") is None, 90, "Redis has stopped")
+    cluster.wait(
+        lambda: cluster.crm_mon().find(".//resource[@id='redis'][@active='true']") is None, 90, "Redis has stopped"
+    )
     node.run(["redis-ha", "restore", backup], input="restore\n", timeout=300)

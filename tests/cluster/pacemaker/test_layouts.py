@@ -64,8 +64,11 @@ def test_min_replicas_to_write_is_respected(pytestconfig, servers):
         replica = next(name for name in layout.servers if name != primary)
         lab.node(replica).power_off()
         status_query = f"attrd_updater --query --name redis-status --node {primary}"
-        lab.wait(lambda: not layout.writable() and 'value="paused"' in lab.node(primary).output(status_query), 30,
-                 "the primary rejects writes and has the status paused")
+        lab.wait(
+            lambda: not layout.writable() and 'value="paused"' in lab.node(primary).output(status_query),
+            30,
+            "the primary rejects writes and has the status paused",
+        )
 
 
 def test_single_server_recovers_its_data_after_a_power_loss(pytestconfig, report_figure):
@@ -141,8 +144,11 @@ def test_previous_primary_waits_for_the_node_that_had_the_device_vote(pytestconf
         lab.node(other).run(["redis-cli", "SAVE"])
         lab.node(other).power_off()
         lab.heal()
-        lab.wait(lambda: f"{other} may have newer data" in lab.node(previous).read(WATCH_LOG), 60,
-                 "the previous primary is waiting")
+        lab.wait(
+            lambda: f"{other} may have newer data" in lab.node(previous).read(WATCH_LOG),
+            60,
+            "the previous primary is waiting",
+        )
         assert layout.writable() is None
         lab.node(other).power_on()
         join_quorum_device(lab.node(other))

@@ -17,8 +17,11 @@ def monitors(cluster, name, resource):
 
 def wait_monitors(cluster, name, count):
     for resource in ("redis", "haproxy"):
-        cluster.wait(lambda resource=resource: monitors(cluster, name, resource) == count, 60,
-                     f"{resource} has {count} monitors on {name}")
+        cluster.wait(
+            lambda resource=resource: monitors(cluster, name, resource) == count,
+            60,
+            f"{resource} has {count} monitors on {name}",
+        )
 
 
 @contextmanager

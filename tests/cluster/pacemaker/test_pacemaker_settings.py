@@ -85,8 +85,11 @@ def exists(cluster, node, path):
 
 
 def primaries(cluster, excluding):
-    return [node.name for node in cluster.lab.nodes_on()
-            if node.name != excluding and cluster.info(node.name)["role"] == "master"]
+    return [
+        node.name
+        for node in cluster.lab.nodes_on()
+        if node.name != excluding and cluster.info(node.name)["role"] == "master"
+    ]
 
 
 def fail_count(cluster, node):
@@ -117,22 +120,29 @@ def switch_over(cluster, node):
 
 # ---- order constraints ----
 
+
 def gate(name, blocks):
-    return [f"pcs resource create {name} ocf:test:gate blocks={blocks} --force op start timeout=120s stop timeout=120s",
-            f"pcs constraint colocation add {name} with Promoted redis-clone"]
+    return [
+        f"pcs resource create {name} ocf:test:gate blocks={blocks} --force op start timeout=120s stop timeout=120s",
+        f"pcs constraint colocation add {name} with Promoted redis-clone",
+    ]
 
 
 ORDERS = {
     "direct": [*gate("gate", "start"), "pcs constraint order start gate then promote redis-clone"],
     "before-demote": [*gate("gate", "stop"), "pcs constraint order promote redis-clone then start gate"],
-    "optional-set": [*gate("gate", "start"),
-                     "pcs constraint order set gate action=start set redis-clone action=promote"
-                     " setoptions kind=Optional symmetrical=false"],
+    "optional-set": [
+        *gate("gate", "start"),
+        "pcs constraint order set gate action=start set redis-clone action=promote"
+        " setoptions kind=Optional symmetrical=false",
+    ],
 }
 
 
-@pytest.mark.parametrize("order, fault", [("direct", crash), ("direct", hang), ("direct", switch_over),
-                                          ("before-demote", crash), ("optional-set", crash)])
+@pytest.mark.parametrize(
+    "order, fault",
+    [("direct", crash), ("direct", hang), ("direct", switch_over), ("before-demote", crash), ("optional-set", crash)],
+)
 def test_no_successor_accepts_writes_before_an_action_that_is_ordered_first(readme, order, fault):
     run(readme, *ORDERS[order])
     readme.settle()
@@ -142,6 +152,7 @@ def test_no_successor_accepts_writes_before_an_action_that_is_ordered_first(read
 
     def is_blocked():
         return any(exists(readme, node.name, WAITING) for node in readme.lab.nodes)
+
     readme.wait(lambda: is_blocked() or primaries(readme, excluding=old), 60, "Pacemaker has reached the gate")
     wait_until_quiet(readme)
     assert primaries(readme, excluding=old) == []
@@ -158,6 +169,7 @@ def wait_until_quiet(cluster):
         if version != last["version"]:
             last.update(version=version, since=time.monotonic())
         return time.monotonic() > last["since"] + 3
+
     cluster.wait(is_quiet, 90, "the CIB does not change", every=0.5)
 
 
@@ -187,8 +199,11 @@ def test_the_score_is_not_delayed_if_no_replica_can_be_promoted_early(readme):
     """The constraints name a tag, so only the transition graph shows that they concern Redis."""
     run(readme, gate("gate", "nothing")[0], "pcs tag create database redis-clone")
     create = "cibadmin --create --scope constraints --xml-text"
-    run(readme, f"""{create} '<rsc_colocation id="place" rsc="gate" with-rsc="database" with-rsc-role="Promoted"
-                                              score="INFINITY"/>'""")
+    run(
+        readme,
+        f"""{create} '<rsc_colocation id="place" rsc="gate" with-rsc="database" with-rsc-role="Promoted"
+                                              score="INFINITY"/>'""",
+    )
     readme.settle()  # If the gate moved after the order exists, Pacemaker would repeat the promotion.
     run(readme, f"""{create} '<rsc_order id="first" first="gate" then="database" then-action="promote"/>'""")
     readme.settle()
@@ -205,14 +220,20 @@ def test_the_score_is_not_delayed_if_no_replica_can_be_promoted_early(readme):
 
 # ---- early_promotion ----
 
+
 def test_early_promotion_is_switched_off_and_on_in_a_running_cluster(readme):
     def configure(value):
         pids = readme.server_processes()
         before = readme.log_lines_by_node(WATCH_LOG, f"early_promotion {value}")
         readme.pcs("resource", "update", "redis", f"early_promotion={value}", "--force")
-        readme.wait(lambda: all(len(lines) > len(before[node]) for node, lines
-                                in readme.log_lines_by_node(WATCH_LOG, f"early_promotion {value}").items()),
-                    30, "every watch has reloaded the parameter")
+        readme.wait(
+            lambda: all(
+                len(lines) > len(before[node])
+                for node, lines in readme.log_lines_by_node(WATCH_LOG, f"early_promotion {value}").items()
+            ),
+            30,
+            "every watch has reloaded the parameter",
+        )
         readme.settle()
         assert readme.server_processes() == pids
 
@@ -221,8 +242,11 @@ def test_early_promotion_is_switched_off_and_on_in_a_running_cluster(readme):
     old = wait_successor_scheduled(readme)
     with scheduler_frozen(readme):
         crash(readme, old)
-        readme.wait(lambda: any(readme.log_lines_by_node(WATCH_LOG, "early_promotion is false").values()),
-                    30, "the successor has decided to wait")
+        readme.wait(
+            lambda: any(readme.log_lines_by_node(WATCH_LOG, "early_promotion is false").values()),
+            30,
+            "the successor has decided to wait",
+        )
         assert primaries(readme, excluding=old) == []
     readme.wait_promoted_elsewhere(old)
     readme.wait_healthy()
@@ -231,6 +255,7 @@ def test_early_promotion_is_switched_off_and_on_in_a_running_cluster(readme):
 
 
 # ---- on-fail ----
+
 
 def edit_monitor(cluster, path, attribute="", children=""):
     """Replaces on-fail=demote of a monitor with that attribute, and adds child elements."""
@@ -245,8 +270,12 @@ def set_in_op(cluster, value):
 
 
 def set_in_meta_attributes(cluster, value):
-    edit_monitor(cluster, FAST_MONITOR, children=f'<meta_attributes id="meta"><nvpair id="meta-on-fail" name="on-fail"'
-                                              f' value="{value}"/></meta_attributes>')
+    edit_monitor(
+        cluster,
+        FAST_MONITOR,
+        children=f'<meta_attributes id="meta"><nvpair id="meta-on-fail" name="on-fail"'
+        f' value="{value}"/></meta_attributes>',
+    )
 
 
 def set_in_op_defaults(cluster, value):
@@ -255,16 +284,19 @@ def set_in_op_defaults(cluster, value):
     run(cluster, f"pcs resource op defaults set create meta on-fail={value} rule {rule}")
 
 
-@pytest.mark.parametrize("configure, value, fault", [
-    (set_in_op, "block", crash), (set_in_op_defaults, "block", hang), (set_in_meta_attributes, "block", crash)])
+@pytest.mark.parametrize(
+    "configure, value, fault",
+    [(set_in_op, "block", crash), (set_in_op_defaults, "block", hang), (set_in_meta_attributes, "block", crash)],
+)
 def test_nothing_is_recovered_until_the_operator_acts(readme, configure, value, fault):
     readme.via_vip_retrying("SET", "kept", value)
     readme.wait_replicated()
     old = readme.wait_healthy()
     configure(readme, value)
     fault(readme, old)
-    readme.wait(lambda: fail_count(readme, old) or primaries(readme, excluding=old), 60,
-                "Pacemaker has seen the failure")
+    readme.wait(
+        lambda: fail_count(readme, old) or primaries(readme, excluding=old), 60, "Pacemaker has seen the failure"
+    )
     wait_until_quiet(readme)
     assert (primaries(readme, excluding=old), readme.promoted()) == ([], old)
     assert "9" in alerts(readme, old)
@@ -328,6 +360,7 @@ def test_on_fail_restart_allows_early_promotion(readme):
 
 
 # ---- the fail count and alerts ----
+
 
 @pytest.mark.parametrize("fault", [crash, hang])
 def test_a_failure_is_counted_once_and_disturbs_nothing(readme, fault):
@@ -396,8 +429,11 @@ def test_an_earlier_degraded_result_does_not_swallow_the_alert(readme):
     crash(readme, old)
     readme.wait(lambda: fail_count(readme, old) and alerts(readme, old), 30, "the crash is counted and alerted")
     history = "//lrm_rsc_op[contains(@exit-reason, 'crashed or hung')]"
-    readme.wait(lambda: readme.node(old).run(["cibadmin", "--query", "--xpath", history], check=False).returncode == 0,
-                30, "Pacemaker has recorded the reason")
+    readme.wait(
+        lambda: readme.node(old).run(["cibadmin", "--query", "--xpath", history], check=False).returncode == 0,
+        30,
+        "Pacemaker has recorded the reason",
+    )
     assert fail_count(readme, old) == 1
 
 

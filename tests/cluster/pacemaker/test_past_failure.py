@@ -26,7 +26,9 @@ def recovered(cluster):
         cluster.settle()
         cluster.node(primary).run(["redis-ha", "switchover", target], timeout=60)
         assert cluster.wait_healthy() == target
-    cluster.wait(lambda: "-INFINITY" not in cluster.attributes("master-redis").values(), 30, "all servers are promotable")
+    cluster.wait(
+        lambda: "-INFINITY" not in cluster.attributes("master-redis").values(), 30, "all servers are promotable"
+    )
     cluster.settle()
     return successor, run_id
 
@@ -40,8 +42,18 @@ def test_standby_of_the_primary_causes_one_move(cluster, recovered):
     (successor, run_id), primary = recovered, cluster.promoted()
     (bystander,) = set(cluster.replicas()) - {successor}
     promotions = Promotions(cluster, bystander)
-    cluster.pcs("constraint", "location", "redis-clone", "rule", "id=prefers", "role=Promoted", "score=10",
-                "#uname", "eq", successor)
+    cluster.pcs(
+        "constraint",
+        "location",
+        "redis-clone",
+        "rule",
+        "id=prefers",
+        "role=Promoted",
+        "score=10",
+        "#uname",
+        "eq",
+        successor,
+    )
 
     cluster.pcs("node", "standby", primary)
     cluster.wait_promoted_elsewhere(primary)

@@ -29,12 +29,16 @@ def primary_node(cluster):
     cluster.node("n1").run(["mkdir", "-p", SETUP_DIR])
     extend_setup(cluster.lab, command)
     try:
-        cluster.wait(lambda: sorted(cluster.attributes("second-status").values()) == ["primary", "replica", "replica"],
-                     60, "the second resource has a primary and two replicas")
+        cluster.wait(
+            lambda: sorted(cluster.attributes("second-status").values()) == ["primary", "replica", "replica"],
+            60,
+            "the second resource has a primary and two replicas",
+        )
         if cluster.roles("second-clone")[primary] != "Promoted":
             cluster.pcs("resource", "move", "second-clone", primary, "--promoted")
-        cluster.wait(lambda: cluster.roles("second-clone").get(primary) == "Promoted", 60,
-                     f"both primaries are on {primary}")
+        cluster.wait(
+            lambda: cluster.roles("second-clone").get(primary) == "Promoted", 60, f"both primaries are on {primary}"
+        )
         yield primary
     finally:
         cluster.pcs("resource", "delete", "second-clone")
@@ -44,8 +48,10 @@ def primary_node(cluster):
 def cpg_requests(cluster, node):
     """Returns the number of CPG requests that Corosync has counted for each redis-watch of a node, by PID."""
     counts = Counter()
-    for pid, number in re.findall(r"service2\.(\d+)\.\S+\.requests \(u64\) = (\d+)",
-                                  cluster.node(node).output(["corosync-cmapctl", "-m", "stats"])):
+    for pid, number in re.findall(
+        r"service2\.(\d+)\.\S+\.requests \(u64\) = (\d+)",
+        cluster.node(node).output(["corosync-cmapctl", "-m", "stats"]),
+    ):
         counts[int(pid)] += int(number)
     return {pid: counts[pid] for pid in cluster.processes(node, "redis-watch")}
 
@@ -72,6 +78,7 @@ def busiest_sender(cluster, node):
 
 def wait_sole_sender(cluster, node):
     """Waits until the messages about the last change have subsided, and returns the PID that renews the lease."""
+
     def sole_sender():
         sender, others = busiest_sender(cluster, node)
         return others < 10 and sender
@@ -82,8 +89,10 @@ def wait_sole_sender(cluster, node):
 def lease_survives_crash(cluster, node):
     """Kills the redis-watch that renews the lease. Returns whether the other one has kept its lease throughout."""
     sender = wait_sole_sender(cluster, node)
-    name = {pid: cluster.node(node).output(["cat", f"/proc/{pid}/cmdline"]).split("\0")[1]
-            for pid in cluster.processes(node, "redis-watch")}
+    name = {
+        pid: cluster.node(node).output(["cat", f"/proc/{pid}/cmdline"]).split("\0")[1]
+        for pid in cluster.processes(node, "redis-watch")
+    }
     [other] = set(name.values()) - {name[sender]}
     before = count_lease_expiries(cluster, node, other)
     cluster.node(node).run(["kill", "-KILL", str(sender)])
@@ -109,8 +118,12 @@ def test_second_resource_cannot_use_the_data_directory_of_the_first(cluster, pri
         for node in cluster.lab.nodes:
             node.run(share_dir)
         cluster.pcs("resource", "enable", "second-clone", "redis-clone")
-        cluster.wait(lambda: "resource redis also uses `dir /var/lib/redis`"
-                     in cluster.node("n1").output("crm_mon -1rf --exclude=none; true"), 60, "the conflict is reported")
+        cluster.wait(
+            lambda: "resource redis also uses `dir /var/lib/redis`"
+            in cluster.node("n1").output("crm_mon -1rf --exclude=none; true"),
+            60,
+            "the conflict is reported",
+        )
         cluster.wait_healthy()
         assert cluster.via_vip_retrying("GET", "mine") == "kept"
     finally:
@@ -123,6 +136,7 @@ def test_second_resource_cannot_use_the_data_directory_of_the_first(cluster, pri
 def test_status_reports_each_resource(cluster, primary_node):
     def redis_ha(*args):
         return cluster.node("n1").output(["redis-ha", *args])
+
     primaries = {each["resource"]: each["primary"] for each in json.loads(redis_ha("--json"))["resources"]}
     assert primaries == {"redis": primary_node, "second": primary_node}
     headlines = [line.split()[:2] for line in redis_ha().splitlines() if line.startswith("OK")]
@@ -136,8 +150,11 @@ def test_new_sentinel_must_name_its_redis_resource(cluster, primary_node):
     """The existing Sentinel keeps monitoring the resource that was the only one when it was created."""
     cluster.pcs("resource", "create", "another", "ocf:redis-ha:sentinel", "port=26390")
     try:
-        cluster.wait(lambda: "redis: not set; expected the ID" in cluster.node("n1").output(["crm_mon", "-1"]), 60,
-                     "the missing parameter is reported")
+        cluster.wait(
+            lambda: "redis: not set; expected the ID" in cluster.node("n1").output(["crm_mon", "-1"]),
+            60,
+            "the missing parameter is reported",
+        )
     finally:
         cluster.pcs("resource", "delete", "another")
     cluster.pcs("resource", "restart", "sentinel-clone")
@@ -148,8 +165,11 @@ def test_setup_adds_a_sentinel_for_the_second_resource(cluster, primary_node):
     extend_setup(cluster.lab, f"redis-ha setup --second second:{PORT} --sentinel >more.sh")
     try:
         query = ["redis-cli", "-p", "26390", "SENTINEL", "GET-MASTER-ADDR-BY-NAME", "mymaster"]
-        cluster.wait(lambda: cluster.node("n1").output(query).split() == [cluster.host_of(primary_node), str(PORT)],
-                     60, "the new Sentinel announces the second primary")
+        cluster.wait(
+            lambda: cluster.node("n1").output(query).split() == [cluster.host_of(primary_node), str(PORT)],
+            60,
+            "the new Sentinel announces the second primary",
+        )
     finally:
         cluster.pcs("resource", "delete", "sentinel-2-clone")
 
@@ -159,19 +179,33 @@ def test_one_sentinel_per_node_tracks_both_primaries(cluster, primary_node):
     other = next(name for name in cluster.replicas() if name != primary_node)
 
     def announced():
-        return {tuple(cluster.sentinel(node.name, "GET-MASTER-ADDR-BY-NAME", "second").splitlines())
-                for node in cluster.lab.nodes}
+        return {
+            tuple(cluster.sentinel(node.name, "GET-MASTER-ADDR-BY-NAME", "second").splitlines())
+            for node in cluster.lab.nodes
+        }
+
     for node in cluster.lab.nodes:
-        node.write(CONFIG, f"sentinel monitor second {cluster.host_of(primary_node)} {PORT} 2\n"
-                   f"sentinel auth-pass second {cluster.example.password}\n", 0o640, "root:redis")
+        node.write(
+            CONFIG,
+            f"sentinel monitor second {cluster.host_of(primary_node)} {PORT} 2\n"
+            f"sentinel auth-pass second {cluster.example.password}\n",
+            0o640,
+            "root:redis",
+        )
     cluster.pcs("resource", "update", "sentinel", f"config={CONFIG}")
     try:
         for node in cluster.lab.nodes:
-            cluster.wait(lambda node=node: cluster.sentinel(node.name, "CKQUORUM", "second").startswith("OK 3 usable"),
-                         60, f"the Sentinel of {node.name} has found its peers through the second resource")
+            cluster.wait(
+                lambda node=node: cluster.sentinel(node.name, "CKQUORUM", "second").startswith("OK 3 usable"),
+                60,
+                f"the Sentinel of {node.name} has found its peers through the second resource",
+            )
         cluster.pcs("resource", "move", "second-clone", other, "--promoted")
-        cluster.wait(lambda: announced() == {(cluster.host_of(other), str(PORT))}, 60,
-                     "every Sentinel announces the new primary of the second resource")
+        cluster.wait(
+            lambda: announced() == {(cluster.host_of(other), str(PORT))},
+            60,
+            "every Sentinel announces the new primary of the second resource",
+        )
         cluster.wait_sentinels_report(primary_node)
     finally:
         cluster.pcs("resource", "update", "sentinel", "config=")

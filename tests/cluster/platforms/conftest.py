@@ -18,8 +18,14 @@ def release(tmp_path_factory):
     directory = tmp_path_factory.mktemp("release")
     build, _ = commands("docs/tutorial.md", "2. Install the agents", "dnf")
     with builds.copy() as clone:
-        subprocess.run(f"{build} --nodeps --nocheck", shell=True, cwd=clone, check=True, timeout=1800,
-                       env={**os.environ, "HOME": str(clone)})
+        subprocess.run(
+            f"{build} --nodeps --nocheck",
+            shell=True,
+            cwd=clone,
+            check=True,
+            timeout=1800,
+            env={**os.environ, "HOME": str(clone)},
+        )
         for path in (*clone.glob("*.tar.xz"), *clone.glob("rpmbuild/RPMS/*/*.rpm")):
             shutil.copy(path, directory)
     return directory

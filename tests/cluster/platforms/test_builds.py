@@ -37,11 +37,19 @@ def test_rpm_with_only_valkey(node, repositories, report_figure):
     node.run(*commands(GUIDE, "Dependencies", "dnf"), timeout=300)
     report_figure(str(build(node, inline_command(GUIDE, "rpmbuild -tb redis-ha-agents-*.tar.xz"))))
     files = node.output("rpm --query --list --package /var/builder/rpmbuild/RPMS/*/redis-ha-agents-[0-9]*.rpm").split()
-    assert {"/usr/lib/firewalld/services/redis-ha.xml", "/usr/share/selinux/packages/targeted/redis_ha.cil"} <= set(files)
+    assert {"/usr/lib/firewalld/services/redis-ha.xml", "/usr/share/selinux/packages/targeted/redis_ha.cil"} <= set(
+        files
+    )
 
 
 def test_debian_package(node, report_figure):
-    report_figure(str(build(node, f"tar -xf *.tar.xz && cd redis-ha-agents-*/ && ./configure && {inline_command(GUIDE, 'make deb')}")))
+    report_figure(
+        str(
+            build(
+                node, f"tar -xf *.tar.xz && cd redis-ha-agents-*/ && ./configure && {inline_command(GUIDE, 'make deb')}"
+            )
+        )
+    )
     assert "/firewalld/services/redis-ha.xml" in node.output("dpkg-deb --contents /var/builder/*/redis-ha-agents_*.deb")
 
 
@@ -49,4 +57,7 @@ def test_configure_refuses_corosync_2(node):
     """Corosync 2 cannot be installed here, so only the version in its description for pkg-config is changed."""
     node.run("sed -i 's/^Version:.*/Version: 2.4.5/' /usr/lib/*/pkgconfig/libcpg.pc")
     result = node.run("cd /tmp && tar -xf *.tar.xz && cd redis-ha-agents-*/ && ./configure", check=False, timeout=300)
-    assert (result.returncode, result.stderr) == (1, "configure: error: Corosync 2.4.5 is too old; expected 3.1 or later\n")
+    assert (result.returncode, result.stderr) == (
+        1,
+        "configure: error: Corosync 2.4.5 is too old; expected 3.1 or later\n",
+    )

@@ -40,7 +40,11 @@ def test_profile_is_ok_and_fails_over(pytestconfig, name, report_figure):
         assert "No route to host" in lab.client.run("redis-cli -h n1 PING", check=False).stderr
         cluster = ProfileCluster(lab, name)  # This runs the step that `setup` prints.
         for node in lab.nodes:
-            assert set(node.output("firewall-cmd --list-services").split()) == {*DEFAULT_SERVICES, "high-availability", "redis-ha"}
+            assert set(node.output("firewall-cmd --list-services").split()) == {
+                *DEFAULT_SERVICES,
+                "high-availability",
+                "redis-ha",
+            }
             assert "ALREADY_ENABLED" in node.run(*commands("docs/how-to/clients.md", "Firewall rules")).stderr
         for fault in (crash, power_loss):
             primary = cluster.wait_healthy()

@@ -50,6 +50,7 @@ def test_existing_cluster_saves_and_fails_over(old):
 
 def test_remedy_for_persistence_survives_a_restart(old):
     """The line is the one that release 2.0.0 generated."""
+
     def restart():
         before = old.run_id(name)
         old.kill_redis(name)

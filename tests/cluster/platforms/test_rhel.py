@@ -20,14 +20,20 @@ TUTORIAL = "docs/tutorial.md"
 LINKS = "; ".join(f"ln -s valkey-{name} /usr/bin/redis-{name}" for name in PROGRAMS)
 # A migration leaves the user and the files of Redis behind, which must not be taken for Valkey's.
 LEFTOVERS = "useradd --system redis; mkdir /etc/redis; echo 'port 1' >/etc/redis/redis.conf"
-LAYOUTS = {"no links": "true", "links": LINKS, "a copy and leftovers": f"cp /usr/bin/valkey-server /usr/bin/redis-server; {LEFTOVERS}"}
+LAYOUTS = {
+    "no links": "true",
+    "links": LINKS,
+    "a copy and leftovers": f"cp /usr/bin/valkey-server /usr/bin/redis-server; {LEFTOVERS}",
+}
 
 
 def wait_ok(lab, other_than=None):
     """Returns the primary."""
+
     def primary():
         name = json.loads(lab.node("n1").output("redis-ha --json"))["primary"]
         return name != other_than and name
+
     return lab.wait(primary, 120, "redis-ha reports OK", every=0.5)
 
 
@@ -55,7 +61,9 @@ def test_setup_crash_backup_and_restore(pytestconfig, repositories, layout):
         wait_ok(lab)
         assert "not verified" not in first.output("redis-ha backup /var/backups/redis", timeout=300)
         cluster.via_vip_retrying("SET", "state", "modified")
-        assert "not verified" not in first.output("redis-ha restore /var/backups/redis/*.rdb", input="restore\n", timeout=600)
+        assert "not verified" not in first.output(
+            "redis-ha restore /var/backups/redis/*.rdb", input="restore\n", timeout=600
+        )
         cluster.wait_healthy()
         assert [cluster.redis(name, "GET", "state") for name in cluster.names] == ["good"] * 3
 
@@ -76,7 +84,9 @@ def test_valkey_stays_when_redis_is_installed_later(pytestconfig, repositories):
         cluster.wait_healthy()
         cluster.via_vip_retrying("SET", "state", "good")
         for node in lab.nodes:
-            node.run(f"install {CONDA}/redis-6/bin/redis-server /usr/bin; ln -s redis-server /usr/bin/redis-sentinel; {LEFTOVERS}")
+            node.run(
+                f"install {CONDA}/redis-6/bin/redis-server /usr/bin; ln -s redis-server /usr/bin/redis-sentinel; {LEFTOVERS}"
+            )
         cluster.pcs("resource", "restart", "redis-clone", timeout=300)
         cluster.pcs("resource", "restart", "sentinel-clone", timeout=300)
         wait_ok(lab)
@@ -84,12 +94,16 @@ def test_valkey_stays_when_redis_is_installed_later(pytestconfig, repositories):
         assert errors(lab) == [] and not lab.node("n1").run("pgrep '^redis-se[rn]'", check=False).stdout
 
 
-@pytest.mark.parametrize("preparation, user", [
-    (LINKS, "valkey"),
-    (f"cp /usr/bin/valkey-server /usr/bin/redis-server; {LEFTOVERS}", "valkey"),
-    (f"{LINKS}; {LEFTOVERS}; rm /etc/valkey/valkey.conf", "redis"),
-    (f"install {CONDA}/redis-6/bin/redis-server /usr/bin/valkey-server; {LEFTOVERS}", "redis"),
-], ids=["links", "a copy and leftovers", "only the configuration of Redis", "Redis as valkey-server"])
+@pytest.mark.parametrize(
+    "preparation, user",
+    [
+        (LINKS, "valkey"),
+        (f"cp /usr/bin/valkey-server /usr/bin/redis-server; {LEFTOVERS}", "valkey"),
+        (f"{LINKS}; {LEFTOVERS}; rm /etc/valkey/valkey.conf", "redis"),
+        (f"install {CONDA}/redis-6/bin/redis-server /usr/bin/valkey-server; {LEFTOVERS}", "redis"),
+    ],
+    ids=["links", "a copy and leftovers", "only the configuration of Redis", "Redis as valkey-server"],
+)
 def test_defaults_of_the_agent(pytestconfig, repositories, preparation, user):
     """Without parameters, the user, the configuration and the run directory belong together."""
     with new_lab(pytestconfig, "rhel", nodes=1, bare=True) as lab:
@@ -105,7 +119,9 @@ def test_defaults_of_the_agent(pytestconfig, repositories, preparation, user):
 def new_installations(config, repositories):
     """Yields a lab whose nodes have systemd and firewalld, but no cluster."""
     with new_lab(config, "rhel", bare=True, systemd=True, install_dir=None) as lab:
-        on_all_nodes(lab, lambda node: (start_firewalld(node), become_rhel(node, repositories), node.run(f"rm {COROSYNC_CONF}")))
+        on_all_nodes(
+            lab, lambda node: (start_firewalld(node), become_rhel(node, repositories), node.run(f"rm {COROSYNC_CONF}"))
+        )
         yield lab
 
 
@@ -145,11 +161,16 @@ def test_role_with_dnf_and_firewalld(pytestconfig, repositories, rpm, package, t
         on_all_nodes(lab, lambda node: (enable_repositories(node), node.run("rm -r /var/log/corosync")))
         lab.node("n2").run("firewall-cmd --permanent --zone=internal --change-interface=eth0 && firewall-cmd --reload")
         playbook = Playbook(lab, tmp_path, package)
-        playbook.variables.update(redis_ha_package_file=str(rpm), redis_ha_profile="durable", redis_ha_backup_schedule="daily")
+        playbook.variables.update(
+            redis_ha_package_file=str(rpm), redis_ha_profile="durable", redis_ha_backup_schedule="daily"
+        )
         assert playbook.preview() > 0
         assert "redis-ha" not in "".join(playbook.on_all("firewall-cmd --list-all-zones"))
         assert playbook.run() > 0
-        assert lab.client.output(["redis-cli", "-h", playbook.vip, "SET", "key", "1"], env={"REDISCLI_AUTH": PASSWORD}) == "OK"
+        assert (
+            lab.client.output(["redis-cli", "-h", playbook.vip, "SET", "key", "1"], env={"REDISCLI_AUTH": PASSWORD})
+            == "OK"
+        )
         assert playbook.run() == 0
 
         assert "redis-ha" not in lab.node("n2").output("firewall-cmd --permanent --zone=public --list-services")

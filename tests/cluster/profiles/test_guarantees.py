@@ -69,6 +69,7 @@ def n1_preferred(cluster):
     def restart_with(text):
         node.write(CONF, text, 0o640, "root:redis")
         node.run("crm_resource --restart --resource redis-clone --node n1", timeout=120)
+
     cluster.move_primary_to("n3")
     restart_with(f"{config}replica-priority 10\n")
     yield
@@ -82,8 +83,9 @@ def test_lagging_replica_is_not_promoted(cluster, n1_preferred, observed):
     cluster.move_vip_to(current)
     cluster.node(lagging).drop(cluster.redis_port)
     last_offset = int(cluster.info(lagging)["slave_repl_offset"])
-    cluster.wait(lambda: int(cluster.info(current)["slave_repl_offset"]) > last_offset, 60,
-                 f"{current} is ahead of {lagging}")
+    cluster.wait(
+        lambda: int(cluster.info(current)["slave_repl_offset"]) > last_offset, 60, f"{current} is ahead of {lagging}"
+    )
 
     killed_at = time.monotonic()
     cluster.kill_redis(primary)
@@ -137,8 +139,11 @@ def test_no_promotion_after_a_full_outage_until_the_newest_data_is_back(unfenced
     for name in ("n2", "n3"):
         unfenced.node(name).power_on()
     unfenced.lab.wait_online(["n2", "n3"])
-    unfenced.wait(lambda: "n1" in (unfenced.exit_reason("n3", "monitor") or ""), 60,
-                  "crm_mon shows that the cluster is waiting for n1")
+    unfenced.wait(
+        lambda: "n1" in (unfenced.exit_reason("n3", "monitor") or ""),
+        60,
+        "crm_mon shows that the cluster is waiting for n1",
+    )
     assert unfenced.promoted() is None
 
     unfenced.node("n1").power_on()
@@ -160,8 +165,11 @@ def test_sentinels_report_the_new_primary_and_never_promote(cluster, observed):
 
 def haproxy_exit_reasons(cluster, node):
     """Returns the exit reasons that crm_mon lists for HAProxy on a node."""
-    return [reason or "" for name, operation, _, reason in cluster.failures(deep_monitors=True)
-            if name == node and operation.startswith("haproxy_")]
+    return [
+        reason or ""
+        for name, operation, _, reason in cluster.failures(deep_monitors=True)
+        if name == node and operation.startswith("haproxy_")
+    ]
 
 
 def test_haproxy_reload_keeps_connections_and_rejects_an_invalid_file(cluster):
@@ -175,8 +183,11 @@ def test_haproxy_reload_keeps_connections_and_rejects_an_invalid_file(cluster):
         cluster.reload_haproxy("3", [name for name in NODES if name != vip_node])
         bad_line = config.count("\n") + 2
         location = f"{HAPROXY_CFG}:{bad_line}"
-        cluster.wait(lambda: any(location in reason for reason in haproxy_exit_reasons(cluster, vip_node)), 60,
-                     "crm_mon shows the file and the line")
+        cluster.wait(
+            lambda: any(location in reason for reason in haproxy_exit_reasons(cluster, vip_node)),
+            60,
+            "crm_mon shows the file and the line",
+        )
         clients.wait_served()
 
         cluster.node(vip_node).write(HAPROXY_CFG, config, 0o644)
@@ -207,7 +218,7 @@ def test_processes_run_with_least_privilege(cluster):
 
     No process may dump core.
     """
-    allowed = {"redis-server": 0, "redis-sentinel": 0, "redis-watch": 0x821e3, "sentinel-feed": 0x821e3}
+    allowed = {"redis-server": 0, "redis-sentinel": 0, "redis-watch": 0x821E3, "sentinel-feed": 0x821E3}
     cluster.wait_healthy()
     for node in cluster.lab.nodes:
         for name, capabilities in allowed.items():
@@ -233,6 +244,9 @@ def test_synchronous_mode_can_be_turned_on_and_off(cluster):
 @pytest.mark.profiles("durable")
 def test_no_acknowledged_write_is_lost_while_all_replicas_lag(cluster):
     for name in NODES:
-        assert [cluster.redis(name, "CONFIG", "GET", key).split()[1] for key in ("appendonly", "appendfsync")] == ["yes", "always"]
+        assert [cluster.redis(name, "CONFIG", "GET", key).split()[1] for key in ("appendonly", "appendfsync")] == [
+            "yes",
+            "always",
+        ]
     verdict = crash_with_lagging_replicas(cluster)
     assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])

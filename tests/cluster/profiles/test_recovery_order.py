@@ -27,8 +27,10 @@ def ring_id(cluster, name):
 
 def announcements(cluster, name):
     """Returns how often the haproxy-watch of a node has switched to each primary."""
-    return {primary: len(cluster.log_lines(name, HAPROXY_LOG, f"{primary} is the primary of redis; route applied: open"))
-            for primary in cluster.names}
+    return {
+        primary: len(cluster.log_lines(name, HAPROXY_LOG, f"{primary} is the primary of redis; route applied: open"))
+        for primary in cluster.names
+    }
 
 
 @pytest.fixture

@@ -19,11 +19,15 @@ def files_on(node):
 
 
 def differences(node, agents, conditions):
-    listed = {f"{ROOTS[row.directory]}/{agent}/*/{row.name}": agent in agents and row.exists in conditions
-              for row in table() for agent in row.agents}
+    listed = {
+        f"{ROOTS[row.directory]}/{agent}/*/{row.name}": agent in agents and row.exists in conditions
+        for row in table()
+        for agent in row.agents
+    }
     found = files_on(node)
-    return ([f"{node.name}: {path} is not in the table" for path in sorted(found - set(listed))]
-            + [f"{node.name}: {path} is missing" for path, is_due in listed.items() if is_due and path not in found])
+    return [f"{node.name}: {path} is not in the table" for path in sorted(found - set(listed))] + [
+        f"{node.name}: {path} is missing" for path, is_due in listed.items() if is_due and path not in found
+    ]
 
 
 def test_table_lists_the_files_after_a_failover(cluster, profile):
@@ -41,6 +45,7 @@ def test_table_lists_the_files_after_a_failover(cluster, profile):
         def agrees():
             found[:] = differences(node, agents, conditions)
             return not found
+
         # A listing can catch a temporary file. The assertion names those that remain.
         with suppress(LabError):
             cluster.wait(agrees, 30, f"the files of {node.name} are those of the table")

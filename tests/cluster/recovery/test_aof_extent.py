@@ -5,8 +5,18 @@ import pytest
 
 from cluster.helpers.broken_links import dropping
 from cluster.helpers.setup_cluster import CONF
-from cluster.helpers.site_outage import (aof_file, assert_nothing_lost, boot, damage, kept, orderly_stop, overwrite,
-                                         power_failure, rewrite, zero_middle)
+from cluster.helpers.site_outage import (
+    aof_file,
+    assert_nothing_lost,
+    boot,
+    damage,
+    kept,
+    orderly_stop,
+    overwrite,
+    power_failure,
+    rewrite,
+    zero_middle,
+)
 from cluster.helpers.synchronous_kit import lagging, replace_gate
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("disks")]
@@ -21,7 +31,9 @@ def test_the_first_primary_has_never_rewritten_its_aof(cluster, ledger):
     """
     primary = cluster.promoted()
     base = aof_file(cluster.node(primary), "b").stat().st_size
-    cluster.via_vip_retrying("EVAL", "redis.call('SET', 'last', ('\\r\\n'):rep(200) .. ('x'):rep(ARGV[1]))", 0, base % 2)
+    cluster.via_vip_retrying(
+        "EVAL", "redis.call('SET', 'last', ('\\r\\n'):rep(200) .. ('x'):rep(ARGV[1]))", 0, base % 2
+    )
     assert int(cluster.via_vip_retrying("STRLEN", "last")) >= 400
     power_failure(cluster.lab)
     boot(cluster.lab)
@@ -47,7 +59,7 @@ def test_rewrites_at_a_power_failure(cluster, ledger):
 def zero_from_name(data):
     """Redis reports an unknown command, as it does if a module is missing."""
     start = data.index(b"MULTI", len(data) // 2) + 4
-    return data[:start] + bytes(200) + data[start + 200:]
+    return data[:start] + bytes(200) + data[start + 200 :]
 
 
 def flip_length(data):
@@ -55,8 +67,11 @@ def flip_length(data):
     return b"$900\r\n".join(data.rsplit(b"$100\r\n", 1))
 
 
-@pytest.mark.parametrize("kind, change", [("i", zero_middle), ("i", zero_from_name), ("i", flip_length), ("b", zero_middle)],
-                         ids=["middle", "name", "length", "base"])
+@pytest.mark.parametrize(
+    "kind, change",
+    [("i", zero_middle), ("i", zero_from_name), ("i", flip_length), ("b", zero_middle)],
+    ids=["middle", "name", "length", "base"],
+)
 def test_the_primary_has_damage_below_its_extent(cluster, ledger, kind, change):
     node = cluster.node(cluster.promoted())
     rewrite(cluster, node.name)

@@ -38,6 +38,7 @@ def lose_newest_file(cluster, replacement, keys_on_n3=200):
 
 def wait_for_advice(cluster, name="n1"):
     """Returns the status once it shows the datasets of all three servers, and the command that it advises."""
+
     def advice():
         screen = wait_for_screen(cluster, name, "data-files-missing", "redis-ha force-promote")
         return len(re.findall(r"^. n\d +waiting +\d", screen, re.M)) == len(NODES) and screen
@@ -82,8 +83,11 @@ def test_an_older_file_is_ranked_by_its_contents(unfenced):
     assert command == "redis-ha force-promote n3"
     offsets = [int(offset) for offset in re.findall(r"^. n\d +waiting +\d+ +\d+:(\d+)", status, re.M)]
     assert len(offsets) == 3 and offsets == sorted(set(offsets))
-    unfenced.wait(lambda: "[data-files-missing" in (unfenced.exit_reason("n2", "monitor") or ""), 90,
-                  "crm_mon gives the same cause")
+    unfenced.wait(
+        lambda: "[data-files-missing" in (unfenced.exit_reason("n2", "monitor") or ""),
+        90,
+        "crm_mon gives the same cause",
+    )
 
     refused = unfenced.node("n2").run("redis-ha force-promote n2 --give-up n1", check=False)
     assert refused.returncode == 1 and "n3 has 250 keys" in refused.stdout, refused

@@ -113,8 +113,11 @@ def test_a_server_that_loses_its_data_during_the_confirmation_is_not_promoted(un
         unfenced.node("n2").run("rm /var/lib/redis/*.rdb")
         unfenced.kill_redis("n2")
         unfenced.wait(lambda: unfenced.redis("n2", "DBSIZE") == "0", 90, "n2 has restarted without data")
-        unfenced.wait(lambda: re.search(r"^. n2 +waiting +0 ", read_screen(unfenced.node("n1")), re.M),
-                      60, "redis-watch on n2 has reported that")
+        unfenced.wait(
+            lambda: re.search(r"^. n2 +waiting +0 ", read_screen(unfenced.node("n1")), re.M),
+            60,
+            "redis-watch on n2 has reported that",
+        )
         terminal.type("n1\nn3")
         assert terminal.wait() == 1 and "has less data than shown" in terminal.text
     assert force_promote(unfenced, "n3", "n1", "n2").returncode == 0
@@ -172,8 +175,11 @@ def test_a_failed_promotion_restarts_no_server(unfenced):
         """This is repeated, because redis-watch may overwrite the score at the same moment."""
         node.run(["crm_attribute", "--promotion=redis", "--lifetime=reboot", f"--update={score}"])
         return message in node.read("/var/log/pacemaker/pacemaker.log")
-    for score, message in (("5000", "Result of promote operation for redis on n3: error"),
-                           ("-INFINITY", "Result of demote operation for redis on n3: ok")):
+
+    for score, message in (
+        ("5000", "Result of promote operation for redis on n3: error"),
+        ("-INFINITY", "Result of demote operation for redis on n3: ok"),
+    ):
         unfenced.wait(lambda step=(score, message): set_score_until_logged(*step), 90, message)
     assert unfenced.info("n3", "server")["process_id"] == process
     unfenced.node("n1").power_on()
@@ -192,8 +198,11 @@ def test_a_node_that_may_accept_writes_cannot_be_given_up(cluster):
     for name in ("n2", "n3"):
         cluster.node(name).power_on()
     cluster.lab.wait_online(["n2", "n3"])
-    cluster.wait(lambda: "pcs stonith confirm n1" in force_promote(cluster, "n2", "n1").stderr, 60,
-                 "force-promote prints the remedy")
+    cluster.wait(
+        lambda: "pcs stonith confirm n1" in force_promote(cluster, "n2", "n1").stderr,
+        60,
+        "force-promote prints the remedy",
+    )
     cluster.pcs("stonith", "confirm", "n1", "--force")
     wait_reason(cluster, "n2", "start n1,")
     done = force_promote(cluster, "n2", "n1", "n3")  # Either of the two may have saved last.
@@ -211,9 +220,11 @@ def epochs(cluster):
 
 def test_forced_actions_of_crm_resource_cannot_bypass_the_election(cluster):
     def forced(name, action):
-        done = cluster.node(name).run(["crm_resource", "--resource", "redis", f"--force-{action}"],
-                                      check=False, timeout=60)
+        done = cluster.node(name).run(
+            ["crm_resource", "--resource", "redis", f"--force-{action}"], check=False, timeout=60
+        )
         return done.returncode, done.stdout + done.stderr
+
     primary = cluster.wait_healthy()
     replica = cluster.replicas()[0]
     cluster.via_vip_retrying("SET", "forced", "kept")

@@ -68,7 +68,9 @@ def test_errors_outlast_the_statistics_and_the_daemon(written):
     for name in written.names:
         written.redis(name, "CONFIG", "RESETSTAT")
         written.signal(name, "redis-watch")
-    written.wait(lambda: all(written.processes(name, "redis-watch") for name in written.names), 30, "the daemons are back")
+    written.wait(
+        lambda: all(written.processes(name, "redis-watch") for name in written.names), 30, "the daemons are back"
+    )
     finding = wait_finding(written, "n1", "aof-load-errors", state="down", deadline=15)
     written.settle()
     assert written.promoted() is None
@@ -98,5 +100,8 @@ def test_operator_can_give_up_the_rejected_writes(written):
     force_promote(written, "n1")
     assert values(written) == {""}
     assert last_promotion(written)["proven"] is False
-    written.wait(lambda: written.node("n1").run(f"grep -r APPEND {DATA}/appendonlydir", check=False).returncode == 1, 30,
-                 "no later start can apply the command that was given up")
+    written.wait(
+        lambda: written.node("n1").run(f"grep -r APPEND {DATA}/appendonlydir", check=False).returncode == 1,
+        30,
+        "no later start can apply the command that was given up",
+    )

@@ -7,7 +7,15 @@ from cluster.helpers.broken_links import dropping
 from cluster.helpers.backup_kit import BACKUPS, LONG
 from cluster.helpers.findings import wait_finding
 from cluster.helpers.setup_cluster import CONF, DATA
-from cluster.helpers.site_outage import assert_nothing_lost, boot, damage, is_set_aside, orderly_stop, power_failure, wait_ok
+from cluster.helpers.site_outage import (
+    assert_nothing_lost,
+    boot,
+    damage,
+    is_set_aside,
+    orderly_stop,
+    power_failure,
+    wait_ok,
+)
 from cluster.helpers.synchronous_kit import lagging, wait_counted
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("disks")]
@@ -53,7 +61,9 @@ def test_the_last_primary_boots_in_node_maintenance(cluster, ledger):
     assert_recovers(cluster, ledger)
 
 
-@pytest.mark.parametrize("absent, behind", [(0, 1), (0, 2), (1, 2)], ids=["primary-first", "primary-second", "replica-second"])
+@pytest.mark.parametrize(
+    "absent, behind", [(0, 1), (0, 2), (1, 2)], ids=["primary-first", "primary-second", "replica-second"]
+)
 def test_one_node_does_not_boot_and_a_replica_lags(cluster, ledger, absent, behind):
     """Either replica lags in turn, so that no order of the nodes finds the other by chance."""
     names = [cluster.promoted(), *cluster.replicas()]
@@ -64,8 +74,16 @@ def test_one_node_does_not_boot_and_a_replica_lags(cluster, ledger, absent, behi
     assert_recovers(cluster, ledger)
 
 
-@pytest.mark.parametrize("kind", [pytest.param("short", marks=pytest.mark.release), "short-by-whole-commands", "end-zeroed",
-                                  "zeros-appended", "directory-missing"])
+@pytest.mark.parametrize(
+    "kind",
+    [
+        pytest.param("short", marks=pytest.mark.release),
+        "short-by-whole-commands",
+        "end-zeroed",
+        "zeros-appended",
+        "directory-missing",
+    ],
+)
 @pytest.mark.parametrize("role", ["primary", "replica"])
 def test_one_aof_is_damaged(cluster, ledger, role, kind):
     """One replica lags, so the damaged server has helped to acknowledge the last writes, and only one other has them."""
@@ -107,8 +125,12 @@ def test_the_primary_is_lost_during_a_full_sync(cluster, ledger, phase):
         cluster.kill_redis(syncing)
         cluster.wait(lambda: cluster.info(syncing)["master_sync_in_progress"] == "1", 60, "the full sync has begun")
         if phase == "load":
-            cluster.redis(syncing, "CONFIG", "SET", "key-load-delay", 20000, "loading-process-events-interval-bytes", 1024)
-            cluster.wait(lambda: cluster.info(syncing, "persistence")["loading"] == "1", 60, "the snapshot is being loaded")
+            cluster.redis(
+                syncing, "CONFIG", "SET", "key-load-delay", 20000, "loading-process-events-interval-bytes", 1024
+            )
+            cluster.wait(
+                lambda: cluster.info(syncing, "persistence")["loading"] == "1", 60, "the snapshot is being loaded"
+            )
         cluster.node(primary).power_off()
     assert_recovers(cluster, ledger)
 
@@ -132,11 +154,16 @@ def test_the_data_of_adopted_servers_start_again(cluster, ledger):
     with cluster.maintenance():
         for node in cluster.lab.nodes:
             source = "no one" if node.name == primary else f"{cluster.host_of(primary)} {cluster.redis_port}"
-            node.run(f"rm -rf /var/lib/redis-ha/redis /run/redis-ha/redis && cd {DATA} && "
-                     f"crm_attribute --node {node.name} --name redis-epoch --delete && "
-                     f"setpriv --reuid=redis --regid=redis --init-groups redis-server {CONF} --replicaof {source} --daemonize yes")
-        cluster.wait(lambda: all(cluster.is_linked(name, primary) for name in cluster.names if name != primary), 60,
-                     "the servers replicate")
+            node.run(
+                f"rm -rf /var/lib/redis-ha/redis /run/redis-ha/redis && cd {DATA} && "
+                f"crm_attribute --node {node.name} --name redis-epoch --delete && "
+                f"setpriv --reuid=redis --regid=redis --init-groups redis-server {CONF} --replicaof {source} --daemonize yes"
+            )
+        cluster.wait(
+            lambda: all(cluster.is_linked(name, primary) for name in cluster.names if name != primary),
+            60,
+            "the servers replicate",
+        )
         run_ids = list(map(cluster.run_id, cluster.names))
         cluster.pcs("resource", "enable", "redis-clone")
         cluster.pcs("resource", "refresh", "redis-clone")

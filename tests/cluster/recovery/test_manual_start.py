@@ -12,8 +12,19 @@ import pytest
 
 from cluster.helpers.status_screen import wait_for_screen
 
-MANUAL_START = ["setpriv", "--reuid=redis", "--regid=redis", "--init-groups", "redis-server", "/etc/redis/redis.conf",
-                "--replicaof", "no", "one", "--daemonize", "yes"]
+MANUAL_START = [
+    "setpriv",
+    "--reuid=redis",
+    "--regid=redis",
+    "--init-groups",
+    "redis-server",
+    "/etc/redis/redis.conf",
+    "--replicaof",
+    "no",
+    "one",
+    "--daemonize",
+    "yes",
+]
 
 
 def kill_and_wait(cluster, name, signal):
@@ -50,8 +61,13 @@ def test_a_server_with_older_data_accepts_no_writes(cluster, role):
         with cluster.maintenance():
             kill_and_wait(cluster, restarted, "KILL")
             cluster.node(restarted).run(MANUAL_START)
-            wait_for_screen(cluster, "n3", "unexpected-primary", f"Redis on {restarted} was started as a primary",
-                            "DOWN No primary" if role == "primary" else f"Clients can write to {primary}")
+            wait_for_screen(
+                cluster,
+                "n3",
+                "unexpected-primary",
+                f"Redis on {restarted} was started as a primary",
+                "DOWN No primary" if role == "primary" else f"Clients can write to {primary}",
+            )
         cluster.wait_healthy()
         assert cluster.via_vip_retrying("GET", "written") == "after the save"
         verdict = observer.finish()

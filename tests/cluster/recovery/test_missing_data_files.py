@@ -63,12 +63,16 @@ def with_all_keys_expired(cluster):
     cluster.wait_replicated()
 
 
-@pytest.mark.parametrize("change, min_keys", [
-    (lambda cluster: fill(cluster, 3000), 2000),
-    (after_a_failover, 2000),
-    (after_flushall, 0),
-    (with_all_keys_expired, 0),
-], ids=["unsaved writes", "after a failover", "after FLUSHALL", "all keys expired"])
+@pytest.mark.parametrize(
+    "change, min_keys",
+    [
+        (lambda cluster: fill(cluster, 3000), 2000),
+        (after_a_failover, 2000),
+        (after_flushall, 0),
+        (with_all_keys_expired, 0),
+    ],
+    ids=["unsaved writes", "after a failover", "after FLUSHALL", "all keys expired"],
+)
 def test_writes_resume_after_a_power_failure_of_all_nodes(unfenced, persistence, change, min_keys):
     persistence("RDB")
     fill(unfenced, 2000)
@@ -126,8 +130,9 @@ def test_a_volume_that_is_not_mounted(unfenced, persistence, kind):
     unfenced.pcs("resource", "enable", "redis-clone")
     unfenced.wait_healthy()
     # The clients of a previous primary are disconnected after a promotion, so the query may have to be repeated.
-    sizes = unfenced.wait(lambda: [unfenced.redis(node.name, "DBSIZE") for node in unfenced.lab.nodes],
-                          30, "every server responds")
+    sizes = unfenced.wait(
+        lambda: [unfenced.redis(node.name, "DBSIZE") for node in unfenced.lab.nodes], 30, "every server responds"
+    )
     assert sizes == [unfenced.via_vip_retrying("DBSIZE")] * 3
     assert int(sizes[0]) >= 2000
 
@@ -136,8 +141,9 @@ def test_a_volume_that_is_not_mounted(unfenced, persistence, kind):
     everywhere = [node.name for node in unfenced.lab.nodes]
     hide_data_dir(unfenced, everywhere)
     unfenced.pcs("resource", "enable", "redis-clone")
-    wait_for_screen(unfenced, "n2", "data-files-missing", "held newer data than any server has now",
-                    f"volume of {DATA} is mounted")
+    wait_for_screen(
+        unfenced, "n2", "data-files-missing", "held newer data than any server has now", f"volume of {DATA} is mounted"
+    )
     assert unfenced.promoted() is None
     unfenced.pcs("resource", "disable", "redis-clone", "--wait=60")
     restore_data_dir(unfenced, everywhere)

@@ -6,7 +6,17 @@ import pytest
 from cluster.helpers.backup_kit import BACKUPS, LONG
 from cluster.helpers.outages import wait_offset_persisted
 from cluster.helpers.setup_cluster import CONF, DATA
-from cluster.helpers.site_outage import aof_file, assert_nothing_lost, at_once, boot, kept, overwrite, power_failure, rewrite, zero_middle
+from cluster.helpers.site_outage import (
+    aof_file,
+    assert_nothing_lost,
+    at_once,
+    boot,
+    kept,
+    overwrite,
+    power_failure,
+    rewrite,
+    zero_middle,
+)
 from cluster.helpers.synchronous_kit import lagging, turn_off, turn_on, wait_counted
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("disks")]
@@ -17,7 +27,9 @@ def restart_daemons(cluster, ledger):
     primary = cluster.promoted()
     with lagging(cluster, primary, cluster.replicas()[0]), ledger.writing():
         at_once(lambda name: cluster.signal(name, "redis-watch"), cluster.replicas())
-        cluster.wait(lambda: all(cluster.processes(name, "redis-watch") for name in cluster.names), 60, "the daemons run")
+        cluster.wait(
+            lambda: all(cluster.processes(name, "redis-watch") for name in cluster.names), 60, "the daemons run"
+        )
         ledger.wait_writes(WRITES)
 
 
@@ -91,7 +103,19 @@ def test_the_mode_is_turned_on_under_load_after_a_torn_tail(cluster, ledger):
         overwrite(path, path.read_bytes() + b"*3\r\n$3\r\nSET\r\n$1\r\nk\r\n$9000\r\n" + b"x" * 3000)
     boot(cluster.lab)
     primary = cluster.wait_healthy()
-    load = ["redis-benchmark", "-h", cluster.host_of(primary), "-a", cluster.password, "-c", "4", "-l", "-q", "-t", "set"]
+    load = [
+        "redis-benchmark",
+        "-h",
+        cluster.host_of(primary),
+        "-a",
+        cluster.password,
+        "-c",
+        "4",
+        "-l",
+        "-q",
+        "-t",
+        "set",
+    ]
     with cluster.lab.client.popen(["timeout", "20", "sh", "-c", 'while :; do "$@" >/dev/null 2>&1; done', "-", *load]):
         turn_on(cluster)
     wait_counted(cluster)

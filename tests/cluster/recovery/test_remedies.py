@@ -15,8 +15,15 @@ from cluster.helpers.data_files import DAMAGE, hide_data_dir, restore_data_dir
 from cluster.helpers.faults import block_replication
 from cluster.helpers.labs import new_lab
 from cluster.helpers.layouts import PORT, Layout, write_confirmed
-from cluster.helpers.outages import (assert_serves, grow_to, power_cycle_all, save, start_empty,
-                                     start_with_different_origins, wait_offset_persisted)
+from cluster.helpers.outages import (
+    assert_serves,
+    grow_to,
+    power_cycle_all,
+    save,
+    start_empty,
+    start_with_different_origins,
+    wait_offset_persisted,
+)
 from cluster.helpers.setup_steps import run_with_fake_ssh
 from cluster.helpers.status_screen import ACTION, ALTERNATIVE, finding_ids, remedy, wait_for_screen
 from cluster.helpers.terminal import run_as_printed
@@ -78,6 +85,7 @@ def wait_for_n1(cluster):
 
 
 # Pacemaker does not promote a server.
+
 
 @pytest.mark.release
 def test_redis_is_disabled(filled):
@@ -151,8 +159,9 @@ def test_the_primary_is_colocated_with_a_resource_that_does_not_move(filled):
 @BOTH
 def test_a_rule_requires_a_host_that_is_gone(filled, label):
     gone = filled.node("n1").address.removesuffix("1") + "77"
-    filled.pcs("resource", "create", "ping", "ocf:pacemaker:ping", f"host_list={gone}", "dampen=1s",
-               "attempts=1", "clone")
+    filled.pcs(
+        "resource", "create", "ping", "ocf:pacemaker:ping", f"host_list={gone}", "dampen=1s", "attempts=1", "clone"
+    )
     filled.pcs(*"constraint location redis-clone rule id=guard role=Promoted score=-INFINITY pingd lt 1".split())
     screen = wait_for_screen(filled, "n2", "ping-target-unreachable", "DOWN", gone, "host_list=HOST")
     commands = remedy(screen, label, "ping-target-unreachable")
@@ -210,7 +219,9 @@ def test_the_primary_fails_with_on_fail_standby(filled, tool):
 
 def test_another_service_has_put_a_node_in_standby(filled):
     """An operator has done so too."""
-    filled.pcs(*"resource create shop ocf:pacemaker:Dummy state=/run/shop op monitor interval=1s on-fail=standby".split())
+    filled.pcs(
+        *"resource create shop ocf:pacemaker:Dummy state=/run/shop op monitor interval=1s on-fail=standby".split()
+    )
     filled.pcs("constraint", "location", "shop", "prefers", "n1")
     filled.settle()
     filled.node("n1").run("rm /run/shop")
@@ -238,12 +249,19 @@ def test_pacemaker_does_not_respond(filled):
     assert_serves(filled, KEYS)
 
 
-@pytest.mark.parametrize("cause, finding", [
-    ("pcs node standby --all --wait=80", "all-nodes-standby"),
-    ("pcs resource ban redis-clone n2 --promoted; pcs resource ban redis-clone n3 --promoted;"
-     " pcs resource ban redis-clone n1 --promoted", "leftover-constraint"),
-    ("pcs property set maintenance-mode=true", "cluster-maintenance"),
-], ids=["standby", "banned", "maintenance"])
+@pytest.mark.parametrize(
+    "cause, finding",
+    [
+        ("pcs node standby --all --wait=80", "all-nodes-standby"),
+        (
+            "pcs resource ban redis-clone n2 --promoted; pcs resource ban redis-clone n3 --promoted;"
+            " pcs resource ban redis-clone n1 --promoted",
+            "leftover-constraint",
+        ),
+        ("pcs property set maintenance-mode=true", "cluster-maintenance"),
+    ],
+    ids=["standby", "banned", "maintenance"],
+)
 def test_the_remedies_of_check(filled, cause, finding):
     def remedies():
         output = filled.node("n2").run("redis-ha check", check=False).stdout
@@ -262,6 +280,7 @@ def test_the_remedies_of_check(filled, cause, finding):
 
 
 # The same remedies, for operators who use crmsh.
+
 
 def follow_crmsh_advice(cluster, finding, label=ACTION):
     screen = wait_for_screen(cluster, "n2", finding, "DOWN", options=["--crmsh"])
@@ -312,13 +331,19 @@ def test_crmsh_resolves_a_failed_fencing(cluster, label):
     assert_serves(cluster, KEYS)
 
 
-@pytest.mark.parametrize("cause, finding", [
-    ("pcs resource ban redis-clone n3 --promoted", "leftover-constraint"),
-    ("pcs resource update redis op promote on-fail=restart timeout=30s", "promote-failure-restarts"),
-], ids=["constraint", "operation"])
+@pytest.mark.parametrize(
+    "cause, finding",
+    [
+        ("pcs resource ban redis-clone n3 --promoted", "leftover-constraint"),
+        ("pcs resource update redis op promote on-fail=restart timeout=30s", "promote-failure-restarts"),
+    ],
+    ids=["constraint", "operation"],
+)
 def test_crmsh_resolves_a_finding_of_check(filled, cause, finding):
     filled.node("n1").run(cause)
-    run_as_printed(filled, findings.remedy_commands(findings.wait_finding(filled, "n2", finding, "check"), tool="crmsh"))
+    run_as_printed(
+        filled, findings.remedy_commands(findings.wait_finding(filled, "n2", finding, "check"), tool="crmsh")
+    )
     assert finding not in findings.finding_ids(filled, "n2", "check")
     assert_serves(filled, KEYS)
 
@@ -347,10 +372,15 @@ def test_a_refusal_names_crmsh_where_pcs_is_not_installed(cluster):
 
 # The newest data is on a node that does not run Redis.
 
-@pytest.mark.parametrize("cause, finding, text", [
-    ("resource ban redis-clone n1", "placement-constrained", "Constraints keep redis-clone off n1."),
-    ("node standby n1", "node-standby", "n1 is in standby."),
-], ids=["banned", "standby"])
+
+@pytest.mark.parametrize(
+    "cause, finding, text",
+    [
+        ("resource ban redis-clone n1", "placement-constrained", "Constraints keep redis-clone off n1."),
+        ("node standby n1", "node-standby", "n1 is in standby."),
+    ],
+    ids=["banned", "standby"],
+)
 def test_the_awaited_node_may_not_run_redis(filled, cause, finding, text):
     wait_for_n1(filled)
     filled.pcs(*cause.split())
@@ -371,8 +401,12 @@ def test_pacemaker_does_not_run_on_the_awaited_node(filled):
 
 def test_the_awaited_node_is_shutting_down(filled):
     """A slow resource keeps n1 in that state. Redis has stopped there with data that the others lack."""
-    filled.pcs(*"resource create slow ocf:heartbeat:Delay startdelay=0 mondelay=0 stopdelay=25".split(),
-               "op", "stop", "timeout=60s")
+    filled.pcs(
+        *"resource create slow ocf:heartbeat:Delay startdelay=0 mondelay=0 stopdelay=25".split(),
+        "op",
+        "stop",
+        "timeout=60s",
+    )
     filled.pcs("constraint", "location", "slow", "prefers", "n1")
     wait_for_n1(filled)
     filled.pcs("resource", "ban", "redis-clone", "n1")
@@ -408,6 +442,7 @@ def test_redis_fails_to_start_on_the_awaited_node(filled):
 
 def move_aside_as_advised(cluster, path, *options):
     """Runs the remedy for damaged files on n1, and checks that it has kept them."""
+
     def checksums(name):
         return cluster.node("n1").output(f"find /var/lib/redis/{name} -type f -exec cat {{}} + | cksum")
 
@@ -471,8 +506,9 @@ def test_the_cluster_has_a_second_redis(filled):
     filled.settle()
     lose_power_with_newer_data_on_n1(filled, KEYS + 100)
     power_on(filled, "n2", "n3")
-    status = wait_for_screen(filled, "n2", AWAITED, "force-promote n2 --resource redis",
-                             options=["--resource", "redis"])
+    status = wait_for_screen(
+        filled, "n2", AWAITED, "force-promote n2 --resource redis", options=["--resource", "redis"]
+    )
     assert f"promotes n2 with {KEYS} keys" in run_as_printed(filled, remedy(status, ALTERNATIVE))
     power_on(filled, "n1")
     assert_serves(filled, KEYS)
@@ -492,6 +528,7 @@ def test_a_volume_is_mounted_again(filled):
 
 
 # The election cannot decide.
+
 
 def test_the_newest_data_are_on_a_server_that_rejects_commands(filled):
     """Only n3 has the last 100 keys, but cannot be promoted."""
@@ -568,8 +605,11 @@ def test_every_replica_lags_by_more_than_max_lag(filled):
     filled.wait_replicated()
     n1 = filled.node("n1")
     n1.run("tc qdisc add dev eth0 root handle 1: htb && tc class add dev eth0 parent 1: classid 1:1 htb rate 8mbit")
-    n1.run(["nft", "-f", "-"], input=f"""table inet slow {{ chain out {{ type filter hook output priority 0;
-        oifname != lo tcp sport {filled.redis_port} meta length > 500 meta priority set "1:1"; }}; }}""")
+    n1.run(
+        ["nft", "-f", "-"],
+        input=f"""table inet slow {{ chain out {{ type filter hook output priority 0;
+        oifname != lo tcp sport {filled.redis_port} meta length > 500 meta priority set "1:1"; }}; }}""",
+    )
     filled.redis("n1", "-r", 2000, "SET", "key-large", "x" * 10000)
     wait_for_screen(filled, "n2", None, " MB ")
     filled.signal("n1", "corosync", "STOP")
@@ -584,6 +624,7 @@ def test_every_replica_lags_by_more_than_max_lag(filled):
 
 
 # The primary has the newest data but replica-priority 0, so it is read-only until a replica has them.
+
 
 @pytest.fixture
 def interim(pytestconfig):

@@ -58,6 +58,7 @@ def conf(cluster):
         for node in cluster.lab.nodes:
             added = "\n".join([*lines, ""]).format(address=node.address)
             node.write(CONF, f"{before[node.name]}\n{added}", 0o640, "root:redis")
+
     cluster.wait_healthy()
     cluster.via_vip_retrying("EVAL", f"for i = 1, {KEYS} do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
     cluster.wait_replicated()
@@ -74,17 +75,22 @@ def restart(cluster):
 
 
 def query(cluster, name, *command, port=6379, password=None):
-    return cluster.lab.client.run(["redis-cli", "-h", cluster.host_of(name), "-p", str(port), *command], check=False,
-                                  env={"REDISCLI_AUTH": password or cluster.example.password}).stdout
+    return cluster.lab.client.run(
+        ["redis-cli", "-h", cluster.host_of(name), "-p", str(port), *command],
+        check=False,
+        env={"REDISCLI_AUTH": password or cluster.example.password},
+    ).stdout
 
 
 def is_served(cluster, **connection):
     """Returns whether each server has all keys, and uses the persistence mode of its redis.conf."""
+
     def serves(node):
         info = fields(query(cluster, node.name, "INFO", **connection))
         keys = re.match(r"keys=(\d+)", info.get("db0", ""))
         wanted = re.findall("^appendonly (.*)", node.read(CONF), re.M)[-1]
         return keys and int(keys[1]) >= KEYS and info["aof_enabled"] == {"yes": "1", "no": "0"}[wanted]
+
     return all(serves(node) for node in cluster.lab.nodes)
 
 
@@ -100,8 +106,9 @@ def keep_in_memory(cluster, conf):
     restart(cluster)
     # A full sync leaves an RDB file on the replica. It must not contain the key that wait_healthy() writes.
     primary = cluster.wait(cluster.promoted, 60, "a server is promoted")
-    cluster.wait(lambda: all(cluster.is_linked(name, primary) for name in cluster.replicas()), 60,
-                 "the replicas are connected")
+    cluster.wait(
+        lambda: all(cluster.is_linked(name, primary) for name in cluster.replicas()), 60, "the replicas are connected"
+    )
     cluster.wait_healthy()
     cluster.via_vip_retrying("SET", "kept", "in memory")
     cluster.wait_replicated()
@@ -119,8 +126,11 @@ def test_a_setting_was_changed_on_all_nodes(cluster, initial_mode, conf, line):
         assert cluster.failures(expected="[config-drift ") == [], "the agents must still find the servers"
     restart(cluster)
     if line in LOCATIONS:
-        cluster.wait(lambda: is_served(cluster) or start_asks_for(cluster, LOCATIONS[line]), 90,
-                     "the keys are served, or the start names the setting")
+        cluster.wait(
+            lambda: is_served(cluster) or start_asks_for(cluster, LOCATIONS[line]),
+            90,
+            "the keys are served, or the start names the setting",
+        )
     else:
         cluster.wait(lambda: is_served(cluster, **connection), 90, "the keys are served")
         cluster.wait(cluster.promoted, 60, "a server is promoted")
@@ -131,11 +141,15 @@ def restart_with_command(cluster, command):
     [documented] = commands("docs/how-to/rolling-restart.md", "Change the port, data directory or persistence mode")
     n1 = cluster.node("n1")
     n1.run("rm -f /tmp/ssh-request")
-    n1.write("/tmp/relay/ssh", """#!/bin/sh
+    n1.write(
+        "/tmp/relay/ssh",
+        """#!/bin/sh
 [ "$5" = true ] && exit 0
 echo "$4 $5" >/tmp/ssh-request
 while [ -e /tmp/ssh-request ]; do sleep 0.1; done
-""", 0o755)
+""",
+        0o755,
+    )
     process = n1.popen(f"PATH=/tmp/relay:$PATH {documented} --run '{command}'")
     for _ in cluster.lab.nodes:
         request = cluster.wait(lambda: n1.run("cat /tmp/ssh-request", check=False).stdout, 90, "a server is stopped")
@@ -192,14 +206,18 @@ def test_the_port_is_changed_at_run_time(cluster, conf):
     for node in cluster.lab.nodes:
         cluster.redis(node.name, "CONFIG", "SET", "port", "6500")
     endpoint_file = "/run/redis-ha/redis/redis/server"
-    cluster.wait(lambda: all(" port=6500 " in node.read(endpoint_file) for node in cluster.lab.nodes), 60,
-                 "each agent has found its server")
+    cluster.wait(
+        lambda: all(" port=6500 " in node.read(endpoint_file) for node in cluster.lab.nodes),
+        60,
+        "each agent has found its server",
+    )
     assert {node.name: cluster.processes(node.name, "redis-server") for node in cluster.lab.nodes} == servers
     cluster.signal(replica, "redis-server")
 
     def is_linked():
         info = fields(query(cluster, replica, "INFO", "replication", port=6379))
         return (info.get("master_port"), info.get("master_link_status")) == ("6500", "up")
+
     cluster.wait(is_linked, 90, "the restarted server replicates from the primary")
     assert cluster.promoted() == primary
 
@@ -223,7 +241,10 @@ def test_a_changed_password_does_not_restart_the_servers(cluster, conf):
     keep_in_memory(cluster, conf)
     servers = [cluster.run_id(node.name) for node in cluster.lab.nodes]
     conf('save ""', "requirepass other", "masterauth other")
-    cluster.wait(lambda: cluster.node("n1").output("crm_mon -1rf").count("WRONGPASS") == len(servers), 90,
-                 "every monitor has reported the wrong password")
+    cluster.wait(
+        lambda: cluster.node("n1").output("crm_mon -1rf").count("WRONGPASS") == len(servers),
+        90,
+        "every monitor has reported the wrong password",
+    )
     assert [cluster.run_id(node.name) for node in cluster.lab.nodes] == servers
     assert cluster.via_vip_retrying("GET", "kept") == "in memory"

@@ -56,8 +56,12 @@ def restart_without(lab, *absent):
 
 def wait_text(cluster, name, pattern):
     """Waits until the status explains the wait with that pattern, and returns the match."""
+
     def search():
-        return re.search(pattern, "".join(one["text"] for one in report(cluster, name)["findings"] if one["id"] == WAITING))
+        return re.search(
+            pattern, "".join(one["text"] for one in report(cluster, name)["findings"] if one["id"] == WAITING)
+        )
+
     return cluster.wait(search, 90, f"the status on {name} has '{pattern}'", every=1)
 
 
@@ -85,10 +89,12 @@ def bring_back(cluster, name):
 
 def read_set_aside(node, key, appendonly):
     """Returns the value of a key in the files that were set aside."""
-    return node.output(f"cd $(mktemp -d) && cp -r {SET_ASIDE}/. . || exit\n"
-                       f"redis-server --port 0 --unixsocket $PWD/socket --appendonly {appendonly} --daemonize yes >/dev/null\n"
-                       "until redis-cli -s socket PING 2>&1 | grep -q PONG; do :; done\n"
-                       f"redis-cli -s socket GET {key}; redis-cli -s socket SHUTDOWN NOSAVE")
+    return node.output(
+        f"cd $(mktemp -d) && cp -r {SET_ASIDE}/. . || exit\n"
+        f"redis-server --port 0 --unixsocket $PWD/socket --appendonly {appendonly} --daemonize yes >/dev/null\n"
+        "until redis-cli -s socket PING 2>&1 | grep -q PONG; do :; done\n"
+        f"redis-cli -s socket GET {key}; redis-cli -s socket SHUTDOWN NOSAVE"
+    )
 
 
 @pytest.mark.release
@@ -128,7 +134,9 @@ def test_the_last_primary_returns_with_a_newer_rdb_file(unfenced, primary):
     unfenced.lab.wait_online()
     node.run(["touch", f"{DATA}/before-epoch-{epoch}"])
     unfenced.pcs("node", "unstandby", primary)
-    unfenced.wait(lambda: "cannot set the data files aside" in str(report(unfenced, new)), 90, "the status says why", every=1)
+    unfenced.wait(
+        lambda: "cannot set the data files aside" in str(report(unfenced, new)), 90, "the status says why", every=1
+    )
     assert unfenced.redis(primary, "GET", "late") == "only here"
     node.run(f"rm {SET_ASIDE}")
 
@@ -156,8 +164,11 @@ def test_replicas_that_were_in_standby_are_not_promoted(unfenced, primary):
     unfenced.pcs("node", "standby", *replicas, "--wait=60")
     assert unfenced.via_vip_retrying("SET", "kept", "by one") == "OK"
     for name in replicas:
-        unfenced.wait(lambda name=name: "redis-disconnected" in unfenced.node(name).read("/var/lib/pacemaker/cib/cib.xml"),
-                      60, f"the CIB of {name} names the disconnected servers")
+        unfenced.wait(
+            lambda name=name: "redis-disconnected" in unfenced.node(name).read("/var/lib/pacemaker/cib/cib.xml"),
+            60,
+            f"the CIB of {name} names the disconnected servers",
+        )
     save_in_background(unfenced, primary)
     restart_without(unfenced.lab, primary)
     set_wait(unfenced, 1)
@@ -219,7 +230,9 @@ def test_three_of_five_servers_resume_after_an_orderly_stop(pytestconfig):
     with new_lab(pytestconfig, "startup-wait", nodes=5) as lab:
         layout = Layout(lab, 5, more="save 3600 1\n")
         old = write_confirmed(lab, layout, "by all")
-        lab.node(old).run("pcs resource disable redis --wait=60 && pcs resource update redis startup_wait=10", timeout=90)
+        lab.node(old).run(
+            "pcs resource disable redis --wait=60 && pcs resource update redis startup_wait=10", timeout=90
+        )
         absent = [old, next(name for name in layout.servers if name != old)]
         for name in absent:
             lab.node(name).power_off()

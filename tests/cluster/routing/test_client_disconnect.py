@@ -22,8 +22,11 @@ def test_planned_change_disconnects_all_clients(pytestconfig, tmp_path, report_f
         password = tmp_path / "password"
         password.write_text(f"{setup.password}\n")
         servers = {node.name: (node.address, REDIS) for node in lab.nodes}
-        for move in ("redis-ha switchover", "pcs node standby {old}",
-                     "pcs resource move redis-clone {other} --promoted"):
+        for move in (
+            "redis-ha switchover",
+            "pcs node standby {old}",
+            "pcs resource move redis-clone {other} --promoted",
+        ):
             old = lab.wait(lambda: status(lab)["primary"], 90, "the status is OK")
             clients = PassiveClients(lab, setup.address, setup.password)
             with Observer(lab.client, (setup.address, REDIS), servers, password, patience=lab.patience) as observer:

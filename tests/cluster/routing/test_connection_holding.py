@@ -79,8 +79,9 @@ def holding(shared_cluster):
 
 @contextmanager
 def running(cluster, script, *args):
-    process = cluster.lab.client.popen([sys.executable, "-c", script, *args], text=True, bufsize=1,
-                                       stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    process = cluster.lab.client.popen(
+        [sys.executable, "-c", script, *args], text=True, bufsize=1, stdin=subprocess.PIPE, stdout=subprocess.PIPE
+    )
     try:
         print(cluster.example.password, file=process.stdin)
         yield process
@@ -133,8 +134,12 @@ def test_a_script_of_three_seconds_causes_no_busy_reply_and_closes_no_connection
 
 
 @pytest.mark.release
-@pytest.mark.xfail(" v=7.0." in subprocess.check_output([f"{SERVER}-server", "--version"], text=True, timeout=60),
-                   strict=True, raises=AssertionError, reason="NOREPLICAS after a long script")
+@pytest.mark.xfail(
+    " v=7.0." in subprocess.check_output([f"{SERVER}-server", "--version"], text=True, timeout=60),
+    strict=True,
+    raises=AssertionError,
+    reason="NOREPLICAS after a long script",
+)
 def test_writes_that_wait_for_a_script_of_three_seconds_succeed(holding):
     """Redis runs its timer before it reads the acknowledgments that arrived during the script.
 
@@ -159,7 +164,11 @@ def test_writes_that_wait_for_a_script_of_three_seconds_succeed(holding):
 @pytest.mark.parametrize("backends", ["generated", "own"])
 def test_reloads_close_no_connection(holding, report_figure, backends):
     """A new worker must not send clients to a replica, whose first check would disconnect them."""
-    text = holding.example.text("haproxy.cfg") if backends == "generated" else own_backends_config(holding.lab, holding.address)
+    text = (
+        holding.example.text("haproxy.cfg")
+        if backends == "generated"
+        else own_backends_config(holding.lab, holding.address)
+    )
     config, count = re.subn("inter 1s fastinter 200ms.*", EAGER_CHECKS, text)
     assert count == 1
     with holding.haproxy_config(config, "eager"), every_visitor_is_served(holding, report_figure):

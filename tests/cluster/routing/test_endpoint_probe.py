@@ -35,9 +35,11 @@ COROSYNC_ONLY = """table inet isolated {
 @pytest.fixture
 def create_endpoint(cluster):
     """Yields a function that creates the resource `endpoint` and colocates it with the primary."""
+
     def create(agent, *arguments):
         cluster.pcs("resource", "create", "endpoint", agent, *arguments)
         cluster.pcs("constraint", "colocation", "add", "endpoint", "with", "Promoted", "redis-clone")
+
     yield create
     cluster.lab.clear()
     cluster.pcs("resource", "delete", "endpoint", "--force")
@@ -57,6 +59,7 @@ def test_redis_binds_a_colocated_virtual_ip(cluster, restore_bind, create_endpoi
 
     def accepts_write():
         return cluster._cli(address, REDIS, ("SET", "probe:endpoint", "1")) == "OK"
+
     create_endpoint("ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24", "meta", "redis-ha-endpoint=true")
     cluster.wait(accepts_write, 90, f"clients can write to {address}")
     old = cluster.wait_healthy()
@@ -68,8 +71,18 @@ def test_redis_binds_a_colocated_virtual_ip(cluster, restore_bind, create_endpoi
     assert primary != old
     wait_status_contains(cluster, old, f"Clients connect to {address}, now on {primary}.")
 
-    cluster.pcs("constraint", "location", "redis-clone", "rule", "constraint-id=prefer", "role=Promoted", "score=100",
-                "#uname", "eq", primary)
+    cluster.pcs(
+        "constraint",
+        "location",
+        "redis-clone",
+        "rule",
+        "constraint-id=prefer",
+        "role=Promoted",
+        "score=100",
+        "#uname",
+        "eq",
+        primary,
+    )
     cluster.node(primary).run("nft -f -", input=DROP_ADDRESS.format(address))
     cluster.wait_promoted_elsewhere(primary)
     cluster.wait(accepts_write, 30, f"clients can write to {address} again")
@@ -79,13 +92,26 @@ def test_redis_binds_a_colocated_virtual_ip(cluster, restore_bind, create_endpoi
 
 def test_virtual_ip_in_a_colocation_set_is_an_endpoint(cluster):
     address = cluster.example.vip.removesuffix("100") + "121"
-    cluster.pcs("resource", "create", "endpoint", "ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24",
-                "--disabled")
-    cluster.pcs("constraint", "colocation", "set", "redis-clone", "role=Promoted", "set", "endpoint", "role=Started",
-                "setoptions", "id=set", "score=500")
+    cluster.pcs(
+        "resource", "create", "endpoint", "ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24", "--disabled"
+    )
+    cluster.pcs(
+        "constraint",
+        "colocation",
+        "set",
+        "redis-clone",
+        "role=Promoted",
+        "set",
+        "endpoint",
+        "role=Started",
+        "setoptions",
+        "id=set",
+        "score=500",
+    )
     try:
-        wait_status_contains(cluster, "n1", "but endpoint is disabled.", "Finding endpoint-disabled",
-                             "pcs resource enable endpoint")
+        wait_status_contains(
+            cluster, "n1", "but endpoint is disabled.", "Finding endpoint-disabled", "pcs resource enable endpoint"
+        )
     finally:
         cluster.pcs("constraint", "delete", "set")
         cluster.pcs("resource", "delete", "endpoint")
@@ -94,11 +120,22 @@ def test_virtual_ip_in_a_colocation_set_is_an_endpoint(cluster):
 def test_failed_load_balancer_agent_is_reported(cluster, create_endpoint):
     primary = cluster.wait_healthy()
     create_endpoint("ocf:heartbeat:azure-lb", "port=61000", "nc=/nowhere/nc")
-    wait_status_contains(cluster, primary, f"DEGRADED Clients can write to {primary}, but endpoint has failed.",
-                         "Finding endpoint-failed", "its start on n", "pcs resource cleanup endpoint")
+    wait_status_contains(
+        cluster,
+        primary,
+        f"DEGRADED Clients can write to {primary}, but endpoint has failed.",
+        "Finding endpoint-failed",
+        "its start on n",
+        "pcs resource cleanup endpoint",
+    )
     cluster.pcs("resource", "disable", "floating-ip")
-    wait_status_contains(cluster, primary, f"DOWN Clients cannot write to {primary}:", "Finding endpoint-failed",
-                         "Finding endpoint-disabled")
+    wait_status_contains(
+        cluster,
+        primary,
+        f"DOWN Clients cannot write to {primary}:",
+        "Finding endpoint-failed",
+        "Finding endpoint-disabled",
+    )
     cluster.pcs("resource", "enable", "floating-ip")
 
 
@@ -108,8 +145,12 @@ def test_firewall_that_blocks_one_port_is_reported(cluster):
     cluster.pcs("resource", "unmanage", "floating-ip")
     cluster.node(vip_node).run("nft -f -", input=DROP_ADDRESS.format(f"{address} tcp dport {WRITES}"))
     try:
-        wait_status_contains(cluster, vip_node, "Finding endpoint-port-closed",
-                             f"Some clients cannot write to {primary}: {address}:{WRITES} is unreachable.")
+        wait_status_contains(
+            cluster,
+            vip_node,
+            "Finding endpoint-port-closed",
+            f"Some clients cannot write to {primary}: {address}:{WRITES} is unreachable.",
+        )
         cluster.pcs("resource", "manage", "floating-ip")
         cluster.wait(lambda: cluster.vip_node() not in (vip_node, None), 30, f"the virtual IP has left {vip_node}")
     finally:
@@ -121,33 +162,42 @@ def test_unmanaged_haproxy_that_has_crashed_is_reported(cluster):
     cluster.pcs("resource", "unmanage", "haproxy-clone")
     for node in cluster.lab.nodes:
         node.run("pkill -9 -x haproxy-watch; pkill -9 -x haproxy")
-    wait_status_contains(cluster, "n1", "DOWN Clients cannot write", "Finding resource-unmanaged",
-                         "pcs resource manage haproxy-clone")
+    wait_status_contains(
+        cluster, "n1", "DOWN Clients cannot write", "Finding resource-unmanaged", "pcs resource manage haproxy-clone"
+    )
     cluster.pcs("resource", "manage", "haproxy-clone")
     wait_status_contains(cluster, "n1", "OK Clients can write")
 
 
 def test_disabled_haproxy_is_reported(cluster):
     cluster.pcs("resource", "disable", "haproxy-clone")
-    wait_status_contains(cluster, "n1", "DOWN Clients cannot write", "Finding haproxy-disabled",
-                         "pcs resource enable haproxy-clone")
+    wait_status_contains(
+        cluster, "n1", "DOWN Clients cannot write", "Finding haproxy-disabled", "pcs resource enable haproxy-clone"
+    )
     cluster.pcs("resource", "enable", "haproxy-clone")
     wait_status_contains(cluster, "n1", "OK Clients can write")
 
 
 def test_stale_bind_address_in_haproxy_cfg_is_reported(cluster):
     """This happens after `pcs resource update floating-ip ip=...`. The new address refuses connections on that port."""
+
     def load(text):
         for node in cluster.lab.nodes:
             node.write(HAPROXY_CFG, text, 0o644, "root:root")
         cluster.pcs("resource", "update", "haproxy", f"reload_token={time.time()}")
+
     primary = cluster.wait_healthy()
     stale = cluster.example.vip.removesuffix("100") + "99"
     config = cluster.node(primary).read(HAPROXY_CFG)
     load(config.replace("frontend write-port\n", f"frontend write-port\n    bind {stale}:6390 transparent\n"))
     try:
-        wait_status_contains(cluster, primary, "DEGRADED Clients can write", "Finding haproxy-degraded",
-                             f"port 6390 are refused: {HAPROXY_CFG} still binds {stale};")
+        wait_status_contains(
+            cluster,
+            primary,
+            "DEGRADED Clients can write",
+            "Finding haproxy-degraded",
+            f"port 6390 are refused: {HAPROXY_CFG} still binds {stale};",
+        )
     finally:
         load(config)
     wait_status_contains(cluster, primary, "OK Clients can write")
@@ -179,6 +229,7 @@ def set_redis_link(cluster):
 
     def address_of(name):
         return f"198.51.100.{name[1:]}"
+
     ip(bridge_node, "link", "add", "eth1", "type", "bridge")
     for node in cluster.lab.nodes:
         if node.name != bridge_node.name:
@@ -187,8 +238,9 @@ def set_redis_link(cluster):
         ip(node, "address", "add", f"{address_of(node.name)}/24", "dev", "eth1")
         ip(node, "link", "set", "eth1", "up")
         node.run(["sed", "-i", f"s/^bind .*/& -{address_of(node.name)}/", CONF])
-        cluster.node("n1").run(["crm_attribute", "--node", node.name, "--name", "redis-address",
-                                "--update", address_of(node.name)])
+        cluster.node("n1").run(
+            ["crm_attribute", "--node", node.name, "--name", "redis-address", "--update", address_of(node.name)]
+        )
     cluster.host_of = address_of
     cluster.pcs("resource", "restart", "redis-clone")
     cluster.wait_healthy()

@@ -34,8 +34,10 @@ def test_pending_replies_arrive_when_the_virtual_ip_moves(cluster, report_figure
         clients.wait_served()
         report = clients.finish()
     cluster.pcs("node", "unstandby", second)
-    report_figure(f"two planned moves of the virtual IP, {PERSISTENT_CLIENTS} persistent connections:"
-                  f" {report['guests']}; new connections: {report['visitors']}")
+    report_figure(
+        f"two planned moves of the virtual IP, {PERSISTENT_CLIENTS} persistent connections:"
+        f" {report['guests']}; new connections: {report['visitors']}"
+    )
     # Without `transparent` in haproxy.cfg, one connection in twenty loses a reply at each move.
     assert report["guests"].get("lost", 0) == 0
     assert cluster.wait_healthy() == primary
@@ -82,8 +84,11 @@ def test_reads_go_to_replicas(cluster):
 
     replicas = {cluster.run_id(name) for name in NODES if name != primary}
     # Each query opens a new connection, so that HAProxy selects every usable server in turn.
-    cluster.wait(lambda: {cluster.run_id_behind(cluster.reads_port) for _ in range(12)} == replicas, 60,
-                 "HAProxy sends reads to both replicas and to no other server")
+    cluster.wait(
+        lambda: {cluster.run_id_behind(cluster.reads_port) for _ in range(12)} == replicas,
+        60,
+        "HAProxy sends reads to both replicas and to no other server",
+    )
 
 
 def test_a_reload_with_a_misspelled_resource_is_rejected(cluster):
@@ -92,8 +97,12 @@ def test_a_reload_with_a_misspelled_resource_is_rejected(cluster):
         node.write(HAPROXY_CFG, cluster.example.text("haproxy.cfg").replace("-of:redis ", "-of:redis-clone "), 0o644)
     try:
         cluster.pcs("resource", "update", "haproxy", "reload_token=misspelled")
-        cluster.wait(lambda: {name for name, *_, reason in cluster.failures() if "names redis-clone" in (reason or "")} == {*NODES},
-                     60, "every HAProxy names the resource")
+        cluster.wait(
+            lambda: {name for name, *_, reason in cluster.failures() if "names redis-clone" in (reason or "")}
+            == {*NODES},
+            60,
+            "every HAProxy names the resource",
+        )
         assert [cluster.usable_servers(name, "writes") for name in NODES] == [{primary}] * 3
     finally:
         for node in cluster.lab.nodes:

@@ -67,8 +67,11 @@ def slow_checks(cluster):
 
 
 def wait_usable(cluster, backend, names):
-    cluster.wait(lambda: all(cluster.usable_servers(node, backend) == names for node in NODES), 30,
-                 f"the backend {backend} of every HAProxy uses {names}")
+    cluster.wait(
+        lambda: all(cluster.usable_servers(node, backend) == names for node in NODES),
+        30,
+        f"the backend {backend} of every HAProxy uses {names}",
+    )
 
 
 def test_writes_move_to_the_new_primary_before_the_next_health_check(cluster, slow_checks, observed):
@@ -112,9 +115,14 @@ def test_health_check_that_accepts_replicas_is_reported(cluster):
 
     def count_findings():
         return finding_ids(cluster, "n1", "check").count("haproxy-routes-to-replicas")
+
     with cluster.haproxy_config(TCP_CHECKS.format(vip=cluster.address, writes=WRITES, servers=servers), "tcp-checks"):
         cluster.wait(lambda: count_findings() == 3, 60, "the check reports it for each node")
-        wait_status_contains(cluster, "n1", f"DEGRADED {primary} accepts writes, but HAProxy may send them to a replica.",
-                             "Finding haproxy-routes-to-replicas")
+        wait_status_contains(
+            cluster,
+            "n1",
+            f"DEGRADED {primary} accepts writes, but HAProxy may send them to a replica.",
+            "Finding haproxy-routes-to-replicas",
+        )
     wait_usable(cluster, "writes", {primary})
     assert count_findings() == 0

@@ -26,8 +26,9 @@ def signal_and_wait_replaced(cluster, name, program, signal="KILL"):
     """Signals all processes of a program, and waits until only new ones are running."""
     old = set(cluster.processes(name, program))
     cluster.signal(name, program, signal)
-    cluster.wait(lambda: (new := set(cluster.processes(name, program))) and not new & old, 120,
-                 f"a new {program} runs on {name}")
+    cluster.wait(
+        lambda: (new := set(cluster.processes(name, program))) and not new & old, 120, f"a new {program} runs on {name}"
+    )
 
 
 def is_monitored(cluster, name):
@@ -76,8 +77,11 @@ def test_stopping_haproxy_in_maintenance_mode_is_not_a_failure(cluster):
     with cluster.maintenance():
         cluster.wait(lambda: not is_monitored(cluster, name), 60, "Pacemaker has cancelled its monitors")
         cluster.signal(name, "haproxy")
-        cluster.wait(lambda: count_logged(cluster, name, NOT_REPORTED) > before, 30,
-                     "haproxy-watch has noticed the exit without reporting it")
+        cluster.wait(
+            lambda: count_logged(cluster, name, NOT_REPORTED) > before,
+            30,
+            "haproxy-watch has noticed the exit without reporting it",
+        )
         assert cluster.failures() == []
     cluster.wait_healthy()
     cluster.wait_attributes("haproxy-status", ALL_UP)

@@ -30,8 +30,11 @@ sys.stdin.read()
 def busy(cluster, name, seconds=12):
     """Below lua-time-limit, a script blocks the server as KEYS does, but for the same time on any machine."""
     cluster.redis(name, "CONFIG", "SET", "lua-time-limit", 60000)
-    with cluster.node(name).popen(["redis-cli", "-e", "EVAL", busy_loop(seconds), "0"], stdout=subprocess.DEVNULL,
-                                  env={"REDISCLI_AUTH": cluster.password}) as script:
+    with cluster.node(name).popen(
+        ["redis-cli", "-e", "EVAL", busy_loop(seconds), "0"],
+        stdout=subprocess.DEVNULL,
+        env={"REDISCLI_AUTH": cluster.password},
+    ) as script:
         yield script
         assert script.wait(60) == 0
     cluster.redis(name, "CONFIG", "SET", "lua-time-limit", 5000)
@@ -57,8 +60,10 @@ def test_a_slow_command_closes_no_connection(cluster):
     primary = cluster.promoted()
     wait_reading_from_replicas(cluster)
     with Clients(cluster) as clients:
-        idlers = [clients.start(idle, address, "PING")
-                  for address in (clients.direct(primary), clients.vip, (cluster.address, READS))]
+        idlers = [
+            clients.start(idle, address, "PING")
+            for address in (clients.direct(primary), clients.vip, (cluster.address, READS))
+        ]
         with busy(cluster, primary) as script:
             wait_finding(cluster, primary, "primary-busy", deadline=10)
             first_findings = first_findings_during(cluster, script)
@@ -104,8 +109,14 @@ def test_a_slow_command_on_a_replica_closes_no_reader(cluster):
 
 @pytest.mark.parametrize("crowded, other", [(READS, WRITES), (WRITES, READS)], ids=["read port", "write port"])
 def test_idle_clients_of_one_port_do_not_lock_out_the_other(cluster, crowded, other):
-    with cluster.lab.client.popen([sys.executable, "-c", CROWD, cluster.address, str(crowded)], text=True,
-                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE) as crowd:
+    with cluster.lab.client.popen(
+        [sys.executable, "-c", CROWD, cluster.address, str(crowded)],
+        text=True,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+    ) as crowd:
         assert crowd.stdout.readline() == "connected\n"
-        cluster.wait(lambda: "\nCurrConns: 4" in cluster.haproxy_command(cluster.vip_node(), "show info"), 30, "the port is full")
+        cluster.wait(
+            lambda: "\nCurrConns: 4" in cluster.haproxy_command(cluster.vip_node(), "show info"), 30, "the port is full"
+        )
         assert cluster.via_vip("PING", port=other) == "PONG"

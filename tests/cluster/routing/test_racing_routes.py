@@ -33,8 +33,12 @@ def test_routes_race_with_reloads_and_kills(pytestconfig, tmp_path, report_figur
         node.write("/etc/redis-ha/auth", "password race\n", 0o600)
         if uses_tls:
             enable_tls(node, tmp_path)
-        result = json.loads(node.output([sys.executable, "-B", route_race.__file__, CHANGES, *[TLS_DIR] * uses_tls], timeout=900))
+        result = json.loads(
+            node.output([sys.executable, "-B", route_race.__file__, CHANGES, *[TLS_DIR] * uses_tls], timeout=900)
+        )
         version = node.output("haproxy -v").split()[2]
-    report_figure(f"HAProxy {version}{' with TLS' * uses_tls}: {result['changes']} routes, {result['reloads']} reloads,"
-                  f" {result['kills']} kills, {len(result['misrouted'])} of {result['connections']} connections misrouted")
+    report_figure(
+        f"HAProxy {version}{' with TLS' * uses_tls}: {result['changes']} routes, {result['reloads']} reloads,"
+        f" {result['kills']} kills, {len(result['misrouted'])} of {result['connections']} connections misrouted"
+    )
     assert (result["changes"], result["misrouted"], result["problems"]) == (CHANGES, [], [])

@@ -29,8 +29,11 @@ def switch_over(cluster):
 
 
 def wait_routed_to(cluster, primary):
-    cluster.wait(lambda: all(cluster.usable_servers(node, "writes") == {primary} for node in NODES), 30,
-                 f"every HAProxy sends writes to {primary}")
+    cluster.wait(
+        lambda: all(cluster.usable_servers(node, "writes") == {primary} for node in NODES),
+        30,
+        f"every HAProxy sends writes to {primary}",
+    )
 
 
 @contextmanager
@@ -64,8 +67,12 @@ def test_blocked_client_of_a_replica_that_stalls_during_the_election_is_closed(c
     cluster.signal(stalled, "redis-server", "STOP")
     try:
         cluster.kill_redis(old)
-        cluster.wait(lambda: count_in_logs(cluster, [stalled], "sealing the server") > seals, 30,
-                     "the order to seal was sent", every=0.02)
+        cluster.wait(
+            lambda: count_in_logs(cluster, [stalled], "sealing the server") > seals,
+            30,
+            "the order to seal was sent",
+            every=0.02,
+        )
     finally:
         cluster.signal(stalled, "redis-server", "CONT")
     cluster.wait_healthy()
@@ -78,9 +85,11 @@ def test_switchover_closes_blocked_clients_and_producers_get_no_error(cluster, c
     producers = [clients.start(producer, clients.vip, "INCR", "role-change:count") for _ in range(2)]
     for _ in range(3):
         old = cluster.wait_healthy()
-        blocked = [clients.blocked(clients.vip, old, "BRPOP", "role-change:jobs", 0),
-                   clients.blocked(clients.direct(old), old, "BZPOPMIN", "role-change:set", 0),
-                   *(clients.blocked(clients.direct(node), node, *XREAD) for node in cluster.replicas())]
+        blocked = [
+            clients.blocked(clients.vip, old, "BRPOP", "role-change:jobs", 0),
+            clients.blocked(clients.direct(old), old, "BZPOPMIN", "role-change:set", 0),
+            *(clients.blocked(clients.direct(node), node, *XREAD) for node in cluster.replicas()),
+        ]
         switch_over(cluster)
         assert [client.outcome() for client in blocked] == ["closed"] * 4
     assert [client.outcome() for client in producers] == ["no error reply"] * 2
@@ -90,8 +99,9 @@ def test_job_that_a_slow_client_has_not_read_is_delivered(cluster, clients):
     """The client reads only after the switchover. Part of the job is then still in the old primary's socket."""
     old = cluster.wait_healthy()
     worker = clients.blocked(clients.vip, old, "BRPOP", "role-change:jobs", 0)
-    cluster.via_vip("EVAL", f"return redis.call('LPUSH', KEYS[1], string.rep('x', {2 * MEGABYTE}))", 1,
-                    "role-change:jobs")
+    cluster.via_vip(
+        "EVAL", f"return redis.call('LPUSH', KEYS[1], string.rep('x', {2 * MEGABYTE}))", 1, "role-change:jobs"
+    )
     cluster.node(old).run("redis-ha switchover", timeout=120)
     assert worker.outcome() == f"{2 * MEGABYTE} bytes, closed"
 

@@ -36,8 +36,9 @@ def test_the_documented_recipe_is_safe_where_a_repeated_wait_is_not(cluster, rec
         cluster.wait(lambda: cluster.redis(old, "GET", "recipe"), 30, "the recipe has written")
         if reconnects_first:
             pattern = re.compile(r"^id=(\d+) .* cmd=wait ", re.M)
-            waiting = cluster.wait(lambda: pattern.search(cluster.redis(old, "CLIENT", "LIST")),
-                                   30, "the client waits for a replica")
+            waiting = cluster.wait(
+                lambda: pattern.search(cluster.redis(old, "CLIENT", "LIST")), 30, "the client waits for a replica"
+            )
             cluster.redis(old, "CLIENT", "KILL", "ID", waiting[1])
         assert client.poll() is None
         cluster.kill_redis(old)

@@ -97,8 +97,11 @@ def test_a_failover_is_applied_once_the_monitor_has_replaced_a_killed_haproxy_wa
         routed.signal(name, "haproxy-watch")
     routed.kill_redis(old)
     new = routed.wait_promoted_elsewhere(old)
-    routed.wait(lambda: all(routed.usable_servers(name, "writes") == {new} for name in routed.names), 30,
-                "every HAProxy uses the new primary")
+    routed.wait(
+        lambda: all(routed.usable_servers(name, "writes") == {new} for name in routed.names),
+        30,
+        "every HAProxy uses the new primary",
+    )
     assert routed.via_vip("SET", "written", "after the replacement") == "OK"
 
 

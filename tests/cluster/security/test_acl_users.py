@@ -29,6 +29,7 @@ def _acl_cluster(bare_cluster):
         text = example.text(name)
         assert old in text, f"{name}: expected {old}"
         (example.directory / name).write_text(text.replace(old, new))
+
     acl_lines = ACL_LINES.replace("PASSWORD", password).replace("HASH", sha256(password.encode()).hexdigest())
     edit("redis.conf", f'masterauth "{example.password}"\n', acl_lines)
     edit("auth", f"password {example.password}\n", f"username sentinel\npassword {password}\n")
@@ -106,11 +107,13 @@ def test_application_user_can_write_and_publish_but_not_flush_or_spoof_sentinel(
 @pytest.mark.parametrize("user", ["sentinel", "haproxy"])
 def test_every_documented_permission_is_used(acl_cluster, user):
     """The agent tests cover the users `ha` and `copy`."""
+
     def revoke(revocation, prefix):
         expected = {(user, rule[1:]) for rule in PERMISSIONS[user] if rule[0] == prefix}
         on_all_servers(acl_cluster, "ACL", "SETUSER", user, revocation)
         on_all_servers(acl_cluster, "CLIENT", "KILL", "USER", user)
         acl_cluster.wait(lambda: expected <= denied_requests(acl_cluster), 60, f"{expected} were all denied")
+
     # Channels come first, because Redis does not check the channel of a command that is denied.
     revoke("resetchannels", "&")
     revoke("-@all", "+")
@@ -124,10 +127,14 @@ def test_replica_that_lacks_a_permission_is_not_promoted_and_logs_it_once(acl_cl
     acl_cluster.redis(restricted, "ACL", "SETUSER", "ha", "-client|pause")
     acl_cluster.kill_redis(old)
     acl_cluster.wait(lambda: acl_cluster.promoted() == successor, 60, f"{successor} is promoted")
-    reason = acl_cluster.wait(lambda: acl_cluster.exit_reason(restricted, "monitor"), 30,
-                              "the monitor reports the denial")
+    reason = acl_cluster.wait(
+        lambda: acl_cluster.exit_reason(restricted, "monitor"), 30, "the monitor reports the denial"
+    )
     assert "NOPERM" in reason and "client|pause" in reason
     assert len(acl_cluster.log_lines(restricted, WATCH_LOG, "Redis rejects a required command")) == 1
     acl_cluster.redis(restricted, "ACL", "SETUSER", "ha", "+client|pause")
-    acl_cluster.wait(lambda: acl_cluster.attributes("master-redis").get(restricted) not in (None, "-INFINITY"), 90,
-                     f"{restricted} is eligible for promotion again")
+    acl_cluster.wait(
+        lambda: acl_cluster.attributes("master-redis").get(restricted) not in (None, "-INFINITY"),
+        90,
+        f"{restricted} is eligible for promotion again",
+    )

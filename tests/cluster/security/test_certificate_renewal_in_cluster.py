@@ -34,9 +34,12 @@ def install(cluster, chain, key):
 
 
 def subjects(cluster):
-    return {node.output(f"openssl s_client -connect {node.address}:{REDIS} </dev/null 2>&1"
-                        " | openssl x509 -noout -subject")
-            for node in cluster.lab.nodes}
+    return {
+        node.output(
+            f"openssl s_client -connect {node.address}:{REDIS} </dev/null 2>&1" " | openssl x509 -noout -subject"
+        )
+        for node in cluster.lab.nodes
+    }
 
 
 def warnings(cluster):
@@ -47,9 +50,12 @@ def warnings(cluster):
 def test_a_faulty_renewal_is_refused_and_a_corrected_one_is_loaded(encrypted, authority, fault):
     primary, before, served = encrypted.wait_healthy(), workers(encrypted), subjects(encrypted)
     install(encrypted, *renewal(authority, fault))
-    encrypted.wait(lambda: workers(encrypted) != before
-                   or sum("refused for Redis and HAProxy" in text for text in warnings(encrypted)) == len(NODES),
-                   90, "every node has tested the certificate")
+    encrypted.wait(
+        lambda: workers(encrypted) != before
+        or sum("refused for Redis and HAProxy" in text for text in warnings(encrypted)) == len(NODES),
+        90,
+        "every node has tested the certificate",
+    )
     assert (workers(encrypted), subjects(encrypted)) == (before, served)
     assert encrypted.via_vip("SET", "written", fault) == "OK"
     rejection = f"refused for Redis and HAProxy: TLS: {TLS_DIR}/redis.crt fails as a"
@@ -62,8 +68,9 @@ def test_a_faulty_renewal_is_refused_and_a_corrected_one_is_loaded(encrypted, au
     assert encrypted.wait_healthy() != primary
 
     install(encrypted, *renewal(authority))
-    encrypted.wait(lambda: all(pids - before[name] for name, pids in workers(encrypted).items()), 90,
-                   "HAProxy has reloaded")
+    encrypted.wait(
+        lambda: all(pids - before[name] for name, pids in workers(encrypted).items()), 90, "HAProxy has reloaded"
+    )
     encrypted.wait(lambda: not warnings(encrypted), 60, "the warnings are gone")
     assert subjects(encrypted) == {"subject=CN = renewed"} or subjects(encrypted) == {"subject=CN=renewed"}
     assert encrypted.via_vip_retrying("GET", "written") == fault

@@ -13,8 +13,12 @@ def test_servers_restart_between_the_steps(pytestconfig):
         def crash(name):
             before = cluster.pid(name)
             cluster.kill_redis(name)
-            cluster.wait(lambda: cluster.pid(name) != before and name in accepting(cluster, old) + accepting(cluster, NEW_PASSWORD),
-                         60, f"Redis on {name} has restarted")
+            cluster.wait(
+                lambda: cluster.pid(name) != before
+                and name in accepting(cluster, old) + accepting(cluster, NEW_PASSWORD),
+                60,
+                f"Redis on {name} has restarted",
+            )
 
         def crash_replica_and_primary(_):
             for is_primary in (False, True):

@@ -33,8 +33,10 @@ def wait_ok(cluster):
 
 
 def snapshot(cluster, name):
-    return cluster.node(name).output(f"find /etc/redis /etc/redis-ha -type f | sort | xargs md5sum; stat -c '%U %G %a' {CONF};"
-                                     "cibadmin -Q -o nodes | grep password || true")
+    return cluster.node(name).output(
+        f"find /etc/redis /etc/redis-ha -type f | sort | xargs md5sum; stat -c '%U %G %a' {CONF};"
+        "cibadmin -Q -o nodes | grep password || true"
+    )
 
 
 def step(cluster, name, which, password, code=0):
@@ -94,7 +96,9 @@ def test_steps_out_of_order_are_refused(cluster):
     wait_ok(cluster)
     for node in cluster.lab.nodes:
         for password, places in ((old, "/etc/redis /etc/redis-ha /var/lib/redis-ha"), (NEW_PASSWORD[:8], "")):
-            found = node.run(f"grep -rlsFf - {places} /run/redis-ha /var/log /var/lib/pacemaker", input=password, check=False)
+            found = node.run(
+                f"grep -rlsFf - {places} /run/redis-ha /var/log /var/lib/pacemaker", input=password, check=False
+            )
             assert found.stdout == ""
 
 
@@ -144,13 +148,17 @@ def test_a_node_that_has_missed_a_change_catches_up_alone(cluster):
     assert "retired" not in voter.read(CONF) + voter.read(AUTH)
 
 
-@pytest.mark.parametrize("edit, reason", [
-    (f"grep ^requirepass {CONF} >/etc/redis/extra && echo include /etc/redis/extra >>{CONF}", "included file"),
-    (f"mv {CONF} /etc/redis/extra && ln -s extra {CONF}", "symbolic link"),
-    (f"echo masteruser copy >>{CONF}", "ACL users"),
-    (f"echo masterauth different >>{CONF}", "different passwords"),
-    ("sed -i s/,map.*// /etc/haproxy/haproxy.cfg", "health checks"),
-], ids=lambda text: text[:20])
+@pytest.mark.parametrize(
+    "edit, reason",
+    [
+        (f"grep ^requirepass {CONF} >/etc/redis/extra && echo include /etc/redis/extra >>{CONF}", "included file"),
+        (f"mv {CONF} /etc/redis/extra && ln -s extra {CONF}", "symbolic link"),
+        (f"echo masteruser copy >>{CONF}", "ACL users"),
+        (f"echo masterauth different >>{CONF}", "different passwords"),
+        ("sed -i s/,map.*// /etc/haproxy/haproxy.cfg", "health checks"),
+    ],
+    ids=lambda text: text[:20],
+)
 def test_files_that_cannot_be_changed_completely_are_left_alone(cluster, edit, reason):
     node = cluster.node("n1")
     node.run(f"tar -cPf /run/files.tar {CONF} /etc/haproxy/haproxy.cfg && {edit}")

@@ -41,6 +41,7 @@ def assert_senders_unprivileged(cluster, name, address, payload, command=None):
         if command and (not running or running[-1].poll() is not None):
             running.append(node.popen(command, env={"SECRET": "of-root"}, stdin=subprocess.DEVNULL))
         return senders(node, address)
+
     try:
         with held(node, address, payload):
             found = cluster.wait(find, 30, f"{name} sends {payload} to {address}")
@@ -69,8 +70,12 @@ def test_endpoints_are_probed_without_privileges(tutorial):
 def test_the_user_of_redis_cannot_read_the_environment_of_root(tutorial):
     node = tutorial.node("n2")
     tutorial.redis("n1", "EVAL", "for i = 1, 300000 do redis.call('SET', i, i) end", "0")
-    reader = node.popen(["setpriv", f"--reuid={SERVER}", f"--regid={SERVER}", "--clear-groups", "python3", "-c",
-                         READ_ENVIRONMENTS], stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+    reader = node.popen(
+        ["setpriv", f"--reuid={SERVER}", f"--regid={SERVER}", "--clear-groups", "python3", "-c", READ_ENVIRONMENTS],
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+        text=True,
+    )
     try:
         reader.stdout.readline()
         node.run("redis-ha backup /var/backups/redis", env={"SECRET": "of-root"}, timeout=120)
@@ -92,5 +97,8 @@ def test_a_failure_of_redis_inspect_is_not_blamed_on_the_cluster(tutorial, signa
     tutorial.redis("n1", "ACL", "SETUSER", "app", "on")
     wait_degraded(tutorial, "replica-users-differ", "n2")
     tutorial.redis("n1", "ACL", "DELUSER", "app")
-    tutorial.wait(lambda: not any("T" in node.output("ps -C redis-inspect -o stat=") for node in tutorial.lab.nodes),
-                  30, "the stopped programs are replaced")
+    tutorial.wait(
+        lambda: not any("T" in node.output("ps -C redis-inspect -o stat=") for node in tutorial.lab.nodes),
+        30,
+        "the stopped programs are replaced",
+    )

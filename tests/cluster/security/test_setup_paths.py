@@ -27,15 +27,19 @@ def assert_refused(node, options, reason):
     assert reason in result.stderr and node.output("ls -A /tmp/try") == ""
 
 
-@pytest.mark.parametrize("name, preparation, reason", [
-    ("ha", "true", "/var/lib/redis-ha"),
-    ("sentinel", "true", "Sentinel"),
-    ("redis-server", "true", "log"),
-    ("roots", "mkdir /var/lib/redis-roots", "/var/lib/redis-roots"),
-    ("used", "install -d -o redis /var/lib/redis-used; touch /var/lib/redis-used/dump.rdb", "/var/lib/redis-used"),
-    ("linked", "ln -s /var/lib/redis /var/lib/redis-linked", "/var/lib/redis-linked"),
-    ("included", "echo 'maxmemory 1gb' >/etc/redis/included.conf", "/etc/redis/included.conf"),
-    ("fence-lab", "true", "ID fence-lab")])
+@pytest.mark.parametrize(
+    "name, preparation, reason",
+    [
+        ("ha", "true", "/var/lib/redis-ha"),
+        ("sentinel", "true", "Sentinel"),
+        ("redis-server", "true", "log"),
+        ("roots", "mkdir /var/lib/redis-roots", "/var/lib/redis-roots"),
+        ("used", "install -d -o redis /var/lib/redis-used; touch /var/lib/redis-used/dump.rdb", "/var/lib/redis-used"),
+        ("linked", "ln -s /var/lib/redis /var/lib/redis-linked", "/var/lib/redis-linked"),
+        ("included", "echo 'maxmemory 1gb' >/etc/redis/included.conf", "/etc/redis/included.conf"),
+        ("fence-lab", "true", "ID fence-lab"),
+    ],
+)
 def test_second_refuses_a_name_that_is_in_use(node, name, preparation, reason):
     node.run(preparation)
     assert_refused(node, f"--second {name}:6390", reason)
@@ -48,16 +52,25 @@ def test_the_steps_for_a_second_redis_can_be_repeated(node):
 
 
 def install_programs(node):
-    node.run(f"rm -rf /var/own; mkdir -p {BIN}; cp /usr/bin/redis-server {SERVER}; ln -s redis-server {BIN}/redis-sentinel")
+    node.run(
+        f"rm -rf /var/own; mkdir -p {BIN}; cp /usr/bin/redis-server {SERVER}; ln -s redis-server {BIN}/redis-sentinel"
+    )
 
 
-@pytest.mark.parametrize("fault, component", [
-    (f"chown nobody {SERVER}", SERVER),
-    (f"chmod g+w {SERVER}", SERVER),
-    ("chmod 777 /var/own", "/var/own"),
-    (f"chown nobody {BIN}", BIN),
-    (f"install -d -o nobody /var/own/real; mv {SERVER} /var/own/real; ln -s ../real/redis-server {BIN}", "/var/own/real"),
-    (f"chown -h nobody {BIN}/redis-sentinel", f"{BIN}/redis-sentinel")])
+@pytest.mark.parametrize(
+    "fault, component",
+    [
+        (f"chown nobody {SERVER}", SERVER),
+        (f"chmod g+w {SERVER}", SERVER),
+        ("chmod 777 /var/own", "/var/own"),
+        (f"chown nobody {BIN}", BIN),
+        (
+            f"install -d -o nobody /var/own/real; mv {SERVER} /var/own/real; ln -s ../real/redis-server {BIN}",
+            "/var/own/real",
+        ),
+        (f"chown -h nobody {BIN}/redis-sentinel", f"{BIN}/redis-sentinel"),
+    ],
+)
 def test_binary_must_be_controlled_by_root(node, fault, component):
     """The fault may also be on another node, where only install.sh can see it."""
     options = f"--second other:6391 --sentinel --binary {SERVER}"

@@ -36,8 +36,11 @@ def encrypted(pytestconfig):
 def wait_converged(cluster, primary):
     """Waits until all services are healthy, and no Sentinel still lists a peer with its non-TLS port."""
     cluster.wait_sentinels_report(primary)
-    cluster.wait(lambda: set(cluster.sentinel_master_field("num-other-sentinels").values()) == {"2"}, 60,
-                 "every Sentinel has two peers")
+    cluster.wait(
+        lambda: set(cluster.sentinel_master_field("num-other-sentinels").values()) == {"2"},
+        60,
+        "every Sentinel has two peers",
+    )
     cluster.wait_attributes("redis-status", {**dict.fromkeys(NODES, "replica"), primary: "primary"})
     cluster.wait_attributes("sentinel-status", dict.fromkeys(NODES, "ok"), 60)
     cluster.wait_attributes("haproxy-status", dict.fromkeys(NODES, "up"), 60)
@@ -50,8 +53,9 @@ def test_endpoint_probes_use_tls(encrypted):
     # TCP's handshake passes and that of TLS does not, so the address stays here.
     encrypted.node(vip_node).run("nft -f -", input=DROP_ADDRESS.format(f"{address} tcp flags psh"))
     try:
-        wait_status_contains(encrypted, primary, "DOWN Clients cannot write", f"{address} is unreachable",
-                             "Finding endpoint-unreachable")
+        wait_status_contains(
+            encrypted, primary, "DOWN Clients cannot write", f"{address} is unreachable", "Finding endpoint-unreachable"
+        )
     finally:
         encrypted.node(vip_node).run("nft delete table ip shut")
 
@@ -59,15 +63,21 @@ def test_endpoint_probes_use_tls(encrypted):
 def test_endpoint_probes_speak_tls_without_privileges(encrypted):
     node, address = encrypted.node(next(name for name in NODES if name != encrypted.vip_node())), encrypted.example.vip
     with held(node, address, CLIENT_HELLO):
-        found = encrypted.wait(lambda: node.run("timeout 0.5 redis-ha", check=False) and senders(node, address), 30,
-                               "a probe starts its handshake")
+        found = encrypted.wait(
+            lambda: node.run("timeout 0.5 redis-ha", check=False) and senders(node, address),
+            30,
+            "a probe starts its handshake",
+        )
     for process in found:
         assert_unprivileged(process)
 
 
 def test_servers_are_compared_over_tls(encrypted):
-    encrypted.wait(lambda: output_of(encrypted, "n1", "redis-ha --json").count('"differences": 0') == 2, 30,
-                   "both replicas match the primary")
+    encrypted.wait(
+        lambda: output_of(encrypted, "n1", "redis-ha --json").count('"differences": 0') == 2,
+        30,
+        "both replicas match the primary",
+    )
     assert "Done." in encrypted.node("n1").run("redis-ha sync", timeout=60).stdout
 
 
@@ -90,14 +100,22 @@ def test_failover_switchover_and_certificate_renewal(encrypted):
         old_serials = encrypted.served_serials("n2")
         encrypted.run_section(["n1"], CREATE, which=RENEW)
         encrypted.node("n2").write(f"{TLS_DIR}/redis.crt", encrypted.node("n1").read(f"{TLS_DIR}/redis.crt"))
-        encrypted.wait(lambda: "redis.crt.key: key values mismatch" in output_of(encrypted, "n3", "redis-ha check"), 60,
-                       "the certificate without its key is reported")
+        encrypted.wait(
+            lambda: "redis.crt.key: key values mismatch" in output_of(encrypted, "n3", "redis-ha check"),
+            60,
+            "the certificate without its key is reported",
+        )
         assert encrypted.served_serials("n2") == old_serials
         encrypted.share_certificates()
         serial = encrypted.node("n1").run(f"openssl x509 -noout -serial -in {TLS_DIR}/redis.crt").stdout
         encrypted.wait(lambda: encrypted.all_serve_serial(serial), 60, "all servers present the new certificate")
-        encrypted.wait(lambda: all(set(encrypted.processes(*key)) - set(pids) for key, pids in before.items()
-                                   if key[1] == "haproxy"), 60, "every HAProxy has a new worker")
+        encrypted.wait(
+            lambda: all(
+                set(encrypted.processes(*key)) - set(pids) for key, pids in before.items() if key[1] == "haproxy"
+            ),
+            60,
+            "every HAProxy has a new worker",
+        )
         encrypted.cleanup()
         assert encrypted.wait_healthy() == third
         wait_converged(encrypted, third)

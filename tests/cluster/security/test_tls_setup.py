@@ -21,9 +21,16 @@ from documents import commands
 GUIDE = "docs/how-to/tls.md"
 (SETUP,) = commands(GUIDE, "Set up a new cluster")
 GIVEN = "/tmp/given"
-REASONS = {"missing intermediate": "unable to get local issuer", "wrong key": "key values mismatch",
-           "server only": "fails as a client", "client only": "fails as a server", "expired": "has expired",
-           "not yet valid": "not yet valid", "another CA": "unable to get local issuer", "truncated": "redis.crt"}
+REASONS = {
+    "missing intermediate": "unable to get local issuer",
+    "wrong key": "key values mismatch",
+    "server only": "fails as a client",
+    "client only": "fails as a server",
+    "expired": "has expired",
+    "not yet valid": "not yet valid",
+    "another CA": "unable to get local issuer",
+    "truncated": "redis.crt",
+}
 
 
 def give(node, files):
@@ -46,8 +53,9 @@ def openssl(*args, text=None):
 
 
 def wait_ok(lab):
-    return lab.wait(lambda: (status := report(lab, "n1"))["state"] == "ok" and status["primary"], 180,
-                    "the state is OK", every=0.5)
+    return lab.wait(
+        lambda: (status := report(lab, "n1"))["state"] == "ok" and status["primary"], 180, "the state is OK", every=0.5
+    )
 
 
 def test_files_are_found_and_tested(pytestconfig, tmp_path):
@@ -56,12 +64,17 @@ def test_files_are_found_and_tested(pytestconfig, tmp_path):
     good = {"ca.crt": ca, "ca.key": ca_key, "redis.crt": chain, "redis.key": key}
     other_chain, other_key = renewal(authority)
     bad = [(dict(zip(("redis.crt", "redis.key"), renewal(authority, fault))), REASONS[fault]) for fault in FAULTS] + [
-        ({"ca.crt": None}, "no CA certificate"), ({"redis.crt": None}, "no certificate"),
-        ({"redis.key": None}, "no private key"), ({"redis.key": chain}, "PEM"), ({"ca.crt": ""}, "PEM"),
-        ({"redis.crt": "text"}, "PEM"), ({"redis.crt": chain + key}, "contains a private key"),
+        ({"ca.crt": None}, "no CA certificate"),
+        ({"redis.crt": None}, "no certificate"),
+        ({"redis.key": None}, "no private key"),
+        ({"redis.key": chain}, "PEM"),
+        ({"ca.crt": ""}, "PEM"),
+        ({"redis.crt": "text"}, "PEM"),
+        ({"redis.crt": chain + key}, "contains a private key"),
         ({"redis.key": openssl("pkey", "-aes256", "-passout", "pass:secret", text=key)}, "encrypted"),
         ({"redis.key": openssl("genpkey", "-algorithm", "RSA")}, "redis.key"),
-        ({"redis.crt.key": other_key}, "either")]
+        ({"redis.crt.key": other_key}, "either"),
+    ]
     with new_lab(pytestconfig, "tls-files", nodes=1) as lab:
         node = lab.node("n1")
         for changes, reason in bad:
@@ -69,17 +82,32 @@ def test_files_are_found_and_tested(pytestconfig, tmp_path):
             assert reason in refusal(node), changes.keys()
         assert "No such file" in refusal(node, "--tls /tmp/missing")
         give(node, good)
-        node.run(f"cd {GIVEN} && mv redis.key /tmp/roots.key && ln -s /tmp/roots.key redis.key && chown -h nobody redis.key")
+        node.run(
+            f"cd {GIVEN} && mv redis.key /tmp/roots.key && ln -s /tmp/roots.key redis.key && chown -h nobody redis.key"
+        )
         assert "Permission denied" in refusal(node)
 
-        for files in (good, {"ca.crt": ca, "tls.crt": chain, "tls.key": key},
-                      {"ca.pem": ca, "ca-key.pem": ca_key, "valkey.pem": chain, "valkey-key.pem": key},
-                      {"rootCA.pem": ca, "server.crt": chain, "server.key": key, "client.crt": other_chain, "client.key": other_key},
-                      {**good, "redis.crt.key": key, "server.crt": other_chain, "server.key": other_key}):
+        for files in (
+            good,
+            {"ca.crt": ca, "tls.crt": chain, "tls.key": key},
+            {"ca.pem": ca, "ca-key.pem": ca_key, "valkey.pem": chain, "valkey-key.pem": key},
+            {
+                "rootCA.pem": ca,
+                "server.crt": chain,
+                "server.key": key,
+                "client.crt": other_chain,
+                "client.key": other_key,
+            },
+            {**good, "redis.crt.key": key, "server.crt": other_chain, "server.key": other_key},
+        ):
             give(node, files)
             result = node.run(f"cd /tmp/try && redis-ha setup --tls {GIVEN}")
             assert key.splitlines()[1] not in result.stdout + result.stderr
-            assert [node.read(f"/tmp/try/files/{name}") for name in ("ca.crt", "redis.crt", "redis.crt.key")] == [ca, chain, key]
+            assert [node.read(f"/tmp/try/files/{name}") for name in ("ca.crt", "redis.crt", "redis.crt.key")] == [
+                ca,
+                chain,
+                key,
+            ]
             assert node.output("find /tmp/try/files -perm /077") == ""
 
         run_setup(lab, "redis-ha setup >redis.sh")
@@ -107,7 +135,12 @@ def test_profile_uses_only_tls(pytestconfig, tmp_path, options):
             assert node.output(f"stat -c '%U:%G %a' {TLS_DIR}/redis.crt.key") == "root:redis 640"
             assert node.name == "n1" or "ca.key" not in node.output(["ls", TLS_DIR])
             for port in ("6379", "26379"):
-                assert lab.client.run(["timeout", "10", "redis-cli", "-h", node.address, "-p", port, "PING"], check=False).stdout == ""
+                assert (
+                    lab.client.run(
+                        ["timeout", "10", "redis-cli", "-h", node.address, "-p", port, "PING"], check=False
+                    ).stdout
+                    == ""
+                )
         wait_all_probes_succeeded(cluster)
         assert [found for found in report(lab, "n1", "check")["findings"] if found["severity"] == "error"] == []
         old = cluster.promoted()

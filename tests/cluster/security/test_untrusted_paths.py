@@ -79,8 +79,11 @@ def test_install_sh_replaces_a_link(tutorial, target):
 
 @pytest.mark.parametrize("document, heading", DOCUMENTED)
 def test_documented_edits_of_redis_conf_follow_no_link(tutorial, document, heading):
-    edits = [command for command in commands(document, heading)
-             if re.search(r"redis\.conf|append-config|\$config", command) and "ssh" not in command]
+    edits = [
+        command
+        for command in commands(document, heading)
+        if re.search(r"redis\.conf|append-config|\$config", command) and "ssh" not in command
+    ]
     assert edits
     for command in edits:
         link_as_redis(tutorial, CONF, SECRET)
@@ -103,8 +106,17 @@ def test_no_verb_reads_what_redis_conf_names(tutorial, setting):
     link_as_redis(tutorial, path, ROOT_ONLY_DIR if setting == "dir" else SECRET)
     if setting:
         tutorial.node("n1").write(CONF, f"{tutorial.conf}\n{setting} {path}\n", 0o640, "root:redis")
-    for verb in ("status --all", "status --json", "check --all", "history", "metrics", "switchover --dry-run",
-                 "node-info", "restart n1 --run true", "setup --second other:6391"):
+    for verb in (
+        "status --all",
+        "status --json",
+        "check --all",
+        "history",
+        "metrics",
+        "switchover --dry-run",
+        "node-info",
+        "restart n1 --run true",
+        "setup --second other:6391",
+    ):
         result = tutorial.shell("n1", f"cd {SETUP_DIR} && redis-ha {verb}", check=False)
         assert "of-root" not in result.stdout + result.stderr
     assert_untouched(tutorial)

@@ -15,8 +15,9 @@ def replace_feed(cluster, name, signal):
     """Signals sentinel-feed, and waits until the agent's next monitor has started a new one."""
     old = cluster.processes(name, "sentinel-feed")
     cluster.signal(name, "sentinel-feed", signal)
-    cluster.wait(lambda: cluster.processes(name, "sentinel-feed") not in ([], old), 30,
-                 f"a new sentinel-feed runs on {name}")
+    cluster.wait(
+        lambda: cluster.processes(name, "sentinel-feed") not in ([], old), 30, f"a new sentinel-feed runs on {name}"
+    )
 
 
 def feed_killed(cluster, name):
@@ -60,12 +61,18 @@ def test_client_cannot_announce_another_primary_to_the_sentinels(cluster):
     A Sentinel that believed it would send all clients, and that password, to the announced address.
     """
     primary = cluster.wait_healthy()
-    epoch = 2 ** 62
+    epoch = 2**62
     for node in cluster.lab.nodes:
-        cluster.wait(lambda node=node: cluster.redis(node.name, "CLIENT", "LIST", "TYPE", "pubsub").count("name=sentinel-") == 3,
-                     30, f"all Sentinels have discovered {node.name}")
-        hello = ("PUBLISH", "__sentinel__:hello",
-                 f"{node.address},26379,{'a' * 40},{epoch},mymaster,{cluster.lab.client.address},6379,{epoch}")
+        cluster.wait(
+            lambda node=node: cluster.redis(node.name, "CLIENT", "LIST", "TYPE", "pubsub").count("name=sentinel-") == 3,
+            30,
+            f"all Sentinels have discovered {node.name}",
+        )
+        hello = (
+            "PUBLISH",
+            "__sentinel__:hello",
+            f"{node.address},26379,{'a' * 40},{epoch},mymaster,{cluster.lab.client.address},6379,{epoch}",
+        )
         assert cluster.redis(node.name, *hello) == "3", "all Sentinels are subscribed"
         for user in ("default", "redis-ha", "redis-ha-sentinels"):
             command = ["redis-cli", "-h", node.address, "-p", "26379", "--user", user, *hello]

@@ -12,11 +12,14 @@ ARGUMENTS = {"SET": "mymaster quorum 1", "CONFIG": "SET announce-port 1", "MONIT
 def test_sentinel_answers_or_rejects_each_command_as_documented(cluster):
     primary = cluster.wait_healthy()
     cluster.wait_sentinels_report(primary)
-    rows = re.findall(r"^\| (`SENTINEL .*?) \| (Yes|No)", (TOP / "docs/how-to/migrate-from-sentinel.md").read_text(), re.M)
+    rows = re.findall(
+        r"^\| (`SENTINEL .*?) \| (Yes|No)", (TOP / "docs/how-to/migrate-from-sentinel.md").read_text(), re.M
+    )
     assert rows
     for cell, works in rows:
         for name in re.findall(r"`SENTINEL (\S+)`", cell):
             reply = cluster.lab.client.output(
-                f"redis-cli -h {cluster.node('n1').address} -p {SENTINEL} SENTINEL {name} {ARGUMENTS.get(name, 'mymaster')}")
+                f"redis-cli -h {cluster.node('n1').address} -p {SENTINEL} SENTINEL {name} {ARGUMENTS.get(name, 'mymaster')}"
+            )
             assert not reply.startswith("ERR") and reply.startswith("NOPERM") == (works == "No"), (name, reply)
     assert cluster.wait_healthy() == primary

@@ -3,8 +3,15 @@
 
 from cluster.helpers.example import REDIS, SENTINEL
 from cluster.helpers.findings import wait_finding
-from cluster.helpers.sentinels import (FINDING, NODES, apply_remedy, as_agent, identity,
-                                       verify_ignored_hellos_are_reported, wait_in_sync)
+from cluster.helpers.sentinels import (
+    FINDING,
+    NODES,
+    apply_remedy,
+    as_agent,
+    identity,
+    verify_ignored_hellos_are_reported,
+    wait_in_sync,
+)
 
 
 def test_a_sentinel_that_would_ignore_the_next_promotion(cluster):
@@ -15,7 +22,13 @@ def test_sentinels_with_a_higher_epoch_before_and_after_they_miss_a_promotion(cl
     wait_in_sync(cluster)
     old = cluster.wait_healthy()
     sender = f"{cluster.node('n2').address},{SENTINEL},{identity(cluster, 'n2')[0]}"
-    as_agent(cluster, "n1", "PUBLISH", "__sentinel__:hello", f"{sender},0,mymaster,{cluster.node(old).address},{REDIS},{2 ** 62}")
+    as_agent(
+        cluster,
+        "n1",
+        "PUBLISH",
+        "__sentinel__:hello",
+        f"{sender},0,mymaster,{cluster.node(old).address},{REDIS},{2 ** 62}",
+    )
     for name in NODES:
         wait_finding(cluster, "n1", FINDING, "check", on=name)
 

@@ -17,8 +17,10 @@ def test_a_burst_disconnects_nobody(cluster, report_figure, megabytes, clients):
         bystander.wait_writes_after(0, 30)
         began = time.monotonic()
         errors = burst(cluster, megabytes, clients)
-        report_figure(f"{megabytes} MB from {clients} clients took {time.monotonic() - began:.0f} s; {len(errors)} failed,"
-                      f" and a bystander waited {downtime(bystander):.2f} s")
+        report_figure(
+            f"{megabytes} MB from {clients} clients took {time.monotonic() - began:.0f} s; {len(errors)} failed,"
+            f" and a bystander waited {downtime(bystander):.2f} s"
+        )
         assert (errors, idle.report()["closed"], bystander.verdict.errors["plain"]) == ([], 0, {})
     assert (full_syncs(cluster), cluster.promoted()) == (syncs, primary)
     cluster.via_vip("FLUSHALL")
@@ -28,6 +30,6 @@ def test_a_burst_disconnects_nobody(cluster, report_figure, megabytes, clients):
 def test_a_request_that_is_larger_than_the_window_passes(cluster, observed, report_figure, command):
     with slow_fsync(cluster.lab, 10), connect(cluster) as connection:
         began = time.monotonic()
-        connection.call(*command, "x" * 30 * 10 ** 6)
+        connection.call(*command, "x" * 30 * 10**6)
         report_figure(f"{command[0]} with 30 MB took {time.monotonic() - began:.1f} s")
         connection.call("DEL", "large")

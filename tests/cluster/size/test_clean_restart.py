@@ -19,7 +19,7 @@ WRITES = 40
 
 @pytest.fixture
 def filled(cluster, pytestconfig):
-    fill(cluster, cluster.promoted(), pytestconfig.getoption("--megabytes") * 10 ** 6 // VALUE_BYTES)
+    fill(cluster, cluster.promoted(), pytestconfig.getoption("--megabytes") * 10**6 // VALUE_BYTES)
     if cluster.profile != "durable":  # `redis-ha restart` refuses a large dataset whose save has never been timed.
         for name in cluster.names:
             save_in_background(cluster, name)
@@ -89,8 +89,11 @@ def test_a_stop_of_all_servers_needs_no_full_sync(cluster):
     assert full_syncs(cluster) == syncs
 
 
-@pytest.mark.parametrize("change", [lambda path: overwrite(path, zero_middle(path.read_bytes())), lambda path: path.unlink()],
-                         ids=["damaged", "missing"])
+@pytest.mark.parametrize(
+    "change",
+    [lambda path: overwrite(path, zero_middle(path.read_bytes())), lambda path: path.unlink()],
+    ids=["damaged", "missing"],
+)
 def test_the_aof_is_loaded_if_the_snapshot_has_changed(cluster, change):
     ledger, name = Ledger(cluster), cluster.replicas()[0]
     ledger.write(WRITES)
@@ -103,7 +106,7 @@ def test_the_aof_is_loaded_if_the_snapshot_has_changed(cluster, change):
 
 def test_a_stop_waits_for_a_long_save(cluster):
     name, syncs = cluster.replicas()[0], full_syncs(cluster)
-    cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", str(25 * 10 ** 6 // int(cluster.redis(name, "DBSIZE"))))
+    cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", str(25 * 10**6 // int(cluster.redis(name, "DBSIZE"))))
     stop(cluster, name)
     cluster.pcs("node", "unstandby", name)
     cluster.wait_healthy()
@@ -113,7 +116,7 @@ def test_a_stop_waits_for_a_long_save(cluster):
 def test_a_save_that_does_not_fit_the_stop_timeout_is_abandoned(cluster):
     name = cluster.replicas()[0]
     cluster.pcs("resource", "update", "redis", "op", "stop", "timeout=10s")
-    cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", str(60 * 10 ** 6))
+    cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", str(60 * 10**6))
     stop(cluster, name)
     assert "ended=saved" in cluster.node(name).read("/var/lib/redis-ha/redis/redis/data")
     cluster.pcs("node", "unstandby", name)
@@ -123,10 +126,12 @@ def test_a_save_that_does_not_fit_the_stop_timeout_is_abandoned(cluster):
 def test_a_save_gives_way_to_the_recovery_of_a_crashed_server(cluster, observed, report_figure, stopped, crashed):
     names = [cluster.promoted(), *cluster.replicas()]
     name = names[stopped]
-    cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", str(60 * 10 ** 6))
+    cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", str(60 * 10**6))
     saving(cluster, name)
     if stopped == 0:
-        names[0] = cluster.wait(lambda: [other for other in names[1:] if cluster.info(other)["role"] == "master"], 30, "a successor")[0]
+        names[0] = cluster.wait(
+            lambda: [other for other in names[1:] if cluster.info(other)["role"] == "master"], 30, "a successor"
+        )[0]
     cluster.kill_redis(names[crashed])
     observed.wait_writes_after(time.monotonic() + 1, 45)  # The save would go on for 90 s.
     report_figure(f"a crash during the save of a stop: {downtime(observed):.2f} s")
@@ -138,7 +143,7 @@ def test_a_power_failure_at_any_point_of_a_restart_loses_nothing(cluster, pytest
     ledger = Ledger(cluster)
     cluster.pcs("property", "set", "stonith-action=off")
     cluster.discard_after_test()
-    fill(cluster, cluster.promoted(), max(200, pytestconfig.getoption("--megabytes")) * 10 ** 6 // VALUE_BYTES)
+    fill(cluster, cluster.promoted(), max(200, pytestconfig.getoption("--megabytes")) * 10**6 // VALUE_BYTES)
     for reach in (saving, stop, loading, rewriting, rewritten):
         wait_ok(cluster)
         primary, name = cluster.promoted(), cluster.replicas()[0]
@@ -166,7 +171,9 @@ def test_a_crash_or_another_stop_before_the_aof_is_rewritten_loses_nothing(clust
         cluster.kill_redis(name)
         wait_persistence(cluster, name, "loading")
         assert cluster.redis(name, "CONFIG", "GET", "appendonly").split()[1] == "yes"
-        cluster.wait(lambda: "% of" in wait_finding(cluster, name, "replica-syncing")["text"], 30, "the progress is shown")
+        cluster.wait(
+            lambda: "% of" in wait_finding(cluster, name, "replica-syncing")["text"], 30, "the progress is shown"
+        )
         cluster.wait_healthy()
     ledger.verify()
     assert not kept(cluster)

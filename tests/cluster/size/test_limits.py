@@ -9,7 +9,16 @@ from threading import Event
 import pytest
 
 from cluster.helpers.findings import finding_ids, wait_finding
-from cluster.helpers.load import VALUE_BYTES, connect, crowd, downtime, emulate_large_dataset, fail_counts, full_syncs, write_keys
+from cluster.helpers.load import (
+    VALUE_BYTES,
+    connect,
+    crowd,
+    downtime,
+    emulate_large_dataset,
+    fail_counts,
+    full_syncs,
+    write_keys,
+)
 from cluster.helpers.topologies import wait_ok
 from lua import busy_loop
 from observer import Crowd
@@ -25,7 +34,7 @@ def writing(cluster, megabytes_per_second):
         due = time.monotonic()
         with connect(cluster) as connection:
             while not done.wait(max(0, due - time.monotonic())):
-                write_keys(connection, "stream", range(round(megabytes_per_second * 10 ** 6 * STEP_S / VALUE_BYTES)))
+                write_keys(connection, "stream", range(round(megabytes_per_second * 10**6 * STEP_S / VALUE_BYTES)))
                 due += STEP_S
 
     with ThreadPoolExecutor() as pool:
@@ -47,13 +56,16 @@ def test_nine_thousand_clients_follow_the_primary(cluster, report_figure, fault)
             cluster.kill_redis(primary)
         else:
             cluster.node(primary).run("redis-ha switchover")
-        cluster.wait(lambda: clients.report()["closed"] >= 9000 and clients.is_served(), 60, "all clients are back", every=0.3)
+        cluster.wait(
+            lambda: clients.report()["closed"] >= 9000 and clients.is_served(), 60, "all clients are back", every=0.3
+        )
         report_figure(f"{cluster.profile}, {fault} beside 9,000 clients: {downtime(observer):.2f} s")
         assert cluster.wait_healthy() != primary
 
 
 def test_clients_that_connect_at_once_fit_into_the_listen_queue(cluster):
     """HAProxy gives up on a dropped connection attempt before TCP repeats it."""
+
     def overflows():
         return cluster.node(cluster.promoted()).output("nstat -asz TcpExtListenOverflows").split()[-2]
 
@@ -69,8 +81,12 @@ def test_clients_that_connect_at_once_fit_into_the_listen_queue(cluster):
 def test_a_client_beyond_the_limit_is_refused_and_the_cluster_keeps_its_connections(cluster, report_figure, maxclients):
     primary, holder = cluster.promoted(), cluster.vip_node()
     cluster.redis(primary, "CONFIG", "SET", "maxclients", str(maxclients))
-    cluster.wait(lambda: f",{maxclients - 100}," in cluster.haproxy_command(holder, "show stat"), 30, "HAProxy has the limit")
-    with Crowd(cluster.lab.client, (cluster.address, cluster.writes_port), cluster.example.password_file, maxclients) as clients:
+    cluster.wait(
+        lambda: f",{maxclients - 100}," in cluster.haproxy_command(holder, "show stat"), 30, "HAProxy has the limit"
+    )
+    with Crowd(
+        cluster.lab.client, (cluster.address, cluster.writes_port), cluster.example.password_file, maxclients
+    ) as clients:
         wait_finding(cluster, primary, "haproxy-maxconn-reached")
         with pytest.raises(ConnectionError):
             connect(cluster, answer_within=30)
@@ -91,8 +107,10 @@ def test_a_full_sync_completes_under_heavy_writes(cluster):
     with writing(cluster, 12):
         cluster.kill_redis(replica)
         cluster.wait(lambda: full_syncs(cluster) > syncs, 90, "a full sync begins", every=1)
-        offset = cluster.offset(primary) + 10 ** 8
-        cluster.wait(lambda: cluster.offset(replica) > offset or full_syncs(cluster) > syncs + 1, 90, "it ends", every=1)
+        offset = cluster.offset(primary) + 10**8
+        cluster.wait(
+            lambda: cluster.offset(replica) > offset or full_syncs(cluster) > syncs + 1, 90, "it ends", every=1
+        )
         assert full_syncs(cluster) == syncs + 1
         assert "sync-buffer-too-small" not in finding_ids(cluster, primary, "check")
         cluster.redis(replica, "CONFIG", "SET", "client-output-buffer-limit", "replica 100mb 0 0")

@@ -28,8 +28,12 @@ def file_systems_frozen(cluster, names):
 
 
 def demotions(cluster, names):
-    return sum((cluster.node(name).log_dir / "pacemaker/pacemaker.log").read_text().count(f"demote operation for redis on {name}:")
-               for name in names)
+    return sum(
+        (cluster.node(name).log_dir / "pacemaker/pacemaker.log")
+        .read_text()
+        .count(f"demote operation for redis on {name}:")
+        for name in names
+    )
 
 
 @contextmanager

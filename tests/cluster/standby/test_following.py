@@ -12,8 +12,17 @@ from cluster.helpers.load import connect, fail_counts, full_syncs
 from cluster.helpers.modules import build_module
 from cluster.helpers.passwords import NEW_PASSWORD
 from cluster.helpers.setup_cluster import DATA, cluster_from_setup
-from cluster.helpers.standby import (AUTH_FILE, OLD_PASSWORD, READ_PORT, PlainServer, follow, run, share_password, wait_state,
-                                     wait_value)
+from cluster.helpers.standby import (
+    AUTH_FILE,
+    OLD_PASSWORD,
+    READ_PORT,
+    PlainServer,
+    follow,
+    run,
+    share_password,
+    wait_state,
+    wait_value,
+)
 from cluster.helpers.tls import FILES, convert_to_tls
 
 TAKE_OVER = "redis-ha take-over --yes"
@@ -39,7 +48,9 @@ def test_a_standby_is_monitored_and_maintained(standby, old):
         assert wait_state(standby, "standby", name)["upstream"] == old.address
     assert run(standby, "redis-ha").startswith(f"STANDBY   Standby of {old.address}, lag 0 s.")
     assert not [each for each in report(standby, "n1", "check")["findings"] if each["severity"] == "error"]
-    assert [metric(standby, f"redis_ha_{name}") for name in ("state", "standby", "upstream_links", "upstream_lag_seconds")] == [0, 1, 3, 0]
+    assert [
+        metric(standby, f"redis_ha_{name}") for name in ("state", "standby", "upstream_links", "upstream_lag_seconds")
+    ] == [0, 1, 3, 0]
     assert standby.via_vip("GET", "origin", port=READ_PORT) == "upstream"
     with pytest.raises(ConnectionError):  # A connection that is held would time out instead.
         connect(standby, answer_within=10)
@@ -57,7 +68,9 @@ def test_a_standby_is_monitored_and_maintained(standby, old):
 @pytest.mark.topologies("balancer")
 def test_a_standby_is_not_ready(cluster, tmp_path):
     def codes():
-        request = "exec 3<>/dev/tcp/127.0.0.1/%d; printf 'GET /ready HTTP/1.0\\r\\n\\r\\n' >&3; head -n 1 <&3" % READY_PORT
+        request = (
+            "exec 3<>/dev/tcp/127.0.0.1/%d; printf 'GET /ready HTTP/1.0\\r\\n\\r\\n' >&3; head -n 1 <&3" % READY_PORT
+        )
         return {node.output(["bash", "-c", request]).split()[1] for node in cluster.lab.nodes}
 
     share_password(cluster, OLD_PASSWORD)
@@ -77,8 +90,12 @@ def test_an_unsuitable_upstream_gets_one_error(cluster, old, tmp_path):
     assert_refused(cluster, old.address, "WRONGPASS")
     assert_refused(cluster, f"{cluster.address}:6380", "itself")
     share_password(cluster, OLD_PASSWORD)
-    for options, cause in ((("--rename-command", "PSYNC", ""), "restore"), (("--loadmodule", build_module(tmp_path)), "module"),
-                           (("--replicaof", "127.0.0.1", 1), "without a link"), (("--cluster-enabled", "yes"), "Redis Cluster")):
+    for options, cause in (
+        (("--rename-command", "PSYNC", ""), "restore"),
+        (("--loadmodule", build_module(tmp_path)), "module"),
+        (("--replicaof", "127.0.0.1", 1), "without a link"),
+        (("--cluster-enabled", "yes"), "Redis Cluster"),
+    ):
         with PlainServer(cluster.lab, tmp_path, *options, port=7000) as other:
             assert_refused(cluster, other.address, cause)
     with PlainServer(cluster.lab, tmp_path, "--databases", 32, port=7000) as other:
@@ -105,8 +122,11 @@ def test_tls_must_match(pytestconfig, tmp_path):
     with cluster_from_setup(pytestconfig, "tls") as plain:
         cluster = convert_to_tls(plain)
         share_password(cluster, OLD_PASSWORD)
-        files = [part for option, name in zip(("ca-cert", "cert", "key"), FILES)
-                 for part in (f"--tls-{option}-file", cluster.certificates / name)]
+        files = [
+            part
+            for option, name in zip(("ca-cert", "cert", "key"), FILES)
+            for part in (f"--tls-{option}-file", cluster.certificates / name)
+        ]
         with PlainServer(cluster.lab, tmp_path, "--tls-port", 7000, *files) as old:
             old.call("SET", "origin", "upstream")
             assert "TLS" in follow(cluster, old.address, code=1)
@@ -188,7 +208,11 @@ def test_a_server_without_the_data_does_not_accept_an_emptied_upstream(cluster, 
     if has_missed_follow:
         standby.pcs("node", "standby", "n3", "--wait")
     follow(standby, old.address)
-    standby.wait(lambda: len(set(standby.attributes("redis-epoch").values())) == 1 + has_missed_follow, 30, "the CIB has the epoch")
+    standby.wait(
+        lambda: len(set(standby.attributes("redis-epoch").values())) == 1 + has_missed_follow,
+        30,
+        "the CIB has the epoch",
+    )
     standby.pcs("node", "standby", "--all", "--wait")
     old.restart()
     if not has_missed_follow:
@@ -236,7 +260,9 @@ def test_a_lag_is_reported_and_stops_no_writes(standby, old):
 
 def test_an_upstream_that_would_accept_writes_again_is_refused(standby, old, tmp_path):
     config = tmp_path / "sentinel.conf"
-    config.write_text(f'sentinel monitor mymaster {standby.lab.client.address} 6379 1\nsentinel auth-pass mymaster "{OLD_PASSWORD}"\n')
+    config.write_text(
+        f'sentinel monitor mymaster {standby.lab.client.address} 6379 1\nsentinel auth-pass mymaster "{OLD_PASSWORD}"\n'
+    )
     with standby.lab.client.popen(["redis-sentinel", str(config)], stdout=subprocess.DEVNULL) as sentinel:
         try:
             standby.wait(lambda: old.call("PUBSUB", "CHANNELS"), 30, "Sentinel has connected")

@@ -11,8 +11,18 @@ from cluster.helpers.load import BATCH, VALUE_BYTES, write_keys
 from cluster.helpers.other_servers import PREFIX, copy_server
 from cluster.helpers.setup_cluster import DATA
 from cluster.helpers.site_outage import boot, power_failure
-from cluster.helpers.standby import (AUTH_FILE, OLD_PASSWORD, PlainServer, Writers, follow, kill_after, kill_at_cib, run,
-                                     wait_state, wait_value)
+from cluster.helpers.standby import (
+    AUTH_FILE,
+    OLD_PASSWORD,
+    PlainServer,
+    Writers,
+    follow,
+    kill_after,
+    kill_at_cib,
+    run,
+    wait_state,
+    wait_value,
+)
 from documents import commands, sample_output
 
 RUNBOOK = "docs/runbooks/move-in.md"
@@ -22,13 +32,17 @@ both_profiles = pytest.mark.profiles("fast", "durable")
 
 def run_section(cluster, heading, answer=""):
     lines = "\n".join([f"set -e; export REDISCLI_AUTH='{OLD_PASSWORD}'", *commands(RUNBOOK, heading)])
-    return run(cluster, lines.replace("198.51.100.11", cluster.lab.client.address).replace("192.0.2.10", cluster.address), answer)
+    return run(
+        cluster,
+        lines.replace("198.51.100.11", cluster.lab.client.address).replace("192.0.2.10", cluster.address),
+        answer,
+    )
 
 
 @pytest.mark.release
 @both_profiles
 def test_the_runbook_moves_in_and_back(cluster, old, pytestconfig, report_figure):
-    keys = pytestconfig.getoption("--megabytes") * 10 ** 6 // VALUE_BYTES
+    keys = pytestconfig.getoption("--megabytes") * 10**6 // VALUE_BYTES
     with old.connect() as connection:
         for first in range(0, keys, BATCH):
             write_keys(connection, "data", range(first, first + BATCH))
@@ -66,7 +80,14 @@ def test_another_server_moves_in_from_this_one(cluster, old, pytestconfig, repor
     for node in cluster.lab.nodes:
         copy_server(node, servers[0])
     cluster.pcs("resource", "disable", "redis-clone", "--wait")
-    cluster.pcs("resource", "update", "redis", f"binary={PREFIX}/bin/{servers[0].name}", "user=redis", "config=/etc/redis/redis.conf")
+    cluster.pcs(
+        "resource",
+        "update",
+        "redis",
+        f"binary={PREFIX}/bin/{servers[0].name}",
+        "user=redis",
+        "config=/etc/redis/redis.conf",
+    )
     cluster.pcs("resource", "enable", "redis-clone", "--wait")
     version = cluster.info(cluster.wait_healthy(), "server")["valkey_version"]
     follow(cluster, old.address)
@@ -122,7 +143,9 @@ def test_a_killed_verb_is_completed_by_running_it_again(cluster, old, point):
 
 def test_a_stalled_takeover_does_not_undo_that_of_another_node(standby, old):
     node = standby.node("n2")
-    with node.popen(f"echo $$; read go; exec {TAKE_OVER}", stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True) as first:
+    with node.popen(
+        f"echo $$; read go; exec {TAKE_OVER}", stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True
+    ) as first:
         pid = first.stdout.readline()
         with node.popen(f"read go; kill -STOP {pid}", stdin=subprocess.PIPE, text=True):
             first.stdin.close()
@@ -185,8 +208,14 @@ def test_a_standby_survives_a_power_failure_and_takes_over_without_its_upstream(
     boot(standby.lab)
     wait_state(standby, "standby")
     wait_value(standby, "origin", "later")
-    standby.wait(lambda: all(standby.redis(name, "SAVE") == "OK" and standby.info(name, "persistence")["aof_rewrite_in_progress"] == "0"
-                             for name in standby.names), 30, "the files are complete")
+    standby.wait(
+        lambda: all(
+            standby.redis(name, "SAVE") == "OK" and standby.info(name, "persistence")["aof_rewrite_in_progress"] == "0"
+            for name in standby.names
+        ),
+        30,
+        "the files are complete",
+    )
     old.process.kill()
     power_failure(standby.lab)
     boot(standby.lab)

@@ -12,8 +12,20 @@ import pytest
 from cluster.helpers.findings import wait_finding
 from cluster.helpers.load import connect, fail_counts, full_syncs
 from cluster.helpers.site_outage import boot, kept, power_failure
-from cluster.helpers.standby import (AUTH_FILE, READ_PORT, Wan, Writers, follow, kill_after, kill_at_cib, new_site, run,
-                                     share_password, wait_state, wait_value)
+from cluster.helpers.standby import (
+    AUTH_FILE,
+    READ_PORT,
+    Wan,
+    Writers,
+    follow,
+    kill_after,
+    kill_at_cib,
+    new_site,
+    run,
+    share_password,
+    wait_state,
+    wait_value,
+)
 from documents import commands
 from observer.resp import Refused
 
@@ -64,7 +76,9 @@ def test_swaps_lose_nothing_and_need_no_full_sync(sites, report_figure):
         writers.wait_writes(active)
     writers.assert_all_are_on(active)
     gaps = writers.gaps()
-    report_figure(f"{active.profile}, {SWAPS} swaps: median {statistics.median(gaps):.2f} s, at most {max(gaps):.2f} s without writes")
+    report_figure(
+        f"{active.profile}, {SWAPS} swaps: median {statistics.median(gaps):.2f} s, at most {max(gaps):.2f} s without writes"
+    )
     assert len(gaps) == SWAPS
     assert [(full_syncs(site), kept(site, "before-*"), fail_counts(site)) for site in sites] == before
 
@@ -103,9 +117,13 @@ def test_writes_continue_if_the_standby_cannot_catch_up(sites):
 @contextmanager
 def watching_primaries(site):
     """Yields the addresses of all replicas that any primary of the site has meanwhile, and so could count for WAIT."""
+
     def watch(node):
         while not stop.wait(0.01):
-            with suppress(OSError, Refused), connect(site, (node.address, site.redis_port), answer_within=2) as connection:
+            with (
+                suppress(OSError, Refused),
+                connect(site, (node.address, site.redis_port), answer_within=2) as connection,
+            ):
                 while not stop.wait(0.003):
                     if "role:master" in (info := connection.call("INFO", "replication")):
                         seen.update(re.findall(r"ip=([\d.]+)", info))
@@ -161,7 +179,9 @@ def test_a_lost_site_is_replaced_and_returns(sites):
     lost, survivor = sites
     assert_replicates(lost, survivor, "before the disaster")
     power_failure(lost.lab)
-    assert "Writes to the upstream since" in run_line(survivor, *commands(RUNBOOK, "Take over after a disaster"), answer="take-over")
+    assert "Writes to the upstream since" in run_line(
+        survivor, *commands(RUNBOOK, "Take over after a disaster"), answer="take-over"
+    )
     assert survivor.via_vip("GETSET", "key", "after the disaster") == "before the disaster"
     boot(lost.lab)
     lost.wait_healthy()

@@ -111,8 +111,9 @@ class Checker:
         self.wait_ok()
 
     def wait_ok(self):
-        self.lab.wait(lambda: self.lab.node("n1").run("redis-ha", check=False).returncode == 0, 120,
-                      "redis-ha reports OK")
+        self.lab.wait(
+            lambda: self.lab.node("n1").run("redis-ha", check=False).returncode == 0, 120, "redis-ha reports OK"
+        )
 
     def run(self, name, command, check=True):
         return self.lab.node(name).run(command, env={"REDISCLI_AUTH": "secret"}, check=check, timeout=120)
@@ -208,8 +209,9 @@ def test_server_that_cannot_start_is_explained_and_repaired(checker):
         (finding,) = checker.find(finding_id, on="n3")
         checker.run("n3", finding.remedy)
     checker.wait_ok()
-    checker.lab.wait(lambda: all(finding.severity != "ERROR" for finding in checker.findings("n3")), 60,
-                     "no error is left")
+    checker.lab.wait(
+        lambda: all(finding.severity != "ERROR" for finding in checker.findings("n3")), 60, "no error is left"
+    )
 
 
 def test_token_is_raised_for_virtual_machines(checker):
@@ -232,7 +234,9 @@ def test_haproxy_without_health_checks_is_found(cluster):
     def count_findings():
         return cluster.node("n1").run(Checker.command, check=False).stdout.count("[haproxy-routes-to-replicas]")
 
-    config = own_backends_config(cluster.lab, cluster.address).replace(f":{cluster.redis_port} check", f":{cluster.redis_port}")
+    config = own_backends_config(cluster.lab, cluster.address).replace(
+        f":{cluster.redis_port} check", f":{cluster.redis_port}"
+    )
     with cluster.haproxy_config(config, "unchecked"):
         cluster.wait(lambda: count_findings() == 3, 60, "the check reports it for every node")
     cluster.wait(lambda: count_findings() == 0, 60, "the findings are gone")

@@ -25,9 +25,11 @@ def counters_of(cluster, name):
 
 def wait_counters(cluster, condition=lambda counters: True):
     """Returns the counters once all nodes agree on values that meet the condition."""
+
     def agreed():
         first, *others = [counters_of(cluster, name) for name in cluster.names]
         return len(first) == 3 and all(other == first for other in others) and condition(first) and first
+
     counters = cluster.wait(agreed, 60, "all nodes report the expected counters", every=0.5)
     print(counters)
     return counters
@@ -39,11 +41,15 @@ def test_counters_start_at_zero(cluster):
     assert (counters[FAILOVERS], counters[SWITCHOVERS]) == (0, 0)
 
 
-@pytest.mark.parametrize("command", [
-    ("CLIENT", "PAUSE", "7000", "WRITE"),
-    # The script writes first, because Sentinel kills a script that has not.
-    ("EVAL", f"redis.call('SET', 'written', 1) {busy_loop(7)}", "0")],
-    ids=["pause", "script"])
+@pytest.mark.parametrize(
+    "command",
+    [
+        ("CLIENT", "PAUSE", "7000", "WRITE"),
+        # The script writes first, because Sentinel kills a script that has not.
+        ("EVAL", f"redis.call('SET', 'written', 1) {busy_loop(7)}", "0"),
+    ],
+    ids=["pause", "script"],
+)
 def test_an_outage_without_a_change_of_primary_is_counted(cluster, report_figure, command):
     primary, before = cluster.wait_healthy(), wait_counters(cluster)
     cluster.redis(primary, *command)

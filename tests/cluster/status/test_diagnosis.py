@@ -112,8 +112,9 @@ def test_primary_role_is_colocated_with_an_address(unfenced):
     cluster.settle()
     assert "[failover-constrained]" in Operator(cluster).run("n1", "check").stdout
     cluster.kill_redis(old)
-    output = wait_for_status(cluster, "n1", "Finding promotion-constrained",
-                             "pcs constraint colocation add vip with Promoted redis-clone")
+    output = wait_for_status(
+        cluster, "n1", "Finding promotion-constrained", "pcs constraint colocation add vip with Promoted redis-clone"
+    )
     run_suggested(cluster, output, "pcs constraint (?:delete|colocation)")
     assert cluster.wait_promoted_elsewhere(old) == cluster.wait_healthy()
     cluster.wait(address_is_on_primary, 30, "the address has moved to the new primary")
@@ -153,8 +154,14 @@ def test_min_replicas_to_write_requires_a_stopped_replica(unfenced):
     cluster.node("n1").run("redis-ha restart", timeout=120)
     primary, stopped = cluster.wait_healthy(), cluster.replicas()[0]
     cluster.node(stopped).run("pcs cluster stop", timeout=120)
-    output = wait_for_status(cluster, primary, "DOWN", "Finding writes-rejected-noreplicas",
-                             "`min-replicas-to-write` requires more.", "pcs cluster start")
+    output = wait_for_status(
+        cluster,
+        primary,
+        "DOWN",
+        "Finding writes-rejected-noreplicas",
+        "`min-replicas-to-write` requires more.",
+        "pcs cluster start",
+    )
     cluster.redis(primary, *re.search(r"CONFIG SET min-replicas-to-write \d+", " ".join(output.split()))[0].split())
     wait_for_status(cluster, primary, "Clients can write.")
     assert cluster.redis(primary, "SET", "key", "value") == "OK"
@@ -173,8 +180,9 @@ def test_unmanaged_primary_hangs(unfenced):
     cluster.pcs("resource", "unmanage", "redis-clone")
     cluster.settle()
     cluster.kill_redis(old, "STOP")
-    output = wait_for_status(cluster, replica, "DOWN No primary", "redis-clone is unmanaged.",
-                             "pcs resource manage redis-clone")
+    output = wait_for_status(
+        cluster, replica, "DOWN No primary", "redis-clone is unmanaged.", "pcs resource manage redis-clone"
+    )
     assert "unexpected-primary" not in output
     run_suggested(cluster, output, "pcs resource manage")
     cluster.wait_promoted_elsewhere(old)
@@ -187,11 +195,20 @@ def test_data_directory_is_not_writable_on_any_node(unfenced):
     for name in (*replicas, primary):
         cluster.node(name).run("chown root:root /var/lib/redis; chmod o+rx /var/lib/redis")
         cluster.redis(name, "BGSAVE", "SCHEDULE")
-        cluster.wait(lambda name=name: cluster.info(name, "persistence")["rdb_last_bgsave_status"] == "err", 30,
-                     f"the save on {name} has failed")
-    output = wait_for_status(cluster, "n1", "DOWN", "Finding save-denied", "user redis cannot write to /var/lib/redis",
-                             f"send BGSAVE to Redis on {primary}",
-                             *(f"The data directory on {name} is not writable" for name in replicas))
+        cluster.wait(
+            lambda name=name: cluster.info(name, "persistence")["rdb_last_bgsave_status"] == "err",
+            30,
+            f"the save on {name} has failed",
+        )
+    output = wait_for_status(
+        cluster,
+        "n1",
+        "DOWN",
+        "Finding save-denied",
+        "user redis cannot write to /var/lib/redis",
+        f"send BGSAVE to Redis on {primary}",
+        *(f"The data directory on {name} is not writable" for name in replicas),
+    )
     assert "free space" not in " ".join(output.split())
     for node in cluster.lab.nodes:
         node.run("chown redis:redis /var/lib/redis; chmod o-rx /var/lib/redis")
@@ -271,8 +288,9 @@ def test_replica_has_no_disk_space_for_a_full_sync(unfenced):
     cluster.redis(primary, "CONFIG", "SET", "rdbcompression", "no")
     cluster.node(primary).run(WRITE_LARGE_KEYS, env={"REDISCLI_AUTH": cluster.example.password})
     cluster.node(replica).run(f"{MOUNT_SMALL_DISK}; pkill -KILL redis-server")
-    wait_for_status(cluster, primary, f"The full sync of {replica} fails.", "no space left on its disk",
-                    f"Fix that on {replica}.")
+    wait_for_status(
+        cluster, primary, f"The full sync of {replica} fails.", "no space left on its disk", f"Fix that on {replica}."
+    )
     cluster.redis(primary, "CONFIG", "SET", "rdbcompression", "yes")
     cluster.redis(primary, "FLUSHALL")
     cluster.wait_healthy()

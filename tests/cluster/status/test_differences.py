@@ -88,8 +88,11 @@ def test_a_user_that_died_with_the_primary_is_reported_until_it_exists_again(tut
     tutorial.kill_redis("n1")
     primary = tutorial.wait_promoted_elsewhere("n1")
     tutorial.wait_healthy()
-    tutorial.wait(lambda: [node["differences"] for node in tutorial.status()["nodes"] if node["name"] != primary] == [0, 0],
-                  60, "the replicas have been compared with the new primary")
+    tutorial.wait(
+        lambda: [node["differences"] for node in tutorial.status()["nodes"] if node["name"] != primary] == [0, 0],
+        60,
+        "the replicas have been compared with the new primary",
+    )
     assert "user app is missing" in wait_degraded(tutorial, "users-lost", primary)["text"]
 
     tutorial.redis(primary, *create)

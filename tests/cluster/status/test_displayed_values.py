@@ -23,8 +23,11 @@ def test_values_reach_a_new_daemon_and_cross_an_interim_ring(cluster):
     for name, limit in limits.items():
         cluster.redis(name, "CONFIG", "SET", "maxmemory", str(limit))
     cluster.signal(survivors[0], "redis-watch")
-    cluster.wait(lambda: all(limits_seen_by(cluster, name) == limits for name in cluster.names), 60,
-                 "every node shows the limits of all")
+    cluster.wait(
+        lambda: all(limits_seen_by(cluster, name) == limits for name in cluster.names),
+        60,
+        "every node shows the limits of all",
+    )
 
     set_token(cluster, 60)
     wait_ready(cluster)
@@ -35,7 +38,10 @@ def test_values_reach_a_new_daemon_and_cross_an_interim_ring(cluster):
     limits = {primary: None, **dict.fromkeys(survivors, 0)}
     for name in survivors:
         cluster.wait(lambda: limits_seen_by(cluster, name) == limits, 30, f"{name} shows the new limits")
-        cluster.wait(lambda: (last := last_promotion(cluster, name))["why"] == "lost" and last["writes_off_ms"], 30,
-                     f"{name} knows the cause and the downtime")
+        cluster.wait(
+            lambda: (last := last_promotion(cluster, name))["why"] == "lost" and last["writes_off_ms"],
+            30,
+            f"{name} knows the cause and the downtime",
+        )
     assert ring_changes(cluster, survivors[0]) == rings
     cluster.lab.heal()

@@ -49,17 +49,30 @@ def test_health_check_fails_on_every_haproxy(cluster):
     config = edited_haproxy_config(cluster, "string role:master", "string role:primary")
     with cluster.haproxy_config(config, "wrong-role"):
         for name in ("n1", "n3"):
-            wait_for_status(cluster, name, OUTAGE, "Finding haproxy-check-failed",
-                            f"HAProxy on {name} has marked the primary DOWN.", "'role:primary'",
-                            "Correct the health check", "reload_token=")
+            wait_for_status(
+                cluster,
+                name,
+                OUTAGE,
+                "Finding haproxy-check-failed",
+                f"HAProxy on {name} has marked the primary DOWN.",
+                "'role:primary'",
+                "Correct the health check",
+                "reload_token=",
+            )
         assert "[haproxy-check-failed]" in output_of(cluster, "n1", "redis-ha check")
 
 
 def test_health_check_sends_the_wrong_password(cluster):
     config = edited_haproxy_config(cluster, "str(password),map(/etc/redis-ha/auth)", "str(yesterday)")
     with cluster.haproxy_config(config, "wrong-password"):
-        status = wait_for_status(cluster, "n1", OUTAGE, "Finding haproxy-check-failed", "is the password right?",
-                                 f"its password in {HAPROXY_CFG}")
+        status = wait_for_status(
+            cluster,
+            "n1",
+            OUTAGE,
+            "Finding haproxy-check-failed",
+            "is the password right?",
+            f"its password in {HAPROXY_CFG}",
+        )
         assert "yesterday" not in status
 
 
@@ -85,10 +98,12 @@ def test_disabled_fence_device_is_reported_before_and_after_a_node_is_lost(clust
     cluster.pcs("stonith", "disable", "fence-lab")
     wait_for_status(cluster, survivor, "DEGRADED", "Finding fence-device-disabled", "fence-lab is disabled")
     cluster.node(old).power_off()
-    cluster.wait(lambda: cluster.crm_mon().find(".//fence_event[@status='failed']") is not None, 60,
-                 "fencing has failed")
-    status = wait_for_status(cluster, survivor, f"{old} cannot be fenced.", "Finding fencing-failed",
-                             "fence device fence-lab is disabled.")
+    cluster.wait(
+        lambda: cluster.crm_mon().find(".//fence_event[@status='failed']") is not None, 60, "fencing has failed"
+    )
+    status = wait_for_status(
+        cluster, survivor, f"{old} cannot be fenced.", "Finding fencing-failed", "fence device fence-lab is disabled."
+    )
     run_remedy(cluster, survivor, status, "pcs stonith enable")
     wait_for_status(cluster, survivor, "Clients can write")
     cluster.lab.wait_online()
@@ -96,12 +111,20 @@ def test_disabled_fence_device_is_reported_before_and_after_a_node_is_lost(clust
 
 def test_haproxy_has_reached_maxconn(cluster):
     """The virtual IP must not move, because that would disconnect the clients that are being served."""
-    with cluster.haproxy_config(edited_haproxy_config(cluster, "frontend write-port", "frontend write-port\n    maxconn 20"), "low-maxconn"):
+    with cluster.haproxy_config(
+        edited_haproxy_config(cluster, "frontend write-port", "frontend write-port\n    maxconn 20"), "low-maxconn"
+    ):
         vip_node = cluster.vip_node()
         wait_all_probes_succeeded(cluster)
         with open_connections(cluster, cluster.example.vip, WRITES, 25):
-            status = wait_for_status(cluster, "n1", OUTAGE, "Finding haproxy-maxconn-reached",
-                                     f"HAProxy on {vip_node} accepts no new clients", "`maxconn 20`")
+            status = wait_for_status(
+                cluster,
+                "n1",
+                OUTAGE,
+                "Finding haproxy-maxconn-reached",
+                f"HAProxy on {vip_node} accepts no new clients",
+                "`maxconn 20`",
+            )
             assert "firewall" not in status
             assert cluster.vip_node() == vip_node
         wait_for_status(cluster, "n1", HEALTHY)
@@ -124,16 +147,29 @@ def test_primary_has_reached_maxclients(cluster):
     primary = cluster.wait_healthy()
     cluster.redis(primary, "CONFIG", "SET", "maxclients", "40")
     with open_connections(cluster, cluster.node(primary).address, REDIS, 60):
-        wait_for_status(cluster, "n1", OUTAGE, "Finding maxclients-reached",
-                        f"Redis on {primary} has reached `maxclients`", "Disconnect some clients.")
-    cluster.wait(lambda: cluster.redis(primary, "CONFIG", "SET", "maxclients", "10000") == "OK", 30,
-                 "the limit is raised")
+        wait_for_status(
+            cluster,
+            "n1",
+            OUTAGE,
+            "Finding maxclients-reached",
+            f"Redis on {primary} has reached `maxclients`",
+            "Disconnect some clients.",
+        )
+    cluster.wait(
+        lambda: cluster.redis(primary, "CONFIG", "SET", "maxclients", "10000") == "OK", 30, "the limit is raised"
+    )
 
 
 def test_virtual_ip_names_an_interface_that_does_not_exist(cluster):
     cluster.pcs("resource", "update", "floating-ip", "nic=eth9")
-    status = wait_for_status(cluster, "n1", "Finding endpoint-failed", "floating-ip is stopped",
-                             "No interface there matches its `nic`", "pcs resource cleanup")
+    status = wait_for_status(
+        cluster,
+        "n1",
+        "Finding endpoint-failed",
+        "floating-ip is stopped",
+        "No interface there matches its `nic`",
+        "pcs resource cleanup",
+    )
     assert "eth9" in run_remedy(cluster, "n1", status, "pcs resource config")
     cluster.pcs("resource", "update", "floating-ip", "nic=")
     run_remedy(cluster, "n1", status, "pcs resource cleanup")
@@ -142,8 +178,14 @@ def test_virtual_ip_names_an_interface_that_does_not_exist(cluster):
 def test_virtual_ip_is_banned_from_all_nodes(cluster):
     for node in cluster.lab.nodes:
         cluster.pcs("resource", "ban", "floating-ip", node.name)
-    status = wait_for_status(cluster, "n1", OUTAGE, "Finding placement-constrained", "Constraints keep floating-ip off",
-                             "delete cli-ban-floating-ip")
+    status = wait_for_status(
+        cluster,
+        "n1",
+        OUTAGE,
+        "Finding placement-constrained",
+        "Constraints keep floating-ip off",
+        "delete cli-ban-floating-ip",
+    )
     run_remedy(cluster, "n1", status, "pcs constraint delete")
     cluster.wait_healthy()
     cluster.pcs("resource", "clear", "floating-ip")
@@ -152,8 +194,9 @@ def test_virtual_ip_is_banned_from_all_nodes(cluster):
 def test_virtual_ip_depends_on_a_disabled_resource(cluster):
     cluster.pcs("resource", "create", "shop", "ocf:pacemaker:Dummy", "--disabled")
     cluster.pcs(*"constraint order start shop then start floating-ip".split())
-    status = wait_for_status(cluster, "n1", "Finding dependency-stopped",
-                             "floating-ip depend on shop, which is disabled")
+    status = wait_for_status(
+        cluster, "n1", "Finding dependency-stopped", "floating-ip depend on shop, which is disabled"
+    )
     run_remedy(cluster, "n1", status, "pcs constraint delete")
     cluster.wait_healthy()
     cluster.pcs("resource", "delete", "shop")
@@ -162,16 +205,37 @@ def test_virtual_ip_depends_on_a_disabled_resource(cluster):
 def test_colocation_that_applies_only_to_a_promoted_virtual_ip(cluster):
     """A public guide has this constraint. It has no effect, because a virtual IP is never promoted."""
     address, replica = cluster.example.vip.removesuffix("100") + "121", cluster.replicas()[0]
-    cluster.pcs("resource", "create", "vip", "ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24",
-                "meta", "resource-stickiness=100")
+    cluster.pcs(
+        "resource",
+        "create",
+        "vip",
+        "ocf:heartbeat:IPaddr2",
+        f"ip={address}",
+        "cidr_netmask=24",
+        "meta",
+        "resource-stickiness=100",
+    )
     cluster.settle()
     if cluster.crm_mon().find(f".//resource[@id='vip']/node[@name='{replica}']") is None:
         cluster.pcs("resource", "move", "vip", replica)
-    cluster.node("n1").run(["cibadmin", "--create", "--scope", "constraints", "--xml-text",
-                            '<rsc_colocation id="guide" rsc="vip" rsc-role="Promoted" with-rsc="redis-clone" '
-                            'with-rsc-role="Promoted" score="INFINITY"/>'])
-    status = wait_for_status(cluster, "n1", f"{address} is on {replica}.", "Finding endpoint-not-colocated",
-                             "No constraint moves vip to the primary.")
+    cluster.node("n1").run(
+        [
+            "cibadmin",
+            "--create",
+            "--scope",
+            "constraints",
+            "--xml-text",
+            '<rsc_colocation id="guide" rsc="vip" rsc-role="Promoted" with-rsc="redis-clone" '
+            'with-rsc-role="Promoted" score="INFINITY"/>',
+        ]
+    )
+    status = wait_for_status(
+        cluster,
+        "n1",
+        f"{address} is on {replica}.",
+        "Finding endpoint-not-colocated",
+        "No constraint moves vip to the primary.",
+    )
     run_remedy(cluster, "n1", status, "pcs constraint colocation add")
     wait_for_status(cluster, "n1", f"Clients connect to {address}, now on {cluster.promoted()}.")
     cluster.pcs("resource", "delete", "vip", "--force")
@@ -193,8 +257,13 @@ def test_shutdown_lock_reserves_the_virtual_ip_for_a_stopped_node(cluster):
     cluster.move_vip_to(vip_node)
     cluster.pcs("property", "set", "shutdown-lock=true")
     cluster.node(vip_node).cluster_stop()
-    status = wait_for_status(cluster, primary, OUTAGE, "Finding endpoint-shutdown-locked",
-                             f"shutdown-lock reserves floating-ip for {vip_node}")
+    status = wait_for_status(
+        cluster,
+        primary,
+        OUTAGE,
+        "Finding endpoint-shutdown-locked",
+        f"shutdown-lock reserves floating-ip for {vip_node}",
+    )
     run_remedy(cluster, primary, status, "crm_resource --refresh")
     wait_for_status(cluster, primary, "Clients can write")
     cluster.node(primary).run("pcs property set shutdown-lock=")

@@ -39,6 +39,7 @@ def assert_down_at_once(cluster, finding_id):
 
 # The primary rejects writes.
 
+
 def test_a_primary_at_maxmemory_is_down(tutorial):
     tutorial.set_everywhere("maxmemory", "1")
     try:
@@ -51,7 +52,9 @@ def test_a_primary_that_cannot_save_is_down(tutorial):
     for name in reversed(tutorial.names):
         tutorial.shell(name, f"chmod 500 {DATA}")
         tutorial.redis(name, "BGSAVE")
-        tutorial.wait(lambda name=name: tutorial.info(name)["rdb_last_bgsave_status"] == "err", 30, "the save has failed")
+        tutorial.wait(
+            lambda name=name: tutorial.info(name)["rdb_last_bgsave_status"] == "err", 30, "the save has failed"
+        )
     try:
         status = report(tutorial, "n2")
         assert status["state"] == "down" and status["findings"][0]["id"] in ("save-failed", "save-denied"), status
@@ -70,8 +73,15 @@ def test_a_pause_that_the_cluster_does_not_know_of_is_down(tutorial):
 
 # `check` validates redis.conf with redis-server.
 
-@pytest.mark.parametrize("line, text", [("maxmemroy 1gb", "Bad directive"), ('rename-command CONFIG ""', "CONFIG"),
-                                        ("loadmodule /nonexistent.so", "module")])
+
+@pytest.mark.parametrize(
+    "line, text",
+    [
+        ("maxmemroy 1gb", "Bad directive"),
+        ('rename-command CONFIG ""', "CONFIG"),
+        ("loadmodule /nonexistent.so", "module"),
+    ],
+)
 def test_check_finds_a_config_that_would_not_start(tutorial, line, text):
     assert not {"start-would-fail", "start-not-verified"} & set(finding_ids(tutorial, "n1", "check"))
     tutorial.shell("n3", f"echo '{line}' >>{CONF}")
@@ -97,6 +107,7 @@ def test_no_remedy_undoes_a_planned_change(tutorial):
 
 # `check` includes what `status` finds.
 
+
 def test_check_finds_haproxies_that_are_down(tutorial):
     tutorial.shell("n1", "pcs resource ban haproxy-clone n2 && pcs resource ban haproxy-clone n3")
     try:
@@ -115,9 +126,12 @@ def test_check_finds_a_disabled_virtual_ip(tutorial, tool):
 
 def test_a_stopped_read_only_virtual_ip_is_a_finding(tutorial):
     """The second rule keeps the address from ever starting."""
-    tutorial.shell("n1", "pcs resource create readers ocf:heartbeat:IPaddr2 ip=192.0.2.20 --disabled"
-                         " && pcs constraint location readers rule score=-INFINITY redis-status ne replica"
-                         " && pcs constraint location readers rule score=-INFINITY redis-status eq replica")
+    tutorial.shell(
+        "n1",
+        "pcs resource create readers ocf:heartbeat:IPaddr2 ip=192.0.2.20 --disabled"
+        " && pcs constraint location readers rule score=-INFINITY redis-status ne replica"
+        " && pcs constraint location readers rule score=-INFINITY redis-status eq replica",
+    )
     try:
         run_remedy(tutorial, wait_finding(tutorial, "n1", "endpoint-disabled", state="degraded"))
         run_remedy(tutorial, wait_finding(tutorial, "n1", "read-only-ip-stopped", state="degraded"))
@@ -127,15 +141,21 @@ def test_a_stopped_read_only_virtual_ip_is_a_finding(tutorial):
 
 # IDs are matched as a whole.
 
+
 @pytest.mark.parametrize("resource", ["redis_vip", "haproxy_monitor"])
 def test_the_failure_of_a_similarly_named_resource_is_not_ours(tutorial, resource):
-    tutorial.shell("n1", f"pcs resource create {resource} ocf:pacemaker:Dummy state=/run/{resource} op monitor interval=1s"
-                       " --wait=60")
+    tutorial.shell(
+        "n1",
+        f"pcs resource create {resource} ocf:pacemaker:Dummy state=/run/{resource} op monitor interval=1s" " --wait=60",
+    )
     try:
         for name in tutorial.names:
             tutorial.shell(name, f"rm -f /run/{resource}")
-        tutorial.wait(lambda: f"{resource}_monitor_1000" in tutorial.node("n1").output("crm_mon --output-as=xml"), 60,
-                    "the failure is on record")
+        tutorial.wait(
+            lambda: f"{resource}_monitor_1000" in tutorial.node("n1").output("crm_mon --output-as=xml"),
+            60,
+            "the failure is on record",
+        )
         assert not {"past-failure", "haproxy-down", "haproxy-degraded"} & set(finding_ids(tutorial, "n1", "check"))
     finally:
         tutorial.shell("n1", f"pcs resource delete {resource} --force")
@@ -150,12 +170,19 @@ def test_the_socket_of_a_deleted_resource_is_ignored(tutorial):
 
 # Fencing fails for a node that is not the primary.
 
+
 @pytest.mark.parametrize("holder, state", [("n2", "degraded"), ("n3", "down")], ids=["holds nothing", "holds the VIP"])
 def test_failed_fencing_of_a_replica(tutorial, holder, state):
-    tutorial.shell("n1", f"crm_resource --move --resource floating-ip --node {holder}; crm_resource --wait;"
-                       " crm_resource --clear --resource floating-ip")
-    tutorial.shell("n1", "pcs stonith create broken fence_lab pcmk_host_list=n3 pcmk_reboot_action=nonsense --force;"
-                       " pcs stonith level add 1 n3 broken; pcs property set stonith-enabled=true; crm_resource --wait")
+    tutorial.shell(
+        "n1",
+        f"crm_resource --move --resource floating-ip --node {holder}; crm_resource --wait;"
+        " crm_resource --clear --resource floating-ip",
+    )
+    tutorial.shell(
+        "n1",
+        "pcs stonith create broken fence_lab pcmk_host_list=n3 pcmk_reboot_action=nonsense --force;"
+        " pcs stonith level add 1 n3 broken; pcs property set stonith-enabled=true; crm_resource --wait",
+    )
     tutorial.node("n3").power_off()
     finding = wait_finding(tutorial, "n1", "fencing-failed", on="n3", state=state)
     assert remedy_commands(finding) == ["pcs stonith confirm n3"]

@@ -44,20 +44,29 @@ def memory_limit(cluster, policy):
 def fill(cluster, *options):
     """Writes more than the limit. Redis does not interrupt a script that has begun to write."""
     arguments = "".join(f", '{option}'" for option in options)
-    cluster.redis(cluster.wait_healthy(), "EVAL",
-                  f"for i = 1, 10000 do redis.call('SET', 'key' .. i, string.rep('x', 1000){arguments}) end", "0")
+    cluster.redis(
+        cluster.wait_healthy(),
+        "EVAL",
+        f"for i = 1, 10000 do redis.call('SET', 'key' .. i, string.rep('x', 1000){arguments}) end",
+        "0",
+    )
 
 
 def test_switchovers_of_a_full_cache_are_planned(cluster):
     cluster.wait_healthy()
     failovers, switchovers = counters(cluster, "n1")
-    load = f"while :; do redis-benchmark -h {cluster.address} -a $REDISCLI_AUTH -c 2 -n 1000000 -r 1000000" \
-           f" SET key__rand_int__ {'x' * 1000} EX 3600; sleep 0.1; done"
+    load = (
+        f"while :; do redis-benchmark -h {cluster.address} -a $REDISCLI_AUTH -c 2 -n 1000000 -r 1000000"
+        f" SET key__rand_int__ {'x' * 1000} EX 3600; sleep 0.1; done"
+    )
     with memory_limit(cluster, "volatile-lru"):
         fill(cluster, "EX", "3600")
-        with cluster.node("n3").popen(["setsid", "--wait", "sh", "-c", f"echo $$ >/tmp/load; {load}"],
-                                      env={"REDISCLI_AUTH": cluster.password},
-                                      stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL):
+        with cluster.node("n3").popen(
+            ["setsid", "--wait", "sh", "-c", f"echo $$ >/tmp/load; {load}"],
+            env={"REDISCLI_AUTH": cluster.password},
+            stdout=subprocess.DEVNULL,
+            stderr=subprocess.DEVNULL,
+        ):
             try:
                 for _ in range(5):
                     cluster.make_primary("n2" if cluster.wait_healthy() == "n1" else "n1")
@@ -69,8 +78,11 @@ def test_switchovers_of_a_full_cache_are_planned(cluster):
 
 def test_only_a_move_that_a_full_primary_has_requested_is_a_failover(cluster):
     """All servers reject writes. The operator moves the primary, and later gives one replica more memory."""
+
     def await_promotion(name):
-        cluster.wait(lambda: cluster.promoted() == promotions(cluster, name)[0]["to"] == name, 60, f"{name} is promoted")
+        cluster.wait(
+            lambda: cluster.promoted() == promotions(cluster, name)[0]["to"] == name, 60, f"{name} is promoted"
+        )
         return promotions(cluster, name)[0]["why"]
 
     old = cluster.wait_healthy()
@@ -87,12 +99,19 @@ def test_only_a_move_that_a_full_primary_has_requested_is_a_failover(cluster):
 
 def test_a_new_node_is_not_blamed_for_an_earlier_one_with_its_id(cluster):
     """This comes last, because n1 does not return."""
+
     def load_node_list(text, count):
         for node in survivors:
             node.write(COROSYNC_CONF, text)
         survivors[0].run("corosync-cfgtool -R")
-        cluster.wait(lambda: all(cluster.log_lines(node.name, "/run/redis-ha/redis/redis/watch.log", f"({count} nodes)")
-                                 for node in survivors), 60, "every redis-watch has read the list")
+        cluster.wait(
+            lambda: all(
+                cluster.log_lines(node.name, "/run/redis-ha/redis/redis/watch.log", f"({count} nodes)")
+                for node in survivors
+            ),
+            60,
+            "every redis-watch has read the list",
+        )
 
     def changes(name):
         return [(promotion["from"], promotion["to"]) for promotion in promotions(cluster, name)]
@@ -109,5 +128,5 @@ def test_a_new_node_is_not_blamed_for_an_earlier_one_with_its_id(cluster):
     load_node_list(original.replace("name: n1", "name: n4"), 3)
     for node in survivors:
         after = cluster.wait(lambda name=node.name: changes(name), 60, "redis-watch responds")
-        assert after[:len(before)] == before
+        assert after[: len(before)] == before
         assert "n4" not in node.output("redis-ha history")

@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What redis-ha reports as lost after a change of the primary, compared with what a client really lost.
 
-     client: writes to the primary without WAIT
-        |
-        n1 - - n2 - - n3      replication is blocked, then the primary fails; fencing is off
+client: writes to the primary without WAIT
+   |
+   n1 - - n2 - - n3      replication is blocked, then the primary fails; fencing is off
 """
 
 import json
@@ -42,8 +42,11 @@ def test_lost_writes_are_within_the_reported_period(unfenced, fault, lag_s):
     block_replication(unfenced)
     unfenced.redis(old, "INCR", "unreplicated")
     first_lost = time.time()
-    unfenced.wait(lambda: time.time() >= first_lost + lag_s or not unfenced.redis(old, "INCR", "unreplicated"), 30,
-                  "the replicas have lagged long enough")
+    unfenced.wait(
+        lambda: time.time() >= first_lost + lag_s or not unfenced.redis(old, "INCR", "unreplicated"),
+        30,
+        "the replicas have lagged long enough",
+    )
     fail(unfenced, old, fault)
     new = unfenced.wait_promoted_elsewhere(old, 60)
     unfenced.lab.clear()

@@ -38,7 +38,9 @@ def states(cluster, name):
 
 
 def wait_ok(cluster):
-    cluster.wait(lambda: all(set(states(cluster, name)) == {"ok"} for name in ("n1", *PROXIES)), 90, "the state is OK", every=1)
+    cluster.wait(
+        lambda: all(set(states(cluster, name)) == {"ok"} for name in ("n1", *PROXIES)), 90, "the state is OK", every=1
+    )
 
 
 def shell(cluster, name, command, **options):
@@ -53,7 +55,9 @@ def test_each_node_is_shown_with_its_job(five, name):
     shell(five, name, "redis-ha check --all")
     status, holder = report(five, name), five.vip_node()
     assert [node["name"] for node in status["nodes"]] == list(SERVERS)
-    assert status["proxies"] == [{"name": each, "state": "up", "virtual_ips": [five.address] * (each == holder)} for each in PROXIES]
+    assert status["proxies"] == [
+        {"name": each, "state": "up", "virtual_ips": [five.address] * (each == holder)} for each in PROXIES
+    ]
     assert status["findings"] == []
     # The other findings are about the kernel that the nodes share.
     assert set(finding_ids(five, name, "check")) <= {"longest-silence", "overcommit-disabled", "port-reuse-disabled"}
@@ -124,8 +128,11 @@ def test_a_second_instance_is_ok_while_the_first_has_no_primary(five):
     five.wait(lambda: report(five, "n1", "status", *CACHE)["state"] == "ok", 90, "the cache is OK", every=1)
     five.pcs("resource", "disable", "redis-clone")
     try:
-        five.wait(lambda: [five.attributes("haproxy-status").get(name) for name in PROXIES] == ["degraded"] * 2, 90,
-                  "both HAProxies are degraded")
+        five.wait(
+            lambda: [five.attributes("haproxy-status").get(name) for name in PROXIES] == ["degraded"] * 2,
+            90,
+            "both HAProxies are degraded",
+        )
         for name in ("n1", "n5"):
             shell(five, name, "redis-ha")
             shell(five, name, "redis-ha --resource cache")
@@ -136,7 +143,12 @@ def test_a_second_instance_is_ok_while_the_first_has_no_primary(five):
 
 
 def test_the_first_instance_is_not_down_while_the_last_proxy_cannot_reach_the_second(five):
-    five.node("n5").run(["nft", f"table inet cache {{ chain output {{ type filter hook output priority 0; tcp dport {CACHE_PORT} drop; }}; }}"])
+    five.node("n5").run(
+        [
+            "nft",
+            f"table inet cache {{ chain output {{ type filter hook output priority 0; tcp dport {CACHE_PORT} drop; }}; }}",
+        ]
+    )
     try:
         wait_finding(five, "n1", "node-unreachable", "status", *CACHE, on="n5")
         five.pcs("node", "standby", "n4")
@@ -170,7 +182,9 @@ def test_proxies_with_tls_in_synchronous_mode(pytestconfig):
     with new_lab(pytestconfig, "proxy-tls", proxies=len(PROXIES), token=TOKEN) as lab:
         lab.node("n1").run("\n".join(["set -e", *commands(TLS_GUIDE, "Create the certificates")]))
         (command,) = commands(TLS_GUIDE, "Set up a new cluster")
-        command = re.sub(r" --profile \w+", "", command).replace(" setup", " setup --profile durable --proxy n4 --proxy n5")
+        command = re.sub(r" --profile \w+", "", command).replace(
+            " setup", " setup --profile durable --proxy n4 --proxy n5"
+        )
         run_setup(lab, command)
         wait_ok(lab)
         shell(lab, "n4", "redis-ha; redis-ha check")

@@ -48,8 +48,12 @@ def test_a_replica_that_rejects_writes_is_not_promoted(tutorial):
     wait_degraded(tutorial, "replica-rejected-writes", "n2")
 
     tutorial.shell("n2", "kill -9 $(pidof redis-watch)")
-    tutorial.wait(lambda: tutorial.status("n2")["state"] != "unknown" and "replica-rejected-writes" in finding_ids(
-        tutorial, "n2"), 60, "the new redis-watch knows of the rejected writes")
+    tutorial.wait(
+        lambda: tutorial.status("n2")["state"] != "unknown"
+        and "replica-rejected-writes" in finding_ids(tutorial, "n2"),
+        60,
+        "the new redis-watch knows of the rejected writes",
+    )
     assert tutorial.shell("n1", "redis-ha switchover n2 --force", check=False).returncode == 1
 
     # n1 has the rejected writes but misses a later one, so n2 has the higher offset.

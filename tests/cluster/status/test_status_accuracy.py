@@ -66,8 +66,11 @@ class Writers:
     """Runs one writer for each route."""
 
     def __init__(self, cluster, directory):
-        hosts = {"persistent": [cluster.example.vip], "reconnect": [cluster.example.vip],
-                 "sentinel": [node.address for node in cluster.lab.nodes]}
+        hosts = {
+            "persistent": [cluster.example.vip],
+            "reconnect": [cluster.example.vip],
+            "sentinel": [node.address for node in cluster.lab.nodes],
+        }
         self.paths = {route: directory / route for route in hosts}
         self.processes = []
         for route, path in self.paths.items():
@@ -111,6 +114,7 @@ class StatusPollers:
 
 
 # Each fault is a context manager that takes the cluster and its primary, and undoes the fault on exit.
+
 
 @contextmanager
 def crash(cluster, primary):
@@ -195,8 +199,20 @@ def health_checks_fail(cluster, primary):
     return cluster.haproxy_config(config, "wrong-check")
 
 
-FAULTS = (crash, vip_disabled, hang, firewall, redis_disabled, power_loss, haproxy_killed, crash_in_maintenance,
-          switchover, role_banned, vip_banned, health_checks_fail)
+FAULTS = (
+    crash,
+    vip_disabled,
+    hang,
+    firewall,
+    redis_disabled,
+    power_loss,
+    haproxy_killed,
+    crash_in_maintenance,
+    switchover,
+    role_banned,
+    vip_banned,
+    health_checks_fail,
+)
 
 
 def has_write_between(times, start, end):
@@ -215,8 +231,11 @@ def is_inaccurate(sample, writes, outages, fault_times):
     """
     if "Clients can write" in sample.first_line:
         # The first line describes the virtual IP. Sentinel's clients may keep writing while that is down.
-        return not any(has_write_between(times, sample.start - DETECTION_S, sample.end)
-                       for route, times in writes.items() if route != "sentinel")
+        return not any(
+            has_write_between(times, sample.start - DETECTION_S, sample.end)
+            for route, times in writes.items()
+            if route != "sentinel"
+        )
 
     # A rebooting node may not know the state.
     if any(node == sample.node and start <= sample.start <= end for node, start, end in outages):
@@ -224,8 +243,9 @@ def is_inaccurate(sample, writes, outages, fault_times):
     # redis-ha may correctly report an interruption that is too short for the writers to show.
     if any(start <= sample.end and sample.start <= start + 1 for start in fault_times):
         return False
-    return all(has_write_every_second(times, sample.start - RECOVERY_S, sample.end + LOOKAHEAD_S)
-               for times in writes.values())
+    return all(
+        has_write_every_second(times, sample.start - RECOVERY_S, sample.end + LOOKAHEAD_S) for times in writes.values()
+    )
 
 
 @pytest.fixture

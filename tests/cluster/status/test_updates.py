@@ -72,8 +72,10 @@ def test_repeating_a_killed_restart_starts_the_program_that_it_had_stopped(clust
     node = cluster.node(cluster.replicas()[0])
     replace(node, "/usr/sbin/haproxy")
     banned = "cibadmin -Q --xpath \"//rsc_location[@id='redis-restart'][@rsc='haproxy-clone']\""
-    node.run(f"redis-ha restart --updated & until {banned}; do kill -0 $! || exit; done; kill -KILL $!; crm_resource --wait",
-             timeout=300)
+    node.run(
+        f"redis-ha restart --updated & until {banned}; do kill -0 $! || exit; done; kill -KILL $!; crm_resource --wait",
+        timeout=300,
+    )
     node.run("redis-ha restart --updated", timeout=300)
     assert "redis-restart" not in node.output("cibadmin -Q -o constraints")
     cluster.wait_healthy()

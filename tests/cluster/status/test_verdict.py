@@ -66,13 +66,24 @@ def test_errors_on_the_nodes_show_without_a_check_and_go_with_their_cause(tutori
     """Only the fencers know that the device of n1 may run nowhere but on n1 itself."""
     tutorial.wait_ok()
     tutorial.shell("n2", f"echo 'no-such-directive yes' >>{CONF}")
-    tutorial.shell("n3", "rm -f /etc/systemd/system/redis-server.service && systemctl daemon-reload && systemctl enable redis-server")
-    tutorial.shell("n1", "pcs stonith create own fence_lab pcmk_host_list=n1 && pcs constraint location own avoids n2 n3 && "
-                   + HOST_LIST.format("n2 n3") + " --wait")
+    tutorial.shell(
+        "n3",
+        "rm -f /etc/systemd/system/redis-server.service && systemctl daemon-reload && systemctl enable redis-server",
+    )
+    tutorial.shell(
+        "n1",
+        "pcs stonith create own fence_lab pcmk_host_list=n1 && pcs constraint location own avoids n2 n3 && "
+        + HOST_LIST.format("n2 n3")
+        + " --wait",
+    )
     expected = {("start-would-fail", "n2"), ("systemd-unit-enabled", "n3"), ("node-not-fenceable", "n1")}
     try:
-        tutorial.wait(lambda: expected <= {(one["id"], one["node"]) for one in report(tutorial, "n1")["findings"]},
-                      PROMISED_S, "the status has all three errors", every=5)
+        tutorial.wait(
+            lambda: expected <= {(one["id"], one["node"]) for one in report(tutorial, "n1")["findings"]},
+            PROMISED_S,
+            "the status has all three errors",
+            every=5,
+        )
         assert_degraded_now(tutorial, "start-would-fail", "n2")
     finally:
         tutorial.configure()
@@ -85,15 +96,28 @@ def test_periodic_checks_disturb_no_client(tutorial):
     """Runs an hour's checks on every node, while clients keep connections and open new ones."""
     tutorial.wait_ok()
     rounds = 18
-    with Visits(tutorial.lab.client, (tutorial.address, 6380), (tutorial.address, 6381), tutorial.example.password_file,
-                visitors=1, guests=1) as visits:
+    with Visits(
+        tutorial.lab.client,
+        (tutorial.address, 6380),
+        (tutorial.address, 6381),
+        tutorial.example.password_file,
+        visitors=1,
+        guests=1,
+    ) as visits:
         visits.wait_served()
         for name in tutorial.names:
             command = f"/usr/libexec/redis-ha/redis-selfcheck redis {name} --background"
-            assert tutorial.node(name).output(f"for i in $(seq {rounds}); do {command}; done", timeout=300).count("\nend=") == rounds
+            assert (
+                tutorial.node(name).output(f"for i in $(seq {rounds}); do {command}; done", timeout=300).count("\nend=")
+                == rounds
+            )
         visits.wait_served()
         report = visits.finish()
-    assert [list(report[kind]) for kind in ("visitors", "guests", "reader")] == [["served"], ["answered"], ["read"]], report
+    assert [list(report[kind]) for kind in ("visitors", "guests", "reader")] == [
+        ["served"],
+        ["answered"],
+        ["read"],
+    ], report
 
 
 def test_switchover_names_the_setting_that_the_target_lacks(tutorial):
@@ -149,7 +173,9 @@ def test_two_remaining_nodes_with_fast_failover_are_not_ok(tutorial):
     tutorial.node("n3").power_off()
     text = re.sub(r"    node \{\n        name: n3\n.*?\}\n", "", tutorial.node("n1").read(COROSYNC_CONF), flags=re.S)
     for name in ("n1", "n2"):
-        tutorial.node(name).write(COROSYNC_CONF, text.replace("corosync_votequorum", "corosync_votequorum\n    two_node: 1"))
+        tutorial.node(name).write(
+            COROSYNC_CONF, text.replace("corosync_votequorum", "corosync_votequorum\n    two_node: 1")
+        )
     tutorial.shell("n1", "corosync-cfgtool -R && crm_node --force --remove n3")
     assert "fast-failover-unsafe" in finding_ids(tutorial, "n1")
     finding = wait_finding(tutorial, "n2", "fast-failover-unsafe", state="degraded")

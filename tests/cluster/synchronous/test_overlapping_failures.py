@@ -112,8 +112,11 @@ def assert_not_counted(cluster, primary, uncounted, other):
     wait_finding(cluster, primary, "replica-not-counted", on=uncounted)
     cluster.via_vip_retrying("SET", "counted", "1")
     with lagging(cluster, primary, other):
-        reply = cluster.lab.client.run(["timeout", "3", "redis-cli", "-h", cluster.address, "SET", "counted", "2"],
-                                       env={"REDISCLI_AUTH": cluster.password}, check=False)
+        reply = cluster.lab.client.run(
+            ["timeout", "3", "redis-cli", "-h", cluster.address, "SET", "counted", "2"],
+            env={"REDISCLI_AUTH": cluster.password},
+            check=False,
+        )
         assert "OK" not in reply.stdout
 
 
@@ -123,8 +126,11 @@ def test_a_replica_confirms_nothing_while_it_writes_its_first_aof(cluster):
     for name in (syncing, other):
         cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
     cluster.redis(other, "BGREWRITEAOF")
-    cluster.node(syncing).run(["redis-cli"], env={"REDISCLI_AUTH": cluster.password},  # This causes a full sync.
-                              input=f"MULTI\nREPLICAOF NO ONE\nREPLICAOF {cluster.host_of(primary)} 6379\nEXEC\n")
+    cluster.node(syncing).run(
+        ["redis-cli"],
+        env={"REDISCLI_AUTH": cluster.password},  # This causes a full sync.
+        input=f"MULTI\nREPLICAOF NO ONE\nREPLICAOF {cluster.host_of(primary)} 6379\nEXEC\n",
+    )
     cluster.discard_after_test()
     cluster.wait(lambda: cluster.info(syncing, "persistence")["aof_rewrite_in_progress"] == "1", 60, "it rewrites")
     assert_not_counted(cluster, primary, syncing, other)
@@ -162,9 +168,12 @@ def test_an_aof_that_was_turned_off_and_on_proves_nothing(cluster, first):
     primary = wait_counted(cluster)
     cluster.discard_after_test()
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
-    cluster.node(primary).run(["redis-cli"], env={"REDISCLI_AUTH": cluster.password},
-                              input=f"{first}\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n")
-    cluster.wait(lambda: str(2 ** 63 - 1) in cluster.node(primary).output(WATERMARKS), 30, "the watermark records that")
+    cluster.node(primary).run(
+        ["redis-cli"],
+        env={"REDISCLI_AUTH": cluster.password},
+        input=f"{first}\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n",
+    )
+    cluster.wait(lambda: str(2**63 - 1) in cluster.node(primary).output(WATERMARKS), 30, "the watermark records that")
     cluster.via_vip("SET", "overlapping", "acknowledged")
     for name in (*cluster.replicas(), primary):
         cluster.signal(name, "redis-server")
@@ -175,10 +184,12 @@ def test_an_aof_that_was_turned_off_and_on_unnoticed_proves_nothing(cluster):
     primary, replicas = wait_counted(cluster), cluster.replicas()
     cluster.discard_after_test()
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
-    cluster.node(primary).run("pkill -STOP -x redis-watch && "
-                              r"printf 'CONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | redis-cli && "
-                              f"timeout 10 redis-cli -e -h {cluster.address} SET overlapping acknowledged",
-                              env={"REDISCLI_AUTH": cluster.password})
+    cluster.node(primary).run(
+        "pkill -STOP -x redis-watch && "
+        r"printf 'CONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | redis-cli && "
+        f"timeout 10 redis-cli -e -h {cluster.address} SET overlapping acknowledged",
+        env={"REDISCLI_AUTH": cluster.password},
+    )
     power_cycle_all(cluster, (*replicas, primary))
     assert_another_server_is_proven(cluster, primary)
 

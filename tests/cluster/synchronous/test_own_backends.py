@@ -22,7 +22,9 @@ BYPASSES = "haproxy-bypasses-gate"
 def add_bypass(cluster, node):
     """Adds a valid section to the node's file. Returns the previous text."""
     text = node.read(HAPROXY_CFG)
-    node.write(HAPROXY_CFG, f"{text}listen direct\n    bind :{BYPASS_PORT}\n    server n1 {cluster.host_of('n1')}:6379\n")
+    node.write(
+        HAPROXY_CFG, f"{text}listen direct\n    bind :{BYPASS_PORT}\n    server n1 {cluster.host_of('n1')}:6379\n"
+    )
     return text
 
 
@@ -54,8 +56,10 @@ def run_remedy(node, finding, label):
 
 
 def assert_mode_is_refused(cluster):
-    findings = {name: wait_finding(cluster, "n1", "synchronous-own-backends", on=name, state="degraded")
-                for name in cluster.names}
+    findings = {
+        name: wait_finding(cluster, "n1", "synchronous-own-backends", on=name, state="degraded")
+        for name in cluster.names
+    }
     cluster.wait_healthy()
     assert not any(gates(cluster).values()) and not report(cluster, "n1")["synchronous"]
     return findings
@@ -106,15 +110,20 @@ def test_a_configuration_that_would_bypass_the_gate_is_not_loaded(cluster):
     # A signal reloads HAProxy without the agent. It is then terminated, and its restart is refused.
     add_bypass(cluster, node)
     node.run("kill -USR2 $(pgrep --oldest --full '^/usr/sbin/haproxy -W -db')")
-    cluster.wait(lambda: "n3" not in cluster.roles("haproxy-clone") and not cluster.processes("n3", "haproxy"), 90,
-                 "HAProxy on n3 has stopped")
+    cluster.wait(
+        lambda: "n3" not in cluster.roles("haproxy-clone") and not cluster.processes("n3", "haproxy"),
+        90,
+        "HAProxy on n3 has stopped",
+    )
     wait_finding(cluster, "n1", BYPASSES, on="n3", state="degraded")
     assert not has_bypass(node)
 
     # After a reboot, no HAProxy has a route from which it could know the mode.
     use_own_backends(cluster)
     power_cycle_all(cluster)
-    findings = {name: wait_finding(cluster, "n1", BYPASSES, on=name, state="down", deadline=180) for name in cluster.names}
+    findings = {
+        name: wait_finding(cluster, "n1", BYPASSES, on=name, state="down", deadline=180) for name in cluster.names
+    }
     cluster.wait(lambda: not any(cluster.processes(name, "haproxy") for name in cluster.names), 60, "no HAProxy runs")
     for node in cluster.lab.nodes:
         replace_file_as_advised(node, findings[node.name], restart=False)

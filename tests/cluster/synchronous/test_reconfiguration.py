@@ -18,6 +18,7 @@ COROSYNC_CONF = "/etc/corosync/corosync.conf"
 @contextmanager
 def writers(cluster):
     """Yields a function that crashes the primary, and waits until clients write again."""
+
     def crash():
         cluster.kill_redis(cluster.wait(lambda: report(cluster, "n1")["primary"], 60, "there is a primary"))
         observer.wait_writes_after(time.monotonic(), 90)

@@ -58,8 +58,12 @@ def attempts_without_replicas(cluster, signal):
     replicas = {name: cluster.pid(name) for name in cluster.replicas()}
     command = [sys.executable, "-c", ATTEMPTS, cluster.example.vip, cluster.writes_port]
     # Outside maintenance mode, Pacemaker would restart the replicas.
-    with cluster.maintenance(), cluster.lab.client.popen(command, env={"REDISCLI_AUTH": cluster.password}, text=True,
-                                                         stdin=subprocess.PIPE, stdout=subprocess.PIPE) as client:
+    with (
+        cluster.maintenance(),
+        cluster.lab.client.popen(
+            command, env={"REDISCLI_AUTH": cluster.password}, text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE
+        ) as client,
+    ):
         assert client.stdout.readline() == "+OK\n"
         for name in replicas:
             cluster.kill_redis(name, signal)
@@ -72,8 +76,10 @@ def attempts_without_replicas(cluster, signal):
 def test_clients_are_refused_without_replicas(synchronous, report_figure):
     for state, signal in (("frozen", "STOP"), ("stopped", "KILL")):
         outcomes, seconds = zip(*attempts_without_replicas(synchronous, signal))
-        report_figure(f"replicas {state}: {', '.join(sorted(set(outcomes)))} after {seconds[0]:.2f} s on an existing "
-                      f"connection, at most {max(seconds[1:]):.2f} s on new ones, and {seconds[-1]:.2f} s on the last")
+        report_figure(
+            f"replicas {state}: {', '.join(sorted(set(outcomes)))} after {seconds[0]:.2f} s on an existing "
+            f"connection, at most {max(seconds[1:]):.2f} s on new ones, and {seconds[-1]:.2f} s on the last"
+        )
         assert "+OK" not in outcomes
     synchronous.wait_healthy()
 
@@ -99,7 +105,9 @@ def renew_certificates(cluster):
     serial = cluster.node("n1").output(f"openssl x509 -noout -serial -in {TLS_DIR}/redis.crt")
     query = f"openssl s_client -connect {cluster.example.vip}:{cluster.writes_port} 2>&1 | openssl x509 -noout -serial"
     cluster.wait(lambda: client.output(query) == serial, 90, "clients get the new certificate")
-    cluster.wait(lambda: all(pids - before[name] for name, pids in workers(cluster).items()), 90, "HAProxy has reloaded")
+    cluster.wait(
+        lambda: all(pids - before[name] for name, pids in workers(cluster).items()), 90, "HAProxy has reloaded"
+    )
 
 
 @pytest.fixture

@@ -49,8 +49,13 @@ while not select.select([sys.stdin], [], [], 0.001)[0]:
 @contextmanager
 def session(cluster, port=WRITES):
     """Yields a function that sends a command on one connection to the virtual IP, and returns the reply."""
-    with cluster.lab.client.popen([sys.executable, "-c", SESSION, cluster.example.vip, str(port)], text=True,
-                                  stdin=subprocess.PIPE, stdout=subprocess.PIPE) as process:
+    with cluster.lab.client.popen(
+        [sys.executable, "-c", SESSION, cluster.example.vip, str(port)],
+        text=True,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+    ) as process:
+
         def send(command):
             print(command, file=process.stdin, flush=True)
             return process.stdout.readline().strip()
@@ -63,8 +68,11 @@ def session(cluster, port=WRITES):
 def counting_bypasses(cluster):
     """Yields a function that counts the writes that reach the primary from another node, rather than from its gate."""
     node = cluster.node(cluster.promoted())
-    monitor = node.popen(["sh", "-c", "timeout 900 redis-cli MONITOR >/tmp/monitor & read end; kill $!"],
-                         env={"REDISCLI_AUTH": cluster.example.password}, stdin=subprocess.PIPE)
+    monitor = node.popen(
+        ["sh", "-c", "timeout 900 redis-cli MONITOR >/tmp/monitor & read end; kill $!"],
+        env={"REDISCLI_AUTH": cluster.example.password},
+        stdin=subprocess.PIPE,
+    )
 
     def count():
         writes = [line for line in node.read("/tmp/monitor").splitlines() if '"INCR"' in line]
@@ -125,8 +133,11 @@ def test_an_haproxy_that_was_stopped_when_the_mode_began_sends_no_write_around_t
     name = asynchronous.replicas()[0]
     asynchronous.pcs("resource", "ban", "haproxy-clone", name, "--wait")
     asynchronous.pcs("resource", "update", "redis", "synchronous=true")
-    asynchronous.wait(lambda: [*asynchronous.attributes("haproxy-synchronous").values()].count("redis") == 2, 90,
-                      "the other two use the gate")
+    asynchronous.wait(
+        lambda: [*asynchronous.attributes("haproxy-synchronous").values()].count("redis") == 2,
+        90,
+        "the other two use the gate",
+    )
     with counting_bypasses(asynchronous) as bypasses, writing(asynchronous) as writer:
         asynchronous.pcs("resource", "clear", "haproxy-clone", "--wait")
         writer.wait_for_writes()
@@ -184,8 +195,12 @@ def test_a_script_that_makes_the_server_busy_disconnects_no_client(synchronous):
 def test_a_killed_or_frozen_gate_is_replaced_and_no_other_user_gets_its_port(synchronous):
     primary = synchronous.promoted()
     as_nobody = ["setpriv", "--reuid=nobody", "--regid=nogroup", "--clear-groups"]
-    with synchronous.node(primary).popen([*as_nobody, sys.executable, "-c", SQUATTER, synchronous.host_of(primary), str(GATE)],
-                                         stdin=subprocess.PIPE) as squatter, writing(synchronous) as writer:
+    with (
+        synchronous.node(primary).popen(
+            [*as_nobody, sys.executable, "-c", SQUATTER, synchronous.host_of(primary), str(GATE)], stdin=subprocess.PIPE
+        ) as squatter,
+        writing(synchronous) as writer,
+    ):
         for signal in ("KILL", "STOP", "KILL"):
             writer.wait_for_writes()
             replace_gate(synchronous, primary, signal)

@@ -41,6 +41,7 @@ def wait_mode(cluster, mode):
     def has_mode(name):
         status = report(cluster, name)
         return (status["state"], status.get("synchronous_state")) == ("ok", mode)
+
     cluster.wait(lambda: all(map(has_mode, cluster.names)), 90, f"all nodes report OK, and the mode as {mode}")
 
 
@@ -83,8 +84,11 @@ def test_check_names_only_the_clients_that_bypass_the_gate(gated):
     primary, replica = gated.node(gated.promoted()), gated.node(gated.replicas()[0])
 
     def wait_blocked(count):
-        gated.wait(lambda: gated.info(primary.name, "clients")["blocked_clients"] == str(count), 30,
-                   f"{count} clients are connected")
+        gated.wait(
+            lambda: gated.info(primary.name, "clients")["blocked_clients"] == str(count),
+            30,
+            f"{count} clients are connected",
+        )
 
     with blocked_client(gated, replica, gated.address):
         wait_blocked(1)
@@ -116,8 +120,11 @@ def test_a_firewall_on_the_gate_port_is_named(gated):
     for node in gated.lab.nodes:  # A firewall on the primary alone would get it replaced.
         node.run(["nft", "-f", "-"], input=f"table inet gate {{\n{rule}\n}}\n")
     try:
-        gated.wait(lambda: f"TCP port {GATE_PORT}" in output_of(gated, primary.name, "redis-ha"), 30,
-                   "the status names the port")
+        gated.wait(
+            lambda: f"TCP port {GATE_PORT}" in output_of(gated, primary.name, "redis-ha"),
+            30,
+            "the status names the port",
+        )
         wait_finding(gated, primary.name, "gate-port-blocked", state="down")
         assert str(GATE_PORT) in wait_finding(gated, primary.name, "gate-unreachable", "check")["remedy"]
     finally:
@@ -142,8 +149,11 @@ def test_an_occupied_gate_port_is_refused_and_reported(gated):
     primary.run(*TURN_OFF["pcs"])
     gated.wait(lambda: not gated.processes(primary.name, "redis-gate"), 60, "the gate has stopped")
     with in_background(primary, f"redis-server --port {GATE_PORT} --save '' --dir /tmp"):
-        gated.wait(lambda: "is in use" in output_of(gated, primary.name, "redis-ha setup --synchronous 2>&1"), 30,
-                   "setup refuses the port")
+        gated.wait(
+            lambda: "is in use" in output_of(gated, primary.name, "redis-ha setup --synchronous 2>&1"),
+            30,
+            "setup refuses the port",
+        )
         gated.pcs("resource", "update", "redis", "synchronous=true")
         gated.wait_promoted_elsewhere(primary.name, 90)
         finding = wait_finding(gated, "n1", "gate-failed", on=primary.name, state="degraded")
@@ -160,8 +170,11 @@ def test_replicas_that_lag_are_the_leading_cause(gated):
         gated.node(name).run(["nft", "-f", "-"], input=table)
     try:
         gated.redis(primary, "SET", "large", "x" * 5000)
-        gated.wait(lambda: {"synchronous-stalled", "synchronous-replicas-missing"} & set(finding_ids(gated, primary)[:1]),
-                   30, "the status names the replicas first")
+        gated.wait(
+            lambda: {"synchronous-stalled", "synchronous-replicas-missing"} & set(finding_ids(gated, primary)[:1]),
+            30,
+            "the status names the replicas first",
+        )
     finally:
         for name in replicas:
             gated.node(name).run("nft delete table inet lag")

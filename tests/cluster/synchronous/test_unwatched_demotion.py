@@ -52,7 +52,8 @@ def test_an_aof_that_still_awaits_its_first_rewrite_proves_nothing(cluster):
         f"kill -STOP {' '.join(map(str, cluster.processes(primary, 'redis-watch')))} && "
         r"printf 'BGSAVE\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | redis-cli && "
         f"timeout 10 redis-cli -e -h {cluster.address} SET unwatched acknowledged",
-        env={"REDISCLI_AUTH": cluster.password})
+        env={"REDISCLI_AUTH": cluster.password},
+    )
     demote_and_restart_daemon(cluster, primary)
     power_cycle_all(cluster, (*replicas, primary))
     assert wait_counted(cluster) in replicas

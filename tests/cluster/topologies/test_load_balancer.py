@@ -19,8 +19,19 @@ from cluster.helpers.heartbeats import promotions
 from cluster.helpers.partial_faults import broken, port_blocked
 from cluster.helpers.role_change_clients import Clients
 from cluster.helpers.setup_cluster import PROFILES
-from cluster.helpers.topologies import (Ring, assert_no_job_is_swallowed, assert_no_layout_finding, describe_downtime, has_workers,
-                                        partitioned, powered_off, start_workers, wait_ok, wait_replaced, wait_writes)
+from cluster.helpers.topologies import (
+    Ring,
+    assert_no_job_is_swallowed,
+    assert_no_layout_finding,
+    describe_downtime,
+    has_workers,
+    partitioned,
+    powered_off,
+    start_workers,
+    wait_ok,
+    wait_replaced,
+    wait_writes,
+)
 
 pytestmark = [pytest.mark.profiles(*PROFILES), pytest.mark.topologies("balancer", "balancer-proxies")]
 
@@ -72,18 +83,24 @@ def test_new_primary_takes_no_node_out(cluster, topology, primary, readiness, ob
     resumed = time.monotonic()
     cluster.wait_healthy()
     wait_ok(cluster)
-    report_figure(f"{topology}, {cluster.profile}, {'crash' if 'kill' in command else 'switchover'}:"
-                  f" {describe_downtime(observed.finish(), began, resumed)}")
+    report_figure(
+        f"{topology}, {cluster.profile}, {'crash' if 'kill' in command else 'switchover'}:"
+        f" {describe_downtime(observed.finish(), began, resumed)}"
+    )
     assert_always_ready(readiness, fronts(cluster))
     assert cluster.balancer.statistics("chkdown") == before
 
 
 @pytest.mark.release
-def test_node_that_cannot_reach_the_primary_is_taken_out(cluster, topology, primary, readiness, observed, report_figure):
+def test_node_that_cannot_reach_the_primary_is_taken_out(
+    cluster, topology, primary, readiness, observed, report_figure
+):
     name, before, began = fronts(cluster, primary)[0], promotions(cluster, primary), time.monotonic()
     with broken(cluster, "no-connect", name):
         cluster.wait(lambda: cluster.balancer.members() == fronts(cluster, name), 60, f"only {name} is out", every=0.02)
-        report_figure(f"{topology}, {cluster.profile}, a node cannot reach the primary: out after {time.monotonic() - began:.2f} s")
+        report_figure(
+            f"{topology}, {cluster.profile}, a node cannot reach the primary: out after {time.monotonic() - began:.2f} s"
+        )
         with cluster.visits() as clients:
             clients.wait_served(200)
             outcomes = clients.finish()
@@ -124,8 +141,10 @@ def test_planned_reboot_fails_no_new_connection(cluster, topology, primary, read
         clients.wait_served()
         visitors = clients.finish()["visitors"]
     verdict = observed.finish()
-    report_figure(f"{topology}, {cluster.profile}, reboot of the {role} node: stopped in {stopped - began:.1f} s,"
-                  f" {describe_downtime(verdict, began, stopped)}; new connections: {visitors}")
+    report_figure(
+        f"{topology}, {cluster.profile}, reboot of the {role} node: stopped in {stopped - began:.1f} s,"
+        f" {describe_downtime(verdict, began, stopped)}; new connections: {visitors}"
+    )
     assert (cluster.balancer.failed_connections(), verdict.lost_acknowledged) == (failed, [])
     assert set(visitors) <= ({"served", "cut", "cut at once"} if role == "primary" else {"served"})
     assert sum(visitors.values()) - visitors["served"] <= 2, "each of the two visitors is closed at most once"
@@ -135,7 +154,9 @@ def test_planned_reboot_fails_no_new_connection(cluster, topology, primary, read
 
 @pytest.mark.profiles("fast", "durable")
 @pytest.mark.parametrize("fault", [powered_off, partitioned])
-def test_no_job_goes_to_the_workers_of_a_lost_node(cluster, topology, primary, readiness, observed, report_figure, fault):
+def test_no_job_goes_to_the_workers_of_a_lost_node(
+    cluster, topology, primary, readiness, observed, report_figure, fault
+):
     """The workers bypass the balancer, so that all of them use that node, and only the cluster can close them."""
     lost, before = cluster.node(fronts(cluster, primary)[0]), promotions(cluster, primary)
     with Clients(cluster) as clients:
@@ -149,15 +170,19 @@ def test_no_job_goes_to_the_workers_of_a_lost_node(cluster, topology, primary, r
             cluster.wait(lambda: lost.name not in cluster.balancer.members(), 60, f"{lost.name} is out", every=0.02)
             out = time.monotonic()
             wait_writes(observed)
-    report_figure(f"{topology}, {cluster.profile}, node {fault.__name__}: workers closed after {closed - began:.2f} s,"
-                  f" out after {out - began:.2f} s")
+    report_figure(
+        f"{topology}, {cluster.profile}, node {fault.__name__}: workers closed after {closed - began:.2f} s,"
+        f" out after {out - began:.2f} s"
+    )
     cluster.wait_healthy()
     assert_always_ready(readiness, fronts(cluster, lost.name))
     assert promotions(cluster, primary) == before
 
 
 @pytest.mark.parametrize("fault", [powered_off, partitioned])
-def test_loss_of_the_primary_takes_no_other_node_out(cluster, topology, primary, readiness, observed, report_figure, fault):
+def test_loss_of_the_primary_takes_no_other_node_out(
+    cluster, topology, primary, readiness, observed, report_figure, fault
+):
     """The workers of the other nodes are closed too, so that they reconnect to the new primary."""
     witness = next(node.name for node in cluster.lab.servers if node.name != primary)
     with Clients(cluster) as clients:
@@ -169,5 +194,7 @@ def test_loss_of_the_primary_takes_no_other_node_out(cluster, topology, primary,
             ring.assert_unchanged()
             assert [worker.outcome() for worker in workers] == ["closed"] * len(workers)
     assert_no_job_is_swallowed(cluster, cluster.wait_healthy())
-    report_figure(f"{topology}, {cluster.profile}, primary {fault.__name__}: {describe_downtime(observed.finish(), began, resumed)}")
+    report_figure(
+        f"{topology}, {cluster.profile}, primary {fault.__name__}: {describe_downtime(observed.finish(), began, resumed)}"
+    )
     assert_always_ready(readiness, fronts(cluster, primary))

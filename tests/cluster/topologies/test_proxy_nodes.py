@@ -19,8 +19,19 @@ from cluster.helpers.partial_faults import broken, observe_fault, track_connecti
 from cluster.helpers.proxies import PROXIES, SERVERS
 from cluster.helpers.role_change_clients import Clients
 from cluster.helpers.setup_cluster import PROFILES
-from cluster.helpers.topologies import (Ring, assert_no_job_is_swallowed, assert_no_layout_finding, describe_downtime, downtime,
-                                        partitioned, powered_off, start_workers, wait_ok, wait_replaced, wait_writes)
+from cluster.helpers.topologies import (
+    Ring,
+    assert_no_job_is_swallowed,
+    assert_no_layout_finding,
+    describe_downtime,
+    downtime,
+    partitioned,
+    powered_off,
+    start_workers,
+    wait_ok,
+    wait_replaced,
+    wait_writes,
+)
 from lab import LabError
 
 pytestmark = [pytest.mark.profiles(*PROFILES), pytest.mark.topologies("proxies")]
@@ -84,31 +95,46 @@ def test_primary_is_replaced_without_waiting_for_corosync(cluster, topology, pri
         resumed = time.monotonic()
         ring.assert_unchanged()
     verdict = finish(cluster, observed)
-    report_figure(f"{topology}, {cluster.profile}, primary {fault.__name__}: {describe_downtime(verdict, began, resumed)}")
+    report_figure(
+        f"{topology}, {cluster.profile}, primary {fault.__name__}: {describe_downtime(verdict, began, resumed)}"
+    )
     assert fault is not switched_over or verdict.lost_acknowledged == []
 
 
 @pytest.mark.parametrize("fault", [pytest.param(powered_off, marks=pytest.mark.release), partitioned])
 def test_loss_of_the_active_proxy_moves_only_the_virtual_ip(cluster, primary, observed, report_figure, fault):
     """The jobs are submitted as soon as clients are served again."""
-    lost, survivor, before = proxy(cluster, "active"), cluster.node(proxy(cluster, "idle")), promotions(cluster, primary)
+    lost, survivor, before = (
+        proxy(cluster, "active"),
+        cluster.node(proxy(cluster, "idle")),
+        promotions(cluster, primary),
+    )
     with Clients(cluster) as clients:
         start_workers(cluster, clients, clients.vip, primary)
         ring, began = Ring(cluster, primary), time.monotonic()
         with fault(cluster, lost):
-            cluster.wait(lambda: survivor.output(["ip", "-oneline", "address", "show", "to", cluster.address]), 60,
-                         f"{survivor.name} has the virtual IP")
+            cluster.wait(
+                lambda: survivor.output(["ip", "-oneline", "address", "show", "to", cluster.address]),
+                60,
+                f"{survivor.name} has the virtual IP",
+            )
             wait_writes(observed)
             resumed = time.monotonic()
             assert_no_job_is_swallowed(cluster, primary)
             ring.assert_unchanged()
     verdict = finish(cluster, observed)
-    report_figure(f"proxies, {cluster.profile}, active proxy {fault.__name__}: {describe_downtime(verdict, began, resumed)}")
+    report_figure(
+        f"proxies, {cluster.profile}, active proxy {fault.__name__}: {describe_downtime(verdict, began, resumed)}"
+    )
     assert (promotions(cluster, primary), verdict.lost_acknowledged) == (before, [])
 
 
 def test_planned_restart_of_the_active_proxy_moves_only_the_virtual_ip(cluster, primary, observed, report_figure):
-    node, successor, before = cluster.node(proxy(cluster, "active")), proxy(cluster, "idle"), promotions(cluster, primary)
+    node, successor, before = (
+        cluster.node(proxy(cluster, "active")),
+        proxy(cluster, "idle"),
+        promotions(cluster, primary),
+    )
     began = time.monotonic()
     node.cluster_stop(120)
     wait_writes(observed)
@@ -138,11 +164,15 @@ def test_loss_of_both_proxies_moves_no_primary(cluster, primary, observed, repor
     with direct_observer(cluster, primary) as direct:
         wait_writes(direct)
         with node_lost(cluster, *PROXIES, fails=True):
-            cluster.wait(lambda: all(is_unclean(cluster, name) for name in PROXIES), 60, "Pacemaker has noticed the loss")
+            cluster.wait(
+                lambda: all(is_unclean(cluster, name) for name in PROXIES), 60, "Pacemaker has noticed the loss"
+            )
             keep_writing(direct, 5)
         cluster.wait_healthy()
         verdict = direct.finish()
-    report_figure(f"proxies, {cluster.profile}, both proxies lost: {verdict.longest_gap('plain'):.2f} s without direct writes")
+    report_figure(
+        f"proxies, {cluster.profile}, both proxies lost: {verdict.longest_gap('plain'):.2f} s without direct writes"
+    )
     assert (promotions(cluster, primary), verdict.lost_acknowledged, verdict.errors["plain"]) == (before, [], {})
 
 
@@ -150,8 +180,9 @@ def test_primary_that_is_partitioned_with_both_proxies_stops_writes(unfenced, pr
     """Its side has three of the five nodes, and all clients of the virtual IP. Nothing fences it."""
     cluster, began = unfenced, time.monotonic()
     cluster.lab.cut(primary, *PROXIES)
-    promotion = observed.wait_event(60, lambda event: event.get("state") == "primary" and event["server"] != primary
-                                    and event["t"] > began)
+    promotion = observed.wait_event(
+        60, lambda event: event.get("state") == "primary" and event["server"] != primary and event["t"] > began
+    )
     cluster.wait_promoted_elsewhere(primary)
     cluster.wait(lambda: cluster.node(primary).online() == [], 60, "the three nodes have no quorum")
     with pytest.raises(LabError):
@@ -160,16 +191,21 @@ def test_primary_that_is_partitioned_with_both_proxies_stops_writes(unfenced, pr
     cluster.lab.heal()
     cluster.lab.wait_online()
     last = max(moment for moment in finish(cluster, observed).times["plain"] if moment < healed)
-    report_figure(f"proxies, {cluster.profile}, primary partitioned with both proxies: last write after {last - began:.2f} s,"
-                  f" successor after {promotion['t'] - began:.2f} s")
+    report_figure(
+        f"proxies, {cluster.profile}, primary partitioned with both proxies: last write after {last - began:.2f} s,"
+        f" successor after {promotion['t'] - began:.2f} s"
+    )
     assert last < promotion["t"]
 
 
 def test_replica_that_is_partitioned_with_both_proxies_is_not_promoted(unfenced, primary, observed):
     cluster, replica, before, began = unfenced, another_server(primary), promotions(unfenced, primary), time.monotonic()
     cluster.lab.cut(replica, *PROXIES)
-    cluster.wait(lambda: cluster.node(replica).online() == [] and len(cluster.node(primary).online()) == 2, 60,
-                 "only the two servers have a quorum")
+    cluster.wait(
+        lambda: cluster.node(replica).online() == [] and len(cluster.node(primary).online()) == 2,
+        60,
+        "only the two servers have a quorum",
+    )
     with direct_observer(cluster, primary) as direct:
         keep_writing(direct, 3)
     assert (promotions(cluster, primary), "primary" in observed.states(replica, began)) == (before, False)
@@ -190,8 +226,10 @@ def test_primary_is_replaced_while_a_proxy_is_shut_down(cluster, primary, observ
         ring.assert_unchanged()
     absent.power_on()
     cluster.lab.wait_online()
-    report_figure(f"proxies, {cluster.profile}, primary powered_off while a proxy is shut down:"
-                  f" {describe_downtime(finish(cluster, observed), began, resumed)}")
+    report_figure(
+        f"proxies, {cluster.profile}, primary powered_off while a proxy is shut down:"
+        f" {describe_downtime(finish(cluster, observed), began, resumed)}"
+    )
 
 
 @pytest.mark.profiles("fast", "durable")
@@ -204,8 +242,10 @@ def test_primary_is_replaced_while_a_lost_proxy_cannot_be_fenced(cluster, primar
             wait_replaced(observed, primary, began)
             resumed = time.monotonic()
             ring.assert_unchanged()
-    report_figure(f"proxies, {cluster.profile}, primary powered_off while a proxy is unclean:"
-                  f" {describe_downtime(finish(cluster, observed), began, resumed)}")
+    report_figure(
+        f"proxies, {cluster.profile}, primary powered_off while a proxy is unclean:"
+        f" {describe_downtime(finish(cluster, observed), began, resumed)}"
+    )
 
 
 @pytest.mark.parametrize("job", ["active", "idle"])
@@ -223,7 +263,9 @@ def test_clients_get_past_a_firewall_reload_on_a_proxy(cluster, primary, report_
     wait_ok(cluster)
     outcome = observe_fault(cluster, broken(cluster, "no-new", name), while_broken)
     old, new = (downtime(outcome.times[client], outcome.began, outcome.ended) for client in ("old", "new"))
-    report_figure(f"proxies, {cluster.profile}, firewall reload on the {job} proxy: {old:.2f} s for old clients, {new:.2f} s for new ones")
+    report_figure(
+        f"proxies, {cluster.profile}, firewall reload on the {job} proxy: {old:.2f} s for old clients, {new:.2f} s for new ones"
+    )
     assert outcome.before[:2] == outcome.during[:2] and outcome.after == outcome.during
     assert (outcome.verdict.lost_acknowledged, outcome.verdict.two_at_once) == ([], [])
 

@@ -12,8 +12,15 @@ import pytest
 from cluster.helpers.example import WRITES
 from cluster.helpers.partial_faults import BROKEN, broken, port_blocked, track_connections
 from cluster.helpers.role_change_clients import Clients, idle
-from cluster.helpers.topologies import (Ring, assert_no_layout_finding, describe_downtime, powered_off, wait_ok, wait_replaced,
-                                        wait_writes)
+from cluster.helpers.topologies import (
+    Ring,
+    assert_no_layout_finding,
+    describe_downtime,
+    powered_off,
+    wait_ok,
+    wait_replaced,
+    wait_writes,
+)
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("cache")]
 
@@ -60,7 +67,9 @@ def test_each_instance_has_its_own_ports_and_the_status_is_ok(cluster):
     assert cluster.queue.wait_healthy() != cluster.cache.wait_healthy()
     for instance, reads_port in ((cluster.queue, cluster.reads_port), (cluster.cache, cluster.cache.port + 2)):
         for port, role in ((instance.writes[1], "master"), (reads_port, "slave")):
-            info = cluster.wait(lambda: instance.call(cluster.address, port, "INFO"), 30, f"port {port} is served").split()
+            info = cluster.wait(
+                lambda: instance.call(cluster.address, port, "INFO"), 30, f"port {port} is served"
+            ).split()
             assert {f"tcp_port:{instance.port}", f"role:{role}"} <= set(info)
         assert_no_layout_finding(cluster, "--resource", instance.name)
 
@@ -78,8 +87,11 @@ def test_new_primary_prefers_the_node_without_one_and_does_not_fail_back(cluster
     assert (cluster.queue.promoted(), cluster.cache.promoted()) == ("n1", "n1")
 
 
-@pytest.mark.parametrize("queue, cache", [pytest.param("n1", "n1", marks=pytest.mark.release), ("n2", "n3")],
-                         ids=["both primaries", "no primary"])
+@pytest.mark.parametrize(
+    "queue, cache",
+    [pytest.param("n1", "n1", marks=pytest.mark.release), ("n2", "n3")],
+    ids=["both primaries", "no primary"],
+)
 def test_both_survive_the_loss_of_the_node_with_the_virtual_ip(cluster, report_figure, queue, cache):
     arrange(cluster, queue, cache, holder="n1")
     with both_observed(cluster) as observers:
@@ -89,7 +101,13 @@ def test_both_survive_the_loss_of_the_node_with_the_virtual_ip(cluster, report_f
                 wait_writes(observer)
             resumed = time.monotonic()
             ring.assert_unchanged()
-    report_both(report_figure, f"holder with {'both primaries' if queue == 'n1' else 'no primary'} lost", observers, began, resumed)
+    report_both(
+        report_figure,
+        f"holder with {'both primaries' if queue == 'n1' else 'no primary'} lost",
+        observers,
+        began,
+        resumed,
+    )
     assert queue == "n1" or (cluster.queue.promoted(), cluster.cache.promoted()) == (queue, cache)
 
 
@@ -151,7 +169,9 @@ def test_instance_without_a_primary_does_not_fail_the_readiness_check(cluster, t
         cluster.node("n1").run([*meta, "--set-parameter", "target-role", "--parameter-value", target_role])
         cluster.wait(lambda: cluster.cache.promoted() is None, 60, "the cache has no primary")
         time.sleep(DEGRADED_S)
-        assert [cluster.queue.call(node.address, WRITES, "SET", "key", "value") for node in cluster.lab.nodes] == ["OK"] * 3
+        assert [cluster.queue.call(node.address, WRITES, "SET", "key", "value") for node in cluster.lab.nodes] == [
+            "OK"
+        ] * 3
         cluster.node("n1").run([*meta, "--delete-parameter", "target-role"])
         wait_both_ok(cluster)
         assert {name: readiness.answers(name) for name in cluster.names} == dict.fromkeys(cluster.names, [200])

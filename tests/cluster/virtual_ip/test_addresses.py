@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Deploys crm-examples/addresses, one virtual IP per node, on top of the profile `standard`.
 
-     .111        .112        .113      Each stays on its home node while HAProxy there has a usable server.
-      |           |           |
-      n1 HAProxy  n2 HAProxy  n3 HAProxy
+.111        .112        .113      Each stays on its home node while HAProxy there has a usable server.
+ |           |           |
+ n1 HAProxy  n2 HAProxy  n3 HAProxy
 """
 
 import random
@@ -35,8 +35,10 @@ def deploy(cluster, tool):
         text, count = re.subn(r"192\.0\.2\.3", prefix, (EXAMPLE_DIR / name).read_text())
         assert count > 0
         node.write(f"{WORK_DIR}/{name}", text)
-    commands_by_tool = {"pcs": commands(GUIDE, "Deploy"),
-                        "crmsh": [inline_command(GUIDE, "crm configure load update addresses.crm")]}
+    commands_by_tool = {
+        "pcs": commands(GUIDE, "Deploy"),
+        "crmsh": [inline_command(GUIDE, "crm configure load update addresses.crm")],
+    }
     for command in commands_by_tool[tool]:
         node.run(f"cd {WORK_DIR} && {command}", timeout=COMMAND_TIMEOUT)
     return {resource: f"{prefix}{home[1:]}" for resource, home in HOME_NODES.items()}
@@ -53,23 +55,29 @@ def with_addresses(cluster, request):
     finally:
         cluster.lab.clear()
         for resource in HOME_NODES:  # pcs deletes the constraints of the resource too.
-            cluster.node("n1").run(["pcs", "resource", "delete", resource, "--force"], check=False,
-                                   timeout=COMMAND_TIMEOUT)
+            cluster.node("n1").run(
+                ["pcs", "resource", "delete", resource, "--force"], check=False, timeout=COMMAND_TIMEOUT
+            )
 
 
 def placement(cluster):
     """Returns the node of each address resource that is running."""
-    return {resource.get("id"): resource.find("node").get("name")
-            for resource in cluster.crm_mon().iterfind("resources/resource[@active='true']")
-            if resource.get("id") in HOME_NODES}
+    return {
+        resource.get("id"): resource.find("node").get("name")
+        for resource in cluster.crm_mon().iterfind("resources/resource[@active='true']")
+        if resource.get("id") in HOME_NODES
+    }
 
 
 def wait_placement(cluster, expected):
     """Waits until every address is on its expected node and accepts a write."""
     cluster.wait(lambda: placement(cluster) == expected, 90, f"the addresses are placed as {expected}")
     for resource, address in cluster.addresses.items():
-        cluster.wait(lambda address=address: cluster._cli(address, WRITES, ("SET", "probe:address", "1")) == "OK",
-                     30, f"a write to {resource} succeeds")
+        cluster.wait(
+            lambda address=address: cluster._cli(address, WRITES, ("SET", "probe:address", "1")) == "OK",
+            30,
+            f"a write to {resource} succeeds",
+        )
 
 
 def break_haproxy(cluster, name):
@@ -113,8 +121,9 @@ def test_address_leaves_a_node_that_cannot_reach_the_primary_and_returns(with_ad
     blocked = next(name for name in HOME_NODES.values() if name != primary)
 
     cluster.node(blocked).drop(cluster.redis_port)
-    cluster.wait(lambda: placement(cluster).get(f"ip-{blocked}") not in (None, blocked), 60,
-                 f"the address has left {blocked}")
+    cluster.wait(
+        lambda: placement(cluster).get(f"ip-{blocked}") not in (None, blocked), 60, f"the address has left {blocked}"
+    )
     wait_placement(cluster, placement(cluster))
 
     cluster.lab.clear()

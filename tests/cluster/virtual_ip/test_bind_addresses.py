@@ -26,8 +26,9 @@ def accepts_writes(cluster, address):
 def web_service(cluster):
     """A group of an address and a service is colocated with the primary. Yields the address, which is new each time."""
     address = cluster.example.vip.removesuffix("100") + str(next(WEB_HOSTS))
-    cluster.pcs("resource", "create", "web-ip", "ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24",
-                "--group", "web")
+    cluster.pcs(
+        "resource", "create", "web-ip", "ocf:heartbeat:IPaddr2", f"ip={address}", "cidr_netmask=24", "--group", "web"
+    )
     cluster.pcs("resource", "create", "web-server", "ocf:pacemaker:Dummy", "--group", "web")
     cluster.pcs("constraint", "colocation", "add", "web", "with", "Promoted", "redis-clone")
     cluster.settle()
@@ -47,6 +48,7 @@ def assert_not_bound(cluster, address):
     def is_reported(name):
         status = output_of(cluster, name, "redis-ha")
         return "Finding foreign-address" in status and f"{address} (web-ip)" in status
+
     cluster.wait(lambda: bound() or all(map(is_reported, names)), 60, "the address was classified")
     assert bound() == []
 
@@ -98,8 +100,11 @@ def test_an_address_is_bound_once_it_is_configured_for_redis(deployment, how):
             assert remedy == "pcs resource meta web-ip redis-ha-endpoint=true"
             deployment.node("n1").run(remedy)
         deployment.wait(lambda: accepts_writes(deployment, address), 60, "Redis accepts writes there")
-        deployment.wait(lambda: f"Clients connect to {address}" in output_of(deployment, "n1", "redis-ha"), 60,
-                        "the address is monitored")
+        deployment.wait(
+            lambda: f"Clients connect to {address}" in output_of(deployment, "n1", "redis-ha"),
+            60,
+            "the address is monitored",
+        )
     for node in deployment.lab.nodes:
         text, bind = before[node.name]
         node.write(CONF, text, 0o640, "root:redis")

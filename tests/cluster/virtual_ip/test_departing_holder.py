@@ -94,12 +94,18 @@ def connections(cluster, name, text):
 def test_a_planned_move_closes_the_workers_before_the_next_job(cluster, roles, clients, method):
     holder, primary = roles
     resource = "floating-ip-clone" if cluster.uses_vrrp() else "floating-ip"
-    leave, undo = {"standby": (("node", "standby", holder), ("node", "unstandby", holder)),
-                   "ban": (("resource", "ban", resource, holder), ("resource", "clear", resource))}[method]
+    leave, undo = {
+        "standby": (("node", "standby", holder), ("node", "unstandby", holder)),
+        "ban": (("resource", "ban", resource, holder), ("resource", "clear", resource)),
+    }[method]
     workers = start_workers(clients, primary)
     script = PRODUCER.format(vip=cluster.example.vip, port=cluster.writes_port, queue=QUEUE, jobs=JOBS)
-    producer = cluster.node(holder).popen(["timeout", "120", "bash", "-c", script], text=True, stdout=subprocess.PIPE,
-                                          env={"REDISCLI_AUTH": cluster.password})
+    producer = cluster.node(holder).popen(
+        ["timeout", "120", "bash", "-c", script],
+        text=True,
+        stdout=subprocess.PIPE,
+        env={"REDISCLI_AUTH": cluster.password},
+    )
     assert producer.stdout.readline() == "ready\n"
     cluster.pcs(*leave)
     assert producer.communicate()[0] == f"{JOBS}\n"
@@ -142,8 +148,14 @@ def test_no_job_goes_to_the_workers_of_a_lost_haproxy(cluster, roles, clients, f
     cluster.wait(lambda: connections(cluster, replica, " cmd=subscribe "), 30, f"a subscriber is on {replica}")
     with fault(cluster, holder):
         survivors = [cluster.node(name) for name in (primary, replica)]
-        cluster.wait(lambda: any(node.output(["ip", "-oneline", "address", "show", "to", cluster.example.vip])
-                                 for node in survivors), 60, "another node has the virtual IP", every=0.01)
+        cluster.wait(
+            lambda: any(
+                node.output(["ip", "-oneline", "address", "show", "to", cluster.example.vip]) for node in survivors
+            ),
+            60,
+            "another node has the virtual IP",
+            every=0.01,
+        )
         cluster.via_vip_retrying("PING")
         cluster.via_vip("RPUSH", QUEUE, *range(JOBS))
         assert int(cluster.via_vip("LLEN", QUEUE)) == JOBS
@@ -155,8 +167,12 @@ def connect_from(cluster, port):
     host = cluster.lab.client
     cluster.wait(lambda: not host.output(f"ss --no-header --tcp --all sport = :{port}"), 30, f"port {port} is free")
     cluster.via_vip_retrying("PING")
-    client = host.popen([sys.executable, "-c", FIXED_PORT, cluster.address, str(cluster.writes_port), str(port)],
-                        text=True, stdin=subprocess.PIPE, stdout=subprocess.PIPE)
+    client = host.popen(
+        [sys.executable, "-c", FIXED_PORT, cluster.address, str(cluster.writes_port), str(port)],
+        text=True,
+        stdin=subprocess.PIPE,
+        stdout=subprocess.PIPE,
+    )
     assert client.stdout.readline() == "connected\n"
     return client
 
@@ -201,7 +217,12 @@ def test_replication_and_sentinel_of_a_lost_node_are_spared(cluster, roles, clie
     address = f" addr={cluster.node(holder).address}:"
 
     def spared():
-        return {line.split()[0] for line in connections(cluster, primary, address) if re.search(" flags=S| name=sentinel-", line)}
+        return {
+            line.split()[0]
+            for line in connections(cluster, primary, address)
+            if re.search(" flags=S| name=sentinel-", line)
+        }
+
     start_workers(clients, primary)
     before = spared()
     assert len(before) > 1
@@ -226,7 +247,9 @@ def test_haproxy_probes_an_idle_client_as_soon_as_redis_would(cluster, clients):
     client = clients.start(idle, clients.vip, "PING")
     holder = cluster.node(cluster.vip_node())
     command = ["ss", "--no-header", "--tcp", "--options", "dst", cluster.lab.client.address]
-    timer = cluster.wait(lambda: re.search(r"timer:\(keepalive,([^,]*)", holder.output(command)), 30, "a probe is scheduled")
+    timer = cluster.wait(
+        lambda: re.search(r"timer:\(keepalive,([^,]*)", holder.output(command)), 30, "a probe is scheduled"
+    )
     assert cluster.redis(cluster.promoted(), "CONFIG", "GET", "tcp-keepalive").split()[1] == "60"
     assert timer[1] == "1min" or "min" not in timer[1]
     assert client.outcome() == "PONG"
@@ -234,8 +257,9 @@ def test_haproxy_probes_an_idle_client_as_soon_as_redis_would(cluster, clients):
 
 @contextmanager
 def many_workers(cluster, primary):
-    with cluster.lab.client.popen([sys.executable, "-c", CROWD, cluster.address, str(cluster.writes_port)], text=True,
-                                  stdin=subprocess.PIPE) as crowd:
+    with cluster.lab.client.popen(
+        [sys.executable, "-c", CROWD, cluster.address, str(cluster.writes_port)], text=True, stdin=subprocess.PIPE
+    ) as crowd:
         print(cluster.password, file=crowd.stdin, flush=True)
         cluster.wait(lambda: len(connections(cluster, primary, " cmd=blpop ")) == MANY, 60, "all workers are blocked")
         yield

@@ -13,7 +13,11 @@ REMOTE = "203.0.113.1"  # The first host of the guide, here on the client's mach
 def test_address_leaves_a_node_without_a_default_route(cluster):
     create, for_ipaddr2, for_vrrp = commands("docs/how-to/virtual-ip.md", "Clients behind a router")
     client = cluster.lab.client
-    connect = ["python3", "-c", f"import socket; socket.create_connection(('{cluster.address}', 6379), 2, ('{REMOTE}', 0))"]
+    connect = [
+        "python3",
+        "-c",
+        f"import socket; socket.create_connection(('{cluster.address}', 6379), 2, ('{REMOTE}', 0))",
+    ]
     cluster.discard_after_test()
     client.run(f"ip address add {REMOTE}/32 dev lo")
     for node in cluster.lab.nodes:

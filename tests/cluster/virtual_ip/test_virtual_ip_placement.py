@@ -18,8 +18,10 @@ CHECKS = "inter 1s fall 10 rise 1"
 def last_actions(cluster):
     """Returns the last start or stop of the virtual IP on each node, with Pacemaker's number for it."""
     status = ElementTree.fromstring(cluster.node("n1").output("cibadmin --query --scope status"))
-    return {(action.get("on_node"), action.get("operation"), action.get("call-id"))
-            for action in status.iterfind(".//lrm_rsc_op[@id='floating-ip_last_0']")}
+    return {
+        (action.get("on_node"), action.get("operation"), action.get("call-id"))
+        for action in status.iterfind(".//lrm_rsc_op[@id='floating-ip_last_0']")
+    }
 
 
 def test_the_virtual_ip_stays_through_a_long_outage(cluster):
@@ -56,8 +58,10 @@ def test_the_virtual_ip_leaves_a_node_that_alone_cannot_reach_the_primary(cluste
     cluster.node(holder).drop(cluster.redis_port)
     began = time.monotonic()
     cluster.wait(has_left, 60, f"the virtual IP has left {holder}", every=0.5)
-    report_figure(f"the virtual IP left a node that cannot reach the primary after {time.monotonic() - began:.0f} s"
-                  f" (third node: {'/'.join(values)})")
+    report_figure(
+        f"the virtual IP left a node that cannot reach the primary after {time.monotonic() - began:.0f} s"
+        f" (third node: {'/'.join(values)})"
+    )
     third.run("attrd_updater --name haproxy-status --update up")
     cluster.lab.clear()
     cluster.wait_attributes("haproxy-status", dict.fromkeys(NODES, "up"))

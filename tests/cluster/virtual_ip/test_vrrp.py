@@ -68,13 +68,17 @@ def test_status_and_operations(vrrp):
         vrrp.wait_promoted_elsewhere(old)
 
 
-@pytest.mark.parametrize("command, refusal", [
-    (SETUP, "nothing to add"),
-    (f"redis-ha setup --address {DOCUMENTED_VIP}", "nothing to add"),
-    ("redis-ha setup --vrrp --no-haproxy", "cannot be combined with --no-haproxy"),
-    ("redis-ha setup --vrrp --second cache:6390", "cannot be combined with --second"),
-    ("unshare -m sh -c 'mount --bind /dev/null /usr/sbin/keepalived; redis-ha setup --vrrp'", "needs keepalived"),
-], ids=["again", "default", "no-haproxy", "second", "no-keepalived"])
+@pytest.mark.parametrize(
+    "command, refusal",
+    [
+        (SETUP, "nothing to add"),
+        (f"redis-ha setup --address {DOCUMENTED_VIP}", "nothing to add"),
+        ("redis-ha setup --vrrp --no-haproxy", "cannot be combined with --no-haproxy"),
+        ("redis-ha setup --vrrp --second cache:6390", "cannot be combined with --second"),
+        ("unshare -m sh -c 'mount --bind /dev/null /usr/sbin/keepalived; redis-ha setup --vrrp'", "needs keepalived"),
+    ],
+    ids=["again", "default", "no-haproxy", "second", "no-keepalived"],
+)
 def test_setup_refuses(vrrp, command, refusal):
     result = vrrp.node("n1").run(f"cd /tmp && {command}", check=False)
     assert result.returncode and refusal in " ".join(result.stderr.split())
@@ -101,15 +105,25 @@ def test_failed_helper_daemons_move_nothing(vrrp, program, signal):
         before = {name: vrrp.processes(name, program) for name in vrrp.names}
         for name in vrrp.names:
             vrrp.signal(name, program, signal)
-        vrrp.wait(lambda: all(vrrp.processes(name, program) not in ([], before[name]) for name in vrrp.names), 90,
-                  f"every {program} is replaced")
+        vrrp.wait(
+            lambda: all(vrrp.processes(name, program) not in ([], before[name]) for name in vrrp.names),
+            90,
+            f"every {program} is replaced",
+        )
         vrrp.wait_healthy()
 
 
-@pytest.mark.parametrize("signal, files", [
-    ("KILL", [PARENT]), ("KILL", [CHILD]), ("STOP", [PARENT, CHILD]),
-    ("KILL", [HELPER, CHILD, PARENT]), ("STOP", [HELPER, CHILD, PARENT]),
-], ids=["parent-killed", "child-killed", "frozen", "all-killed", "all-frozen"])
+@pytest.mark.parametrize(
+    "signal, files",
+    [
+        ("KILL", [PARENT]),
+        ("KILL", [CHILD]),
+        ("STOP", [PARENT, CHILD]),
+        ("KILL", [HELPER, CHILD, PARENT]),
+        ("STOP", [HELPER, CHILD, PARENT]),
+    ],
+    ids=["parent-killed", "child-killed", "frozen", "all-killed", "all-frozen"],
+)
 def test_failed_keepalived_leaves_one_holder(vrrp, signal, files):
     old = vrrp.vip_node()
     child = pid_in(vrrp, old, CHILD)
@@ -174,7 +188,9 @@ def test_blocked_vrrp_is_reported_and_leaves_one_holder(vrrp):
 def test_two_holders_are_reported(vrrp):
     """Of two nodes, the backup takes the address only if it can neither hear nor reach the holder."""
     vrrp.pcs("node", "standby", "n3", "--wait")
-    vrrp.wait(lambda: sorted(vrrp.attributes("floating-ip-status").values()) == ["backup", "holder"], 30, "two are left")
+    vrrp.wait(
+        lambda: sorted(vrrp.attributes("floating-ip-status").values()) == ["backup", "holder"], 30, "two are left"
+    )
     with address_stays(vrrp), firewall(vrrp, vrrp.names, VRRP):
         wait_finding(vrrp, "n1", "vrrp-blocked")
     vrrp.wait(lambda: "backup" in vrrp.attributes("floating-ip-status").values(), 30, "advertisements arrive again")

@@ -13,11 +13,15 @@ from cluster.helpers.setup_steps import DOCUMENTED_VIP, run_setup
 from cluster.helpers.vrrp import address_stays, idle_subscriber, log_count, wait_moved
 
 
-@pytest.mark.parametrize("options, servers, lab_options", [
-    ("--fast-failover --voter n3 --crmsh", 2, {"token": 8}),  # HAProxy is degraded before the ring forms.
-    ("", 2, {"nodes": 2}),
-    ("--fast-failover", 3, {"ipv6": True}),
-], ids=["voter", "two-nodes", "ipv6"])
+@pytest.mark.parametrize(
+    "options, servers, lab_options",
+    [
+        ("--fast-failover --voter n3 --crmsh", 2, {"token": 8}),  # HAProxy is degraded before the ring forms.
+        ("", 2, {"nodes": 2}),
+        ("--fast-failover", 3, {"ipv6": True}),
+    ],
+    ids=["voter", "two-nodes", "ipv6"],
+)
 def test_loss_of_the_primary_and_holder(pytestconfig, options, servers, lab_options):
     with new_lab(pytestconfig, "vrrp-layout", **lab_options) as lab:
         address = f"{lab.node('n1').address}00/64" if "ipv6" in lab_options else DOCUMENTED_VIP
@@ -25,8 +29,12 @@ def test_loss_of_the_primary_and_holder(pytestconfig, options, servers, lab_opti
         cluster = Cluster(lab, SimpleNamespace(vip=setup.address, password=setup.password))
         cluster.writes_port = REDIS
         lab.wait(lambda: lab.node("n1").output("redis-ha").startswith("OK"), 90, "the status is OK")
-        lab.wait(lambda: sorted(cluster.attributes("floating-ip-status").values()) == ["backup"] * (servers - 1) + ["holder"],
-                 60, "every server takes part in VRRP")
+        lab.wait(
+            lambda: sorted(cluster.attributes("floating-ip-status").values())
+            == ["backup"] * (servers - 1) + ["holder"],
+            60,
+            "every server takes part in VRRP",
+        )
         old = lab.wait(cluster.promoted, 60, "a server is promoted")
         cluster.move_vip_to(old)
         with idle_subscriber(cluster) as wait_reset:

@@ -78,43 +78,59 @@ class Change:
         ids = sorted(node["id"] for node in self.listed)
         views = [host["view"] for host in self.members]
         return any(view["last_id"] for view in views) and any(
-            view["ids_in_file"] != ids or sorted(node["id"] for node in view["nodes"]) != ids for view in views)
+            view["ids_in_file"] != ids or sorted(node["id"] for node in view["nodes"]) != ids for view in views
+        )
 
     def check_intent(self):
         """Refuses a difference that the operator has not asked for explicitly."""
         in_inventory = set(names(self.hosts))
-        refuse_if([host["host"] for host in self.new if host["cluster"] == "running"],
-                  "The inventory names {} differently than the cluster does, or they run another cluster. "
-                  "A node cannot be renamed, and a removed one must be reinstalled before it is added again.")
-        refuse_if(set(names(self.leaving + self.stale)) - in_inventory - set(self.wanted["removed"]),
-                  "The cluster has nodes that the inventory lacks: {}. Add them to the inventory, or list them in "
-                  "redis_ha_removed_nodes to remove them.")
-        refuse_if((set(names(self.leaving)) & in_inventory) - set(self.wanted["replaced"]),
-                  "The inventory has a new machine under the name of an existing node: {}. To replace the node, "
-                  "list it in redis_ha_replaced_nodes.")
+        refuse_if(
+            [host["host"] for host in self.new if host["cluster"] == "running"],
+            "The inventory names {} differently than the cluster does, or they run another cluster. "
+            "A node cannot be renamed, and a removed one must be reinstalled before it is added again.",
+        )
+        refuse_if(
+            set(names(self.leaving + self.stale)) - in_inventory - set(self.wanted["removed"]),
+            "The cluster has nodes that the inventory lacks: {}. Add them to the inventory, or list them in "
+            "redis_ha_removed_nodes to remove them.",
+        )
+        refuse_if(
+            (set(names(self.leaving)) & in_inventory) - set(self.wanted["replaced"]),
+            "The inventory has a new machine under the name of an existing node: {}. To replace the node, "
+            "list it in redis_ha_replaced_nodes.",
+        )
         namesakes = [node["name"] for node in self.leaving if node["name"] in in_inventory and self.is_alive(node)]
         if len(namesakes) > 1:  # A shared fence device cannot reach the old machine of one and the new one of another.
             raise Refusal(f"{', '.join(namesakes)} are running. Replace only one of them under its name in each run.")
         check_votes(self.hosts, self.listed)
         voters, members = set(self.wanted["voters"]), set(names(self.members)) - set(names(proxies(self.members)))
-        refuse_if(members & voters & set(self.view["servers"]),
-                  "Redis runs on {}, contrary to redis_ha_voters. The role does not turn a server into a voter.")
-        refuse_if(members & set(self.view["without_redis"]) - voters,
-                  "A constraint keeps Redis off {}. Delete it, or list the node in redis_ha_voters.")
+        refuse_if(
+            members & voters & set(self.view["servers"]),
+            "Redis runs on {}, contrary to redis_ha_voters. The role does not turn a server into a voter.",
+        )
+        refuse_if(
+            members & set(self.view["without_redis"]) - voters,
+            "A constraint keeps Redis off {}. Delete it, or list the node in redis_ha_voters.",
+        )
         in_use = [node["address"] for node in self.listed if node not in self.leaving or self.is_alive(node)]
         in_use += [address for address, count in Counter(host["address"] for host in self.new).items() if count > 1]
-        refuse_if([host["name"] for host in self.new if host["address"] in in_use],
-                  "Another node uses the address of {}.")
+        refuse_if(
+            [host["name"] for host in self.new if host["address"] in in_use], "Another node uses the address of {}."
+        )
 
     def check_cluster(self):
         """Refuses to change a cluster in which that could lose data or start a second primary."""
         if self.view["obstacle"]:
             raise Refusal(f"The role cannot change the nodes, because {self.view['obstacle']}.")
-        refuse_if([host["name"] for host in self.members if host["view"]["id"] not in self.view["alive"]],
-                  "These nodes are running, but are partitioned from the others: {}.")
-        refuse_if([node["name"] for node in self.leaving if not self.is_alive(node) and node["id"] in self.view["unfenced"]],
-                  "{0} may still be running, because it was neither fenced nor shut down. Switch it off, and confirm "
-                  "that on a node with `pcs stonith confirm {0}`.")
+        refuse_if(
+            [host["name"] for host in self.members if host["view"]["id"] not in self.view["alive"]],
+            "These nodes are running, but are partitioned from the others: {}.",
+        )
+        refuse_if(
+            [node["name"] for node in self.leaving if not self.is_alive(node) and node["id"] in self.view["unfenced"]],
+            "{0} may still be running, because it was neither fenced nor shut down. Switch it off, and confirm "
+            "that on a node with `pcs stonith confirm {0}`.",
+        )
 
     def check_result(self):
         """Refuses a set of nodes that would be unsafe, or on which Redis would not run."""
@@ -123,17 +139,23 @@ class Change:
             raise Refusal("No Redis server would stay in the cluster. Keep one until the new nodes have the data.")
         least = 3 if self.view["is_synchronous"] else 2
         if servers < least and self.leaving:
-            raise Refusal(f"Too few Redis servers would remain: {servers}, and this cluster needs {least}. "
-                          "Add a replacement to the inventory.")
+            raise Refusal(
+                f"Too few Redis servers would remain: {servers}, and this cluster needs {least}. "
+                "Add a replacement to the inventory."
+            )
         if count == 2 and len(self.listed) != 2 and (self.view["skips_fencing"] or not self.view["has_fencing"]):
-            raise Refusal("Two nodes would remain. Both keep quorum in a network partition, so they need fencing, "
-                          "and must not use fast failover (requires=quorum). Add a replacement to the inventory.")
+            raise Refusal(
+                "Two nodes would remain. Both keep quorum in a network partition, so they need fencing, "
+                "and must not use fast failover (requires=quorum). Add a replacement to the inventory."
+            )
         if count < self.view["sentinel_quorum"]:
             raise Refusal(f"Sentinel has quorum={self.view['sentinel_quorum']}, but {count} nodes would remain.")
         if proxies(self.hosts) and not proxies(self.listed):
             raise Refusal("HAProxy runs on the servers, and the role adds proxy nodes only to a cluster that has some.")
         if proxies(self.listed) and not proxies(self.hosts):
-            raise Refusal("No proxy node would remain, so clients could not connect. Add a replacement to the inventory.")
+            raise Refusal(
+                "No proxy node would remain, so clients could not connect. Add a replacement to the inventory."
+            )
         if self.new:
             self._check_new_nodes()
 
@@ -142,11 +164,15 @@ class Change:
             if obstacle := host["view"].get("obstacle_to_adding"):
                 raise Refusal(f"The role cannot add a node, because {obstacle}.")
         if self.view["has_fencing"] and None not in self.view["fence_targets"]:
-            refuse_if(set(names(self.new)) - set(self.view["fence_targets"]),
-                      "No fence device covers {}. Add one to redis_ha_fence_devices.")
+            refuse_if(
+                set(names(self.new)) - set(self.view["fence_targets"]),
+                "No fence device covers {}. Add one to redis_ha_fence_devices.",
+            )
         if self.view["replaces_haproxy_cfg"]:
-            refuse_if([host["name"] for host in self.new if host["cluster"] == "none" and host["has_own_haproxy"]],
-                      "haproxy.cfg would be replaced on {}, but it has been edited or haproxy.service is running.")
+            refuse_if(
+                [host["name"] for host in self.new if host["cluster"] == "none" and host["has_own_haproxy"]],
+                "haproxy.cfg would be replaced on {}, but it has been edited or haproxy.service is running.",
+            )
 
 
 class Plan:
@@ -156,22 +182,35 @@ class Plan:
         self.change = change
         self.actions, self.preparations = [], {}
         self.listed = list(change.listed)
-        self.last_id = max(*(node["id"] for node in self.listed + change.stale),
-                           *(host["view"]["last_id"] for host in change.members))
+        self.last_id = max(
+            *(node["id"] for node in self.listed + change.stale), *(host["view"]["last_id"] for host in change.members)
+        )
         self.running = list(change.members)
         self.retiring = [node for node in change.leaving if change.is_alive(node)]
         # A voter or a proxy node knows too little about the servers.
         self.driver = max(change.members, key=lambda host: change.is_server(host["name"]))
         self.checks = [self._settling(is_strict=False)]
-        self.checks += [self._action(f"Reach {node['name']}", node, "identify", id=node["id"]) for node in self.retiring]
+        self.checks += [
+            self._action(f"Reach {node['name']}", node, "identify", id=node["id"]) for node in self.retiring
+        ]
 
     def _action(self, title, node, action, **arguments):
         """A node that is not in the inventory is reached at its Corosync address, with a member's settings."""
         route = node
         if "host" not in node:
-            route = self.change.wanted["routes"].get(node["name"]) if node["name"] in self.change.wanted["removed"] else None
+            route = (
+                self.change.wanted["routes"].get(node["name"])
+                if node["name"] in self.change.wanted["removed"]
+                else None
+            )
             route = route or {"host": self.driver["host"], "route": node["address"]}
-        return {"title": title, "host": route["host"], "route": route["route"], "action": action, "arguments": arguments}
+        return {
+            "title": title,
+            "host": route["host"],
+            "route": route["route"],
+            "action": action,
+            "arguments": arguments,
+        }
 
     def _add(self, *action, **arguments):
         self.actions.append(self._action(*action, **arguments))
@@ -179,8 +218,13 @@ class Plan:
     def _settling(self, is_strict=True):
         servers = list(filter(self.change.is_server, names(self.running)))
         count = sum(map(self.change.is_server, names(self.listed)))
-        return self._action(f"Wait until {', '.join(servers)} replicate", self.driver, "settle", names=servers,
-                            count=count if is_strict else 0)
+        return self._action(
+            f"Wait until {', '.join(servers)} replicate",
+            self.driver,
+            "settle",
+            names=servers,
+            count=count if is_strict else 0,
+        )
 
     def _await_proxies(self, hosts):
         self._add(f"Wait until HAProxy is up on {', '.join(names(hosts))}", self.driver, "serve", names=names(hosts))
@@ -193,8 +237,10 @@ class Plan:
         elif running := proxies(change.members + list(filter(change.is_alive, change.leaving))):
             source, redis = running[0], {}
         else:
-            raise Refusal(f"No proxy node is running from which {host['name']} could get haproxy.cfg. Start one, or add "
-                          'one by hand, as under "Add a node" in docs/how-to/proxy-nodes.md.')
+            raise Refusal(
+                f"No proxy node is running from which {host['name']} could get haproxy.cfg. Start one, or add "
+                'one by hand, as under "Add a node" in docs/how-to/proxy-nodes.md.'
+            )
         export = self._action("", source, "export", id=source.get("view", source)["id"], config=redis.get("config", ""))
         return {"export": export, "redis": redis, "node_list": self._node_list()}
 
@@ -206,19 +252,34 @@ class Plan:
     def publish_list(self):
         for node in self.running + self.retiring:
             self._add(f"Write the node list on {node['name']}", node, "write_list", **self._node_list())
-        self._add(f"Load the node list {', '.join(names(self.listed))}", self.driver, "load_list", nodes=list(self.listed))
+        self._add(
+            f"Load the node list {', '.join(names(self.listed))}", self.driver, "load_list", nodes=list(self.listed)
+        )
 
     def forget(self, nodes):
         """Every member has a cache of nodes that only it can verify, and the DC restores a node from its own."""
         for node in nodes:
             for member in self.running:
-                self._add(f"Delete the old {node['name']} from Pacemaker", member, "forget", name=node["name"], id=node["id"],
-                          is_replaced=node["name"] in names(self.change.hosts))
+                self._add(
+                    f"Delete the old {node['name']} from Pacemaker",
+                    member,
+                    "forget",
+                    name=node["name"],
+                    id=node["id"],
+                    is_replaced=node["name"] in names(self.change.hosts),
+                )
 
     def configure_fencing(self):
         change = self.change
-        self._add("Configure the fence devices of the new nodes", self.driver, "fence", devices=change.wanted["devices"],
-                  removed=change.wanted["removed"], names=names(change.new + change.pending), retiring=names(self.retiring))
+        self._add(
+            "Configure the fence devices of the new nodes",
+            self.driver,
+            "fence",
+            devices=change.wanted["devices"],
+            removed=change.wanted["removed"],
+            names=names(change.new + change.pending),
+            retiring=names(self.retiring),
+        )
 
     def start(self, host):
         self.preparations[host["host"]] = self._preparation(host)
@@ -232,19 +293,29 @@ class Plan:
         """Takes the primary role and all resources from a running node, and stops it."""
         self.actions.append(self._settling(is_strict=False))
         if node["votes"]:
-            self._add(f"Move the primary away from {node['name']}", self.driver, "vacate", name=node["name"],
-                      names=list(filter(self.change.is_server, names(self.running))))
+            self._add(
+                f"Move the primary away from {node['name']}",
+                self.driver,
+                "vacate",
+                name=node["name"],
+                names=list(filter(self.change.is_server, names(self.running))),
+            )
         elif others := proxies(self.running) or proxies([other for other in self.retiring if other is not node]):
             self._await_proxies(others)
         else:
-            raise Refusal(f"{node['name']} is the only running proxy node, so clients could not connect while it is "
-                          "replaced. Give the new machine another name.")
+            raise Refusal(
+                f"{node['name']} is the only running proxy node, so clients could not connect while it is "
+                "replaced. Give the new machine another name."
+            )
         self._add(f"Stop {node['name']}", node, "retire", id=node["id"])
         self.retiring.remove(node)
 
     def _restrict(self, host):
-        job = {"is_proxy": not host["votes"], "is_voter": host["name"] in self.change.wanted["voters"],
-               "is_behind_proxies": bool(host["votes"] and proxies(self.change.hosts))}
+        job = {
+            "is_proxy": not host["votes"],
+            "is_voter": host["name"] in self.change.wanted["voters"],
+            "is_behind_proxies": bool(host["votes"] and proxies(self.change.hosts)),
+        }
         if any(job.values()):
             self._add(f"Restrict {host['name']} to its job", self.driver, "ban", name=host["name"], **job)
 
@@ -253,9 +324,14 @@ class Plan:
         self.listed = [node for node in self.listed if node not in old]
         if host:
             self.last_id += 1
-            self.listed.append({"name": host["name"], "id": self.last_id, "address": host["address"], "votes": host["votes"]})
+            self.listed.append(
+                {"name": host["name"], "id": self.last_id, "address": host["address"], "votes": host["votes"]}
+            )
             self._restrict(host)
-        if 2 * count_votes(self.running + self.retiring) <= count_votes(self.listed) and not self._node_list()["two_node"]:
+        if (
+            2 * count_votes(self.running + self.retiring) <= count_votes(self.listed)
+            and not self._node_list()["two_node"]
+        ):
             raise Refusal(f"The running nodes would lose quorum among {', '.join(names(self.listed))}.")
         self.publish_list()
         self.forget(old)
@@ -289,8 +365,12 @@ class Plan:
         """Returns the hosts that have replaced none. Beside a dead node, one more vote could cost the quorum."""
         dead = [node for node in self.change.leaving if node not in self.retiring]
         candidates = [host for host in new if host["name"] not in names(self.retiring)]
-        for host in sorted(candidates, key=lambda host: (-host["votes"], not any(clashes(node, host) for node in dead))):
-            old, alike = [node for node in dead if clashes(node, host)], [node for node in dead if node["votes"] == host["votes"]]
+        for host in sorted(
+            candidates, key=lambda host: (-host["votes"], not any(clashes(node, host) for node in dead))
+        ):
+            old, alike = [node for node in dead if clashes(node, host)], [
+                node for node in dead if node["votes"] == host["votes"]
+            ]
             if not any(node in alike for node in old):
                 old += alike[:1]
             if old:
@@ -306,32 +386,45 @@ def check_votes(hosts, listed):
     """A name keeps its job, because a replacement inherits the constraints of that name."""
     votes = {node["name"]: node["votes"] for node in listed}
     changed = [host for host in hosts if votes.get(host["name"], host["votes"]) != host["votes"]]
-    refuse_if(names(proxies(changed)), "The inventory makes {} a proxy node, but it has a vote in Corosync. The role "
-              "does not change the job of a node.")
-    refuse_if(names(changed), "{} has no vote in Corosync, so it must be in the inventory's group of proxy nodes "
-              "(redis_ha_proxy_group).")
+    refuse_if(
+        names(proxies(changed)),
+        "The inventory makes {} a proxy node, but it has a vote in Corosync. The role "
+        "does not change the job of a node.",
+    )
+    refuse_if(
+        names(changed),
+        "{} has no vote in Corosync, so it must be in the inventory's group of proxy nodes " "(redis_ha_proxy_group).",
+    )
 
 
 def check_cluster_without_redis(hosts):
     """A cluster that the role is still creating has no "none" among its states."""
     for host in hosts:
         members = sorted(names(host["view"].get("nodes", [])))
-        if host["cluster"] == "running" and (members != sorted(names(hosts)) or any(h["cluster"] == "none" for h in hosts)):
-            raise Refusal(f"{host['host']} belongs to a cluster of {', '.join(members)}, which has no Redis yet. "
-                          "The first run must have exactly these nodes in the inventory.")
+        if host["cluster"] == "running" and (
+            members != sorted(names(hosts)) or any(h["cluster"] == "none" for h in hosts)
+        ):
+            raise Refusal(
+                f"{host['host']} belongs to a cluster of {', '.join(members)}, which has no Redis yet. "
+                "The first run must have exactly these nodes in the inventory."
+            )
         check_votes(hosts, host["view"].get("nodes", []))
 
 
 def make_plan(hosts, wanted):
-    refuse_if([name for name, count in Counter(names(hosts)).items() if count > 1], "Several hosts have the node name {}.")
+    refuse_if(
+        [name for name, count in Counter(names(hosts)).items() if count > 1], "Several hosts have the node name {}."
+    )
     refuse_if(set(wanted["removed"]) & set(wanted["replaced"]), "{} cannot be both removed and replaced.")
     refuse_if(set(wanted["voters"]) & set(names(proxies(hosts))), "{} cannot be both a voter and a proxy node.")
     if proxies(hosts) and count_votes(hosts) < 3:
         raise Refusal("Proxy nodes do not vote, so the cluster needs at least three other nodes.")
     if not any(host["resource"] for host in hosts):
-        refuse_if({*wanted["removed"], *wanted["replaced"]},
-                  "No host of the inventory belongs to a cluster with Redis, so {} cannot be removed or replaced. Keep "
-                  "one member until the new nodes have the data. For a new cluster, delete these names.")
+        refuse_if(
+            {*wanted["removed"], *wanted["replaced"]},
+            "No host of the inventory belongs to a cluster with Redis, so {} cannot be removed or replaced. Keep "
+            "one member until the new nodes have the data. For a new cluster, delete these names.",
+        )
         check_cluster_without_redis(hosts)
         return {}
     change = Change(hosts, wanted)

@@ -53,8 +53,10 @@ def handshake_problem(files):
     """Returns why two nodes with these files would reject each other, or None."""
     up, down = ssl.MemoryBIO(), ssl.MemoryBIO()
     try:
-        sides = {"server": new_context(ssl.PROTOCOL_TLS_CLIENT, files).wrap_bio(down, up),
-                 "client": new_context(ssl.PROTOCOL_TLS_SERVER, files).wrap_bio(up, down, server_side=True)}
+        sides = {
+            "server": new_context(ssl.PROTOCOL_TLS_CLIENT, files).wrap_bio(down, up),
+            "client": new_context(ssl.PROTOCOL_TLS_SERVER, files).wrap_bio(up, down, server_side=True),
+        }
     except ssl.SSLError as error:
         is_mismatch = error.reason in ("KEY_VALUES_MISMATCH", "NO_CERTIFICATE_ASSIGNED")
         return "the key does not match the certificate" if is_mismatch else f"a file is invalid: {error}"
@@ -115,7 +117,9 @@ def install(path, text, mode, group):
 
 def main():
     contents = {role: {"required": True, "no_log": True} for role in NAMES}
-    module = AnsibleModule({**contents, "group": {"required": True}, "resource": {"default": ""}}, supports_check_mode=True)
+    module = AnsibleModule(
+        {**contents, "group": {"required": True}, "resource": {"default": ""}}, supports_check_mode=True
+    )
     files = {role: base64.b64decode(module.params[role]) for role in NAMES}
     problem = format_problem(files) or handshake_problem(files) or renewal_problem(module, files)
     if problem:
@@ -125,8 +129,10 @@ def main():
         group = grp.getgrnam(module.params["group"]).gr_gid
     except KeyError:
         group = 0  # In check mode, the group may not exist yet.
-    wanted = [(DIRECTORY / name, files[role], *((0o640, group) if role == "key" else (0o644, 0)))
-              for role, name in NAMES.items()]
+    wanted = [
+        (DIRECTORY / name, files[role], *((0o640, group) if role == "key" else (0o644, 0)))
+        for role, name in NAMES.items()
+    ]
     outdated = [file for file in wanted if not is_installed(*file)]
     if module.check_mode:
         module.exit_json(changed=bool(outdated))
@@ -135,8 +141,11 @@ def main():
     deadline = time.monotonic() + LOAD_SECONDS
     while not is_loaded(module):
         if time.monotonic() > deadline:
-            module.fail_json(msg=f"The files in {DIRECTORY} are installed, but Redis or Sentinel has not loaded "
-                                 f"them in {LOAD_SECONDS} s. Run `redis-ha check`.", changed=bool(outdated))
+            module.fail_json(
+                msg=f"The files in {DIRECTORY} are installed, but Redis or Sentinel has not loaded "
+                f"them in {LOAD_SECONDS} s. Run `redis-ha check`.",
+                changed=bool(outdated),
+            )
         time.sleep(1)
     module.exit_json(changed=bool(outdated))
 

@@ -41,8 +41,14 @@ class Failure(Exception):
 
 
 def run(*argv, check=True, timeout=TIMEOUT_S, **options):
-    result = subprocess.run(argv, capture_output=True, timeout=timeout, check=False,
-                            env={"PATH": PATH, "LC_ALL": "C"}, **{"text": True, **options})
+    result = subprocess.run(
+        argv,
+        capture_output=True,
+        timeout=timeout,
+        check=False,
+        env={"PATH": PATH, "LC_ALL": "C"},
+        **{"text": True, **options},
+    )
     if check and result.returncode != 0:
         raise Failure(f"`{shlex.join(argv)}` failed: {result.stderr or result.stdout}")
     return result
@@ -85,15 +91,23 @@ def set_aside(*patterns):
 
 # ---- Corosync ----
 
+
 def corosync_keys():
     return dict(re.findall(r"^(\S+) \(\w+\) = (.*)$", run("corosync-cmapctl").stdout, re.M))
 
 
 def listed_nodes(keys):
     """Returns the node list that Corosync has loaded. A name is None if only Pacemaker knows it."""
-    prefixes = [key[:-len("nodeid")] for key in keys if re.fullmatch(r"nodelist\.node\.\d+\.nodeid", key)]
-    return [{"name": keys.get(prefix + "name"), "id": int(keys[prefix + "nodeid"]), "address": keys[prefix + "ring0_addr"],
-             "votes": int(keys.get(prefix + "quorum_votes", 1))} for prefix in prefixes]
+    prefixes = [key[: -len("nodeid")] for key in keys if re.fullmatch(r"nodelist\.node\.\d+\.nodeid", key)]
+    return [
+        {
+            "name": keys.get(prefix + "name"),
+            "id": int(keys[prefix + "nodeid"]),
+            "address": keys[prefix + "ring0_addr"],
+            "votes": int(keys.get(prefix + "quorum_votes", 1)),
+        }
+        for prefix in prefixes
+    ]
 
 
 def is_behind_proxies(keys):
@@ -103,7 +117,11 @@ def is_behind_proxies(keys):
 
 
 def alive_ids(keys):
-    return [int(key.split(".")[2]) for key, value in keys.items() if key.startswith("runtime.members.") and value == "joined"]
+    return [
+        int(key.split(".")[2])
+        for key, value in keys.items()
+        if key.startswith("runtime.members.") and value == "joined"
+    ]
 
 
 def quorum():
@@ -142,6 +160,7 @@ def load_list(nodes):
 
 # ---- Pacemaker ----
 
+
 def query_cib():
     return ElementTree.fromstring(run("cibadmin", "--query").stdout)
 
@@ -167,15 +186,21 @@ def delete(tag, id):
 
 
 def banned_nodes(cib, clone):
-    return [each.get("node") for each in cib.iterfind(".//rsc_location[@node][@score='-INFINITY']")
-            if each.get("rsc") == clone.get("id") and each.get("role", "Started") == "Started"]
+    return [
+        each.get("node")
+        for each in cib.iterfind(".//rsc_location[@node][@score='-INFINITY']")
+        if each.get("rsc") == clone.get("id") and each.get("role", "Started") == "Started"
+    ]
 
 
 def front_resources(cib):
     """Returns HAProxy and what must run beside it, such as the virtual IP."""
     clones = our_clones(cib, "haproxy")
-    followers = [each.get("rsc") for each in cib.iterfind(".//rsc_colocation[@score='INFINITY']")
-                 if each.get("with-rsc") in [clone.get("id") for clone in clones]]
+    followers = [
+        each.get("rsc")
+        for each in cib.iterfind(".//rsc_colocation[@score='INFINITY']")
+        if each.get("with-rsc") in [clone.get("id") for clone in clones]
+    ]
     return clones + [each for each in cib.iterfind("configuration/resources/*") if each.get("id") in followers]
 
 
@@ -187,11 +212,23 @@ def ban(name, is_proxy, is_voter, is_behind_proxies):
     unused = our_clones(cib, "redis") + our_clones(cib, "vrrp") if is_voter else []
     for resource in dict.fromkeys(absent + unused):
         if name not in banned_nodes(cib, resource):
-            constraint = ElementTree.Element("rsc_location", id=f"{resource.get('id')}-not-on-{name}", rsc=resource.get("id"),
-                                             node=name, score="-INFINITY")
+            constraint = ElementTree.Element(
+                "rsc_location",
+                id=f"{resource.get('id')}-not-on-{name}",
+                rsc=resource.get("id"),
+                node=name,
+                score="-INFINITY",
+            )
             if resource in absent:
                 constraint.set("resource-discovery", "never")
-            run("cibadmin", "--create", "--scope", "constraints", "--xml-text", ElementTree.tostring(constraint, "unicode"))
+            run(
+                "cibadmin",
+                "--create",
+                "--scope",
+                "constraints",
+                "--xml-text",
+                ElementTree.tostring(constraint, "unicode"),
+            )
 
 
 def forget(name, id, is_replaced):
@@ -206,12 +243,15 @@ def forget(name, id, is_replaced):
     def problem():
         run("crm_node", "--force", "--remove", name)
         is_cached = re.search(rf"^{id} ", run("crm_node", "--list").stdout, re.M)
-        return (is_cached or query_cib().find(f".//nodes/node[@id='{id}']") is not None) and f"Pacemaker still knows {name}."
+        return (
+            is_cached or query_cib().find(f".//nodes/node[@id='{id}']") is not None
+        ) and f"Pacemaker still knows {name}."
 
     wait(problem)
 
 
 # ---- Fence devices ----
+
 
 def parse_device(text):
     """Returns the agent and the parameters from the arguments of `pcs stonith create ID`."""
@@ -232,7 +272,9 @@ def targets(settings):
 
 
 def existing_devices(cib):
-    return {each.get("id"): (each.get("type"), parameters(each)) for each in cib.iterfind(".//primitive[@class='stonith']")}
+    return {
+        each.get("id"): (each.get("type"), parameters(each)) for each in cib.iterfind(".//primitive[@class='stonith']")
+    }
 
 
 def keep_covering(settings, old, nodes):
@@ -262,16 +304,22 @@ def fence_commands(cib, devices, removed, new, retiring):
         if targets(settings) <= namesakes:
             continue
         is_reused = not targets(old) & targets(settings)
-        if misled := (is_reused and targets(old) & set(retiring)) or (old_agent != agent and targets(settings) & namesakes):
-            raise Failure(f"{min(misled)} is still running, and the fence device {id} would reach another machine in its "
-                          "place. Give the new machine a device of its own, with a new ID.")
+        if misled := (is_reused and targets(old) & set(retiring)) or (
+            old_agent != agent and targets(settings) & namesakes
+        ):
+            raise Failure(
+                f"{min(misled)} is still running, and the fence device {id} would reach another machine in its "
+                "place. Give the new machine a device of its own, with a new ID."
+            )
         if old_agent != agent:
             yield from [["delete", id]] if old_agent else []
             yield ["create", id, *shlex.split(devices[id])]
             continue
         # The inventory must not contain secrets, so those that were set by hand stay.
-        settings = {**{name: "" for name in old if not SECRET.search(name)},
-                    **keep_covering(settings, old, (leaving - targets(settings)) | namesakes)}
+        settings = {
+            **{name: "" for name in old if not SECRET.search(name)},
+            **keep_covering(settings, old, (leaving - targets(settings)) | namesakes),
+        }
         if changes := [f"{name}={value}" for name, value in settings.items() if old.get(name, "") != value]:
             yield ["update", id, *changes]
     # The device of a replaced machine would report success, although its successor is still running.
@@ -283,6 +331,7 @@ def fence_commands(cib, devices, removed, new, retiring):
 
 def fence(devices, removed, names=(), retiring=(), is_dry_run=False):
     """Creates, updates and deletes fence devices. `names` are the nodes that are about to join."""
+
     def pending(retiring):
         return [["stonith", *arguments] for arguments in fence_commands(query_cib(), devices, removed, names, retiring)]
 
@@ -301,6 +350,7 @@ def fence(devices, removed, names=(), retiring=(), is_dry_run=False):
 
 
 # ---- The survey ----
+
 
 def find_obstacle(keys, cib, status):
     """Returns why the role cannot change the nodes of this cluster, or nothing."""
@@ -339,16 +389,28 @@ def find_obstacle_to_adding(keys, cib):
 
 def shared_files(keys, cib):
     """Returns the paths that a new node with this one's job needs, apart from the directory of redis.conf."""
-    named = [value for each in our_primitives(cib) for name, value in parameters(each).items()
-             if (name == "config" and each.get("type") != "haproxy") or name.endswith("_file")]
-    return ["/etc/redis-ha", "/etc/redis-tls", "/etc/sysctl.d/redis-ha.conf", "/etc/corosync/authkey",
-            *haproxy_configs(keys, cib), *named]
+    named = [
+        value
+        for each in our_primitives(cib)
+        for name, value in parameters(each).items()
+        if (name == "config" and each.get("type") != "haproxy") or name.endswith("_file")
+    ]
+    return [
+        "/etc/redis-ha",
+        "/etc/redis-tls",
+        "/etc/sysctl.d/redis-ha.conf",
+        "/etc/corosync/authkey",
+        *haproxy_configs(keys, cib),
+        *named,
+    ]
 
 
 def survey_cluster(devices):
     keys, cib = corosync_keys(), query_cib()
     status = ElementTree.fromstring(run("crm_mon", "--output-as=xml").stdout)
-    known = {int(node.get("id")): node.get("uname") for node in cib.iterfind(".//nodes/node") if node.get("type") != "remote"}
+    known = {
+        int(node.get("id")): node.get("uname") for node in cib.iterfind(".//nodes/node") if node.get("type") != "remote"
+    }
     nodes = [{**node, "name": node["name"] or known.get(node["id"], node["address"])} for node in listed_nodes(keys)]
     has_fencing = values(cib, ".//cluster_property_set").get("stonith-enabled", "true").lower() in TRUE
     # Without fencing, Pacemaker takes every lost node to be off.
@@ -363,16 +425,27 @@ def survey_cluster(devices):
         "stale": [{"name": name, "id": id} for id, name in known.items() if id not in [node["id"] for node in nodes]],
         "unfenced": unclean if has_fencing else [id for id in known if id not in off],
         "without_redis": [name for clone in managed for name in banned_nodes(cib, clone)],
-        "servers": [node.get("name") for clone in managed for node in status.iterfind(f".//clone[@id='{clone.get('id')}']//node")],
+        "servers": [
+            node.get("name")
+            for clone in managed
+            for node in status.iterfind(f".//clone[@id='{clone.get('id')}']//node")
+        ],
         "has_quorum": quorum().get("Quorate") == "Yes",
         "two_node": keys.get("quorum.two_node") == "1",
         "has_fencing": has_fencing,
-        "skips_fencing": any(pair.get("value") in ("quorum", "nothing") for pair in cib.iterfind(".//nvpair[@name='requires']")),
+        "skips_fencing": any(
+            pair.get("value") in ("quorum", "nothing") for pair in cib.iterfind(".//nvpair[@name='requires']")
+        ),
         "fence_targets": list({node for _, settings in fence_devices.values() for node in targets(settings)}),
-        "is_synchronous": any(parameters(each).get("synchronous", "").lower() in TRUE for each in our_primitives(cib, "redis")),
-        "sentinel_quorum": max([int(parameters(each).get("quorum", 0)) for each in our_primitives(cib, "sentinel")], default=0),
-        "replaces_haproxy_cfg": any(parameters(each).get("config", HAPROXY_CFG) == HAPROXY_CFG
-                                    for each in our_primitives(cib, "haproxy")),
+        "is_synchronous": any(
+            parameters(each).get("synchronous", "").lower() in TRUE for each in our_primitives(cib, "redis")
+        ),
+        "sentinel_quorum": max(
+            [int(parameters(each).get("quorum", 0)) for each in our_primitives(cib, "sentinel")], default=0
+        ),
+        "replaces_haproxy_cfg": any(
+            parameters(each).get("config", HAPROXY_CFG) == HAPROXY_CFG for each in our_primitives(cib, "haproxy")
+        ),
         "obstacle": find_obstacle(keys, cib, status),
         "obstacle_to_adding": find_obstacle_to_adding(keys, cib),
     }
@@ -383,12 +456,16 @@ def survey(name, state, devices):
     conf = "" if state == "none" else read(COROSYNC_CONF)
     own_id = re.search(rf"name: {re.escape(name)}\n\s*nodeid: (\d+)", conf)
     last_id = re.search(rf"{LAST_ID}(\d+)", conf)
-    view = {"id": int(own_id[1]) if own_id else 0, "last_id": int(last_id[1]) if last_id else 0,
-            "ids_in_file": sorted(map(int, re.findall(r"^\s*nodeid\s*:\s*(\d+)", conf, re.M)))}
+    view = {
+        "id": int(own_id[1]) if own_id else 0,
+        "last_id": int(last_id[1]) if last_id else 0,
+        "ids_in_file": sorted(map(int, re.findall(r"^\s*nodeid\s*:\s*(\d+)", conf, re.M))),
+    }
     return {"changed": False, "view": {**view, **(survey_cluster(devices) if state == "running" else {})}}
 
 
 # ---- Joining ----
+
 
 def export(id, config):
     """Returns what prepare() needs from the node with that ID. `config` is its redis.conf, or empty on a proxy node.
@@ -397,11 +474,20 @@ def export(id, config):
     """
     identify(id)
     keys, directory = corosync_keys(), os.path.dirname(config)
-    paths = [directory if directory in ("/etc/redis", "/etc/valkey") else config, COROSYNC_CONF, *shared_files(keys, query_cib())]
-    archive = run("tar", "-c", "-C", "/", *(path.lstrip("/") for path in paths if os.path.lexists(path)), text=False).stdout
+    paths = [
+        directory if directory in ("/etc/redis", "/etc/valkey") else config,
+        COROSYNC_CONF,
+        *shared_files(keys, query_cib()),
+    ]
+    archive = run(
+        "tar", "-c", "-C", "/", *(path.lstrip("/") for path in paths if os.path.lexists(path)), text=False
+    ).stdout
     address = keys[f"nodelist.node.{keys['nodelist.local_node_pos']}.ring0_addr"]
-    return {"changed": False, "archive": base64.b64encode(archive).decode(),
-            "address": socket.getaddrinfo(address, None)[0][4][0]}
+    return {
+        "changed": False,
+        "archive": base64.b64encode(archive).decode(),
+        "address": socket.getaddrinfo(address, None)[0][4][0],
+    }
 
 
 def with_bind_address(addresses, address, source_address):
@@ -421,7 +507,17 @@ def create_user(redis):
     if group not in [each.gr_name for each in grp.getgrall()]:
         run("groupadd", "--system", group)
     if user not in [each.pw_name for each in pwd.getpwall()]:
-        run("useradd", "--system", "--gid", group, "--home-dir", f"/var/lib/{server}", "--shell", "/usr/sbin/nologin", user)
+        run(
+            "useradd",
+            "--system",
+            "--gid",
+            group,
+            "--home-dir",
+            f"/var/lib/{server}",
+            "--shell",
+            "/usr/sbin/nologin",
+            user,
+        )
     for directory in (f"/var/lib/{server}", f"/var/log/{server}"):
         if not os.path.isdir(directory):
             os.mkdir(directory, 0o750)
@@ -430,6 +526,7 @@ def create_user(redis):
 
 def prepare(archive, redis, address, source_address, node_list):
     """Gives a new node the files of a member, whose result of survey.sh is `redis`. That is empty for a proxy node."""
+
     def tar(*arguments):
         return run("tar", "-x", "-C", "/", *arguments, input=base64.b64decode(archive), text=False).stdout
 
@@ -491,14 +588,17 @@ def settle(names, count):
         if any(node["link"] == "syncing" for node in status.get("nodes", [])):
             progressed = time.monotonic()
         if time.monotonic() > min(progressed + TIMEOUT_S, begun + FULL_SYNC_TIMEOUT_S):
-            raise Failure(f"The nodes are not changed any further, because {problem}. Fix that, and run the playbook "
-                          f"again.\n{run('redis-ha', 'status', check=False).stdout}")
+            raise Failure(
+                f"The nodes are not changed any further, because {problem}. Fix that, and run the playbook "
+                f"again.\n{run('redis-ha', 'status', check=False).stdout}"
+            )
         time.sleep(1)
     return {"changed": False}
 
 
 def serve(names):
     """Waits until these proxy nodes could take over the clients of another."""
+
     def problem():
         states = {proxy["name"]: proxy["state"] for proxy in redis_status().get("proxies", [])}
         late = [name for name in names if states.get(name) != "up"]
@@ -510,6 +610,7 @@ def serve(names):
 
 
 # ---- Leaving ----
+
 
 def vacate(name, names):
     """Switches over to the first of `names` that can take over, if the node `name` is the primary."""
@@ -542,13 +643,36 @@ def retire(id):
     set_aside(COROSYNC_CONF, "/etc/corosync/authkey", "/var/lib/pacemaker/cib/*")
 
 
-ACTIONS = {action.__name__: action for action in (
-    survey, fence, export, prepare, ban, write_list, load_list, start, settle, serve, identify, vacate, retire, forget)}
+ACTIONS = {
+    action.__name__: action
+    for action in (
+        survey,
+        fence,
+        export,
+        prepare,
+        ban,
+        write_list,
+        load_list,
+        start,
+        settle,
+        serve,
+        identify,
+        vacate,
+        retire,
+        forget,
+    )
+}
 
 
 def main():
-    module = AnsibleModule({"action": {"choices": list(ACTIONS), "required": True}, "arguments": {"type": "dict", "default": {}},
-                            "archive": {"no_log": True}}, supports_check_mode=True)
+    module = AnsibleModule(
+        {
+            "action": {"choices": list(ACTIONS), "required": True},
+            "arguments": {"type": "dict", "default": {}},
+            "archive": {"no_log": True},
+        },
+        supports_check_mode=True,
+    )
     action, arguments = ACTIONS[module.params["action"]], dict(module.params["arguments"])
     if action is prepare:
         arguments["archive"] = module.params["archive"]

@@ -20,7 +20,8 @@ def run_step(module, password):
     has_changed = False
     while True:
         code, output, error = module.run_command(
-            ["redis-ha", "password", step, "--json", "--resource", module.params["resource"]], data=password)
+            ["redis-ha", "password", step, "--json", "--resource", module.params["resource"]], data=password
+        )
         has_changed |= code == 2
         if code == 0:
             result = json.loads(output)
@@ -45,14 +46,17 @@ def keep_applied(module, before):
 
 
 def main():
-    module = AnsibleModule(supports_check_mode=True, argument_spec={
-        "step": {"required": True, "choices": ["check", "add", "use", "finish"]},
-        "resource": {"required": True},
-        "password": {"required": True, "no_log": True},
-        "old_password": {"default": "", "no_log": True},
-        "config": {},
-        "checksum_file": {},
-    })
+    module = AnsibleModule(
+        supports_check_mode=True,
+        argument_spec={
+            "step": {"required": True, "choices": ["check", "add", "use", "finish"]},
+            "resource": {"required": True},
+            "password": {"required": True, "no_log": True},
+            "old_password": {"default": "", "no_log": True},
+            "config": {},
+            "checksum_file": {},
+        },
+    )
     step, passwords = module.params["step"], [module.params["password"]]
     if module.check_mode and step != "check":
         module.exit_json(skipped=True)
@@ -63,8 +67,11 @@ def main():
         results = [run_step(module, password) for password in passwords]
     finally:
         keep_applied(module, before)
-    module.exit_json(changed=any(result["changed"] for result in results), in_progress=results[-1]["in_progress"],
-                     in_use=[result["in_use"] for result in results])
+    module.exit_json(
+        changed=any(result["changed"] for result in results),
+        in_progress=results[-1]["in_progress"],
+        in_use=[result["in_use"] for result in results],
+    )
 
 
 if __name__ == "__main__":
