@@ -151,6 +151,14 @@ def python_files():
     return [path for path in source.files() if path.suffix == ".py" or path in scripts]
 
 
+def black():
+    """Returns a finding for each file that Black would change. pyproject.toml has the settings."""
+    need("black", "black")
+    with tempfile.TemporaryDirectory(prefix="redis-ha-check-") as cache:
+        result = output("black", "--check", *python_files(), env={**os.environ, "BLACK_CACHE_DIR": cache})
+    return findings(*result, "would reformat ", "error: ")
+
+
 def py_compile():
     """Compiles all Python files without writing bytecode."""
     found = []
@@ -196,5 +204,5 @@ def mkdocs():
 
 CHECKS = {
     check.__name__.replace("_", "-"): check
-    for check in (clang_format, cppcheck, clang_tidy, shellcheck, py_compile, pyflakes, bench, mkdocs)
+    for check in (clang_format, cppcheck, clang_tidy, shellcheck, black, py_compile, pyflakes, bench, mkdocs)
 }
