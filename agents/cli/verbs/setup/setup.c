@@ -524,14 +524,14 @@ static void print_crmsh_requires(const struct plan *plan, int *step)
 }
 
 /*
- * Pacemaker 2.1.5 restarts a resource instead of reloading it while the result of a probe that
+ * Pacemaker restarts a resource instead of reloading it while the result of a probe that
  * found it running is on record.
  */
 static void print_probe_step(const char *service, const char *id, int *step)
 {
     print_step(
         step,
-        text_format("So that Pacemaker 2.1 does not restart %s, run on one node: cibadmin "
+        text_format("So that Pacemaker does not restart %s, run on one node: cibadmin "
                     "--delete-all --force --xpath "
                     "\"//lrm_rsc_op[@id='%s_last_failure_0'][@operation='monitor'][@interval='0']"
                     "[@rc-code='0' or @rc-code='8']\"",

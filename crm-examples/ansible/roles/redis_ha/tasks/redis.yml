@@ -58,7 +58,7 @@
   run_once: true
   when: redis_ha_setup.rc == 0
   vars:
-    # Setup may print a step that keeps Pacemaker 2.1 from restarting Redis for a new parameter.
+    # Setup may print a step that keeps Pacemaker from restarting Redis for a new parameter.
     preparation: "{{ redis_ha_setup.stderr | regex_findall('on one node: (cibadmin .*)') }}"
     script: "{{ redis_ha_setup.stdout_lines | select | reject('match', '#|.* DEVICE ') | list }}"
     fencing: "{{ ['pcs property set stonith-enabled=false'] if redis_ha_lacks_fencing else [] }}"
