@@ -132,26 +132,35 @@ nav:
       - NEWS.md
   - Internals:
       - dev/architecture.md
-      - dev/protocol.md
-      - dev/state-files.md
-      - dev/timeouts.md
-      - Routing: dev/routing.md
-      - Proxy nodes and load balancers: dev/proxies.md
-      - dev/verdict.md
-      - dev/holding.md
-      - dev/reachability.md
-      - dev/links.md
-      - dev/vrrp.md
-      - dev/selinux.md
-      - dev/synchronous.md
-      - dev/quorum.md
-      - dev/standby.md
-      - dev/membership.md
-      - dev/password.md
-      - dev/bench.md
-      - dev/applications.md
-      - dev/field.md
-      - dev/known-defects.md
+      - Decisions:
+          - dev/protocol.md
+          - dev/quorum.md
+          - dev/daemons.md
+          - dev/timeouts.md
+          - dev/reachability.md
+          - dev/links.md
+          - dev/synchronous.md
+          - dev/routing.md
+          - dev/holding.md
+          - dev/vrrp.md
+          - dev/proxies.md
+          - dev/agents.md
+          - dev/pacemaker.md
+          - dev/workarounds.md
+          - dev/cli.md
+          - dev/verdict.md
+          - dev/password.md
+          - dev/standby.md
+          - dev/compatibility.md
+          - dev/state-files.md
+          - dev/security.md
+          - dev/selinux.md
+          - dev/membership.md
+      - Evidence:
+          - dev/bench.md
+          - dev/applications.md
+          - dev/field.md
+          - dev/known-defects.md
       - dev/building.md
       - tests/lab/README.md
       - CONTRIBUTING.md

@@ -3,7 +3,7 @@
  * Generates an agent's meta-data according to OCF 1.1 (ra-api.rng in ClusterLabs' OCF-spec).
  *
  * ocf-tester validates against a DTD, but ships one from 2009, so we install our own
- * resource-agent.dtd. Its declarations cannot be inlined, because Pacemaker 3 logs errors for them.
+ * resource-agent.dtd. Its declarations cannot be inlined, because Pacemaker would log errors.
  */
 #include "lib/ocf/ocf.h"
 

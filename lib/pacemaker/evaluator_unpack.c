@@ -64,7 +64,7 @@ static xmlNode *build_input(xmlNode *cib)
                         "member", NULL);
     xml_find(copy->doc, "/cib/configuration/resources//primitive[@id]", add_start,
              ensure_child(ensure_child(state, "lrm"), "lrm_resources"));
-    /* Pacemaker 3 expects private data in every element, which only its own functions attach. */
+    /* Since 2.1.9, every element needs private data, which only Pacemaker can attach. */
     return copy_xml(copy);
 }
 

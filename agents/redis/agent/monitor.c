@@ -465,7 +465,7 @@ static enum ocf_exit run_pending_restart(const struct redis_server *server,
 
 /*
  * Returns true if a primary that has failed, or has an upstream, is being monitored as a replica.
- * Pacemaker 2.1.5 records a reload-agent as a start, which replaces its record of the promotion.
+ * Pacemaker records a reload-agent as a start, which replaces its record of the promotion.
  * When the role moves, it may then assume that this server is already demoted, and run a monitor
  * for the Unpromoted role instead of a demotion.
  */

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Keeps this release out of a cluster in which release 2.0.0 runs. Their daemons cannot read each
- * other's messages. See "Compatibility between releases" in docs/dev/architecture.md.
+ * other's messages. See "Compatibility between releases" in docs/dev/compatibility.md.
  */
 #ifndef RHA_LIB_HA_RESOURCE_OLD_RELEASE_H
 #define RHA_LIB_HA_RESOURCE_OLD_RELEASE_H
