@@ -121,9 +121,12 @@ def test_the_primary_crashes_while_it_is_not_managed(filled, finding):
 @BOTH
 def test_the_fence_device_is_disabled(cluster, label):
     fill(cluster).pcs("stonith", "disable", "fence-lab")
+    wait_for_screen(cluster, "n2", "fence-device-disabled", "DEGRADED", "fence-lab is disabled")
     cluster.node("n1").power_off()
-    follow_advice(cluster, label, "fencing-failed", "n1 cannot be fenced.")
+    cluster.wait(lambda: cluster.crm_mon().findall(".//fence_event[@status='failed']"), 60, "fencing has failed")
+    follow_advice(cluster, label, "fencing-failed", "n1 cannot be fenced.", "fence device fence-lab is disabled.")
     cluster.wait_promoted_elsewhere("n1", 120)
+    wait_for_screen(cluster, "n2", None, "Clients can write")
     if label == ALTERNATIVE:
         cluster.pcs("stonith", "enable", "fence-lab")
         cluster.node("n1").power_on()
@@ -482,8 +485,12 @@ def test_a_damaged_file_with_the_newest_data_is_not_given_up_unasked(filled):
     filled.node("n1").power_on()
     filled.node("n1").run(DAMAGE["RDB"])  # Redis does not start there before the others are back.
     power_on(filled, "n2", "n3")
+    cause = "Redis is not running on n1, because it cannot load its data from /var/lib/redis/"
+    wait_for_screen(filled, "n2", None, "waiting for n1.", cause)
     move_aside_as_advised(filled, "dump.rdb")
-    force_as_advised(filled, ALTERNATIVE, "n2", KEYS, "data-files-missing")
+    force_as_advised(
+        filled, ALTERNATIVE, "n2", KEYS, "data-files-missing", "manual intervention required.", "files on n1"
+    )
     assert_serves(filled, KEYS)
 
 
