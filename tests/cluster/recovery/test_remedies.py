@@ -15,6 +15,7 @@ from cluster.helpers.data_files import DAMAGE, hide_data_dir, restore_data_dir
 from cluster.helpers.faults import block_replication
 from cluster.helpers.labs import new_lab
 from cluster.helpers.layouts import PORT, Layout, write_confirmed
+from cluster.helpers.operator_session import Operator
 from cluster.helpers.outages import (
     assert_serves,
     grow_to,
@@ -114,6 +115,8 @@ def crash_unmanaged_primary(cluster, finding):
 @pytest.mark.parametrize("finding", UNMANAGED)
 def test_the_primary_crashes_while_it_is_not_managed(filled, finding):
     crash_unmanaged_primary(filled, finding)
+    if finding == "cluster-maintenance":
+        Operator(filled).wait_for_sample("n1", "No primary: Pacemaker does not promote")
     follow_advice(filled, ACTION, finding, "No primary")
     assert_serves(filled, KEYS)
 
