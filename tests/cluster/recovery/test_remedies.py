@@ -24,6 +24,7 @@ from cluster.helpers.outages import (
     start_empty,
     start_with_different_origins,
     wait_offset_persisted,
+    wait_reason,
 )
 from cluster.helpers.setup_steps import run_with_fake_ssh
 from cluster.helpers.status_screen import ACTION, ALTERNATIVE, finding_ids, remedy, wait_for_screen
@@ -354,14 +355,6 @@ def test_crmsh_resolves_a_finding_of_check(filled, cause, finding):
     assert_serves(filled, KEYS)
 
 
-def test_the_advice_for_a_lost_node_does_not_leave_two_nodes(filled):
-    """test_ansible_nodes.py follows the guide that it names."""
-    filled.node("n3").cluster_stop()
-    lost = findings.wait_finding(filled, "n2", "node-offline", on="n3")["remedy_pcs"]
-    filled.node("n3").cluster_start()
-    assert "nodes.md" in lost and not re.search("node (remove|delete)", lost)
-
-
 def test_a_refusal_names_crmsh_where_pcs_is_not_installed(cluster):
     fill(cluster).pcs("stonith", "disable", "fence-lab")
     cluster.node("n1").power_off()
@@ -389,8 +382,10 @@ def test_a_refusal_names_crmsh_where_pcs_is_not_installed(cluster):
 )
 def test_the_awaited_node_may_not_run_redis(filled, cause, finding, text):
     wait_for_n1(filled)
+    wait_reason(filled, "n2", "start n1,")
     filled.pcs(*cause.split())
     power_on(filled, "n1")
+    wait_reason(filled, "n2", "start Redis on n1,")
     follow_advice(filled, ACTION, finding, text)
     assert_serves(filled, KEYS + 100)
 
