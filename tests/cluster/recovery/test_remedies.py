@@ -220,6 +220,9 @@ def test_the_primary_fails_with_on_fail_standby(filled, tool):
     filled.node("n1").run(["cibadmin", "--replace", "--xml-text", before.replace('"demote"', '"standby"')])
     filled.settle()
     filled.kill_redis("n1")
+    filled.wait_promoted_elsewhere("n1", 60)
+    filled.wait(lambda: "n1" not in filled.roles("haproxy-clone"), 30, "HAProxy has left n1 too")
+    assert filled.crm_mon().find("nodes/node[@name='n1']").get("standby_onfail") == "true"
     end_standby_as_advised(filled, tool)
     filled.node("n1").run(["cibadmin", "--replace", "--xml-text", before])
 
