@@ -127,6 +127,10 @@ def helper_modules():
 GATE = ("-m", "gate and not other_profile")
 GUARANTEES = "tests/cluster/profiles/test_guarantees.py"
 SERVER_VERSIONS = [f"tests/cluster/deployment/test_{name}_versions.py" for name in ("durable", "mixed", "server")]
+UPSTREAM_VERSIONS = [
+    "tests/cluster/standby/test_following.py::test_a_newer_upstream_is_never_copied",
+    "tests/cluster/standby/test_move_in.py::test_another_server_moves_in_from_this_one",
+]
 
 INSTALL = prepare("build", "install", "plain")
 BUILD_TESTS = prepare("build-tests", "make", "plain", "check", "TESTS=")
@@ -159,6 +163,7 @@ PARTS = {
         "--ignore=tests/cluster/judges",
         "--ignore=tests/cluster/platforms",
         *(f"--ignore={path}" for path in SERVER_VERSIONS),
+        *(f"--deselect={test}" for test in UPSTREAM_VERSIONS),
     ),
     "judges": [NPM, pytest("judges", "tests/cluster/judges")],
     "apps": [NPM, pytest("apps", "tests/apps")],
@@ -188,6 +193,7 @@ PARTS = {
             pytest(
                 "versions",
                 *SERVER_VERSIONS,
+                *UPSTREAM_VERSIONS,
                 f"--server={BUILD}/conda/redis-8/bin/redis-server",
                 f"--server={BUILD}/conda/valkey-9/bin/valkey-server",
             ),

@@ -94,5 +94,5 @@ def test_the_quick_plan_has_unit_agent_and_cluster_tests():
 )
 def test_the_tests_of_a_plan_exist(plan):
     commands = subprocess.check_output(f"tests/run --list {plan}".split(), cwd=TOP, text=True, timeout=60)
-    paths = set(re.findall(r"(?: |--ignore=)(tests/\S+)", commands))
+    paths = set(re.findall(r"(?: |--ignore=)(tests/[^\s:]+)", commands))
     assert paths and [path for path in paths if not (TOP / path).exists() and not (TOP / f"{path}.c").exists()] == []

@@ -8,6 +8,7 @@ from contextlib import contextmanager
 import pytest
 
 from cluster.helpers.findings import report
+from cluster.helpers.standby import PlainServer
 
 BACKUPS = "/var/backups/redis"
 ENVIRONMENTS = {"cron": ["PATH=/usr/bin:/bin"], "empty": []}
@@ -49,7 +50,7 @@ def wait_ok(cluster):
 
 
 @pytest.mark.parametrize("environment", ENVIRONMENTS.values(), ids=ENVIRONMENTS)
-def test_every_verb_works_without_the_usual_environment(cluster, environment):
+def test_every_verb_works_without_the_usual_environment(cluster, environment, tmp_path):
     node, tested = cluster.node("n1"), set()
 
     def verb(*args, code=0, answer=""):
@@ -79,6 +80,11 @@ def test_every_verb_works_without_the_usual_environment(cluster, environment):
     with broken(node, "ssh", "printf '#!/bin/sh\\nexec sh -c \"$5\"\\n' >$tool && chmod +x $tool"):
         verb("restart", cluster.replicas()[0], "--run", "crm_mon --version")
     verb("restore", backup, answer="restore\n")
+    wait_ok(cluster)
+    with PlainServer(cluster.lab, tmp_path, password=cluster.password) as upstream:
+        upstream.call("SET", "origin", "upstream")
+        verb("follow", upstream.address, "--yes")
+        verb("take-over", "--yes")
     assert tested == set(re.findall(r"^## redis-ha (\S+)$", node.output("redis-ha help --markdown"), re.M))
 
 
