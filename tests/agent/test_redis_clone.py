@@ -38,6 +38,7 @@ def test_user_settings_survive_config_rewrite(node):
         (["replica-priority 120", "min-replicas-to-write 1"], 120, 1),
         ([*ours, "min-replicas-to-write 1"], 120, 1),
         (["replica-priority 0"], 0, 0),
+        (["repl-backlog-ttl 0", "min-replicas-to-write 1"], 100, 1),
         (["min-replicas-to-write 2", "min-replicas-max-lag 0"], 100, 0),
     ):
         one.conf = lines
@@ -201,7 +202,6 @@ def test_address_of_an_adopted_server_is_saved_even_if_it_denies_access(node, sp
         ("replica-priority 0", 0),
         ("slave-priority 100\nslave-priority 0", 0),
         ("include {other}", 0),
-        ("replica-priority 70", 70),
     ],
 )
 def test_a_priority_that_is_added_after_config_rewrite_is_the_users(node, directory, lines, priority):

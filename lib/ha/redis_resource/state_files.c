@@ -170,13 +170,14 @@ static int conf_number(const struct redis_server *server, const char *key, int f
 /*
  * Returns the value of `key` in redis.conf, unless it is `managed_value`, with which the server
  * runs, and CONFIG REWRITE may have put it there. The user's own value is then read from the state
- * file `name`. A rewritten file has repl-backlog-ttl 0, which redis-watch sets too.
+ * file `name`. A rewritten file has the priority 0 and repl-backlog-ttl 0 of redis-watch.
  */
 static int user_setting(const struct redis_server *server, const char *key, int fallback,
                         int managed_value, const char *name)
 {
     int value = conf_number(server, key, fallback), saved;
     bool is_rewritten = conf_number(server, "repl-backlog-ttl", 1) == 0 &&
+                        conf_number(server, "replica-priority", PRIORITY_DEFAULT) == 0 &&
                         redis_conf_may_be_rewritten(server->conf, key);
     cleanup_free char *text = NULL;
 
