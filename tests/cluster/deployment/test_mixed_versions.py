@@ -28,7 +28,7 @@ def test_only_the_last_step_of_an_upgrade_promotes_a_newer_server(cluster, obser
     node = cluster.node(old)
     upgrade(cluster, first, server)
     refused = node.run(["redis-ha", "switchover", first], check=False)
-    assert refused.returncode == 1 and f"{second} (Redis" in " ".join(refused.stderr.split())
+    assert refused.returncode == 1 and f"{second} (Redis" in refused.stdout and "too new" in refused.stderr
     assert f"target: {second}" in node.output("redis-ha switchover --dry-run")
 
     upgrade(cluster, second, server)

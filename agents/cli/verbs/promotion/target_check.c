@@ -109,17 +109,18 @@ int target_accept(const struct target_check *check, const char *node, enum targe
         return cli_refuse("%s has rejected writes from the primary, so its dataset is incomplete. "
                           "See redis-ha status.",
                           node);
-    if (check->risk > accepted && check->risk == TARGET_TOO_NEW)
-        return cli_refuse("%s.\nUpgrade the other replicas first. To accept that %s may be left "
-                          "without replicas, run:\nredis-ha switchover %s --force",
-                          check->incompatibility, node, shell_quoted(node));
-    if (check->risk > accepted)
+    if (*check->incompatibility)
+        printf("Warning: %s until the upgrade is complete.\n", check->incompatibility);
+    fflush(stdout);
+    if (check->risk > accepted && *check->differences)
         return cli_refuse("%s %s: %s.\nTo copy the primary's users and settings, run:\nredis-ha "
                           "sync\nTo accept the difference, run:\nredis-ha switchover %s --force",
                           node, consequence, check->differences, shell_quoted(node));
-    if (*check->incompatibility)
-        printf("Warning: %s. Complete the upgrade right after the switchover.\n",
-               check->incompatibility);
+    if (check->risk > accepted)
+        return cli_refuse(
+            "the version on %s is too new for another replica. Upgrade that first.\n"
+            "To accept that it may stop replicating, run:\nredis-ha switchover %s --force",
+            node, shell_quoted(node));
     if (*check->differences)
         printf("Warning: %s %s: %s.\n", node, consequence, check->differences);
     if (*check->harmless)
