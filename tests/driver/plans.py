@@ -94,6 +94,12 @@ def record_results(plan, resumes):
             job.command = [*job.command, f"--results={RESULTS / job.name}.txt", *["--resume"] * resumes]
 
 
+def forget_results(plan):
+    """Deletes older results at once, so that they do not count if the run is interrupted before their job."""
+    for job in jobs_of(plan):
+        (RESULTS / f"{job.name}.txt").unlink(missing_ok=True)
+
+
 def simulation(name, *settings):
     return make(
         name,
