@@ -177,14 +177,19 @@ static void track_unmarked_epochs(struct protocol *p)
         protocol_mark_record_dirty(p);
 }
 
-/* The watermark was read after the last write of the epoch file, so only that promise applies. */
+/*
+ * The watermark was read after the last write of the epoch file, so only that promise applies. One
+ * that predates an unmarked epoch still shows that the node has confirmed nothing after that epoch.
+ */
 static struct quorum_position close_by_watermark(const struct protocol *p)
 {
     struct quorum_vote own = {.ended = p->file.on_disk.ended, .accepted = p->record.vote.accepted};
+    struct quorum_position mark = p->file.watermark,
+                           unmarked = {p->record.vote.unmarked, QUORUM_ALL};
 
-    if (!protocol_is_watermark_valid(p, p->file.watermark))
+    if (!mark.epoch || mark.epoch > newest_epoch(p))
         return own.accepted;
-    return quorum_close_watermark(&own, p->file.watermark);
+    return quorum_close_watermark(&own, quorum_is_before(mark, unmarked) ? unmarked : mark);
 }
 
 static void update_accepted(struct protocol *p)
