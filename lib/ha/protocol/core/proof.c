@@ -225,6 +225,32 @@ static bool is_source_of_all(const struct protocol *p, const struct protocol_mem
     return !m->last.exact && m->last.vote.is_on_disk;
 }
 
+static bool has_never_confirmed(const struct protocol *p, const struct protocol_member *m)
+{
+    const struct redis_vote *vote = &m->last.vote;
+
+    return vote->is_valid && vote->ended >= newest_epoch(p) &&
+           vote->accepted.epoch < newest_epoch(p);
+}
+
+/*
+ * Returns true if `m` has all writes of a retired upstream, and the only epoch since then has
+ * acknowledged none.
+ */
+static bool can_repeat_takeover(const struct protocol *p, const struct protocol_member *m)
+{
+    const struct quorum_servers *servers = newest_servers(p);
+    const struct redis_timeline *previous;
+
+    if (p->record.timeline_count < 2)
+        return false;
+    previous = &p->record.timelines[p->record.timeline_count - 2];
+    if (!previous->is_final ||
+        offered_position(&m->last.vote, m->last.epoch, 0).epoch != previous->epoch)
+        return false;
+    return protocol_count_servers(p, servers, has_never_confirmed) >= quorum_majority(servers);
+}
+
 /* Lets the ranking's winner stand without a proof only if no server can have more. */
 static void require_all_servers(const struct protocol *p, struct rank_result *rank,
                                 bool grace_expired)
@@ -247,7 +273,8 @@ static void require_all_servers(const struct protocol *p, struct rank_result *ra
         protocol_withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_PROOF, straggler);
     else if (winner->last.role != MEMBER_ROLE_PRIMARY && incomplete)
         protocol_withhold(p, rank, RANK_BLOCKED, RANK_REASON_LOAD_ERRORS, incomplete->id);
-    else if (!is_source_of_all(p, winner) && find_member(p, m, is_incomparable(m)))
+    else if (!is_source_of_all(p, winner) && !can_repeat_takeover(p, winner) &&
+             find_member(p, m, is_incomparable(m)))
         protocol_withhold(p, rank, RANK_BLOCKED, RANK_REASON_NO_POSITION, 0);
 }
 
