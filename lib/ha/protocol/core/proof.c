@@ -225,30 +225,32 @@ static bool is_source_of_all(const struct protocol *p, const struct protocol_mem
     return !m->last.exact && m->last.vote.is_on_disk;
 }
 
-static bool has_never_confirmed(const struct protocol *p, const struct protocol_member *m)
+static bool has_confirmed_nothing_since_parent(const struct protocol *p,
+                                               const struct protocol_member *m)
 {
     const struct redis_vote *vote = &m->last.vote;
 
     return vote->is_valid && vote->ended >= newest_epoch(p) &&
-           vote->accepted.epoch < newest_epoch(p);
+           vote->accepted.epoch <= protocol_newest_timeline(p)->parent;
 }
 
 /*
- * Returns true if `m` has all writes of a retired upstream, and the only epoch since then has
- * acknowledged none.
+ * Returns true if `m` has all writes of a retired upstream, and the durable epoch that took over
+ * has acknowledged none. The record may lack epochs in between, so only the parent shows that.
  */
 static bool can_repeat_takeover(const struct protocol *p, const struct protocol_member *m)
 {
-    const struct quorum_servers *servers = newest_servers(p);
-    const struct redis_timeline *previous;
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    const struct quorum_servers *servers = &newest->servers;
+    bool is_takeover = false;
 
-    if (p->record.timeline_count < 2)
+    for (size_t i = 0; i < p->record.timeline_count; i++)
+        if (p->record.timelines[i].epoch == newest->parent)
+            is_takeover = p->record.timelines[i].is_final && newest->is_durable;
+    if (!is_takeover || offered_position(&m->last.vote, m->last.epoch, 0).epoch != newest->parent)
         return false;
-    previous = &p->record.timelines[p->record.timeline_count - 2];
-    if (!previous->is_final ||
-        offered_position(&m->last.vote, m->last.epoch, 0).epoch != previous->epoch)
-        return false;
-    return protocol_count_servers(p, servers, has_never_confirmed) >= quorum_majority(servers);
+    return protocol_count_servers(p, servers, has_confirmed_nothing_since_parent) >=
+           quorum_majority(servers);
 }
 
 /* Lets the ranking's winner stand without a proof only if no server can have more. */
