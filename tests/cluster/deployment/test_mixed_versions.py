@@ -16,9 +16,7 @@ def pytest_generate_tests(metafunc):
 def upgrade(cluster, name, server):
     node = cluster.node(name)
     copy_server(node, server)
-    node.run(
-        ["redis-ha", "restart", name, "--run", f"ln -sf {PREFIX}/bin/{server.name} /usr/bin/redis-server"], timeout=300
-    )
+    node.run(f"ln -sf {PREFIX}/bin/{server.name} /usr/bin/redis-server && redis-ha restart {name}", timeout=300)
     cluster.wait_healthy()
 
 
