@@ -56,10 +56,14 @@ class Recording:
     def wait_healthy(self):
         """Waits until the running servers are healthy. A timeout shows up in the other results."""
         lab = self.system.lab
-        if self.back and self.system.restarts_servers and all(node.is_on for node in lab.nodes):
+
+        def lacks_node():
+            return not all(node.is_on for node in lab.nodes)
+
+        if self.back and self.system.restarts_servers and not lacks_node():
             self.system.restart_servers()
-            lab.wait(self.system.is_redundant, REDUNDANT_TIMEOUT, "redundancy is back", every=0.3)
-            self.redundant_s = round(time.monotonic() - self.started, 1)
+            lab.wait(lambda: lacks_node() or self.system.is_redundant(), REDUNDANT_TIMEOUT, "redundancy", every=0.3)
+            self.redundant_s = None if lacks_node() else round(time.monotonic() - self.started, 1)
         self._wait(lambda: self.system.health_problem() is None, "the system is healthy")
         self.keep_writing(COOL_DOWN)
 

@@ -46,6 +46,7 @@ class Stage:
         config = system.directory / "haproxy.cfg"
         config.write_text(self.condition.haproxy_cfg(config.read_text(), own_backends_config(self.lab)))
         system.deploy()
+        system.keep_fenced_nodes_off()
         self.system = system
 
     def close(self):

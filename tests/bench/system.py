@@ -89,6 +89,9 @@ class System:
         """Returns the name of the node that has the virtual IP."""
         raise NotImplementedError
 
+    def keep_fenced_nodes_off(self):
+        """Leaves it to restore() to boot a fenced node, because a lab node boots unrealistically fast."""
+
     def move_primary_to_dc(self):
         """Makes the node of Pacemaker's DC the primary. Without Pacemaker, this does nothing."""
 

@@ -14,7 +14,7 @@ from cluster.helpers.synchronous_kit import turn_on
 from .with_pacemaker import Clustered, HeartbeatCluster
 
 HEARTBEAT = """set -e
-pcs stonith create fence-lab fence_lab pcmk_reboot_action=off pcmk_host_list="n1 n2 n3"
+pcs stonith create fence-lab fence_lab pcmk_host_list="n1 n2 n3"
 pcs resource create redis ocf:heartbeat:redis config=/etc/redis/redis.conf promotable notify=true interleave=true \
     migration-threshold=1
 pcs resource create floating-ip ocf:heartbeat:IPaddr2 ip={address} cidr_netmask=24

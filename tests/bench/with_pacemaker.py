@@ -29,12 +29,14 @@ class Clustered(System):
         raise NotImplementedError
 
     def deploy(self):
-        # A fenced node stays off until the run is over, because a lab node boots unrealistically
-        # fast.
-        script = replace(self.example.text(SCRIPT), " fence_lab ", " fence_lab pcmk_reboot_action=off ")
-        (self.directory / SCRIPT).write_text(self.edit(script))
+        (self.directory / SCRIPT).write_text(self.edit(self.example.text(SCRIPT)))
         self.example.deploy("pcs")
         self.cluster.wait_healthy()
+        self.cluster.settle()
+        self.cluster.record_baseline()
+
+    def keep_fenced_nodes_off(self):
+        self.cluster.pcs("stonith", "update", "fence-lab", "pcmk_reboot_action=off")
         self.cluster.settle()
         self.cluster.record_baseline()
 
