@@ -112,6 +112,9 @@ static void downtime_is_never_presented_as_more_exact_than_it_is(void **unused)
     assert_string_equal(format_downtime(&promotion), "at least 20 s");
     promotion.cause = REDIS_CAUSE_MOVED;
     assert_string_equal(format_downtime(&promotion), "20 s");
+    promotion.cause = REDIS_CAUSE_FORCED;
+    promotion.is_unobserved = true;
+    assert_string_equal(format_downtime(&promotion), "up to 20 s");
     promotion.downtime_ms = 0;
     assert_string_equal(format_downtime(&promotion), "-");
 }

@@ -26,6 +26,7 @@ static char *format_record(const struct protocol_record *record)
     memset(&file.history, 0xff, sizeof(file.history));
     for (size_t i = 0; i < record->timeline_count; i++) {
         file.history.epochs[i].promotion.cause = REDIS_CAUSE_RECONFIGURED;
+        file.history.epochs[i].promotion.is_unobserved = true;
         memset(file.names.promotions[i].primary, 'n', REPORT_NAME_SIZE - 1);
         memset(file.names.promotions[i].from, 'n', REPORT_NAME_SIZE - 1);
     }

@@ -109,6 +109,18 @@ static void a_node_that_resumes_outside_the_interim_ring_may_have_the_vip(void *
     assert_int_equal(history.vip_lost_ms, 0);
 }
 
+static void a_restarted_watch_has_not_seen_the_outage_begin(void **unused)
+{
+    start_as_replica();
+    assert_false(history.next.is_unobserved);
+    lose_primary();
+    assert_false(history.next.is_unobserved);
+    write_file(2000);
+    inject(2001, restart_watch());
+    inject_ring(2002, 1, 3, true);
+    assert_true(history.next.is_unobserved);
+}
+
 /* ---- Totals ---- */
 
 /* Lets node 2 report the next promotion, in which the role moves between the nodes 2 and 3. */
@@ -265,6 +277,7 @@ int main(void)
         cmocka_unit_test(a_hang_without_a_duration_counts_as_down_after),
         cmocka_unit_test(downtime_of_a_lost_node_starts_at_its_last_heartbeat),
         cmocka_unit_test(a_node_that_resumes_outside_the_interim_ring_may_have_the_vip),
+        cmocka_unit_test(a_restarted_watch_has_not_seen_the_outage_begin),
         cmocka_unit_test(more_promotions_are_counted_than_the_history_keeps),
         cmocka_unit_test(a_promotion_is_not_counted_before_its_cause_is_known),
         cmocka_unit_test(a_returning_node_adopts_what_it_has_missed),

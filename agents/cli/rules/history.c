@@ -104,7 +104,8 @@ static void report_promotion(const struct facts *facts, const struct report_prom
     finding_set(finding, is_failover(last) ? "is_failover" : "is_other", finding_flag(true));
     finding_set(finding, "ago", format_age(facts->now_s - last->when_s), "change",
                 format_role_change(last));
-    finding_set(finding, "time", format_time(began_s, facts->now_s), "cause", format_cause(last));
+    finding_set(finding, "time", format_time(last->when_s, facts->now_s), "cause",
+                format_cause(last));
     finding_set(finding, "journal_since", journal_time(began_s));
     finding_set(finding, "backup", backup, "is_resolved", finding_flag(is_resolved));
     if (last->downtime_ms)

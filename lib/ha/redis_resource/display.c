@@ -78,6 +78,7 @@ static const struct field promotion_fields[] = {
     SPARSE("time", promotion.unix_s),
     FIELD("cause", struct display_record, promotion.cause, FIELD_KEYWORDS(redis_cause_names)),
     SPARSE("downtime", promotion.downtime_ms),
+    SPARSE("unobserved", promotion.is_unobserved),
     SPARSE("keys", promotion.keys),
     SPARSE("until", promotion.until_s),
     {0},

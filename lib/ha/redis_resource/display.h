@@ -72,6 +72,7 @@ struct promotion_details {
     uint64_t unix_s; /* If this is unknown, so is the rest */
     enum redis_cause cause;
     uint32_t downtime_ms; /* Write downtime; 0 if unknown */
+    bool is_unobserved;   /* The outage began before the new primary's daemon started */
     uint64_t keys;        /* Number of keys at the start */
     uint64_t until_s;     /* The data had all writes up to this time */
 };

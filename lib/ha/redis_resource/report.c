@@ -192,6 +192,7 @@ static const struct field promotion_fields[] = {
     FIELD("cause", struct report_promotion, cause, FIELD_KEYWORDS(redis_cause_names)),
     FIELD("proof", struct report_promotion, proof, FIELD_KEYWORDS(proof_names)),
     FIELD("downtime", struct report_promotion, downtime_ms),
+    FIELD("unobserved", struct report_promotion, is_unobserved),
     FIELD("lost", struct report_promotion, lost),
     FIELD("keys", struct report_promotion, keys),
     FIELD("keys-before", struct report_promotion, keys_before),

@@ -143,7 +143,8 @@ const char *format_downtime(const struct report_promotion *promotion)
 {
     if (!promotion->downtime_ms)
         return "-";
-    if (promotion->cause == REDIS_CAUSE_STARTED)
+    /* Release 2.0.0 has recorded only the cause. */
+    if (promotion->is_unobserved || promotion->cause == REDIS_CAUSE_STARTED)
         return text_format("up to %s", format_duration(promotion->downtime_ms));
     /* The server may have been unusable for some time before its failure could be dated. */
     if (promotion->cause != REDIS_CAUSE_MOVED)

@@ -35,6 +35,8 @@ def test_the_last_primary_does_not_boot(cluster, ledger, outage):
     outage(cluster)
     boot(cluster.lab, absent=primary)
     assert_recovers(cluster, ledger)
+    for node in cluster.lab.nodes:  # No node saw the outage begin.
+        assert " up to " in node.output("redis-ha history").splitlines()[1]
 
 
 @pytest.mark.parametrize("verdict", ["accept", "drop"])

@@ -268,6 +268,7 @@ static void add_promotion(const struct watch *watch, size_t index, struct report
     promotion->cause = entry->promotion.cause;
     promotion->proof = timeline->proof;
     promotion->downtime_ms = entry->promotion.downtime_ms;
+    promotion->is_unobserved = entry->promotion.is_unobserved;
     promotion->lost = lost_bytes(&watch->history, &watch->protocol->record, index);
     promotion->keys = entry->promotion.keys;
     promotion->until_s = entry->promotion.until_s;

@@ -110,6 +110,12 @@ static const struct field upstream_fields[] = {
     {0},
 };
 
+/* This line follows a timeline whose downtime is an upper bound. */
+static const struct field outage_fields[] = {
+    FIELD("unobserved", struct history_epoch, promotion.is_unobserved),
+    {0},
+};
+
 static const struct field disconnected_fields[] = {
     FIELD("epoch", struct protocol_record, disconnected_epoch, .is_required = true),
     FIELD("offset", struct protocol_record, disconnected.offset, .is_required = true),
@@ -191,6 +197,8 @@ char *epoch_file_write(const struct epoch_file *file)
             fields_print(out, "upstream", upstream_fields, &line.timeline);
         if (line.timeline.resumption.epoch)
             fields_print(out, "resumption", resumption_fields, &line.timeline.resumption);
+        if (line.history.promotion.is_unobserved)
+            fields_print(out, "outage", outage_fields, &line.history);
     }
     for (size_t i = 0; i < record->holder_count; i++)
         print_values(out, "held", held_fields, &record->holders[i]);
@@ -327,6 +335,8 @@ static int parse_line(const char *line, struct epoch_file *file)
         return fields_parse(line, upstream_fields, &record->timelines[record->timeline_count - 1]);
     if (str_starts(line, "resumption "))
         return parse_resumption(line, record);
+    if (str_starts(line, "outage ") && record->timeline_count)
+        return fields_parse(line, outage_fields, &file->history.epochs[record->timeline_count - 1]);
     if (str_starts(line, "disconnected "))
         return fields_parse(line, disconnected_fields, record);
     if (str_starts(line, "held "))

@@ -801,6 +801,7 @@ static bool has_news(const struct display_record *a, const struct display_record
 static void publish(struct history *h, const struct protocol *p, uint64_t recovery_point_s)
 {
     const struct history_epoch *announced = find_epoch(&h->record, p->outgoing.newest.epoch);
+    bool is_unobserved = !h->last_writable_node && !h->outage_start_ms;
     struct display_record display = {.status = h->current.status,
                                      .since_s = h->current.since_s,
                                      .served_s = h->record.served_s,
@@ -831,6 +832,7 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
     h->display = display;
     if (p->role.state <= PROTOCOL_CLAIMING)
         h->next = (struct promotion_details){.cause = promotion_cause(h, p),
+                                             .is_unobserved = is_unobserved,
                                              .keys = display.keys,
                                              .until_s = recovery_point_s,
                                              .unix_s = p->unix_s};
