@@ -445,6 +445,12 @@ static void report_reason(const char *name, char *reason)
       stop_all_servers(); facts.placement.is_scheduled = true) \
     X(one_server_started, DOWN, "no-primary | watch-unavailable other=n3", \
       stop_all_servers(); facts.placement.is_scheduled = true; n3->runs = true) \
+    X(one_server_is_starting, DOWN, "redis-starting | watch-unavailable other=n3", \
+      stop_all_servers(); facts.is_starting = true; n3->runs = true) \
+    X(daemon_is_up_before_its_server, DOWN, "redis-starting", \
+      lose_primary(130); facts.is_starting = true) \
+    X(start_waits_for_fencing, DOWN, "fencing-failed node=n2 blocks_start=yes may_wait=", \
+      lose_uncleanly(n2, true); stop_all_servers(); facts.requires_quorum = true) \
     X(first_start_fails, DOWN, "redis-failed node=n1 reason=bad", \
       stop_all_servers(); strcpy(n1->redis_failure.reason, "bad")) \
     X(all_in_standby, DOWN, "all-nodes-standby", \
@@ -837,6 +843,8 @@ static void report_reason(const char *name, char *reason)
       add_proxies(); strcpy(p2->redis.peer.unheard, "n1")) \
     X(proxy_without_haproxy, DEGRADED, "haproxy-down node=p2", add_proxies(); \
       p2->haproxy = (struct facts_service){.is_missing = true}; p2->redis.since_s = NOW_S) \
+    X(proxy_starts_with_the_cluster, DOWN, "election-in-progress", add_proxies(); \
+      p2->haproxy = (struct facts_service){.is_missing = true}; lose_primary(2)) \
     X(proxy_without_vrrp, DEGRADED, "vrrp-not-ready node=p2", \
       add_proxies(); vip->vrrp.is_running = true; strcpy(vip->vrrp.unready_node, "p2")) \
     X(both_proxies_offline, DOWN, \

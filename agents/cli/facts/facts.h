@@ -184,10 +184,11 @@ struct facts {
     /* The following come from Pacemaker. */
     char version[REPORT_NAME_SIZE];
     bool has_dc, quorate, maintenance_mode, fencing_disabled;
-    bool managed, disabled;                      /* The state of the Redis resource. */
-    bool requires_quorum;                        /* Its failover does not wait for fencing. */
-    char upstream[HOST_PORT_SIZE];               /* The parameter, or empty. */
-    bool wants_synchronous;                      /* It has synchronous=true. */
+    bool managed, disabled;        /* The state of the Redis resource. */
+    bool is_starting;              /* The start of one of its servers is in progress. */
+    bool requires_quorum;          /* Its failover does not wait for fencing. */
+    char upstream[HOST_PORT_SIZE]; /* The parameter, or empty. */
+    bool wants_synchronous;        /* It has synchronous=true. */
     char maintenance_resource[REPORT_NAME_SIZE]; /* Redis or its HAProxy, if in maintenance. */
     char blocked_node[REPORT_NAME_SIZE];         /* Where on-fail=block leaves a failed primary. */
     char locked_by[REPORT_NAME_SIZE];            /* The node that holds the maintenance lock. */

@@ -678,6 +678,8 @@ static void read_resources(const struct cluster_status *cluster, struct facts *f
     read_clone(cluster, find_haproxy(cluster, facts), &facts->haproxy);
     COPY_TEXT(facts->haproxy_file, pacemaker_param(cluster, facts->haproxy.id, "config"));
 
+    facts->is_starting =
+        cluster_status_has(cluster, INSTANCES_OF "[@role='Starting']", facts->resource);
     facts->managed = !facts->maintenance_mode &&
                      !cluster_status_has(cluster, PLAIN_RESOURCE "[@managed='false']", id);
     facts->disabled = cluster_status_has(cluster, PLAIN_RESOURCE "[@target_role='Stopped']", id);

@@ -126,7 +126,8 @@ static void report_fencing(const struct facts *facts, const struct facts_node *n
     finding_set(finding, "blocks_failover", finding_flag(waits && has_primary));
     finding_set(finding, "requires_quorum", finding_flag(!waits && has_primary));
     /* An order constraint or early_promotion=false can still make the promotion wait. */
-    finding_set(finding, "may_wait", finding_flag(!waits && !has_primary));
+    finding_set(finding, runs_anywhere(facts) ? "may_wait" : "blocks_start",
+                finding_flag(!waits && !has_primary));
     escalate_without_primary(facts, finding);
 }
 

@@ -70,6 +70,15 @@ bool is_settled(const struct facts *facts, const struct facts_node *node)
     return !has_just_changed(facts) && !is_recent(facts, node);
 }
 
+bool runs_anywhere(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        if (node->runs)
+            return true;
+    }
+    return false;
+}
+
 bool awaits_promotion(const struct facts *facts)
 {
     if (facts->watch == FACTS_RESPONDED)

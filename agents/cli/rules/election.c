@@ -178,19 +178,11 @@ void rule_blocked_election(const struct facts *facts, struct findings *findings)
     suggest_candidate(finding, &facts->report);
 }
 
-static bool is_starting_everywhere(const struct facts *facts)
-{
-    for_each_node (node, facts) {
-        if (node->runs)
-            return false;
-    }
-    return facts->placement.is_scheduled;
-}
-
 /* This runs last, and reports the outage if no other rule has found its cause. */
 void rule_no_primary(const struct facts *facts, struct findings *findings)
 {
     bool has_report = facts->watch == FACTS_RESPONDED;
+    bool is_about_to_start = !has_report && !runs_anywhere(facts) && facts->placement.is_scheduled;
 
     if (!facts_are_current(facts) || facts_active_primary(facts) || facts_upstream(facts))
         return;
@@ -198,7 +190,7 @@ void rule_no_primary(const struct facts *facts, struct findings *findings)
         return;
     if (has_report && facts_no_primary_s(facts) <= SETTLE_S)
         findings_add(findings, FINDING_ELECTION_IN_PROGRESS, NULL);
-    else if (!has_report && is_starting_everywhere(facts))
+    else if (facts->is_starting || is_about_to_start)
         findings_add(findings, FINDING_REDIS_STARTING, NULL);
     else
         findings_add(findings, FINDING_NO_PRIMARY, NULL);

@@ -87,15 +87,6 @@ static void report_no_source(const struct facts *facts, struct findings *finding
         finding_escalate(report_no_pacemaker(facts, findings), SERVICE_UNKNOWN);
 }
 
-static bool runs_anywhere(const struct facts *facts)
-{
-    for_each_node (node, facts) {
-        if (node->runs)
-            return true;
-    }
-    return false;
-}
-
 static void report_pacemaker_only(const struct facts *facts, struct findings *findings)
 {
     if (!facts->has_dc)

@@ -161,6 +161,8 @@ bool awaits_promotion(const struct facts *facts);
 
 /* Returns the last primary if it has no daemon but still feeds a replica, or NULL. */
 const struct facts_node *find_unwatched_primary(const struct facts *facts);
+/* Returns true if Pacemaker has an active instance of Redis. */
+bool runs_anywhere(const struct facts *facts);
 /* Returns true if redis-watch or Pacemaker regards the primary as accepting writes. */
 bool primary_is_writable(const struct facts *facts);
 /* Returns true unless Pacemaker reports that it does not manage Redis. */

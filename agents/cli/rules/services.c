@@ -27,9 +27,9 @@ static bool is_down(const struct facts *facts, const struct facts_node *node,
     /* The attribute of a Sentinel is deleted when it is stopped after a failure. */
     if (has_failed && (is_stopped || !*service->status))
         return true;
-    /* On a proxy node, nothing waits for a local server. */
+    /* On a proxy node, nothing waits for a local server, but the whole cluster may be starting. */
     if (node->is_proxy && service == &node->haproxy)
-        return is_stopped && !node->unclean;
+        return is_stopped && !node->unclean && !awaits_promotion(facts);
     return is_stopped && (facts_active_primary(facts) || facts_upstream(facts)) &&
            is_settled(facts, node);
 }
