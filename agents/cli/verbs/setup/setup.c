@@ -629,20 +629,19 @@ static void print_node_down_after_note(const struct plan *plan)
 static void print_fast_failover_note(const struct plan *plan)
 {
     bool has_vip = !plan->wants_load_balancer && !plan_extends_haproxy(plan);
-    const char *safe_writes =
-        plan->wants_synchronous
-            ? "Writes through HAProxy are\n  safe without WAIT, because of --synchronous."
-            : "Writes confirmed with WAIT 1 are\n  safe with up to three servers; with more, WAIT "
-              "for half of them.";
+    const char *scope = plan->wants_synchronous ? ", but only for clients that bypass the gate."
+                                                : ". Writes confirmed with WAIT 1 are\n  safe with "
+                                                  "up to three servers; with more, WAIT "
+                                                  "for half of them.";
 
     fprintf(
         stderr,
         "With --fast-failover, a lost node is still fenced, but the failover does not wait for "
         "that.\nWhat you give up:\n"
         "- A frozen node, such as a paused virtual machine, that resumes before it is fenced may "
-        "briefly\n  serve stale reads and acknowledge writes that are lost. %s\n"
+        "briefly\n  serve stale reads and acknowledge writes that are lost%s\n"
         "%sTo turn this off, set requires=fencing on the same resources.\n",
-        safe_writes,
+        scope,
         has_vip ? "- Until it is fenced, a node may keep the virtual IP although another has taken "
                   "it over.\n"
                 : "");
@@ -810,11 +809,44 @@ static void print_firewall_step(const struct plan *plan, int *step)
         fprintf(stderr, "%s\n", text);
 }
 
+static void print_notes(const struct plan *plan)
+{
+    if (plan_uses_tls(plan))
+        fputs("Clients must use TLS, and present a certificate from the CA in " PLAN_TLS_DIR
+              "/ca.crt.\n",
+              stderr);
+    if (plan->second)
+        fputs("The second instance does not inherit the options of the first. From now on, most "
+              "commands need\n--resource. Add it to OPTIONS of redis-ha-backup.service, or "
+              "scheduled backups fail.\n",
+              stderr);
+    print_layout_notes(plan);
+    if (plan->profile.name)
+        print_profile_note(plan);
+    if (plan->wants_fast_failover)
+        print_fast_failover_note(plan);
+    if (plan->wants_vrrp)
+        print_vrrp_note(plan);
+    if (plan_sets_startup_wait(plan))
+        print_startup_wait_note();
+    if (plan->wants_synchronous)
+        print_synchronous_note(plan);
+    if (can_split(&plan->nodes))
+        fputs("Two nodes need fencing. Without it, a network partition can cause split-brain: both "
+              "nodes\naccept writes, and the writes of one are lost.\n",
+              stderr);
+    if (plan->has_fence_race)
+        print_fence_race_note(plan);
+}
+
+/* The steps come last, so that they stay on the screen. */
 static void print_instructions(const struct plan *plan, const char *lost_lines)
 {
     const char *file = output_file_name(plan);
     int step = 0;
 
+    if (plan_is_needed(plan))
+        print_notes(plan);
     fputs("Corosync nodes:", stderr);
     for (size_t i = 0; i < plan->nodes.count; i++)
         fprintf(stderr, "%s %s %s", i ? "," : "", plan->nodes.node[i].name,
@@ -846,32 +878,6 @@ static void print_instructions(const struct plan *plan, const char *lost_lines)
         print_step(&step, "On every node, delete the copies of the secrets: rm -r " OUTPUT_DIR);
     else if (!plan->has.redis)
         print_step(&step, "On every node, delete the copies of the password: rm -r " OUTPUT_DIR);
-    if (plan_uses_tls(plan))
-        fputs("Clients must use TLS, and present a certificate from the CA in " PLAN_TLS_DIR
-              "/ca.crt.\n",
-              stderr);
-    if (plan->second)
-        fputs("The second instance does not inherit the options of the first. From now on, most "
-              "commands need\n--resource. Add it to OPTIONS of redis-ha-backup.service, or "
-              "scheduled backups fail.\n",
-              stderr);
-    print_layout_notes(plan);
-    if (plan->profile.name)
-        print_profile_note(plan);
-    if (plan->wants_fast_failover)
-        print_fast_failover_note(plan);
-    if (plan->wants_vrrp)
-        print_vrrp_note(plan);
-    if (plan_sets_startup_wait(plan))
-        print_startup_wait_note();
-    if (plan->wants_synchronous)
-        print_synchronous_note(plan);
-    if (can_split(&plan->nodes))
-        fputs("Two nodes need fencing. Without it, a network partition can cause split-brain: both "
-              "nodes\naccept writes, and the writes of one are lost.\n",
-              stderr);
-    if (plan->has_fence_race)
-        print_fence_race_note(plan);
 }
 
 int cli_setup(const struct cli_args *args)
