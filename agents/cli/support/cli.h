@@ -116,6 +116,12 @@ int cli_require_active(const struct report *report);
 /* Queries the local redis-watch for its report. Prints an error and returns false on failure. */
 bool cli_query_report(const char *resource, struct report *report);
 
+#define CLI_COMPARISON_MS 10000 /* Each redis-watch compares its server again within this time. */
+
+/* Refreshes `report` for up to that time, so that no later status shows what has just been fixed.
+ */
+void cli_wait_for_no_difference(struct report *report);
+
 /*
  * Refreshes `report` until `condition` is true for it and `node`. Returns false if that does not
  * happen within `timeout_ms`. `node` must not point into the report.

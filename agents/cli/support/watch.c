@@ -206,17 +206,37 @@ bool cli_wait(struct report *report, int64_t timeout_ms, const char *node,
     return true;
 }
 
+static bool shows_no_difference(const struct report *report, const char *unused)
+{
+    for_each_node (node, report) {
+        for (size_t i = 0; i < REPORT_GROUPS; i++) {
+            if (node->comparison.groups[i].count)
+                return false;
+        }
+    }
+    return true;
+}
+
+void cli_wait_for_no_difference(struct report *report)
+{
+    (void)cli_wait(report, CLI_COMPARISON_MS, NULL, shows_no_difference);
+}
+
 int cli_confirm(const char *word)
 {
     char line[32];
+    bool has_input;
 
     printf("Type \"%s\" to continue: ", word);
     fflush(stdout);
-    if (!fgets(line, sizeof(line), stdin) || !str_eq(strtok(line, "\r\n"), word))
-        return cli_refuse("Confirmation did not match. Aborted; nothing was changed.");
-    if (!isatty(STDIN_FILENO))
+    has_input = fgets(line, sizeof(line), stdin);
+    if (!has_input || !isatty(STDIN_FILENO))
         putchar('\n');
-    return CLI_DONE;
+    fflush(stdout);
+    if (has_input && str_eq(strtok(line, "\r\n"), word))
+        return CLI_DONE;
+    return cli_refuse("Confirmation did not match. Aborted; nothing was changed.%s",
+                      has_input ? "" : "\nA script can pass the word on standard input.");
 }
 
 int cli_require_active(const struct report *report)

@@ -15,7 +15,8 @@ NEW_PASSWORD = r"Ab/cd+ef==  &$HOME 'it' `id` \x41 %[x] #" + ' "so'
 
 def run_guide_step(cluster, heading):
     (command,) = commands(PASSWORD_GUIDE, heading)
-    run_with_fake_ssh(cluster.lab, "n1", f"HOME={HOME}; {command}")
+    nodes = commands(PASSWORD_GUIDE, "Change the password")[0]
+    run_with_fake_ssh(cluster.lab, "n1", f"HOME={HOME}; {nodes}\n{command}")
 
 
 def accepting(cluster, password, names=NODES):

@@ -30,6 +30,7 @@ def test_servers_restart_between_the_steps(pytestconfig):
 
         add_new_password(cluster, after_step=crash_replica_and_primary)
         remove_old_password(cluster)
+        assert cluster.status("n3")["state"] == "ok"
         cluster.password = NEW_PASSWORD
         crash(cluster.wait_healthy())
         cluster.wait_ok()

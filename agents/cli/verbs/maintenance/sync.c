@@ -17,7 +17,6 @@
 
 #define TARGET_MS 120000     /* This is ample for copying tens of thousands of users. */
 #define REPLY_MAX (16 << 20) /* In bytes. */
-#define REPORT_MS 10000      /* Each redis-watch compares its server again within this time. */
 
 struct sync {
     struct dump dump;
@@ -131,17 +130,6 @@ static bool are_all_compared(const struct report *report, const char *unused)
     return true;
 }
 
-static bool shows_no_difference(const struct report *report, const char *unused)
-{
-    for_each_node (node, report) {
-        for (size_t i = 0; i < REPORT_GROUPS; i++) {
-            if (node->comparison.groups[i].count)
-                return false;
-        }
-    }
-    return true;
-}
-
 static void visit_targets(struct sync *run,
                           void (*visit)(struct sync *run, const struct report_node *node))
 {
@@ -161,7 +149,7 @@ static bool has_same_primary(struct sync *run)
 static int confirm(struct sync *run)
 {
     const struct report_node *source;
-    char line[32];
+    int rc;
 
     visit_targets(run, survey_target);
     if (!run->to_confirm.count)
@@ -175,10 +163,9 @@ static int confirm(struct sync *run)
     if (!isatty(STDIN_FILENO))
         return cli_refuse("there is no terminal to confirm these changes on. Nothing was changed.\n"
                           "To accept them, repeat the command with --yes.");
-    fputs("Type \"sync\" to continue: ", stdout);
-    fflush(stdout);
-    if (!fgets(line, sizeof(line), stdin) || !str_eq(strtok(line, "\r\n"), "sync"))
-        return cli_refuse("Confirmation did not match. Aborted; nothing was changed.");
+    rc = cli_confirm("sync");
+    if (rc)
+        return rc;
     if (!has_same_primary(run))
         return cli_refuse("%s may no longer be the primary. Nothing was changed.",
                           run->primary_name);
@@ -203,8 +190,7 @@ static int conclude(struct sync *run)
     if (run->is_incomplete)
         return cli_fail(run->has_changed, "not every server matches %s. See above.",
                         run->source_name);
-    /* A status right after this command should not show what has just been fixed. */
-    (void)cli_wait(&run->report, REPORT_MS, NULL, shows_no_difference);
+    cli_wait_for_no_difference(&run->report);
     if (!has_same_primary(run))
         return cli_fail(run->has_changed, "%s may no longer be the primary. See redis-ha status.",
                         run->primary_name);
@@ -242,7 +228,7 @@ static int sync_all(struct sync *run, const char *from)
 {
     int rc;
 
-    (void)cli_wait(&run->report, REPORT_MS, NULL, are_all_compared);
+    (void)cli_wait(&run->report, CLI_COMPARISON_MS, NULL, are_all_compared);
     rc = open_source(run, from);
     if (!rc && !run->is_dry_run && !run->is_all_confirmed)
         rc = confirm(run);

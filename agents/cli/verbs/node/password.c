@@ -145,6 +145,20 @@ static const char *step_use(struct password_run *run)
     return problem ? problem : password_publish_stage(run, stage);
 }
 
+/* The servers' users have differed until the last node has finished. */
+static void await_comparison(const struct password_run *run)
+{
+    const struct facts *facts = run->node.facts;
+    struct report report;
+
+    for_each_node (node, facts) {
+        if (node != run->node.self && password_stage_of(run, node))
+            return;
+    }
+    if (!report_query(facts->resource, REPORT_NOW, deadline_in(PASSWORD_REPLY_MS), &report))
+        cli_wait_for_no_difference(&report);
+}
+
 /* The attribute goes first, so that no node returns to a password which is being removed here. */
 static const char *step_finish(struct password_run *run)
 {
@@ -161,7 +175,10 @@ static const char *step_finish(struct password_run *run)
         problem = configure_server(run, run->given, false);
     if (problem || !run->change.old)
         return problem;
-    return password_write_change(run, NULL, NULL);
+    problem = password_write_change(run, NULL, NULL);
+    if (!problem)
+        await_comparison(run);
+    return problem;
 }
 
 static const struct step {

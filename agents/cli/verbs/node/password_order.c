@@ -186,8 +186,9 @@ const char *password_may_use(const struct password_run *run)
         const char *problem;
 
         if (takes_part(run, node) && !password_stage_of(run, node))
-            return text_format("%s does not have both passwords. Run `redis-ha password add` there",
-                               node->name);
+            return text_format(
+                "%s does not have both passwords. Run `redis-ha password add` on every node",
+                node->name);
         problem = node->has_redis ? require_accepted(run, node) : NULL;
         if (problem)
             return problem;

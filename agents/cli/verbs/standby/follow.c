@@ -226,7 +226,7 @@ static void describe_replacement(const struct follow *run)
                    format_bytes(redis_info_offset(&info) - (int64_t)site->tested.replid2_offset));
         putchar('\n');
     }
-    printf("This replaces the dataset of %s on all nodes, which first save what would be lost.\n"
+    printf("This replaces the dataset of %s on all nodes. Each first saves what it would lose.\n"
            "The cluster then refuses writes until you run redis-ha take-over.\n",
            site->resource);
 }
