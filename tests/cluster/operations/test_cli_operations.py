@@ -258,7 +258,7 @@ def test_node_is_missing_after_a_full_outage(unfenced, operator):
         cluster.node(name).power_off()
     for name in ("n2", "n3"):
         cluster.node(name).power_on()
-    operator.wait_for_sample("n3", "No primary: waiting for a node", "waiting for n1.", "> n1 OFFLINE", "Start n1.")
+    operator.wait_for_sample("n3", "No primary: waiting for a node", "waiting for n1,", "> n1 OFFLINE", "Start n1.")
     assert operator.json("n2")["writes_off_since"]
     cluster.node("n1").power_on()
     cluster.lab.wait_online()

@@ -81,7 +81,7 @@ def wait_for_n1(cluster):
     """n2 and n3 have restarted, and wait for n1, which is off and has 100 keys more."""
     lose_power_with_newer_data_on_n1(cluster, KEYS + 100)
     power_on(cluster, "n2", "n3")
-    wait_for_screen(cluster, "n2", AWAITED, "waiting for n1.")
+    wait_for_screen(cluster, "n2", AWAITED, "waiting for n1,", "s left.")
 
 
 # Pacemaker does not promote a server.

@@ -75,7 +75,7 @@ def test_corrupt_files_had_the_newest_data(unfenced, persistence):
     cluster.lab.clear()
     for node in cluster.lab.nodes:
         node.power_on()
-    wait_for_status(cluster, "n2", "waiting for n1.", DAMAGED)
+    wait_for_status(cluster, "n2", "waiting for n1,", "s left.", DAMAGED)
 
     cluster.node("n1").run(MOVE_AWAY)
     cluster.pcs("resource", "cleanup", "redis-clone")
@@ -92,7 +92,7 @@ def test_invalid_redis_conf_on_the_last_primary(unfenced):
     cluster.pcs("resource", "disable", "redis-clone", "--wait=60")
     cluster.node("n1").write(CONF, f"{config}\nmaxmemry 1gb\n", 0o640, "root:redis")
     cluster.pcs("resource", "enable", "redis-clone")
-    output = wait_for_status(cluster, "n3", "waiting for n1.", "Finding redis-failed", "redis.conf line")
+    output = wait_for_status(cluster, "n3", "waiting for n1,", "s left.", "Finding redis-failed", "redis.conf line")
     cluster.node("n1").write(CONF, config, 0o640, "root:redis")
     run_suggested(cluster, output, "pcs resource cleanup")
     cluster.wait_healthy()
