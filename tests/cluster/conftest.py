@@ -284,10 +284,11 @@ def unfenced(cluster):
 
 
 @pytest.fixture
-def persistence(unfenced):
+def persistence(unfenced, pytestconfig):
     yield lambda kind: set_persistence(unfenced, kind)
-    unfenced.wait_healthy()
-    set_persistence(unfenced, "RDB")
+    if pytestconfig.stash[PASSED]:
+        unfenced.wait_healthy()
+        set_persistence(unfenced, "RDB")
 
 
 @pytest.fixture
