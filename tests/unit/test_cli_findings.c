@@ -362,6 +362,18 @@ static void a_remedy_does_not_run_its_alternative(void **unused)
     assert_null(strstr(finding_remedy(findings.first, TOOL_PCS), "append-config"));
 }
 
+/* test_ansible_nodes.py follows the guide that it names. */
+static void the_advice_for_a_lost_node_does_not_leave_two_nodes(void **unused)
+{
+    const char *remedy;
+
+    evaluate(replica_offline);
+    remedy = finding_remedy(findings.first, TOOL_PCS);
+    assert_contains(remedy, "nodes.md");
+    assert_null(strstr(remedy, "node remove"));
+    assert_null(strstr(remedy, "node delete"));
+}
+
 static void each_form_of_maintenance_warns_against_stopping_corosync(void **unused)
 {
     void (*const forms[])(void) = {started_by_hand, node_in_maintenance, resource_in_maintenance,
@@ -524,6 +536,7 @@ int main(void)
         cmocka_unit_test(a_long_command_is_complete_and_on_one_line),
         cmocka_unit_test(arguments_of_commands_are_quoted),
         cmocka_unit_test(a_remedy_does_not_run_its_alternative),
+        cmocka_unit_test(the_advice_for_a_lost_node_does_not_leave_two_nodes),
         cmocka_unit_test(each_form_of_maintenance_warns_against_stopping_corosync),
         cmocka_unit_test(json_keeps_its_keys),
         cmocka_unit_test(proxies_are_listed_apart_from_the_servers),

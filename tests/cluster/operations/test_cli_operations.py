@@ -134,13 +134,6 @@ def test_crash_and_hang_of_the_primary(cluster, operator):
     cluster.settle()
 
 
-def test_crash_in_maintenance_mode(cluster, operator):
-    old = cluster.wait_healthy()
-    with cluster.maintenance():
-        cluster.kill_redis(old)
-        operator.wait_for_sample(old, "No primary: Pacemaker does not promote")
-
-
 def test_invalid_haproxy_config_and_constraints_that_prevent_a_failover(cluster, operator):
     primary = cluster.wait_healthy()
     replicas = cluster.replicas()

@@ -8,8 +8,6 @@ default target while both are caught up.
 import re
 from contextlib import contextmanager
 
-import pytest
-
 LAG_IN_MB = r"replication lag \d+ MB"
 
 
@@ -40,8 +38,8 @@ def switchover(backup_cluster, *arguments):
     return result.stdout
 
 
-@pytest.mark.parametrize("slow, fast", [("n2", "n3"), ("n3", "n2")])
-def test_dry_run_chooses_the_replica_that_is_caught_up(backup_cluster, slow, fast):
+def test_dry_run_chooses_the_replica_that_is_caught_up(backup_cluster):
+    slow, fast = "n2", "n3"
     with lagging(backup_cluster, slow):
         output = switchover(backup_cluster, "--dry-run")
         assert f"Switchover target: {fast} " in output

@@ -332,15 +332,6 @@ def test_on_fail_stop_stops_redis(readme):
     readme.wait(lambda: not readme.roles(), 60, "Redis is stopped on all nodes")
 
 
-def test_on_fail_standby_puts_the_node_in_standby(readme):
-    old = readme.wait_healthy()
-    set_in_op(readme, "standby")
-    crash(readme, old)
-    readme.wait_promoted_elsewhere(old, 60)
-    readme.wait(lambda: old not in readme.roles("haproxy-clone"), 30, f"HAProxy has left {old} too")
-    assert readme.crm_mon().find(f"nodes/node[@name='{old}']").get("standby_onfail") == "true"
-
-
 def test_on_fail_fence_fences_the_node_before_the_promotion(readme):
     """Fast failover is turned off, because Pacemaker does not wait for any fencing with requires=quorum."""
     run(readme, "pcs resource meta redis requires=")

@@ -147,20 +147,6 @@ def test_a_node_that_was_removed_from_the_cluster_is_no_longer_awaited(unfenced)
     unfenced.wait_healthy()
 
 
-def test_the_exit_reason_changes_when_the_awaited_node_returns(unfenced):
-    """n1 is running again, but a constraint keeps Redis off it."""
-    unfenced.move_primary_to("n1")
-    power_off_in_turn(unfenced, ("n2", "n3", "n1"))
-    for name in ("n2", "n3"):
-        unfenced.node(name).power_on()
-    wait_reason(unfenced, "n2", "start n1,")
-    unfenced.pcs("resource", "ban", "redis-clone", "n1")
-    unfenced.node("n1").power_on()
-    wait_reason(unfenced, "n2", "start Redis on n1,")
-    unfenced.pcs("resource", "clear", "redis-clone")
-    unfenced.wait_healthy()
-
-
 def test_a_failed_promotion_restarts_no_server(unfenced):
     """An operator raises a promotion score by hand. Pacemaker promotes n3 while n1, which has newer data, is off."""
     unfenced.move_primary_to("n1")

@@ -15,6 +15,7 @@ from cluster.helpers.data_files import DAMAGE, hide_data_dir, restore_data_dir
 from cluster.helpers.faults import block_replication
 from cluster.helpers.labs import new_lab
 from cluster.helpers.layouts import PORT, Layout, write_confirmed
+from cluster.helpers.operator_session import Operator
 from cluster.helpers.outages import (
     assert_serves,
     grow_to,
@@ -23,6 +24,7 @@ from cluster.helpers.outages import (
     start_empty,
     start_with_different_origins,
     wait_offset_persisted,
+    wait_reason,
 )
 from cluster.helpers.setup_steps import run_with_fake_ssh
 from cluster.helpers.status_screen import ACTION, ALTERNATIVE, finding_ids, remedy, wait_for_screen
@@ -114,6 +116,8 @@ def crash_unmanaged_primary(cluster, finding):
 @pytest.mark.parametrize("finding", UNMANAGED)
 def test_the_primary_crashes_while_it_is_not_managed(filled, finding):
     crash_unmanaged_primary(filled, finding)
+    if finding == "cluster-maintenance":
+        Operator(filled).wait_for_sample("n1", "No primary: Pacemaker does not promote")
     follow_advice(filled, ACTION, finding, "No primary")
     assert_serves(filled, KEYS)
 
@@ -121,9 +125,12 @@ def test_the_primary_crashes_while_it_is_not_managed(filled, finding):
 @BOTH
 def test_the_fence_device_is_disabled(cluster, label):
     fill(cluster).pcs("stonith", "disable", "fence-lab")
+    wait_for_screen(cluster, "n2", "fence-device-disabled", "DEGRADED", "fence-lab is disabled")
     cluster.node("n1").power_off()
-    follow_advice(cluster, label, "fencing-failed", "n1 cannot be fenced.")
+    cluster.wait(lambda: cluster.crm_mon().findall(".//fence_event[@status='failed']"), 60, "fencing has failed")
+    follow_advice(cluster, label, "fencing-failed", "n1 cannot be fenced.", "fence device fence-lab is disabled.")
     cluster.wait_promoted_elsewhere("n1", 120)
+    wait_for_screen(cluster, "n2", None, "Clients can write")
     if label == ALTERNATIVE:
         cluster.pcs("stonith", "enable", "fence-lab")
         cluster.node("n1").power_on()
@@ -213,6 +220,9 @@ def test_the_primary_fails_with_on_fail_standby(filled, tool):
     filled.node("n1").run(["cibadmin", "--replace", "--xml-text", before.replace('"demote"', '"standby"')])
     filled.settle()
     filled.kill_redis("n1")
+    filled.wait_promoted_elsewhere("n1", 60)
+    filled.wait(lambda: "n1" not in filled.roles("haproxy-clone"), 30, "HAProxy has left n1 too")
+    assert filled.crm_mon().find("nodes/node[@name='n1']").get("standby_onfail") == "true"
     end_standby_as_advised(filled, tool)
     filled.node("n1").run(["cibadmin", "--replace", "--xml-text", before])
 
@@ -348,14 +358,6 @@ def test_crmsh_resolves_a_finding_of_check(filled, cause, finding):
     assert_serves(filled, KEYS)
 
 
-def test_the_advice_for_a_lost_node_does_not_leave_two_nodes(filled):
-    """test_ansible_nodes.py follows the guide that it names."""
-    filled.node("n3").cluster_stop()
-    lost = findings.wait_finding(filled, "n2", "node-offline", on="n3")["remedy_pcs"]
-    filled.node("n3").cluster_start()
-    assert "nodes.md" in lost and not re.search("node (remove|delete)", lost)
-
-
 def test_a_refusal_names_crmsh_where_pcs_is_not_installed(cluster):
     fill(cluster).pcs("stonith", "disable", "fence-lab")
     cluster.node("n1").power_off()
@@ -383,8 +385,10 @@ def test_a_refusal_names_crmsh_where_pcs_is_not_installed(cluster):
 )
 def test_the_awaited_node_may_not_run_redis(filled, cause, finding, text):
     wait_for_n1(filled)
+    wait_reason(filled, "n2", "start n1,")
     filled.pcs(*cause.split())
     power_on(filled, "n1")
+    wait_reason(filled, "n2", "start Redis on n1,")
     follow_advice(filled, ACTION, finding, text)
     assert_serves(filled, KEYS + 100)
 
@@ -482,8 +486,12 @@ def test_a_damaged_file_with_the_newest_data_is_not_given_up_unasked(filled):
     filled.node("n1").power_on()
     filled.node("n1").run(DAMAGE["RDB"])  # Redis does not start there before the others are back.
     power_on(filled, "n2", "n3")
+    cause = "Redis is not running on n1, because it cannot load its data from /var/lib/redis/"
+    wait_for_screen(filled, "n2", None, "waiting for n1.", cause)
     move_aside_as_advised(filled, "dump.rdb")
-    force_as_advised(filled, ALTERNATIVE, "n2", KEYS, "data-files-missing")
+    force_as_advised(
+        filled, ALTERNATIVE, "n2", KEYS, "data-files-missing", "manual intervention required.", "files on n1"
+    )
     assert_serves(filled, KEYS)
 
 

@@ -6,14 +6,11 @@ tests run with fencing disabled.
 """
 
 import re
-import time
 
 import pytest
 
 from cluster.helpers.data_files import DAMAGE, MOUNT_SMALL_DISK, MOVE_AWAY
-from cluster.helpers.example import REDIS
 from cluster.helpers.operator_session import Operator, wait_for_status
-from cluster.helpers.outages import force_promote, power_off_in_turn, save_in_background, wait_offset_persisted
 
 pytestmark = pytest.mark.profiles("standard")
 
@@ -55,34 +52,6 @@ def test_corrupt_files_on_the_last_primary(unfenced, persistence, kind):
     run_suggested(cluster, output, "pcs resource cleanup")
     cluster.wait_healthy()
     assert cluster.via_vip_retrying("GET", "kept") == kind
-
-
-def test_corrupt_files_had_the_newest_data(unfenced, persistence):
-    """After a power failure, no server is promoted until the operator accepts the loss."""
-    cluster = unfenced
-    persistence("RDB")
-    cluster.move_primary_to("n1")
-    power_off_in_turn(cluster, ("n2",))
-    cluster.node("n3").drop(REDIS)
-    assert cluster.redis("n1", "SET", "newest", "only on n1") == "OK"
-    offset = cluster.offset("n1")
-    time.sleep(1)  # Redis reports the time of the last save in whole seconds.
-    save_in_background(cluster, "n1")
-    wait_offset_persisted(cluster, "n1", offset)
-    cluster.node("n3").power_off()
-    cluster.node("n1").run(DAMAGE["RDB"])
-    cluster.node("n1").power_off()
-    cluster.lab.clear()
-    for node in cluster.lab.nodes:
-        node.power_on()
-    wait_for_status(cluster, "n2", "waiting for n1,", "s left.", DAMAGED)
-
-    cluster.node("n1").run(MOVE_AWAY)
-    cluster.pcs("resource", "cleanup", "redis-clone")
-    wait_for_status(cluster, "n2", "manual intervention required.", "Finding data-files-missing", "files on n1")
-    assert force_promote(cluster, "n3", "n1").returncode == 0
-    cluster.wait_healthy()
-    assert cluster.via_vip_retrying("GET", "newest") == "write 0"
 
 
 def test_invalid_redis_conf_on_the_last_primary(unfenced):

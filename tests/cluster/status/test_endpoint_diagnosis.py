@@ -93,22 +93,6 @@ def test_bans_that_would_prevent_a_failover_are_reported_in_advance(cluster):
     cluster.pcs("resource", "clear", "redis-clone")
 
 
-def test_disabled_fence_device_is_reported_before_and_after_a_node_is_lost(cluster):
-    old, survivor = cluster.wait_healthy(), cluster.replicas()[0]
-    cluster.pcs("stonith", "disable", "fence-lab")
-    wait_for_status(cluster, survivor, "DEGRADED", "Finding fence-device-disabled", "fence-lab is disabled")
-    cluster.node(old).power_off()
-    cluster.wait(
-        lambda: cluster.crm_mon().find(".//fence_event[@status='failed']") is not None, 60, "fencing has failed"
-    )
-    status = wait_for_status(
-        cluster, survivor, f"{old} cannot be fenced.", "Finding fencing-failed", "fence device fence-lab is disabled."
-    )
-    run_remedy(cluster, survivor, status, "pcs stonith enable")
-    wait_for_status(cluster, survivor, "Clients can write")
-    cluster.lab.wait_online()
-
-
 def test_haproxy_has_reached_maxconn(cluster):
     """The virtual IP must not move, because that would disconnect the clients that are being served."""
     with cluster.haproxy_config(

@@ -149,6 +149,7 @@ def test_the_first_start_of_haproxy_on_a_node_sends_no_write_around_the_gate(syn
     name = synchronous.replicas()[0]
     node = synchronous.node(name)
     synchronous.pcs("resource", "ban", "haproxy-clone", name, "--wait")
+    assert name not in synchronous.attributes("haproxy-synchronous"), "the attribute could outlast the mode"
     node.run(f"rm -rf /var/lib/redis-ha/haproxy /run/redis-ha/haproxy && mount --bind /bin/false {HAPROXY_WATCH}")
     with counting_bypasses(synchronous) as bypasses, writing(synchronous) as writer:
         try:
@@ -160,16 +161,6 @@ def test_the_first_start_of_haproxy_on_a_node_sends_no_write_around_the_gate(syn
         synchronous.wait_attributes("haproxy-synchronous", dict.fromkeys(synchronous.names, "redis"))
         writer.wait_for_writes()
         assert bypasses() == 0
-
-
-def test_a_stopped_haproxy_no_longer_claims_to_use_the_gate(synchronous):
-    """The attribute would outlast the mode if that ended meanwhile."""
-    name = synchronous.replicas()[0]
-    synchronous.pcs("resource", "ban", "haproxy-clone", name, "--wait")
-    try:
-        assert name not in synchronous.attributes("haproxy-synchronous")
-    finally:
-        synchronous.pcs("resource", "clear", "haproxy-clone", "--wait")
 
 
 def test_connections_survive_a_reload_and_the_restart_of_the_helper_daemons(synchronous):
