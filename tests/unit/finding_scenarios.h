@@ -793,6 +793,8 @@ static void report_reason(const char *name, char *reason)
       add_probe("n1", 6379, ETIMEDOUT, 0); add_probe("n3", 6379, ETIMEDOUT, 0)) \
     X(one_port_closed, DEGRADED, "endpoint-port-closed port=6379", \
       add_probe("n1", 6379, ETIMEDOUT, NOW_S - 70); add_probe("n1", 6380, 0, NOW_S)) \
+    X(only_the_replication_port_works, DOWN, "endpoint-unreachable port=6379", \
+      fail_two_probes(); add_probe("n1", 6383, 0, NOW_S)) \
     X(only_the_read_port_works, DOWN, "endpoint-unreachable port=6379", \
       fail_two_probes(); add_probe("n1", 6381, 0, NOW_S)) \
     X(only_replicas_are_reachable, DOWN, "node-unreachable node=n2", \

@@ -6,11 +6,13 @@
  */
 #include "agents/cli/rules/private.h"
 
+#include "lib/ha/redis_resource/upstream.h"
 #include <errno.h>
 #include <string.h>
 
-/* In the haproxy.cfg of `setup`. A further instance has its read port this far above its own. */
-#define READ_PORT        6381
+/* In the haproxy.cfg of `setup`, the ports of an instance have fixed distances from that of Redis.
+ */
+#define DEFAULT_PORT     6379
 #define READ_PORT_OFFSET 2
 
 enum reachability {
@@ -113,13 +115,19 @@ static void read_probes(const struct facts *facts, struct assessment *result)
     }
 }
 
-static bool is_read_port(const struct facts *facts, int port)
+static bool is_offset_for_replicas(int offset)
+{
+    return offset == READ_PORT_OFFSET || offset == UPSTREAM_PORT_OFFSET;
+}
+
+static bool leads_to_replicas(const struct facts *facts, int port)
 {
     const struct facts_node *primary = facts_primary(facts);
 
-    if (port == READ_PORT)
+    if (is_offset_for_replicas(port - DEFAULT_PORT))
         return true;
-    return facts->is_one_of_several && primary && port == primary->redis.port + READ_PORT_OFFSET;
+    return facts->is_one_of_several && primary &&
+           is_offset_for_replicas(port - primary->redis.port);
 }
 
 /* Returns false if the ports that still respond are known to lead only to replicas. */
@@ -134,7 +142,7 @@ static bool may_serve_writes(const struct facts *facts, const struct assessment 
     for (size_t i = 0; i < facts->report.endpoint_count; i++) {
         const struct report_endpoint_probe *probe = &facts->report.endpoints[i];
 
-        if (facts_probe_reaches(probe, endpoint) && !is_read_port(facts, probe->port))
+        if (facts_probe_reaches(probe, endpoint) && !leads_to_replicas(facts, probe->port))
             return true;
     }
     return false;
