@@ -36,7 +36,7 @@ struct restart {
     bool only_updated;         /* --updated */
     bool starts_over;          /* --no-resume */
     struct updates updates;    /* With --updated, what needed a restart at the start. */
-    bool is_repair;            /* The primary refuses writes, and `only` cannot connect to it. */
+    bool is_repair;            /* `only` cannot replicate, so the primary may refuse writes. */
     const char *progress_path; /* This file has the command, then one line per node of `done`. */
     struct strlist done;       /* The nodes that this run, or the one that it resumes, completed. */
     struct strlist offline;    /* The nodes that were offline at the start. */
@@ -113,11 +113,20 @@ static bool is_due(const struct restart *run, const struct report_node *node)
     return node->presence != REPORT_OFFLINE && is_pending(run, node);
 }
 
-/* Returns true for a running replica that cannot connect. Its restart may be the remedy. */
-static bool is_due_and_disconnected(const struct restart *run, const struct report_node *node)
+/*
+ * Returns true for a running replica that cannot connect, or is too old for its full sync. Its
+ * restart may be the remedy.
+ */
+static bool is_due_and_stuck(const struct restart *run, const struct report_node *node)
 {
-    return is_due(run, node) && node->presence == REPORT_PRESENT &&
-           node->status == PROTOCOL_STATUS_DISCONNECTED;
+    const struct report *report = &run->lock.report;
+    const struct report_node *primary = report_find(report, report->primary);
+
+    if (!is_due(run, node) || node->presence != REPORT_PRESENT)
+        return false;
+    if (node->status == PROTOCOL_STATUS_SYNCING)
+        return primary && facts_is_incompatible(node, primary);
+    return node->status == PROTOCOL_STATUS_DISCONNECTED;
 }
 
 /* Returns an online replica that must be replicating before the run continues, or NULL. */
@@ -128,14 +137,14 @@ static const struct report_node *find_missing_replica(const struct restart *run)
     for_each_node (node, report) {
         if (node->presence == REPORT_OFFLINE || str_eq(node->name, report->primary))
             continue;
-        if (!cli_is_replicating(report, node) && !is_due_and_disconnected(run, node))
+        if (!cli_is_replicating(report, node) && !is_due_and_stuck(run, node))
             return node;
     }
     return NULL;
 }
 
 /*
- * Returns the next node to restart. Disconnected replicas go first, and the primary goes last.
+ * Returns the next node to restart. Stuck replicas go first, and the primary goes last.
  * Returns NULL if no node is due.
  */
 static const struct report_node *find_next(const struct restart *run)
@@ -144,7 +153,7 @@ static const struct report_node *find_next(const struct restart *run)
     const struct report_node *next = NULL;
 
     for_each_node (node, report) {
-        if (is_due_and_disconnected(run, node))
+        if (is_due_and_stuck(run, node))
             return node;
         if (is_due(run, node) && (!next || str_eq(next->name, report->primary)))
             next = node;
@@ -212,6 +221,10 @@ static bool wait_for_replicas(struct restart *run)
         if (!missing)
             return true;
         name = text_format("%s", missing->name); /* The next report overwrites `missing`. */
+        if (missing->status == PROTOCOL_STATUS_SYNCING) {
+            printf("%s: waiting for its full sync\n", name);
+            fflush(stdout);
+        }
 
         /* Pacemaker may have given up on that server. */
         if (missing->presence == REPORT_SILENT || missing->status == PROTOCOL_STATUS_DOWN)
@@ -519,7 +532,7 @@ static int prepare(struct restart *run)
         return cli_refuse("%s does not run Redis.", run->only);
     if (named && named->presence == REPORT_OFFLINE)
         return cli_refuse("%s is offline.", run->only);
-    run->is_repair = named && !cli_accepts_writes(report) && is_due_and_disconnected(run, named);
+    run->is_repair = named && is_due_and_stuck(run, named);
     if (!is_primary_usable(run))
         return cli_refuse("%s. See redis-ha status.",
                           report->state == REPORT_STANDBY
