@@ -235,8 +235,9 @@ int cli_confirm(const char *word)
     fflush(stdout);
     if (has_input && str_eq(strtok(line, "\r\n"), word))
         return CLI_DONE;
-    return cli_refuse("Confirmation did not match. Aborted; nothing was changed.%s",
-                      has_input ? "" : "\nA script can pass the word on standard input.");
+    return cli_refuse(
+        "Confirmation did not match. Aborted; nothing was changed.%s",
+        has_input || isatty(STDIN_FILENO) ? "" : "\nA script can pass the word on standard input.");
 }
 
 int cli_require_active(const struct report *report)

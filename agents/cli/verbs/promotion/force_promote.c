@@ -217,6 +217,8 @@ static int confirm_losses(const struct promotion *promotion, const struct strlis
         fflush(stdout);
         if (fgets(input, sizeof(input), stdin))
             input[strcspn(input, "\r\n")] = '\0';
+        else
+            putchar('\n');
         if (!str_eq(input, node->name))
             return cli_refuse("confirmation did not match. Aborted; nothing was changed.");
     }
