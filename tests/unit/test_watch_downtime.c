@@ -121,6 +121,20 @@ static void a_restarted_watch_has_not_seen_the_outage_begin(void **unused)
     assert_true(history.next.is_unobserved);
 }
 
+static void a_crash_beside_a_running_replica_is_no_full_outage(void **unused)
+{
+    start_as_replica();
+    peer[2].live = false;
+    lose_primary();
+    history.outage_start_ms = history.last_writable_node = 0; /* As after a restart of the watch. */
+    history.has_lost_link = true;
+    history_update(&history, &machine);
+    assert_int_equal(history.next.cause, REDIS_CAUSE_CRASHED);
+    history.has_lost_link = false;
+    history_update(&history, &machine);
+    assert_int_equal(history.next.cause, REDIS_CAUSE_STARTED);
+}
+
 /* ---- Totals ---- */
 
 /* Lets node 2 report the next promotion, in which the role moves between the nodes 2 and 3. */
@@ -278,6 +292,7 @@ int main(void)
         cmocka_unit_test(downtime_of_a_lost_node_starts_at_its_last_heartbeat),
         cmocka_unit_test(a_node_that_resumes_outside_the_interim_ring_may_have_the_vip),
         cmocka_unit_test(a_restarted_watch_has_not_seen_the_outage_begin),
+        cmocka_unit_test(a_crash_beside_a_running_replica_is_no_full_outage),
         cmocka_unit_test(more_promotions_are_counted_than_the_history_keeps),
         cmocka_unit_test(a_promotion_is_not_counted_before_its_cause_is_known),
         cmocka_unit_test(a_returning_node_adopts_what_it_has_missed),

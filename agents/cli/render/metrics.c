@@ -311,8 +311,7 @@ static const struct metric {
     {"redis_ha_last_change_time_seconds", "Unix time of the last promotion.",
      .of_resource = last_change_time_s},
     {"redis_ha_last_change_writes_off_seconds",
-     "Write downtime of the last promotion. For a failover this is a lower bound, and after an "
-     "outage of all nodes an upper bound.",
+     "Write downtime of the last promotion. redis-ha history says which kind of bound it is.",
      .of_resource = last_change_downtime_s},
     {"redis_ha_failovers_total", "Promotions in the cluster that were caused by a failure.",
      .is_counter = true, .of_resource = failovers},

@@ -45,3 +45,13 @@ def test_values_reach_a_new_daemon_and_cross_an_interim_ring(cluster):
         )
     assert ring_changes(cluster, survivors[0]) == rings
     cluster.lab.heal()
+
+
+def test_a_crash_while_the_other_daemons_restart_is_no_full_outage(cluster):
+    old = cluster.wait_healthy()
+    pid = cluster.pid(old)
+    for name in cluster.replicas():
+        cluster.signal(name, "redis-watch")
+    cluster.node(old).run(["kill", "-KILL", pid])
+    new = cluster.wait_promoted_elsewhere(old)
+    assert last_promotion(cluster, new)["why"] in ("crashed", None)

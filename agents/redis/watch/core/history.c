@@ -753,8 +753,10 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
                                                             : REDIS_CAUSE_DETACHED;
     if (!previous->in_ring || left_during_outage)
         return REDIS_CAUSE_LOST;
-    if (outage_was_unobserved)
+    if (outage_was_unobserved && !h->has_lost_link)
         return REDIS_CAUSE_STARTED;
+    if (outage_was_unobserved && !h->primary_crashed)
+        return REDIS_CAUSE_FIRST; /* Only this daemon has restarted, so the cause is unknown. */
     if (h->primary_hung)
         return REDIS_CAUSE_HUNG;
     if (display_of(h, p, previous)->killed)

@@ -68,6 +68,7 @@ struct history {
     uint64_t counted_until_ms;  /* The end of the last outage that this watch has counted, or 0. */
     uint32_t gate_wait_ms;      /* Set by the caller, as in struct display_record. */
     bool awaits_vip;            /* Set by the caller while the VIP has yet to move to this node. */
+    bool has_lost_link; /* Set by the caller if this process of the server had a primary before. */
 
     /* How the previous primary lost its role. These persist until the election ends. */
     bool primary_hung;        /* It may have been killed since. */
