@@ -6,14 +6,9 @@
  */
 #include "agents/cli/rules/private.h"
 
-#include "lib/ha/redis_resource/upstream.h"
+#include "lib/ha/redis_resource/server.h"
 #include <errno.h>
 #include <string.h>
-
-/* In the haproxy.cfg of `setup`, the ports of an instance have fixed distances from that of Redis.
- */
-#define DEFAULT_PORT     6379
-#define READ_PORT_OFFSET 2
 
 enum reachability {
     REACHABLE,
@@ -117,14 +112,14 @@ static void read_probes(const struct facts *facts, struct assessment *result)
 
 static bool is_offset_for_replicas(int offset)
 {
-    return offset == READ_PORT_OFFSET || offset == UPSTREAM_PORT_OFFSET;
+    return offset == READS_PORT_OFFSET || offset == UPSTREAM_PORT_OFFSET;
 }
 
 static bool leads_to_replicas(const struct facts *facts, int port)
 {
     const struct facts_node *primary = facts_primary(facts);
 
-    if (is_offset_for_replicas(port - DEFAULT_PORT))
+    if (is_offset_for_replicas(port - REDIS_PORT))
         return true;
     return facts->is_one_of_several && primary &&
            is_offset_for_replicas(port - primary->redis.port);

@@ -118,8 +118,7 @@ bool cli_query_report(const char *resource, struct report *report);
 
 #define CLI_COMPARISON_MS 10000 /* Each redis-watch compares its server again within this time. */
 
-/* Refreshes `report` for up to that time, so that no later status shows what has just been fixed.
- */
+/* Refreshes `report` for up to that time, so that no later status shows a fixed problem. */
 void cli_wait_for_no_difference(struct report *report);
 
 /*

@@ -21,6 +21,11 @@
 #define REDIS_ADDRESS_SIZE 256
 #define REDIS_PORT         6379 /* The default port of Redis. */
 
+/* `redis-ha setup` gives HAProxy its ports at these distances from that of the servers. */
+#define WRITES_PORT_OFFSET   1
+#define READS_PORT_OFFSET    2
+#define UPSTREAM_PORT_OFFSET 4 /* Other sites replicate from this one. */
+
 /* The ways in which the resource can be used. */
 enum redis_mode {
     /*

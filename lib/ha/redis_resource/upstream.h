@@ -10,9 +10,6 @@
 #include "lib/redis/client.h"
 #include "lib/redis/credentials.h"
 
-/* HAProxy has its port for other sites at this distance from that of the servers. */
-#define UPSTREAM_PORT_OFFSET 4
-
 /* This is the `masteruser` of a server that has a link to the upstream, and must not reconnect. */
 #define UPSTREAM_LOCKED_USER "redis-ha-no-reconnect"
 

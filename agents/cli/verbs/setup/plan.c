@@ -375,7 +375,7 @@ static void add_instance(const struct plan *plan, struct strlist *variables)
 
     template_add(variables, "server", server);
     if (!second) {
-        template_add(variables, "port", text_format("%d", PLAN_REDIS_PORT));
+        template_add(variables, "port", text_format("%d", REDIS_PORT));
         template_add(variables, "config_name", server);
         template_add(variables, "data_name", server);
         template_add(variables, "log_name", text_format("%s-server", server));
@@ -394,8 +394,8 @@ static void add_extension(const struct plan *plan, struct strlist *variables)
     if (!plan_extends_haproxy(plan))
         return;
     template_add_flag(variables, "extends_haproxy", true);
-    template_add(variables, "writes_port", text_format("%d", port + PLAN_WRITES_OFFSET));
-    template_add(variables, "reads_port", text_format("%d", port + PLAN_READS_OFFSET));
+    template_add(variables, "writes_port", text_format("%d", port + WRITES_PORT_OFFSET));
+    template_add(variables, "reads_port", text_format("%d", port + READS_PORT_OFFSET));
     template_add(variables, "replication_port", text_format("%d", port + UPSTREAM_PORT_OFFSET));
     template_add(variables, "reload_token", plan->front.reload_token);
     if (plan->front.shared_ip)

@@ -8,18 +8,15 @@
 
 #include "agents/cli/facts/fence_race.h"
 #include "lib/corosync/nodes.h"
+#include "lib/ha/redis_resource/server.h"
 #include "lib/ha/redis_resource/upstream.h"
 #include "lib/ha/resource/product.h"
 #include <stdio.h>
 
 /* The templates contain this where the operator must specify a fence device. */
 #define PLAN_DEVICE "DEVICE"
-/* The port of the first Redis in a new cluster. */
-#define PLAN_REDIS_PORT 6379
-/* HAProxy's ports for writes and reads are this far above the port of their Redis. */
-#define PLAN_WRITES_OFFSET 1
-#define PLAN_READS_OFFSET  2
-#define PLAN_READY_PORT    6382
+/* The port on which HAProxy tells a load balancer whether it is ready. */
+#define PLAN_READY_PORT 6382
 /* This leaves room for the ports of 50 Redis resources. */
 #define PLAN_PORTS_MAX 256
 /* The most primitives that serve one Redis, including its virtual IPs. */

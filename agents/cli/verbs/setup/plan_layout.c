@@ -121,8 +121,8 @@ size_t plan_second_ports(const struct plan *plan, int ports[PLAN_SECOND_PORTS_MA
     size_t count = 0;
 
     ports[count++] = plan->second_port;
-    ports[count++] = plan->second_port + PLAN_WRITES_OFFSET;
-    ports[count++] = plan->second_port + PLAN_READS_OFFSET;
+    ports[count++] = plan->second_port + WRITES_PORT_OFFSET;
+    ports[count++] = plan->second_port + READS_PORT_OFFSET;
     ports[count++] = plan->second_port + UPSTREAM_PORT_OFFSET;
     if (plan->wants_synchronous)
         ports[count++] = plan->gate_port;

@@ -629,10 +629,10 @@ static void print_node_down_after_note(const struct plan *plan)
 static void print_fast_failover_note(const struct plan *plan)
 {
     bool has_vip = !plan->wants_load_balancer && !plan_extends_haproxy(plan);
-    const char *scope = plan->wants_synchronous ? ", but only for clients that bypass the gate."
-                                                : ". Writes confirmed with WAIT 1 are\n  safe with "
-                                                  "up to three servers; with more, WAIT "
-                                                  "for half of them.";
+    const char *scope = plan->wants_synchronous
+                            ? ", but only for clients that bypass the gate."
+                            : ". Writes confirmed with WAIT 1 are\n"
+                              "  safe with up to three servers; with more, WAIT for half of them.";
 
     fprintf(
         stderr,
@@ -744,7 +744,7 @@ static void print_extension_note(const struct plan *plan)
     int port = plan->second_port;
 
     fprintf(stderr, "HAProxy serves %s on ports %d (writes) and %d (reads)", plan->second,
-            port + PLAN_WRITES_OFFSET, port + PLAN_READS_OFFSET);
+            port + WRITES_PORT_OFFSET, port + READS_PORT_OFFSET);
     if (plan->front.shared_ip)
         fprintf(stderr, ", and on port %d of the virtual IP", port);
     fputs(".\n", stderr);
@@ -780,7 +780,7 @@ static const char *firewalld_options(const struct plan *plan)
     options = text_format("--add-port=%d/udp", plan->second_port);
     for (size_t i = 0, count = plan_second_ports(plan, ports); i < count; i++) {
         int offset = ports[i] - plan->second_port;
-        bool is_frontend = offset >= PLAN_WRITES_OFFSET && offset <= UPSTREAM_PORT_OFFSET;
+        bool is_frontend = offset >= WRITES_PORT_OFFSET && offset <= UPSTREAM_PORT_OFFSET;
 
         if (!is_frontend || plan_extends_haproxy(plan))
             options = text_format("%s --add-port=%d/tcp", options, ports[i]);

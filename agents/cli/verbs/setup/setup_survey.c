@@ -276,7 +276,7 @@ static int port_param(const struct cluster_status *cib, const char *resource, co
 static void survey_synchronous(struct plan *plan, const struct cluster_status *cib)
 {
     const char *redis = plan->redis.primitive;
-    int port = port_param(cib, redis, "port", plan->second ? plan->second_port : PLAN_REDIS_PORT);
+    int port = port_param(cib, redis, "port", plan->second ? plan->second_port : REDIS_PORT);
 
     plan->has.synchronous = pacemaker_is_synchronous(cib, redis);
     plan->gate_port = port_param(cib, redis, "gate_port", port + GATE_PORT_OFFSET);
@@ -317,7 +317,7 @@ static void add_used_port(struct plan *plan, int port, const char *resource)
 static int redis_port(const struct plan *plan, const struct cluster_status *cib, const char *redis)
 {
     cleanup_redis_conf struct redis_conf *conf = read_conf(plan, cib, redis);
-    int port = conf ? redis_conf_number(conf, "port", 0, UINT16_MAX, PLAN_REDIS_PORT) : 0;
+    int port = conf ? redis_conf_number(conf, "port", 0, UINT16_MAX, REDIS_PORT) : 0;
 
     if (conf && !port)
         port = redis_conf_number(conf, "tls-port", 0, UINT16_MAX, 0);
@@ -360,7 +360,7 @@ static enum plan_tls survey_tls(const struct plan *plan, const struct cluster_st
 
     if (!conf)
         return PLAN_TLS_UNKNOWN;
-    plain_port = redis_conf_number(conf, "port", 0, UINT16_MAX, PLAN_REDIS_PORT);
+    plain_port = redis_conf_number(conf, "port", 0, UINT16_MAX, REDIS_PORT);
     tls_port = redis_conf_number(conf, "tls-port", 0, UINT16_MAX, 0);
     uses_tls_port = tls_port && (!plain_port || port_param(cib, redis, "port", 0) == tls_port);
     is_forced = cluster_status_has(
@@ -425,7 +425,7 @@ static int survey_haproxy(struct plan *plan, const struct cluster_status *cib)
         (void)read_haproxy_files(extra, &extra_text, &is_directory);
     if (!haproxy_file_has_generated_backends(text_format("%s%s", text, extra_text)))
         plan->outdated_config = text;
-    if (plan->front.shared_ip && !haproxy_file_binds(text, plan->front.shared_ip, PLAN_REDIS_PORT))
+    if (plan->front.shared_ip && !haproxy_file_binds(text, plan->front.shared_ip, REDIS_PORT))
         plan->front.shared_ip = NULL;
     plan->lacks_readiness = !haproxy_file_has_readiness(text_format("%s%s", text, extra_text));
     return CLI_DONE;

@@ -14,11 +14,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define DEFAULT_PORT 6379 /* HAProxy's ports for the first resource follow this one. */
-#define NO_SERVER    REDIS_DETACHED_HOST ":3" /* Ports 1 and 2 mark a sealed server. */
-#define POLL_MS      200
-#define SYNC_MS      (6 * 3600000)
-#define SETTLE_MS    10000
+#define NO_SERVER REDIS_DETACHED_HOST ":3" /* Ports 1 and 2 mark a sealed server. */
+#define POLL_MS   200
+#define SYNC_MS   (6 * 3600000)
+#define SETTLE_MS 10000
 
 struct follow {
     struct site site;
@@ -30,7 +29,7 @@ struct follow {
 /* Returns the replication port if the operator has named another port of a cluster, or else 0. */
 static int find_replication_port(const struct site *site)
 {
-    const int bases[] = {site->tested.server_port, DEFAULT_PORT};
+    const int bases[] = {site->tested.server_port, REDIS_PORT};
     int port = site->login.endpoint.port;
 
     for (size_t i = 0; site->tested.is_cluster && i < ARRAY_SIZE(bases); i++)
