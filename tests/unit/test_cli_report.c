@@ -103,6 +103,17 @@ static void key_counts_have_separators(void **unused)
     assert_string_equal(format_keys(1004011), "1,004,011 keys");
 }
 
+static void only_a_real_loss_is_a_lower_bound(void **unused)
+{
+    struct report_promotion promotion = {.from = "n1", .lost = 168000};
+
+    assert_string_equal(format_loss(&promotion), "at least 168 kB");
+    promotion.lost = 0;
+    assert_string_equal(format_loss(&promotion), "nothing");
+    promotion.lost = -1;
+    assert_string_equal(format_loss(&promotion), "unknown");
+}
+
 static void downtime_is_never_presented_as_more_exact_than_it_is(void **unused)
 {
     struct report_promotion promotion = {.downtime_ms = 20000, .cause = REDIS_CAUSE_STARTED};
@@ -152,6 +163,7 @@ int main(void)
         cmocka_unit_test(unknown_fields_are_skipped),
         cmocka_unit_test(every_cause_of_a_promotion_can_be_read),
         cmocka_unit_test(key_counts_have_separators),
+        cmocka_unit_test(only_a_real_loss_is_a_lower_bound),
         cmocka_unit_test(downtime_is_never_presented_as_more_exact_than_it_is),
         cmocka_unit_test(a_cause_fits_every_promotion_that_has_it),
         cmocka_unit_test(selfcheck_messages_for_other_resources_are_ignored),

@@ -72,8 +72,10 @@ static void describe_loss(struct finding *finding, const struct facts *facts,
     }
     finding_set(finding, "is_loss_known", finding_flag(true), "holder",
                 holder_of_lost_writes(facts, last));
-    finding_set(finding, promotion_emptied_database(last) ? "lost_keys" : "lost_bytes",
-                format_loss(last));
+    if (promotion_emptied_database(last))
+        finding_set(finding, "lost_keys", format_keys(last->keys_before));
+    else
+        finding_set(finding, "lost_bytes", format_bytes(last->lost));
 }
 
 /*

@@ -134,9 +134,9 @@ const char *format_loss(const struct report_promotion *promotion)
 {
     if (promotion_emptied_database(promotion))
         return format_keys(promotion->keys_before);
-    if (promotion->lost < 0 && *promotion->from)
-        return "unknown";
-    return format_bytes(promotion->lost);
+    if (promotion->lost < 0)
+        return *promotion->from ? "unknown" : "-";
+    return promotion->lost ? text_format("at least %s", format_bytes(promotion->lost)) : "nothing";
 }
 
 const char *format_downtime(const struct report_promotion *promotion)

@@ -57,9 +57,9 @@ bool promotion_emptied_database(const struct report_promotion *promotion);
 bool promotion_was_slow(const struct report_promotion *promotion);
 
 /*
- * Formats how much a promotion lost. This is a lower bound, because the previous primary may have
- * accepted writes that no other node knows about. Returns a number of keys if the database was
- * emptied, and otherwise a size or "unknown". Returns "-" if there was no previous primary.
+ * Formats how much a promotion lost: "nothing", "unknown", "at least 168 kB", or a number of keys
+ * if the database was emptied. A size is a lower bound, because the previous primary may have
+ * accepted writes that no other node knows about. Returns "-" if there was no previous primary.
  */
 const char *format_loss(const struct report_promotion *promotion);
 /*

@@ -10,7 +10,7 @@
 
 #define DAY_S   86400
 #define LOAD_MS 5000 /* A redis-watch that has just started needs the CIB first. */
-#define ROW     "%-12s  %-*s  %*s  %13s  %s\n"
+#define ROW     "%-12s  %-*s  %*s  %*s  %s\n"
 
 static const struct {
     const char *text, *json;
@@ -23,19 +23,21 @@ static const struct {
 static void print_table(const struct report *report)
 {
     int width = (int)strlen("PRIMARY"), downtime_width = (int)strlen("DOWNTIME");
+    int loss_width = (int)strlen("LOST");
 
     for (size_t i = 0; i < report->promotion_count; i++) {
         width = MAX(width, (int)strlen(format_role_change(&report->promotions[i])));
         downtime_width = MAX(downtime_width, (int)strlen(format_downtime(&report->promotions[i])));
+        loss_width = MAX(loss_width, (int)strlen(format_loss(&report->promotions[i])));
     }
-    printf(ROW, "TIME", width, "PRIMARY", downtime_width, "DOWNTIME", "LOST AT LEAST", "CAUSE");
+    printf(ROW, "TIME", width, "PRIMARY", downtime_width, "DOWNTIME", loss_width, "LOST", "CAUSE");
     for (size_t i = report->promotion_count; i-- > 0;) {
         const struct report_promotion *promotion = &report->promotions[i];
 
         /* Formatting the time relative to the next day puts a date in every row. */
         printf(ROW, format_time(promotion->when_s, promotion->when_s + DAY_S), width,
                format_role_change(promotion), downtime_width, format_downtime(promotion),
-               format_loss(promotion),
+               loss_width, format_loss(promotion),
                text_format("%s%s", format_cause(promotion), proofs[promotion->proof].text));
     }
 }
