@@ -84,7 +84,7 @@ def test_binary_must_be_controlled_by_root(node, fault, component):
 def test_install_sh_accepts_programs_of_root(node):
     install_programs(node)
     assert try_setup(node, f"--second other:6391 --sentinel --binary {SERVER}").returncode == 0
-    node.run("sh /tmp/try/files/install.sh")
+    assert node.output("sh /tmp/try/files/install.sh") == f"Installed the files on {node.name}."
 
 
 def test_install_sh_keeps_an_existing_directory_of_another_node(node):
