@@ -380,7 +380,7 @@ static int verify_and_report(struct switchover *run)
     if (!str_is_empty(run->differences))
         printf("Done. Write downtime was %s, and no write was lost.\n"
                "Warning: %s does not run with the configuration of %s: %s.\n"
-               "To copy the users and settings of %s, run:\nredis-ha sync --from %s\n",
+               "If users or settings differ, copy those of %s with:\nredis-ha sync --from %s\n",
                downtime, run->to, run->from, run->differences, run->from, shell_quoted(run->from));
     else
         printf("Done. Write downtime was %s, and nothing was lost.\n", downtime);
