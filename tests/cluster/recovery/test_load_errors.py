@@ -21,6 +21,13 @@ def configure(cluster, names, lines=""):
         cluster.node(name).write(CONF, f"{cluster.example.text('redis.conf')}\n{lines}", 0o640, "root:redis")
 
 
+def stop_with_only_the_aof(cluster):
+    """A clean stop saves an RDB file, which the next start would load instead."""
+    cluster.pcs("resource", "disable", "redis-clone", "--wait=60")
+    for node in cluster.lab.nodes:
+        node.run(["rm", f"{DATA}/dump.rdb"])
+
+
 def checksums(cluster):
     return [node.output(f"find {DATA} -type f | sort | xargs sha256sum") for node in cluster.lab.nodes]
 
@@ -42,7 +49,7 @@ def written(cluster):
 
 @pytest.mark.release
 def test_restart_of_all_servers_waits_and_loses_nothing(written):
-    written.pcs("resource", "disable", "redis-clone", "--wait=60")
+    stop_with_only_the_aof(written)
     before = checksums(written)
     configure(written, written.names, REJECTING + EAGER_TO_SAVE)
     written.pcs("resource", "enable", "redis-clone")
@@ -60,7 +67,7 @@ def test_restart_of_all_servers_waits_and_loses_nothing(written):
 
 
 def test_errors_outlast_the_statistics_and_the_daemon(written):
-    written.pcs("resource", "disable", "redis-clone", "--wait=60")
+    stop_with_only_the_aof(written)
     configure(written, written.names, REJECTING)
     written.pcs("resource", "enable", "redis-clone")
     wait_finding(written, "n1", "aof-load-errors", state="down", deadline=30)
@@ -88,7 +95,11 @@ def test_crashed_primary_is_refilled_by_its_successor(written):
     written.kill_redis(old)
     written.wait_promoted_elsewhere(old)
     assert values(written) == {VALUE}
-    written.wait(lambda: written.redis(old, "CONFIG", "GET", "save").endswith(" 999 9"), 30, "the server saves again")
+    written.wait(
+        lambda: written.redis(old, "CONFIG", "GET", "save").split() == ["save", "999", "9"],
+        30,
+        "the server saves again",
+    )
 
 
 def test_operator_can_give_up_the_rejected_writes(written):
