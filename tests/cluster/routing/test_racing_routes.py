@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """No reload of HAProxy and no death of haproxy-watch lets a connection reach a server that the route does not name."""
 
+import inspect
 import json
 import sys
 
@@ -33,9 +34,8 @@ def test_routes_race_with_reloads_and_kills(pytestconfig, tmp_path, report_figur
         node.write("/etc/redis-ha/auth", "password race\n", 0o600)
         if uses_tls:
             enable_tls(node, tmp_path)
-        result = json.loads(
-            node.output([sys.executable, "-B", route_race.__file__, CHANGES, *[TLS_DIR] * uses_tls], timeout=900)
-        )
+        script = inspect.getsource(route_race)
+        result = json.loads(node.output([sys.executable, "-c", script, CHANGES, *[TLS_DIR] * uses_tls], timeout=900))
         version = node.output("haproxy -v").split()[2]
     report_figure(
         f"HAProxy {version}{' with TLS' * uses_tls}: {result['changes']} routes, {result['reloads']} reloads,"
