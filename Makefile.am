@@ -485,6 +485,7 @@ unit_tests = \
 	tests/unit/test_gate_barrier \
 	tests/unit/test_gate_channel \
 	tests/unit/test_gate_recorder \
+	tests/unit/test_gate_writer \
 	tests/unit/test_watermark \
 	tests/unit/test_quorum \
 	tests/unit/test_format_election \

@@ -13,7 +13,6 @@
 #include <errno.h>
 #include <pthread.h>
 #include <string.h>
-#include <sys/param.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 
@@ -26,6 +25,7 @@ struct job {
     int64_t asked_us;
     uint64_t measured_epoch; /* The epoch in which `size_error` was measured for this base file. */
     int64_t size_error;
+    bool is_untruncated;   /* The files have matched INFO, so `size_error` is final. */
     int64_t base_since_us; /* The manifest has had `mark.aof_base` since then; 0 if never read. */
 };
 
@@ -48,24 +48,31 @@ struct gate_writer {
 /* ---- The thread ---- */
 
 /*
- * Returns by how many bytes INFO overstates the size of the files. Until the next rewrite, it omits
- * the base file of a server's very first start, and includes a tail that the server has truncated
- * while loading. Only the files show the latter, and only if no rewrite is about to replace them.
+ * Measures by how many bytes INFO overstates the size of the files. Until the next rewrite, it
+ * omits the base file of a server's very first start, and includes a tail that the server has
+ * truncated while loading. Only the files show the latter, and only if no rewrite is about to
+ * replace them. Writes that followed the reply hide a part of it, so the highest measurement
+ * counts.
  */
-static int64_t measure_size_error(const struct aof_manifest *manifest,
-                                  const struct barrier_position *position)
+static void measure_size_error(struct job *job, const struct aof_manifest *manifest)
 {
-    int64_t omitted = 0, size = 0;
+    int64_t omitted = 0, error = job->position.aof_size;
     struct stat status;
+    size_t i = 0;
 
-    for (size_t i = 0; i < manifest->paths.count; i++) {
-        if (stat(manifest->paths.item[i], &status) < 0)
-            return -omitted;
-        if (i == 0 && !position->aof_base_size)
+    for (; i < manifest->paths.count && stat(manifest->paths.item[i], &status) == 0; i++) {
+        if (i == 0 && !job->position.aof_base_size)
             omitted = status.st_size;
-        size += status.st_size;
+        error -= status.st_size;
     }
-    return position->is_rewriting ? -omitted : MAX(-omitted, position->aof_size - size);
+    if (job->measured_epoch != job->mark.epoch)
+        job->size_error = -omitted;
+    job->measured_epoch = job->mark.epoch;
+    job->is_untruncated = false;
+    if (i < manifest->paths.count || job->position.is_rewriting || error < job->size_error)
+        return;
+    job->size_error = error;
+    job->is_untruncated = error == -omitted;
 }
 
 /* Returns 0, -EAGAIN if a later reply is needed, or another -errno. */
@@ -83,9 +90,8 @@ static int run_job(struct job *job)
     }
     if (job->asked_us <= job->base_since_us)
         return -EAGAIN;
-    if (job->measured_epoch != job->mark.epoch)
-        job->size_error = measure_size_error(&manifest, &job->position);
-    job->measured_epoch = job->mark.epoch;
+    if (job->measured_epoch != job->mark.epoch || !job->is_untruncated)
+        measure_size_error(job, &manifest);
     job->mark.aof_size = (uint64_t)job->position.aof_size;
     if (job->position.aof_size != INT64_MAX)
         job->mark.aof_size -= (uint64_t)job->size_error;
