@@ -175,17 +175,19 @@ class Daemon:
             self._write_state()
             return machine.power_changes
 
-    def _power_on_after_leave(self, machine, power_changes):
+    def _power_on_after_leave(self, machine, power_changes, sender):
         """Powers a node on once it has left the membership, unless its power was changed meanwhile.
 
         A lab node boots in 0.2 s, whereas a real machine is never back before corosync's token
         times out. Without this wait, Pacemaker on the rebooted node would receive the notification
-        of its own fencing and exit.
+        of its own fencing and exit. A node that was fenced while it joined is no member, but has
+        stalled the ring, so the `sender` of the request must have received that notification too.
         """
         timeout = LEAVE_TIMEOUT + corosync.seconds_to_notice_loss(self.config)
         end = time.monotonic() + timeout
         others = [m for m in self.machines.values() if m is not machine]
-        while any(m.counts_as_member(self.config["nodes"][machine.name]) for m in others):
+        address = self.config["nodes"][machine.name]
+        while any(m.counts_as_member(address) or (m.name == sender and m.is_fencing(machine.name)) for m in others):
             if time.monotonic() > end:
                 self._log(f"{machine.name} is still a member after {timeout:g} s: booting it anyway")
                 break
@@ -214,7 +216,7 @@ class Daemon:
         if action != "reboot":
             return self.do_power(plug, action)
         power_changes = self._switch_off(machine)
-        threading.Thread(target=self._boot_fenced, args=(machine, power_changes), daemon=True).start()
+        threading.Thread(target=self._boot_fenced, args=(machine, power_changes, sender), daemon=True).start()
         return None
 
     def do_set_fencing(self, delay, fails, sender=None):
@@ -222,9 +224,9 @@ class Daemon:
             raise LabError(f"delay {delay}: expected 0 to {MAX_FENCE_DELAY} seconds")
         self.fence_delay, self.fence_fails = delay, fails
 
-    def _boot_fenced(self, machine, power_changes):
+    def _boot_fenced(self, machine, power_changes, sender):
         try:
-            self._power_on_after_leave(machine, power_changes)
+            self._power_on_after_leave(machine, power_changes, sender)
         except (LabError, OSError) as failure:
             self._log(f"{machine.name} failed to boot after fencing: {failure}")
 

@@ -122,18 +122,22 @@ class Machine:
         """Sends a signal to all processes of the node except its PID 1."""
         switch.call(["nsenter", "-t", str(self.pid), "-p", "--", "sh", "-c", f"kill -s {name} -- -1 || true"])
 
+    def _query(self, *command):
+        """Returns the output of a command on this node, or "" if it does not respond."""
+        if not self.is_on:
+            return ""
+        try:
+            enter = ["nsenter", "-t", str(self.pid), "-m", "-i", "-n", "-p", "--"]
+            return subprocess.run([*enter, *command], capture_output=True, text=True, timeout=2).stdout
+        except (subprocess.TimeoutExpired, OSError):
+            return ""
+
+    def is_fencing(self, name):
+        """Returns true if Pacemaker on this node awaits the result of that node's fencing, and false if unknown."""
+        return 'status="pending"' in self._query("stonith_admin", "--history", name, "--output-as=xml")
+
     def counts_as_member(self, address):
         """Returns true if corosync on this node has a member with this address, and false if unknown."""
-        if not self.is_on:
-            return False
-        try:
-            result = subprocess.run(
-                ["nsenter", "-t", str(self.pid), "-m", "-i", "-n", "-p", "--", "corosync-cmapctl", "runtime.members."],
-                capture_output=True,
-                text=True,
-                timeout=2,
-            )
-        except (subprocess.TimeoutExpired, OSError):
-            return False
-        ids = re.findall(rf"members\.(\d+)\.ip .* ip\({re.escape(address)}\)", result.stdout)
-        return any(f"members.{number}.status (str) = joined" in result.stdout for number in ids)
+        members = self._query("corosync-cmapctl", "runtime.members.")
+        ids = re.findall(rf"members\.(\d+)\.ip .* ip\({re.escape(address)}\)", members)
+        return any(f"members.{number}.status (str) = joined" in members for number in ids)
