@@ -168,11 +168,14 @@ def test_primary_fails_during_the_demotion(cluster, observed, signal):
     old, catching_up = cluster.promoted(), "accepts writes while a replica catches up"
     handovers = count_in_logs(cluster, [old], catching_up)
     cluster.discard_after_test()
+    for name in cluster.names:  # A new connection would end the lag, and with it the demotion.
+        cluster.redis(name, "CONFIG", "SET", "repl-timeout", 120)
     block_replication(cluster, old)
     cluster.pcs("resource", "ban", "redis-clone", old, "--promoted")
     cluster.wait(
         lambda: count_in_logs(cluster, [old], catching_up) > handovers, 60, "the demotion has begun", every=0.02
     )
+    assert cluster.info(old)["role"] == "master"
     cluster.kill_redis(old, signal)
     cluster.node(old).run("nft delete table ip lag")
     successor = cluster.wait_promoted_elsewhere(old)
