@@ -120,6 +120,7 @@ def test_replica_that_flushes_many_keys_for_a_full_sync_is_not_considered_hung(l
     """The replication link breaks, and the primary writes more than fits in its backlog."""
     primary, replica = large_cluster.wait_healthy(), large_cluster.replicas()[0]
     pid, full_syncs = large_cluster.pid(replica), int(large_cluster.info(primary, "stats")["sync_full"])
+    hangs = large_cluster.log_lines(replica, WATCH_LOG, "the server is hung")
     large_cluster.redis(primary, "CONFIG", "SET", "repl-backlog-size", "16384")
     large_cluster.node(replica).drop(large_cluster.redis_port)
     large_cluster.redis(primary, "CLIENT", "KILL", "TYPE", "replica")
@@ -131,6 +132,7 @@ def test_replica_that_flushes_many_keys_for_a_full_sync_is_not_considered_hung(l
     large_cluster.wait_healthy()
     large_cluster.redis(primary, "CONFIG", "SET", "repl-backlog-size", DEFAULT_BACKLOG)
     assert (large_cluster.pid(replica), large_cluster.failures()) == (pid, [])
+    assert large_cluster.log_lines(replica, WATCH_LOG, "the server is hung") == hangs
 
 
 def test_save_that_exceeds_the_stop_timeout_causes_no_fencing(large_cluster):

@@ -137,18 +137,28 @@ def test_the_primary_is_lost_during_a_full_sync(cluster, ledger, phase):
     assert_recovers(cluster, ledger)
 
 
-def test_restored_data_start_again(cluster, ledger):
+def restart_site(cluster, source):
+    """After a clean stop, a server loads its AOF only if it has no RDB file."""
+    orderly_stop(cluster)
+    if source == "AOF":
+        for node in cluster.lab.nodes:
+            node.on_disk(f"{DATA}/dump.rdb").unlink(missing_ok=True)
+    boot(cluster.lab)
+
+
+@pytest.mark.parametrize("source", ["RDB", "AOF"])
+def test_restored_data_start_again(cluster, ledger, source):
     """No client writes between the restore and the stop."""
     cluster.discard_after_test()
     cluster.node("n1").run(["redis-ha", "backup", BACKUPS], timeout=LONG)
     cluster.via_vip_retrying("FLUSHALL")
     cluster.node("n1").run(f"redis-ha restore {BACKUPS}/*.rdb", input="restore\n", timeout=LONG)
-    orderly_stop(cluster)
-    boot(cluster.lab)
+    restart_site(cluster, source)
     assert_recovers(cluster, ledger)
 
 
-def test_the_data_of_adopted_servers_start_again(cluster, ledger):
+@pytest.mark.parametrize("source", ["RDB", "AOF"])
+def test_the_data_of_adopted_servers_start_again(cluster, ledger, source):
     """The cluster forgets all about Redis, and then finds servers that were started by hand."""
     primary = cluster.promoted()
     cluster.discard_after_test()
@@ -172,8 +182,7 @@ def test_the_data_of_adopted_servers_start_again(cluster, ledger):
         cluster.wait(lambda: len(cluster.roles()) == len(cluster.names), 60, "Pacemaker has found the servers")
     wait_counted(cluster)
     assert list(map(cluster.run_id, cluster.names)) == run_ids
-    orderly_stop(cluster)
-    boot(cluster.lab)
+    restart_site(cluster, source)
     assert_recovers(cluster, ledger)
 
 
