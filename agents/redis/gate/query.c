@@ -67,6 +67,7 @@ static void handle_info(struct query *query, const char *text)
     position.is_scheduled = info.aof_rewrite_scheduled;
     position.backlog_start = info.has_backlog ? info.backlog_start : INT64_MAX;
     position.aof_size = (int64_t)((uint64_t)info.aof_size + (uint64_t)info.aof_buffered);
+    position.aof_written = info.aof_size;
     position.aof_base_size = info.aof_base_size;
     memcpy(position.replid, info.replid, sizeof(position.replid));
     query->problem[0] = '\0';

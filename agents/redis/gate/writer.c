@@ -25,7 +25,8 @@ struct job {
     int64_t asked_us;
     uint64_t measured_epoch; /* The epoch in which `size_error` was measured for this base file. */
     int64_t size_error;
-    bool is_untruncated;   /* The files have matched INFO, so `size_error` is final. */
+    bool is_exact;         /* No write has disturbed the measurement, so it is not repeated. */
+    int64_t measured_us;   /* When this job measured it, or INT64_MAX. */
     int64_t base_since_us; /* The manifest has had `mark.aof_base` since then; 0 if never read. */
 };
 
@@ -56,7 +57,7 @@ struct gate_writer {
  */
 static void measure_size_error(struct job *job, const struct aof_manifest *manifest)
 {
-    int64_t omitted = 0, error = job->position.aof_size;
+    int64_t omitted = 0, error = job->position.aof_written;
     struct stat status;
     size_t i = 0;
 
@@ -68,11 +69,12 @@ static void measure_size_error(struct job *job, const struct aof_manifest *manif
     if (job->measured_epoch != job->mark.epoch)
         job->size_error = -omitted;
     job->measured_epoch = job->mark.epoch;
-    job->is_untruncated = false;
+    job->is_exact = false;
     if (i < manifest->paths.count || job->position.is_rewriting || error < job->size_error)
         return;
     job->size_error = error;
-    job->is_untruncated = error == -omitted;
+    job->measured_us = clock_us();
+    job->is_exact = error == -omitted;
 }
 
 /* Returns 0, -EAGAIN if a later reply is needed, or another -errno. */
@@ -90,7 +92,7 @@ static int run_job(struct job *job)
     }
     if (job->asked_us <= job->base_since_us)
         return -EAGAIN;
-    if (job->measured_epoch != job->mark.epoch || !job->is_untruncated)
+    if (job->measured_epoch != job->mark.epoch || !job->is_exact)
         measure_size_error(job, &manifest);
     job->mark.aof_size = (uint64_t)job->position.aof_size;
     if (job->position.aof_size != INT64_MAX)
@@ -146,6 +148,7 @@ int gate_writer_update(struct gate_writer *writer)
     job->mark.offset = (uint64_t)writer->recorder.written.offset;
     job->position = writer->position;
     job->asked_us = writer->asked_us;
+    job->measured_us = INT64_MAX;
     return send(writer->socket, "", 1, 0) == 1 ? 0 : -errno;
 }
 
@@ -189,11 +192,21 @@ static int64_t required_size(struct gate_writer *writer, const struct barrier_po
     return position->aof_size;
 }
 
+/* A measurement is exact if the server reports the same size before and after it. */
+static void verify_measurement(struct job *job, const struct barrier_position *position,
+                               int64_t asked_us)
+{
+    if (asked_us > job->measured_us && position->aof_written == job->position.aof_written)
+        job->is_exact = true;
+}
+
 void gate_writer_on_position(struct gate_writer *writer, const struct barrier_position *position,
                              int64_t asked_us)
 {
     recorder_on_position(&writer->recorder, position);
     if (position) {
+        if (!writer->recorder.is_writing)
+            verify_measurement(&writer->job, position, asked_us);
         writer->position = *position;
         writer->position.aof_size = required_size(writer, position);
     }

@@ -43,6 +43,7 @@ struct barrier_position {
     bool is_scheduled; /* It waits for another child of the server. */
     int64_t backlog_start;
     int64_t aof_size;      /* The bytes of all files, once they have `offset`. */
+    int64_t aof_written;   /* Likewise, but without what the server has only buffered. */
     int64_t aof_base_size; /* This changes with a rewrite. */
 };
 
