@@ -263,6 +263,15 @@ int cib_name_nodes(struct nodes *nodes, struct deadline deadline)
 
 /* ---- Changes ---- */
 
+int cib_touch(struct deadline deadline)
+{
+    cleanup_free char *update = xasprintf("--update=%lld", (long long)time(NULL));
+    const char *const argv[] = {"crm_attribute", "--name=last-lrm-refresh", update, NULL};
+    cleanup_free char *output = NULL;
+
+    return run_tool(argv, deadline, &output);
+}
+
 int cib_delete_meta(const char *resource, const char *name, struct deadline deadline)
 {
     cleanup_free char *path =

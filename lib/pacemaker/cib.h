@@ -63,6 +63,14 @@ int cib_delete_canceled_monitor(const char *node, const char *resource, int64_t 
 int cib_delete_meta(const char *resource, const char *name, struct deadline deadline);
 
 /*
+ * Returns true if the local CIB has no resource history of some node that has joined, and false if
+ * that is unknown. This runs no tool, but blocks.
+ */
+bool cib_lacks_history(void);
+/* Changes the configuration without any effect, by setting last-lrm-refresh to the present time. */
+int cib_touch(struct deadline deadline);
+
+/*
  * Returns a number that changes with every configuration change, and at least every ten minutes.
  * This runs no tool.
  */

@@ -45,3 +45,15 @@ xmlNode *cib_connection_read(const char *xpath, bool with_children)
     pthread_mutex_unlock(&lock);
     return root;
 }
+
+bool cib_lacks_history(void)
+{
+    /* A query that selects nothing would be an error, so this one falls back to the root. */
+    xmlNode *found = cib_connection_read(
+        "(/cib | /cib/status/node_state[@join='member'][not(lrm)])[last()]", false);
+    bool is_lacking = found && str_eq((const char *)found->name, "node_state");
+
+    if (found)
+        xmlFreeDoc(found->doc);
+    return is_lacking;
+}

@@ -104,3 +104,14 @@ def test_a_crash_shortly_after_a_node_has_joined_causes_one_promotion(
         cluster.node(old).run(["rm", "-f", CRASH_HISTORY])
         cluster.cleanup()
     report_figure(f"{len(delays)} crashes, {min(delays):.1f} to {max(delays):.1f} s after a join: one promotion each")
+
+
+def test_a_node_whose_cib_is_ahead_gets_the_history_that_it_lacks(cluster):
+    """A change of only one copy has the effect of the updates that overtake the DC's copy when a node joins."""
+    cluster.settle()
+    dc, roles = cluster.lab.dc(), cluster.roles()
+    node = next(node for node in cluster.lab.nodes if node.name != dc)
+    node.run(["cibadmin", "--node", node.name, "--delete", "--xpath", f"//node_state[@uname='{dc}']/lrm"])
+    assert dc not in cluster.roles(view=node.crm_mon())
+    assert cluster.roles(view=cluster.node(dc).crm_mon()) == roles
+    cluster.wait(lambda: cluster.roles(view=node.crm_mon()) == roles, 60, f"{node.name} has the DC's status")

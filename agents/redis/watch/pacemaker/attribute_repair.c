@@ -7,18 +7,26 @@
  * attributes of other programs can only be restored by a refresh, which can overwrite a score that
  * changes at the same moment. A refresh therefore requires a proven loss, and waits while the role
  * is moving.
+ *
+ * A node that has rejected the DC's copy of the CIB at its join lacks the other nodes' history. It
+ * accepts a copy again after any change of the configuration. See docs/dev/workarounds.md.
  */
 #include "agents/redis/watch/pacemaker/attribute_repair.h"
 
+#include "agents/redis/watch/core/stall.h"
 #include "agents/redis/watch/pacemaker/markers.h"
 #include "lib/base/log.h"
 #include "lib/pacemaker/attr_readback.h"
+#include "lib/pacemaker/cib.h"
 
 /* Pacemaker deletes attributes for up to 2 s after a membership change. */
 #define AT_RISK_MS          10000
 #define AT_RISK_INTERVAL_MS 500
 #define QUIET_INTERVAL_MS   10000
 #define SHARED_REFRESH_MS   400
+#define JOIN_MS             15000 /* A join or a refresh replaces the history within this time. */
+#define TOUCH_MS            2000
+#define TOUCH_INTERVAL_MS   600000
 
 struct attribute_repair {
     struct watch *watch;
@@ -28,6 +36,8 @@ struct attribute_repair {
     struct deadline at_risk;       /* The CIB is read frequently until this time. */
     bool has_loss;                 /* The previous read found a lost attribute. */
     struct attr_readback readback; /* This belongs to the thread while it runs. */
+    bool lacks_history;            /* So does this. */
+    struct deadline next_touch;
 };
 
 /* A refresh writes every attribute of the cluster, so one serves all resources of this node. */
@@ -62,7 +72,37 @@ static int read_run(void *data)
 {
     struct attribute_repair *repair = data;
 
+    repair->lacks_history = cib_lacks_history();
     return attr_readback_update(&repair->readback);
+}
+
+static void schedule_read(void *data, int rc)
+{
+    struct attribute_repair *repair = data;
+
+    loop_timer_start(repair->timer,
+                     deadline_passed(repair->at_risk) ? QUIET_INTERVAL_MS : AT_RISK_INTERVAL_MS);
+}
+
+static int touch_run(void *data)
+{
+    return cib_touch(deadline_in(TOUCH_MS));
+}
+
+/* A write without quorum could make an outdated CIB win against that of the majority. */
+static void repair_history(struct attribute_repair *repair)
+{
+    const struct protocol *p = repair->watch->protocol;
+    bool may_write = protocol_quorate(p) && !stall_is_in_progress(p) && !protocol_role_is_moving(p);
+
+    if (!repair->lacks_history || !may_write)
+        repair->next_touch = deadline_in(JOIN_MS);
+    if (!deadline_passed(repair->next_touch))
+        return;
+    log_notice(
+        "the local CIB lacks a node's history; setting last-lrm-refresh to resynchronize it");
+    repair->next_touch = deadline_in(TOUCH_INTERVAL_MS);
+    (void)worker_start(repair->worker, touch_run, schedule_read);
 }
 
 static void read_done(void *data, int rc)
@@ -71,8 +111,8 @@ static void read_done(void *data, int rc)
 
     if (!rc)
         apply_readback(repair);
-    loop_timer_start(repair->timer,
-                     deadline_passed(repair->at_risk) ? QUIET_INTERVAL_MS : AT_RISK_INTERVAL_MS);
+    repair_history(repair);
+    schedule_read(repair, rc);
 }
 
 static void on_timer(void *data)
@@ -101,6 +141,7 @@ struct attribute_repair *attribute_repair_open(struct watch *watch, struct attr_
     repair->watch = watch;
     repair->manager = manager;
     repair->readback.node = watch->context.node;
+    repair->next_touch = deadline_in(JOIN_MS);
     repair->timer = loop_timer_new(watch->loop, on_timer, repair);
     repair->worker = worker_new(watch->loop, repair);
     controller_open(watch->loop, on_controller_reconnected, repair);
