@@ -25,7 +25,7 @@ struct job {
     int64_t asked_us;
     uint64_t measured_epoch; /* The epoch in which `size_error` was measured for this base file. */
     int64_t size_error;
-    bool is_exact;         /* No write has disturbed the measurement, so it is not repeated. */
+    bool is_exact;         /* The files have matched INFO, or the server was idle meanwhile. */
     int64_t measured_us;   /* When this job measured it, or INT64_MAX. */
     int64_t base_since_us; /* The manifest has had `mark.aof_base` since then; 0 if never read. */
 };

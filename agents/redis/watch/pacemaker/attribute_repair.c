@@ -18,6 +18,7 @@
 #include "lib/base/log.h"
 #include "lib/pacemaker/attr_readback.h"
 #include "lib/pacemaker/cib.h"
+#include <string.h>
 
 /* Pacemaker deletes attributes for up to 2 s after a membership change. */
 #define AT_RISK_MS          10000
@@ -26,7 +27,6 @@
 #define SHARED_REFRESH_MS   400
 #define JOIN_MS             15000 /* A join or a refresh replaces the history within this time. */
 #define TOUCH_MS            2000
-#define TOUCH_INTERVAL_MS   600000
 
 struct attribute_repair {
     struct watch *watch;
@@ -38,6 +38,7 @@ struct attribute_repair {
     struct attr_readback readback; /* This belongs to the thread while it runs. */
     bool lacks_history;            /* So does this. */
     struct deadline next_touch;
+    bool has_touched; /* Once is enough, because a node that runs nothing may have no history. */
 };
 
 /* A refresh writes every attribute of the cluster, so one serves all resources of this node. */
@@ -76,10 +77,8 @@ static int read_run(void *data)
     return attr_readback_update(&repair->readback);
 }
 
-static void schedule_read(void *data, int rc)
+static void schedule_read(struct attribute_repair *repair)
 {
-    struct attribute_repair *repair = data;
-
     loop_timer_start(repair->timer,
                      deadline_passed(repair->at_risk) ? QUIET_INTERVAL_MS : AT_RISK_INTERVAL_MS);
 }
@@ -89,20 +88,32 @@ static int touch_run(void *data)
     return cib_touch(deadline_in(TOUCH_MS));
 }
 
+static void touch_done(void *data, int rc)
+{
+    struct attribute_repair *repair = data;
+
+    if (rc)
+        log_warning("could not set last-lrm-refresh: %s", strerror(-rc));
+    repair->has_touched = !rc;
+    repair->next_touch = deadline_in(JOIN_MS);
+    schedule_read(repair);
+}
+
 /* A write without quorum could make an outdated CIB win against that of the majority. */
 static void repair_history(struct attribute_repair *repair)
 {
     const struct protocol *p = repair->watch->protocol;
     bool may_write = protocol_quorate(p) && !stall_is_in_progress(p) && !protocol_role_is_moving(p);
 
+    if (!repair->lacks_history)
+        repair->has_touched = false;
     if (!repair->lacks_history || !may_write)
         repair->next_touch = deadline_in(JOIN_MS);
-    if (!deadline_passed(repair->next_touch))
+    if (repair->has_touched || !deadline_passed(repair->next_touch))
         return;
     log_notice(
         "the local CIB lacks a node's history; setting last-lrm-refresh to resynchronize it");
-    repair->next_touch = deadline_in(TOUCH_INTERVAL_MS);
-    (void)worker_start(repair->worker, touch_run, schedule_read);
+    (void)worker_start(repair->worker, touch_run, touch_done);
 }
 
 static void read_done(void *data, int rc)
@@ -112,7 +123,7 @@ static void read_done(void *data, int rc)
     if (!rc)
         apply_readback(repair);
     repair_history(repair);
-    schedule_read(repair, rc);
+    schedule_read(repair);
 }
 
 static void on_timer(void *data)

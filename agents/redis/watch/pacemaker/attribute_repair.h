@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * Restores the local node's transient attributes if the CIB has lost them or has outdated values.
- * Also resynchronizes a local CIB that lacks history. Nothing is written to a CIB that is correct.
+ * Also resynchronizes a local CIB that lacks a member's history. Otherwise it writes nothing.
  */
 #ifndef RHA_REDIS_WATCH_PACEMAKER_ATTRIBUTE_REPAIR_H
 #define RHA_REDIS_WATCH_PACEMAKER_ATTRIBUTE_REPAIR_H
