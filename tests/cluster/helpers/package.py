@@ -15,7 +15,7 @@ FUTURE_EDITS = {
     "configure.ac": [(r"(AC_INIT\(\[redis-ha-agents\], \[)", r"\g<1>9.")],
     "lib/ha/protocol/core/message.c": [
         (
-            r"    (NUMBER\(c, state->route.gate_port\)|FLAG\(c, heartbeat->has_entered\));\n",
+            r"(?ms)^static void walk_(state|heartbeat)\(.*?^(?=\})",
             r"\g<0>    if (c->at < c->size)\n        (void)walk_number(c, 9, 4, 9);\n",
         )
     ],
