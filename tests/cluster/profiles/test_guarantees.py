@@ -132,6 +132,23 @@ def test_standby_of_the_primary_loses_no_write(cluster, observed):
     assert observed.finish().lost_acknowledged == []
 
 
+@pytest.mark.other_profile
+@pytest.mark.profiles("durable")
+def test_a_majority_resumes_after_a_full_outage_with_the_newest_data(unfenced):
+    """n1 is powered off last, but could not acknowledge anything without n3."""
+    unfenced.wait_healthy()
+    newest = power_off_in_turn(unfenced, ("n2", "n3", "n1"))
+    for name in ("n2", "n3"):
+        unfenced.node(name).power_on()
+    unfenced.wait_promoted_elsewhere("n1")
+    assert unfenced.via_vip_retrying("GET", "newest") == newest
+
+    unfenced.node("n1").power_on()
+    unfenced.wait_healthy()
+    assert unfenced.via_vip_retrying("GET", "newest") == newest
+
+
+@pytest.mark.profiles("fast", "standard")
 def test_no_promotion_after_a_full_outage_until_the_newest_data_is_back(unfenced):
     """n1 is powered off last, so it may have writes that the other nodes lack."""
     unfenced.wait_healthy()
