@@ -42,4 +42,5 @@ def wait_early_promotion(cluster, old):
         candidates = (name for name in cluster.replicas() if name != old)
         return next((name for name in candidates if cluster.info(name)["role"] == "master"), None)
 
-    return cluster.wait(new_primary, 30, "a replica is promoted early")
+    # Pacemaker replaces a frozen scheduler after about 28 s, and then promotes a server itself.
+    return cluster.wait(new_primary, 20, "a replica is promoted early")
