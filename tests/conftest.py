@@ -20,7 +20,7 @@ MARKS = (
     "release: run by `quickstart test --release`; tests without either mark need `quickstart test --all`",
     "profiles(NAME, ...): the profiles of the shared cluster on which a test runs (default: fast)",
     "topologies(NAME, ...): the topologies of the shared cluster on which a test runs (default: plain)",
-    "other_profile: set automatically where a test runs on any but the first of its profiles",
+    "other_profile: the test runs on any but the first of its profiles; `profiles` sets it",
 )
 
 
