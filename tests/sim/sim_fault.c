@@ -557,6 +557,8 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
     sim_trace(sim, fault->node, "FAULT %s for %.3f s (other n%d)", fault_names[fault->kind],
               (double)fault->length / 1e6, fault->other + 1);
     fault->phase = FAULT_ACTIVE;
+    if (fault->bans)
+        sim->banned = fault->bans;
     sim->faults_begun++;
     sim->last_fault_at = sim->now;
     sim->was_healthy = check_is_healthy(sim);
@@ -565,7 +567,7 @@ static void begin_fault(struct sim *sim, struct sim_fault *fault)
         sim->lacked_aof |= sim->now < sim->node[i].server.aof_complete_at;
     sim->vip.holders_at_fault = vip_holders(sim);
     sim->faulted_primary = sim->last_primary;
-    sim->planned_moves += justifies_promotion(sim, fault->kind);
+    sim->planned_moves += fault->bans || justifies_promotion(sim, fault->kind);
     sim->moves_only = sim->moves_only && is_switchover_or_lag(fault->kind);
     sim->powered_off += fault->kind == FAULT_POWER;
     count_disruption(sim, fault, 1);

@@ -111,7 +111,8 @@ struct sim_fault {
     uint64_t phase;
     bool awaits_promotion; /* It begins at the first promotion of its node from `at` on */
     bool stays_off;        /* Nothing else boots the node of a FAULT_POWER before its end */
-    bool dropped;          /* Removed while minimizing the schedule */
+    int bans;     /* ID of a node that a constraint bans from the role from then on, or 0 */
+    bool dropped; /* Removed while minimizing the schedule */
 };
 
 /* The mixes from which the faults of a schedule are drawn. */

@@ -85,8 +85,8 @@ static bool must_resume(const struct sim *sim)
         serving |= (unsigned)(is_connected && !n->standby && sim->now >= n->server.refuses_until)
                    << i;
     }
-    if (operator_ban_blocks(sim) && serving >> (sim->banned - 1) & 1)
-        return false;
+    if (operator_ban_blocks(sim))
+        serving &= ~(1U << (sim->banned - 1));
     return sim_votes(sim, connected) >= sim_majority(sim) && has_intact_majority(sim, serving);
 }
 

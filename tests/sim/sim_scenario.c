@@ -148,6 +148,7 @@ static void read_fault(struct sim *sim, enum sim_fault_kind kind, struct fields 
     fault->at = take_time(fields, "at", 0);
     fault->awaits_promotion = take_flag(fields, "on_promotion");
     fault->stays_off = take_flag(fields, "stays_off");
+    fault->bans = take_int(fields, "bans", 0, 1, sim_servers(sim));
     fault->length = take_time(fields, "for", 0);
     fault->node = take_int(fields, "node", 1, 1, sim->nodes) - 1;
     fault->other = take_int(fields, "other", 1, 1, sim->nodes) - 1;
@@ -273,7 +274,7 @@ void scenario_print(const struct sim *sim)
     }
     for (const struct sim_fault *f = sim->fault; f < sim->fault + sim->fault_count; f++)
         if (!f->dropped)
-            printf("%s: node=%d at=%.3f for=%.3f other=%d mask=%#x%s\n", fault_names[f->kind],
+            printf("%s: node=%d at=%.3f for=%.3f other=%d mask=%#x%s%s%.0d\n", fault_names[f->kind],
                    f->node + 1, (double)f->at / SECOND, (double)f->length / SECOND, f->other + 1,
-                   f->mask, f->stays_off ? " stays_off=1" : "");
+                   f->mask, f->stays_off ? " stays_off=1" : "", f->bans ? " bans=" : "", f->bans);
 }
