@@ -11,8 +11,8 @@ from pathlib import Path
 import pytest
 
 from cluster.helpers.heartbeats import count_in_logs
-from cluster.helpers.setup_cluster import PROFILES
-from cluster.helpers.synchronous_kit import block_replication, replication_links
+from cluster.helpers.setup_cluster import DATA, PROFILES
+from cluster.helpers.synchronous_kit import LAG_RULE, block_replication, replication_links
 
 NODES = ("n1", "n2", "n3")
 PERIOD = "repl-ping-replica-period"
@@ -185,3 +185,37 @@ def test_primary_fails_during_the_demotion(cluster, observed, signal):
     verdict = observed.finish()
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
     assert [failure for failure in cluster.failures() if "_monitor_" not in failure[1]] == []
+
+
+@pytest.mark.profiles("durable")
+@pytest.mark.parametrize("role", ["primary", "replica"])
+def test_a_banned_winner_does_not_stop_a_durable_majority(cluster, observed, role):
+    """The primary crashes while the banned server is ahead of the others, by writes that were not acknowledged."""
+    old, (replica, lagging) = cluster.promoted(), cluster.replicas()
+    banned = old if role == "primary" else replica
+    cluster.discard_after_test()
+    for name in cluster.names:  # A new connection would end the lag.
+        cluster.redis(name, "CONFIG", "SET", "repl-timeout", 120)
+    if banned == old:
+        block_replication(cluster, old)
+        time.sleep(3)  # The replicas no longer count as current, so the election waits for the primary's restart.
+    else:
+        host = cluster.node(lagging).address
+        cluster.node(old).run(["nft", LAG_RULE.format(host, replication_links(cluster, old)[host])])
+    cluster.pcs("resource", "ban", "redis-clone", banned, "--promoted")
+    if banned == replica:
+        cluster.settle()
+        # The primary's watermark cannot follow this write.
+        cluster.signal(old, "redis-gate", "STOP")
+        cluster.redis(old, "SET", "direct", 1)
+    cluster.kill_redis(old)
+    if banned == replica:
+        cluster.signal(old, "redis-gate", "CONT")
+    cluster.node(old).run("nft delete table ip lag")
+    observed.wait_writes_after(time.monotonic(), 60)
+    new = cluster.wait_healthy()
+    assert new != banned
+    if banned == old:
+        assert "before-epoch" in cluster.node(old).output(["ls", DATA])
+    else:
+        assert cluster.redis(new, "GET", "direct") == "1"

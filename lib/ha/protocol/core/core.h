@@ -217,6 +217,7 @@ void protocol_withhold(const struct protocol *p, struct rank_result *rank,
                        enum rank_verdict verdict, enum rank_reason reason, uint32_t node);
 bool protocol_require_proof(const struct protocol *p, const struct rank_input *input,
                             struct rank_result *rank);
+void protocol_admit_runner_up(struct protocol *p, const struct rank_input *input);
 bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof);
 bool protocol_leaves_data_behind(const struct protocol *p, enum redis_proof proof);
 bool protocol_wants_quorum(const struct protocol *p);

@@ -133,6 +133,8 @@ static void rank_members(struct protocol *p)
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
     struct rank_input input; /* Not zeroed, because it is large and this runs for every event. */
+    bool was_decided = p->election.rank.verdict == RANK_DECIDED && !p->election.is_suspended;
+    size_t previous_winner = p->election.rank.winner;
 
     input.count = p->member_count;
     input.max_lag = p->config.max_lag;
@@ -151,6 +153,9 @@ static void rank_members(struct protocol *p)
     protocol_limit_wait(p, &input, &p->election.rank);
     p->election.waives_proof = protocol_require_proof(p, &input, &p->election.rank);
     require_upstream_data(p, &p->election.rank);
+    if (!was_decided || p->election.rank.winner != previous_winner)
+        p->election.decided_ms = p->now_ms;
+    protocol_admit_runner_up(p, &input);
 }
 
 /* Returns true if a force-promote request for the local server no longer applies. */

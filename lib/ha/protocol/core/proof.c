@@ -361,6 +361,60 @@ bool protocol_require_proof(const struct protocol *p, const struct rank_input *i
     return !provable && rank->verdict == RANK_DECIDED;
 }
 
+/* A server that has loaded an AOF has a new replication ID, and only a watermark as its position.
+ */
+static bool has_recovered_from_aof(const struct protocol *p, const struct protocol_member *m)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+
+    if (!newest->is_durable || m->last.live || m->last.epoch != newest->epoch)
+        return false;
+    return !redis_replid_equal(&m->last.replid, &newest->replid) && can_be_proven(p, m);
+}
+
+/*
+ * Returns a server other than the winner that has all acknowledged writes of a crashed durable
+ * primary, or NULL. That is the primary itself, or else the one that would have won without it.
+ */
+static const struct protocol_member *find_runner_up(const struct protocol *p,
+                                                    const struct rank_input *all, size_t winner)
+{
+    const struct protocol_member *last = protocol_last_primary(p);
+    struct rank_input input;
+    struct rank_result unused;
+
+    if (!last || !has_recovered_from_aof(p, last))
+        return NULL;
+    if (last != &p->member[winner])
+        return last;
+    input = *all;
+    input.candidate[winner].epoch = 0;
+    return rank_survivors(p, &input, &unused);
+}
+
+/*
+ * Makes the runner-up promotable if Pacemaker asks for it, or leaves the winner unpromoted. A
+ * constraint probably bans the winner then, which must not stop a durable majority.
+ */
+void protocol_admit_runner_up(struct protocol *p, const struct rank_input *input)
+{
+    struct rank_result *rank = &p->election.rank;
+    uint64_t due_ms = p->election.decided_ms + PROTOCOL_PROMOTE_WAIT_MS;
+    const struct protocol_member *runner_up;
+
+    if (!needs_proof(p) || rank->verdict != RANK_DECIDED || p->member[rank->winner].last.forced)
+        return;
+    if (find_member(p, m, rank->score[m - p->member] == RANK_SCORE_EQUAL))
+        return;
+    runner_up = find_runner_up(p, input, rank->winner);
+    if (!runner_up || has_diverged(p, runner_up))
+        return;
+    if (p->now_ms >= due_ms || is_being_promoted(p, runner_up))
+        rank->score[runner_up - p->member] = RANK_SCORE_EQUAL;
+    else
+        protocol_wake_at(p, due_ms);
+}
+
 /* ---- The claim ---- */
 
 static bool has_promised(const struct protocol *p, const struct protocol_member *m)
@@ -409,13 +463,18 @@ bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof)
 
 /*
  * Returns true if a durable epoch continues without some server, on one that has restarted or
- * fallen behind. Clients that bypass the gate may have written much more to the absent one.
+ * fallen behind, or on the runner-up. Clients that bypass the gate may have written much more to
+ * the server that is left out.
  */
 bool protocol_leaves_data_behind(const struct protocol *p, enum redis_proof proof)
 {
+    const struct protocol_member *winner = &p->member[p->election.rank.winner];
+
     if (proof != REDIS_PROOF_GIVEN || local_member(p)->last.current ||
         !protocol_newest_timeline(p)->is_durable)
         return false;
+    if (protocol_own_rank(p) == RANK_SCORE_EQUAL && winner->last.offset > p->own.offset)
+        return true;
     return protocol_find_straggler(p, is_sealed);
 }
 

@@ -422,8 +422,9 @@ struct protocol {
         bool is_suspended; /* The cluster is a standby, so the winner is not promoted */
         uint64_t since_ms;
         struct rank_result rank;
-        bool waives_proof;  /* All servers are sealed, and none can be proven */
-        uint64_t forced_ms; /* When force-promote was requested for the local server */
+        uint64_t decided_ms; /* Since when the ranking has had its present winner */
+        bool waives_proof;   /* All servers are sealed, and none can be proven */
+        uint64_t forced_ms;  /* When force-promote was requested for the local server */
     } election;
 
     /* The promotion in progress (claim.c). */
