@@ -5,6 +5,8 @@
  */
 #include "sim.h"
 
+#include "lib/ha/protocol/core/core.h"
+
 #define KNOWN_AFTER (9 * SECOND) /* A disconnection of this length is in the files or the CIB. */
 
 /* Returns the node of a primary that accepts writes in a working ring, or -1. */
@@ -103,12 +105,25 @@ static void check_candidate(struct sim *sim, int node)
     }
 }
 
+/* Checks that a server that takes the place of a winner with more data has its files set aside. */
+static void check_runner_up(struct sim *sim, int node)
+{
+    const struct protocol *p = &sim->node[node].watch.protocol;
+    const struct protocol_member *winner = &p->member[p->election.rank.winner];
+
+    if (protocol_own_rank(p) != RANK_SCORE_EQUAL || winner->last.offset <= p->own.offset)
+        return;
+    if (p->claim.timeline.resumption.epoch != p->claim.epoch)
+        sim_violation(sim, "winner keeps its files", "n%d passes over n%u", node + 1, winner->id);
+}
+
 /* Checks a daemon's decision to promote its server, if it has given up waiting for others. */
 void startup_on_decision(struct sim *sim, int node)
 {
     const struct sim_node *n = &sim->node[node];
     const struct protocol *p = &n->watch.protocol;
 
+    check_runner_up(sim, node);
     if (!p->startup.has_expired)
         return;
     sim_trace(sim, node, "startup_wait has expired");

@@ -387,14 +387,19 @@ static const struct protocol_member *find_runner_up(const struct protocol *p,
         return NULL;
     if (last != &p->member[winner])
         return last;
+    /* A watermark would not show which replica has the writes that WAIT has confirmed. */
+    if (find_member(p, m,
+                    m != last && quorum_includes(newest_servers(p), m->id) &&
+                        !protocol_has_stream(m)))
+        return NULL;
     input = *all;
     input.candidate[winner].epoch = 0;
     return rank_survivors(p, &input, &unused);
 }
 
 /*
- * Makes the runner-up promotable if Pacemaker asks for it, or leaves the winner unpromoted. A
- * constraint probably bans the winner then, which must not stop a durable majority.
+ * Makes the runner-up promotable if Pacemaker leaves the winner unpromoted. A constraint probably
+ * bans the winner then, which must not stop a durable majority.
  */
 void protocol_admit_runner_up(struct protocol *p, const struct rank_input *input)
 {
@@ -407,9 +412,9 @@ void protocol_admit_runner_up(struct protocol *p, const struct rank_input *input
     if (find_member(p, m, rank->score[m - p->member] == RANK_SCORE_EQUAL))
         return;
     runner_up = find_runner_up(p, input, rank->winner);
-    if (!runner_up || has_diverged(p, runner_up))
+    if (!runner_up || !runner_up->last.priority || has_diverged(p, runner_up))
         return;
-    if (p->now_ms >= due_ms || is_being_promoted(p, runner_up))
+    if (p->now_ms >= due_ms)
         rank->score[runner_up - p->member] = RANK_SCORE_EQUAL;
     else
         protocol_wake_at(p, due_ms);
@@ -470,12 +475,11 @@ bool protocol_leaves_data_behind(const struct protocol *p, enum redis_proof proo
 {
     const struct protocol_member *winner = &p->member[p->election.rank.winner];
 
-    if (proof != REDIS_PROOF_GIVEN || local_member(p)->last.current ||
-        !protocol_newest_timeline(p)->is_durable)
+    if (proof != REDIS_PROOF_GIVEN || !protocol_newest_timeline(p)->is_durable)
         return false;
     if (protocol_own_rank(p) == RANK_SCORE_EQUAL && winner->last.offset > p->own.offset)
         return true;
-    return protocol_find_straggler(p, is_sealed);
+    return !local_member(p)->last.current && protocol_find_straggler(p, is_sealed);
 }
 
 static bool has_state(const struct protocol *p, const struct protocol_member *m)
