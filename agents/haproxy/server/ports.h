@@ -35,9 +35,9 @@ struct haproxy_processes {
 struct haproxy_processes haproxy_list_processes(const struct haproxy_server *server);
 /*
  * Compares the worker's listeners with the virtual IPs that the CIB colocates with this resource.
- * Sets *unreachable to the first VIP without a listener. Sets *stale_bind to an exit reason if
- * HAProxy listens on an address that belongs to neither this node nor any resource, as happens
- * after a VIP is changed.
+ * Sets *unreachable to the first VIP without a listener for clients. Sets *stale_bind to an exit
+ * reason if HAProxy listens on an address that belongs to neither this node nor any resource, as
+ * happens after a VIP is changed.
  *
  * Both must be NULL on entry, and the caller frees them. Returns 0 or -errno.
  */
