@@ -20,8 +20,9 @@ from lua import busy_loop
 
 VERDICT_S = 6  # A wrong verdict would have moved something by then.
 DEGRADED_S = 20  # So would an HAProxy that has lost the primary.
-HOLD_CONNECTIONS = """import socket, sys
-held = [socket.socket() for _ in range(900)]
+HOLD_CONNECTIONS = """import resource, socket, sys
+resource.setrlimit(resource.RLIMIT_NOFILE, [resource.getrlimit(resource.RLIMIT_NOFILE)[1]] * 2)
+held = [socket.socket() for _ in range(4500)]  # This exceeds the tcp-backlog of `redis-ha setup`.
 for one in held:
     one.setblocking(False)
     one.connect_ex((sys.argv[1], 6379))
