@@ -60,6 +60,8 @@ def test_third_node_loses_its_haproxy_behind_a_broken_link(disposable):
         disposable.node("n2").run("mount --bind /bin/false $(command -v haproxy)")  # It would be restarted at once.
         disposable.signal("n2", "haproxy")
         disposable.wait(lambda: disposable.via_vip("SET", "moved", "yes") == "OK", FAILOVER_S, "clients can write")
+    disposable.node("n2").run("umount $(command -v haproxy)")
+    disposable.cleanup()
 
 
 @pytest.mark.profiles("durable")
