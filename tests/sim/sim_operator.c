@@ -29,7 +29,11 @@ static int find_waiting(const struct sim *sim)
         const struct sim_node *n = &sim->node[i];
         const struct protocol *p = &n->watch.protocol;
         bool is_blocked = watch_runs(&n->watch) && protocol_quorate(p) && election_is_blocked(p);
-        bool is_eligible = server_runs(sim, i) && (n->server.priority || awaits_lost_node(sim, p));
+        /* The status offers to force a winner that is writing its AOF, whatever its priority. */
+        bool has_won = p->election.rank.reason == RANK_REASON_AOF_INCOMPLETE &&
+                       p->election.rank.node == (uint32_t)i + 1;
+        bool is_eligible =
+            server_runs(sim, i) && (n->server.priority || has_won || awaits_lost_node(sim, p));
         if (!is_blocked || !is_eligible)
             continue;
         if (node < 0 || n->server.length > sim->node[node].server.length)
