@@ -1,18 +1,23 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Tests the request server with well-behaved and misbehaving clients.
+ * Tests the request server with well-behaved and misbehaving clients, and the agent's ping.
  */
 #include "lib/loop/loop.h"
 
 #include "lib/base/util.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/process/proc.h"
 #include "scratch.h"
 #include <errno.h>
+#include <poll.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/wait.h>
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
@@ -130,12 +135,58 @@ static void idle_clients_do_not_block_others(void **state)
         close(silent[i]);
 }
 
+/* Misses the first ping while it uses the CPU, and answers the second. */
+static void answer_second_ping(int listener)
+{
+    struct pollfd pending = {.fd = listener, .events = POLLIN};
+    char request[16];
+
+    scratch_forget();
+    alarm(GUARD_MS / 1000);
+    for (int i = 0; i < 2; i++) {
+        while (poll(&pending, 1, 0) < 1)
+            continue;
+
+        int fd = accept(listener, NULL, NULL);
+
+        if (i == 1 && recv(fd, request, sizeof(request), 0) > 0)
+            (void)send(fd, "done\n", strlen("done\n"), MSG_NOSIGNAL);
+    }
+    _exit(0);
+}
+
+static void busy_helper_gets_a_second_ping(void **state)
+{
+    struct ocf_context context = {
+        .agent = "redis", .run_dir = scratch_dir, .deadline = deadline_in(GUARD_MS)};
+    cleanup_free char *socket_path = helper_path(&context, "sock");
+    cleanup_free char *process_path = helper_path(&context, "process");
+    cleanup_close int listener = fd_unix_listen(socket_path, 2);
+    char line[REQUEST_LINE_SIZE];
+    struct proc_id id;
+    pid_t pid = fork();
+
+    assert_true(listener >= 0 && pid >= 0);
+    if (!pid)
+        answer_second_ping(listener);
+    assert_int_equal(proc_identify(pid, &id), 0);
+    assert_int_equal(proc_save(process_path, &id), 0);
+
+    bool responds = helper_ping(&context, line);
+
+    kill(pid, SIGKILL);
+    waitpid(pid, NULL, 0);
+    unlink(socket_path);
+    assert_true(responds);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(fragmented_request_is_served_and_trailing_data_ignored, set_up),
         cmocka_unit_test_setup(pending_request_is_dropped_on_extra_data, set_up),
         cmocka_unit_test_setup(idle_clients_do_not_block_others, set_up),
+        cmocka_unit_test(busy_helper_gets_a_second_ping),
     };
     return cmocka_run_group_tests(tests, listen_in_scratch, scratch_remove);
 }

@@ -14,8 +14,10 @@
 #include <linux/capability.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/param.h>
 
-#define PING_MS       500 /* A helper replies much sooner unless its process is stopped. */
+#define PING_MS       500 /* A helper replies much sooner unless it is stopped or lacks CPU time. */
+#define BUSY_PING_MS  3000
 #define PARAMS_MAX    65536
 #define READY_MS      3000
 #define READY_POLL_MS 20
@@ -79,9 +81,22 @@ bool helper_ping(const struct ocf_context *context, char line[REQUEST_LINE_SIZE]
 {
     struct deadline deadline = deadline_min(context->deadline, deadline_in(PING_MS));
     cleanup_free char *log = helper_path(context, "log");
+    cleanup_free char *process = helper_path(context, "process");
+    struct proc_id id;
+    bool is_recorded = proc_load(process, &id) == 0;
+    uint64_t before_ns = is_recorded ? proc_sched_time_ns(&id) : 0;
+    int rc;
 
     server_log_trim(log);
-    return helper_request(context, "ping", deadline, line) == 0 && str_starts(line, "done");
+    rc = helper_request(context, "ping", deadline, line);
+    /* A new helper would be just as slow, and would have to wait for Corosync as well. */
+    if (rc == -ETIMEDOUT && is_recorded && proc_is_busy(&id, before_ns, PING_MS)) {
+        deadline = deadline_in(MIN(BUSY_PING_MS, deadline_left_ms(context->deadline) / 2));
+        rc = helper_request(context, "ping", deadline, line);
+    }
+    if (rc == -ETIMEDOUT)
+        log_warning("%s-%s does not respond", context->agent, name_of(context));
+    return rc == 0 && str_starts(line, "done");
 }
 
 bool helper_is_running(const struct ocf_context *context)

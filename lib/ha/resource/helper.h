@@ -28,8 +28,8 @@ int helper_request(const struct ocf_context *context, const char *request, struc
 
 /*
  * Returns true if the helper replies promptly, which a healthy one does because its event loop
- * never blocks. The reply is stored in `line`. The call also truncates the helper's log if it is
- * too large.
+ * never blocks. One that uses the CPU or waits for it gets up to 3 s more. The reply is stored in
+ * `line`. The call also truncates the helper's log if it is too large.
  */
 bool helper_ping(const struct ocf_context *context, char line[REQUEST_LINE_SIZE]);
 
