@@ -29,11 +29,7 @@ static int find_waiting(const struct sim *sim)
         const struct sim_node *n = &sim->node[i];
         const struct protocol *p = &n->watch.protocol;
         bool is_blocked = watch_runs(&n->watch) && protocol_quorate(p) && election_is_blocked(p);
-        /* The status offers to force a winner that is writing its AOF, whatever its priority. */
-        bool has_won = p->election.rank.reason == RANK_REASON_AOF_INCOMPLETE &&
-                       p->election.rank.node == (uint32_t)i + 1;
-        bool is_eligible =
-            server_runs(sim, i) && (n->server.priority || has_won || awaits_lost_node(sim, p));
+        bool is_eligible = server_runs(sim, i) && (n->server.priority || awaits_lost_node(sim, p));
         if (!is_blocked || !is_eligible)
             continue;
         if (node < 0 || n->server.length > sim->node[node].server.length)
@@ -193,6 +189,9 @@ void operator_visit(struct sim *sim)
     int about = (int)p->election.rank.node - 1;
     bool awaits_node = p->election.rank.reason == RANK_REASON_HOLDER_ABSENT ||
                        p->election.rank.reason == RANK_REASON_NO_PROOF;
+    /* The status advises to wait for that AOF, and never to force a server with less data. */
+    if (p->election.rank.reason == RANK_REASON_AOF_INCOMPLETE && !sim->node[about].server.priority)
+        return;
     if (awaits_node && !sim->node[about].up) {
         sim->loss_accepted = true;
         write_off(sim, node, about);
