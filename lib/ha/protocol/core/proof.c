@@ -372,6 +372,14 @@ static bool has_recovered_from_aof(const struct protocol *p, const struct protoc
     return !redis_replid_equal(&m->last.replid, &newest->replid) && can_be_proven(p, m);
 }
 
+/* Only a running replica's final offset shows whether it has writes that WAIT has confirmed. */
+static bool has_uncertain_data(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!quorum_includes(newest_servers(p), m->id))
+        return false;
+    return !protocol_has_stream(m) || !is_sealed(p, m) || !m->last.vote.has_position;
+}
+
 /*
  * Returns a server other than the winner that has all acknowledged writes of a crashed durable
  * primary, or NULL. That is the primary itself, or else the one that would have won without it.
@@ -387,10 +395,7 @@ static const struct protocol_member *find_runner_up(const struct protocol *p,
         return NULL;
     if (last != &p->member[winner])
         return last;
-    /* A watermark would not show which replica has the writes that WAIT has confirmed. */
-    if (find_member(p, m,
-                    m != last && quorum_includes(newest_servers(p), m->id) &&
-                        !protocol_has_stream(m)))
+    if (find_member(p, m, m != last && has_uncertain_data(p, m)))
         return NULL;
     input = *all;
     input.candidate[winner].epoch = 0;
