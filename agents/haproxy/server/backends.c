@@ -158,6 +158,26 @@ char *backends_list_ports(const struct backends *backends, const struct haproxy_
     return strlist_join((const char *const *)pairs.item, " ", " ");
 }
 
+bool backends_is_write_port(const struct backends *backends,
+                            const struct haproxy_sections *sections, int port)
+{
+    cleanup_free char *wanted = xasprintf("%d=", port);
+    cleanup_strlist struct strlist pairs = {0};
+
+    for (const struct haproxy_section *section = sections->first; section;
+         section = section->next) {
+        for_each_line (line, section) {
+            const struct backend *backend = str_eq(line->item[0], "default_backend")
+                                                ? backends_find(backends, line->item[1])
+                                                : NULL;
+
+            if (backend && backend->kind == BACKEND_PRIMARY)
+                add_ports(section, "", &pairs);
+        }
+    }
+    return strlist_contains(&pairs, wanted);
+}
+
 int backends_find_readiness_port(const struct backends *backends,
                                  const struct haproxy_sections *sections)
 {

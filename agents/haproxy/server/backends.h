@@ -76,6 +76,10 @@ void backends_declare(struct backends *backends, const struct haproxy_sections *
  */
 char *backends_list_ports(const struct backends *backends, const struct haproxy_sections *sections);
 
+/* Returns true if a section binds `port`, and has a `primary-of` backend as its default. */
+bool backends_is_write_port(const struct backends *backends,
+                            const struct haproxy_sections *sections, int port);
+
 /* Returns the port of the first section that tests nbsrv() of the readiness backend, or 0. */
 int backends_find_readiness_port(const struct backends *backends,
                                  const struct haproxy_sections *sections);

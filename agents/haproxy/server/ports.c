@@ -5,8 +5,9 @@
  */
 #include "agents/haproxy/server/ports.h"
 
+#include "agents/haproxy/server/backends.h"
+#include "agents/haproxy/server/configuration.h"
 #include "agents/haproxy/server/stats.h"
-#include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/pacemaker/effective.h"
 #include <dirent.h>
 #include <errno.h>
@@ -179,41 +180,27 @@ static bool has_listener_for(const struct listeners *listeners, const char *addr
     return false;
 }
 
-/* Returns the lowest port that leads to a generated backend, which is for writes, or 0. */
-static int find_main_port(const struct haproxy_server *server)
-{
-    cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics =
-        haproxy_diagnostics_read(server->context->run_dir);
-    cleanup_strlist struct strlist pairs = {0};
-    int lowest = 0;
-
-    strlist_split(diagnostics.ports ? diagnostics.ports : "", &pairs);
-    for (size_t i = 0; i < pairs.count; i++) {
-        int port = (int)strtol(pairs.item[i], NULL, 10);
-
-        if (!lowest || port < lowest)
-            lowest = port;
-    }
-    return lowest;
-}
-
-/* Returns true if `port` is bound to all IPv4 addresses, and so misses virtual IPs of IPv6 only. */
-static bool has_wrong_family(const struct listeners *listeners, int port,
+/* Returns true if writes are accepted on all IPv4 addresses, and yet on none of the virtual IPs. */
+static bool writes_miss_ipv6(const struct haproxy_server *server, const struct listeners *listeners,
                              const struct strlist *vips)
 {
-    bool is_wildcard = false;
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_free struct backends *backends = xcalloc(1, sizeof(*backends));
+    bool has_wildcard = false;
 
+    haproxy_config_sections(server->params, &sections);
+    backends_declare(backends, &sections);
     for (size_t i = 0; i < listeners->count; i++) {
         const struct listener *listener = &listeners->listener[i];
 
-        if (listener->port != port)
+        if (!backends_is_write_port(backends, &sections, listener->port))
             continue;
         for (size_t j = 0; j < vips->count; j++)
             if (accepts_address(listener, vips->item[j]))
                 return false;
-        is_wildcard |= str_eq(listener->address, "0.0.0.0");
+        has_wildcard |= str_eq(listener->address, "0.0.0.0");
     }
-    return is_wildcard;
+    return has_wildcard;
 }
 
 int haproxy_check_vips(const struct haproxy_server *server, char **unreachable, char **stale_bind)
@@ -229,8 +216,7 @@ int haproxy_check_vips(const struct haproxy_server *server, char **unreachable, 
     if (rc || !vips.count)
         return rc;
     listeners_keep(&ours, server->worker);
-    /* A listener for replication or statistics is of no use to the clients. */
-    if (has_wrong_family(&ours, find_main_port(server), &vips))
+    if (writes_miss_ipv6(server, &ours, &vips))
         *unreachable = xstrdup(vips.item[0]);
     for (size_t i = 0; i < vips.count && !*unreachable; i++)
         if (!has_listener_for(&ours, vips.item[i]))
