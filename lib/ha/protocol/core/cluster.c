@@ -357,7 +357,7 @@ static void merge_holders(struct protocol *p, const struct protocol_member *send
 /* Merges the timeline, the ended epoch and the holders reported by `m` into the local record. */
 static void merge_report(struct protocol *p, const struct protocol_member *m)
 {
-    protocol_timeline_add(p, &m->last.newest);
+    protocol_learn_timeline(p, &m->last);
     protocol_end_epoch(p, m->last.ended);
     /* No node can have data of an epoch whose timeline was never announced. */
     if (reports_own_data(m))

@@ -78,6 +78,7 @@ void protocol_reply(struct protocol *p, int result, bool to_promote);
 
 /* epochs.c tracks which epoch the data of each node belongs to. */
 void protocol_mark_record_dirty(struct protocol *p);
+void protocol_learn_timeline(struct protocol *p, const struct redis_state_message *state);
 void protocol_timeline_add(struct protocol *p, const struct redis_timeline *timeline);
 uint64_t protocol_server_epoch(const struct protocol *p);
 bool protocol_has_load_errors(const struct protocol *p);

@@ -345,6 +345,25 @@ void protocol_timeline_add(struct protocol *p, const struct redis_timeline *time
     protocol_mark_record_dirty(p);
 }
 
+/*
+ * Rule 4: adds the newest timeline of a state message. After a power failure, a node can reuse an
+ * epoch that it had announced but not persisted. That one had no writes, so the timeline of the
+ * running primary replaces it.
+ */
+void protocol_learn_timeline(struct protocol *p, const struct redis_state_message *state)
+{
+    const struct redis_timeline *timeline = &state->newest, *known = protocol_newest_timeline(p);
+    bool is_running = responds_as(state, MEMBER_ROLE_PRIMARY) &&
+                      redis_replid_equal(&state->replid, &timeline->replid);
+    bool is_reused = known->epoch && known->epoch == timeline->epoch &&
+                     known->primary == timeline->primary &&
+                     !redis_replid_equal(&known->replid, &timeline->replid);
+
+    if (is_running && is_reused)
+        p->record.timeline_count--;
+    protocol_timeline_add(p, timeline);
+}
+
 const struct redis_holder *protocol_find_holder(const struct protocol *p, uint32_t node)
 {
     static const struct redis_holder none;
