@@ -887,6 +887,21 @@ bool check_routes_are_complete(const struct sim *sim)
     return true;
 }
 
+/* Returns true if an epoch has lost its majority for good, and only some of the lost are removed.
+ */
+static bool is_partly_removed(const struct sim *sim, int primary)
+{
+    const struct protocol *p = &sim->node[primary].watch.protocol;
+    const struct quorum_servers *servers = &protocol_newest_timeline(p)->servers;
+    size_t lost = 0, removed = 0;
+
+    for (size_t i = 0; i < servers->count; i++) {
+        lost += sim->node[servers->node[i] - 1].gone;
+        removed += sim->node[servers->node[i] - 1].removed;
+    }
+    return 2 * lost >= servers->count && removed && removed < lost;
+}
+
 /* Checks that the cluster has recovered at the end of the schedule, and what it has lost. */
 void check_end(struct sim *sim)
 {
@@ -904,7 +919,10 @@ void check_end(struct sim *sim)
     else if (!vip_is_settled(sim))
         sim_violation(sim, "liveness", "the virtual IP is on the nodes %#x", vip_holders(sim));
     else if (!gate_counts_all_servers(sim))
-        sim_violation(sim, "liveness", "the servers of the epoch are not those of the cluster");
+        sim_violation(sim,
+                      is_partly_removed(sim, primary) ? defect_invariants[DEFECT_PARTIAL_REMOVAL]
+                                                      : "liveness",
+                      "the servers of the epoch are not those of the cluster");
     else if (!check_routes_are_complete(sim))
         sim_violation(sim, "liveness", "some node lacks the route to the primary or a replica");
     if (primary >= 0)

@@ -8,9 +8,13 @@
 #include <stdio.h>
 #include <string.h>
 
-const char *const defect_names[DEFECTS] = {[DEFECT_UNREPORTED_WRITES] = "stalled-ring"};
+const char *const defect_names[DEFECTS] = {
+    [DEFECT_UNREPORTED_WRITES] = "stalled-ring",
+    [DEFECT_PARTIAL_REMOVAL] = "partial-removal",
+};
 const char *const defect_invariants[DEFECTS] = {
     [DEFECT_UNREPORTED_WRITES] = "newest data wins in a stalled ring",
+    [DEFECT_PARTIAL_REMOVAL] = "removal restores a majority",
 };
 
 /* Returns the next number of the splitmix64 generator. */

@@ -29,6 +29,7 @@ enum sim_loss_class {
 /* The known defects that random schedules find. Each has a scenario that shows it. */
 enum sim_defect {
     DEFECT_UNREPORTED_WRITES,
+    DEFECT_PARTIAL_REMOVAL,
     DEFECTS
 };
 
