@@ -347,8 +347,8 @@ void protocol_timeline_add(struct protocol *p, const struct redis_timeline *time
 
 /*
  * Rule 4: adds the newest timeline of a state message. After a power failure, a node can reuse an
- * epoch that it had announced but not persisted. That one had no writes, so the timeline of the
- * running primary replaces it.
+ * epoch that it had announced but not persisted. With intact disks, that one had no writes, so the
+ * timeline of the running primary replaces it.
  */
 void protocol_learn_timeline(struct protocol *p, const struct redis_state_message *state)
 {
