@@ -377,7 +377,7 @@ static bool has_uncertain_data(const struct protocol *p, const struct protocol_m
 {
     if (!quorum_includes(newest_servers(p), m->id))
         return false;
-    return !protocol_has_stream(m) || !is_sealed(p, m) || !m->last.vote.has_position;
+    return !m->fresh || !m->last.live || !is_sealed(p, m) || !m->last.vote.has_position;
 }
 
 /*
@@ -482,7 +482,7 @@ bool protocol_leaves_data_behind(const struct protocol *p, enum redis_proof proo
 
     if (proof != REDIS_PROOF_GIVEN || !protocol_newest_timeline(p)->is_durable)
         return false;
-    if (protocol_own_rank(p) == RANK_SCORE_EQUAL && winner->last.offset > p->own.offset)
+    if (p->election.rank.score[p->self] == RANK_SCORE_EQUAL && winner->last.offset > p->own.offset)
         return true;
     return !local_member(p)->last.current && protocol_find_straggler(p, is_sealed);
 }
