@@ -899,7 +899,8 @@ static bool is_partly_removed(const struct sim *sim, int primary)
         lost += sim->node[servers->node[i] - 1].gone;
         removed += sim->node[servers->node[i] - 1].removed;
     }
-    return 2 * lost >= servers->count && removed && removed < lost;
+    return 2 * lost >= servers->count && removed < lost &&
+           2 * (servers->count - lost) > servers->count - removed;
 }
 
 /* Checks that the cluster has recovered at the end of the schedule, and what it has lost. */
@@ -918,13 +919,13 @@ void check_end(struct sim *sim)
         sim_violation(sim, "liveness", "not all servers replicate from n%d", primary + 1);
     else if (!vip_is_settled(sim))
         sim_violation(sim, "liveness", "the virtual IP is on the nodes %#x", vip_holders(sim));
+    else if (!check_routes_are_complete(sim))
+        sim_violation(sim, "liveness", "some node lacks the route to the primary or a replica");
     else if (!gate_counts_all_servers(sim))
         sim_violation(sim,
                       is_partly_removed(sim, primary) ? defect_invariants[DEFECT_PARTIAL_REMOVAL]
                                                       : "liveness",
                       "the servers of the epoch are not those of the cluster");
-    else if (!check_routes_are_complete(sim))
-        sim_violation(sim, "liveness", "some node lacks the route to the primary or a replica");
     if (primary >= 0)
         loss_check(sim, primary);
 }
