@@ -40,6 +40,25 @@ static void only_well_formed_names_declare_a_backend(void **state)
     assert_false(backends_route_writes(backends, "cache"));
 }
 
+static void a_read_port_that_falls_back_on_the_primary_is_no_write_port(void **state)
+{
+    const char *config =
+        ALL "frontend w\nbind :6380\nenabled\ndefault_backend writes\n"
+            "frontend r\nbind :6381\nuse_backend writes if none\n"
+            "default_backend reads\nfrontend h\nbind :6382\ndefault_backend sight\n";
+    cleanup_free struct backends *backends = sample_backends(config, NULL);
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_strlist struct strlist all = {0}, writes = {0};
+
+    read_sections(config, &sections);
+    backends_list_ports(backends, &sections, PORTS_FOR_CLIENTS, &all);
+    backends_list_ports(backends, &sections, PORTS_FOR_WRITES, &writes);
+    assert_int_equal(all.count, 2);
+    assert_string_equal(all.item[1], "6381=redis");
+    assert_int_equal(writes.count, 1);
+    assert_string_equal(writes.item[0], "6380=redis");
+}
+
 static void writes_are_enabled_only_for_the_primary_of_an_open_route(void **state)
 {
     struct route route = sample_route();
@@ -235,6 +254,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(only_well_formed_names_declare_a_backend, scratch_empty),
+        cmocka_unit_test(a_read_port_that_falls_back_on_the_primary_is_no_write_port),
         cmocka_unit_test_setup(writes_are_enabled_only_for_the_primary_of_an_open_route,
                                scratch_empty),
         cmocka_unit_test_setup(only_writes_use_the_port_of_the_gate, scratch_empty),

@@ -139,43 +139,28 @@ static void add_ports(const struct haproxy_section *section, const char *resourc
     }
 }
 
-char *backends_list_ports(const struct backends *backends, const struct haproxy_sections *sections)
+/* A read port may fall back on the primary, so only the default backend marks a write port. */
+static bool leads_to(const char *directive, enum backend_kind kind, enum backend_ports wanted)
 {
-    cleanup_strlist struct strlist pairs = {0};
+    bool is_default = str_eq(directive, "default_backend");
 
-    for (const struct haproxy_section *section = sections->first; section;
-         section = section->next) {
-        for_each_line (line, section) {
-            bool forwards =
-                str_eq(line->item[0], "default_backend") || str_eq(line->item[0], "use_backend");
-            const struct backend *backend =
-                forwards ? backends_find(backends, line->item[1]) : NULL;
-
-            if (backend && backend->kind != BACKEND_HEALTH)
-                add_ports(section, backend->resource, &pairs);
-        }
-    }
-    return strlist_join((const char *const *)pairs.item, " ", " ");
+    if (wanted == PORTS_FOR_WRITES)
+        return is_default && kind == BACKEND_PRIMARY;
+    return (is_default || str_eq(directive, "use_backend")) && kind != BACKEND_HEALTH;
 }
 
-bool backends_is_write_port(const struct backends *backends,
-                            const struct haproxy_sections *sections, int port)
+void backends_list_ports(const struct backends *backends, const struct haproxy_sections *sections,
+                         enum backend_ports wanted, struct strlist *pairs)
 {
-    cleanup_free char *wanted = xasprintf("%d=", port);
-    cleanup_strlist struct strlist pairs = {0};
-
     for (const struct haproxy_section *section = sections->first; section;
          section = section->next) {
         for_each_line (line, section) {
-            const struct backend *backend = str_eq(line->item[0], "default_backend")
-                                                ? backends_find(backends, line->item[1])
-                                                : NULL;
+            const struct backend *backend = backends_find(backends, line->item[1]);
 
-            if (backend && backend->kind == BACKEND_PRIMARY)
-                add_ports(section, "", &pairs);
+            if (backend && leads_to(line->item[0], backend->kind, wanted))
+                add_ports(section, backend->resource, pairs);
         }
     }
-    return strlist_contains(&pairs, wanted);
 }
 
 int backends_find_readiness_port(const struct backends *backends,

@@ -70,15 +70,14 @@ bool backends_route_writes(const struct backends *backends, const char *resource
 /* Replaces the list of backends by those that a configuration declares. The routes remain. */
 void backends_declare(struct backends *backends, const struct haproxy_sections *sections);
 
-/*
- * Returns PORT=RESOURCE, separated by spaces, for each `bind` of a section that passes its clients
- * to a generated backend. The caller frees the text.
- */
-char *backends_list_ports(const struct backends *backends, const struct haproxy_sections *sections);
+enum backend_ports {
+    PORTS_FOR_CLIENTS, /* The section passes clients to any generated backend. */
+    PORTS_FOR_WRITES,  /* The section has a `primary-of` backend as its default. */
+};
 
-/* Returns true if a section binds `port`, and has a `primary-of` backend as its default. */
-bool backends_is_write_port(const struct backends *backends,
-                            const struct haproxy_sections *sections, int port);
+/* Appends PORT=RESOURCE to *pairs for each `bind` of the wanted sections. */
+void backends_list_ports(const struct backends *backends, const struct haproxy_sections *sections,
+                         enum backend_ports wanted, struct strlist *pairs);
 
 /* Returns the port of the first section that tests nbsrv() of the readiness backend, or 0. */
 int backends_find_readiness_port(const struct backends *backends,

@@ -245,12 +245,14 @@ static void record_frontends(const struct haproxy_server *server)
 {
     cleanup_free struct backends *backends = backends_load(server->context->run_dir);
     cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_strlist struct strlist pairs = {0};
     cleanup_free char *ports = NULL;
     struct haproxy_diagnostics diagnostics;
     struct state_edit edit;
 
     haproxy_config_sections(server->params, &sections);
-    ports = backends_list_ports(backends, &sections);
+    backends_list_ports(backends, &sections, PORTS_FOR_CLIENTS, &pairs);
+    ports = strlist_join((const char *const *)pairs.item, " ", " ");
     edit = haproxy_diagnostics_edit(server->context->run_dir, &diagnostics);
     str_replace(&diagnostics.ports, *ports ? ports : NULL);
     diagnostics.has_readiness = *backends->readiness;

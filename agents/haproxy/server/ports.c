@@ -180,20 +180,39 @@ static bool has_listener_for(const struct listeners *listeners, const char *addr
     return false;
 }
 
+static void list_write_ports(const struct haproxy_server *server, struct strlist *pairs)
+{
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_free struct backends *backends = xcalloc(1, sizeof(*backends));
+
+    haproxy_config_sections(server->params, &sections);
+    backends_declare(backends, &sections);
+    backends_list_ports(backends, &sections, PORTS_FOR_WRITES, pairs);
+}
+
+static bool has_port(const struct strlist *pairs, int port)
+{
+    for (size_t i = 0; i < pairs->count; i++)
+        if (strtol(pairs->item[i], NULL, 10) == port)
+            return true;
+    return false;
+}
+
 /* Returns true if writes are accepted on all IPv4 addresses, and yet on none of the virtual IPs. */
 static bool writes_miss_ipv6(const struct haproxy_server *server, const struct listeners *listeners,
                              const struct strlist *vips)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
-    cleanup_free struct backends *backends = xcalloc(1, sizeof(*backends));
+    cleanup_strlist struct strlist write_ports = {0};
     bool has_wildcard = false;
 
-    haproxy_config_sections(server->params, &sections);
-    backends_declare(backends, &sections);
+    for (size_t i = 0; i < vips->count; i++)
+        if (!strchr(vips->item[i], ':'))
+            return false;
+    list_write_ports(server, &write_ports);
     for (size_t i = 0; i < listeners->count; i++) {
         const struct listener *listener = &listeners->listener[i];
 
-        if (!backends_is_write_port(backends, &sections, listener->port))
+        if (!has_port(&write_ports, listener->port))
             continue;
         for (size_t j = 0; j < vips->count; j++)
             if (accepts_address(listener, vips->item[j]))
