@@ -77,9 +77,17 @@ int helper_request(const struct ocf_context *context, const char *request, struc
     return 0;
 }
 
+/* Returns 0, -EPROTO for an unexpected reply, or an error of helper_request(). */
+static int ping(const struct ocf_context *context, int64_t timeout_ms, char line[REQUEST_LINE_SIZE])
+{
+    struct deadline deadline = deadline_min(context->deadline, deadline_in(timeout_ms));
+    int rc = helper_request(context, "ping", deadline, line);
+
+    return rc || str_starts(line, "done") ? rc : -EPROTO;
+}
+
 bool helper_ping(const struct ocf_context *context, char line[REQUEST_LINE_SIZE])
 {
-    struct deadline deadline = deadline_min(context->deadline, deadline_in(PING_MS));
     cleanup_free char *log = helper_path(context, "log");
     cleanup_free char *process = helper_path(context, "process");
     struct proc_id id;
@@ -88,15 +96,13 @@ bool helper_ping(const struct ocf_context *context, char line[REQUEST_LINE_SIZE]
     int rc;
 
     server_log_trim(log);
-    rc = helper_request(context, "ping", deadline, line);
+    rc = ping(context, PING_MS, line);
     /* A new helper would be just as slow, and would have to wait for Corosync as well. */
-    if (rc == -ETIMEDOUT && is_recorded && proc_is_busy(&id, before_ns, PING_MS)) {
-        deadline = deadline_in(MIN(BUSY_PING_MS, deadline_left_ms(context->deadline) / 2));
-        rc = helper_request(context, "ping", deadline, line);
-    }
+    if (rc == -ETIMEDOUT && is_recorded && proc_is_busy(&id, before_ns, PING_MS))
+        rc = ping(context, MIN(BUSY_PING_MS, deadline_left_ms(context->deadline) / 2), line);
     if (rc == -ETIMEDOUT)
         log_warning("%s-%s does not respond", context->agent, name_of(context));
-    return rc == 0 && str_starts(line, "done");
+    return rc == 0;
 }
 
 bool helper_is_running(const struct ocf_context *context)
@@ -172,6 +178,7 @@ static int launch_process(const struct ocf_context *context, struct proc_id *id)
     /* vrrp-watch removes addresses, and restarts keepalived, which raises its own priority. */
     if (str_eq(context->agent, "vrrp"))
         spec.capabilities |= 1 << CAP_NET_ADMIN | 1 << CAP_SYS_NICE | 1 << CAP_SYS_RESOURCE;
+    server_log_trim(log);
     rc = proc_start(&spec, id);
     if (rc)
         return rc;
@@ -214,7 +221,7 @@ static int launch(const struct ocf_context *context, const char *params)
         rc = launch_process(context, &id);
     if (rc)
         return rc;
-    while (!helper_ping(context, line)) {
+    while (ping(context, PING_MS, line)) {
         if (proc_check(&id) == PROC_GONE)
             return -ECHILD;
         if (!deadline_sleep(ready, READY_POLL_MS))
