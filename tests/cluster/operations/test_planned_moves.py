@@ -15,6 +15,7 @@ from cluster.helpers.setup_cluster import DATA, PROFILES
 from cluster.helpers.synchronous_kit import LAG_RULE, block_replication, replication_links
 
 NODES = ("n1", "n2", "n3")
+BACKENDS = "/run/redis-ha/haproxy/haproxy/backends.cfg"
 PERIOD = "repl-ping-replica-period"
 IP_HEADER_SIZE, TCP_HEADER_WORDS, PING_SIZE = 20, range(5, 16), 14
 TESTS = Path(__file__).resolve().parents[2]
@@ -187,35 +188,45 @@ def test_primary_fails_during_the_demotion(cluster, observed, signal):
     assert [failure for failure in cluster.failures() if "_monitor_" not in failure[1]] == []
 
 
-@pytest.mark.profiles("durable")
-@pytest.mark.parametrize("role", ["primary", "replica"])
-def test_a_banned_winner_does_not_stop_a_durable_majority(cluster, observed, role):
-    """The primary crashes while the banned server is ahead of the others, by writes that were not acknowledged."""
-    old, (replica, lagging) = cluster.promoted(), cluster.replicas()
-    banned = old if role == "primary" else replica
+@pytest.fixture
+def lasting_lag(cluster):
+    """Keeps a replica that lags from reconnecting, which would end the lag."""
     cluster.discard_after_test()
-    for name in cluster.names:  # A new connection would end the lag.
+    for name in cluster.names:
         cluster.redis(name, "CONFIG", "SET", "repl-timeout", 120)
-    if banned == old:
-        block_replication(cluster, old)
-        time.sleep(3)  # The replicas no longer count as current, so the election waits for the primary's restart.
-    else:
-        host = cluster.node(lagging).address
-        cluster.node(old).run(["nft", LAG_RULE.format(host, replication_links(cluster, old)[host])])
-    cluster.pcs("resource", "ban", "redis-clone", banned, "--promoted")
-    if banned == replica:
-        cluster.settle()
-        # The primary's watermark cannot follow this write.
-        cluster.signal(old, "redis-gate", "STOP")
-        cluster.redis(old, "SET", "direct", 1)
-    cluster.kill_redis(old)
-    if banned == replica:
-        cluster.signal(old, "redis-gate", "CONT")
-    cluster.node(old).run("nft delete table ip lag")
+
+
+def end_lag(cluster, observed, old_primary):
+    """Returns the primary once clients can write again."""
+    cluster.node(old_primary).run("nft delete table ip lag")
     observed.wait_writes_after(time.monotonic(), 60)
-    new = cluster.wait_healthy()
+    return cluster.wait_healthy()
+
+
+@pytest.mark.profiles("durable")
+def test_a_banned_primary_that_is_ahead_does_not_stop_a_durable_majority(cluster, observed, lasting_lag):
+    """It crashes with unacknowledged writes. No replica is current, so the election waits for its restart."""
+    old = cluster.promoted()
+    block_replication(cluster, old)
+    cluster.wait(lambda: cluster.node(old).read(BACKENDS).count("stale=1") == 2, 30, "both replicas are stale")
+    cluster.pcs("resource", "ban", "redis-clone", old, "--promoted")
+    cluster.kill_redis(old)
+    assert end_lag(cluster, observed, old) != old
+    assert "before-epoch" in cluster.node(old).output(["ls", DATA])
+
+
+@pytest.mark.profiles("durable")
+def test_a_banned_replica_that_is_ahead_does_not_stop_a_durable_majority(cluster, observed, lasting_lag):
+    """The primary crashes after a write that its watermark could not follow, and the other replica lags."""
+    old, (banned, lagging) = cluster.promoted(), cluster.replicas()
+    host = cluster.node(lagging).address
+    cluster.node(old).run(["nft", LAG_RULE.format(host, replication_links(cluster, old)[host])])
+    cluster.pcs("resource", "ban", "redis-clone", banned, "--promoted")
+    cluster.settle()
+    cluster.signal(old, "redis-gate", "STOP")
+    cluster.redis(old, "SET", "direct", 1)
+    cluster.kill_redis(old)
+    cluster.signal(old, "redis-gate", "CONT")
+    new = end_lag(cluster, observed, old)
     assert new != banned
-    if banned == old:
-        assert "before-epoch" in cluster.node(old).output(["ls", DATA])
-    else:
-        assert cluster.redis(new, "GET", "direct") == "1"
+    assert cluster.redis(new, "GET", "direct") == "1"
