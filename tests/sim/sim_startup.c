@@ -110,8 +110,13 @@ static void check_runner_up(struct sim *sim, int node)
 {
     const struct protocol *p = &sim->node[node].watch.protocol;
     const struct protocol_member *winner = &p->member[p->election.rank.winner];
+    const struct sim_server *ahead;
 
-    if (protocol_own_rank(p) != RANK_SCORE_EQUAL || winner->last.offset <= p->own.offset)
+    if (protocol_own_rank(p) != RANK_SCORE_EQUAL)
+        return;
+    ahead = &sim->node[winner->id - 1].server;
+    if (ahead->stream < 0 ||
+        !has_more(sim, (struct sim_data){ahead->stream, ahead->length}, &sim->node[node].server))
         return;
     if (p->claim.timeline.resumption.epoch != p->claim.epoch)
         sim_violation(sim, "winner keeps its files", "n%d passes over n%u", node + 1, winner->id);
