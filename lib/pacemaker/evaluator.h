@@ -37,7 +37,8 @@ struct evaluator {
 
 /* ---- evaluator.c ---- */
 
-/* Returns the effective configuration without `local-node`, or NULL if Pacemaker rejects the CIB.
+/*
+ * Returns the effective configuration without `local-node`, or NULL if Pacemaker rejects the CIB.
  */
 xmlDoc *evaluate_cib(xmlNode *cib);
 

@@ -887,7 +887,8 @@ bool check_routes_are_complete(const struct sim *sim)
     return true;
 }
 
-/* Returns true if an epoch has lost its majority for good, and only some of the lost are removed.
+/*
+ * Returns true if an epoch has lost its majority for good, and only some of the lost are removed.
  */
 static bool is_partly_removed(const struct sim *sim, int primary)
 {

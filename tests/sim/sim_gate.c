@@ -114,7 +114,8 @@ static void acknowledge(struct sim *sim, const struct sim_gate *gate, uint32_t n
 {
     struct sim_write *write = &sim->write[number];
     unsigned holders = write->copies | 1U << write->server;
-    /* force-promote does not wait for an AOF. The status then says that the copies are in memory.
+    /*
+     * force-promote does not wait for an AOF. The status then says that the copies are in memory.
      */
     bool is_forced_in_memory =
         sim->promotion[write->promotion].by_operator && !gate->barrier.orders.is_durable;

@@ -11,7 +11,8 @@
 #include "lib/ha/protocol/core/core.h"
 #include <sys/param.h>
 
-/* An acknowledged write that the final primary lacks. The masks describe the time of `promotion`.
+/*
+ * An acknowledged write that the final primary lacks. The masks describe the time of `promotion`.
  */
 struct loss {
     uint32_t number;

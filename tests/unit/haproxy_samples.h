@@ -48,7 +48,8 @@ static inline void read_sections(const char *config, struct haproxy_sections *se
     }
 }
 
-/* Returns the backends of a configuration, with a route unless it is NULL. The caller frees them.
+/*
+ * Returns the backends of a configuration, with a route unless it is NULL. The caller frees them.
  */
 static inline struct backends *sample_backends(const char *config, const struct route *route)
 {

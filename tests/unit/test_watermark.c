@@ -34,7 +34,8 @@ static void put(const char *name, const char *text)
     assert_int_equal(text ? file_write_atomic(path, text, 0600) : file_remove(path), 0);
 }
 
-/* Asserts the contents of the only file that matches, or that there is none if `expected` is NULL.
+/*
+ * Asserts the contents of the only file that matches, or that there is none if `expected` is NULL.
  */
 static void assert_file(const char *pattern, const char *expected)
 {

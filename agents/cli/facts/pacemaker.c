@@ -237,7 +237,8 @@ static bool is_service_excluded(const struct reader *reader, const char *id,
            !pacemaker_is_active_on(reader->cluster, id, node->name);
 }
 
-/* A probe leaves a status, and perhaps a failure, also on a node that the service may not run on.
+/*
+ * A probe leaves a status, and perhaps a failure, also on a node that the service may not run on.
  */
 static void read_service(const struct reader *reader, const char *id, const struct facts_node *node,
                          struct facts_service *service)

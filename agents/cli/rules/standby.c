@@ -4,7 +4,8 @@
  */
 #include "agents/cli/rules/private.h"
 
-/* Returns the finding for a state of the upstream that concerns all servers, or FINDING_ID_COUNT.
+/*
+ * Returns the finding for a state of the upstream that concerns all servers, or FINDING_ID_COUNT.
  */
 static enum finding_id common_cause(const struct facts *facts)
 {

@@ -8,7 +8,8 @@
 #include "lib/ha/resource/state_file.h"
 
 struct haproxy_instance {
-    /* The last reload_token that was tried. reload-agent does not say which parameter has changed.
+    /*
+     * The last reload_token that was tried. reload-agent does not say which parameter has changed.
      */
     char *token;
     char *reload_error;      /* Why the last reload failed. */

@@ -638,7 +638,8 @@ static bool is_local_primary(const struct feed *feed, const struct route *route)
     return str_eq(route_primary(route)->node, feed->context.node);
 }
 
-/* Sentinel keeps naming the last primary while there is none, so only a promotion is of interest.
+/*
+ * Sentinel keeps naming the last primary while there is none, so only a promotion is of interest.
  */
 static void handle_route(void *data, const void *bytes, size_t length)
 {

@@ -37,7 +37,8 @@ void protocol_confirm_promotion(struct protocol *protocol);
 /* Requests a state message, because the caller has something of its own to send along with it. */
 void protocol_request_send(struct protocol *protocol, enum protocol_urgency urgency);
 
-/* Requests a write of the epoch file, because the caller has something of its own to store there.
+/*
+ * Requests a write of the epoch file, because the caller has something of its own to store there.
  */
 void protocol_request_write(struct protocol *protocol);
 

@@ -35,7 +35,8 @@
 void inspect_request_upstream(const struct redis_endpoint *local,
                               const struct upstream_login *login, bool is_test, int64_t timeout_ms,
                               struct strlist *request);
-/* Sets *status except for `address` and `test_id`. Returns 0, or an error of unprivileged_call().
+/*
+ * Sets *status except for `address` and `test_id`. Returns 0, or an error of unprivileged_call().
  */
 int inspect_upstream(struct unprivileged *inspector, const struct strlist *request,
                      struct upstream_status *status);

@@ -34,7 +34,8 @@ struct redis_saved_endpoint {
     char config[PATH_MAX], auth_file[PATH_MAX];
 };
 
-/* Reads what redis_save_endpoint() has saved. Returns false, with all zeros, if there is nothing.
+/*
+ * Reads what redis_save_endpoint() has saved. Returns false, with all zeros, if there is nothing.
  */
 bool redis_read_endpoint(const char *run_dir, struct redis_saved_endpoint *saved);
 

@@ -91,7 +91,8 @@ struct route_table {
 /* Returns the route of a resource, which points into the table, or NULL. */
 const struct route *route_table_find(const struct route_table *table, const char *resource);
 
-/* Returns true if nobody repeats that entry any more, as when its resource was stopped or deleted.
+/*
+ * Returns true if nobody repeats that entry any more, as when its resource was stopped or deleted.
  */
 bool route_table_is_abandoned(const struct route_table *table, size_t index, int64_t now_ms);
 

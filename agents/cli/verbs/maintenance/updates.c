@@ -181,7 +181,8 @@ struct instance {
     struct maintenance_lock *lock;
     const struct facts *facts;
     const char *node, *resource;
-    /* This resource and those that work on the node, since Pacemaker may stop them along with it.
+    /*
+     * This resource and those that work on the node, since Pacemaker may stop them along with it.
      */
     struct strlist affected;
 };

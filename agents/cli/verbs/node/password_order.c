@@ -42,7 +42,8 @@ const char *password_publish_stage(struct password_run *run, const char *stage)
 
 /* ---- The servers ---- */
 
-/* A voter has no report, so it derives a server's address as the agent does. Returns it, or NULL.
+/*
+ * A voter has no report, so it derives a server's address as the agent does. Returns it, or NULL.
  */
 static const char *find_address(const struct password_run *run, const char *name)
 {

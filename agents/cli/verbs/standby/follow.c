@@ -171,7 +171,8 @@ static int stop_writes(struct follow *run, struct write_pause **pause)
     return refuse_unchanged("%s, so writes continue here", problem);
 }
 
-/* Writes never resume by themselves once a server may have retired, or both sites could have some.
+/*
+ * Writes never resume by themselves once a server may have retired, or both sites could have some.
  */
 static int hand_over(struct follow *run)
 {

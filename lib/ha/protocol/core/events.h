@@ -106,7 +106,8 @@ enum protocol_files {
     PROTOCOL_FILES_TRUNCATED, /* The append-only files are older or shorter than recorded */
 };
 
-/* Whether a rewrite of the AOF is running or scheduled. A first one that fails is scheduled again.
+/*
+ * Whether a rewrite of the AOF is running or scheduled. A first one that fails is scheduled again.
  */
 enum protocol_rewrite {
     PROTOCOL_REWRITE_NONE,

@@ -361,7 +361,8 @@ bool protocol_require_proof(const struct protocol *p, const struct rank_input *i
     return !provable && rank->verdict == RANK_DECIDED;
 }
 
-/* A server that has loaded an AOF has a new replication ID, and only a watermark as its position.
+/*
+ * A server that has loaded an AOF has a new replication ID, and only a watermark as its position.
  */
 static bool has_recovered_from_aof(const struct protocol *p, const struct protocol_member *m)
 {

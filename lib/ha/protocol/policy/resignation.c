@@ -114,7 +114,8 @@ static bool has_failed_unreported(const struct protocol *p)
            (has_exited(p->server.state) || p->server.state == MEMBER_SERVER_HUNG);
 }
 
-/* The cause of a resignation may outlast it, and would then hit the clients of the local HAProxy.
+/*
+ * The cause of a resignation may outlast it, and would then hit the clients of the local HAProxy.
  */
 static void track_large_input(struct protocol *p)
 {
