@@ -113,8 +113,12 @@ class Lab:
     def __enter__(self):
         return self.up()
 
-    def __exit__(self, *_):
-        self.down()
+    def __exit__(self, _kind, error, _traceback):
+        try:
+            if isinstance(error, AssertionError) and self.dump_dir:
+                print(f"evidence in {self._save_evidence()}")
+        finally:
+            self.down()
 
     # Lifecycle
 
@@ -272,14 +276,14 @@ class Lab:
                 break
             time.sleep(min(max(every, now - started), end - now))
         detail = f"; last error: {last}" if last else ""
-        dump = self._dump_for_timeout()
+        dump = self._save_evidence()
         raise LabTimeout(f"timed out after {deadline:g} s waiting for: {why}{detail}; evidence in {dump}", dump)
 
     def dump(self, directory):
         """Saves the state and logs of all nodes to a directory, and returns its path."""
         return write_dump(self, Path(directory))
 
-    def _dump_for_timeout(self):
+    def _save_evidence(self):
         parent = self.dump_dir or tempfile.gettempdir()
         Path(parent).mkdir(parents=True, exist_ok=True)
         directory = tempfile.mkdtemp(prefix=f"redis-ha-lab-{self.name}-", dir=parent)
