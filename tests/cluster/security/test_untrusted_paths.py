@@ -53,7 +53,7 @@ def assert_untouched(tutorial):
 def test_a_remedy_of_check_does_not_append_through_a_link(tutorial):
     tutorial.redis("n1", "CONFIG", "SET", "save", "")
     remedy = re.findall(r"^ {17}(.*save .*)$", tutorial.check(), re.M)
-    assert len(remedy) == 2
+    assert len(remedy) == 4  # CONFIG SET, and one line for each save point
     link_as_redis(tutorial, CONF, SECRET)
     for command in remedy:
         tutorial.shell("n1", command, check=False)
