@@ -58,7 +58,8 @@ class Lab:
         bare: do not start corosync and Pacemaker.
         ipv6: use IPv6 only.
         named: put the node names into corosync.conf.
-        dump_dir: where a timeout saves logs and state (default: under /tmp).
+        dump_dir: where a timeout saves logs and state (default: under /tmp). If it is given, so
+            does an assertion that fails inside the lab's `with` block.
         patience: minimum timeout of wait() in seconds, for tests on busy machines.
         token: corosync's token timeout in seconds.
         transport: corosync's transport, knet or udpu.

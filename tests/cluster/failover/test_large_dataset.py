@@ -131,7 +131,7 @@ def test_replica_that_flushes_many_keys_for_a_full_sync_is_not_considered_hung(l
     )
     large_cluster.wait_healthy()
     large_cluster.redis(primary, "CONFIG", "SET", "repl-backlog-size", DEFAULT_BACKLOG)
-    # The monitor reports a replica as degraded if the transfer takes more than 5 s.
+    # The monitor reports a replica as degraded once its link has been down for 5 s.
     syncing = f"full sync from {large_cluster.node(primary).address}:{large_cluster.redis_port} in progress"
     failures = {(node, code, reason) for node, _, code, reason in large_cluster.failures()}
     assert failures <= {(replica, "190", syncing)}
