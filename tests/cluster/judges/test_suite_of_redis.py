@@ -139,6 +139,7 @@ def open_cluster(cluster):
 
     The suite blocks the server with one script after another, and a Sentinel would kill one of them.
     """
+    cluster.discard_after_test()  # The suite leaves settings behind with which its next run would hang.
     cluster.pcs("resource", "disable", "sentinel-clone", "--wait=60")
     cluster.clones = tuple(clone for clone in CLONES if clone != "sentinel-clone")
     for node in cluster.lab.nodes:
@@ -175,7 +176,6 @@ def test_redis_suite_passes_before_and_after_a_switchover(open_cluster, tmp_path
 
 
 def test_redis_suite_passes_through_the_gate(open_cluster, tmp_path, report_figure):
-    open_cluster.discard_after_test()
     source, version = download_redis_source(tmp_path)
     turn_on(open_cluster)
     host = open_cluster.host_of(wait_counted(open_cluster))
