@@ -36,7 +36,8 @@ def stack(pytestconfig):
 
 
 def run_section(node, heading):
-    node.run("\n".join(["set -e", "PATH=/tmp/bin:$PATH", *commands(GUIDE, heading)]), timeout=180)
+    result = node.run("\n".join(["set -e", "PATH=/tmp/bin:$PATH", *commands(GUIDE, heading)]), timeout=180, check=False)
+    assert result.returncode == 0, f"{heading} on {node.name}:\n{result.stdout}{result.stderr}"
 
 
 def run_together(cluster, names, command):
