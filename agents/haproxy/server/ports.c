@@ -190,14 +190,6 @@ static void list_write_ports(const struct haproxy_server *server, struct strlist
     backends_list_ports(backends, &sections, PORTS_FOR_WRITES, pairs);
 }
 
-static bool has_port(const struct strlist *pairs, int port)
-{
-    for (size_t i = 0; i < pairs->count; i++)
-        if (strtol(pairs->item[i], NULL, 10) == port)
-            return true;
-    return false;
-}
-
 /* Returns true if writes are accepted on all IPv4 addresses, and yet on none of the virtual IPs. */
 static bool writes_miss_ipv6(const struct haproxy_server *server, const struct listeners *listeners,
                              const struct strlist *vips)
@@ -211,8 +203,9 @@ static bool writes_miss_ipv6(const struct haproxy_server *server, const struct l
     list_write_ports(server, &write_ports);
     for (size_t i = 0; i < listeners->count; i++) {
         const struct listener *listener = &listeners->listener[i];
+        cleanup_free char *port = xasprintf("%d", listener->port);
 
-        if (!has_port(&write_ports, listener->port))
+        if (!strlist_lookup(&write_ports, port))
             continue;
         for (size_t j = 0; j < vips->count; j++)
             if (accepts_address(listener, vips->item[j]))
