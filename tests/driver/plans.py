@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What each test command of quickstart runs, and what runs at the same time.
 
-Only one job at a time has a lab, and the compilers and the simulation beside it are idle jobs, so
-that they cannot cause a failover. The unit tests and the agent tests both take ports of the host,
-so they do not overlap. Nothing runs beside the long suites, some of which measure time.
+Only one job at a time has a lab, or two for a release. The compilers and the simulation beside a lab
+are idle jobs, so that they cannot cause a failover. The unit tests and the agent tests both take
+ports of the host, so they do not overlap. Nothing runs beside the benchmark or a part of `--all`.
 """
 
 import os
@@ -254,15 +254,22 @@ def extra():
 
 def release():
     """quickstart test --release: what every release must pass"""
+
+    def cluster(name, marks):
+        return pytest(name, "tests/cluster", "-m", f"(gate or release) and {marks}", "--moves=100", "--join-crashes=30")
+
     agent = with_sanitized_helpers(pytest("agent", "tests/agent", *GATE))
+    model = pytest("model", "tests/model", "-m", "release")
+    beside_cluster = [
+        idle(simulation("simulation", "SIM_TIMES=10")),
+        cluster("cluster-other-profiles", "other_profile"),
+        [NPM, pytest("apps", "tests/apps", "-m", "release")],
+    ]
     return [
         INSTALL,
-        Parallel([[UNIT_SANITIZED, agent, UNPRIVILEGED], [SOURCE, DRIVER]]),
-        simulation("simulation", "SIM_TIMES=10"),
-        pytest("model", "tests/model", "-m", "release"),
+        Parallel([[UNIT_SANITIZED, agent, UNPRIVILEGED], [SOURCE, DRIVER, model]]),
         PARTS["speed"],
-        [NPM, pytest("apps", "tests/apps", "-m", "release")],
-        pytest("cluster", "tests/cluster", "-m", "gate or release", "--moves=100", "--join-crashes=30"),
+        Parallel([cluster("cluster", "not other_profile"), beside_cluster]),
     ]
 
 
