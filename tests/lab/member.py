@@ -46,6 +46,7 @@ class Member:
         """Runs a command to completion, and returns a CompletedProcess with text output.
 
         With `check`, a non-zero exit code raises a LabError that quotes the last line of output.
+        Its traceback shows all of it.
         """
         try:
             result = subprocess.run(
@@ -63,10 +64,12 @@ class Member:
             raise LabError(f"{self.name}: timed out after {timeout:g} s: {_format_command(cmd)}") from None
         if check and result.returncode != 0:
             lines = (result.stderr.strip() or result.stdout.strip()).splitlines()
-            raise LabError(
+            error = LabError(
                 f"{self.name}: {_format_command(cmd)}: exit {result.returncode}:"
                 f" {lines[-1] if lines else 'no output'}"
             )
+            error.add_note(result.stdout + result.stderr)
+            raise error
         return result
 
     def output(self, cmd, **options):

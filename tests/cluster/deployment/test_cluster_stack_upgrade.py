@@ -36,8 +36,7 @@ def stack(pytestconfig):
 
 
 def run_section(node, heading):
-    result = node.run("\n".join(["set -e", "PATH=/tmp/bin:$PATH", *commands(GUIDE, heading)]), timeout=180, check=False)
-    assert result.returncode == 0, f"{heading} on {node.name}:\n{result.stdout}{result.stderr}"
+    node.run("\n".join(["set -e", "PATH=/tmp/bin:$PATH", *commands(GUIDE, heading)]), timeout=180)
 
 
 def run_together(cluster, names, command):
