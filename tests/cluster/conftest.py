@@ -33,7 +33,7 @@ from cluster.helpers.topologies import TOPOLOGIES  # noqa: E402
 from demo.play import deploy  # noqa: E402
 from demo.screen import Screen  # noqa: E402
 from documents import commands  # noqa: E402
-from lab import LabError  # noqa: E402
+from lab import Lab, LabError  # noqa: E402
 
 
 # The distribution upgrade test must start on Debian 12.
@@ -357,19 +357,10 @@ def pytest_runtest_makereport(item, call):
     report = outcome.get_result()
     if report.when == "call" or report.failed:
         item.config.stash[PASSED] = report.passed
-    lab = next(
-        (
-            item.funcargs[name].lab
-            for name in ("cluster", "bare_cluster", "machines", "packaged", "backup_cluster", "durable")
-            if name in item.funcargs
-        ),
-        None,
-    )
-    if report.failed and lab and call.excinfo and not getattr(call.excinfo.value, "dump", None):
-        parent = item.config.getoption("--evidence") or tempfile.gettempdir()
-        Path(parent).mkdir(parents=True, exist_ok=True)
-        try:
-            location = lab.dump(tempfile.mkdtemp(prefix=f"redis-ha-{item.name.replace('/', '_')}-", dir=parent))
-        except LabError as failure:  # The teardown of the last test has already removed the lab.
-            location = failure
-        report.sections.append(("evidence", str(location)))
+    if report.failed and call.excinfo and not getattr(call.excinfo.value, "dump", None):
+        for lab in Lab.running:
+            try:
+                location = lab.save_evidence()
+            except LabError as failure:
+                location = failure
+            report.sections.append(("evidence", str(location)))

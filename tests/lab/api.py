@@ -33,6 +33,8 @@ BOOT_DEADLINE = 60.0
 class Lab:
     """A lab with the nodes n1 to nN. It is started by up(), or by entering it as a context manager."""
 
+    running = set()  # The labs that this process has started and will remove
+
     def __init__(
         self,
         nodes=None,
@@ -117,7 +119,7 @@ class Lab:
     def __exit__(self, _kind, error, _traceback):
         try:
             if isinstance(error, AssertionError) and self.dump_dir:
-                print(f"evidence in {self._save_evidence()}")
+                print(f"evidence in {self.save_evidence()}")
         finally:
             self.down()
 
@@ -130,6 +132,7 @@ class Lab:
         try:
             self._process = launch.start(self.state_dir, self.settings, self.progress)
             atexit.register(self.down)
+            Lab.running.add(self)
             self._load_members()
             for node in self.nodes if self.settings["systemd"] else []:
                 node.wait_booted()
@@ -162,6 +165,7 @@ class Lab:
 
     def _remove_exit_handlers(self):
         atexit.unregister(self.down)
+        Lab.running.discard(self)
         for number, handler in self._handlers.items():
             signal.signal(number, handler)
         self._handlers = {}
@@ -277,14 +281,15 @@ class Lab:
                 break
             time.sleep(min(max(every, now - started), end - now))
         detail = f"; last error: {last}" if last else ""
-        dump = self._save_evidence()
+        dump = self.save_evidence()
         raise LabTimeout(f"timed out after {deadline:g} s waiting for: {why}{detail}; evidence in {dump}", dump)
 
     def dump(self, directory):
         """Saves the state and logs of all nodes to a directory, and returns its path."""
         return write_dump(self, Path(directory))
 
-    def _save_evidence(self):
+    def save_evidence(self):
+        """Like dump(), to a new directory in `dump_dir`."""
         parent = self.dump_dir or tempfile.gettempdir()
         Path(parent).mkdir(parents=True, exist_ok=True)
         directory = tempfile.mkdtemp(prefix=f"redis-ha-lab-{self.name}-", dir=parent)

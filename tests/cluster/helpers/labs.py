@@ -14,9 +14,8 @@ from waits import PATIENCE
 
 def new_lab(config, name, nodes=None, **options):
     options = {"install_dir": config.getoption("--install-dir"), **options}
-    return Lab(
-        nodes=nodes, name=f"{name}-{os.getpid()}", patience=PATIENCE, dump_dir=config.getoption("--evidence"), **options
-    )
+    evidence = config.getoption("--evidence") or tempfile.gettempdir()
+    return Lab(nodes=nodes, name=f"{name}-{os.getpid()}", patience=PATIENCE, dump_dir=evidence, **options)
 
 
 @contextmanager
