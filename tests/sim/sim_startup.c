@@ -105,18 +105,30 @@ static void check_candidate(struct sim *sim, int node)
     }
 }
 
+/* Returns a server's data up to the last write that no manually promoted server has accepted. */
+static struct sim_data data_of_epochs(const struct sim *sim, const struct sim_server *server)
+{
+    struct sim_data data = {server->stream, 0};
+
+    for (uint32_t i = 0; data.stream >= 0 && i < sim->write_count; i++)
+        if (!sim->write[i].on_manual_primary && data_has(sim, data.stream, server->length, i))
+            data.length = sim->write[i].position + 1;
+    return data;
+}
+
 /* Checks that a server that takes the place of a winner with more data has its files set aside. */
 static void check_runner_up(struct sim *sim, int node)
 {
     const struct protocol *p = &sim->node[node].watch.protocol;
     const struct protocol_member *winner = &p->member[p->election.rank.winner];
-    const struct sim_server *ahead;
+    struct sim_node *ahead;
+    struct sim_data data;
 
     if (protocol_own_rank(p) != RANK_SCORE_EQUAL)
         return;
-    ahead = &sim->node[winner->id - 1].server;
-    if (ahead->stream < 0 ||
-        !has_more(sim, (struct sim_data){ahead->stream, ahead->length}, &sim->node[node].server))
+    ahead = &sim->node[winner->id - 1];
+    data = data_of_epochs(sim, &ahead->server);
+    if (data.stream < 0 || !has_more(sim, data, &sim->node[node].server))
         return;
     if (p->claim.timeline.resumption.epoch != p->claim.epoch)
         sim_violation(sim, "winner keeps its files", "n%d passes over n%u", node + 1, winner->id);
