@@ -132,6 +132,8 @@ static void check_runner_up(struct sim *sim, int node)
         return;
     if (p->claim.timeline.resumption.epoch != p->claim.epoch)
         sim_violation(sim, "winner keeps its files", "n%d passes over n%u", node + 1, winner->id);
+    ahead->startup.newer = data;
+    ahead->startup.passed_over_in = p->claim.epoch;
 }
 
 /* Checks a daemon's decision to promote its server, if it has given up waiting for others. */
@@ -176,7 +178,7 @@ void startup_set_aside(struct sim *sim, const struct sim_event *event)
     watch_event(sim, event->node, &done);
 }
 
-/* Checks that a full sync does not destroy the writes that startup_wait has passed over. */
+/* Checks that a full sync does not destroy the writes that a promotion has passed over. */
 void startup_check_full_sync(struct sim *sim, int node, int primary)
 {
     struct sim_node *n = &sim->node[node];

@@ -24,7 +24,7 @@ static bool may_be_newer(const struct protocol_position *own,
 {
     if (own->epoch >= resumption->epoch)
         return false;
-    if (own->epoch != resumption->from.epoch || !own->exact)
+    if (own->epoch != resumption->from.epoch || !own->exact || own->from_watermark)
         return true;
     return own->offset > resumption->from.offset;
 }

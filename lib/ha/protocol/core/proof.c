@@ -474,16 +474,18 @@ bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof)
 
 /*
  * Returns true if a durable epoch continues without some server, on one that has restarted or
- * fallen behind, or on the runner-up. Clients that bypass the gate may have written much more to
+ * fallen behind, or not on the winner. Clients that bypass the gate may have written much more to
  * the server that is left out.
  */
 bool protocol_leaves_data_behind(const struct protocol *p, enum redis_proof proof)
 {
     const struct protocol_member *winner = &p->member[p->election.rank.winner];
+    /* The AOF of a restarted server may go beyond its watermark. */
+    bool may_have_more = winner->last.offset > p->own.offset || !winner->last.live;
 
     if (proof != REDIS_PROOF_GIVEN || !protocol_newest_timeline(p)->is_durable)
         return false;
-    if (p->election.rank.score[p->self] == RANK_SCORE_EQUAL && winner->last.offset > p->own.offset)
+    if (p->election.rank.score[p->self] == RANK_SCORE_EQUAL && may_have_more)
         return true;
     return !local_member(p)->last.current && protocol_find_straggler(p, is_sealed);
 }
