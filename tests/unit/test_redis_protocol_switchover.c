@@ -146,6 +146,20 @@ static void stalled_demotion_resumes_writes_until_its_last_attempt(void **unused
     assert_int_equal(machine.role.state, PROTOCOL_DETACHING);
 }
 
+/* No other server claims the role here, so only the agent can kill the primary. */
+static void demotion_returns_to_the_agent_if_the_primary_hangs(void **unused)
+{
+    start_as_primary();
+    pause_with_one_write_in_flight();
+    inject(1030, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_SILENT, .silent_ms = 1500});
+    assert_false(was_seen(PROTOCOL_EFFECT_REPLY));
+    inject(1040,
+           (struct protocol_event){.kind = PROTOCOL_EVENT_WITNESS, .answer = MEMBER_ANSWER_NO});
+    inject(1050, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_SILENT, .silent_ms = 1520});
+    assert_true(protocol_may_kill(&machine));
+    assert_true(was_seen(PROTOCOL_EFFECT_REPLY));
+}
+
 static void stalled_switchover_is_canceled(void **unused)
 {
     start_as_primary();
@@ -586,6 +600,7 @@ int main(void)
         cmocka_unit_test(switchover_target_score_is_stable),
         cmocka_unit_test(writes_continue_until_a_replica_is_close),
         cmocka_unit_test(stalled_demotion_resumes_writes_until_its_last_attempt),
+        cmocka_unit_test(demotion_returns_to_the_agent_if_the_primary_hangs),
         cmocka_unit_test(stalled_switchover_is_canceled),
         cmocka_unit_test(switchover_to_a_lagging_target_never_pauses),
         cmocka_unit_test(target_of_a_canceled_switchover_lowers_its_score),

@@ -516,7 +516,10 @@ void protocol_reconcile_handover(struct protocol *p)
     p->handover.awaits_end_of_stream = awaits_end_of_stream(p);
     if (!handover_in_progress(p))
         return;
-    if (!p->server.answered || p->event.new_process) {
+    /* The agent kills a hung server, but not while it waits for this reply. */
+    bool delays_kill = p->handover.request_pending && protocol_may_kill(p);
+
+    if (!p->server.answered || p->event.new_process || delays_kill) {
         finish_handover(p, -ESRCH);
         return;
     }
