@@ -23,6 +23,14 @@ all_profiles = pytest.mark.profiles("fast", "standard", "durable")
 
 QUEUE, WORKERS, JOBS = "departure:jobs", 4, 20
 
+# The virtual IP accepts no connections, and no other server learns that one of this node has ended.
+LOST_DRAIN = """
+table ip drain {{
+    chain input {{ type filter hook input priority 0; iif != lo ip daddr {vip} tcp flags syn drop; }}
+    chain output {{ type filter hook output priority 0; oif != lo tcp dport {port} tcp flags fin,rst drop; }}
+}}
+"""
+
 # This submits the jobs as soon as another node has the address. It runs on the holder, so that it
 # sees the address leave.
 PRODUCER = """
@@ -83,6 +91,12 @@ def clients(cluster):
 
 def start_workers(clients, primary):
     return [clients.blocked(clients.vip, primary, "BLPOP", QUEUE, 0) for _ in range(WORKERS)]
+
+
+def assert_no_job_is_taken(cluster):
+    cluster.via_vip_retrying("PING")
+    cluster.via_vip("RPUSH", QUEUE, *range(JOBS))
+    assert int(cluster.via_vip("LLEN", QUEUE)) == JOBS
 
 
 def connections(cluster, name, text):
@@ -206,10 +220,18 @@ def test_no_job_goes_to_the_workers_of_a_holder_that_cannot_reach_the_primary(cl
     start_workers(clients, primary)
     cluster.node(holder).drop(cluster.redis_port)
     wait_moved(cluster, holder)
-    cluster.via_vip_retrying("PING")
-    cluster.via_vip("RPUSH", QUEUE, *range(JOBS))
-    assert int(cluster.via_vip("LLEN", QUEUE)) == JOBS
+    assert_no_job_is_taken(cluster)
     cluster.lab.clear()
+
+
+def test_no_job_goes_to_the_workers_of_an_unreachable_holder_whose_drain_is_lost(cluster, roles, clients):
+    """A firewall blocks several paths, and the holder withdraws for whichever is judged first."""
+    holder, primary = roles
+    start_workers(clients, primary)
+    cluster.node(holder).run(["nft", LOST_DRAIN.format(vip=cluster.example.vip, port=cluster.redis_port)])
+    wait_moved(cluster, holder)
+    assert_no_job_is_taken(cluster)
+    cluster.node(holder).run("nft delete table ip drain")
 
 
 def test_replication_and_sentinel_of_a_lost_node_are_spared(cluster, roles, clients):

@@ -4,8 +4,8 @@
  * because they survive a pause that moves nothing. That is so in three cases:
  *
  * - The node has clients, and has been silent for as long as keepalived or a load balancer waits.
- * - The node has given up its clients because it cannot reach the primary, which then has not seen
- *   them being drained either.
+ * - The node has given up its clients because of a blocked path. The same fault may have kept the
+ *   primary from seeing them being drained.
  * - The node has left the ring, and its kernel does not answer. One that has merely stopped its
  *   cluster services may still run applications.
  *
@@ -254,9 +254,11 @@ static bool is_losing_clients(const struct protocol *p, const struct protocol_me
 
 static bool has_withdrawn(const struct peer *peer, const struct protocol_member *m)
 {
-    bool misses_primary = m->last.reachability.unfit & PATH_BIT(PATH_TO_PRIMARY);
+    unsigned unfit = m->last.reachability.unfit;
 
-    return misses_primary && (peer->was_ready || (*peer->vip && !is_holder(m)));
+    if (peer->was_ready)
+        return unfit & PATH_BIT(PATH_TO_PRIMARY);
+    return *peer->vip && !is_holder(m) && (unfit & PATHS_HOLDER);
 }
 
 /* ---- All nodes ---- */

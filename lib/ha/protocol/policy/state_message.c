@@ -214,7 +214,7 @@ static bool has_urgent_change(const struct protocol *p)
     urgent.reachability = sent->reachability;
     urgent.reachability.is_isolated = state->reachability.is_isolated;
     /* The primary closes this node's connections once it has released the VIP (lost_nodes.c). */
-    if (state->reachability.unfit & PATH_BIT(PATH_TO_PRIMARY))
+    if (state->reachability.unfit & PATHS_HOLDER)
         urgent.reachability.targets = state->reachability.targets;
     urgent.memory_capacity = sent->memory_capacity;
     urgent.other_primaries = sent->other_primaries;
