@@ -3,6 +3,7 @@
 change, no confirmed write is lost, and resource usage does not grow after the first ten changes.
 """
 
+import subprocess
 import time
 
 from cluster.helpers.example import WRITES
@@ -34,6 +35,15 @@ def footprint(cluster):
     }
 
 
+def switch_over(node):
+    """Returns the time at which the command announced its target. Until then, it has only checked the cluster."""
+    with node.popen(["timeout", "60", "redis-ha", "switchover"], stdout=subprocess.PIPE, text=True) as command:
+        lines = [(time.monotonic(), line) for line in command.stdout]
+    assert command.returncode == 0, lines
+    (began,) = [when for when, line in lines if "Switchover target" in line]
+    return began
+
+
 def test_repeated_failovers_leak_nothing_and_disconnect_all_clients(observed, cluster, pytestconfig, report_figure):
     events, delays, samples = max(pytestconfig.getoption("--events"), WARM_UP + 2), [], []
     for number in range(events):
@@ -41,10 +51,10 @@ def test_repeated_failovers_leak_nothing_and_disconnect_all_clients(observed, cl
             samples.append(footprint(cluster))
         old = cluster.wait_healthy()
         listeners = PassiveClients(cluster.lab, cluster.example.vip, cluster.example.password, WRITES)
-        began = time.monotonic()
         if number % 5:
-            cluster.node(old).run(["redis-ha", "switchover"], timeout=60)
+            began = switch_over(cluster.node(old))
         else:
+            began = time.monotonic()
             cluster.kill_redis(old)
         cluster.wait_promoted_elsewhere(old)
         cluster.lab.wait(lambda: not listeners.still_connected(), 30, f"event {number}: all clients are disconnected")
