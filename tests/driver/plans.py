@@ -141,6 +141,7 @@ UPSTREAM_VERSIONS = [
 INSTALL = prepare("build", "install", "plain")
 BUILD_TESTS = prepare("build-tests", "make", "plain", "check", "TESTS=")
 BUILD_SANITIZED = prepare("build-sanitized", "make", "sanitized")
+BUILD_SANITIZED_TESTS = prepare("build-sanitized", "make", "sanitized", "check", "TESTS=")
 NPM = prepare("npm", "npm")
 SOURCE = script("source", "tests/check/run", "--gate")
 UNIT_SANITIZED = make("unit-sanitized", "sanitized", "check")
@@ -243,11 +244,10 @@ def quick():
 def extra():
     """quickstart test --extra: the rest of what every change must pass"""
     cluster = pytest("cluster-extra", "tests/cluster", f"--ignore={GUARANTEES}", *GATE)
-    build = prepare("build-sanitized", "make", "sanitized", "check", "TESTS=")
     helpers = with_sanitized_helpers(pytest("agent-sanitized", *helper_modules(), *GATE))
     return [
         INSTALL,
-        Parallel([cluster, idle(build)]),
+        Parallel([cluster, idle(BUILD_SANITIZED_TESTS)]),
         Parallel([[UNIT_SANITIZED, helpers, UNPRIVILEGED], [SOURCE, DRIVER]]),
     ]
 
@@ -261,15 +261,16 @@ def release():
     agent = with_sanitized_helpers(pytest("agent", "tests/agent", *GATE))
     model = pytest("model", "tests/model", "-m", "release")
     beside_cluster = [
+        idle(BUILD_SANITIZED_TESTS),
         idle(simulation("simulation", "SIM_TIMES=10")),
         cluster("cluster-other-profiles", "other_profile"),
         [NPM, pytest("apps", "tests/apps", "-m", "release")],
     ]
     return [
         INSTALL,
-        Parallel([[UNIT_SANITIZED, agent, UNPRIVILEGED], [SOURCE, DRIVER, model]]),
         PARTS["speed"],
         Parallel([cluster("cluster", "not other_profile"), beside_cluster]),
+        Parallel([[UNIT_SANITIZED, agent, UNPRIVILEGED], [SOURCE, DRIVER, model]]),
     ]
 
 
