@@ -147,17 +147,28 @@ static void stalled_demotion_resumes_writes_until_its_last_attempt(void **unused
 }
 
 /* No other server claims the role here, so only the agent can kill the primary. */
-static void demotion_returns_to_the_agent_if_the_primary_hangs(void **unused)
+static void hang_during(enum protocol_request request)
 {
+    struct protocol_event silent = {.kind = PROTOCOL_EVENT_SERVER_SILENT, .silent_ms = 1500};
+    struct protocol_event witness = {.kind = PROTOCOL_EVENT_WITNESS, .answer = MEMBER_ANSWER_NO};
+
     start_as_primary();
-    pause_with_one_write_in_flight();
-    inject(1030, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_SILENT, .silent_ms = 1500});
+    seen = 0;
+    inject(1020, (struct protocol_event){
+                     .kind = PROTOCOL_EVENT_REQUEST, .request = request, .deadline_ms = 60000});
+    inject(1030, silent);
     assert_false(was_seen(PROTOCOL_EFFECT_REPLY));
-    inject(1040,
-           (struct protocol_event){.kind = PROTOCOL_EVENT_WITNESS, .answer = MEMBER_ANSWER_NO});
-    inject(1050, (struct protocol_event){.kind = PROTOCOL_EVENT_SERVER_SILENT, .silent_ms = 1520});
+    inject(1040, witness);
+    inject(1050, silent);
     assert_true(protocol_may_kill(&machine));
+}
+
+static void hang_ends_a_demotion_but_not_a_stop(void **unused)
+{
+    hang_during(PROTOCOL_REQUEST_DEMOTE);
     assert_true(was_seen(PROTOCOL_EFFECT_REPLY));
+    hang_during(PROTOCOL_REQUEST_STOP);
+    assert_false(was_seen(PROTOCOL_EFFECT_REPLY));
 }
 
 static void stalled_switchover_is_canceled(void **unused)
@@ -600,7 +611,7 @@ int main(void)
         cmocka_unit_test(switchover_target_score_is_stable),
         cmocka_unit_test(writes_continue_until_a_replica_is_close),
         cmocka_unit_test(stalled_demotion_resumes_writes_until_its_last_attempt),
-        cmocka_unit_test(demotion_returns_to_the_agent_if_the_primary_hangs),
+        cmocka_unit_test(hang_ends_a_demotion_but_not_a_stop),
         cmocka_unit_test(stalled_switchover_is_canceled),
         cmocka_unit_test(switchover_to_a_lagging_target_never_pauses),
         cmocka_unit_test(target_of_a_canceled_switchover_lowers_its_score),

@@ -503,6 +503,13 @@ static bool awaits_end_of_stream(struct protocol *p)
     return true;
 }
 
+/* A demotion kills a hung server once it has our reply. A stop leaves it time to save instead. */
+static bool delays_kill(const struct protocol *p)
+{
+    return p->handover.request_pending && p->handover.request == PROTOCOL_REQUEST_DEMOTE &&
+           protocol_may_kill(p);
+}
+
 /* Rule 6: advances the handover through as many states as possible. */
 void protocol_reconcile_handover(struct protocol *p)
 {
@@ -516,10 +523,7 @@ void protocol_reconcile_handover(struct protocol *p)
     p->handover.awaits_end_of_stream = awaits_end_of_stream(p);
     if (!handover_in_progress(p))
         return;
-    /* The agent kills a hung server, but not while it waits for this reply. */
-    bool delays_kill = p->handover.request_pending && protocol_may_kill(p);
-
-    if (!p->server.answered || p->event.new_process || delays_kill) {
+    if (!p->server.answered || p->event.new_process || delays_kill(p)) {
         finish_handover(p, -ESRCH);
         return;
     }
