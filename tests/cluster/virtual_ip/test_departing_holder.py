@@ -93,10 +93,10 @@ def start_workers(clients, primary):
     return [clients.blocked(clients.vip, primary, "BLPOP", QUEUE, 0) for _ in range(WORKERS)]
 
 
-def assert_no_job_is_taken(cluster):
+def jobs_that_remain(cluster):
     cluster.via_vip_retrying("PING")
     cluster.via_vip("RPUSH", QUEUE, *range(JOBS))
-    assert int(cluster.via_vip("LLEN", QUEUE)) == JOBS
+    return int(cluster.via_vip("LLEN", QUEUE))
 
 
 def connections(cluster, name, text):
@@ -170,9 +170,7 @@ def test_no_job_goes_to_the_workers_of_a_lost_haproxy(cluster, roles, clients, f
             "another node has the virtual IP",
             every=0.01,
         )
-        cluster.via_vip_retrying("PING")
-        cluster.via_vip("RPUSH", QUEUE, *range(JOBS))
-        assert int(cluster.via_vip("LLEN", QUEUE)) == JOBS
+        assert jobs_that_remain(cluster) == JOBS
         assert cluster.redis(replica, "PUBSUB", "NUMSUB", "departure").split() == ["departure", "0"]
 
 
@@ -220,7 +218,7 @@ def test_no_job_goes_to_the_workers_of_a_holder_that_cannot_reach_the_primary(cl
     start_workers(clients, primary)
     cluster.node(holder).drop(cluster.redis_port)
     wait_moved(cluster, holder)
-    assert_no_job_is_taken(cluster)
+    assert jobs_that_remain(cluster) == JOBS
     cluster.lab.clear()
 
 
@@ -230,7 +228,7 @@ def test_no_job_goes_to_the_workers_of_an_unreachable_holder_whose_drain_is_lost
     start_workers(clients, primary)
     cluster.node(holder).run(["nft", LOST_DRAIN.format(vip=cluster.example.vip, port=cluster.redis_port)])
     wait_moved(cluster, holder)
-    assert_no_job_is_taken(cluster)
+    assert jobs_that_remain(cluster) == JOBS
     cluster.node(holder).run("nft delete table ip drain")
 
 
@@ -285,12 +283,6 @@ def many_workers(cluster, primary):
         print(cluster.password, file=crowd.stdin, flush=True)
         cluster.wait(lambda: len(connections(cluster, primary, " cmd=blpop ")) == MANY, 60, "all workers are blocked")
         yield
-
-
-def jobs_that_remain(cluster):
-    cluster.via_vip_retrying("PING")
-    cluster.via_vip("RPUSH", QUEUE, *range(JOBS))
-    return int(cluster.via_vip("LLEN", QUEUE))
 
 
 def test_all_of_many_workers_of_a_lost_holder_are_closed(cluster, roles):
