@@ -41,6 +41,15 @@ control.send_pipeline([("CONFIG", "SET", "{PERIOD}", 1), ("CONFIG", "SET", "hz",
 sys.stdin.read()
 """
 
+AGENT = "/usr/lib/ocf/resource.d/redis-ha/redis"
+DELAYING_AGENT = """#!/bin/sh
+if [ "$1" = demote ]; then
+    touch /tmp/demotion-is-due
+    until [ -e /tmp/demotion-may-begin ]; do sleep 0.02; done
+fi
+exec /tmp/redis "$@"
+"""
+
 MOVES = {
     "move": "pcs resource move redis-clone {new} --promoted",
     "standby": "pcs node standby {old}",
@@ -161,18 +170,33 @@ def test_consecutive_moves_by_pcs(cluster, observed, pytestconfig, report_figure
     report_figure(f"{moves} moves by pcs at the first attempt: none of {observed.verdict.acknowledged} writes was lost")
 
 
+@pytest.fixture
+def lasting_lag(cluster):
+    """Keeps a replica that lags from reconnecting, which would end the lag."""
+    cluster.discard_after_test()
+    for name in cluster.names:
+        cluster.redis(name, "CONFIG", "SET", "repl-timeout", 120)
+
+
+def demote_with_lagging_replicas(cluster, primary):
+    """The lag begins only when Pacemaker has called the agent, because it makes a durable primary resign in seconds."""
+    node = cluster.node(primary)
+    node.write("/tmp/delaying-agent", DELAYING_AGENT, 0o755)
+    node.run(f"cp {AGENT} /tmp/redis && mount --bind /tmp/delaying-agent {AGENT}")
+    cluster.pcs("resource", "ban", "redis-clone", primary, "--promoted")
+    cluster.wait(lambda: node.run("test -e /tmp/demotion-is-due", check=False).returncode == 0, 60, "demote is called")
+    block_replication(cluster, primary)
+    node.run("touch /tmp/demotion-may-begin")
+
+
 @pytest.mark.release
 @pytest.mark.profiles("fast", "durable")
 @pytest.mark.parametrize("signal", ["KILL", "STOP"])
-def test_primary_fails_during_the_demotion(cluster, observed, signal):
+def test_primary_fails_during_the_demotion(cluster, observed, lasting_lag, signal):
     """The demotion is waiting for the replicas. It succeeds, as it does if the failure comes before it."""
     old, catching_up = cluster.promoted(), "accepts writes while a replica catches up"
     handovers = count_in_logs(cluster, [old], catching_up)
-    cluster.discard_after_test()
-    for name in cluster.names:  # A new connection would end the lag, and with it the demotion.
-        cluster.redis(name, "CONFIG", "SET", "repl-timeout", 120)
-    block_replication(cluster, old)
-    cluster.pcs("resource", "ban", "redis-clone", old, "--promoted")
+    demote_with_lagging_replicas(cluster, old)
     cluster.wait(
         lambda: count_in_logs(cluster, [old], catching_up) > handovers, 60, "the demotion has begun", every=0.02
     )
@@ -186,14 +210,6 @@ def test_primary_fails_during_the_demotion(cluster, observed, signal):
     verdict = observed.finish()
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
     assert [failure for failure in cluster.failures() if "_monitor_" not in failure[1]] == []
-
-
-@pytest.fixture
-def lasting_lag(cluster):
-    """Keeps a replica that lags from reconnecting, which would end the lag."""
-    cluster.discard_after_test()
-    for name in cluster.names:
-        cluster.redis(name, "CONFIG", "SET", "repl-timeout", 120)
 
 
 def end_lag(cluster, observed, old_primary):
