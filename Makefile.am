@@ -616,7 +616,8 @@ tests_sim_sim_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibility_sou
 
 if HAVE_CMOCKA
 check_PROGRAMS = $(unit_tests) $(fuzz_targets) tests/probe/connection_probe tests/sim/sim
-TESTS = $(unit_tests) tests/fuzz/sample tests/sim/sample tests/sim/workers
+short_tests = $(unit_tests) tests/fuzz/sample tests/sim/workers
+TESTS = $(short_tests) tests/sim/sample
 else
 check-local:
 	@echo "make check needs cmocka: apt-get install libcmocka-dev (Debian)," \

@@ -100,10 +100,10 @@ def forget_results(plan):
         (RESULTS / f"{job.name}.txt").unlink(missing_ok=True)
 
 
-def simulation(name, *settings):
+def simulation(name, *settings, build="plain"):
     return make(
         name,
-        "plain",
+        build,
         "check",
         "check_PROGRAMS=tests/sim/sim",
         "TESTS=tests/sim/sample",
@@ -260,17 +260,21 @@ def release():
 
     agent = with_sanitized_helpers(pytest("agent", "tests/agent", *GATE))
     model = pytest("model", "tests/model", "-m", "release")
-    beside_cluster = [
-        idle(BUILD_SANITIZED_TESTS),
-        idle(simulation("simulation", "SIM_TIMES=10")),
+    unit = make("unit-sanitized", "sanitized", "check", "TESTS=$(short_tests)")
+    second_lab = [
         cluster("cluster-other-profiles", "other_profile"),
         [NPM, pytest("apps", "tests/apps", "-m", "release")],
+    ]
+    without_lab = [
+        idle(simulation("simulation", "SIM_TIMES=10")),
+        idle(BUILD_SANITIZED_TESTS),
+        idle(simulation("simulation-sanitized", build="sanitized")),
     ]
     return [
         INSTALL,
         PARTS["speed"],
-        Parallel([cluster("cluster", "not other_profile"), beside_cluster]),
-        Parallel([[UNIT_SANITIZED, agent, UNPRIVILEGED], [SOURCE, DRIVER, model]]),
+        Parallel([cluster("cluster", "not other_profile"), second_lab, without_lab]),
+        Parallel([[unit, agent, UNPRIVILEGED], [SOURCE, DRIVER, model]]),
     ]
 
 
