@@ -60,8 +60,10 @@ def test_setup_sizes_the_backlog_for_the_users_maxmemory(cluster):
 )
 def test_a_clash_is_found_and_remedied(cluster, setting, value, finding_id):
     """`check` finds a running value that clashes with ours, and its remedy works."""
+    _, original = cluster.redis("n2", "CONFIG", "GET", setting).splitlines()
     cluster.redis("n2", "CONFIG", "SET", setting, value)
     apply_remedy(cluster, finding_id)
+    cluster.redis("n2", "CONFIG", "SET", setting, original)  # A lower limit than the primary's prevents a switchover.
 
 
 def test_disabled_port_reuse_is_found_and_remedied(cluster):
