@@ -201,6 +201,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/resource/state_file.c lib/ha/resource/state_file.h \
 	lib/ha/resource/process.c lib/ha/resource/process.h \
 	lib/ha/routing/haproxy_diagnostics.c lib/ha/routing/haproxy_diagnostics.h \
+	lib/ha/routing/haproxy_sections.c lib/ha/routing/haproxy_sections.h \
 	lib/ha/routing/proxy_watch.h \
 	lib/ha/routing/relay.c lib/ha/routing/relay.h \
 	lib/ha/resource/old_release.c lib/ha/resource/old_release.h \
@@ -340,7 +341,6 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/haproxy/server/params.c agents/haproxy/server/params.h \
 	agents/haproxy/server/ports.c agents/haproxy/server/ports.h \
 	agents/haproxy/server/proxy.c agents/haproxy/server/proxy.h \
-	agents/haproxy/server/sections.c agents/haproxy/server/sections.h \
 	agents/haproxy/server/server.c agents/haproxy/server/server.h \
 	agents/haproxy/server/stats.c agents/haproxy/server/stats.h \
 	agents/haproxy/server/status.c agents/haproxy/server/status.h \

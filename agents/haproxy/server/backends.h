@@ -13,8 +13,8 @@
 #ifndef RHA_HAPROXY_SERVER_BACKENDS_H
 #define RHA_HAPROXY_SERVER_BACKENDS_H
 
-#include "agents/haproxy/server/sections.h"
 #include "lib/base/clock.h"
+#include "lib/ha/routing/haproxy_sections.h"
 #include "lib/ha/routing/route.h"
 
 #define BACKENDS_FILE "backends.cfg" /* In the run directory. */

@@ -5,8 +5,8 @@
 #ifndef RHA_HAPROXY_SERVER_CONFIGURATION_H
 #define RHA_HAPROXY_SERVER_CONFIGURATION_H
 
-#include "agents/haproxy/server/sections.h"
 #include "agents/haproxy/server/server.h"
+#include "lib/ha/routing/haproxy_sections.h"
 
 /*
  * Appends HAProxy's command line to *argv. `mode` is "-db" to run it, or "-c" to validate it with

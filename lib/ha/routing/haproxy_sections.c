@@ -2,7 +2,7 @@
 /*
  * Splits HAProxy's configuration into sections, for what its runtime API does not show.
  */
-#include "agents/haproxy/server/sections.h"
+#include "lib/ha/routing/haproxy_sections.h"
 
 #include "lib/base/util.h"
 #include <string.h>

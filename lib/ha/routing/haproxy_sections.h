@@ -3,8 +3,8 @@
  * The sections of HAProxy's configuration. Conditional blocks are not evaluated: the lines of all
  * branches count.
  */
-#ifndef RHA_HAPROXY_SERVER_SECTIONS_H
-#define RHA_HAPROXY_SERVER_SECTIONS_H
+#ifndef RHA_LIB_HA_ROUTING_HAPROXY_SECTIONS_H
+#define RHA_LIB_HA_ROUTING_HAPROXY_SECTIONS_H
 
 #include "lib/base/strlist.h"
 
