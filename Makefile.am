@@ -494,6 +494,7 @@ unit_tests = \
 	tests/unit/test_format_status \
 	tests/unit/test_haproxy_config \
 	tests/unit/test_haproxy_backends \
+	tests/unit/test_haproxy_limits \
 	tests/unit/test_haproxy_own_backends \
 	tests/unit/test_haproxy_plan \
 	tests/unit/test_haproxy_receiver \

@@ -702,7 +702,7 @@ static void report_redis(struct dump *dump, bool is_background)
         report.node_count = 0;
     report_refused_certificates(server);
     report_from_watch(&report);
-    report_haproxy_limits(report.haproxy);
+    report_haproxy_limits(report.haproxy, dump->context.instance);
     report_haproxy_backends();
     report_start(dump);
     report_corosync(&nodes);
@@ -732,7 +732,7 @@ static void report_proxy(const struct ocf_context *context)
 
     (void)report_query(context->instance, REPORT_NOW, deadline_in(RESPONSE_MS), &report);
     print_owned("certificate-unfit", certificate_refusals(context->run_dir));
-    report_haproxy_limits(report.haproxy);
+    report_haproxy_limits(report.haproxy, context->instance);
     report_haproxy_backends();
     report_corosync(&nodes);
     report_units();

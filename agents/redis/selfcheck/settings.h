@@ -10,7 +10,7 @@
 /* Prints "setting.NAME" for each setting that can clash, as far as the server responds in time. */
 void report_running_settings(struct redis_client *client, struct deadline deadline);
 
-/* Prints "haproxy.*" and "ports.*" if the HAProxy resource `id` runs on this node. */
-void report_haproxy_limits(const char *id);
+/* Prints "haproxy.*" and "ports.*" for the Redis `resource`, if the HAProxy `id` runs here. */
+void report_haproxy_limits(const char *id, const char *resource);
 
 #endif
