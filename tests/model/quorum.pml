@@ -344,45 +344,87 @@ inline switch_mode(i, e) {
     begin_epoch(i, e)
 }
 
+/* ---- Reductions, which let the search with disks finish ---- */
+
+#if DISKS && NODES == 3 && EPOCHS <= 3 && !CHANGES && !REPLACEMENTS
+/* A gate that can neither acknowledge its write nor release a read never will again. */
+#define MAY_HELP(i, e) ((promised[i] <= (e) || !RULE(reread)) << (i))
+#define REMAINING(e)   (MAY_HELP(0, e) | MAY_HELP(1, e) | MAY_HELP(2, e))
+#define HELPERS(e)     (copies[e] | REMAINING(e))
+#define MAY_READ(e)    (IS_PRIMARY(primary[e]) && position[primary[e]] == WRITTEN(e))
+#define MAY_WRITE(e)   (!HAS(acknowledged, e) && (HAS(HELPERS(e), primary[e]) || !RULE(own_record)))
+#define MAY_RELEASE(e) (IS_SERVING(e) && MAJORITY(HELPERS(e) | BIT(primary[e]), e) && (MAY_READ(e) || MAY_WRITE(e)))
+
+/*
+ * When no more epochs can begin, only the gate of an earlier one can still violate an assertion. The
+ * reads of the last one are covered by check_guarantee(). Otherwise the search goes no further.
+ */
+#define IS_FINAL    (HAS(begun, EPOCHS) && (HAS(begun, 2) || !REMAINING(2)))
+#define LACKS(l, e) ((l) > (e) && HAS(begun, l) && !HAS(inherited[l], e))
+#define MAY_HARM(e) (MAY_RELEASE(e) && (MAY_READ(e) || LACKS(2, e) || LACKS(EPOCHS, e)))
+#define MAY_FAIL    (!IS_FINAL || MAY_HARM(1) || MAY_HARM(EPOCHS - 1) || !RULE(fresh_reads))
+
+/* Forgets what no gate can use. After the last crash, a lagging AOF would only prevent steps. */
+inline normalize() {
+    for (k : 1 .. EPOCHS) {
+        if
+        :: HAS(begun, k) && RULE(fresh_reads) && !MAY_RELEASE(k) ->
+            closed = closed | BIT(k);
+            copies[k] = 0;
+            confirmers[k] = 0
+        :: else -> confirmers[k] = confirmers[k] & REMAINING(k) & ~copies[k]
+        fi
+    }
+    for (k : 0 .. NODES - 1) {
+        aof[k] = (!crashes && RULE(record) && IS_REPLICA(k) && position[k] -> position[k] : aof[k])
+    }
+    skip
+}
+#define STEP(step) d_step { step; normalize() }
+#else
+#define MAY_FAIL   true
+#define STEP(step) d_step { step }
+#endif
+
 /* ---- All steps ---- */
 
-proctype server(byte i) {
+proctype server(byte i) provided (MAY_FAIL) {
     do
-    :: d_step { catch_up_with_primary(i) }
-    :: d_step { join_without_the_write(i) }
-    :: d_step { seal_and_close(i) }
-    :: d_step { fail_full_sync(i) }
-    :: d_step { replace_machine(i) }
-    :: d_step { crashes -> restart_at(i, 0) }
+    :: STEP(catch_up_with_primary(i))
+    :: STEP(join_without_the_write(i))
+    :: STEP(seal_and_close(i))
+    :: STEP(fail_full_sync(i))
+    :: STEP(replace_machine(i))
+    :: STEP(crashes -> restart_at(i, 0))
 #if DISKS
-    :: d_step { IS_REPLICA(i) && position[i] -> aof[i] = position[i] } /* The file catches up. */
-    :: d_step { !RULE(no_rewrite) && !position[i] && !loaded[i] -> aof[i] = 0 }
-    :: d_step { write_watermark(i) }
-    :: d_step { close_by_watermark(i) }
-    :: d_step { damage_aof(i, START(EPOCH(aof[i]))) }
-    :: d_step { damage_aof(i, 0) }
+    :: STEP(IS_REPLICA(i) && position[i] -> aof[i] = position[i]) /* The file catches up. */
+    :: STEP(!RULE(no_rewrite) && !position[i] && !loaded[i] -> aof[i] = 0)
+    :: STEP(write_watermark(i))
+    :: STEP(close_by_watermark(i))
+    :: STEP(damage_aof(i, START(EPOCH(aof[i]))))
+    :: STEP(damage_aof(i, 0))
 #else
-    :: d_step { crashes -> restart_at(i, position[i]) }
-    :: d_step { crashes -> restart_at(i, START(EPOCH(position[i]))) }
+    :: STEP(crashes -> restart_at(i, position[i]))
+    :: STEP(crashes -> restart_at(i, START(EPOCH(position[i]))))
 #endif
     od
 }
 
-proctype server_in_epoch(byte i, e) {
+proctype server_in_epoch(byte i, e) provided (MAY_FAIL) {
     do
-    :: d_step { follow_and_open(i, e) }
-    :: d_step { promise_and_vote(i, e) }
-    :: d_step { confirm(i, e) }
-    :: d_step { close_gate(i, e) }
-    :: d_step { read(i, e) }
-    :: d_step { claim(i, e) }
-    :: d_step { promote(i, e) }
-    :: d_step { switch_mode(i, e) }
+    :: STEP(follow_and_open(i, e))
+    :: STEP(promise_and_vote(i, e))
+    :: STEP(confirm(i, e))
+    :: STEP(close_gate(i, e))
+    :: STEP(read(i, e))
+    :: STEP(claim(i, e))
+    :: STEP(promote(i, e))
+    :: STEP(switch_mode(i, e))
 #if CHANGES
-    :: d_step { claim_with_change(i, e, BIT((i + 1) % NODES)) }
-    :: d_step { claim_with_change(i, e, BIT((i + 2) % NODES)) }
-    :: d_step { claim_with_change(i, e, BIT((i + NODES - 1) % NODES)) }
-    :: d_step { claim_with_change(i, e, (RULE(one_server) -> 0 : EVERYONE - BIT(i))) }
+    :: STEP(claim_with_change(i, e, BIT((i + 1) % NODES)))
+    :: STEP(claim_with_change(i, e, BIT((i + 2) % NODES)))
+    :: STEP(claim_with_change(i, e, BIT((i + NODES - 1) % NODES)))
+    :: STEP(claim_with_change(i, e, (RULE(one_server) -> 0 : EVERYONE - BIT(i))))
 #endif
     od
 }
