@@ -201,6 +201,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/resource/state_file.c lib/ha/resource/state_file.h \
 	lib/ha/resource/process.c lib/ha/resource/process.h \
 	lib/ha/routing/haproxy_diagnostics.c lib/ha/routing/haproxy_diagnostics.h \
+	lib/ha/routing/haproxy_files.c lib/ha/routing/haproxy_files.h \
 	lib/ha/routing/haproxy_sections.c lib/ha/routing/haproxy_sections.h \
 	lib/ha/routing/proxy_watch.h \
 	lib/ha/routing/relay.c lib/ha/routing/relay.h \

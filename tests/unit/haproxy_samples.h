@@ -34,20 +34,6 @@ static inline struct route sample_route(void)
     return route;
 }
 
-static inline void read_sections(const char *config, struct haproxy_sections *sections)
-{
-    cleanup_free char *text = xstrdup(config);
-    char *rest = text, *line;
-
-    while ((line = strsep(&rest, "\n"))) {
-        cleanup_strlist struct strlist tokens = {0};
-
-        strlist_split(line, &tokens);
-        if (tokens.count)
-            haproxy_sections_add_line(sections, &tokens);
-    }
-}
-
 /*
  * Returns the backends of a configuration, with a route unless it is NULL. The caller frees them.
  */
@@ -56,7 +42,7 @@ static inline struct backends *sample_backends(const char *config, const struct 
     cleanup_haproxy_sections struct haproxy_sections sections = {0};
     struct backends *backends = xcalloc(1, sizeof(*backends));
 
-    read_sections(config, &sections);
+    haproxy_sections_add_text(&sections, config);
     backends_declare(backends, &sections);
     if (route)
         assert_non_null(route_table_update(&backends->routes, route, 0));

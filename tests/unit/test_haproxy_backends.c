@@ -50,7 +50,7 @@ static void a_read_port_that_falls_back_on_the_primary_is_no_write_port(void **s
     cleanup_haproxy_sections struct haproxy_sections sections = {0};
     cleanup_strlist struct strlist all = {0}, writes = {0};
 
-    read_sections(config, &sections);
+    haproxy_sections_add_text(&sections, config);
     backends_list_ports(backends, &sections, PORTS_FOR_CLIENTS, &all);
     backends_list_ports(backends, &sections, PORTS_FOR_WRITES, &writes);
     assert_int_equal(all.count, 2);
@@ -201,7 +201,7 @@ static bool is_refused(const char *running, const char *config, int gate_port)
 
     route.gate_port = gate_port;
     loaded = sample_backends(running, &route);
-    read_sections(config, &sections);
+    haproxy_sections_add_text(&sections, config);
     reason = bypass_check_config(loaded, &sections);
     assert_true(!reason || strstr(reason, "backend=own"));
     return reason;

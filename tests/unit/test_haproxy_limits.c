@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Tests which of HAProxy's connection limits the self-check compares with maxclients.
+ * Tests which of HAProxy's limits the self-check compares with the settings of Redis.
  */
 #include "haproxy_samples.h"
 
@@ -14,14 +14,10 @@
 
 static int admitted(const char *configuration, const char *resource)
 {
-    cleanup_free char *text = xstrdup(configuration);
-    struct haproxy_settings settings = {0};
-    int clients;
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
 
-    scan_text(text, &settings);
-    clients = admitted_clients(&settings.sections, resource);
-    haproxy_sections_clear(&settings.sections);
-    return clients;
+    haproxy_sections_add_text(&sections, configuration);
+    return admitted_clients(&sections, resource);
 }
 
 static void lower_limits_of_other_ports_do_not_count(void **state)
@@ -55,6 +51,16 @@ static void the_lowest_limit_counts_for_own_backends(void **state)
                      700);
 }
 
+static void the_idle_limit_is_that_of_the_health_check(void **state)
+{
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+
+    haproxy_sections_add_text(&sections, BACKENDS " # tcp-check expect rstring " IDLE_CHECK "7]\n");
+    assert_int_equal(replica_idle_s(&sections), 0);
+    haproxy_sections_add_text(&sections, " tcp-check expect rstring " IDLE_CHECK "4][^0-9]\n");
+    assert_int_equal(replica_idle_s(&sections), 4);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -62,6 +68,7 @@ int main(void)
         cmocka_unit_test(a_read_port_inherits_its_limit),
         cmocka_unit_test(each_instance_has_its_own_limit),
         cmocka_unit_test(the_lowest_limit_counts_for_own_backends),
+        cmocka_unit_test(the_idle_limit_is_that_of_the_health_check),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

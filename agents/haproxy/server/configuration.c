@@ -7,17 +7,13 @@
 
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/instance.h"
+#include "lib/ha/routing/haproxy_files.h"
 #include "lib/process/run.h"
 #include <ctype.h>
-#include <dirent.h>
 #include <errno.h>
-#include <fnmatch.h>
 #include <inttypes.h>
 #include <string.h>
 #include <sys/mman.h>
-#include <sys/stat.h>
-
-#define FILE_LIMIT (16 * 1024 * 1024)
 
 void haproxy_command_line(const struct haproxy_server *server, const char *mode,
                           struct strlist *argv)
@@ -35,46 +31,11 @@ void haproxy_command_line(const struct haproxy_server *server, const char *mode,
 
 /* ---- files ---- */
 
-/*
- * Selects the configuration files of a directory. HAProxy loads these files in byte order, which is
- * how alphasort() sorts in the C locale.
- */
-static int is_config_name(const struct dirent *entry)
-{
-    return fnmatch("*.cfg", entry->d_name, FNM_PERIOD) == 0;
-}
-
-/*
- * Adds the file, or the directory's *.cfg files. Returns 0, -EINVAL if there are none, or -errno.
- */
-static int expand_path(const char *path, struct strlist *files)
-{
-    struct dirent **entries = NULL;
-    struct stat st;
-    int count;
-
-    if (stat(path, &st) < 0)
-        return -errno;
-    if (S_ISREG(st.st_mode)) {
-        strlist_add(files, xstrdup(path));
-        return 0;
-    }
-    count = scandir(path, &entries, is_config_name, alphasort);
-    if (count < 0)
-        return -errno;
-    for (int i = 0; i < count; i++) {
-        strlist_add(files, xasprintf("%s/%s", path, entries[i]->d_name));
-        free(entries[i]);
-    }
-    free(entries);
-    return count ? 0 : -EINVAL;
-}
-
 /* Adds the files that a parameter names. Returns 0, or -errno with *problem set. */
 static int list_files(const char *parameter, const char *path, struct strlist *files,
                       char **problem)
 {
-    int rc = expand_path(path, files);
+    int rc = haproxy_expand_path(path, files);
 
     if (rc)
         *problem = xasprintf("%s: \"%s\": %s; expected a file, or a directory with *.cfg files",
@@ -102,7 +63,7 @@ char *haproxy_config_checksum(const struct haproxy_params *params)
     for (size_t i = 0; !rc && i < files.count; i++) {
         cleanup_free char *text = NULL;
 
-        rc = file_read(files.item[i], FILE_LIMIT, &text);
+        rc = file_read(files.item[i], HAPROXY_FILE_LIMIT, &text);
         if (!rc)
             hash = str_hash(str_hash(hash, files.item[i]), text);
     }
@@ -120,53 +81,24 @@ bool haproxy_config_has_changed(const struct haproxy_server *server)
 
 /* ---- lines ---- */
 
-/* This is called for each line that has a token. Returning an allocated string ends the search. */
-typedef char *(*line_fn)(const struct strlist *line, void *data);
-
-/* Returns "NAME:LINE: " and the first string that `fn` returns, or NULL. This modifies `text`. */
-static char *search_text(const char *name, char *text, line_fn fn, void *data)
-{
-    char *line, *found = NULL;
-
-    for (int number = 1; !found && (line = strsep(&text, "\n")); number++) {
-        cleanup_strlist struct strlist tokens = {0};
-        cleanup_free char *output = NULL;
-        const char *at = line;
-        char *token;
-
-        while ((token = shell_next_word(&at, true)))
-            strlist_add(&tokens, token);
-        output = tokens.count ? fn(&tokens, data) : NULL;
-        found = output ? xasprintf("%s:%d: %s", name, number, output) : NULL;
-    }
-    return found;
-}
-
-/* Does the same for all of the user's files. The caller frees the result. */
-static char *search_lines(const struct haproxy_params *params, line_fn fn, void *data)
+/* Searches all of the user's files like haproxy_search_files(), or says why they are not found. */
+static char *search_lines(const struct haproxy_params *params, haproxy_line_fn fn, void *data)
 {
     cleanup_strlist struct strlist files = {0};
-    char *found = NULL;
+    char *problem = NULL;
 
-    (void)list_all_files(params, &files, &found);
-    for (size_t i = 0; !found && i < files.count; i++) {
-        cleanup_free char *text = NULL;
-
-        if (file_read(files.item[i], FILE_LIMIT, &text) == 0)
-            found = search_text(files.item[i], text, fn, data);
-    }
-    return found;
-}
-
-static char *add_to_sections(const struct strlist *line, void *sections)
-{
-    haproxy_sections_add_line(sections, line);
-    return NULL;
+    if (list_all_files(params, &files, &problem))
+        return problem;
+    return haproxy_search_files(&files, fn, data);
 }
 
 void haproxy_config_sections(const struct haproxy_params *params, struct haproxy_sections *sections)
 {
-    free(search_lines(params, add_to_sections, sections));
+    cleanup_strlist struct strlist files = {0};
+    cleanup_free char *problem = NULL;
+
+    if (list_all_files(params, &files, &problem) == 0)
+        haproxy_sections_add_files(sections, &files);
 }
 
 /* Returns the generated backends that a reload would load. The caller frees the text. */
@@ -184,7 +116,7 @@ void haproxy_add_generated_sections(const struct haproxy_server *server,
 {
     cleanup_free char *generated = generate_backends(server, sections);
 
-    free(search_text(BACKENDS_FILE, generated, add_to_sections, sections));
+    haproxy_sections_add_text(sections, generated);
 }
 
 /* Returns the path of the socket, PID file or chroot directory that a line names, or NULL. */

@@ -7,15 +7,14 @@
 #include "config.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
+#include "lib/ha/routing/haproxy_files.h"
 #include "lib/ha/routing/haproxy_sections.h"
-#include <glob.h>
 #include <limits.h>
 #include <string.h>
 #include <sys/param.h>
 
-#define CONFIG_MAX (1024 * 1024)
-#define PROC_MAX   4096
-#define UNLIMITED  INT_MAX
+#define PROC_MAX  4096
+#define UNLIMITED INT_MAX
 
 /* The health check of the read port in templates/haproxy.cfg.tmpl, up to its highest digit. */
 #define IDLE_CHECK "master_last_io_seconds_ago:[0-"
@@ -94,72 +93,47 @@ static int admitted_clients(const struct haproxy_sections *sections, const char 
     return read_port ? MIN(read_port, global) : lowest;
 }
 
-struct haproxy_settings {
-    struct haproxy_sections sections;
-    int replica_idle_s; /* 0 if no health check limits it. */
-};
-
-/* Adds the lines of `text`, which it overwrites. */
-static void scan_text(char *text, struct haproxy_settings *settings)
+/* Returns the seconds without traffic that the last health check allows a replica, or 0. */
+static int replica_idle_s(const struct haproxy_sections *sections)
 {
-    for (const char *line; (line = strsep(&text, "\n"));) {
-        const char *idle_check = strstr(line, IDLE_CHECK);
-        cleanup_strlist struct strlist tokens = {0};
+    int seconds = 0;
 
-        for (char *token; (token = shell_next_word(&line, true));)
-            strlist_add(&tokens, token);
-        if (!tokens.count)
-            continue;
-        haproxy_sections_add_line(&settings->sections, &tokens);
-        if (idle_check)
-            settings->replica_idle_s = atoi(idle_check + strlen(IDLE_CHECK));
-    }
-}
+    for (const struct haproxy_section *section = sections->first; section; section = section->next)
+        for_each_line (line, section) {
+            const char *pattern = haproxy_option(line, "rstring");
+            const char *check = pattern ? strstr(pattern, IDLE_CHECK) : NULL;
 
-static void scan_file(const char *path, struct haproxy_settings *settings)
-{
-    cleanup_free char *text = NULL;
-
-    if (file_read(path, CONFIG_MAX, &text) >= 0)
-        scan_text(text, settings);
-}
-
-/* Scans the argument of an option -f, which is a file or a directory. */
-static void scan_path(const char *path, struct haproxy_settings *settings)
-{
-    cleanup_free char *pattern = xasprintf("%s/*.cfg", path);
-    glob_t files = {0};
-
-    scan_file(path, settings);
-    (void)glob(pattern, 0, NULL, &files);
-    for (size_t i = 0; i < files.gl_pathc; i++)
-        scan_file(files.gl_pathv[i], settings);
-    globfree(&files);
+            if (check)
+                seconds = atoi(check + strlen(IDLE_CHECK));
+        }
+    return seconds;
 }
 
 static void report_configuration(pid_t master, const char *resource)
 {
     cleanup_free char *path = xasprintf("/proc/%d/cmdline", (int)master), *argument = NULL;
     FILE *arguments = fopen(path, "re");
-    struct haproxy_settings settings = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_strlist struct strlist files = {0};
     bool is_config = false;
     size_t size = 0;
-    int maxconn;
+    int maxconn, idle_s;
 
     if (!arguments)
         return;
     while (getdelim(&argument, &size, '\0', arguments) > 0) {
         if (is_config)
-            scan_path(argument, &settings);
+            (void)haproxy_expand_path(argument, &files);
         is_config = str_eq(argument, "-f");
     }
     fclose(arguments);
-    maxconn = admitted_clients(&settings.sections, resource);
-    haproxy_sections_clear(&settings.sections);
+    haproxy_sections_add_files(&sections, &files);
+    maxconn = admitted_clients(&sections, resource);
+    idle_s = replica_idle_s(&sections);
     if (maxconn != UNLIMITED)
         printf("haproxy.maxconn=%d\n", maxconn);
-    if (settings.replica_idle_s)
-        printf("haproxy.replica-idle-s=%d\n", settings.replica_idle_s);
+    if (idle_s)
+        printf("haproxy.replica-idle-s=%d\n", idle_s);
 }
 
 /* The kernel's IPv4 settings and its count of sockets in TIME_WAIT cover IPv6 as well. */

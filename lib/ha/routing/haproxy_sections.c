@@ -5,6 +5,7 @@
 #include "lib/ha/routing/haproxy_sections.h"
 
 #include "lib/base/util.h"
+#include "lib/ha/routing/haproxy_files.h"
 #include <string.h>
 
 static bool starts_section(const char *keyword)
@@ -47,7 +48,7 @@ static const struct haproxy_section *find_defaults(const struct haproxy_sections
     return NULL;
 }
 
-void haproxy_sections_add_line(struct haproxy_sections *sections, const struct strlist *line)
+static void add_line(struct haproxy_sections *sections, const struct strlist *line)
 {
     struct haproxy_section *section = sections->last;
 
@@ -71,6 +72,22 @@ void haproxy_sections_add_line(struct haproxy_sections *sections, const struct s
     for (size_t i = 0; i < line->count; i++)
         strlist_add(&section->line[section->count], xstrdup(line->item[i]));
     section->count++;
+}
+
+static char *add_to_sections(const struct strlist *line, void *sections)
+{
+    add_line(sections, line);
+    return NULL;
+}
+
+void haproxy_sections_add_text(struct haproxy_sections *sections, const char *text)
+{
+    free(haproxy_search_text("", text, add_to_sections, sections));
+}
+
+void haproxy_sections_add_files(struct haproxy_sections *sections, const struct strlist *files)
+{
+    free(haproxy_search_files(files, add_to_sections, sections));
 }
 
 void haproxy_sections_clear(struct haproxy_sections *sections)

@@ -23,8 +23,10 @@ struct haproxy_sections {
     for (const struct strlist *cursor = (section)->line;                                           \
          cursor && cursor < (section)->line + (section)->count; cursor++)
 
-/* Appends a copy of the configuration's next line, which must have at least one token. */
-void haproxy_sections_add_line(struct haproxy_sections *sections, const struct strlist *line);
+/* Appends a copy of the configuration's next lines. */
+void haproxy_sections_add_text(struct haproxy_sections *sections, const char *text);
+/* Does the same for each of the files that can be read. */
+void haproxy_sections_add_files(struct haproxy_sections *sections, const struct strlist *files);
 void haproxy_sections_clear(struct haproxy_sections *sections);
 #define cleanup_haproxy_sections __attribute__((cleanup(haproxy_sections_clear)))
 bool haproxy_section_is_backend(const struct haproxy_section *section);
