@@ -132,6 +132,8 @@ def helper_modules():
 
 GATE = ("-m", "gate and not other_profile")
 GUARANTEES = "tests/cluster/profiles/test_guarantees.py"
+PACEMAKER = "tests/cluster/pacemaker"
+MOVES = "tests/cluster/operations/test_planned_moves.py::test_consecutive_moves_by_pcs"
 SERVER_VERSIONS = [f"tests/cluster/deployment/test_{name}_versions.py" for name in ("durable", "mixed", "server")]
 UPSTREAM_VERSIONS = [
     "tests/cluster/standby/test_following.py::test_a_newer_upstream_is_never_copied",
@@ -255,16 +257,20 @@ def extra():
 def release():
     """quickstart test --release: what every release must pass"""
 
-    def cluster(name, marks):
-        return pytest(name, "tests/cluster", "-m", f"(gate or release) and {marks}", "--moves=100", "--join-crashes=30")
+    def cluster(name, *selection, marks="not other_profile"):
+        return pytest(name, *selection, "-m", f"(gate or release) and {marks}", "--moves=100", "--join-crashes=30")
 
     agent = with_sanitized_helpers(pytest("agent", "tests/agent", *GATE))
     model = pytest("model", "tests/model", "-m", "release")
     unit = make("unit-sanitized", "sanitized", "check", "TESTS=$(short_tests)")
+    # Both labs take about the same time.
+    first_lab = cluster("cluster", "tests/cluster", f"--ignore={PACEMAKER}", f"--deselect={MOVES}")
     second_lab = [
-        cluster("cluster-other-profiles", "other_profile"),
-        [NPM, pytest("apps", "tests/apps", "-m", "release")],
+        cluster("cluster-other-profiles", "tests/cluster", marks="other_profile"),
+        cluster("cluster-pacemaker", PACEMAKER),
     ]
+    # Each of these needs more than one core. Beside another lab, a worker falls behind its producer.
+    single_lab = [cluster("cluster-moves", MOVES), [NPM, pytest("apps", "tests/apps", "-m", "release")]]
     without_lab = [
         idle(simulation("simulation", "SIM_TIMES=10")),
         idle(BUILD_SANITIZED_TESTS),
@@ -273,7 +279,7 @@ def release():
     return [
         INSTALL,
         PARTS["speed"],
-        Parallel([cluster("cluster", "not other_profile"), second_lab, without_lab]),
+        Parallel([[Parallel([first_lab, second_lab]), single_lab], without_lab]),
         Parallel([[unit, agent, UNPRIVILEGED], [SOURCE, DRIVER, model]]),
     ]
 
