@@ -5,6 +5,7 @@ docs/dev/applications.md links to each report. A test asserts that the problem d
 cluster cannot prevent it, the test asserts what does hold, and reports the rest as a figure.
 """
 
+import re
 import time
 from contextlib import ExitStack
 
@@ -19,6 +20,9 @@ pytestmark = pytest.mark.release
 
 CONF = "/etc/redis/redis.conf"
 BY_NAME = {application.name: application for application in APPLICATIONS}
+# Before 5.3.5, Kombu ends the worker with this traceback if redis-py reconnects as a poll starts.
+# See https://github.com/celery/kombu/pull/1830.
+KOMBU_EXIT = re.compile(r"for tick_callback in on_tick:\n.* RuntimeError: Set changed size during iteration")
 
 
 def node_program(name):
@@ -59,6 +63,11 @@ def wait_for_work(running):
 
 def exceptions(running):
     return set(map(exception_type, running.values("error")))
+
+
+def kombu_exits(celery):
+    """Returns the record of an exit for each KOMBU_EXIT in the worker's log."""
+    return ["worker 0" for _ in KOMBU_EXIT.finditer((celery.directory / "worker.log").read_text())]
 
 
 def test_ioredis_is_not_left_with_readonly_errors(system, start):
@@ -114,6 +123,20 @@ def test_celery_keeps_consuming_after_switchovers_in_quick_succession(system, st
         system.lab.wait(lambda: system.lab.node("n1").run(["redis-ha", "switchover"]), 60, "a switchover")
     wait_for_work(celery)
     assert celery.values("exit") == []
+
+
+def test_only_old_kombu_exits_after_a_switchover_before_its_first_poll(system, start):
+    """This is the moment that the second of two quick switchovers can hit."""
+    from kombu import VERSION
+
+    commands = BY_NAME["Celery"].commands
+    worker = [*commands["worker"], "--include=reports_celery_hold"]
+    celery = start(Application("held", "celery", {**commands, "worker": worker}))
+    until(lambda: celery.values("started"), "the worker has connected")
+    system.planned_switchover()
+    (celery.directory / "finish").touch()
+    wait_for_work(celery)
+    assert celery.values("exit") == kombu_exits(celery) == (["worker 0"] if VERSION < (5, 3, 5) else [])
 
 
 def test_celery_result_arrives_after_a_switchover(system, start):
