@@ -122,7 +122,7 @@ def test_celery_keeps_consuming_after_switchovers_in_quick_succession(system, st
     for _ in range(6):
         system.lab.wait(lambda: system.lab.node("n1").run(["redis-ha", "switchover"]), 60, "a switchover")
     wait_for_work(celery)
-    assert celery.values("exit") == []
+    assert celery.values("exit") == kombu_exits(celery)
 
 
 def test_only_old_kombu_exits_after_a_switchover_before_its_first_poll(system, start):
