@@ -549,13 +549,14 @@ def test_unmanaged_server_with_stale_data_is_not_adopted(redis, port, spawn, rol
     assert keys(one) == KEYS
 
 
-@pytest.mark.parametrize("owner", ["unrelated", "shares-files"])
+@pytest.mark.parametrize("owner", ["unrelated", "shares-files", "retired"])
 def test_older_replica_that_may_have_other_data_is_not_killed(redis, port, spawn, owner):
     """The replica is either unrelated, and the resource was given its port by mistake, or it shares our files but
-    has its own primary, whose last copy it may hold."""
+    has its own primary, whose last copy it may hold, or it accepted writes itself until a takeover."""
     one = promoted(redis, *RDB)
     fill(one)
-    theirs, primary = (redis(), 1) if owner == "unrelated" else (copied(redis, one, port), 2)
+    theirs = redis() if owner == "unrelated" else copied(redis, one, port)
+    primary = {"unrelated": 1, "retired": 2, "shares-files": 3}[owner]
     other = theirs.start_unmanaged(spawn, "--replicaof", "127.0.0.1", primary, user=SERVER)
     until(theirs.is_open, "their server responds")
     change(one, f"port {theirs.port}")

@@ -67,11 +67,11 @@ static enum ocf_exit check_server(struct redis_server *server)
 
 /*
  * Kills an unmanaged server whose data is older than the files. This is done only if it is a
- * detached replica, because no client can have written to one.
+ * detached replica, because no client can have written to one. A retired server was a primary.
  */
 static void kill_outdated_server(const struct redis_server *server, struct redis_view *view)
 {
-    if (!view->is_outdated || !redis_is_detached(&view->info))
+    if (!view->is_outdated || !redis_is_detached(&view->info) || redis_has_retired(&view->info))
         return;
     if (proc_terminate(&view->process, 0, 0, server->context->deadline))
         return;
