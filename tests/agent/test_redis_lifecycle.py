@@ -249,6 +249,19 @@ def test_plain_resource_is_promoted_if_configured_as_detached(node, spawn, until
     one.must("stop")
 
 
+@pytest.mark.gate
+@pytest.mark.parametrize("restarted", [False, True])
+def test_plain_resource_is_not_promoted_after_a_takeover(node, restarted):
+    """`take-over` sends this command to its upstream, and tells the operator to add it to redis.conf."""
+    retire = "replicaof 127.0.0.1 2"
+    one = node(*[retire] * restarted, clone=False)
+    one.must("start")
+    if not restarted:
+        one.call(*retire.split())
+    one.monitor()
+    assert one.role == "slave"
+
+
 def test_plain_resource_replicates_from_its_configured_primary(node):
     other = node(clone=False)
     one = node(f"replicaof 127.0.0.1 {other.port}", clone=False)

@@ -71,7 +71,7 @@ static enum ocf_exit check_server(struct redis_server *server)
  */
 static void kill_outdated_server(const struct redis_server *server, struct redis_view *view)
 {
-    if (!view->is_outdated || !redis_is_detached(&view->info) || redis_has_retired(&view->info))
+    if (!view->is_outdated || !redis_awaits_role(&view->info))
         return;
     if (proc_terminate(&view->process, 0, 0, server->context->deadline))
         return;

@@ -111,7 +111,8 @@ enum ocf_exit redis_demote_server(const struct redis_server *server,
 
 /*
  * Makes the server of a plain resource a primary if it is a detached replica, as it is with the
- * example redis.conf. Pacemaker never runs `promote` for such a resource.
+ * example redis.conf. Pacemaker never runs `promote` for such a resource. A retired server stays a
+ * replica, because a cluster has taken over its writes.
  */
 enum ocf_exit redis_promote_plain(const struct redis_server *server, struct redis_view *view);
 

@@ -107,13 +107,13 @@ enum ocf_exit redis_promote_server(const struct redis_server *server, struct red
 
 enum ocf_exit redis_promote_plain(const struct redis_server *server, struct redis_view *view)
 {
-    bool is_detached = view->state == REDIS_REPLICA && redis_is_detached(&view->info);
+    bool awaits_role = view->state == REDIS_REPLICA && redis_awaits_role(&view->info);
 
-    if (server->mode != REDIS_MODE_PLAIN || (!is_detached && view->state != REDIS_PRIMARY))
+    if (server->mode != REDIS_MODE_PLAIN || (!awaits_role && view->state != REDIS_PRIMARY))
         return OCF_SUCCESS;
     if (redis_data_has_load_errors(server, view))
         return fail_incomplete();
-    return is_detached ? change_role(server, view, REDIS_ROLE_PRIMARY) : OCF_SUCCESS;
+    return awaits_role ? change_role(server, view, REDIS_ROLE_PRIMARY) : OCF_SUCCESS;
 }
 
 /*

@@ -84,10 +84,16 @@ static inline bool redis_has_retired(const struct redis_info *info)
            info->primary_port == atoi(REDIS_RETIRED_PORT);
 }
 
+/* Returns true if the server is detached, but has not retired. */
+static inline bool redis_awaits_role(const struct redis_info *info)
+{
+    return str_eq(info->primary_host, REDIS_DETACHED_HOST) &&
+           info->primary_port == atoi(REDIS_DETACHED_PORT);
+}
+
 static inline bool redis_is_detached(const struct redis_info *info)
 {
-    return redis_has_retired(info) || (str_eq(info->primary_host, REDIS_DETACHED_HOST) &&
-                                       info->primary_port == atoi(REDIS_DETACHED_PORT));
+    return redis_awaits_role(info) || redis_has_retired(info);
 }
 
 /*
