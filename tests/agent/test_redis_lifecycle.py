@@ -252,9 +252,9 @@ def test_plain_resource_is_promoted_if_configured_as_detached(node, spawn, until
 @pytest.mark.gate
 @pytest.mark.parametrize("restarted", [False, True])
 def test_plain_resource_is_not_promoted_after_a_takeover(node, restarted):
-    """`take-over` sends this command to its upstream, and tells the operator to add it to redis.conf."""
+    """`take-over` sends this command to its upstream, and tells the operator to end redis.conf with it."""
     retire = "replicaof 127.0.0.1 2"
-    one = node(*[retire] * restarted, clone=False)
+    one = node("replicaof 127.0.0.1 1", *[retire] * restarted, clone=False)
     one.must("start")
     if not restarted:
         one.call(*retire.split())

@@ -120,8 +120,8 @@ static int check_no_sentinels(const struct site *site)
 
 static void advise_against_restart(const struct site *site)
 {
-    printf("After a restart, %s would accept writes again. Disable its service, or add this\n"
-           "line to its redis.conf: replicaof " REDIS_DETACHED_HOST " " REDIS_RETIRED_PORT "\n",
+    printf("After a restart, %s would accept writes again. Disable its service or resource,\n"
+           "or end its redis.conf with: replicaof " REDIS_DETACHED_HOST " " REDIS_RETIRED_PORT "\n",
            site->upstream);
 }
 
