@@ -111,7 +111,7 @@ const char *software_shortcoming(enum software software, const char *version)
 
 /* ---- Replication between versions ---- */
 
-#define RELEASE(major, minor) ((major)*1000 + (minor))
+#define RELEASE(major, minor) (1000 * (major) + (minor))
 #define LAST_COMMON_RELEASE   RELEASE(7, 2) /* Valkey was forked from this release of Redis. */
 #define VALKEY_OWN_FORMAT     RELEASE(9, 0) /* From this release on, Redis cannot read its RDB. */
 
