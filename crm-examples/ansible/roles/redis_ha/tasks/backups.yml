@@ -21,7 +21,7 @@
       ansible.builtin.shell: |
         set -e
         units=$(systemctl show --property=NeedDaemonReload,DropInPaths redis-ha-backup.timer redis-ha-backup.service)
-        has() { echo "$units" | grep -qF "$1"; }
+        has() { case $units in *"$1"*) true ;; *) false ;; esac; }
         if has NeedDaemonReload=yes || ! has {{ redis_ha_backup_files.timer }} || ! has {{ redis_ha_backup_files.service }}; then
             echo reload
             {{ '' if ansible_check_mode else 'systemctl daemon-reload' }}

@@ -17,7 +17,9 @@
       changed_when: true
 
     - name: Generate Corosync's key
-      ansible.builtin.shell: head -c 256 /dev/urandom | base64
+      ansible.builtin.shell:
+        cmd: set -o pipefail; head -c 256 /dev/urandom | base64
+        executable: /bin/bash
       register: redis_ha_key
       run_once: true
       no_log: true
@@ -25,7 +27,8 @@
 
     - name: Install Corosync's key
       ansible.builtin.shell:
-        cmd: base64 -d | install -b -m 400 /dev/stdin /etc/corosync/authkey
+        cmd: set -o pipefail; base64 -d | install -b -m 400 /dev/stdin /etc/corosync/authkey
+        executable: /bin/bash
         stdin: "{{ redis_ha_key.stdout }}"
       no_log: true
       changed_when: true

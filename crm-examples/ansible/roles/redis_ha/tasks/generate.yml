@@ -35,8 +35,10 @@
     - name: Collect the files, and delete the temporary directory
       ansible.builtin.shell:
         cmd: |
+          set -eo pipefail
+          trap 'rm -r {{ redis_ha_work_dir }}' EXIT
           [ ! -e files/install.sh ] || tar -c files | base64
-          rm -r {{ redis_ha_work_dir }}
+        executable: /bin/bash
         chdir: "{{ redis_ha_work_dir }}"
       register: redis_ha_files
       no_log: true

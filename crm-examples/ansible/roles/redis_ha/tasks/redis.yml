@@ -31,11 +31,12 @@
 - name: Install the generated files
   ansible.builtin.shell:
     cmd: |
-      set -e
+      set -eo pipefail
       directory=$(mktemp -d -p /run)
       trap 'rm -r "$directory"' EXIT
       base64 -d | tar -xm -C "$directory"
       sh "$directory/files/install.sh"
+    executable: /bin/bash
     stdin: "{{ redis_ha_files.stdout }}"
   register: redis_ha_install
   no_log: true
