@@ -24,3 +24,10 @@ def produce(submit):
         except Exception as error:
             record("error", f"{type(error).__name__}: {error}")
         time.sleep(INTERVAL)
+
+
+def wait_for_test(name):
+    """Records a start, and waits for the file `finish`. The test has the deadline, and kills this process."""
+    record("started", name)
+    while not os.path.exists("finish"):
+        time.sleep(0.1)

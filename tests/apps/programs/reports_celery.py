@@ -3,12 +3,10 @@
 
 import signal
 import sys
-import time
-from pathlib import Path
 
 from celery import Celery
 
-from records import record
+from records import record, wait_for_test
 from settings import broker_url
 
 app = Celery("reports_celery", broker=broker_url, backend=broker_url)
@@ -17,9 +15,7 @@ app = Celery("reports_celery", broker=broker_url, backend=broker_url)
 @app.task(name="gated")
 def gated():
     """Runs until the test creates the file `finish`."""
-    record("started", "gated")
-    while not Path("finish").exists():
-        time.sleep(0.1)
+    wait_for_test("gated")
     return "result"
 
 

@@ -1,16 +1,11 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Holds a Celery worker between connecting and its first poll, until the test creates the file `finish`."""
 
-import time
-from pathlib import Path
-
 from celery.signals import worker_ready
 
-from records import record
+from records import wait_for_test
 
 
 @worker_ready.connect
 def hold(**_):
-    record("started", "hold")
-    while not Path("finish").exists():
-        time.sleep(0.1)
+    wait_for_test("hold")
