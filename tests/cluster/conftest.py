@@ -42,7 +42,7 @@ collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() 
 RELEASE_2_0 = "cae8927a"  # The commit of release 2.0.0
 
 FIGURES = pytest.StashKey()
-READ_AGES = pytest.StashKey()  # Age of the stalest read in each observed test, in seconds
+READ_AGES = pytest.StashKey()  # (age of the stalest read in seconds, name) of each observed test
 PASSED = pytest.StashKey()  # Whether the latest test has passed so far
 
 
@@ -251,7 +251,7 @@ def cluster(_stage, profile, topology, pytestconfig):
 
 
 @pytest.fixture
-def observed(cluster, profile, pytestconfig):
+def observed(cluster, profile, pytestconfig, request):
     """Runs two writers, one of them with WAIT 1, and a reader during the test.
 
     Afterwards the cluster must recover without help and accept writes. No confirmed write may be
@@ -270,7 +270,7 @@ def observed(cluster, profile, pytestconfig):
             observer.finish()
     verdict = observer.verdict
     if verdict.reads:
-        pytestconfig.stash.setdefault(READ_AGES, []).append(verdict.oldest_read_s)
+        pytestconfig.stash.setdefault(READ_AGES, []).append((verdict.oldest_read_s, request.node.name))
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
     assert profile != "durable" or verdict.lost_acknowledged == []
 
@@ -328,9 +328,10 @@ def report_figure(request):
 def pytest_terminal_summary(terminalreporter, config):
     figures, ages = config.stash.get(FIGURES, []), sorted(config.stash.get(READ_AGES, []))
     if ages:
+        (oldest, test), (median, _) = ages[-1], ages[len(ages) // 2]
         figures.append(
-            f"reads through HAProxy during {len(ages)} tests: at most {ages[-1]:.1f} s stale, median of the maxima"
-            f" {ages[len(ages) // 2]:.1f} s (documented: 6 s)"
+            f"reads through HAProxy during {len(ages)} tests: at most {oldest:.1f} s stale, in {test};"
+            f" median of the maxima {median:.1f} s (documented: 6 s)"
         )
     if figures:
         terminalreporter.section("figures")
