@@ -57,13 +57,20 @@ class Rotation:
     def wait_ok(self):
         self.lab.wait(lambda: self.status()["state"] == "ok", 120, "the state is OK")
 
+    def problems(self):
+        """Returns the ID and the node of each warning and error."""
+        return [(one["id"], one["node"]) for one in self.status()["findings"] if one["severity"] != "note"]
+
     def replica(self):
         return next(name for name in ("n2", "n3") if name != self.status()["primary"])
 
-    def crash(self, name):
+    def kill_and_await_restart(self, name):
         before = self.run_id(name)
         self.lab.node(name).run(["kill", "-KILL", self.info(name, "process_id")])
         self.lab.wait(lambda: self.run_id(name) not in (None, before), 120, f"Redis on {name} has restarted")
+
+    def crash(self, name):
+        self.kill_and_await_restart(name)
         self.wait_ok()
 
     @contextmanager
@@ -133,9 +140,13 @@ def test_an_interrupted_change_is_completed_although_servers_restart(deploy):
 
     rotation.remove_old()
     playbook.interrupt(RETIRE)
-    playbook.first.run("redis-ha password finish", input=NEW)  # The run has reached only one node.
-    rotation.crash(rotation.replica())
+    # The run has reached only one replica, which then lacks a password that the primary still accepts.
+    reached, other = sorted({"n1", "n2", "n3"} - {rotation.status()["primary"]})
+    rotation.lab.node(reached).run("redis-ha password finish", input=NEW)
+    rotation.kill_and_await_restart(other)
+    rotation.lab.wait(lambda: rotation.problems() == [("replica-users-differ", reached)], 120, "only the users differ")
     assert playbook.run() > 0
+    assert rotation.status()["state"] == "ok"
     rotation.assert_old_is_gone()
     rotation.crash(rotation.status()["primary"])
     assert playbook.run() == 0
