@@ -2,7 +2,6 @@
 """Project rules that no standard tool checks: function length, licence headers, file lists and links."""
 
 import re
-import runpy
 from pathlib import Path
 
 import source
@@ -168,16 +167,6 @@ def upgrade():
             yield str(error)
 
 
-def mutations():
-    """Requires each mutation of the protocol to apply to the present source. Running them all takes too long."""
-    script = runpy.run_path(str(source.TOP / "tests/sim/rules"))
-    for name, rule in script["RULES"].items():
-        try:
-            script["sources_without"]([name, *rule.get("also", [])])
-        except (OSError, ValueError) as error:
-            yield f"tests/sim/rules: {name}: {error}"
-
-
 def independence():
     """Rejects imports from test modules, so that each can be moved, selected or deleted on its own."""
     for path in source.files():
@@ -201,7 +190,6 @@ CHECKS = {
         defects,
         roles,
         upgrade,
-        mutations,
         independence,
     )
 }

@@ -3,6 +3,7 @@
 
 import os
 import re
+import runpy
 import shutil
 import subprocess
 import sys
@@ -202,7 +203,24 @@ def mkdocs():
         )
 
 
+def mutations():
+    """Requires each mutation of the protocol to apply and to compile. Running them all takes too long for CI."""
+    need("gcc", "gcc")
+    script, found = runpy.run_path(str(source.TOP / "tests/sim/rules")), []
+    compiler = "gcc -fsyntax-only -Werror=implicit-function-declaration -D_GNU_SOURCE -I.".split()
+    with tempfile.TemporaryDirectory() as directory:
+        mutant = Path(directory) / "mutant.c"
+        for name, rule in script["RULES"].items():
+            try:
+                for text in script["sources_without"]([name, *rule.get("also", [])]).values():
+                    mutant.write_text(text)
+                    found += [(name, line) for line in findings(*output(*compiler, mutant), "error:")]
+            except (OSError, ValueError) as error:
+                found.append((name, error))
+    return [f"tests/sim/rules: {name}: {problem}" for name, problem in found]
+
+
 CHECKS = {
     check.__name__.replace("_", "-"): check
-    for check in (clang_format, cppcheck, clang_tidy, shellcheck, black, py_compile, pyflakes, bench, mkdocs)
+    for check in (clang_format, cppcheck, clang_tidy, shellcheck, black, py_compile, pyflakes, bench, mkdocs, mutations)
 }
