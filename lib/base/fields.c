@@ -253,10 +253,12 @@ static int parse_text(const struct field *field, const char *value, char *member
         return -EBADMSG;
     if (!member)
         return 0;
-    if (field->type == FIELD_TYPE_TEXT)
+    if (field->type == FIELD_TYPE_TEXT) {
+        memset(member, 0, field->size); /* Some callers compare their records bytewise. */
         memcpy(member, value, strlen(value) + 1);
-    else
+    } else {
         replace_string(member, value);
+    }
     if (!field->is_verbatim)
         str_one_line(field->type == FIELD_TYPE_TEXT ? member : load_string(member));
     return 0;
