@@ -331,7 +331,7 @@ def pytest_terminal_summary(terminalreporter, config):
         (oldest, test), (median, _) = ages[-1], ages[len(ages) // 2]
         figures.append(
             f"reads through HAProxy during {len(ages)} tests: at most {oldest:.1f} s stale, in {test};"
-            f" median of the maxima {median:.1f} s (documented: 6 s)"
+            f" median of the maxima {median:.1f} s (documented: 7 s)"
         )
     if figures:
         terminalreporter.section("figures")

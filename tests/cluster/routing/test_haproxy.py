@@ -74,7 +74,7 @@ def test_replica_without_a_link_gets_no_more_reads(cluster, report_figure):
         cluster.lab.clear()
         clients.wait_served()
         report = clients.finish()
-    report_figure(f"stalest read from a replica without a link: {report['oldest_read_s']:.1f} s (documented: 6 s)")
+    report_figure(f"stalest read from a replica without a link: {report['oldest_read_s']:.1f} s (documented: 7 s)")
     cluster.wait_healthy()
 
 
