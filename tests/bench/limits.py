@@ -31,7 +31,7 @@ def _verdict(results, fault, system):
     runs = runs_of(results, fault, CONDITION, system)
     if not runs or runs_of(results, fault, CONDITION, system, failed=True):
         return False, "a run has no result"
-    if not all(run["came_back"]["plain"] for run in runs):
+    if not all(all(run["came_back"].values()) for run in runs):
         return False, "writes did not resume"
     protected = "plain" if system.startswith("readme-synchronous") or fault == "switchover" else "confirmed"
     if any(run["lost"]["confirmed"] or run["lost"][protected] for run in runs):

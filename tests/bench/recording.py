@@ -101,7 +101,7 @@ class Recording:
         lost_plain = sum(name.startswith("plain ") for name in verdict.lost_acknowledged)
         lost = {"plain": lost_plain, "confirmed": len(verdict.lost_confirmed)}
         outage = {name: round(longest_gap(verdict.times[name], self.started, end), 3) for name in WRITERS}
-        back = {name: self.back and verdict.times[name][-1] > end - SILENT for name in WRITERS}
+        back = {name: has_recovered(verdict.times[name], self.started, end) for name in WRITERS}
         before_s, after_s = self.recorded_before_s, self.system.recorded_downtime_s()
         return {
             "outage_s": outage,
@@ -135,6 +135,11 @@ def longest_gap(times, started, end):
     before = [t for t in times if t <= started]
     moments = [*before[-1:], *(t for t in times if started < t <= end), end]
     return max(later - earlier for earlier, later in zip(moments, moments[1:]))
+
+
+def has_recovered(times, started, end):
+    """Returns true if a writer resumed in time and kept writing. Writes after `end` may be due to our repair."""
+    return longest_gap(times, started, end) < RESUME_TIMEOUT and any(end - SILENT < t <= end for t in times)
 
 
 def curve(times, started, end):

@@ -9,7 +9,7 @@ import pytest
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
-from bench import limits, table  # noqa: E402 - the path must be known first
+from bench import limits, recording, table  # noqa: E402 - the path must be known first
 from bench.conditions import PlainChecks, parse_condition  # noqa: E402
 from bench.with_pacemaker import Heartbeat, HeartbeatMoving, HeartbeatTuned, Suite, SystemdHaproxy  # noqa: E402
 from cluster.helpers.example import EXAMPLE_DIR, OWN_BACKENDS_CFG  # noqa: E402
@@ -69,6 +69,15 @@ def test_figures_have_two_digits():
     assert [table.rounded(value) for value in (0.0634, 1.04, 2014, 0)] == ["0.06", "1", "2,000", "0"]
 
 
+@pytest.mark.parametrize(
+    "times, expected",
+    [(range(13, 140), True), (range(125, 140), False), (range(136, 140), False), ([*range(1, 60), 136], False)],
+    ids=["in time", "too late", "after the repair", "stopped again"],
+)
+def test_recovery_depends_on_the_writes_before_the_end(times, expected):
+    assert recording.has_recovered([0, *times], started=0, end=135) == expected
+
+
 def results_with(fault, outages, system="readme", **last_run):
     runs = [
         {
@@ -95,7 +104,13 @@ def test_median_beyond_the_limit_fails(fault, limit):
 
 @pytest.mark.parametrize(
     "last_run",
-    [{"error": "timeout"}, {"came_back": {"plain": False}}, {"lost": {"confirmed": 1}}, {"outage_s": {"plain": 20}}],
+    [
+        {"error": "timeout"},
+        {"came_back": {"plain": False}},
+        {"came_back": {"plain": True, "confirmed": False}},
+        {"lost": {"confirmed": 1}},
+        {"outage_s": {"plain": 20}},
+    ],
 )
 def test_median_does_not_hide_a_failed_run(last_run):
     assert not limits.report(results_with("crash", [0.1] * 3, **last_run))
