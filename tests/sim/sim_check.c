@@ -717,6 +717,27 @@ static void check_no_wait_for_fencing(struct sim *sim, const struct sim_fault *f
     sim_violation(sim, "failover", "writes wait for the fencing of n%d", fault->node + 1);
 }
 
+/*
+ * Checks that no election waits for the only server that has failed, if another can replace it.
+ * Most faults end before writes are overdue, and the operator would write off a lost node.
+ */
+static void check_no_wait_for_failed_server(struct sim *sim, const struct sim_fault *fault)
+{
+    if (fault->phase == FAULT_ENDED && sim->node[fault->node].up)
+        return; /* It is back, and may be awaited while it loads. */
+    for (int i = 0; i < sim_servers(sim); i++) {
+        const struct sim_node *n = &sim->node[i];
+        const struct rank_result *rank = &n->watch.protocol.election.rank;
+        bool is_blocked = n->watch.protocol.election.in_progress && rank->verdict == RANK_BLOCKED;
+
+        if (i == fault->node || !n->server.priority || !protocol_quorate(&n->watch.protocol))
+            continue;
+        if (is_blocked && rank->reason == RANK_REASON_HOLDER_ABSENT &&
+            (int)rank->node == fault->node + 1)
+            sim_violation(sim, "failover", "n%d waits for n%d", i + 1, fault->node + 1);
+    }
+}
+
 /* Checks that writes resume soon after a single failure that a replica and a quorum survive. */
 void check_available(struct sim *sim)
 {
@@ -737,14 +758,17 @@ void check_available(struct sim *sim)
         return;
     fault = check_only_fault(sim);
     check_no_wait_for_fencing(sim, fault);
+    bool is_server_fault = fault->kind == FAULT_CRASH || fault->kind == FAULT_HANG;
+    bool loses_quorum = sim->quorum == sim_voting(sim) && !is_server_fault;
+    bool is_survivable = survivable[fault->kind] && !loses_quorum;
+    if (is_survivable)
+        check_no_wait_for_failed_server(sim, fault);
     if (sim->now < sim->last_fault_at + time_limit)
         return;
     check_clients_served(sim, fault);
     if (sim->now > fault->at + fault->length && sim->now < fault->at + fault->length + time_limit)
         return; /* The end of a partition is a disruption of its own. */
-    bool is_server_fault = fault->kind == FAULT_CRASH || fault->kind == FAULT_HANG;
-    bool loses_quorum = sim->quorum == sim_voting(sim) && !is_server_fault;
-    if (!survivable[fault->kind] || loses_quorum)
+    if (!is_survivable)
         return;
     int able = 0;
     for (int i = 0; i < sim_servers(sim); i++)

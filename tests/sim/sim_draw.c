@@ -4,6 +4,8 @@
  */
 #include "sim.h"
 
+#define LAG_MAX (1200 * MS) /* Replicas that lag no more than this must replace their primary. */
+
 const char *const fault_names[FAULT_KINDS] = {
     "crash",
     "hang",
@@ -287,6 +289,26 @@ static void draw_rare(struct sim *sim)
     sim->random = random;
 }
 
+static bool loses_server(enum sim_fault_kind kind)
+{
+    return kind == FAULT_CRASH || kind == FAULT_HANG ||
+           (kind >= FAULT_POWER && kind <= FAULT_PARTITION_NODE);
+}
+
+/*
+ * Lets the replicas lag when a server or its node fails, as they do under a heavy load. That is no
+ * second fault, so the cluster must recover as from any single one.
+ */
+static void draw_lag(struct sim *sim, struct sim_fault *fault)
+{
+    uint64_t random = sim->random;
+
+    sim->random = ~sim->seed * 7;
+    if (loses_server(fault->kind) && sim_chance(sim, 60))
+        fault->lag = sim_delay(sim, 50 * MS, LAG_MAX);
+    sim->random = random;
+}
+
 static bool belongs_to_mix(const struct sim *sim, const struct sim_fault *fault)
 {
     if (sim->options.mix == MIX_SINGLE)
@@ -356,4 +378,6 @@ void fault_generate(struct sim *sim)
     }
     if (sim->options.mix == MIX_USUAL || sim->options.mix == MIX_DENSE)
         draw_rare(sim);
+    if (sim->options.mix == MIX_SINGLE)
+        draw_lag(sim, sim->fault);
 }

@@ -26,6 +26,18 @@ static int resolve_target(const struct sim *sim, const struct sim_fault *fault)
     return (primary + 1 + fault->other % (servers - 1)) % servers;
 }
 
+/* Returns true if the `lag` of a fault holds back what `primary` sends to its replicas. */
+bool fault_stalls_stream(const struct sim *sim, int primary)
+{
+    for (const struct sim_fault *f = sim->fault; f < sim->fault + sim->fault_count; f++) {
+        bool is_due = f->lag && sim->now + f->lag >= f->at && sim->now < f->at + f->length;
+
+        if (is_due && !f->dropped && resolve_target(sim, f) == primary)
+            return true;
+    }
+    return false;
+}
+
 /* Drops the packets from `a` to `b`, and the reverse direction too if `both` is set. */
 static void drop_link(unsigned *matrix, int a, int b, bool both)
 {

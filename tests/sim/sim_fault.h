@@ -106,6 +106,7 @@ enum sim_outage_victim {
 struct sim_fault {
     enum sim_fault_kind kind;
     uint64_t at, length;
+    uint64_t lag; /* Its node's replication stream stalls this long before it begins. */
     int node, other;
     unsigned mask;
     uint64_t phase;
@@ -137,6 +138,7 @@ bool fault_only_delays(enum sim_fault_kind kind);
 void fault_generate(struct sim *sim);
 extern const char *const fault_names[FAULT_KINDS];
 bool fault_event(struct sim *sim, const struct sim_event *event);
+bool fault_stalls_stream(const struct sim *sim, int primary);
 void fault_on_promotion(struct sim *sim, int node);
 void fault_heal(struct sim *sim);
 

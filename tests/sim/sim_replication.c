@@ -152,7 +152,7 @@ static void send_ack(struct sim *sim, int node)
     ack->d = (uint64_t)replica->stream;
 }
 
-/* Delivers replicated data. A partition or a script delays it. */
+/* Delivers replicated data. A partition, a stall or a script delays it. */
 static void stream_arrives(struct sim *sim, const struct sim_event *event)
 {
     struct sim_server *replica = &sim->node[event->node].server;
@@ -160,6 +160,7 @@ static void stream_arrives(struct sim *sim, const struct sim_event *event)
     if (event->a != replica->link_generation || !replica->up || replica->link != MEMBER_LINK_UP)
         return;
     if (!server_runs(sim, event->node) || replica->script ||
+        fault_stalls_stream(sim, replica->upstream) ||
         !carries_data(sim, event->node, replica->upstream)) {
         if (!sim->node[replica->upstream].up)
             return; /* The data is lost with the node. */

@@ -150,6 +150,7 @@ static void read_fault(struct sim *sim, enum sim_fault_kind kind, struct fields 
     fault->stays_off = take_flag(fields, "stays_off");
     fault->bans = take_int(fields, "bans", 0, 1, sim_servers(sim));
     fault->length = take_time(fields, "for", 0);
+    fault->lag = take_time(fields, "lag", 0);
     fault->node = take_int(fields, "node", 1, 1, sim->nodes) - 1;
     fault->other = take_int(fields, "other", 1, 1, sim->nodes) - 1;
     if (fault->other > fault->node) /* Until the fault begins, it counts only the other nodes. */
@@ -272,9 +273,14 @@ void scenario_print(const struct sim *sim)
         print_field("external_replica", sim->external_replica && sim->external_replica_of == i, 0);
         putchar('\n');
     }
-    for (const struct sim_fault *f = sim->fault; f < sim->fault + sim->fault_count; f++)
-        if (!f->dropped)
-            printf("%s: node=%d at=%.3f for=%.3f other=%d mask=%#x%s%s%.0d\n", fault_names[f->kind],
-                   f->node + 1, (double)f->at / SECOND, (double)f->length / SECOND, f->other + 1,
-                   f->mask, f->stays_off ? " stays_off=1" : "", f->bans ? " bans=" : "", f->bans);
+    for (const struct sim_fault *f = sim->fault; f < sim->fault + sim->fault_count; f++) {
+        if (f->dropped)
+            continue;
+        printf("%s: node=%d at=%.3f for=%.3f other=%d mask=%#x", fault_names[f->kind], f->node + 1,
+               (double)f->at / SECOND, (double)f->length / SECOND, f->other + 1, f->mask);
+        print_field("lag", (double)f->lag / SECOND, 0);
+        print_field("stays_off", f->stays_off, 0);
+        print_field("bans", f->bans, 0);
+        putchar('\n');
+    }
 }
