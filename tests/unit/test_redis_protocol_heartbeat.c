@@ -163,6 +163,41 @@ static void replica_arms_only_after_its_grant_has_arrived(void **unused)
     assert_int_equal(machine.outgoing.heartbeat.armed_epoch, 2);
 }
 
+/* Lets the primary on node 2 report writes that the local server does not receive. */
+static void start_lagging(void)
+{
+    start_bound(2);
+    peer[2].current = true;
+    inject_state(machine.now_ms, 2, &peer[2]);
+    peer[2].offset += 500;
+    inject_state(machine.now_ms, 2, &peer[2]);
+    pass(1900, ALL);
+    assert_true(machine.ring.current);
+}
+
+static void lag_counts_while_the_primary_is_heard(void **unused)
+{
+    start_lagging();
+    pass(200, ALL);
+    assert_false(machine.ring.current);
+}
+
+static void lag_does_not_count_while_the_primary_is_silent(void **unused)
+{
+    start_lagging();
+    pass(25000, DISK);
+    assert_true(machine.ring.current);
+}
+
+static void lag_does_not_count_while_the_primary_is_busy(void **unused)
+{
+    start_lagging();
+    peer[2].is_busy = true;
+    inject_state(machine.now_ms, 2, &peer[2]);
+    pass(5000, ALL);
+    assert_true(machine.ring.current);
+}
+
 /* Node 2 learns of the new ring late, and grants the lease to node 3 until then. */
 static void successor_outwaits_the_last_grant(void **unused)
 {
@@ -481,6 +516,9 @@ int main(void)
         cmocka_unit_test(only_a_stalled_ring_makes_a_minority),
         cmocka_unit_test(silence_is_reported_once_it_has_ended),
         cmocka_unit_test(replica_arms_only_after_its_grant_has_arrived),
+        cmocka_unit_test(lag_counts_while_the_primary_is_heard),
+        cmocka_unit_test(lag_does_not_count_while_the_primary_is_silent),
+        cmocka_unit_test(lag_does_not_count_while_the_primary_is_busy),
         cmocka_unit_test(successor_outwaits_the_last_grant),
         cmocka_unit_test(replica_that_is_no_quorum_does_not_arm),
         cmocka_unit_test(replica_disarms_if_the_ring_turns),

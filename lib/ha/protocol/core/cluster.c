@@ -523,6 +523,18 @@ static bool is_replicating(const struct protocol *p, const struct protocol_membe
     return protocol_is_linked(p, primary);
 }
 
+/*
+ * Rule 3: returns true if the primary was seen to continue for CURRENT_MS without the local server.
+ * A primary that is silent or busy writes nothing that we know of, and Corosync needs much longer
+ * than CURRENT_MS to exclude a lost one.
+ */
+static bool has_continued_alone(const struct protocol *p, const struct protocol_member *primary)
+{
+    uint64_t seen_ms = MAX(primary->last_ms, primary->peer.heard_ms);
+
+    return !primary->last.is_busy && seen_ms >= p->ring.linked_ms + CURRENT_MS;
+}
+
 /* Rule 3: a replica becomes current when it catches up, and remains so while it replicates. */
 static void update_replica_current(struct protocol *p, const struct protocol_member *primary)
 {
@@ -533,7 +545,7 @@ static void update_replica_current(struct protocol *p, const struct protocol_mem
         p->ring.current = true;
         p->ring.linked_ms = p->now_ms;
         p->ring.linked_offset = p->own.offset;
-    } else if (behind && has_elapsed(p, p->ring.linked_ms, CURRENT_MS)) {
+    } else if (behind && has_continued_alone(p, primary)) {
         p->ring.current = false;
     }
 }
