@@ -52,7 +52,6 @@ lib_librha_a_SOURCES = \
 	lib/loop/reconnector.c \
 	lib/loop/worker.c \
 	lib/corosync/cpg_group.c lib/corosync/cpg_group.h \
-	lib/corosync/cpg_lookup.c lib/corosync/cpg_lookup.h \
 	lib/corosync/private.h \
 	lib/corosync/nodes.c lib/corosync/nodes.h \
 	lib/corosync/quorum.c lib/corosync/quorum.h \
@@ -205,7 +204,6 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/routing/haproxy_sections.c lib/ha/routing/haproxy_sections.h \
 	lib/ha/routing/proxy_watch.h \
 	lib/ha/routing/relay.c lib/ha/routing/relay.h \
-	lib/ha/resource/old_release.c lib/ha/resource/old_release.h \
 	lib/ha/resource/product.c lib/ha/resource/product.h \
 	lib/ha/resource/risk.c lib/ha/resource/risk.h \
 	lib/ha/resource/versions.c lib/ha/resource/versions.h \
@@ -271,7 +269,6 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/cluster/datagram.c agents/redis/watch/cluster/datagram.h \
 	agents/redis/watch/cluster/heartbeats.c agents/redis/watch/cluster/heartbeats.h \
 	agents/redis/watch/cluster/membership.c agents/redis/watch/cluster/membership.h \
-	agents/redis/watch/cluster/release_guard.c agents/redis/watch/cluster/release_guard.h \
 	agents/redis/watch/cluster/ring_probe.c agents/redis/watch/cluster/ring_probe.h \
 	agents/redis/watch/cluster/settings.c agents/redis/watch/cluster/settings.h \
 	agents/redis/watch/cluster/ticks.c agents/redis/watch/cluster/ticks.h \

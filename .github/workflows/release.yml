@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Attaches the Debian packages and the tarball to a draft release for a tag such as v2.0.0.
+# Attaches the Debian packages and the tarball to a draft release for a tag such as v3.1.0.
 # This workflow has only been linted. It has never run on a forge.
 name: release
 

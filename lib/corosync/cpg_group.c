@@ -73,13 +73,18 @@ static void on_ring_change(cpg_handle_t handle, struct cpg_ring_id ring, uint32_
 
 /* ---- Connection handling ---- */
 
+/*
+ * Initializes the CPG handle. Initialization is serialized, because libcpg can give the same handle
+ * to two concurrent callers.
+ */
 static cs_error_t begin_session(struct cpg_group *group, cpg_model_v1_data_t *model)
 {
+    static pthread_mutex_t lock = PTHREAD_MUTEX_INITIALIZER;
     cs_error_t error;
 
-    pthread_mutex_lock(&cpg_handle_lock);
+    pthread_mutex_lock(&lock);
     error = cpg_model_initialize(&group->handle, CPG_MODEL_V1, (cpg_model_data_t *)model, group);
-    pthread_mutex_unlock(&cpg_handle_lock);
+    pthread_mutex_unlock(&lock);
     return error;
 }
 

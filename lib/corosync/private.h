@@ -7,11 +7,7 @@
 
 #include <corosync/corotypes.h>
 #include <errno.h>
-#include <pthread.h>
 #include <stdint.h>
-
-/* libcpg can give the same handle to two concurrent callers, so this is held to create one. */
-extern pthread_mutex_t cpg_handle_lock;
 
 /*
  * Combines a ring ID into one number. A ring is the membership between two configuration changes.

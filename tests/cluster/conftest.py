@@ -39,7 +39,7 @@ from lab import Lab, LabError  # noqa: E402
 # The distribution upgrade test must start on Debian 12.
 collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() else ["deployment/test_upgrade.py"]
 
-RELEASE_2_0 = "cae8927a"  # The commit of release 2.0.0
+PREVIOUS_RELEASE = "c2d8915e"  # The commit of release 3.0.0
 
 FIGURES = pytest.StashKey()
 READ_AGES = pytest.StashKey()  # (age of the stalest read in seconds, name) of each observed test
@@ -53,7 +53,7 @@ def pytest_addoption(parser):
         help="DESTDIR of `make install` (default: $RHA_INSTALL_DIR, or build/root)",
     )
     parser.addoption("--package", type=Path, help="prebuilt package to test (default: build one in a fresh clone)")
-    parser.addoption("--package-2-0", type=Path, help="package of release 2.0.0 (default: build it)")
+    parser.addoption("--previous-package", type=Path, help="package of the previous release (default: build it)")
     parser.addoption("--next-package", type=Path, help="package of a simulated future release (default: build it)")
     parser.addoption("--events", type=int, default=3, help="number of events in tests with random faults (default: 3)")
     parser.addoption("--seed", type=int, default=1, help="seed of the power failures of the site (default: 1)")
@@ -148,13 +148,16 @@ def package(pytestconfig):
 
 
 @pytest.fixture(scope="session")
-def package_2_0(pytestconfig, tmp_path_factory):
-    """The package of release 2.0.0, which cannot run beside this one."""
-    if prebuilt := pytestconfig.getoption("--package-2-0"):
+def previous_package(pytestconfig, tmp_path_factory):
+    """The package of the previous release."""
+    if prebuilt := pytestconfig.getoption("--previous-package"):
         return prebuilt.resolve()
     directory = tmp_path_factory.mktemp("release")
     subprocess.run(
-        f"git archive {RELEASE_2_0} | tar --extract --directory {directory}", shell=True, cwd=TESTS.parent, check=True
+        f"git archive {PREVIOUS_RELEASE} | tar --extract --directory {directory}",
+        shell=True,
+        cwd=TESTS.parent,
+        check=True,
     )
     return build(directory)
 

@@ -1058,7 +1058,6 @@ static void report_reason(const char *name, char *reason)
       enable_heartbeats(1000); n1->redis.peer.longest_silence_ms = 150) \
     X(long_silence, OK, "longest-silence silence=850 safe=1150 is_too_short=yes", \
       enable_heartbeats(1000); n3->redis.peer.longest_silence_ms = 850) \
-    X(releases_mixed, DEGRADED, "releases-mixed", strcpy(facts.old_release_node, "n3")) \
     X(udp_port_closed, OK, "heartbeats-blocked port=6379 | node-down-after-ineffective | " \
       "lease-depends-on-corosync window=1.5 pause=", \
       enable_heartbeats(1000); strcpy(n1->redis.peer.unheard, "n3")) \

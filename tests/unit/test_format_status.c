@@ -73,7 +73,7 @@
     VALUE(" lag=" #n "010", status.lag_s, n##010)
 // clang-format on
 
-/* Release 2.0.0 writes the same text. */
+/* Release 3.0.0 writes the same text. */
 #define RECORD struct epoch_file
 static const struct piece epochs_sample[] = {
     FIXED("redis-ha-epochs 2"),

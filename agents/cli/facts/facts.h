@@ -165,7 +165,6 @@ struct facts {
     /* The local node. */
     char here[REPORT_NAME_SIZE];
     bool has_corosync_conf, corosync_runs;
-    char old_release_node[REPORT_NAME_SIZE]; /* One that Corosync shows to run 2.0.0, or empty. */
     enum facts_source watch, pacemaker;
     char tool_failure[FACTS_TEXT_SIZE];      /* Which of Pacemaker's tools has failed, and how. */
     bool lacks_persistence;                  /* The local redis.conf disables persistence. */

@@ -9,7 +9,6 @@
 #include "config.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/resource/helper.h"
-#include "lib/ha/resource/old_release.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/ha/routing/vrrp.h"
@@ -490,23 +489,6 @@ static void add_votes(struct facts *facts)
     facts->config.split_brain_setting = *setting ? text_format("%s", setting) : NULL;
 }
 
-/* Corosync is asked only if some node has no redis-watch of this release. */
-static void add_old_release(struct facts *facts)
-{
-    cleanup_free char *name = NULL;
-    bool lacks_watch = facts->watch != FACTS_RESPONDED;
-
-    for_each_node (node, facts) {
-        bool is_reported = node->in_report || node->is_proxy;
-
-        lacks_watch = lacks_watch || !is_reported || node->redis.presence == REPORT_SILENT;
-    }
-    if (lacks_watch)
-        name = old_release_find(deadline_in(GATHER_WATCH_MS));
-    if (name)
-        COPY_TEXT(facts->old_release_node, name);
-}
-
 void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathered *gathered)
 {
     run_query(&(struct query){resource, GATHER_WATCH_MS, pacemaker_ms, true}, gathered);
@@ -520,7 +502,6 @@ void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathere
         if (facts_ring_is_stalled(facts))
             continue;
         add_votes(facts);
-        add_old_release(facts);
         pacemaker_explain_placement(gathered->cluster, deadline_in(pacemaker_ms), facts);
         if (facts->has_promotion_bans && !facts->placement.is_known)
             pacemaker_simulate_failover(gathered->cluster, deadline_in(pacemaker_ms), facts);

@@ -115,8 +115,6 @@ void rule_local_view(const struct facts *facts, struct findings *findings)
     } else if (!has_pacemaker) {
         report_no_pacemaker(facts, findings);
     }
-    if (*facts->old_release_node)
-        findings_add(findings, FINDING_RELEASES_MIXED, facts->old_release_node);
     if (has_pacemaker && *facts->tool_failure)
         report_failed_tool(facts, findings);
 }

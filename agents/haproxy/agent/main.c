@@ -16,7 +16,6 @@
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/lost_monitor.h"
-#include "lib/ha/resource/old_release.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/ha/routing/relay.h"
 #include "lib/pacemaker/cib.h"
@@ -423,10 +422,8 @@ static void fetch_routes(const struct haproxy_server *server)
 static enum ocf_exit haproxy_start(const struct ocf_context *context, const void *params)
 {
     cleanup_haproxy_server struct haproxy_server server = {0};
-    enum ocf_exit outcome = old_release_check(context);
+    enum ocf_exit outcome;
 
-    if (outcome)
-        return outcome;
     haproxy_server_open(&server, context, params);
     announce_stop(context, 0);
     if (find_master(&server) != PROC_ALIVE) {

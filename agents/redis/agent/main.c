@@ -11,7 +11,6 @@
 #include "lib/ha/redis_resource/set_aside.h"
 #include "lib/ha/redis_resource/state_files.h"
 #include "lib/ha/resource/lost_monitor.h"
-#include "lib/ha/resource/old_release.h"
 #include "lib/ha/resource/process.h"
 #include <string.h>
 #include <time.h>
@@ -115,11 +114,9 @@ static enum ocf_exit redis_start(const struct ocf_context *context, const void *
     cleanup_redis_server struct redis_server server = {0};
     cleanup_redis_view struct redis_view view = {0};
     struct redis_watch_status watch = {.state = REDIS_WATCH_NONE};
-    enum ocf_exit rc = old_release_check(context);
+    enum ocf_exit rc;
     int error;
 
-    if (rc)
-        return rc;
     redis_server_open(&server, context, params);
     rc = check_server(&server);
     if (rc)

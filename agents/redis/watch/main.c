@@ -16,7 +16,6 @@
 #include "agents/redis/watch/cluster/config.h"
 #include "agents/redis/watch/cluster/heartbeats.h"
 #include "agents/redis/watch/cluster/membership.h"
-#include "agents/redis/watch/cluster/release_guard.h"
 #include "agents/redis/watch/cluster/ticks.h"
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/gate/mode.h"
@@ -202,7 +201,6 @@ static void open_server_modules(struct watch *watch)
     watch->certificate_monitor = certificate_monitor_open(watch);
     watch->early_promotion = early_promotion_open(watch);
     watch->fencing_monitor = fencing_monitor_open(watch);
-    watch->release_guard = release_guard_open(watch);
     watch->drain = drain_open(watch);
     watch->lost_nodes = lost_nodes_open(watch);
 }

@@ -12,7 +12,6 @@
 #include "lib/ha/redis_resource/server.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/lost_monitor.h"
-#include "lib/ha/resource/old_release.h"
 #include "lib/ha/resource/product.h"
 #include "lib/redis/tls_check.h"
 #include <errno.h>
@@ -138,10 +137,7 @@ static enum ocf_exit sentinel_start(const struct ocf_context *context, const voi
 {
     cleanup_sentinel_server struct sentinel_server server = {0};
     cleanup_sentinel_redis struct sentinel_redis redis = {0};
-    enum ocf_exit rc = old_release_check(context);
 
-    if (rc)
-        return rc;
     sentinel_server_open(&server, context, params);
     sentinel_redis_read(&server, &redis);
     if (server_recorded(context, &server.process) != PROC_ALIVE || !*server.self.id)

@@ -7,7 +7,6 @@
 #include "agents/vrrp/server/keepalived.h"
 #include "lib/corosync/nodes.h"
 #include "lib/ha/resource/helper.h"
-#include "lib/ha/resource/old_release.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/routing/vip_clients.h"
 #include "lib/pacemaker/cib.h"
@@ -150,11 +149,9 @@ static enum ocf_exit vrrp_start(const struct ocf_context *context, const void *p
     cleanup_free char *log = keepalived_path(context, "log");
     struct keepalived keepalived;
     struct proc_id process;
-    enum ocf_exit outcome = old_release_check(context);
+    enum ocf_exit outcome;
     int rc;
 
-    if (outcome)
-        return outcome;
     if (find_keepalived(context, &process) == PROC_ALIVE)
         return ensure_helper(context, params);
     outcome = resolve(context, params, &keepalived);

@@ -77,8 +77,7 @@ bool helper_init(int argc, char **argv, const char *agent, struct ocf_context *c
 /*
  * Creates the event loop, calls `open`, and runs the loop until SIGTERM, SIGINT or loop_stop(). No
  * thread may be started before this call. Resources that `open` acquires are released only by the
- * exit of the process. Returns 0, the -errno that `open` returned, or -EPROTONOSUPPORT without
- * calling it if release 2.0.0 runs in the cluster.
+ * exit of the process. Returns 0, or the -errno that `open` returned.
  */
 int helper_run(struct loop **loop, int (*open)(void *data), void *data);
 

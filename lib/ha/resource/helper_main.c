@@ -6,8 +6,6 @@
 #include "lib/ha/resource/helper.h"
 
 #include "lib/base/log.h"
-#include "lib/base/util.h"
-#include "lib/ha/resource/old_release.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
@@ -30,16 +28,10 @@ bool helper_init(int argc, char **argv, const char *agent, struct ocf_context *c
 
 int helper_run(struct loop **loop, int (*open)(void *data), void *data)
 {
-    cleanup_free char *conflict = NULL;
     int rc, signal_number;
 
     *loop = loop_new();
     loop_stop_on_signals();
-    conflict = old_release_conflict();
-    if (conflict) {
-        log_error("%s takes no part in the cluster: %s", program_invocation_short_name, conflict);
-        return -EPROTONOSUPPORT;
-    }
     rc = open(data);
     if (rc)
         return rc;

@@ -143,7 +143,7 @@ const char *format_downtime(const struct report_promotion *promotion)
 {
     if (!promotion->downtime_ms)
         return "-";
-    /* Release 2.0.0 has recorded only the cause. */
+    /* An old entry of the history may have this cause without the flag. */
     if (promotion->is_unobserved || promotion->cause == REDIS_CAUSE_STARTED)
         return text_format("up to %s", format_duration(promotion->downtime_ms));
     /* The server may have been unusable for some time before its failure could be dated. */

@@ -9,7 +9,6 @@ import pytest
 
 from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.playbook import RUN_TIMEOUT, SECRET, Playbook
-from cluster.helpers.upgrade_kit import REFUSAL, cluster_of_2_0
 
 
 class Machines:
@@ -54,16 +53,6 @@ def hosts(pytestconfig, package, tmp_path_factory):
 def playbook(hosts):
     """The playbook, after it has created the cluster of the example inventory."""
     return hosts.deployed()
-
-
-def test_a_running_cluster_of_2_0_is_not_upgraded(hosts, pytestconfig, package_2_0, package, tmp_path):
-    hosts.close()
-    with cluster_of_2_0(pytestconfig, package_2_0, "fast") as cluster:
-        playbook = Playbook(cluster.lab, tmp_path, package)
-        playbook.variables.update(redis_ha_password="")
-        before = playbook.snapshot(), cluster.server_processes()
-        assert playbook.run(failure=REFUSAL) == 0
-        assert (playbook.snapshot(), cluster.server_processes()) == before
 
 
 def test_a_stopped_cluster_is_left_alone(hosts):

@@ -18,9 +18,10 @@ import builds
 from cluster.helpers.example import EPOCHS
 from cluster.helpers.labs import new_lab, undeployed_cluster
 from cluster.helpers.package import install, with_higher_version
-from documents import commands
+from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
+from documents import TOP, commands
 
-HELPER_DAEMONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
+HELPER_DAEMONS = ("redis-watch", "redis-gate", "sentinel-feed", "haproxy-watch", "vrrp-watch")
 REMOVE, PURGE = "apt-get remove --yes redis-ha-agents", "apt-get purge --yes redis-ha-agents"
 # A purge keeps the operator's files, and the state that belongs to the dataset.
 KEPT = ("/etc/redis-ha", "/var/lib/redis-ha/redis")
@@ -42,9 +43,10 @@ def packaged(pytestconfig, package):
 def process_ids(cluster):
     """Returns the PIDs of all servers and helper daemons, by node and program."""
     return cluster.server_processes() | {
-        (node.name, program): cluster.processes(node.name, program)
+        (node.name, program): pids
         for node in cluster.lab.nodes
         for program in HELPER_DAEMONS
+        if (pids := cluster.processes(node.name, program))
     }
 
 
@@ -107,6 +109,7 @@ def test_upgrade_restarts_no_process(packaged, package, tmp_path):
     cluster.settle()
     before = process_ids(cluster)
     assert all(before.values())
+    assert {"redis-watch", "sentinel-feed", "haproxy-watch"} <= {program for _, program in before}
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
         for node in cluster.lab.nodes:
@@ -162,34 +165,82 @@ def replace_package(cluster, name, package, command=None):
     install(cluster.node(name), package, command)
     cluster.settle()
     assert process_ids(cluster) == before
-    assert all(path.endswith(" (deleted)") for path in helper_executables(cluster, name).values())
+    replaced = helper_executables(cluster, name)
+    assert all(path.endswith(" (deleted)") for path in replaced.values())
     verify_failover(cluster)
     for action in ("stop", "start"):
         cluster.node(name).run(["pcs", "cluster", action], timeout=240)
     cluster.lab.wait_online()
     verify_failover(cluster)
     paths = helper_executables(cluster, name)
-    assert set(paths) == set(HELPER_DAEMONS), paths
+    assert "redis-watch" in paths and set(paths) == set(replaced), paths
     assert not any(path.endswith(" (deleted)") for path in paths.values()), paths
 
 
-def test_rolling_upgrade_and_downgrade(pytestconfig, package, next_package):
-    """Goes from this build to one with additional message fields and back, while clients write."""
+def upgrade_and_downgrade(cluster, older, newer):
+    """Goes from one package to the other and back, node by node, while clients write. Returns their verdict."""
     [downgrade] = commands("docs/how-to/upgrade.md", "Upgrade or downgrade the agents")
+    cluster.wait_healthy()
+    cluster.via_vip_retrying("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
+    with cluster.observer() as observer:
+        observer.wait_writes_after(0, 30)
+        for package, command in ((newer, None), (older, downgrade)):
+            for node in cluster.lab.nodes:
+                replace_package(cluster, node.name, package, command)
+        verdict = observer.finish()
+    assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
+    assert int(cluster.via_vip_retrying("DBSIZE")) >= 2000
+    return verdict
+
+
+def test_rolling_upgrade_from_the_previous_release_and_back(pytestconfig, previous_package, package):
+    """The previous release generates the configuration. The profile is the one with the most persistent state."""
+    with new_lab(pytestconfig, "previous", token=TOKEN, install_dir=None) as lab:
+        for node in lab.nodes:
+            install(node, previous_package)
+        cluster = ProfileCluster(lab, "durable")
+        assert upgrade_and_downgrade(cluster, previous_package, package).lost_acknowledged == []
+
+
+def test_rolling_upgrade_to_a_future_release_and_back(pytestconfig, package, next_package):
+    """That release has additional fields in its messages and files."""
     with undeployed_cluster(pytestconfig, "rolling", install_dir=None) as cluster:
         for node in cluster.lab.nodes:
             install(node, package)
         cluster.example.deploy("pcs")
-        cluster.wait_healthy()
-        cluster.via_vip_retrying("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
-        with cluster.observer() as observer:
-            observer.wait_writes_after(0, 30)
-            for package, command in ((next_package, None), (package, downgrade)):
-                for node in cluster.lab.nodes:
-                    replace_package(cluster, node.name, package, command)
-            verdict = observer.finish()
-        assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
-        assert int(cluster.via_vip_retrying("DBSIZE")) >= 2000
+        upgrade_and_downgrade(cluster, package, next_package)
+
+
+def rpm_with_our_scripts(directory):
+    """Builds an RPM that has the scripts of ours, but no files."""
+    scripts = re.search(r"^%pre .*?(?=^%files)", (TOP / "rpm/redis-ha-agents.spec.in").read_text(), re.M | re.S)[0]
+    spec = directory / "scripts.spec"
+    spec.write_text(
+        "Name: redis-ha-agents\nVersion: 9\nRelease: 1\nSummary: Scripts\nLicense: GPL-2.0-or-later\n"
+        f"%description\n{scripts.replace('debian/', f'{TOP}/debian/')}%files\n"
+    )
+    subprocess.run(
+        ["rpmbuild", "-bb", "--define", f"_topdir {directory}", "--dbpath", directory / "db", spec], check=True
+    )
+    (result,) = directory.glob("RPMS/*/*.rpm")
+    return result
+
+
+def test_both_formats_refuse_to_replace_a_release_before_3_0(pytestconfig, package, tmp_path):
+    """A script that prints a version stands for the installed release."""
+    formats = {
+        rpm_with_our_scripts(tmp_path): "rpm --dbpath /var/lib/rpm --upgrade --nodeps",
+        package: "dpkg --install",
+    }
+    with new_lab(pytestconfig, "formats", nodes=1, bare=True, install_dir=None) as lab:
+        node = lab.node("n1")
+        for file, installer in formats.items():
+            shutil.copy(file, f"/proc/{node.pid}/root/tmp")
+            node.write("/usr/sbin/redis-ha", "#!/bin/sh\necho redis-ha-agents 2.0.0\n", 0o755)
+            refused = node.run(f"{installer} /tmp/{file.name}", check=False, timeout=120)
+            assert refused.returncode != 0 and "to release 3.0.0 first" in refused.stderr, refused
+            assert node.output("redis-ha --version") == "redis-ha-agents 2.0.0"
+            node.run(f"sed -i s/2.0.0/3.0.0/ /usr/sbin/redis-ha && {installer} /tmp/{file.name}", timeout=120)
 
 
 def test_sos_report_is_complete_and_has_no_password(packaged):

@@ -49,7 +49,7 @@ def test_existing_cluster_saves_and_fails_over(old):
 
 
 def test_remedy_for_persistence_survives_a_restart(old):
-    """The line is the one that release 2.0.0 generated."""
+    """Redis 6.2 never saves if the `save` line of its file has several pairs of numbers."""
 
     def restart():
         before = old.run_id(name)

@@ -84,7 +84,6 @@ struct watch {
     struct heartbeats *heartbeats;
     struct membership *membership;
     struct ticks *ticks;
-    struct release_guard *release_guard;
     struct address_monitor *address_monitor;
     struct endpoint_probes *endpoint_probes;
     struct path_prober *path_prober;

@@ -96,42 +96,6 @@
          | reject('search', '(?i) [^a-z0-9 ]?([#>]|(nopass|off)( |$))') | list }}
   when: cut != []
 
-# The package would refuse by itself, but only after the role has upgraded other nodes.
-- name: Ask the package whether this node is ready for an upgrade
-  when: redis_ha_resource != '' and redis_ha_package_file != ''
-  check_mode: false
-  block:
-    - name: Copy the package to a temporary file
-      ansible.builtin.copy:
-        src: "{{ redis_ha_package_file }}"
-        dest: "{{ redis_ha_package_probe }}"
-        mode: "0600"
-      changed_when: false
-
-    - name: Run its check, which changes nothing, and delete the file
-      ansible.builtin.shell: |
-        set -e
-        file={{ redis_ha_package_probe }}
-        trap 'rm "$file"' EXIT
-        {% if redis_ha_platform.format == 'deb' %}
-        installed=$(dpkg-query -W -f '${Version}' redis-ha-agents) || exit 0
-        [ "$(dpkg-deb --field "$file" Version)" != "$installed" ] || exit 0
-        check=$(dpkg-deb --info "$file" preinst) || exit 0
-        {% else %}
-        installed=$(rpm --query redis-ha-agents) || exit 0
-        [ "$(rpm --query --package "$file")" != "$installed" ] || exit 0
-        check=$(rpm --query --package --queryformat '%{PREIN}' "$file") || exit 0
-        {% endif %}
-        sh -c "$check" preinst upgrade
-      register: redis_ha_upgrade_check
-      changed_when: false
-      failed_when: false
-
-    - name: Refuse an upgrade for which the node is not ready
-      ansible.builtin.fail:
-        msg: "{{ redis_ha_upgrade_check.stderr }}"
-      when: redis_ha_upgrade_check.rc != 0
-
 - name: Require the description of an existing node
   ansible.builtin.fail:
     msg: "`redis-ha node-info` has failed: {{ redis_ha_survey.stderr }}"

@@ -2,7 +2,6 @@
 redis_ha_work_dir: /run/ansible-redis-ha
 redis_ha_settings_file: /etc/redis-ha/ansible.conf
 redis_ha_checksum_file: /var/lib/ansible-redis-ha.sha256
-redis_ha_package_probe: /run/ansible-redis-ha.{{ redis_ha_platform.format }}
 redis_ha_package_copy: /var/cache/redis-ha-agents.{{ redis_ha_platform.format }}
 redis_ha_backup_files:
   timer: /etc/systemd/system/redis-ha-backup.timer.d/ansible.conf
