@@ -73,7 +73,6 @@
     VALUE(" lag=" #n "010", status.lag_s, n##010)
 // clang-format on
 
-/* Release 3.0.0 writes the same text. */
 #define RECORD struct epoch_file
 static const struct piece epochs_sample[] = {
     FIXED("redis-ha-epochs 2"),
@@ -147,7 +146,6 @@ static const struct piece epochs_sample[] = {
     VALUE(" epoch=1029", protocol.vote.accepted.epoch, 1029),
     VALUE(" offset=1030", protocol.vote.accepted.offset, 1030),
     OR(" offset=18446744073709551615", protocol.vote.accepted.offset, QUORUM_ALL),
-    FIXED(" aof-lost=1029 primary-run=0"),
     VALUE(" unmarked=1031", protocol.vote.unmarked, 1031),
     FIXED("\nend"),
     IMPLIED(names.count, 1),

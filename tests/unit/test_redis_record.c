@@ -147,6 +147,26 @@ static void unknown_fields_are_skipped(void **state)
     assert_int_equal(record.holder_count, PROTOCOL_TIMELINES + 2);
 }
 
+/* Release 3.0.0 writes two more fields, and may have inherited a vote without the last one. */
+static void votes_of_the_previous_release_are_read(void **state)
+{
+#define START                                                                                      \
+    "redis-ha-epochs 2\ntimeline 7 1 60 2 first 1700000000 "                                       \
+    "0d2bd9302baa8cb78871e7f11b6e3b15a5df5e91 7 0 0 0 0 0 0\n"                                     \
+    "vote epoch=6 offset=90 aof-lost=6 primary-run=0"
+    struct protocol_record record;
+    cleanup_free char *text = NULL;
+
+    assert_int_equal(parse_record(START "\nend\n", &record), 0);
+    assert_int_equal(record.vote.unmarked, 7);
+
+    assert_int_equal(parse_record(START " unmarked=0\nend\n", &record), 0);
+    assert_int_equal(record.vote.unmarked, 0);
+    text = format_record(&record);
+    assert_non_null(strstr(text, "\nvote epoch=6 offset=90 unmarked=0\n"));
+#undef START
+}
+
 /* Over the years, nodes are added and removed, each with a new ID. */
 static void full_table_evicts_holder_of_oldest_epoch(void **unused)
 {
@@ -170,6 +190,7 @@ int main(void)
         cmocka_unit_test(malformed_line_is_rejected),
         cmocka_unit_test(newer_format_is_rejected),
         cmocka_unit_test(unknown_fields_are_skipped),
+        cmocka_unit_test(votes_of_the_previous_release_are_read),
         cmocka_unit_test(full_table_evicts_holder_of_oldest_epoch),
     };
 

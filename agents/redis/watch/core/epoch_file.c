@@ -10,7 +10,6 @@
 
 #include "lib/base/fields.h"
 #include <errno.h>
-#include <inttypes.h>
 #include <string.h>
 
 #define MAGIC          "redis-ha-epochs"
@@ -159,20 +158,6 @@ static void print_values(FILE *out, const char *keyword, const struct field *tab
     fputc('\n', out);
 }
 
-/*
- * Release 2.0.0 requires two more fields, as the third and the fourth. These make it trust no AOF
- * after a crash.
- */
-static void print_vote(FILE *out, const struct protocol_record *record)
-{
-    const struct quorum_position *accepted = &record->vote.accepted;
-
-    fprintf(out,
-            "vote epoch=%" PRIu64 " offset=%" PRIu64 " aof-lost=%" PRIu64
-            " primary-run=0 unmarked=%" PRIu64 "\n",
-            accepted->epoch, accepted->offset, accepted->epoch, record->vote.unmarked);
-}
-
 char *epoch_file_write(const struct epoch_file *file)
 {
     const struct protocol_record *record = &file->protocol;
@@ -206,7 +191,7 @@ char *epoch_file_write(const struct epoch_file *file)
         fields_print(out, "disconnected", disconnected_fields, record);
     print_values(out, "totals", totals_fields, &file->history.totals);
     if (record->vote.is_valid)
-        print_vote(out, record);
+        fields_print(out, "vote", vote_fields, record);
     fputs("end\n", out);
     for (size_t i = 0; i < file->names.count; i++) {
         struct promotion_names names = file->names.promotions[i];
