@@ -178,5 +178,5 @@ def deploy_backup_cluster(lab):
             f"mkdir -p {DATA}; mount -t tmpfs -o size=64m,mode=750,uid=$(id -u {SERVER}),"
             f"gid=$(id -g {SERVER}) tmpfs {DATA}"
         )
-    setup = run_setup(lab, command)
+    setup = run_setup(lab, command, reuses_result=True)
     return BackupCluster(lab, SimpleNamespace(vip=setup.address, password=setup.password))

@@ -29,7 +29,7 @@ class SetupCluster(Cluster):
         (command,) = commands(document, heading)
         for documented, actual in (replacements or {}).items():
             command = command.replace(documented, actual)
-        result = run_setup(lab, command)
+        result = run_setup(lab, command, reuses_result=True)
         directory = lab.state_dir.path / "files"
         directory.mkdir(mode=0o700)
         for name, text in result.files.items():

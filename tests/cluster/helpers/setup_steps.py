@@ -5,6 +5,7 @@ import re
 from dataclasses import dataclass
 
 from cluster.helpers.example import DEVICES, with_fencing
+from cluster.helpers.pcs_scripts import apply_script
 
 DOCUMENTED_VIP, DOCUMENTED_READ_ONLY_VIP = "192.0.2.10/24", "192.0.2.20/24"  # As in the documentation
 SETUP_DIR, SSH = "/tmp/setup", "/tmp/by-ssh"
@@ -22,8 +23,11 @@ class SetupResult:
     files: dict  # The text of each generated file, by name
 
 
-def run_setup(lab, command, has_fence_device=True):
-    """Runs a setup command on n1 with a free address of the lab, and carries out the printed steps."""
+def run_setup(lab, command, has_fence_device=True, reuses_result=False):
+    """Runs a setup command on n1 with a free address of the lab, and carries out the printed steps.
+
+    Tests that only need the cluster set `reuses_result`; see pcs_scripts.py.
+    """
     first = lab.node("n1")
     first.run(["mkdir", SETUP_DIR])
     address, output = _run_with_lab_addresses(first, command)
@@ -33,14 +37,17 @@ def run_setup(lab, command, has_fence_device=True):
     files = _install(lab, first, install)
     name = load.split()[-1]
     if "DEVICE" in output:
-        assert (
+        assert reuses_result or (
             first.run(f"cd {SETUP_DIR} && {load}", check=False, timeout=TIMEOUT).returncode != 0
         ), "loading must fail until a fence device is configured"
         text, example = first.read(f"{SETUP_DIR}/{name}"), "cluster.crm" if load.startswith("crm") else "cluster.pcs.sh"
         proxies = [node.name for node in lab.proxies]
         text = with_fencing(text, example, proxies) if has_fence_device else _without_fencing(first, text)
         first.write(f"{SETUP_DIR}/{name}", text)
-    first.run(f"cd {SETUP_DIR} && {load}", timeout=TIMEOUT)
+    if reuses_result and load == f"sh {name}":
+        apply_script(first, f"{SETUP_DIR}/{name}")
+    else:
+        first.run(f"cd {SETUP_DIR} && {load}", timeout=TIMEOUT)
     password = re.search(r"^password (.*)$", first.read("/etc/redis-ha/auth"), re.M)[1]
     for node in lab.nodes:
         node.run(f"cd {SETUP_DIR} && {remove} && ! grep -r {password} .")
