@@ -281,9 +281,9 @@ def observed(cluster, profile, pytestconfig, request):
 @pytest.fixture
 def unfenced(cluster):
     """Disables fencing, so that safety depends only on the ring, the lease and the promotion ranking."""
-    cluster.pcs("property", "set", "stonith-enabled=false")
+    cluster.set_property("stonith-enabled", "false")
     yield cluster
-    cluster.pcs("property", "set", "stonith-enabled=true")
+    cluster.set_property("stonith-enabled", "true")
 
 
 @pytest.fixture

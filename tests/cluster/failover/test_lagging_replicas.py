@@ -15,7 +15,7 @@ BRIEF_LAG_S = 1.2  # The primary reports its offset every second, so the replica
 def lose_primary_after_a_brief_lag(cluster, observer):
     """Fencing does not boot the node, because its return would end any wait for it."""
     old = cluster.wait_healthy()
-    cluster.pcs("property", "set", "stonith-action=off")
+    cluster.set_property("stonith-action", "off")
     cluster.settle()
     cluster.node(old).drop(cluster.redis_port)
     time.sleep(BRIEF_LAG_S)
@@ -28,7 +28,7 @@ def lose_primary_after_a_brief_lag(cluster, observer):
     cluster.lab.clear()
     cluster.node(old).power_on()
     cluster.lab.wait_online()
-    cluster.pcs("property", "set", "stonith-action=")
+    cluster.set_property("stonith-action", "reboot")
 
 
 @pytest.mark.release

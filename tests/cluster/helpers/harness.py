@@ -411,6 +411,10 @@ class Cluster:
         """Runs pcs on the first running node, and returns its output."""
         return self.lab.nodes_on()[0].output(["pcs", *args], timeout=timeout)
 
+    def set_property(self, name, value):
+        """Sets a cluster property without pcs, which needs a second to start."""
+        self.lab.nodes_on()[0].run(["crm_attribute", "--name", name, "--update", value])
+
     def cleanup(self, expected=None):
         """Clears the failure history. `expected` matches a failure that will recur, as in failures().
 
@@ -443,12 +447,12 @@ class Cluster:
         because it never becomes idle in maintenance mode while it lists a monitor result.
         """
         self.settle()
-        self.pcs("property", "set", "maintenance-mode=true")
+        self.set_property("maintenance-mode", "true")
         try:
             self.cleanup()
             yield
         finally:
-            self.pcs("property", "set", "maintenance-mode=false")
+            self.set_property("maintenance-mode", "false")
 
     def move_primary_to(self, name):
         """Moves the primary to a node with pcs, which removes its constraint afterwards. Returns the name."""
