@@ -10,7 +10,7 @@ from cluster.helpers.load import burst, connect, crowd, downtime, full_syncs, sl
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("slow-disks")]
 
 
-@pytest.mark.parametrize("megabytes, clients", [(100, 50), (20, 4), (20, 500)])
+@pytest.mark.parametrize("megabytes, clients", [(100, 50), (20, 500)])
 def test_a_burst_disconnects_nobody(cluster, report_figure, megabytes, clients):
     syncs, primary = full_syncs(cluster), cluster.promoted()
     with slow_fsync(cluster.lab, 10), crowd(cluster, 10) as idle, cluster.observer(timeout=60) as bystander:

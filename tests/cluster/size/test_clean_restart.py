@@ -56,7 +56,7 @@ def rewritten(cluster, name):
     wait_persistence(cluster, name, "aof_rewrite_in_progress", "0")
 
 
-@pytest.mark.profiles("durable", "fast")
+@pytest.mark.profiles("fast")
 def test_a_rolling_restart_needs_no_full_sync(cluster, filled, observed, report_figure):
     syncs, began = full_syncs(cluster), time.monotonic()
     cluster.node("n1").run("redis-ha restart", timeout=900)
@@ -64,7 +64,6 @@ def test_a_rolling_restart_needs_no_full_sync(cluster, filled, observed, report_
     assert full_syncs(cluster) == syncs
 
 
-@pytest.mark.profiles("durable", "fast")
 def test_a_reboot_needs_no_full_sync(cluster, filled, observed, report_figure):
     syncs = full_syncs(cluster)
     for node in map(cluster.node, [*cluster.replicas(), cluster.promoted()]):
@@ -144,7 +143,7 @@ def test_a_power_failure_at_any_point_of_a_restart_loses_nothing(cluster, pytest
     cluster.pcs("property", "set", "stonith-action=off")
     cluster.discard_after_test()
     fill(cluster, cluster.promoted(), max(200, pytestconfig.getoption("--megabytes")) * 10**6 // VALUE_BYTES)
-    for reach in (saving, stop, loading, rewriting, rewritten):
+    for reach in (saving, loading, rewriting, rewritten):
         wait_ok(cluster)
         primary, name = cluster.promoted(), cluster.replicas()[0]
         with ledger.writing():

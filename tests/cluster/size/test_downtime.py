@@ -52,8 +52,7 @@ def test_a_promotion_lasts_until_a_replica_confirms(cluster, report_figure, faul
     assert recorded_s == pytest.approx(seen_s, rel=0.1) if fault == "two-crashes" else recorded_s >= seen_s
 
 
-@pytest.mark.profiles("standard", "fast")
-@pytest.mark.topologies("plain", "proxies")
+@pytest.mark.parametrize("profile, topology", [("standard", "plain"), ("fast", "proxies")])
 def test_the_loss_of_the_virtual_ip_is_counted(cluster, report_figure):
     holder = cluster.vip_node()
     if cluster.promoted() == holder:

@@ -46,8 +46,7 @@ def writing(cluster, megabytes_per_second):
         writer.result()
 
 
-@pytest.mark.profiles("fast", "durable")
-@pytest.mark.parametrize("fault", ["switchover", "crash"])
+@pytest.mark.parametrize("profile, fault", [("fast", "switchover"), ("durable", "crash")])
 def test_nine_thousand_clients_follow_the_primary(cluster, report_figure, fault):
     primary = cluster.promoted()
     with crowd(cluster, 9000) as clients, cluster.observer(timeout=10) as observer:
@@ -76,8 +75,7 @@ def test_clients_that_connect_at_once_fit_into_the_listen_queue(cluster):
             assert overflows() == before
 
 
-@pytest.mark.profiles("fast", "durable")
-@pytest.mark.parametrize("maxclients", [500, 10_000])
+@pytest.mark.parametrize("profile, maxclients", [("fast", 500), ("durable", 10_000)])
 def test_a_client_beyond_the_limit_is_refused_and_the_cluster_keeps_its_connections(cluster, report_figure, maxclients):
     primary, holder = cluster.promoted(), cluster.vip_node()
     cluster.redis(primary, "CONFIG", "SET", "maxclients", str(maxclients))

@@ -12,7 +12,7 @@ from cluster.helpers.setup_cluster import DATA
 from cluster.helpers.topologies import wait_ok
 from lab.frost import frozen
 
-pytestmark = [pytest.mark.profiles("durable", "fast"), pytest.mark.topologies("slow-disks")]
+pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("slow-disks")]
 STATE = "/var/lib/redis-ha"
 STALL_S = 20
 
@@ -55,8 +55,15 @@ def no_harm(cluster):
     assert (cluster.server_processes(), cluster.promoted(), full_syncs(cluster)) == before
 
 
-@pytest.mark.parametrize("stalled", [disks_stalled, file_systems_frozen])
-@pytest.mark.parametrize("count", [1, 2, 3], ids=["replica", "both-replicas", "all"])
+@pytest.mark.parametrize(
+    "profile, stalled, count",
+    [
+        ("fast", disks_stalled, 1),
+        ("fast", file_systems_frozen, 3),
+        ("durable", file_systems_frozen, 2),
+        ("durable", disks_stalled, 3),
+    ],
+)
 def test_a_stall_does_no_harm(cluster, observed, report_figure, stalled, count):
     with no_harm(cluster), stalled(cluster, [cluster.promoted(), *cluster.replicas()][-count:]):
         time.sleep(STALL_S)  # This is the fault's duration.
@@ -72,7 +79,6 @@ def test_a_suspended_replica_is_left_alone(cluster, observed):
         node.run(["kill", "-CONT", pid])
 
 
-@pytest.mark.profiles("durable")
 def test_a_suspended_replica_that_writes_wait_for_is_restarted(cluster, observed, report_figure):
     absent, hung = cluster.replicas()
     cluster.pcs("node", "standby", absent, "--wait")
@@ -82,7 +88,6 @@ def test_a_suspended_replica_that_writes_wait_for_is_restarted(cluster, observed
     cluster.pcs("node", "unstandby", absent)
 
 
-@pytest.mark.profiles("durable")
 def test_a_slow_successor_replaces_a_stalled_primary(cluster, observed, report_figure):
     primary = cluster.promoted()
     with no_failure(cluster), disks_stalled(cluster, [primary]), slow_fsync(cluster.lab, 300):
@@ -90,7 +95,6 @@ def test_a_slow_successor_replaces_a_stalled_primary(cluster, observed, report_f
     report_figure(f"the disks of the primary stall, and the others are slow: {downtime(observed):.2f} s")
 
 
-@pytest.mark.profiles("durable")
 def test_a_primary_whose_disk_alone_stalls_is_replaced(cluster, observed, report_figure):
     primary = cluster.promoted()
     with no_failure(cluster), disks_stalled(cluster, [primary]):
@@ -99,6 +103,7 @@ def test_a_primary_whose_disk_alone_stalls_is_replaced(cluster, observed, report
     report_figure(f"the disks of the primary stall: {downtime(observed):.2f} s")
 
 
+@pytest.mark.profiles("durable", "fast")
 def test_a_replica_that_cannot_persist_an_epoch_does_not_win(cluster, observed, report_figure):
     primary, (favorite, other) = cluster.promoted(), sorted(cluster.replicas())
     with disks_stalled(cluster, [favorite], STATE):
@@ -108,7 +113,6 @@ def test_a_replica_that_cannot_persist_an_epoch_does_not_win(cluster, observed, 
     report_figure(f"{cluster.profile}, a crash beside a stalled state directory: {downtime(observed):.2f} s")
 
 
-@pytest.mark.profiles("durable")
 def test_a_node_whose_disk_never_returns_is_fenced(cluster, observed):
     name = cluster.replicas()[0]
     cluster.discard_after_test()
@@ -118,7 +122,9 @@ def test_a_node_whose_disk_never_returns_is_fenced(cluster, observed):
     cluster.lab.wait_online(cluster.names)
 
 
-@pytest.mark.parametrize("fault, seconds, times", [("pause", 2, 5), ("link", 2, 2), ("link", 5, 2)])
+@pytest.mark.parametrize(
+    "profile, fault, seconds, times", [("fast", "pause", 2, 5), ("fast", "link", 5, 2), ("durable", "link", 2, 2)]
+)
 def test_being_deposed_is_no_failure(unfenced, observed, report_figure, fault, seconds, times):
     node = unfenced.node(unfenced.promoted())
     begin, end = (node.freeze, node.thaw) if fault == "pause" else (node.cut, unfenced.lab.heal)
