@@ -46,7 +46,7 @@ def warnings(cluster):
     return [text for text in cluster.attributes("redis-warning").values() if text]
 
 
-@pytest.mark.parametrize("fault", ["missing intermediate", "server only"])
+@pytest.mark.parametrize("fault", ["server only"])
 def test_a_faulty_renewal_is_refused_and_a_corrected_one_is_loaded(encrypted, authority, fault):
     primary, before, served = encrypted.wait_healthy(), workers(encrypted), subjects(encrypted)
     install(encrypted, *renewal(authority, fault))

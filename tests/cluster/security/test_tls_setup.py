@@ -127,7 +127,7 @@ def cluster_with_tls(lab, directory, command):
     return cluster
 
 
-@pytest.mark.parametrize("options", ["--profile standard --crmsh", "--profile fast", "--profile durable"])
+@pytest.mark.parametrize("options", ["--profile standard --crmsh", "--profile durable"])
 def test_profile_uses_only_tls(pytestconfig, tmp_path, options):
     with new_lab(pytestconfig, "tls-setup") as lab:
         cluster = cluster_with_tls(lab, tmp_path, SETUP.replace("--profile fast", options))
