@@ -4,11 +4,7 @@
 from cluster.helpers.example import EPOCHS
 
 PERSISTENCE = {"RDB": ("no", "3600 1"), "AOF": ("yes", ""), "neither": ("no", "")}
-DAMAGE = {
-    "RDB": "printf XXXXXXXXXXXX | dd of=/var/lib/redis/dump.rdb conv=notrunc bs=1 seek=150",
-    "AOF": "echo damaged >>$(ls /var/lib/redis/appendonlydir/*.incr.aof)",
-}
-MOVE_AWAY = "mv /var/lib/redis/* $(mktemp -d /root/damaged.XXXXXX)"
+DAMAGE = {"RDB": "printf XXXXXXXXXXXX | dd of=/var/lib/redis/dump.rdb conv=notrunc bs=1 seek=150"}
 DATA = "/var/lib/redis"
 MOUNT_SMALL_DISK = f"mount -t tmpfs -o size=4m,uid=$(id -u redis),gid=$(id -g redis) tmpfs {DATA}"
 

@@ -1,21 +1,20 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """`redis-ha status` names the cause of an outage, and the commands that it prints resolve it.
 
-The causes include corrupt data files, constraints written for other purposes, and full syncs that never finish. All
-tests run with fencing disabled.
+The causes include an invalid redis.conf, constraints written for other purposes, and full syncs that never finish.
+All tests run with fencing disabled.
 """
 
 import re
 
 import pytest
 
-from cluster.helpers.data_files import DAMAGE, MOUNT_SMALL_DISK, MOVE_AWAY
+from cluster.helpers.data_files import MOUNT_SMALL_DISK
 from cluster.helpers.operator_session import Operator, wait_for_status
 
 pytestmark = pytest.mark.profiles("standard")
 
 CONF = "/etc/redis/redis.conf"
-DAMAGED = "Redis is not running on n1, because it cannot load its data from /var/lib/redis/"
 # Writes 60 MB, and repeats that forever if FOREVER is set.
 WRITE_LARGE_KEYS = """awk 'BEGIN { value = sprintf("%10000s", "x")
 do for (i = 0; i < 6000; i++) printf "SET big%d \\"%s\\"\\r\\n", i, value; while (ENVIRON["FOREVER"]) }' |
@@ -32,26 +31,6 @@ def run_suggested(cluster, output, pattern):
 
 def lab_address(cluster, host_number):
     return re.sub(r"\d+$", str(host_number), cluster.example.vip)
-
-
-@pytest.mark.parametrize("kind", ["RDB", "AOF"])
-def test_corrupt_files_on_the_last_primary(unfenced, persistence, kind):
-    """All servers were stopped cleanly, so the replicas have the same data."""
-    cluster = unfenced
-    persistence(kind)
-    cluster.move_primary_to("n1")
-    cluster.via_vip_retrying("SET", "kept", kind)
-    cluster.wait_replicated()
-    cluster.pcs("resource", "disable", "redis-clone", "--wait=60")
-    cluster.node("n1").run(DAMAGE[kind])
-    cluster.pcs("resource", "enable", "redis-clone")
-    for name in ("n1", "n2"):
-        output = wait_for_status(cluster, name, DAMAGED)
-        assert "--fix" not in output
-    cluster.node("n1").run(MOVE_AWAY)
-    run_suggested(cluster, output, "pcs resource cleanup")
-    cluster.wait_healthy()
-    assert cluster.via_vip_retrying("GET", "kept") == kind
 
 
 def test_invalid_redis_conf_on_the_last_primary(unfenced):

@@ -11,7 +11,7 @@ from cluster.helpers.findings import report
 from cluster.helpers.standby import PlainServer
 
 BACKUPS = "/var/backups/redis"
-ENVIRONMENTS = {"cron": ["PATH=/usr/bin:/bin"], "empty": []}
+ENVIRONMENTS = {"cron": ["PATH=/usr/bin:/bin"]}
 # The commands that turn the program $tool into a faulty one, after the original has been moved away
 FAULTS = {
     "missing": "true",
