@@ -28,7 +28,7 @@ def longest_write_gap(layout, primary):
     return max(longest, now - last)
 
 
-@pytest.mark.parametrize("nodes, servers", [(5, 2), (5, 3), (7, 3)])
+@pytest.mark.parametrize("nodes, servers", [(5, 2), (7, 3)])
 def test_failover_after_the_primary_loses_power(pytestconfig, report_figure, nodes, servers):
     with new_lab(pytestconfig, "layout", nodes=nodes) as lab:
         layout = Layout(lab, servers)

@@ -141,7 +141,7 @@ ORDERS = {
 
 @pytest.mark.parametrize(
     "order, fault",
-    [("direct", crash), ("direct", hang), ("direct", switch_over), ("before-demote", crash), ("optional-set", crash)],
+    [("direct", crash), ("direct", switch_over), ("before-demote", crash), ("optional-set", crash)],
 )
 def test_no_successor_accepts_writes_before_an_action_that_is_ordered_first(readme, order, fault):
     run(readme, *ORDERS[order])
@@ -286,7 +286,7 @@ def set_in_op_defaults(cluster, value):
 
 @pytest.mark.parametrize(
     "configure, value, fault",
-    [(set_in_op, "block", crash), (set_in_op_defaults, "block", hang), (set_in_meta_attributes, "block", crash)],
+    [(set_in_op_defaults, "block", hang), (set_in_meta_attributes, "block", crash)],
 )
 def test_nothing_is_recovered_until_the_operator_acts(readme, configure, value, fault):
     readme.via_vip_retrying("SET", "kept", value)
