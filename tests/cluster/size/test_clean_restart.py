@@ -15,11 +15,12 @@ from cluster.helpers.topologies import wait_ok
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("slow-disks")]
 WRITES = 40
+KEYS = 20_000
 
 
 @pytest.fixture
-def filled(cluster, pytestconfig):
-    fill(cluster, cluster.promoted(), pytestconfig.getoption("--megabytes") * 10**6 // VALUE_BYTES)
+def filled(cluster):
+    fill(cluster, cluster.promoted(), KEYS)
     if cluster.profile != "durable":  # `redis-ha restart` refuses a large dataset whose save has never been timed.
         for name in cluster.names:
             save_in_background(cluster, name)
