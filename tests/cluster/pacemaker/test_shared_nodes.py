@@ -10,39 +10,46 @@ from collections import Counter
 
 import pytest
 
-from cluster.helpers.setup_steps import SETUP_DIR, extend_setup
+from cluster.helpers.labs import new_lab
+from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
+from cluster.helpers.setup_steps import extend_setup
 from documents import commands
-
-pytestmark = pytest.mark.profiles("standard")
 
 PORT = 6390
 CONFIG = "/etc/redis/sentinel.conf"
 WATCH_LOG = "/run/redis-ha/redis/{}/watch.log"
 
 
+@pytest.fixture(scope="module")
+def cluster(pytestconfig):
+    """The nodes never forget the second resource, so these tests have their own lab."""
+    with new_lab(pytestconfig, "shared-nodes", token=TOKEN) as lab:
+        cluster = ProfileCluster(lab, "standard")
+        cluster.wait_healthy()
+        cluster.settle()
+        extend_setup(lab, *commands("docs/how-to/setup.md", "Add a second Redis instance"))
+        yield cluster
+        cluster.pcs("resource", "delete", "second-clone")
+        cluster.wait(lambda: len(cluster.processes("n1", "redis-watch")) == 1, 60, "the second resource has stopped")
+
+
 @pytest.fixture
 def primary_node(cluster):
-    """Adds a second resource as docs/how-to/setup.md describes. Yields the node that has both primaries."""
-    (command,) = commands("docs/how-to/setup.md", "Add a second Redis instance")
-    cluster.discard_after_test()  # The instance's data and epochs remain, so its name cannot be used again.
+    """Yields the node that has both primaries."""
     primary = cluster.wait_healthy()
-    cluster.node("n1").run(["mkdir", "-p", SETUP_DIR])
-    extend_setup(cluster.lab, command)
-    try:
-        cluster.wait(
-            lambda: sorted(cluster.attributes("second-status").values()) == ["primary", "replica", "replica"],
-            60,
-            "the second resource has a primary and two replicas",
-        )
-        if cluster.roles("second-clone")[primary] != "Promoted":
-            cluster.pcs("resource", "move", "second-clone", primary, "--promoted")
-        cluster.wait(
-            lambda: cluster.roles("second-clone").get(primary) == "Promoted", 60, f"both primaries are on {primary}"
-        )
-        yield primary
-    finally:
-        cluster.pcs("resource", "delete", "second-clone")
-        cluster.wait(lambda: len(cluster.processes(primary, "redis-watch")) == 1, 60, "the second resource has stopped")
+    cluster.wait(
+        lambda: sorted(cluster.attributes("second-status").values()) == ["primary", "replica", "replica"],
+        60,
+        "the second resource has a primary and two replicas",
+    )
+    if cluster.roles("second-clone")[primary] != "Promoted":
+        cluster.pcs("resource", "move", "second-clone", primary, "--promoted")
+    cluster.wait(
+        lambda: cluster.roles("second-clone").get(primary) == "Promoted", 60, f"both primaries are on {primary}"
+    )
+    cluster.wait(lambda: cluster.node("n1").run("redis-ha"), 60, "both resources are OK")
+    yield primary
+    cluster.wait_healthy()
 
 
 def cpg_requests(cluster, node):
