@@ -224,20 +224,3 @@ def test_backup_is_restored_into_another_cluster(cluster, make_backup, pytestcon
         assert other.wait_healthy() == "n1"
         assert state_values(other) == ["good"] * 3
         assert int(other.via_vip_retrying("DBSIZE")) >= keys - 1  # The health check writes one key.
-
-
-def test_killed_restore_leaves_either_the_old_or_the_new_dataset(cluster, make_backup, random_delay, pytestconfig):
-    path, began = make_backup("n1"), time.monotonic()
-    assert restore(cluster, "n1", path).returncode == 0
-    duration = time.monotonic() - began
-    for _ in range(pytestconfig.getoption("--events")):
-        path = make_backup("n1")
-        delay = f"{random_delay(0, duration):.3f}"
-        cluster.node("n1").run(
-            ["timeout", "-s", "KILL", delay, "redis-ha", "restore", path], input="restore\n", check=False, timeout=60
-        )
-        cluster.wait_healthy(240)
-        cluster.wait_replicated()
-        remaining = state_values(cluster)
-        print(remaining)
-        assert remaining in (["good"] * 3, ["modified"] * 3)

@@ -46,10 +46,20 @@ def inject(backup_cluster, fault, step, pid):
         crash(backup_cluster, "n3")
 
 
-CASES = [(fault, step) for fault in ("KILL", "TERM", "disk", "crash", "link") for step in RESTORE_STEPS]
+# The steps at which each fault has different consequences. From "stop" on, a lost link always ends in the same
+# timeout of the replicas.
+FAULT_STEPS = {
+    "KILL": ("scratch", "backup", "stop", "start", "promoted"),
+    "TERM": ("copy", "scratch", "backup", "start", "sync"),
+    "disk": ("copy", "scratch", "backup", "stop", "start", "sync"),
+    "crash": ("copy", "scratch", "backup", "stop", "start", "sync"),
+    "link": ("scratch", "backup", "stop"),
+    "replica-disk": ("sync",),
+    "replica-crash": ("sync",),
+}
 
 
-@pytest.mark.parametrize("fault, step", [*CASES, ("replica-disk", "sync"), ("replica-crash", "sync")])
+@pytest.mark.parametrize("fault, step", [(fault, step) for fault, steps in FAULT_STEPS.items() for step in steps])
 def test_a_fault_during_a_restore(backup_cluster, fault, step):
     backup_cluster.fill(3000)
     path, settings = backup_cluster.make_backup("n2"), backup_cluster.settings()
@@ -82,8 +92,13 @@ def test_a_fault_during_a_restore(backup_cluster, fault, step):
     assert len(backup_cluster.processes("n2", "redis-server")) == 1, "no scratch server is left"
 
 
-@pytest.mark.parametrize("fault", ["KILL", "TERM", "disk", "crash", "link"])
-@pytest.mark.parametrize("step", ["Copying the dataset", "Verifying"])
+@pytest.mark.parametrize(
+    "step, fault",
+    [
+        *(("Copying the dataset", fault) for fault in ("KILL", "TERM", "disk", "crash", "link")),
+        *(("Verifying", fault) for fault in ("KILL", "TERM", "disk")),  # The source is no longer needed.
+    ],
+)
 def test_a_fault_during_a_backup(backup_cluster, fault, step):
     """The command runs on n1, and its source is n2."""
     node = backup_cluster.node("n1")
