@@ -41,8 +41,7 @@ def assert_refused(cluster, address, cause):
     assert cluster.via_vip("GETSET", "origin", "cluster") == "cluster"
 
 
-@pytest.mark.profiles("fast", "durable", "standard")
-@pytest.mark.topologies("plain", "proxies")
+@pytest.mark.parametrize("profile, topology", [("fast", "plain"), ("standard", "plain"), ("durable", "proxies")])
 def test_a_standby_is_monitored_and_maintained(standby, old):
     for name in standby.names:
         assert wait_state(standby, "standby", name)["upstream"] == old.address

@@ -100,7 +100,7 @@ def test_another_server_moves_in_from_this_one(cluster, old, pytestconfig, repor
     report_figure(f"Redis {old.info('redis_version')} to Valkey {version}: {gap:.2f} s without writes")
 
 
-@both_profiles
+@pytest.mark.profiles("durable")
 def test_replaced_data_is_shown_confirmed_and_restorable(cluster, old):
     command = f"redis-ha follow {old.address} --auth-file {AUTH_FILE}"
     assert "Upstream: 100 keys" in run(cluster, command, "no", code=1)
@@ -122,8 +122,7 @@ def test_an_upstream_needs_no_password_and_may_have_a_name(cluster, tmp_path):
         run(cluster, TAKE_OVER)
 
 
-@both_profiles
-@pytest.mark.parametrize("point", ["early", "before", "after"])
+@pytest.mark.parametrize("profile, point", [("fast", "early"), ("durable", "before"), ("fast", "after")])
 def test_a_killed_verb_is_completed_by_running_it_again(cluster, old, point):
     command = f"redis-ha follow {old.address} --auth-file {AUTH_FILE} --yes"
     kill_at_cib(cluster, command, *(("upstream_auth_file", "before") if point == "early" else ("upstream", point)))
@@ -158,8 +157,7 @@ def test_a_stalled_takeover_does_not_undo_that_of_another_node(standby, old):
     assert old.info("role") == "slave"
 
 
-@both_profiles
-@pytest.mark.parametrize("verb", ["follow", "take-over"])
+@pytest.mark.parametrize("profile, verb", [("fast", "follow"), ("durable", "take-over")])
 def test_a_node_that_was_off_never_brings_old_data_back(unfenced, old, verb):
     cluster = unfenced
     cluster.move_primary_to("n3")

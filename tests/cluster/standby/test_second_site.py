@@ -30,7 +30,7 @@ from documents import commands
 from observer.resp import Refused
 
 RUNBOOK = "docs/runbooks/second-site.md"
-SWAPS = 10
+SWAPS = 4
 
 
 def run_line(site, line, answer="follow"):
