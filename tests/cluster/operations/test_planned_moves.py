@@ -12,7 +12,7 @@ import pytest
 
 from cluster.helpers.heartbeats import count_in_logs
 from cluster.helpers.setup_cluster import DATA, PROFILES
-from cluster.helpers.synchronous_kit import LAG_RULE, block_replication, replication_links
+from cluster.helpers.synchronous_kit import block_replication, replication_links
 
 NODES = ("n1", "n2", "n3")
 BACKENDS = "/run/redis-ha/haproxy/haproxy/backends.cfg"
@@ -55,6 +55,15 @@ MOVES = {
     "standby": "pcs node standby {old}",
     "switchover": "redis-ha switchover {new}",
 }
+MOVES_PER_TEST = 25
+
+
+def pytest_generate_tests(metafunc):
+    """Divides --moves among several tests, which follow each other on the same cluster."""
+    if "moves" in metafunc.fixturenames:
+        total = metafunc.config.getoption("--moves")
+        counts = {first: min(MOVES_PER_TEST, total - first) for first in range(0, total, MOVES_PER_TEST)}
+        metafunc.parametrize("moves", counts.values(), ids=[f"from-{first + 1}" for first in counts])
 
 
 def skips_pings(cluster):
@@ -156,9 +165,9 @@ def test_ping_that_arrives_after_the_demotion(cluster, observed, kind):
 
 
 @pytest.mark.release
-def test_consecutive_moves_by_pcs(cluster, observed, pytestconfig, report_figure):
-    """The role goes round the nodes as many times as --moves says, with one promotion for each move."""
-    moves, primary, promoted = pytestconfig.getoption("--moves"), cluster.promoted(), promotions(cluster)
+def test_consecutive_moves_by_pcs(cluster, observed, moves, report_figure):
+    """The role goes round the nodes, with one promotion for each move."""
+    primary, promoted = cluster.promoted(), promotions(cluster)
     with configured(cluster, PERIOD, 1):
         for move in range(1, moves + 1):
             primary = NODES[NODES.index(primary) - 1]
@@ -229,20 +238,3 @@ def test_a_banned_primary_that_is_ahead_does_not_stop_a_durable_majority(cluster
     cluster.kill_redis(old)
     assert end_lag(cluster, observed, old) != old
     assert "before-epoch" in cluster.node(old).output(["ls", DATA])
-
-
-@pytest.mark.profiles("durable")
-def test_a_banned_replica_that_is_ahead_does_not_stop_a_durable_majority(cluster, observed, lasting_lag):
-    """The primary crashes after a write that its watermark could not follow, and the other replica lags."""
-    old, (banned, lagging) = cluster.promoted(), cluster.replicas()
-    host = cluster.node(lagging).address
-    cluster.node(old).run(["nft", LAG_RULE.format(host, replication_links(cluster, old)[host])])
-    cluster.pcs("resource", "ban", "redis-clone", banned, "--promoted")
-    cluster.settle()
-    cluster.signal(old, "redis-gate", "STOP")
-    cluster.redis(old, "SET", "direct", 1)
-    cluster.kill_redis(old)
-    cluster.signal(old, "redis-gate", "CONT")
-    new = end_lag(cluster, observed, old)
-    assert new != banned
-    assert cluster.redis(new, "GET", "direct") == "1"

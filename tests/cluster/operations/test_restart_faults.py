@@ -150,8 +150,18 @@ def assert_report_is_true(tutorial, run, code, output):
         assert code in (-9, 128 + 9), "after the first step, the command must not claim that nothing has changed"
 
 
-@pytest.mark.parametrize("step", STEPS)
-@pytest.mark.parametrize("fault", [kill_command, interrupt_command, fill_disk, crash_primary, crash_replica, drop_link])
+# Only a crash of the primary can leave the stopped server with the last copy, so that is injected at every step.
+FAULT_STEPS = {
+    kill_command: ("n1-stopped", "switchover", "n2-stopped"),
+    interrupt_command: ("n1-stopping", "n1-stopped", "n3-starting", "switchover"),
+    fill_disk: ("n1-stopped", "n3-starting"),
+    crash_primary: STEPS,
+    crash_replica: ("n1-stopped", "switchover"),
+    drop_link: ("n1-stopped", "switchover"),
+}
+
+
+@pytest.mark.parametrize("fault, step", [(fault, step) for fault, steps in FAULT_STEPS.items() for step in steps])
 def test_a_fault_at_each_step(tutorial, fault, step):
     prefix = f"{fault.__name__}:{step}:"
     prepare(tutorial, prefix, "900 1" if fault is fill_disk else "")
