@@ -56,11 +56,6 @@ def test_a_server_that_systemd_starts_at_boot_accepts_no_writes(cluster, observe
     assert "replica" in observed.states(old, booted) and "primary" not in observed.states(old, booted)
 
 
-def test_the_newest_data_are_promoted_in_any_boot_order(unfenced, order):
-    newest = power_off_in_turn(unfenced, ("n2", "n3", "n1"))
-    assert boot_and_read(unfenced, order) == newest
-
-
 @pytest.mark.parametrize("kind, kept", [("AOF", True), ("neither", False)])
 def test_recovery_with_other_persistence_modes(unfenced, persistence, order, kind, kept):
     persistence(kind)

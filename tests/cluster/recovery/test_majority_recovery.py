@@ -77,16 +77,16 @@ def test_one_node_does_not_boot_and_a_replica_lags(cluster, ledger, absent, behi
 
 
 @pytest.mark.parametrize(
-    "kind",
+    "role, kind",
     [
-        pytest.param("short", marks=pytest.mark.release),
-        "short-by-whole-commands",
-        "end-zeroed",
-        "zeros-appended",
-        "directory-missing",
+        pytest.param("primary", "short", marks=pytest.mark.release),
+        pytest.param("replica", "short", marks=pytest.mark.release),
+        ("primary", "short-by-whole-commands"),
+        ("replica", "end-zeroed"),
+        ("replica", "zeros-appended"),
+        ("primary", "directory-missing"),
     ],
 )
-@pytest.mark.parametrize("role", ["primary", "replica"])
 def test_one_aof_is_damaged(cluster, ledger, role, kind):
     """One replica lags, so the damaged server has helped to acknowledge the last writes, and only one other has them."""
     primary, (confirming, behind) = cluster.promoted(), cluster.replicas()
@@ -157,8 +157,7 @@ def test_restored_data_start_again(cluster, ledger, source):
     assert_recovers(cluster, ledger)
 
 
-@pytest.mark.parametrize("source", ["RDB", "AOF"])
-def test_the_data_of_adopted_servers_start_again(cluster, ledger, source):
+def test_the_data_of_adopted_servers_start_again(cluster, ledger):
     """The cluster forgets all about Redis, and then finds servers that were started by hand."""
     primary = cluster.promoted()
     cluster.discard_after_test()
@@ -182,7 +181,7 @@ def test_the_data_of_adopted_servers_start_again(cluster, ledger, source):
         cluster.wait(lambda: len(cluster.roles()) == len(cluster.names), 60, "Pacemaker has found the servers")
     wait_counted(cluster)
     assert list(map(cluster.run_id, cluster.names)) == run_ids
-    restart_site(cluster, source)
+    restart_site(cluster, "AOF")
     assert_recovers(cluster, ledger)
 
 

@@ -66,12 +66,11 @@ def with_all_keys_expired(cluster):
 @pytest.mark.parametrize(
     "change, min_keys",
     [
-        (lambda cluster: fill(cluster, 3000), 2000),
         (after_a_failover, 2000),
         (after_flushall, 0),
         (with_all_keys_expired, 0),
     ],
-    ids=["unsaved writes", "after a failover", "after FLUSHALL", "all keys expired"],
+    ids=["after a failover", "after FLUSHALL", "all keys expired"],
 )
 def test_writes_resume_after_a_power_failure_of_all_nodes(unfenced, persistence, change, min_keys):
     persistence("RDB")

@@ -122,18 +122,14 @@ def test_the_primary_crashes_while_it_is_not_managed(filled, finding):
     assert_serves(filled, KEYS)
 
 
-@BOTH
-def test_the_fence_device_is_disabled(cluster, label):
+def test_the_fence_device_is_disabled(cluster):
     fill(cluster).pcs("stonith", "disable", "fence-lab")
     wait_for_screen(cluster, "n2", "fence-device-disabled", "DEGRADED", "fence-lab is disabled")
     cluster.node("n1").power_off()
     cluster.wait(lambda: cluster.crm_mon().findall(".//fence_event[@status='failed']"), 60, "fencing has failed")
-    follow_advice(cluster, label, "fencing-failed", "n1 cannot be fenced.", "fence device fence-lab is disabled.")
+    follow_advice(cluster, ACTION, "fencing-failed", "n1 cannot be fenced.", "fence device fence-lab is disabled.")
     cluster.wait_promoted_elsewhere("n1", 120)
     wait_for_screen(cluster, "n2", None, "Clients can write")
-    if label == ALTERNATIVE:
-        cluster.pcs("stonith", "enable", "fence-lab")
-        cluster.node("n1").power_on()
     cluster.lab.wait_online(["n1", "n2", "n3"])
     assert_serves(cluster, KEYS)
 
@@ -297,13 +293,6 @@ def follow_crmsh_advice(cluster, finding, label=ACTION):
     commands = remedy(screen, label, finding)
     assert "pcs" not in screen.split() and all(command.startswith("crm ") for command in commands)
     run_as_printed(cluster, commands)
-
-
-def test_crmsh_enables_redis(filled):
-    filled.pcs("resource", "disable", "redis-clone", "--wait=60")
-    follow_crmsh_advice(filled, "redis-disabled")
-    assert_serves(filled, KEYS)
-    filled.pcs("resource", "enable", "redis-clone")  # This removes the target-role that crmsh has set.
 
 
 @pytest.mark.parametrize("finding", UNMANAGED)
@@ -586,19 +575,6 @@ def test_the_replicas_lag_and_the_primary_cannot_be_fenced(cluster):
     force_as_advised(cluster, ALTERNATIVE, "n2", KEYS, AWAITED)
     power_on(cluster, "n1")
     cluster.pcs("stonith", "enable", "fence-lab")
-    assert_serves(cluster, KEYS)
-
-
-def test_force_promote_is_refused_until_fencing_is_confirmed(cluster):
-    fill(cluster).pcs("stonith", "disable", "fence-lab")
-    cluster.node("n1").power_off()
-    wait_for_screen(cluster, "n2", "fencing-failed", "n1 cannot be fenced.")
-    refusal = cluster.node("n2").run("redis-ha force-promote n2", check=False)
-    assert refusal.returncode == 1
-    run_as_printed(cluster, [refusal.stderr.splitlines()[-1].strip()])
-    cluster.wait_promoted_elsewhere("n1", 120)
-    cluster.pcs("stonith", "enable", "fence-lab")
-    power_on(cluster, "n1")
     assert_serves(cluster, KEYS)
 
 

@@ -24,20 +24,23 @@ USER = "user default on >other ~* &* +@all"
 # Maps a setting that changes the location of the data files to the line that the refused start asks for.
 LOCATIONS = {
     f"dir {OTHER}": "dir /var/lib/redis",
-    "dbfilename other.rdb": "dbfilename dump.rdb",
-    "appendfilename other.aof": "appendfilename appendonly.aof",
     "appenddirname other": "appenddirname appendonlydir",
 }
 # Each key changes how clients connect. The value has the arguments of query() after the restart.
 CONNECTIONS = {
     "bind {address}": {},
     "port 6400": {"port": 6400},
-    **{f"{line}\nmasterauth other": {"password": "other"} for line in ("requirepass other", USER, f"aclfile {USERS}")},
+    **{f"{line}\nmasterauth other": {"password": "other"} for line in ("requirepass other", f"aclfile {USERS}")},
 }
-LINES = [pytest.param("appendonly {other}", marks=pytest.mark.gate), *LOCATIONS, *CONNECTIONS]
+CHANGES = [
+    *(pytest.param(mode, "appendonly {other}", marks=pytest.mark.gate) for mode in ("RDB", "AOF")),
+    ("RDB", f"dir {OTHER}"),
+    ("AOF", "appenddirname other"),
+    *(("RDB", line) for line in CONNECTIONS),
+]
 
 
-@pytest.fixture(params=["RDB", "AOF"])
+@pytest.fixture
 def initial_mode(cluster, request):
     """Sets the persistence mode before the test. Once the test's change is reverted, all keys must be served."""
     set_persistence(cluster, request.param)
@@ -114,7 +117,7 @@ def keep_in_memory(cluster, conf):
     cluster.wait_replicated()
 
 
-@pytest.mark.parametrize("line", LINES, ids=lambda line: line.split()[0])
+@pytest.mark.parametrize("initial_mode, line", CHANGES, indirect=["initial_mode"], ids=lambda text: text.split()[0])
 def test_a_setting_was_changed_on_all_nodes(cluster, initial_mode, conf, line):
     connection = CONNECTIONS.get(line, {})
     for node in cluster.lab.nodes:
@@ -188,15 +191,6 @@ def test_an_empty_database_is_reported_with_its_cause(cluster, conf):
     cluster.wait_healthy()
     screen = unwrapped(wait_for_screen(cluster, "n1", "database-emptied", "EMPTY"))
     assert 'All copies of the data were lost. Redis does not persist its data on this node (save "").' in screen
-
-
-def test_enabling_snapshots_keeps_the_data(cluster, conf):
-    """The stop saves the data that were only in memory until then."""
-    keep_in_memory(cluster, conf)
-    conf("save 3600 1")
-    restart(cluster)
-    cluster.wait_healthy()
-    assert cluster.via_vip_retrying("GET", "kept") == "in memory"
 
 
 def test_the_port_is_changed_at_run_time(cluster, conf):

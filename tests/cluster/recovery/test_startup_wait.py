@@ -210,7 +210,6 @@ def test_a_loading_server_is_awaited(unfenced, primary):
     unfenced.discard_after_test()
 
 
-@pytest.mark.profiles("fast", "standard")
 def test_required_fencing_is_awaited(cluster, primary):
     """Even with requires=quorum, Pacemaker starts nothing until it has fenced a node that it has never seen."""
     set_wait(cluster, 1)
@@ -274,6 +273,11 @@ def restart_with_slow_load(cluster, name):
     cluster.pcs("resource", "meta", "redis-clone", "is-managed=", "target-role=")
 
 
+def end_slow_load(cluster, name):
+    """The cluster would otherwise need minutes to become healthy."""
+    cluster.redis(name, "CONFIG", "SET", "key-load-delay", "0")
+
+
 def kill_daemon(cluster, name):
     cluster.signal(name, "redis-watch")
 
@@ -299,6 +303,7 @@ def test_a_loading_server_is_awaited_despite(unfenced, primary, fault):
     fault(unfenced, loading)
     time.sleep(RESTART_S)
     assert unfenced.promoted() is None
+    end_slow_load(unfenced, loading)
 
 
 def test_the_loading_last_primary_is_awaited_without_its_daemon(unfenced, primary):
@@ -323,6 +328,7 @@ def test_the_loading_last_primary_is_awaited_without_its_daemon(unfenced, primar
     unfenced.signal(primary, "pacemaker-execd", "CONT")
     time.sleep(10)
     assert unfenced.promoted() is None
+    end_slow_load(unfenced, primary)
 
 
 def test_a_late_node_that_starts_no_server_is_not_awaited_by_its_host_name(cluster, primary):
