@@ -58,6 +58,17 @@ def is_controller_idle(node):
     return "S_IDLE" in node.run(query, check=False).stdout
 
 
+def _effective_elements(configuration):
+    """Ignores the traces of a change that pcs has undone: another order of the elements, and empty sets."""
+    return {
+        (parent.get("id"), element.tag, frozenset(element.attrib.items()))
+        for section in configuration.values()
+        for parent in ElementTree.fromstring(section).iter()
+        for element in parent
+        if element.tag != "meta_attributes" or len(element)
+    }
+
+
 class Cluster:
     """A lab on which a profile, the three-node example or a similar cluster, is deployed."""
 
@@ -607,7 +618,8 @@ class Cluster:
             self.lab.nodes_on() == self.lab.nodes
             and not self.lab.faults()
             and not suspended
-            and self.configuration() == self.baseline
+            and self.baseline is not None
+            and _effective_elements(self.configuration()) == _effective_elements(self.baseline)
             and (options.get("stonith-enabled"), options.get("maintenance-mode")) == ("true", "false")
         )
 
