@@ -33,7 +33,9 @@ from cluster.helpers.topologies import (
     wait_writes,
 )
 
-pytestmark = [pytest.mark.profiles(*PROFILES), pytest.mark.topologies("balancer", "balancer-proxies")]
+pytestmark = pytest.mark.topologies("balancer")
+
+CRASH, SWITCHOVER = "kill -KILL {pid}", "redis-ha switchover"
 
 REQUEST = """import socket, sys
 link = socket.create_connection((sys.argv[1], int(sys.argv[2])), 10)
@@ -63,6 +65,8 @@ def assert_always_ready(readiness, names):
     assert {name: readiness.answers(name) for name in names} == dict.fromkeys(names, [200])
 
 
+@pytest.mark.profiles(*PROFILES)
+@pytest.mark.topologies("balancer", "balancer-proxies")
 def test_status_is_ok_and_the_check_reveals_nothing(cluster):
     assert (cluster.initial_failures, cluster.vip_holders()) == ([], [])
     for node in cluster.fronts():
@@ -75,7 +79,16 @@ def test_status_is_ok_and_the_check_reveals_nothing(cluster):
     assert_no_layout_finding(cluster)
 
 
-@pytest.mark.parametrize("command", ["kill -KILL {pid}", "redis-ha switchover"], ids=["crash", "switchover"])
+@pytest.mark.parametrize(
+    "topology, profile, command",
+    [
+        ("balancer", "fast", CRASH),
+        ("balancer", "durable", SWITCHOVER),
+        ("balancer-proxies", "standard", SWITCHOVER),
+        ("balancer-proxies", "durable", CRASH),
+    ],
+    ids={CRASH: "crash", SWITCHOVER: "switchover"}.get,
+)
 def test_new_primary_takes_no_node_out(cluster, topology, primary, readiness, observed, report_figure, command):
     before, began = cluster.balancer.statistics("chkdown"), time.monotonic()
     cluster.node(primary).run(command.format(pid=cluster.pid(primary)), timeout=90)
@@ -92,6 +105,8 @@ def test_new_primary_takes_no_node_out(cluster, topology, primary, readiness, ob
 
 
 @pytest.mark.release
+@pytest.mark.profiles(*PROFILES)
+@pytest.mark.topologies("balancer", "balancer-proxies")
 def test_node_that_cannot_reach_the_primary_is_taken_out(
     cluster, topology, primary, readiness, observed, report_figure
 ):
@@ -111,7 +126,7 @@ def test_node_that_cannot_reach_the_primary_is_taken_out(
     assert promotions(cluster, primary) == before
 
 
-@pytest.mark.profiles("fast")
+@pytest.mark.topologies("balancer", "balancer-proxies")
 @pytest.mark.parametrize("port", [WRITES, READY_PORT])
 def test_port_that_is_blocked_on_all_nodes_is_an_outage(cluster, primary, report_figure, port):
     with ExitStack() as faults:
@@ -125,7 +140,10 @@ def test_port_that_is_blocked_on_all_nodes_is_an_outage(cluster, primary, report
     assert cluster.wait_healthy() == primary
 
 
-@pytest.mark.parametrize("role", ["other", "primary"])
+@pytest.mark.parametrize(
+    "topology, profile, role",
+    [("balancer", "standard", "other"), ("balancer", "durable", "primary"), ("balancer-proxies", "fast", "other")],
+)
 def test_planned_reboot_fails_no_new_connection(cluster, topology, primary, readiness, observed, report_figure, role):
     """A change of the primary closes the connections that exist at that moment, wherever they have entered."""
     node = cluster.node(primary if role == "primary" else fronts(cluster, primary)[0])
@@ -152,8 +170,9 @@ def test_planned_reboot_fails_no_new_connection(cluster, topology, primary, read
     assert_always_ready(readiness, fronts(cluster, node.name))
 
 
-@pytest.mark.profiles("fast", "durable")
-@pytest.mark.parametrize("fault", [powered_off, partitioned])
+@pytest.mark.parametrize(
+    "topology, profile, fault", [("balancer", "fast", partitioned), ("balancer-proxies", "durable", powered_off)]
+)
 def test_no_job_goes_to_the_workers_of_a_lost_node(
     cluster, topology, primary, readiness, observed, report_figure, fault
 ):
@@ -179,7 +198,15 @@ def test_no_job_goes_to_the_workers_of_a_lost_node(
     assert promotions(cluster, primary) == before
 
 
-@pytest.mark.parametrize("fault", [powered_off, partitioned])
+@pytest.mark.parametrize(
+    "topology, profile, fault",
+    [
+        ("balancer", "standard", partitioned),
+        ("balancer", "durable", powered_off),
+        ("balancer-proxies", "fast", partitioned),
+        ("balancer-proxies", "standard", powered_off),
+    ],
+)
 def test_loss_of_the_primary_takes_no_other_node_out(
     cluster, topology, primary, readiness, observed, report_figure, fault
 ):

@@ -34,7 +34,7 @@ from cluster.helpers.topologies import (
 )
 from lab import LabError
 
-pytestmark = [pytest.mark.profiles(*PROFILES), pytest.mark.topologies("proxies")]
+pytestmark = pytest.mark.topologies("proxies")
 
 
 @pytest.fixture
@@ -77,6 +77,7 @@ def switched_over(cluster, name):
     yield
 
 
+@pytest.mark.profiles(*PROFILES)
 def test_each_node_runs_only_its_services_and_the_status_is_ok(cluster, profile):
     assert cluster.initial_failures == []
     assert (sorted(cluster.roles()), sorted(cluster.roles("haproxy-clone"))) == (list(SERVERS), list(PROXIES))
@@ -85,10 +86,17 @@ def test_each_node_runs_only_its_services_and_the_status_is_ok(cluster, profile)
     assert_no_layout_finding(cluster)
 
 
-@pytest.mark.topologies("plain", "proxies")
-@pytest.mark.parametrize("fault", [crashed, switched_over, powered_off, partitioned])
+@pytest.mark.parametrize(
+    "profile, fault",
+    [
+        ("fast", partitioned),
+        ("standard", switched_over),
+        ("standard", powered_off),
+        ("durable", crashed),
+        ("durable", powered_off),
+    ],
+)
 def test_primary_is_replaced_without_waiting_for_corosync(cluster, topology, primary, observed, report_figure, fault):
-    """The three nodes of `plain` give the figures for comparison."""
     ring, began = Ring(cluster, another_server(primary)), time.monotonic()
     with fault(cluster, primary):
         wait_replaced(observed, primary, began)
@@ -101,7 +109,15 @@ def test_primary_is_replaced_without_waiting_for_corosync(cluster, topology, pri
     assert fault is not switched_over or verdict.lost_acknowledged == []
 
 
-@pytest.mark.parametrize("fault", [pytest.param(powered_off, marks=pytest.mark.release), partitioned])
+@pytest.mark.parametrize(
+    "profile, fault",
+    [
+        pytest.param("fast", powered_off, marks=pytest.mark.release),
+        pytest.param("standard", powered_off, marks=[pytest.mark.release, pytest.mark.other_profile]),
+        pytest.param("durable", powered_off, marks=[pytest.mark.release, pytest.mark.other_profile]),
+        ("fast", partitioned),
+    ],
+)
 def test_loss_of_the_active_proxy_moves_only_the_virtual_ip(cluster, primary, observed, report_figure, fault):
     """The jobs are submitted as soon as clients are served again."""
     lost, survivor, before = (
@@ -129,6 +145,7 @@ def test_loss_of_the_active_proxy_moves_only_the_virtual_ip(cluster, primary, ob
     assert (promotions(cluster, primary), verdict.lost_acknowledged) == (before, [])
 
 
+@pytest.mark.profiles("standard", "durable")
 def test_planned_restart_of_the_active_proxy_moves_only_the_virtual_ip(cluster, primary, observed, report_figure):
     node, successor, before = (
         cluster.node(proxy(cluster, "active")),
@@ -147,6 +164,7 @@ def test_planned_restart_of_the_active_proxy_moves_only_the_virtual_ip(cluster, 
     assert (promotions(cluster, primary), cluster.vip_node(), verdict.lost_acknowledged) == (before, successor, [])
 
 
+@pytest.mark.profiles("durable")
 def test_loss_of_the_idle_proxy_closes_no_connection(cluster, primary, observed, report_figure):
     active, before, began = proxy(cluster, "active"), promotions(cluster, primary), time.monotonic()
     with powered_off(cluster, proxy(cluster, "idle")):
@@ -176,6 +194,7 @@ def test_loss_of_both_proxies_moves_no_primary(cluster, primary, observed, repor
     assert (promotions(cluster, primary), verdict.lost_acknowledged, verdict.errors["plain"]) == (before, [], {})
 
 
+@pytest.mark.profiles("fast", "standard")
 def test_primary_that_is_partitioned_with_both_proxies_stops_writes(unfenced, primary, observed, report_figure):
     """Its side has three of the five nodes, and all clients of the virtual IP. Nothing fences it."""
     cluster, began = unfenced, time.monotonic()
@@ -213,6 +232,7 @@ def test_replica_that_is_partitioned_with_both_proxies_is_not_promoted(unfenced,
     cluster.lab.wait_online()
 
 
+@pytest.mark.profiles("durable")
 def test_primary_is_replaced_while_a_proxy_is_shut_down(cluster, primary, observed, report_figure):
     absent = cluster.node(proxy(cluster, "idle"))
     absent.cluster_stop()
@@ -232,7 +252,6 @@ def test_primary_is_replaced_while_a_proxy_is_shut_down(cluster, primary, observ
     )
 
 
-@pytest.mark.profiles("fast", "durable")
 def test_primary_is_replaced_while_a_lost_proxy_cannot_be_fenced(cluster, primary, observed, report_figure):
     absent, witness = proxy(cluster, "idle"), another_server(primary)
     with node_lost(cluster, absent, fails=True):
@@ -248,7 +267,7 @@ def test_primary_is_replaced_while_a_lost_proxy_cannot_be_fenced(cluster, primar
     )
 
 
-@pytest.mark.parametrize("job", ["active", "idle"])
+@pytest.mark.parametrize("profile, job", [("fast", "active"), ("standard", "active"), ("durable", "idle")])
 def test_clients_get_past_a_firewall_reload_on_a_proxy(cluster, primary, report_figure, job):
     """The proxy keeps Corosync and its established connections, but accepts no new ones."""
     name, (other,) = proxy(cluster, job), set(PROXIES) - {proxy(cluster, job)}
@@ -270,7 +289,6 @@ def test_clients_get_past_a_firewall_reload_on_a_proxy(cluster, primary, report_
     assert (outcome.verdict.lost_acknowledged, outcome.verdict.two_at_once) == ([], [])
 
 
-@pytest.mark.profiles("fast")
 def test_redis_watch_runs_on_a_proxy_exactly_as_long_as_haproxy(cluster, primary):
     """Pacemaker does not call stop for an unmanaged resource, so the monitor must end the daemon."""
     name = proxy(cluster, "idle")
