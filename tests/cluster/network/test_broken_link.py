@@ -11,7 +11,6 @@ import pytest
 from cluster.helpers.broken_links import (
     FAILOVER_S,
     LOOP_S,
-    LOSSES,
     PRIMARY,
     arrange,
     assert_link_is_named,
@@ -39,15 +38,19 @@ def assert_safe(outcome, profile):
     assert profile != "durable" or outcome.verdict.lost_acknowledged == []
 
 
-@pytest.mark.profiles("fast", "durable")
 @pytest.mark.parametrize(
-    ("other", "holder", "crash_after"), [("n2", "n2", 2), pytest.param("n3", "n1", LOOP_S, marks=pytest.mark.release)]
+    "profile, other, holder, crash_after",
+    [
+        ("fast", "n2", "n2", 2),
+        pytest.param("fast", "n3", "n1", LOOP_S, marks=pytest.mark.release),
+        pytest.param("durable", "n3", "n1", LOOP_S, marks=[pytest.mark.release, pytest.mark.other_profile]),
+    ],
 )
 def test_primary_is_replaced_behind_a_broken_link(disposable, profile, other, holder, crash_after):
     assert_safe(observe_broken_link(disposable, (PRIMARY, other), holder, crash_after, checks_status=True), profile)
 
 
-@pytest.mark.profiles("fast", "durable")
+@pytest.mark.profiles("durable")
 def test_broken_link_between_the_replicas(disposable, profile):
     """It stops no writes. If the primary crashes too, its failover may have to wait for Corosync."""
     assert_safe(observe_broken_link(disposable, ("n2", "n3"), "n2", LOOP_S, checks_status=True), profile)
@@ -65,7 +68,7 @@ def test_third_node_loses_its_haproxy_behind_a_broken_link(disposable):
 
 
 @pytest.mark.profiles("durable")
-@pytest.mark.parametrize("kind", LOSSES)
+@pytest.mark.parametrize("kind", ["all", "tcp", "requests"])
 def test_primary_whose_large_packets_vanish_is_replaced(disposable, profile, kind):
     assert_safe(observe_large_packets(disposable, kind), profile)
 

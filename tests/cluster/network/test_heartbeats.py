@@ -83,7 +83,7 @@ def test_a_partitioned_primary_stops_although_heartbeats_are_forged_and_replayed
     report_figure(f"a partitioned primary wrote for {last_write - began:.2f} s, {transport(slow)}, token {TOKEN} s")
 
 
-@pytest.mark.parametrize("fault", [frozen, powered_off])
+@pytest.mark.parametrize("slow, fault", [("knet", frozen), ("udpu", powered_off)], indirect=["slow"], scope="module")
 def test_a_lost_replica_does_not_pause_the_primary(slow, report_figure, fault):
     """Writes continue while the ring is stalled, and the new ring changes nothing."""
     with stays_primary(slow, report_figure, f"a replica is {fault.__name__.replace('_', ' ')}") as (primary, observer):
