@@ -9,10 +9,12 @@ import time
 import pytest
 
 from cluster.helpers.data_files import DATA, MOUNT_SMALL_DISK
+from cluster.helpers.setup_cluster import STOP_TIMEOUT
 from lab.frost import frozen
 
 pytestmark = pytest.mark.profiles("standard")
 
+STOP_S = 10
 MOUNT_LOOP_DEVICE = f"""set -e
 for number in 0 1 2 3 4 5 6 7; do mknod /dev/loop$number b 7 $number; done
 mknod /dev/loop-control c 10 237
@@ -135,6 +137,7 @@ def test_full_disk_causes_a_switchover_to_a_replica_that_can_save(cluster, prima
 
 
 def test_node_with_a_hung_disk_is_fenced_without_blocking_the_failover(cluster, primary_on, observed):
+    cluster.node("n1").run(STOP_TIMEOUT.format(f"{STOP_S}s"))
     old = primary_on(MOUNT_LOOP_DEVICE)
     cluster.redis(old, "CONFIG", "SET", "appendonly", "yes")
     cluster.wait(
@@ -150,11 +153,15 @@ def test_node_with_a_hung_disk_is_fenced_without_blocking_the_failover(cluster, 
     with frozen(f"/proc/{cluster.node(old).pid}/root{DATA}"):
         observed.wait_writes_after(time.monotonic(), 30)
         cluster.wait(
-            lambda: fencing_requests() > before, 60 + 120 + 30, f"{old} has had a minute and its stop timeout", every=2
+            lambda: fencing_requests() > before,
+            60 + STOP_S + 30,
+            f"{old} has had a minute and its stop timeout",
+            every=2,
         )
         assert "hangs in the kernel" in cluster.exit_reason(old, "stop")
     cluster.lab.wait_online()
     cluster.wait(lambda: cluster.was_fenced(old), 60, f"{old} was fenced")
+    cluster.node(cluster.wait_healthy()).run(STOP_TIMEOUT.format("120s"))
 
 
 def test_maxmemory_causes_a_switchover_only_to_a_replica_with_a_higher_limit(cluster, observed):

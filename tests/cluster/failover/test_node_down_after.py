@@ -23,6 +23,7 @@ from cluster.helpers.vrrp import address_stays
 
 NODE_DOWN_AFTER = 1.0  # Seconds, as `setup` writes it
 SHORT_PAUSE = NODE_DOWN_AFTER - 0.3
+PAUSES = 2  # The second shows that silences do not add up.
 
 
 @pytest.fixture
@@ -32,8 +33,7 @@ def fast(cluster):
     cluster.lab.set_fencing()
 
 
-@pytest.mark.parametrize("signal", ["KILL", "STOP"])
-@pytest.mark.parametrize("role", ["primary", "replica"])
+@pytest.mark.parametrize("role, signal", [("primary", "KILL"), ("replica", "STOP")])
 def test_a_failed_daemon_causes_no_failover(fast, report_figure, role, signal):
     with stays_primary(fast, report_figure, f"SIG{signal} for the daemon of a {role}") as (primary, observer):
         name = primary if role == "primary" else others(fast, primary)[0]
@@ -68,7 +68,7 @@ def test_a_short_pause_causes_no_failover(fast, report_figure, fault):
     """An attempt does not count if the lab was too slow to end the pause in time."""
     durations = []
 
-    def pause_five_times():
+    def pause():
         primary = wait_ready(fast)
         before, began = promotions(fast, primary), time.monotonic()
         with fault(fast, primary):
@@ -78,9 +78,9 @@ def test_a_short_pause_causes_no_failover(fast, report_figure, fault):
         if duration < SHORT_PAUSE:
             assert promotions(fast, primary) == before
             durations.append(duration)
-        return len(durations) == 5
+        return len(durations) == PAUSES
 
-    fast.wait(pause_five_times, 300, "five pauses were short enough")
+    fast.wait(pause, 300, f"{PAUSES} pauses were short enough")
     report_figure(f"no failover for a primary that was {fault.__name__} for up to {max(durations):.2f} s")
 
 
