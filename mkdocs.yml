@@ -103,6 +103,7 @@ nav:
       - frameworks/php-sessions.md
       - frameworks/redlock.md
       - frameworks/ioredis.md
+      - frameworks/node-redis.md
       - frameworks/redis-py.md
   - Reference:
       - reference/commands.md

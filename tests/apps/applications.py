@@ -30,6 +30,7 @@ class Application:
     commands: dict  # {role: argv}
     is_pubsub: bool = False  # Delivery is at most once, so a message is missed rather than lost.
     redelivery_s: float = 5.0  # How long an accepted job may take to be done
+    heading: str = None  # VIRTUAL_IP or SENTINEL, if it does not use that of the endpoint
 
 
 def _both_roles(interpreter, program):
@@ -103,6 +104,7 @@ class Supervised:
         self.application, self.host = application, host
         self.directory = directory / application.name.lower().replace(" ", "-")
         self.directory.mkdir(parents=True)
+        endpoint = replace(endpoint, heading=application.heading or endpoint.heading)
         endpoint.write_settings(application.page, self.directory)
         self._path = self.directory / "records"
         self._path.touch()
