@@ -185,7 +185,7 @@ def test_adopted_replica_gets_the_replication_password(node, directory, spawn, u
 
 def test_address_of_an_adopted_server_is_saved_even_if_it_denies_access(node, spawn, until):
     """redis-watch and Sentinel read the address from that state file."""
-    one = node("requirepass secret", address="127.0.0.5")
+    one = node("bind 127.0.0.1 127.0.0.5", "requirepass secret", address="127.0.0.5")
     one.conf.append(f"pidfile {one.directory}/pid")
     one.write()
     one.start_unmanaged(spawn, "--requirepass", "another")
