@@ -232,6 +232,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/redis_resource/last_save.c lib/ha/redis_resource/last_save.h \
 	lib/ha/redis_resource/log_parser.c lib/ha/redis_resource/log_parser.h \
 	lib/ha/redis_resource/probe.c lib/ha/redis_resource/probe.h \
+	lib/ha/redis_resource/unmanaged.c lib/ha/redis_resource/unmanaged.h \
 	agents/redis/agent/monitor.c \
 	agents/redis/agent/monitor_result.c \
 	agents/redis/agent/past_failure.c \

@@ -111,6 +111,46 @@ def test_busy_or_full_server_is_adopted(redis, spawn, until, request, state):
     assert one.pid == server.pid
 
 
+# ---- Servers that other nodes cannot reach ----
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize(
+    "address, args, cause",
+    [
+        ("127.0.0.5", ("--bind", "127.0.0.1"), "does not listen on 127.0.0.5"),
+        ("127.0.0.5", ("--bind", "127.0.0.1", "--replicaof", "127.0.0.1", "9"), "does not listen on 127.0.0.5"),
+        ("127.0.0.5", ("--bind", "127.0.0.1", "--requirepass", "another"), "does not listen on 127.0.0.5"),
+        ("127.0.0.5", ("--bind", "127.0.0.6"), "was not started by the cluster"),
+        ("127.0.0.5", ("--bind", "127.0.0.5", "--dir", "/"), "was not started by the cluster"),
+        ("127.0.0.1", ("--requirepass", ""), "lacks the cluster's password"),
+    ],
+)
+def test_unreachable_server_is_named_but_not_adopted(node, spawn, until, address, args, cause):
+    """It was started before redis.conf was replaced."""
+    one = node("bind 127.0.0.1 127.0.0.5", "requirepass secret", address=address)
+    pid_file = one.directory / "pid"
+    one.conf.append(f"pidfile {pid_file}")
+    one.write()
+    server = one.start_unmanaged(spawn, *args)
+    until(lambda: pid_file.exists() and pid_file.read_text(), "it wrote its pid file")
+    one.probe(ocf.NOT_RUNNING)
+    assert one.score in ("", "-INFINITY")
+    reason = one.must("start", ocf.ERR_GENERIC).reason
+    assert reason.startswith(f"[port-in-use owner={server.pid} ") and cause in reason
+    one.must("stop")
+    assert server.poll() is None
+
+
+def test_primary_with_a_replica_is_adopted_whatever_its_address(node, redis, spawn, until):
+    """Otherwise the cluster would promote that replica while the primary is still serving."""
+    one, two = node(address="127.0.0.5"), redis()
+    one.start_unmanaged(spawn)
+    two.start_unmanaged(spawn, "--replicaof", "127.0.0.1", one.port)
+    until(lambda: two.is_open() and two.info()["master_link_status"] == "up", "the replica is linked")
+    one.probe(ocf.RUNNING_PROMOTED)
+
+
 # ---- Foreign processes ----
 
 

@@ -578,6 +578,18 @@ static void report_reason(const char *name, char *reason)
     X(replica_has_damaged_file, DEGRADED, "data-files-damaged node=n3 user=redis path=/data/dump.rdb", \
       stop_redis(n3); strcpy(n3->redis_failure.reason, \
           "[data-files-damaged user=redis path=/data/dump.rdb] Redis log: RDB CRC error")) \
+    X(unit_uses_port, DEGRADED, "port-in-use node=n3 unit=redis-server pid= may_have_keys=", \
+      stop_redis(n3); report(n3, "unit.redis-server=unmanaged"); strcpy(n3->redis_failure.reason, \
+          "[port-in-use owner=redis-server keys=0 dir=] process 7 on port 6379 runs /bin/x")) \
+    X(process_with_keys_uses_port, DEGRADED, "port-in-use pid=7 unit= may_have_keys=yes dir=/data", \
+      stop_redis(n3); strcpy(n3->redis_failure.reason, \
+          "[port-in-use owner=7 keys=12 dir=/data] process 7 on port 6379 runs /bin/x")) \
+    X(unknown_server_blocks_first_start, DOWN, "port-in-use node=n1 may_have_keys=yes", \
+      stop_all_servers(); strcpy(n1->redis_failure.reason, \
+          "[port-in-use owner=7 keys= dir=] process 7 on port 6379 runs /bin/x")) \
+    X(awaited_node_is_blocked, DOWN, "port-in-use node=n2 | newest-data-unavailable", \
+      block_election(RANK_REASON_HOLDER_ABSENT); stop_redis(n2); strcpy(n2->redis_failure.reason, \
+          "[port-in-use owner=7 keys= dir=] process 7 on port 6379 runs /bin/x")) \
     X(command_may_be_running, DEGRADED, "maintenance-lock-held command_node=n3", \
       stop_redis(n3); strcpy(facts.locked_by, "n1"); strcpy(facts.command_node, "n3")) \
     X(node_stops, DEGRADED, "node-stopping", stop_redis(n3); n3->is_leaving = true) \
@@ -994,7 +1006,11 @@ static void report_reason(const char *name, char *reason)
     X(large_dataset, OK, "memory-low", report(n3, "data=6000000000")) \
     X(disk_nearly_full, OK, "disk-space-low user=redis", report(n3, "disk=900000000 50000000000 /d")) \
     X(run_directory_full, OK, "run-directory-full node=n3", report(n3, "run-free=0")) \
-    X(redis_unit, DEGRADED, "systemd-unit-enabled unit=redis-server", \
+    X(stopped_unit, DEGRADED, "systemd-unit-enabled may_be_adopted= is_running=", \
+      report(n3, "unit.redis-server=inactive")) \
+    X(unit_beside_cluster, DEGRADED, "systemd-unit-enabled may_be_adopted= is_running=yes", \
+      report(n3, "unit.redis-server=unmanaged")) \
+    X(redis_unit, DEGRADED, "systemd-unit-enabled unit=redis-server may_be_adopted=yes", \
       report(n3, "unit.redis-server=active\nunit.haproxy=active")) \
     X(haproxy_unit, DEGRADED, "systemd-unit-enabled unit=haproxy", \
       report(n3, "unit.haproxy=active"); facts.config.has_haproxy = true) \

@@ -340,8 +340,17 @@ static bool has_haproxy(const struct facts *facts, const struct facts_node *node
 /* Pacemaker runs the service of this unit on the node. */
 static void check_unit(const struct facts_node *node, const char *unit, struct findings *findings)
 {
-    if (facts_selfcheck(node, text_format("unit.%s", unit)))
-        findings_add(findings, FINDING_SYSTEMD_UNIT_ENABLED, node->name, "unit", unit);
+    const char *state = facts_selfcheck(node, text_format("unit.%s", unit));
+    const struct finding *blocked = findings_find(findings, FINDING_PORT_IN_USE, node->name);
+    bool is_unmanaged = str_eq(state, "unmanaged");
+    bool is_stopped = str_eq(state, "inactive") || str_eq(state, "failed");
+
+    /* That finding has the same command, and also protects the server's data. */
+    if (!state || (blocked && str_eq(finding_arg(blocked, "unit"), unit)))
+        return;
+    findings_add(findings, FINDING_SYSTEMD_UNIT_ENABLED, node->name, "unit", unit, "is_running",
+                 finding_flag(is_unmanaged), "may_be_adopted",
+                 finding_flag(!is_unmanaged && !is_stopped));
 }
 
 static void check_units(const struct facts *facts, const struct facts_node *node,

@@ -18,19 +18,51 @@ static bool is_stopped(const struct facts_node *node)
     return node->redis.presence == REPORT_SILENT || node->redis.status == PROTOCOL_STATUS_DOWN;
 }
 
+/* Returns true if another finding says that writes wait for the server of this node. */
+static bool is_needed_for_writes(const struct facts_node *node, const struct findings *findings)
+{
+    for_each_finding (finding, findings) {
+        if (finding->id == FINDING_SYNCHRONOUS_REPLICAS_MISSING ||
+            finding->id == FINDING_WRITES_REJECTED_NOREPLICAS)
+            return true;
+    }
+    return node->redis.awaited;
+}
+
+static struct finding *add_port_in_use(const struct facts_node *node, struct findings *findings)
+{
+    struct finding *finding =
+        add_from_reason(findings, FINDING_PORT_IN_USE, node->name, node->redis_failure.reason);
+    const char *owner = text_format("%s", finding_arg(finding, "owner"));
+    int64_t pid, keys;
+    bool is_pid = parse_int64(owner, 2, INT32_MAX, &pid) == 0;
+    bool is_counted = parse_int64(finding_arg(finding, "keys"), 0, INT64_MAX, &keys) == 0;
+
+    finding_set(finding, is_pid ? "pid" : "unit", owner);
+    finding_set(finding, "is_uncounted", finding_flag(!is_counted), "may_have_keys",
+                finding_flag(!is_counted || keys));
+    if (is_counted)
+        finding_set(finding, "key_count", format_keys(keys));
+    if (is_needed_for_writes(node, findings))
+        finding_escalate(finding, SERVICE_DOWN);
+    return finding;
+}
+
 static void report_failed_server(const struct facts *facts, const struct facts_node *node,
                                  struct findings *findings)
 {
     const char *reason = node->redis_failure.reason;
     bool is_damaged = finding_reason_is(reason, FINDING_DATA_FILES_DAMAGED);
+    enum finding_id id = is_damaged ? FINDING_DATA_FILES_DAMAGED : FINDING_REDIS_FAILED;
     struct finding *finding;
 
     /* During an election Pacemaker is still recovering the server, or another finding covers it. */
     if (awaits_promotion(facts) && node->runs)
         return;
-    finding =
-        add_from_reason(findings, is_damaged ? FINDING_DATA_FILES_DAMAGED : FINDING_REDIS_FAILED,
-                        node->name, reason);
+    if (finding_reason_is(reason, FINDING_PORT_IN_USE))
+        finding = add_port_in_use(node, findings);
+    else
+        finding = add_from_reason(findings, id, node->name, reason);
     if (awaits_promotion(facts) && facts->watch != FACTS_RESPONDED)
         finding_escalate(finding, SERVICE_DOWN);
 }

@@ -94,6 +94,7 @@ static enum ocf_exit ensure_running(const struct redis_server *server, struct re
 {
     enum ocf_exit rc;
 
+    redis_probe_other_addresses(server, view);
     kill_outdated_server(server, view);
     if (redis_state_is_alive(view->state)) {
         log_info("the server is already running, pid %d", (int)view->process.pid);

@@ -69,8 +69,22 @@ static void report_machine(void)
         print_fact("virtual", "1");
 }
 
-/* Reports a unit if it is enabled or active. `block` has one line per property. */
-static void report_unit(const char *block)
+/* Returns true if a unit with this MainPID is known to run no server of a Redis resource. */
+static bool is_unmanaged(const struct ocf_context *context, const char *main_pid)
+{
+    struct proc_id id;
+    int64_t pid;
+
+    if (!main_pid || parse_int64(main_pid, 0, INT32_MAX, &pid))
+        return false;
+    return !pid || (proc_identify((pid_t)pid, &id) == 0 && !server_is_managed(context, &id));
+}
+
+/*
+ * Reports a unit if it is enabled or active. `block` has one line per property. The value is the
+ * unit's state, or "unmanaged" if it is running and can be stopped without harm to the cluster.
+ */
+static void report_unit(const struct ocf_context *context, const char *block)
 {
     cleanup_strlist struct strlist unit = {0};
     const char *id, *state, *file;
@@ -81,8 +95,14 @@ static void report_unit(const char *block)
     file = strlist_lookup(&unit, "UnitFileState");
     if (!id || !state || !file || str_eq(file, "masked"))
         return;
-    if (str_starts(file, "enabled") || str_eq(state, "active"))
-        printf("unit.%.*s=%s\n", (int)strcspn(id, "."), id, state);
+    if (!str_starts(file, "enabled") && !str_eq(state, "active"))
+        return;
+
+    bool is_stopped = str_eq(state, "inactive") || str_eq(state, "failed");
+
+    if (!is_stopped && is_unmanaged(context, strlist_lookup(&unit, "MainPID")))
+        state = "unmanaged";
+    printf("unit.%.*s=%s\n", (int)strcspn(id, "."), id, state);
 }
 
 /* Returns true if systemctl is missing or has refused because this machine has another init. */
@@ -98,7 +118,8 @@ static int query_units(struct run_result *result)
 {
     cleanup_strlist struct strlist argv = {0};
 
-    strlist_append(&argv, "systemctl", "show", "--property=Id,ActiveState,UnitFileState", NULL);
+    strlist_append(&argv, "systemctl", "show", "--property=Id,ActiveState,UnitFileState,MainPID",
+                   NULL);
     for_each_product (product)
         strlist_append(&argv, product->server_units[0], product->server_units[1],
                        product->sentinel_unit, NULL);
@@ -106,7 +127,7 @@ static int query_units(struct run_result *result)
     return run_program((const char *const *)argv.item, deadline_in(TOOL_MS), result);
 }
 
-static void report_units(void)
+static void report_units(const struct ocf_context *context)
 {
     cleanup_run struct run_result result = {0};
     int rc = query_units(&result);
@@ -114,7 +135,7 @@ static void report_units(void)
 
     if (!rc && !result.exit_code && strstr(result.output, "ActiveState=")) {
         for (const char *rest = result.output; (block = str_paragraph(&rest)); free(block))
-            report_unit(block);
+            report_unit(context, block);
         return;
     }
     if (lacks_systemd(rc, &result))
@@ -706,7 +727,7 @@ static void report_redis(struct dump *dump, bool is_background)
     report_haproxy_backends();
     report_start(dump);
     report_corosync(&nodes);
-    report_units();
+    report_units(&dump->context);
     report_peers(server, &report);
     report_gate_ports(&report, PEER_MS);
     report_fence_devices(&nodes, dump->context.node, deadline_in(TOOL_MS));
@@ -735,7 +756,7 @@ static void report_proxy(const struct ocf_context *context)
     report_haproxy_limits(report.haproxy, context->instance);
     report_haproxy_backends();
     report_corosync(&nodes);
-    report_units();
+    report_units(context);
     report_gate_ports(&report, PEER_MS);
     report_fence_devices(&nodes, context->node, deadline_in(TOOL_MS));
     report_addresses(deadline_in(TOOL_MS));

@@ -49,6 +49,7 @@ static const struct {
     {"candidate", "if a server can be promoted", "if no server can be promoted yet"},
     {"command_node", "while the command of --run may be running", "otherwise"},
     {"device", "if the fence device is disabled", "if no fence device is disabled"},
+    {"dir", "if the process may have keys in the resource's data directory", NULL},
     {"failed", "if Pacemaker has recorded a failure", NULL},
     {"fencing_delay", "if priority-fencing-delay is off or too short", NULL},
     {"gate_port", "in synchronous mode", "in asynchronous mode"},
@@ -90,6 +91,8 @@ static const struct {
     {"lacks_priority", "if Redis has no priority", NULL},
     {"legacy", "if the cluster uses ocf:heartbeat:redis", "otherwise"},
     {"line", "if a line in redis.conf would fix the problem", NULL},
+    {"may_be_adopted", "if the unit may be running a server of the cluster", "in most cases"},
+    {"may_have_keys", "unless the server is known to be empty", NULL},
     {"may_keep_quorum", "if half of the nodes can have quorum", NULL},
     {"no_connection", "if the check cannot connect", "if the check gets a wrong reply"},
     {"no_interface", "if the agent found no interface", NULL},
@@ -98,6 +101,7 @@ static const struct {
     {"no_successor", "if no replica can be promoted", NULL},
     {"other", "if another node is known", NULL},
     {"path", "if the path fits into the exit reason", "otherwise"},
+    {"pid", "if the process has no systemd unit", NULL},
     {"primary", "if there is a primary", "if there is no primary"},
     {"primary_down", "if Sentinel considers the primary down", NULL},
     {"probers", "if an endpoint probe failed", NULL},
@@ -106,6 +110,7 @@ static const struct {
     {"rule", "if the missing rules are known", "if the missing rules are not known"},
     {"standby_failure", "if a failure has caused the standby", NULL},
     {"successors", "if another replica can be promoted", NULL},
+    {"unit", "if the process has a systemd unit", NULL},
 };
 
 const char *finding_step_condition(const struct finding_step *step)

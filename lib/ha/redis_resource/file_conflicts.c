@@ -107,15 +107,6 @@ static const struct server_file *find_shared_file(const struct redis_server *ser
     return NULL;
 }
 
-static bool is_managed(const struct ocf_context *context, const struct proc_id *id)
-{
-    struct proc_id own;
-
-    if (server_is_claimed(context, id))
-        return true;
-    return server_recorded(context, &own) == PROC_ALIVE && own.pid == id->pid;
-}
-
 /*
  * Searches for a server that was started outside the cluster, for example by systemd, with this
  * redis.conf or a copy of it. Such a server has the same pid file and working directory. Returns a
@@ -131,7 +122,7 @@ static char *find_unmanaged_server(const struct redis_server *server, const char
         return NULL;
     if (!proc_runs_binary(&id, server->binary) || !proc_has_cwd(&id, data_dir))
         return NULL;
-    if (is_managed(server->context, &id))
+    if (server_is_managed(server->context, &id))
         return NULL;
 
     /* A server with stale data must not get the chance to save it. */

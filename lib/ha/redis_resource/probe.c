@@ -6,7 +6,9 @@
 #include "lib/ha/redis_resource/probe.h"
 
 #include "lib/base/log.h"
+#include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/state_files.h"
+#include "lib/ha/redis_resource/unmanaged.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/process/sockets.h"
@@ -105,6 +107,9 @@ enum redis_state redis_state_unconnected(enum proc_state process, int error)
 enum ocf_exit redis_view_fail(const struct redis_server *server, const struct redis_view *view,
                               const char *action)
 {
+    /* The tag of a finding is only recognized at the start of the reason. */
+    if (view->state == REDIS_FOREIGN && finding_reason_is(view->problem, FINDING_PORT_IN_USE))
+        return ocf_fail(OCF_ERR_GENERIC, "%s", view->problem);
     if (view->state == REDIS_FOREIGN)
         return ocf_fail(OCF_ERR_GENERIC, "cannot %s: %s", action, view->problem);
     return ocf_fail(OCF_ERR_GENERIC, "cannot %s: the server on port %d is %s%s%s", action,
@@ -202,6 +207,19 @@ static bool is_outdated_server(const struct redis_server *server, const struct p
            proc_has_cwd(id, redis_conf_data_dir(server->conf));
 }
 
+/* Returns the end of a sentence about a process that is not adopted. The caller frees it. */
+static char *describe_foreign(const struct redis_server *server, const struct proc_id *id,
+                              const struct redis_view *view)
+{
+    if (!proc_runs_binary(id, server->binary))
+        return xasprintf("runs %s", str_is_empty(id->exe) ? "an unknown program" : id->exe);
+    if (!proc_is_owned_by(id, server->privileges.uid))
+        return xstrdup("is not running as the configured user");
+    if (view->state == REDIS_ACCESS_DENIED)
+        return xstrdup("denies access to the agent");
+    return xstrdup("was not started by the cluster");
+}
+
 static enum redis_state set_foreign(const struct redis_server *server, const struct proc_id *id,
                                     struct redis_view *view)
 {
@@ -216,16 +234,32 @@ static enum redis_state set_foreign(const struct redis_server *server, const str
                                     "data and would overwrite the newer data files",
                                     (int)id->pid, server->port));
     } else {
-        cleanup_free char *command = server_stop_command(id);
-        bool has_wrong_user =
-            proc_runs_binary(id, server->binary) && !proc_is_owned_by(id, server->privileges.uid);
+        cleanup_free char *defect = describe_foreign(server, id, view);
 
-        set_problem(view,
-                    xasprintf("run `%s`: process %d (%s) is using port %d%s", command, (int)id->pid,
-                              str_is_empty(id->exe) ? "?" : id->exe, server->port,
-                              has_wrong_user ? ", and is not running as the configured user" : ""));
+        set_problem(view, unmanaged_reason(server, view, defect));
     }
     return REDIS_FOREIGN;
+}
+
+/* Returns true, and classifies the process as foreign, if the other nodes cannot reach it. */
+static bool reject_unreachable(const struct redis_server *server, const struct proc_id *id,
+                               struct redis_view *view)
+{
+    cleanup_free char *defect = unmanaged_why_unreachable(server, view, id);
+
+    if (!defect)
+        return false;
+    view->process = *id;
+    set_problem(view, unmanaged_reason(server, view, defect));
+    return true;
+}
+
+void redis_probe_other_addresses(const struct redis_server *server, struct redis_view *view)
+{
+    struct proc_id id;
+
+    if (view->state == REDIS_STOPPED && !view->dying && unmanaged_find_on_port(server, &id))
+        view->state = set_foreign(server, &id, view);
 }
 
 static void set_process(struct redis_view *view, const struct proc_id *id)
@@ -256,6 +290,8 @@ static enum redis_state identify_by_listener(const struct redis_server *server,
         return set_foreign(server, &id, view);
     if (needs_pidfile && redis_read_pidfile(server) != id.pid)
         return state == REDIS_ACCESS_DENIED ? set_foreign(server, &id, view) : REDIS_UNKNOWN;
+    if (reject_unreachable(server, &id, view))
+        return REDIS_FOREIGN;
 
     set_process(view, &id);
     if (state == REDIS_UNKNOWN && !has_responded)
@@ -292,6 +328,8 @@ static enum redis_state adopt_or_reject(const struct redis_server *server, struc
         return REDIS_UNKNOWN;
     if (view->info.is_sentinel || !may_adopt(server, &id))
         return set_foreign(server, &id, view);
+    if (reject_unreachable(server, &id, view))
+        return REDIS_FOREIGN;
 
     /* The record describes the data that the previous process loaded. */
     redis_stored_remove(server->context);

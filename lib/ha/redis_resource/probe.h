@@ -46,12 +46,19 @@ struct redis_view {
  * moment to open its port. The view must be released with redis_view_close().
  *
  * A server that no action started is adopted, which means that its process is recorded, if it runs
- * this resource's executable on this resource's port and no other resource has recorded it.
+ * this resource's executable on this resource's port and no other resource has recorded it. In a
+ * clone, the other nodes must also be able to reach it.
  */
 void redis_probe(const struct redis_server *server, struct deadline deadline,
                  struct redis_view *view);
 void redis_view_close(struct redis_view *view);
 #define cleanup_redis_view __attribute__((cleanup(redis_view_close)))
+
+/*
+ * Turns a stopped view into a foreign one if a start would conflict with a process that listens on
+ * an address which redis_probe() does not try. This may scan all processes.
+ */
+void redis_probe_other_addresses(const struct redis_server *server, struct redis_view *view);
 
 /* Updates view->info over the existing connection. Returns 0 or -errno. */
 int redis_view_refresh(struct redis_view *view, struct deadline deadline);

@@ -115,6 +115,15 @@ bool server_is_claimed(const struct ocf_context *context, const struct proc_id *
     return false;
 }
 
+bool server_is_managed(const struct ocf_context *context, const struct proc_id *id)
+{
+    struct proc_id own;
+
+    if (server_is_claimed(context, id))
+        return true;
+    return server_recorded(context, &own) == PROC_ALIVE && own.pid == id->pid;
+}
+
 char *server_unit(pid_t pid, struct deadline deadline)
 {
     static const char *const argv[] = {"systemctl", "show", "--property=Id,MainPID", "*.service",

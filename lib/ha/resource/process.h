@@ -52,6 +52,9 @@ void server_remove_record(const struct ocf_context *context);
 /* Returns true if another instance of this agent has recorded the process as its server. */
 bool server_is_claimed(const struct ocf_context *context, const struct proc_id *id);
 
+/* Returns true if any instance of this agent, including this one, has recorded the process. */
+bool server_is_managed(const struct ocf_context *context, const struct proc_id *id);
+
 /*
  * Returns the systemd service whose main process is `pid`, and which may therefore restart it, or
  * NULL if there is none. The caller frees the name.
