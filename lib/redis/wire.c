@@ -12,12 +12,16 @@
 #include <errno.h>
 #include <poll.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 
 #define CHUNK_SIZE     16384      /* The maximum payload of a TLS record. */
-#define REPLY_SIZE_MAX (16 << 20) /* In bytes. No reply that we request is this large. */
+#define REPLY_SIZE_MAX (16 << 20) /* In bytes. */
 #define ELEMENTS_MAX   65536      /* Per reply. */
 #define DEPTH_MAX      7          /* Maximum nesting of arrays, as in hiredis before 1.0. */
+
+#define LENGTH_DIGITS_MAX 9 /* A string of a gigabyte is not worth waiting for. */
+#define TOO_LARGE_REPLY   "-ERR the reply is larger than 16 MiB\r\n"
 
 #if HIREDIS_MAJOR < 1
 typedef int element_count;
@@ -257,15 +261,48 @@ ssize_t redis_wire_transfer(struct redis_wire *wire, char *bytes, size_t size)
     return !received && sent < 0 ? sent : received;
 }
 
+static int feed_reader(struct redis_wire *wire, const char *bytes, size_t size)
+{
+    wire->size += size;
+    return redisReaderFeed(wire->reader, bytes, size) == REDIS_OK ? 0 : -EPROTO;
+}
+
 int redis_wire_pump(struct redis_wire *wire)
 {
     char chunk[CHUNK_SIZE];
     ssize_t received = redis_wire_transfer(wire, chunk, sizeof(chunk));
+    size_t skipped;
 
     if (received <= 0)
         return (int)received;
-    wire->size += (size_t)received;
-    return redisReaderFeed(wire->reader, chunk, (size_t)received) == REDIS_OK ? 0 : -EPROTO;
+    skipped = MIN(wire->to_skip, (size_t)received);
+    wire->to_skip -= skipped;
+    if (skipped && !wire->to_skip && feed_reader(wire, TOO_LARGE_REPLY, strlen(TOO_LARGE_REPLY)))
+        return -EPROTO;
+    return feed_reader(wire, chunk + skipped, (size_t)received - skipped);
+}
+
+/*
+ * Discards an incomplete reply that is a string beyond the limit, and has it replaced with an error
+ * reply. Clients decide how long CLIENT LIST is, and must not be able to break the connection that
+ * changes the role. hiredis has consumed the type of such a reply, but not yet its length.
+ */
+static void skip_large_string(struct redis_wire *wire)
+{
+    const redisReader *reader = wire->reader;
+    const char *header = reader->buf + reader->pos;
+    size_t digits = reader->ridx == 0 ? strspn(header, "0123456789") : 0;
+    size_t length;
+
+    if (!digits || digits > LENGTH_DIGITS_MAX || !str_starts(header + digits, "\r\n"))
+        return;
+    length = strtoul(header, NULL, 10);
+    if (length <= REPLY_SIZE_MAX)
+        return;
+    wire->to_skip = digits + length + 2 * strlen("\r\n") - (reader->len - reader->pos);
+    wire->size = 0;
+    redisReaderFree(wire->reader);
+    reader_new(wire);
 }
 
 int redis_wire_reply(struct redis_wire *wire, struct strlist *elements)
@@ -277,8 +314,10 @@ int redis_wire_reply(struct redis_wire *wire, struct strlist *elements)
 
     if (rc != REDIS_OK || (!found && wire->size > REPLY_SIZE_MAX))
         return -EPROTO;
-    if (!found)
+    if (!found) {
+        skip_large_string(wire);
         return 0;
+    }
     wire->size = 0;
     flatten_reply(reply, elements);
     if (!elements->count) /* The reply is an empty array. */

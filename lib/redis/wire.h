@@ -20,6 +20,7 @@ struct redis_wire { /* The reader points to this struct, so it must not be moved
     redisReader *reader;
     redisReplyObjectFunctions create, guarded;
     size_t size, elements; /* Bytes and elements of the incoming reply so far. */
+    size_t to_skip;        /* The bytes of a discarded reply that have not arrived yet. */
 };
 
 /*
@@ -49,7 +50,8 @@ ssize_t redis_wire_transfer(struct redis_wire *wire, char *bytes, size_t size);
 /*
  * Appends the next complete reply, if there is one, to *elements. Arrays are flattened depth first,
  * and nil or an empty array yields NULL. Returns 0, -EREMOTEIO for an error reply, whose text is
- * the only element, or -EPROTO if the reply is malformed or too large.
+ * the only element, or -EPROTO if the reply is malformed or too large. A single string that is too
+ * large counts as an error reply.
  */
 int redis_wire_reply(struct redis_wire *wire, struct strlist *elements);
 /* Describes a connection error. The string is valid until the connection is closed. */

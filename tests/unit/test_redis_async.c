@@ -434,6 +434,20 @@ static void unsolicited_reply_closes_the_connection(void **state)
     }
 }
 
+static void oversized_string_fails_only_its_command(void **state)
+{
+    open_and_wait();
+    assert_int_equal(redis_async_command_args(connection, LONG_MS, NULL, NULL, "SETRANGE", "big",
+                                              "20000000", "x"),
+                     0);
+    assert_int_equal(send_command(".", LONG_MS, "GET", "big", NULL), 0);
+    assert_int_equal(send_command("!", LONG_MS, "PING", NULL, NULL), 0);
+    seen.stop_on_down = true;
+    loop_run(loop);
+    assert_non_null(strstr(seen.text, "PONG"));
+    assert_null(strstr(seen.text, "down"));
+}
+
 /* hiredis would allocate all elements up front. */
 static void oversized_array_closes_the_connection(void **state)
 {
@@ -458,6 +472,7 @@ int main(void)
         ASYNC_TEST(pending_commands_are_limited),
         ASYNC_TEST(hung_server_causes_timeouts),
         ASYNC_TEST(unsolicited_reply_closes_the_connection),
+        ASYNC_TEST(oversized_string_fails_only_its_command),
         ASYNC_TEST(oversized_array_closes_the_connection),
     };
 

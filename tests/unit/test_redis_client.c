@@ -360,8 +360,9 @@ static void large_values_round_trip_up_to_the_limit(void **state)
     assert_int_equal(memcmp(reply.item[0], value, SIZE), 0);
     assert_reply(client, "16777216", "APPEND", "key", value);
     assert_reply(client, "25165824", "APPEND", "key", value);
-    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "GET", "key", NULL),
-                     -EPROTO);
+    assert_error(client, REDIS_ERROR_OTHER, "ERR the reply is larger", "GET", "key");
+    assert_reply(client, "25165824", "STRLEN", "key", NULL);
+    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "MGET", "key"), -EPROTO);
     server_kill(pid);
 }
 
