@@ -5,6 +5,7 @@
  */
 #include "lib/redis/client.h"
 
+#include "lib/redis/info.h"
 #include "lib/redis/wire.h"
 #include <errno.h>
 
@@ -67,8 +68,10 @@ static int receive(struct redis_client *client, struct deadline deadline, struct
     if (!rc && !reply->count)
         rc = wait_for_reply(&client->wire, deadline, reply);
     client->broken = rc && !reply->count;
-    if (rc && reply->count)
+    if (rc && reply->count) {
+        free(client->error_text);
         client->error_text = steal_pointer(&reply->item[0]);
+    }
     return rc;
 }
 
@@ -99,6 +102,43 @@ int redis_command_after(struct redis_client *client, struct deadline deadline,
         return rc;
     free(steal_pointer(&client->error_text));
     return receive(client, deadline, &reply);
+}
+
+/* All replies are read even after an error reply, so that the connection remains usable. */
+static int query_single_sections(struct redis_client *client, struct deadline deadline,
+                                 struct strlist *reply)
+{
+    static const char *const sections[] = {REDIS_INFO_SINGLE_SECTIONS};
+    cleanup_free char *text = NULL;
+    int result = 0;
+
+    free(steal_pointer(&client->error_text));
+    for (size_t i = 0; i < ARRAY_SIZE(sections); i++)
+        redis_wire_queue(&client->wire, (const char *const[]){"INFO", sections[i], NULL});
+    for (size_t i = 0; i < ARRAY_SIZE(sections); i++) {
+        cleanup_strlist struct strlist section = {0};
+        int rc = receive(client, deadline, &section);
+
+        if (client->broken)
+            return rc;
+        if (rc)
+            result = rc;
+        else
+            redis_info_append(&text, section.item[0]);
+    }
+    if (!result)
+        strlist_add(reply, steal_pointer(&text));
+    return result;
+}
+
+int redis_command_info(struct redis_client *client, struct deadline deadline, struct strlist *reply)
+{
+    int rc = redis_command_args(client, deadline, reply, REDIS_INFO_COMMAND);
+
+    if (rc != -EREMOTEIO || !str_eq(client->error_text, REDIS_INFO_REJECTION))
+        return rc;
+    strlist_clear(reply);
+    return query_single_sections(client, deadline, reply);
 }
 
 /* ---- Opening and closing ---- */

@@ -103,6 +103,12 @@ int redis_command(struct redis_client *client, struct deadline deadline, struct 
  */
 int redis_command_after(struct redis_client *client, struct deadline deadline,
                         const char *const *first, const char *const *argv);
+/*
+ * Works like redis_command() for the sections of INFO that info.h lists. On success, `reply` has
+ * one element with all of them, which describe the same moment.
+ */
+int redis_command_info(struct redis_client *client, struct deadline deadline,
+                       struct strlist *reply);
 /* Returns the value of `field` in a reply of field/value pairs, or NULL if it is absent. */
 const char *redis_field(const struct strlist *reply, const char *field);
 

@@ -180,6 +180,13 @@ static bool parse_field(struct redis_info *info, const char *key, char *value)
     return false;
 }
 
+void redis_info_append(char **text, const char *section)
+{
+    cleanup_free char *before = *text;
+
+    *text = xasprintf("%s%s", before ? before : "", section ? section : "");
+}
+
 int redis_info_parse(const char *text, struct redis_info *info)
 {
     cleanup_free char *copy = xstrdup(text ? text : "");

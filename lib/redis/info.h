@@ -15,6 +15,21 @@
 #define REDIS_HOST_SIZE    256
 #define REDIS_MAX_REPLICAS 32
 
+/*
+ * The sections that we read. Never send INFO without a section: that includes a line for each
+ * distinct error code, and up to Redis 7.2 the scripts of clients can add any number of those.
+ *
+ * Since Redis 7.0, one command takes several sections. An older server rejects that with
+ * REDIS_INFO_REJECTION, and gets one command for each section, all in one write so that it serves
+ * no other client in between. It lists its modules only in "modules", to which newer servers add
+ * the statistics of each module.
+ */
+#define REDIS_INFO_SECTIONS                                                                        \
+    "server", "clients", "memory", "persistence", "stats", "replication", "cluster", "keyspace"
+#define REDIS_INFO_COMMAND         "INFO", REDIS_INFO_SECTIONS, "module_list"
+#define REDIS_INFO_SINGLE_SECTIONS REDIS_INFO_SECTIONS, "modules"
+#define REDIS_INFO_REJECTION       "ERR syntax error"
+
 enum redis_role {
     REDIS_ROLE_UNKNOWN,
     REDIS_ROLE_PRIMARY, /* role:master */
@@ -90,6 +105,8 @@ struct redis_info {
     bool has_volatile_keys; /* At least one key has a TTL. */
 };
 
+/* Appends the reply for one section to *text, which is reallocated. Either may be NULL. */
+void redis_info_append(char **text, const char *section);
 /* Parses INFO output. Returns 0, or -EINVAL if `text` is NULL or contains no known field. */
 int redis_info_parse(const char *text, struct redis_info *info);
 /* Returns true if the server, as a primary, would reject writes with an OOM error. */

@@ -24,7 +24,7 @@ static struct redis_info info_of(const char *socket)
     struct redis_info info;
 
     assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
-    assert_int_equal(redis_command_args(client, test_deadline(), &reply, "INFO"), 0);
+    assert_int_equal(redis_command_info(client, test_deadline(), &reply), 0);
     assert_int_equal(redis_info_parse(reply.item[0], &info), 0);
     return info;
 }
@@ -60,6 +60,25 @@ static void primary_is_parsed(void **state)
     assert_int_equal(info.replica_count, 0);
     assert_string_equal(info.primary_host, "");
     assert_true(info.keys == 1);
+    server_kill(pid);
+}
+
+static void client_errors_are_not_requested(void **state)
+{
+    cleanup_free char *socket = scratch_path("redis.sock");
+    struct redis_endpoint endpoint = {.unix_path = socket};
+    pid_t pid = redis_spawn(socket, NULL);
+    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_free char *problem = NULL;
+    cleanup_strlist struct strlist reply = {0};
+
+    assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
+    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "EVAL",
+                                        "return redis.error_reply('job42 failed')", "0"),
+                     -EREMOTEIO);
+    assert_int_equal(redis_command_info(client, test_deadline(), &reply), 0);
+    assert_null(strstr(reply.item[0], "job42"));
+    assert_non_null(strstr(reply.item[0], "# Modules"));
     server_kill(pid);
 }
 
@@ -315,6 +334,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup(primary_is_parsed, scratch_empty),
+        cmocka_unit_test_setup(client_errors_are_not_requested, scratch_empty),
         cmocka_unit_test_setup(out_of_memory_is_detected, scratch_empty),
         cmocka_unit_test_setup(replication_is_parsed_on_both_sides, scratch_empty),
         cmocka_unit_test_setup(replica_has_no_data_after_a_failed_full_sync, scratch_empty),

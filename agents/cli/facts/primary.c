@@ -81,7 +81,7 @@ static bool is_near_maxmemory(struct redis_client *client)
     cleanup_strlist struct strlist reply = {0};
     struct redis_info info;
 
-    if (redis_command_args(client, deadline_in(WRITE_MS), &reply, "INFO") < 0)
+    if (redis_command_info(client, deadline_in(WRITE_MS), &reply) < 0)
         return false;
     if (redis_info_parse(reply.item[0], &info) < 0 || info.memory_limit <= 0)
         return false;

@@ -87,10 +87,15 @@ int dump_command(const struct redis_endpoint *endpoint, const char *const *comma
 
 int dump_query_info(const struct redis_endpoint *endpoint, struct redis_info *info)
 {
+    struct deadline deadline = deadline_in(REPLY_MS);
+    cleanup_redis_client struct redis_client *client = NULL;
     cleanup_strlist struct strlist reply = {0};
-    const char *problem;
-    int rc = dump_command(endpoint, (const char *const[]){"INFO", NULL}, &reply, &problem);
+    cleanup_free char *problem = NULL;
+    int rc = redis_client_open(endpoint, deadline, &client, &problem);
 
+    if (rc)
+        return rc;
+    rc = redis_command_info(client, deadline, &reply);
     if (rc)
         return rc;
     return redis_info_parse(reply.item[0], info);

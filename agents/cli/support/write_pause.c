@@ -41,7 +41,7 @@ static int pause_and_query_info(struct write_pause *pause, struct redis_info *in
     rc = redis_command_args(pause->client, deadline, NULL, "CLIENT", "PAUSE", PAUSE_TEXT, "WRITE");
     if (rc)
         return rc;
-    rc = redis_command_args(pause->client, deadline, &reply, "INFO");
+    rc = redis_command_info(pause->client, deadline, &reply);
     if (rc)
         return rc;
     return redis_info_parse(reply.item[0], info);

@@ -59,7 +59,7 @@ static int read_server(const struct redis_endpoint *endpoint, const char *settin
     rc = redis_command_args(client, deadline, &server->settings, "CONFIG", "GET", settings);
     server->denies_config = rc == -EREMOTEIO && redis_client_error(client) == REDIS_ERROR_NOAUTH;
     if (!rc || rc == -EREMOTEIO)
-        rc = redis_command_args(client, deadline, &reply, "INFO");
+        rc = redis_command_info(client, deadline, &reply);
     if (!rc)
         rc = redis_info_parse(reply.item[0], &server->info);
     if (rc)

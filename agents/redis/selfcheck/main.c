@@ -417,7 +417,7 @@ static void report_running_server(const struct redis_server *server, bool is_bac
     struct redis_info info;
 
     if (redis_client_open(&server->endpoint, deadline_in(RESPONSE_MS), &client, &problem) < 0 ||
-        redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "INFO") < 0 ||
+        redis_command_info(client, deadline_in(RESPONSE_MS), &reply) < 0 ||
         redis_info_parse(reply.item[0], &info) < 0) {
         report_save_without_login(server);
         return;

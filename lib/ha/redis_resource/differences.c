@@ -83,14 +83,25 @@ static void parse_settings(struct strlist *reply, struct running_config *config)
     sort(&config->settings, "=");
 }
 
+static int query_users(struct redis_client *client, struct deadline deadline, struct strlist *reply)
+{
+    return redis_command_args(client, deadline, reply, "ACL", "LIST");
+}
+
+static int query_settings(struct redis_client *client, struct deadline deadline,
+                          struct strlist *reply)
+{
+    return redis_command_args(client, deadline, reply, "CONFIG", "GET", "*");
+}
+
 static const struct part {
     enum report_unknown bit;
-    const char *argv[4];
+    int (*query)(struct redis_client *client, struct deadline deadline, struct strlist *reply);
     void (*parse)(struct strlist *reply, struct running_config *config);
 } parts[] = {
-    {REPORT_UNKNOWN_MODULES, {"INFO"}, running_config_parse_info},
-    {REPORT_UNKNOWN_USERS, {"ACL", "LIST"}, parse_users},
-    {REPORT_UNKNOWN_SETTINGS, {"CONFIG", "GET", "*"}, parse_settings},
+    {REPORT_UNKNOWN_MODULES, redis_command_info, running_config_parse_info},
+    {REPORT_UNKNOWN_USERS, query_users, parse_users},
+    {REPORT_UNKNOWN_SETTINGS, query_settings, parse_settings},
 };
 
 int running_config_read(const struct redis_endpoint *endpoint, struct deadline deadline,
@@ -107,7 +118,7 @@ int running_config_read(const struct redis_endpoint *endpoint, struct deadline d
     for (const struct part *part = parts; part < parts + ARRAY_SIZE(parts); part++) {
         cleanup_secrets struct strlist reply = {0};
 
-        rc = redis_command(client, deadline, &reply, part->argv);
+        rc = part->query(client, deadline, &reply);
         if (rc == -EREMOTEIO && redis_error_is_permanent(redis_client_error_text(client)))
             continue;
         if (rc)

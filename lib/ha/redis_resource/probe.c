@@ -131,7 +131,7 @@ void redis_view_close(struct redis_view *view)
 int redis_view_refresh(struct redis_view *view, struct deadline deadline)
 {
     cleanup_strlist struct strlist reply = {0};
-    int rc = redis_command_args(view->client, deadline, &reply, "INFO");
+    int rc = redis_command_info(view->client, deadline, &reply);
 
     if (rc)
         return rc;
@@ -389,7 +389,7 @@ static enum redis_state query_state(const struct redis_server *server, struct de
                                     struct redis_view *view)
 {
     cleanup_strlist struct strlist reply = {0};
-    int rc = redis_command_args(view->client, deadline, &reply, "INFO");
+    int rc = redis_command_info(view->client, deadline, &reply);
 
     if (rc == 0)
         return state_from_info(server, view, reply.item[0]);

@@ -37,6 +37,11 @@ struct snapshots {
     uint64_t incomplete_run; /* The last server that has had load errors. */
     uint8_t other_primaries;
     int64_t counted_ms; /* When those were counted. */
+
+    /* A server before Redis 7.0 gets one INFO for each section. */
+    bool takes_single_sections;
+    char *sections;       /* The replies so far. */
+    size_t section_count; /* How many of them were no error. */
 };
 
 /* ---- Conversion ---- */
@@ -372,6 +377,78 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     process_monitor_set_memory(watch->process_monitor, info.memory);
 }
 
+static const char *const single_sections[] = {REDIS_INFO_SINGLE_SECTIONS};
+
+static void on_section_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+
+    if (reply->rc)
+        return;
+    redis_info_append(&snapshots->sections, reply->text);
+    snapshots->section_count++;
+}
+
+static void on_first_section_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+
+    free(steal_pointer(&snapshots->sections));
+    snapshots->section_count = 0;
+    on_section_reply(snapshots, reply);
+}
+
+/* A reply that lacks a section is dropped, because its fields would read as zero. */
+static void on_last_section_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+
+    on_section_reply(snapshots, reply);
+    if (reply->rc)
+        on_info_reply(snapshots, reply);
+    else if (snapshots->section_count == ARRAY_SIZE(single_sections))
+        on_info_reply(snapshots, &(struct redis_reply){.text = snapshots->sections});
+    else
+        snapshots->is_pending = false;
+}
+
+/* Returns 0 or an error of commands_send(). */
+static int send_single_sections(struct snapshots *snapshots)
+{
+    const size_t last = ARRAY_SIZE(single_sections) - 1;
+
+    for (size_t i = 0; i <= last; i++) {
+        redis_reply_fn on_reply = i == last ? on_last_section_reply : on_section_reply;
+        int rc = commands_send(snapshots->watch->commands, i ? on_reply : on_first_section_reply,
+                               snapshots, COMMAND("INFO", single_sections[i]));
+
+        if (rc)
+            return rc;
+    }
+    return 0;
+}
+
+static void on_all_sections_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+
+    if (reply->rc != -EREMOTEIO || !str_eq(reply->text, REDIS_INFO_REJECTION)) {
+        on_info_reply(snapshots, reply);
+        return;
+    }
+    snapshots->takes_single_sections = true;
+    snapshots->is_pending = send_single_sections(snapshots) == 0;
+}
+
+/* Returns 0 or an error of commands_send(). */
+static int send_info(struct snapshots *snapshots)
+{
+    if (snapshots->takes_single_sections)
+        return send_single_sections(snapshots);
+    return commands_send(snapshots->watch->commands, on_all_sections_reply, snapshots,
+                         COMMAND(REDIS_INFO_COMMAND));
+}
+
 bool snapshots_request(struct snapshots *snapshots)
 {
     struct watch *watch = snapshots->watch;
@@ -386,7 +463,7 @@ bool snapshots_request(struct snapshots *snapshots)
     if (watch->server.min_replicas)
         (void)commands_send(commands, on_min_replicas_reply, &watch->server,
                             COMMAND("CONFIG", "GET", "min-replicas-to-write"));
-    snapshots->is_pending = commands_send(commands, on_info_reply, snapshots, COMMAND("INFO")) == 0;
+    snapshots->is_pending = send_info(snapshots) == 0;
     return snapshots->is_pending;
 }
 
