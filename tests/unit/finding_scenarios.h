@@ -188,6 +188,14 @@ static void fail_two_probes(void)
     add_probe("n3", 6379, EHOSTUNREACH, NOW_S - 60);
 }
 
+/* Of HAProxy's two ports, only the first responds. */
+static void fail_second_port(int first, int second, int error)
+{
+    add_probe("n1", first, 0, NOW_S);
+    add_probe("n1", second, error, NOW_S - 70);
+    add_probe("n3", second, error, NOW_S - 70);
+}
+
 static void block_path(struct facts_node *node, enum redis_path path)
 {
     node->redis.path = (struct report_path){.blocked = PATH_BIT(path),
@@ -805,6 +813,18 @@ static void report_reason(const char *name, char *reason)
       add_probe("n1", 6379, ETIMEDOUT, 0); add_probe("n3", 6379, ETIMEDOUT, 0)) \
     X(one_port_closed, DEGRADED, "endpoint-port-closed port=6379", \
       add_probe("n1", 6379, ETIMEDOUT, NOW_S - 70); add_probe("n1", 6380, 0, NOW_S)) \
+    X(read_port_blocked, DEGRADED, "endpoint-port-closed port=6381 is_write_port=", \
+      fail_second_port(6380, 6381, ETIMEDOUT)) \
+    X(replication_port_without_server, DEGRADED, "endpoint-port-closed was_accepted=yes", \
+      fail_second_port(6380, 6383, ECONNRESET)) \
+    X(unusual_read_port_blocked, DEGRADED, "endpoint-port-closed port=7001 is_write_port=", \
+      fail_second_port(7000, 7001, ETIMEDOUT); facts.report.endpoints[1].use = REPORT_PORT_READS) \
+    X(unusual_write_port_blocked, DEGRADED, "endpoint-port-closed port=6381 is_write_port=yes", \
+      fail_second_port(6380, 6381, ETIMEDOUT); facts.report.endpoints[1].use = REPORT_PORT_WRITES) \
+    X(read_and_write_port_blocked, DEGRADED, "endpoint-port-closed port=6379 is_write_port=yes", \
+      fail_second_port(6380, 6381, ETIMEDOUT); add_probe("n1", 6379, ETIMEDOUT, NOW_S - 70)) \
+    X(only_port_has_the_number_of_a_read_port, DOWN, "endpoint-unreachable port=6381", \
+      add_probe("n1", 6381, ETIMEDOUT, NOW_S - 70); add_probe("n3", 6381, ETIMEDOUT, NOW_S - 70)) \
     X(only_the_replication_port_works, DOWN, "endpoint-unreachable port=6379", \
       fail_two_probes(); add_probe("n1", 6383, 0, NOW_S)) \
     X(only_the_read_port_works, DOWN, "endpoint-unreachable port=6379", \

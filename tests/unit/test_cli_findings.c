@@ -310,6 +310,29 @@ static void the_first_line_promises_writes_only_where_they_work(void **unused)
     }
 }
 
+static void sync_both_replicas(void)
+{
+    n1->redis.status = n3->redis.status = PROTOCOL_STATUS_SYNCING;
+    fail_second_port(6380, 6383, ECONNRESET);
+}
+
+static void block_read_port(void)
+{
+    fail_second_port(6380, 6381, ETIMEDOUT);
+}
+
+static void only_a_write_port_keeps_clients_from_writing(void **unused)
+{
+    evaluate(sync_both_replicas);
+    assert_true(str_starts(status_headline(&view), "Clients can write"));
+    assert_null(findings_find(&findings, FINDING_ENDPOINT_PORT_CLOSED, NULL));
+    assert_null(strstr(render(print_status), "firewall"));
+
+    evaluate(block_read_port);
+    assert_true(str_starts(status_headline(&view), "Clients can write"));
+    assert_contains(status_headline(&view), "192.0.2.10:6381");
+}
+
 static void assert_fits_terminal(const char *name, const char *text)
 {
     while (*text) {
@@ -532,6 +555,7 @@ int main(void)
         cmocka_unit_test(every_placeholder_is_filled_and_both_remedies_exist),
         cmocka_unit_test(a_tag_survives_truncation_of_its_text),
         cmocka_unit_test(the_first_line_promises_writes_only_where_they_work),
+        cmocka_unit_test(only_a_write_port_keeps_clients_from_writing),
         cmocka_unit_test(only_commands_are_wider_than_the_terminal),
         cmocka_unit_test(a_long_command_is_complete_and_on_one_line),
         cmocka_unit_test(arguments_of_commands_are_quoted),

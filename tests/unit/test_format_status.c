@@ -435,6 +435,9 @@ static const struct piece report_sample[] = {
     VALUE(" port=3049", endpoints[0].port, 3049),
     VALUE(" error=3050", endpoints[0].error, 3050),
     VALUE(" last-success=3051", endpoints[0].last_success_s, 3051),
+    VALUE(" use=writes", endpoints[0].use, REPORT_PORT_WRITES),
+    OR(" use=reads", endpoints[0].use, REPORT_PORT_READS),
+    OR("", endpoints[0].use, REPORT_PORT_UNKNOWN),
     FIXED("\nend"),
     {0},
 };

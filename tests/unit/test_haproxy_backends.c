@@ -48,7 +48,7 @@ static void a_read_port_that_falls_back_on_the_primary_is_no_write_port(void **s
             "default_backend reads\nfrontend h\nbind :6382\ndefault_backend sight\n";
     cleanup_free struct backends *backends = sample_backends(config, NULL);
     cleanup_haproxy_sections struct haproxy_sections sections = {0};
-    cleanup_strlist struct strlist all = {0}, writes = {0};
+    cleanup_strlist struct strlist all = {0}, writes = {0}, reads = {0};
 
     haproxy_sections_add_text(&sections, config);
     backends_list_ports(backends, &sections, PORTS_FOR_CLIENTS, &all);
@@ -57,6 +57,9 @@ static void a_read_port_that_falls_back_on_the_primary_is_no_write_port(void **s
     assert_string_equal(all.item[1], "6381=redis");
     assert_int_equal(writes.count, 1);
     assert_string_equal(writes.item[0], "6380=redis");
+    backends_list_ports(backends, &sections, PORTS_FOR_READS, &reads);
+    assert_int_equal(reads.count, 1);
+    assert_string_equal(reads.item[0], "6381=redis");
 }
 
 static void writes_are_enabled_only_for_the_primary_of_an_open_route(void **state)

@@ -131,7 +131,7 @@ static const char *own_headline(const struct finding *finding)
     return fill_text(finding, type->headline);
 }
 
-/* The first line must not say "Clients can write" if our own connection has been refused. */
+/* The first line must not say "Clients can write" if a later finding says that some cannot. */
 static const char *find_own_headline(const struct findings *findings)
 {
     const char *headline = own_headline(findings->first);
@@ -139,7 +139,10 @@ static const char *find_own_headline(const struct findings *findings)
     if (*headline || findings->first->state != SERVICE_DEGRADED)
         return headline;
     for_each_finding (finding, findings) {
-        if (finding->id == FINDING_MAXCLIENTS_REACHED && *own_headline(finding))
+        bool affects_writes = finding->id >= FINDING_ENDPOINT_PORT_CLOSED &&
+                              finding->id <= FINDING_MAXCLIENTS_REACHED;
+
+        if (affects_writes && *own_headline(finding))
             return own_headline(finding);
     }
     return "";

@@ -13,7 +13,7 @@
 enum reachability {
     REACHABLE,
     UNCONFIRMED,      /* It is moving, or only one node reports it as unreachable. */
-    PARTLY_REACHABLE, /* One of its ports is unreachable. */
+    PARTLY_REACHABLE, /* One of its write ports is unreachable. */
     UNREACHABLE,
 };
 
@@ -29,7 +29,8 @@ struct assessment {
     enum reachability reachability;
     bool is_placed;  /* It routes to the primary, as far as Pacemaker knows. */
     bool is_unbound; /* Its own node gets "connection refused", so nothing listens on it. */
-    struct failed_probes failed;
+    struct failed_probes failed;       /* Those of a write port. */
+    struct failed_probes failed_reads; /* Those of a port that leads to the replicas. */
 };
 
 /* ---- Reachability ---- */
@@ -91,31 +92,13 @@ static struct failed_probes find_failed_probes(const struct facts *facts,
     return failed;
 }
 
-static void read_probes(const struct facts *facts, struct assessment *result)
-{
-    const struct facts_endpoint *endpoint = result->endpoint;
-    bool should_be_bound = endpoint->with_primary && !has_just_changed(facts);
-
-    for (size_t i = 0; i < facts->report.endpoint_count; i++) {
-        const struct report_endpoint_probe *probe = &facts->report.endpoints[i];
-        struct failed_probes failed;
-
-        if (!str_eq(probe->host, endpoint->ip))
-            continue;
-        if (str_eq(probe->node, endpoint->node))
-            result->is_unbound = should_be_bound && probe->error == ECONNREFUSED;
-        failed = find_failed_probes(facts, endpoint, probe->port);
-        if (failed.count > result->failed.count)
-            result->failed = failed;
-    }
-}
-
 static bool is_offset_for_replicas(int offset)
 {
     return offset == READS_PORT_OFFSET || offset == UPSTREAM_PORT_OFFSET;
 }
 
-static bool leads_to_replicas(const struct facts *facts, int port)
+/* Returns true if `redis-ha setup` would give this number to a port that leads to the replicas. */
+static bool has_number_for_replicas(const struct facts *facts, int port)
 {
     const struct facts_node *primary = facts_primary(facts);
 
@@ -123,6 +106,47 @@ static bool leads_to_replicas(const struct facts *facts, int port)
         return true;
     return facts->is_one_of_several && primary &&
            is_offset_for_replicas(port - primary->redis.port);
+}
+
+/*
+ * HAProxy's configuration decides, if any node knows it. Otherwise the port's number does, provided
+ * that the address has another port for the writes.
+ */
+static bool leads_to_replicas(const struct facts *facts, const struct report_endpoint_probe *probe)
+{
+    bool has_write_port = false;
+
+    for (size_t i = 0; i < facts->report.endpoint_count; i++) {
+        const struct report_endpoint_probe *other = &facts->report.endpoints[i];
+
+        if (!str_eq(other->host, probe->host))
+            continue;
+        if (other->port == probe->port && other->use != REPORT_PORT_UNKNOWN)
+            return other->use == REPORT_PORT_READS;
+        if (!has_number_for_replicas(facts, other->port))
+            has_write_port = true;
+    }
+    return has_write_port && has_number_for_replicas(facts, probe->port);
+}
+
+static void read_probes(const struct facts *facts, struct assessment *result)
+{
+    const struct facts_endpoint *endpoint = result->endpoint;
+    bool should_be_bound = endpoint->with_primary && !has_just_changed(facts);
+
+    for (size_t i = 0; i < facts->report.endpoint_count; i++) {
+        const struct report_endpoint_probe *probe = &facts->report.endpoints[i];
+        struct failed_probes failed, *worst;
+
+        if (!str_eq(probe->host, endpoint->ip))
+            continue;
+        if (str_eq(probe->node, endpoint->node))
+            result->is_unbound = should_be_bound && probe->error == ECONNREFUSED;
+        failed = find_failed_probes(facts, endpoint, probe->port);
+        worst = leads_to_replicas(facts, probe) ? &result->failed_reads : &result->failed;
+        if (failed.count > worst->count)
+            *worst = failed;
+    }
 }
 
 /* Returns false if the ports that still respond are known to lead only to replicas. */
@@ -137,7 +161,7 @@ static bool may_serve_writes(const struct facts *facts, const struct assessment 
     for (size_t i = 0; i < facts->report.endpoint_count; i++) {
         const struct report_endpoint_probe *probe = &facts->report.endpoints[i];
 
-        if (facts_probe_reaches(probe, endpoint) && !leads_to_replicas(facts, probe->port))
+        if (facts_probe_reaches(probe, endpoint) && !leads_to_replicas(facts, probe))
             return true;
     }
     return false;
@@ -263,16 +287,41 @@ static struct finding *explain_unreachable(const struct facts *facts,
 }
 
 static void add_probe_result(struct finding *finding, const struct facts *facts,
-                             const struct assessment *result)
+                             const struct failed_probes *failed)
 {
-    const struct report_endpoint_probe *latest = result->failed.latest;
+    const struct report_endpoint_probe *latest = failed->latest;
 
     if (!latest)
         return;
     finding_set(finding, "ip", latest->host, "port", format_integer(latest->port));
-    finding_set(finding, "probers", text_own(strlist_join(result->failed.nodes, ", ", " and ")));
+    finding_set(finding, "probers", text_own(strlist_join(failed->nodes, ", ", " and ")));
     finding_set(finding, "probe_error", strerror(latest->error));
     finding_set(finding, "probe_time", format_time(latest->last_success_s, facts->now_s));
+}
+
+static bool has_settled_replica(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        if (facts_is_replicating(node) && is_settled(facts, node))
+            return true;
+    }
+    return false;
+}
+
+/* Without a replica, such a port has no server, and other findings give the cause. */
+static void report_read_port(const struct facts *facts, const struct assessment *result,
+                             struct findings *findings)
+{
+    const struct report_endpoint_probe *latest = result->failed_reads.latest;
+    struct finding *finding;
+
+    if (!latest || !has_settled_replica(facts))
+        return;
+    finding = add_endpoint_finding(findings, FINDING_ENDPOINT_PORT_CLOSED, result->endpoint);
+    /* Replicas are reached without the gate. */
+    finding_set(finding, "gate_port", "", "was_accepted",
+                finding_flag(latest->error == ECONNRESET));
+    add_probe_result(finding, facts, &result->failed_reads);
 }
 
 static void report_endpoint(const struct facts *facts, const struct assessment *result,
@@ -280,8 +329,13 @@ static void report_endpoint(const struct facts *facts, const struct assessment *
 {
     struct finding *finding;
 
+    if (result->reachability == REACHABLE) {
+        report_read_port(facts, result, findings);
+        return;
+    }
     if (result->reachability == PARTLY_REACHABLE) {
         finding = add_endpoint_finding(findings, FINDING_ENDPOINT_PORT_CLOSED, result->endpoint);
+        finding_set(finding, "is_write_port", finding_flag(true));
     } else if (result->reachability == UNREACHABLE) {
         finding = explain_unreachable(facts, result, findings);
         if (!is_any_reachable) {
@@ -295,7 +349,7 @@ static void report_endpoint(const struct facts *facts, const struct assessment *
     } else {
         return;
     }
-    add_probe_result(finding, facts, result);
+    add_probe_result(finding, facts, &result->failed);
 }
 
 /* A resource that the primary depends on is colocated with it, and so counts as an endpoint too. */
@@ -338,15 +392,6 @@ void rule_endpoints(const struct facts *facts, struct findings *findings)
 
         report_endpoint(facts, &result, is_any_reachable, findings);
     }
-}
-
-static bool has_settled_replica(const struct facts *facts)
-{
-    for_each_node (node, facts) {
-        if (facts_is_replicating(node) && is_settled(facts, node))
-            return true;
-    }
-    return false;
 }
 
 /* Without a replica the address may be stopped by design, and other findings give the cause. */

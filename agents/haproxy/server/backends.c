@@ -146,6 +146,8 @@ static bool leads_to(const char *directive, enum backend_kind kind, enum backend
 
     if (wanted == PORTS_FOR_WRITES)
         return is_default && kind == BACKEND_PRIMARY;
+    if (wanted == PORTS_FOR_READS)
+        return is_default && kind == BACKEND_REPLICAS;
     return (is_default || str_eq(directive, "use_backend")) && kind != BACKEND_HEALTH;
 }
 

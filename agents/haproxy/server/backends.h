@@ -73,6 +73,7 @@ void backends_declare(struct backends *backends, const struct haproxy_sections *
 enum backend_ports {
     PORTS_FOR_CLIENTS, /* The section passes clients to any generated backend. */
     PORTS_FOR_WRITES,  /* The section has a `primary-of` backend as its default. */
+    PORTS_FOR_READS,   /* The section has a `replicas-of` backend as its default. */
 };
 
 /* Appends PORT=RESOURCE to *pairs for each `bind` of the wanted sections. */

@@ -240,21 +240,30 @@ static enum ocf_exit report_failed_start(const struct haproxy_server *server, of
                     alert ? alert : server->log_path, alert ? "" : server_audit_hint());
 }
 
+static void set_ports(char **field, const struct backends *backends,
+                      const struct haproxy_sections *sections, enum backend_ports wanted)
+{
+    cleanup_strlist struct strlist pairs = {0};
+    cleanup_free char *ports = NULL;
+
+    backends_list_ports(backends, sections, wanted, &pairs);
+    ports = strlist_join((const char *const *)pairs.item, " ", " ");
+    str_replace(field, *ports ? ports : NULL);
+}
+
 /* Tells redis-watch how clients reach the generated backends. */
 static void record_frontends(const struct haproxy_server *server)
 {
     cleanup_free struct backends *backends = backends_load(server->context->run_dir);
     cleanup_haproxy_sections struct haproxy_sections sections = {0};
-    cleanup_strlist struct strlist pairs = {0};
-    cleanup_free char *ports = NULL;
     struct haproxy_diagnostics diagnostics;
     struct state_edit edit;
 
     haproxy_config_sections(server->params, &sections);
-    backends_list_ports(backends, &sections, PORTS_FOR_CLIENTS, &pairs);
-    ports = strlist_join((const char *const *)pairs.item, " ", " ");
     edit = haproxy_diagnostics_edit(server->context->run_dir, &diagnostics);
-    str_replace(&diagnostics.ports, *ports ? ports : NULL);
+    set_ports(&diagnostics.ports, backends, &sections, PORTS_FOR_CLIENTS);
+    set_ports(&diagnostics.write_ports, backends, &sections, PORTS_FOR_WRITES);
+    set_ports(&diagnostics.read_ports, backends, &sections, PORTS_FOR_READS);
     diagnostics.has_readiness = *backends->readiness;
     diagnostics.readiness_port = backends_find_readiness_port(backends, &sections);
     (void)state_edit_commit(&edit);

@@ -111,6 +111,7 @@ static const struct {
     {"standby_failure", "if a failure has caused the standby", NULL},
     {"successors", "if another replica can be promoted", NULL},
     {"unit", "if the process has a systemd unit", NULL},
+    {"was_accepted", "if a read port accepts connections and closes them", "otherwise"},
 };
 
 const char *finding_step_condition(const struct finding_step *step)

@@ -201,12 +201,20 @@ static const struct field promotion_fields[] = {
     {0},
 };
 
+static const char *const port_use_names[] = {
+    [REPORT_PORT_UNKNOWN] = "unknown",
+    [REPORT_PORT_WRITES] = "writes",
+    [REPORT_PORT_READS] = "reads",
+};
+
 static const struct field endpoint_fields[] = {
     FIELD("node", struct report_endpoint_probe, node),
     FIELD("host", struct report_endpoint_probe, host),
     FIELD("port", struct report_endpoint_probe, port),
     FIELD("error", struct report_endpoint_probe, error, .is_required = true),
     FIELD("last-success", struct report_endpoint_probe, last_success_s),
+    FIELD("use", struct report_endpoint_probe, use, FIELD_KEYWORDS(port_use_names),
+          .omits_zero = true),
     {0},
 };
 

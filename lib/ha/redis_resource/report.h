@@ -174,10 +174,18 @@ struct report_promotion {
     uint64_t last_s;        /* The time of the last write to the previous primary. */
 };
 
+/* Where a port of a client endpoint leads. */
+enum report_port_use {
+    REPORT_PORT_UNKNOWN, /* The user's own backends serve it, or release 3.0.0 has probed it. */
+    REPORT_PORT_WRITES,
+    REPORT_PORT_READS, /* It leads to the replicas, although it may fall back on the primary. */
+};
+
 /* The result of a node's last attempt to connect to a virtual IP the way clients do. */
 struct report_endpoint_probe {
     char node[REPORT_NAME_SIZE], host[REPORT_NAME_SIZE];
     int port;
+    enum report_port_use use;
     int error;               /* An errno value, or 0 if a Redis server responded. */
     uint64_t last_success_s; /* The last successful probe from that node, or 0 if there was none. */
 };

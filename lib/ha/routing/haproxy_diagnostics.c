@@ -12,6 +12,8 @@ static const struct field diagnostics_fields[] = {
     FIELD("mixed", struct haproxy_diagnostics, mixed),
     FIELD("not-holding", struct haproxy_diagnostics, not_holding),
     FIELD("ports", struct haproxy_diagnostics, ports),
+    FIELD("write-ports", struct haproxy_diagnostics, write_ports),
+    FIELD("read-ports", struct haproxy_diagnostics, read_ports),
     FIELD("readiness", struct haproxy_diagnostics, has_readiness, .omits_zero = true),
     FIELD("readiness-port", struct haproxy_diagnostics, readiness_port, .omits_zero = true),
     {0},

@@ -20,6 +20,8 @@ struct haproxy_diagnostics {
     char *not_holding; /* A write backend of the user's that does not hold new connections. */
     /* These describe the configuration that HAProxy has loaded. */
     char *ports;        /* PORT=RESOURCE for each port that leads to a generated backend. */
+    char *write_ports;  /* Those of them that lead to the primary by default. */
+    char *read_ports;   /* Those of them that lead to the replicas by default. */
     bool has_readiness; /* It answers the readiness checks of a load balancer. */
     int readiness_port; /* The port of those checks, or 0 if it is not known. */
 };

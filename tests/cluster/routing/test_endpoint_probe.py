@@ -157,6 +157,19 @@ def test_firewall_that_blocks_one_port_is_reported(cluster):
         cluster.node(vip_node).run("nft delete table ip shut")
 
 
+def test_replication_port_without_a_replica_does_not_affect_writes(cluster):
+    primary = cluster.wait_healthy()
+    wait_all_probes_succeeded(cluster)
+    cluster.redis(primary, "ACL", "SETUSER", "default", "-psync", "-sync")
+    try:
+        cluster.redis(primary, "CLIENT", "KILL", "TYPE", "replica")
+        cluster.wait(lambda: not cluster.usable_servers(cluster.vip_node(), "reads"), 60, "no replica is usable")
+        status = cluster.node(primary).run("redis-ha", check=False).stdout
+    finally:
+        cluster.redis(primary, "ACL", "SETUSER", "default", "+@all")
+    assert "Some clients cannot write" not in status and "endpoint-port-closed" not in status
+
+
 def test_unmanaged_haproxy_that_has_crashed_is_reported(cluster):
     cluster.wait_healthy()
     cluster.pcs("resource", "unmanage", "haproxy-clone")

@@ -229,6 +229,7 @@ static bool adopt_endpoints(struct endpoint_probes *probes)
         struct endpoint *endpoint = &found->endpoint[i];
         const struct endpoint *known = endpoint_list_find(&probes->endpoints, &endpoint->probe);
         bool may_bind = endpoint->may_bind, is_generated = endpoint->is_generated;
+        enum report_port_use use = endpoint->probe.use;
 
         if (known)
             *endpoint = *known;
@@ -236,6 +237,7 @@ static bool adopt_endpoints(struct endpoint_probes *probes)
             has_new = true;
         endpoint->may_bind = may_bind;
         endpoint->is_generated = is_generated;
+        endpoint->probe.use = use;
     }
     probes->endpoints = *found;
     return has_new;

@@ -43,6 +43,7 @@ static void endpoint_list_add(struct endpoint_list *list, const char *host, int 
     struct endpoint *endpoint = &list->endpoint[list->count++];
 
     *endpoint = (struct endpoint){.is_direct = is_direct, .probe.port = port};
+    endpoint->probe.use = is_direct ? REPORT_PORT_WRITES : REPORT_PORT_UNKNOWN;
     snprintf(endpoint->probe.host, sizeof(endpoint->probe.host), "%.63s", host);
 }
 
@@ -121,6 +122,14 @@ static bool serves_others(const struct haproxy_diagnostics *diagnostics, const c
     return diagnostics->resources && strchr(diagnostics->resources, ' ');
 }
 
+static enum report_port_use port_use(const struct haproxy_diagnostics *diagnostics,
+                                     const char *pair)
+{
+    if (has_word(diagnostics->write_ports, pair))
+        return REPORT_PORT_WRITES;
+    return has_word(diagnostics->read_ports, pair) ? REPORT_PORT_READS : REPORT_PORT_UNKNOWN;
+}
+
 /*
  * Adds each port on which HAProxy's newest worker listens. The ports are the same on all nodes. If
  * it serves several Redis resources, a response would not show which of them a port leads to.
@@ -145,8 +154,10 @@ static void add_haproxy_endpoints(struct endpoint_list *list, const struct strli
 
         if (is_generated || !is_shared)
             add_client_endpoints(list, addresses, port, false);
-        while (first < list->count)
-            list->endpoint[first++].is_generated = is_generated;
+        for (size_t added = first; added < list->count; added++) {
+            list->endpoint[added].is_generated = is_generated;
+            list->endpoint[added].probe.use = port_use(diagnostics, pair);
+        }
     }
 }
 
