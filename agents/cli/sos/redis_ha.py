@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """A plugin for sos: collects what support needs to know about this suite, without passwords.
 
-sos itself hides `requirepass` and `masterauth` in redis.conf. Passwords also appear in lines such
+Passwords appear in directives such as `requirepass` and Valkey's `primaryauth`, in lines such
 as `user NAME on >PASSWORD`, in HAProxy's health checks, and in the log of a server that quotes a
 line that it rejects.
 """
@@ -15,13 +15,27 @@ from sos.report.plugins import DebianPlugin, Plugin, RedHatPlugin
 
 # Each expression matches a password, with the text before it as group 1.
 REDIS_SECRETS = (
-    r"(?i)(requirepass|masterauth|file-pass|sentinel-pass|auth-pass)\b.*",
+    # Valkey calls masterauth primaryauth. The new name of a command serves as a password too.
+    r"(?i)(requirepass|(?:master|primary)auth|-pass|hash-seed|rename-command[\"']?[ \t]+\S+)(?![\w-]).*",
+    # Our auth file, and the settings of modules.
+    r"(?im)^([ \t#]*[\"']?[\w.-]*(?:passw(?:or)?d|secret|token)[\w.-]*).*",
+    r"(?i)(loadmodule[\"']?[ \t]+\S+)[ \t].*",
+    r"(?m)^([ \t]*\S*\"[\w-]*)\\x.*",  # An escape can spell any directive.
+    # The rules of an ACL user. Quotes may enclose a password, or any part of it.
     r"([ \t][\"'][<>]).*",
+    r"([ \t][<>])(?!-> )[^\s\"']*[\"'].*",
     r"([ \t][<>])(?!-> )\S+",  # "MASTER <-> REPLICA" is not a password.
-    r"([#!])[0-9a-f]{64}",  # The hash of a password has no salt.
+    r"([#!])[0-9a-fA-F]{64}",  # The hash of a password has no salt.
+    # A log quotes rejected lines, which may be misspelled, and the arguments of commands.
+    r"(?m)(^>>> '[^\s']*|with args beginning with|argv\[[1-9]\d*\]).*",
+    r"(://[^\s:/@]*:)\S*(?=@)",
 )
-# This does not match the path of the file `auth`, or the name of a variable.
-HAPROXY_SECRETS = (r"(?i)((?<![/.(])(?:auth|password)\b|setenv[ \t]+\S+|send-binary).*",)
+HAPROXY_SECRETS = (
+    # This does not match the path of the file `auth`, or the name of a variable.
+    r"(?i)((?<![/.(])(?:auth|authorization|password|secret)\b|setenv[ \t]+\S+|send-binary).*",
+    r"(set-var\S*[ \t]+(?:\S+[ \t]+)?str\()(?!\w+\),map\().*",
+    r"(set-var-fmt\S*).*",
+)
 HIDDEN = r"\1 ********"
 
 # Redis's user owns these directories. add_copy_spec() would follow that user's links as root, and
