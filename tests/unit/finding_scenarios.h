@@ -1054,6 +1054,8 @@ static void report_reason(const char *name, char *reason)
     X(backend_has_replicas, DEGRADED, "haproxy-routes-to-replicas haproxy=lb backend=w", \
       report(n3, "mixed=lb w")) \
     X(no_fencing, OK, "fencing-disabled has_device=yes", facts.fencing_disabled = true) \
+    X(no_fencing_by_its_new_name, OK, "fencing-disabled needs_fencing_enabled=yes", \
+      facts.fencing_disabled = facts.has_fencing_property = true) \
     X(two_nodes_without_fencing, DEGRADED, "split-brain-possible has_device=", \
       facts.fencing_disabled = true; facts.config.device_count = 0; \
       facts.config.knows_votes = true; facts.config.split_brain_setting = "two nodes") \

@@ -183,6 +183,7 @@ struct facts {
     /* The following come from Pacemaker. */
     char version[REPORT_NAME_SIZE];
     bool has_dc, quorate, maintenance_mode, fencing_disabled;
+    bool has_fencing_property;     /* fencing-enabled is set, and overrides stonith-enabled. */
     bool managed, disabled;        /* The state of the Redis resource. */
     bool is_starting;              /* The start of one of its servers is in progress. */
     bool requires_quorum;          /* Its failover does not wait for fencing. */

@@ -706,6 +706,10 @@ static void read_summary(const struct cluster_status *cluster, struct facts *fac
     facts->fencing_disabled = cluster_status_has(
         cluster,
         STATUS "/summary/cluster_options[@stonith-enabled='false' or @fencing-enabled='false']");
+    /* Pacemaker before 3.0.2 ignores that name, and does not show it. */
+    facts->has_fencing_property =
+        cluster_status_has(cluster, STATUS "/summary/cluster_options[@fencing-enabled]") &&
+        cluster_status_has(cluster, PROPERTY "[@name='fencing-enabled']");
 }
 
 /*

@@ -50,6 +50,7 @@ static void check_fencing(const struct facts *facts, struct findings *findings)
 {
     const struct facts_config *config = &facts->config;
     const char *risk = find_risk(facts);
+    bool has_device = config->device_count > 0;
     enum finding_id id;
 
     if (config->ignores_quorum)
@@ -65,7 +66,9 @@ static void check_fencing(const struct facts *facts, struct findings *findings)
     else
         return;
     findings_add(findings, id, NULL, "reason", reason_text(risk), "has_device",
-                 finding_flag(config->device_count > 0));
+                 finding_flag(has_device), "needs_stonith_enabled",
+                 finding_flag(has_device && !facts->has_fencing_property), "needs_fencing_enabled",
+                 finding_flag(has_device && facts->has_fencing_property));
 }
 
 static bool is_device_reported(const struct findings *findings, const char *device)

@@ -94,6 +94,8 @@ static const struct {
     {"may_be_adopted", "if the unit may be running a server of the cluster", "in most cases"},
     {"may_have_keys", "unless the server is known to be empty", NULL},
     {"may_keep_quorum", "if half of the nodes can have quorum", NULL},
+    {"needs_fencing_enabled", "if there is a fence device, and `fencing-enabled` is set", NULL},
+    {"needs_stonith_enabled", "if there is a fence device", NULL},
     {"no_connection", "if the check cannot connect", "if the check gets a wrong reply"},
     {"no_interface", "if the agent found no interface", NULL},
     {"no_persistence", "if persistence is disabled", NULL},

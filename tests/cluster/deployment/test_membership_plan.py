@@ -318,3 +318,22 @@ def test_no_device_is_pointed_at_another_machine_than_the_running_one(devices, r
 )
 def test_the_copy_of_redis_conf_listens_once_on_the_new_address(before, after):
     assert members()["with_bind_address"](before.split(), "192.0.2.4", "192.0.2.1") == after.split()
+
+
+@pytest.mark.parametrize(
+    "properties, shown, expected",
+    [
+        ({"stonith-enabled": "off"}, {"stonith-enabled": "false"}, (False, "stonith-enabled")),
+        ({"fencing-enabled": "false"}, {"stonith-enabled": "true"}, (True, "stonith-enabled")),
+        ({"stonith-enabled": "false"}, {"fencing-enabled": "false"}, (False, "stonith-enabled")),
+        ({"fencing-enabled": "false"}, {"fencing-enabled": "false"}, (False, "fencing-enabled")),
+        ({"fencing-enabled": "on", "stonith-enabled": "off"}, {"fencing-enabled": "true"}, (True, "fencing-enabled")),
+    ],
+)
+def test_fencing_is_read_under_both_names(properties, shown, expected):
+    """crm_mon shows fencing-enabled only since Pacemaker 3.0.2."""
+    pairs = "".join(f'<nvpair name="{name}" value="{value}"/>' for name, value in properties.items())
+    cib = ElementTree.fromstring(f"<cib><cluster_property_set>{pairs}</cluster_property_set></cib>")
+    status = ElementTree.fromstring("<result><summary><cluster_options/></summary></result>")
+    status.find("summary/cluster_options").attrib.update(shown)
+    assert members()["survey_fencing"](cib, status) == expected

@@ -405,6 +405,18 @@ def shared_files(keys, cib):
     ]
 
 
+def survey_fencing(cib, status):
+    """Returns whether fencing is enabled, and the property that changes that.
+
+    Since Pacemaker 3.0.2, fencing-enabled takes precedence over stonith-enabled. Earlier versions ignore it, and
+    crm_mon shows the value that applies.
+    """
+    options = status.find("summary/cluster_options").attrib
+    is_enabled = options.get("fencing-enabled", options.get("stonith-enabled")) == "true"
+    has_new_name = "fencing-enabled" in options and "fencing-enabled" in values(cib, ".//cluster_property_set")
+    return is_enabled, "fencing-enabled" if has_new_name else "stonith-enabled"
+
+
 def survey_cluster(devices):
     keys, cib = corosync_keys(), query_cib()
     status = ElementTree.fromstring(run("crm_mon", "--output-as=xml").stdout)
@@ -412,7 +424,7 @@ def survey_cluster(devices):
         int(node.get("id")): node.get("uname") for node in cib.iterfind(".//nodes/node") if node.get("type") != "remote"
     }
     nodes = [{**node, "name": node["name"] or known.get(node["id"], node["address"])} for node in listed_nodes(keys)]
-    has_fencing = values(cib, ".//cluster_property_set").get("stonith-enabled", "true").lower() in TRUE
+    has_fencing, fencing_property = survey_fencing(cib, status)
     # Without fencing, Pacemaker takes every lost node to be off.
     off = [id for id in known if cib.find(f".//node_state[@id='{id}'][@expected='down']") is not None]
     unclean = [id for id in known if status.find(f"nodes/node[@id='{id}'][@unclean='true']") is not None]
@@ -433,6 +445,7 @@ def survey_cluster(devices):
         "has_quorum": quorum().get("Quorate") == "Yes",
         "two_node": keys.get("quorum.two_node") == "1",
         "has_fencing": has_fencing,
+        "fencing_property": fencing_property,
         "skips_fencing": any(
             pair.get("value") in ("quorum", "nothing") for pair in cib.iterfind(".//nvpair[@name='requires']")
         ),

@@ -62,7 +62,8 @@
     # Setup may print a step that keeps Pacemaker from restarting Redis for a new parameter.
     preparation: "{{ redis_ha_setup.stderr | regex_findall('on one node: (cibadmin .*)') }}"
     script: "{{ redis_ha_setup.stdout_lines | select | reject('match', '#|.* DEVICE ') | list }}"
-    fencing: "{{ ['pcs property set stonith-enabled=false'] if redis_ha_lacks_fencing else [] }}"
+    property: "{{ redis_ha_membership.view.fencing_property | default('stonith-enabled') }}"
+    fencing: "{{ ['pcs property set ' ~ property ~ '=false'] if redis_ha_lacks_fencing else [] }}"
     commands: "{{ preparation + fencing + script }}"
     newline: "\n"
   block:
