@@ -106,6 +106,8 @@ static char *format_value(const struct field *field, const char *member)
 {
     char *digits;
 
+    if (field->type == FIELD_TYPE_TEXT && field->cut_length)
+        return xasprintf("%.*s", (int)field->cut_length, member);
     if (field->type == FIELD_TYPE_TEXT)
         return xstrdup(member);
     if (field->type == FIELD_TYPE_STRING)
@@ -125,6 +127,8 @@ static size_t count_values(const struct field *field, const char *record)
 
     if (field->flag_end && !load_number(record + field->flag_end - sizeof(bool), sizeof(bool)))
         return 0;
+    if (field->min_length)
+        return strlen(member) >= field->min_length;
     if (field->capacity)
         return (size_t)load_number(record + field->count_offset, field->count_size);
     if (field->type == FIELD_TYPE_STRING)

@@ -12,9 +12,19 @@
 
 #define NODES_MAX 128 /* The maximum size of a CPG group. */
 
+#define NODE_NAME_SIZE 256 /* Corosync and Pacemaker allow 255 characters. */
+#define NODE_NAME_SCAN "%255s"
+/* Release 3.0.0 cuts a name to this size, and rejects a record or a file that has a longer one. */
+#define NODE_SHORT_NAME_SIZE 64
+
+/* These two rows of a table of fields carry a name in a way that release 3.0.0 can still read. */
+#define FIELD_NODE_NAME(name, record, member, ...)                                                 \
+    FIELD(name, record, member, .cut_length = NODE_SHORT_NAME_SIZE - 1, __VA_ARGS__),              \
+        FIELD("full-" name, record, member, .min_length = NODE_SHORT_NAME_SIZE)
+
 struct node {
     uint32_t id;
-    char name[256]; /* Name from the node list, or ring0_addr if there is none. */
+    char name[NODE_NAME_SIZE]; /* Name from the node list, or ring0_addr if there is none. */
     /* Numeric address that Corosync uses on link 0, or ring0_addr until it has seen the node. */
     char address[256];
     bool is_unnamed; /* `name` is only a numeric address; see cib_name_nodes(). */

@@ -69,7 +69,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                   {.name = "n2", .has_redis = true, .online = true, .runs = true}},
     };
     cleanup_findings struct findings findings = {0};
-    char node[SELFCHECK_NODE_SIZE];
+    char node[NODE_NAME_SIZE];
 
     if (selfcheck_read(data, size, "redis", node, &facts.nodes[0].selfcheck)) {
         rules_evaluate(&facts, &findings);

@@ -235,7 +235,7 @@ static void add_promotion(enum redis_cause cause, uint64_t keys, int64_t lost, u
 static void report(struct facts_node *node, const char *lines)
 {
     const char *reply = text_format("redis-ha-checked 1 redis %s\n%s", node->name, lines);
-    char name[SELFCHECK_NODE_SIZE];
+    char name[NODE_NAME_SIZE];
 
     if (!selfcheck_read(reply, strlen(reply), "redis", name, &node->selfcheck))
         abort();

@@ -143,7 +143,7 @@ static void a_cause_fits_every_promotion_that_has_it(void **unused)
 static void selfcheck_messages_for_other_resources_are_ignored(void **unused)
 {
     cleanup_strlist struct strlist values = {0};
-    char node[SELFCHECK_NODE_SIZE];
+    char node[NODE_NAME_SIZE];
 
     assert_false(selfcheck_read("redis-ha-checked 1 other n1\n", 28, "redis", node, &values));
     assert_false(selfcheck_read("redis-ha-checked 1 redis \n", 26, "redis", node, &values));

@@ -155,7 +155,7 @@ static void thousands_of_users_fit_in_the_report(void **state)
         strlist_add(&primary.users, xasprintf("u%04d\033 on #5ec4e7 ~* +@all", i));
     differences_find(&replica, &primary, NULL, &list);
     for (size_t i = 0; i < report.node_count; i++) {
-        snprintf(report.nodes[i].name, REPORT_NAME_SIZE, "n%zu", i);
+        snprintf(report.nodes[i].name, NODE_NAME_SIZE, "n%zu", i);
         strcpy(report.nodes[i].comparison.primary, "n0");
         differences_summarize(&list, &report.nodes[i].comparison);
     }

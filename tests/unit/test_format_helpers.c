@@ -107,7 +107,7 @@ static void receive(const void *bytes, size_t length)
 #define RECORD struct vrrp_member
 static const struct piece vrrp_state_sample[] = {
     FIXED("S"),
-    VALUE("name=n2", name, "n2"),
+    NODE_NAME("", "name", name, "n2"),
     VALUE(" source=192.0.2.12", source, "192.0.2.12"),
     VALUE(" fitness=full", fitness, FITNESS_FULL),
     OR(" fitness=degraded", fitness, FITNESS_DEGRADED),
@@ -181,7 +181,7 @@ static void selfcheck_has_resource_node_and_facts(void **unused)
     cleanup_free char *request = xasprintf(SELFCHECK_REQUEST, "none", 9);
     cleanup_free char *result = selfcheck_run("none", "n1", true);
     cleanup_strlist struct strlist facts = {0};
-    char node[SELFCHECK_NODE_SIZE], written[SAMPLE_SIZE] = "";
+    char node[NODE_NAME_SIZE], written[SAMPLE_SIZE] = "";
     FILE *out = fmemopen(written, sizeof(written), "w");
 
     assert_string_equal(request, "redis-ha-check 1 none 9\n");

@@ -27,8 +27,8 @@ static char *format_record(const struct protocol_record *record)
     for (size_t i = 0; i < record->timeline_count; i++) {
         file.history.epochs[i].promotion.cause = REDIS_CAUSE_RECONFIGURED;
         file.history.epochs[i].promotion.is_unobserved = true;
-        memset(file.names.promotions[i].primary, 'n', REPORT_NAME_SIZE - 1);
-        memset(file.names.promotions[i].from, 'n', REPORT_NAME_SIZE - 1);
+        memset(file.names.promotions[i].primary, 'n', NODE_SHORT_NAME_SIZE - 1);
+        memset(file.names.promotions[i].from, 'n', NODE_SHORT_NAME_SIZE - 1);
     }
     return epoch_file_write(&file);
 }

@@ -16,6 +16,8 @@
 #define FACTS_NODES_MAX     REDIS_NODES_MAX
 #define FACTS_ENDPOINTS_MAX 16
 #define FACTS_TEXT_SIZE     160
+#define FACTS_NAMES_SIZE                                                                           \
+    (8 * NODE_NAME_SIZE) /* A list of nodes, or of IDs that contain their names. */
 
 /* The outcome of querying redis-watch or Pacemaker. */
 enum facts_source {
@@ -42,7 +44,7 @@ struct facts_service {
 };
 
 struct facts_node {
-    char name[REPORT_NAME_SIZE];
+    char name[NODE_NAME_SIZE];
     bool has_redis; /* Redis runs, ran or should run there. */
     bool is_proxy;  /* It has no vote. A node that is neither of the two only votes. */
     bool in_report; /* redis-watch reported on its server. */
@@ -62,9 +64,9 @@ struct facts_node {
     bool fencing_pending; /* A request to fence it has not ended, even if it has returned. */
     bool fencing_failed;  /* The last completed attempt to fence it failed. */
     char disabled_device[REPORT_NAME_SIZE]; /* One of its fence devices, if all are disabled. */
-    bool lacks_fence_device; /* None is configured for it, not even a disabled one. */
-    char score[16];          /* Its promotion score. */
-    char sentinel_primary[REPORT_NAME_SIZE]; /* The node that its Sentinel announces. */
+    bool lacks_fence_device;               /* None is configured for it, not even a disabled one. */
+    char score[16];                        /* Its promotion score. */
+    char sentinel_primary[NODE_NAME_SIZE]; /* The node that its Sentinel announces. */
     struct facts_failure redis_failure;
     bool is_sentinel_out_of_sync;
     struct facts_service sentinel, haproxy;
@@ -79,13 +81,13 @@ struct facts_node {
 /* A virtual IP or another resource that clients depend on to reach the primary. */
 struct facts_endpoint {
     char id[REPORT_NAME_SIZE];
-    char ip[REPORT_NAME_SIZE];   /* Empty if the resource has no address that can be probed. */
-    char node[REPORT_NAME_SIZE]; /* Where it runs; empty if it is stopped. */
-    bool is_settled;             /* `node` is reliable, because Pacemaker is not changing it. */
-    bool with_primary;           /* It is colocated with the primary, rather than with HAProxy. */
+    char ip[REPORT_NAME_SIZE]; /* Empty if the resource has no address that can be probed. */
+    char node[NODE_NAME_SIZE]; /* Where it runs; empty if it is stopped. */
+    bool is_settled;           /* `node` is reliable, because Pacemaker is not changing it. */
+    bool with_primary;         /* It is colocated with the primary, rather than with HAProxy. */
     bool disabled, unmanaged;
-    char locked_to[REPORT_NAME_SIZE]; /* The node for which shutdown-lock reserves it. */
-    char failed_action[32], failed_node[REPORT_NAME_SIZE]; /* Its last failure. */
+    char locked_to[NODE_NAME_SIZE]; /* The node for which shutdown-lock reserves it. */
+    char failed_action[32], failed_node[NODE_NAME_SIZE]; /* Its last failure. */
     char failure_reason[FACTS_TEXT_SIZE];
     bool lacks_interface; /* IPaddr2 found no matching interface. */
 
@@ -98,8 +100,8 @@ struct facts_endpoint {
         bool is_running;
         char clone[REPORT_NAME_SIZE];
         /* These are lists for display, such as "n1 and n2". */
-        char blocked_nodes[FACTS_TEXT_SIZE], duplicate_nodes[FACTS_TEXT_SIZE];
-        char unready_node[REPORT_NAME_SIZE]; /* This node should be a backup, but is not. */
+        char blocked_nodes[FACTS_NAMES_SIZE], duplicate_nodes[FACTS_NAMES_SIZE];
+        char unready_node[NODE_NAME_SIZE]; /* This node should be a backup, but is not. */
     } vrrp;
 };
 
@@ -107,9 +109,9 @@ struct facts_endpoint {
 struct facts_simulation {
     bool is_known;
     char endpoint[REPORT_NAME_SIZE]; /* The resource in question; empty for Redis. */
-    char node[REPORT_NAME_SIZE];     /* Where it should run; empty for anywhere, or a promotion. */
+    char node[NODE_NAME_SIZE];       /* Where it should run; empty for anywhere, or a promotion. */
     bool is_scheduled;               /* Pacemaker is about to do that by itself. */
-    char constraints[FACTS_TEXT_SIZE]; /* The IDs of those that prevent it, as shell words. */
+    char constraints[FACTS_NAMES_SIZE]; /* The IDs of those that prevent it, as shell words. */
 
     /* The following describe the first of those constraints. */
     char dependency[REPORT_NAME_SIZE]; /* The resource that it requires. */
@@ -163,7 +165,7 @@ struct facts {
     uint64_t now_s;
 
     /* The local node. */
-    char here[REPORT_NAME_SIZE];
+    char here[NODE_NAME_SIZE];
     bool has_corosync_conf, corosync_runs;
     enum facts_source watch, pacemaker;
     char tool_failure[FACTS_TEXT_SIZE];      /* Which of Pacemaker's tools has failed, and how. */
@@ -190,9 +192,9 @@ struct facts {
     char upstream[HOST_PORT_SIZE]; /* The parameter, or empty. */
     bool wants_synchronous;        /* It has synchronous=true. */
     char maintenance_resource[REPORT_NAME_SIZE]; /* Redis or its HAProxy, if in maintenance. */
-    char blocked_node[REPORT_NAME_SIZE];         /* Where on-fail=block leaves a failed primary. */
-    char locked_by[REPORT_NAME_SIZE];            /* The node that holds the maintenance lock. */
-    char command_node[REPORT_NAME_SIZE];    /* The node that it bans indefinitely, for --run. */
+    char blocked_node[NODE_NAME_SIZE];           /* Where on-fail=block leaves a failed primary. */
+    char locked_by[NODE_NAME_SIZE];              /* The node that holds the maintenance lock. */
+    char command_node[NODE_NAME_SIZE];      /* The node that it bans indefinitely, for --run. */
     bool has_promotion_bans;                /* A constraint may keep the role off a node. */
     char legacy_resource[REPORT_NAME_SIZE]; /* A resource of ocf:heartbeat:redis. */
     uint64_t backup_s;                      /* The Unix time of the last backup, or 0. */

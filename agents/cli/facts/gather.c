@@ -207,7 +207,7 @@ static void add_nodes_from_corosync_conf(struct facts *facts, char *conf)
     for (char *line = strtok_r(conf, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
         if (facts->node_count == FACTS_NODES_MAX)
             break;
-        if (sscanf(line, " name: %63s", facts->nodes[facts->node_count].name) == 1)
+        if (sscanf(line, " name: " NODE_NAME_SCAN, facts->nodes[facts->node_count].name) == 1)
             facts->node_count++;
     }
     /* Debian installs an example with one node, which belongs to no cluster. */
@@ -251,7 +251,8 @@ static void update_vrrp_holder(const struct facts *facts, struct facts_endpoint 
         return;
     if (helper_request(&context, VRRP_HOLDER_REQUEST, deadline_in(GATHER_WATCH_MS), line))
         return;
-    if (sscanf(line, "done %63s", endpoint->node) != 1 && str_eq(endpoint->node, facts->here))
+    if (sscanf(line, "done " NODE_NAME_SCAN, endpoint->node) != 1 &&
+        str_eq(endpoint->node, facts->here))
         *endpoint->node = '\0';
 }
 

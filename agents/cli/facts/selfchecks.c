@@ -40,7 +40,7 @@ static void add_results(struct facts *facts, const char *text)
 {
     for (char *result; (result = str_paragraph(&text)); free(result)) {
         cleanup_strlist struct strlist values = {0};
-        char name[SELFCHECK_NODE_SIZE];
+        char name[NODE_NAME_SIZE];
         struct facts_node *node;
 
         if (!selfcheck_read(result, strlen(result), facts->resource, name, &values))
@@ -95,7 +95,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
     struct collector *collector = data;
     const struct facts *facts = collector->request.facts;
     cleanup_strlist struct strlist values = {0};
-    char name[SELFCHECK_NODE_SIZE];
+    char name[NODE_NAME_SIZE];
     const struct facts_node *node;
     bool is_background;
 
@@ -163,7 +163,7 @@ void gather_recent_selfchecks(struct facts *facts, int max_age_ms, int64_t wait_
 void gather_local_selfcheck(const struct facts *facts, struct facts_node *node)
 {
     cleanup_free char *result = NULL;
-    char name[SELFCHECK_NODE_SIZE];
+    char name[NODE_NAME_SIZE];
     time_t started = time(NULL);
 
     result = selfcheck_run(facts->resource, facts->here, false);

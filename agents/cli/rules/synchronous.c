@@ -223,10 +223,10 @@ void check_synchronous_layout(const struct facts *facts, struct findings *findin
 void check_gate_ports(const struct facts *facts, const struct facts_node *node,
                       struct findings *findings)
 {
-    char peer[REPORT_NAME_SIZE];
+    char peer[NODE_NAME_SIZE];
     int port;
 
-    if (sscanf(facts_selfcheck(node, "gate-unreachable"), "%63s %5d", peer, &port) == 2)
+    if (sscanf(facts_selfcheck(node, "gate-unreachable"), NODE_NAME_SCAN " %5d", peer, &port) == 2)
         findings_add(findings, FINDING_GATE_UNREACHABLE, node->name, "peer", peer, "port",
                      format_integer(port));
 }

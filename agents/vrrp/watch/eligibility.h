@@ -26,7 +26,7 @@ enum fitness {
 /* The vrrp-watch of one node. */
 struct vrrp_member {
     uint32_t node;
-    char name[64];
+    char name[NODE_NAME_SIZE];
     char source[INET6_ADDRSTRLEN];
     enum fitness fitness;
     enum vip_verdict verdict; /* Whether the other nodes can reach it, according to redis-watch. */

@@ -13,7 +13,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define STATE_SIZE     256
+#define STATE_SIZE     (256 + NODE_NAME_SIZE)
 #define CONNECTIONS_MS 200
 #define LISTED_PER_MS  5 /* This limits the CPU time that listing many connections takes. */
 #define CHANGES_MAX    ((CPG_GROUP_MESSAGE_MAX - 1) / sizeof(struct connection))
@@ -32,7 +32,7 @@ static const char *const fitness_names[] = {
 };
 
 const struct field vrrp_state_fields[] = {
-    FIELD("name", struct vrrp_member, name, .is_required = true),
+    FIELD_NODE_NAME("name", struct vrrp_member, name, .is_required = true),
     FIELD("source", struct vrrp_member, source, .is_required = true),
     FIELD("fitness", struct vrrp_member, fitness, FIELD_KEYWORDS(fitness_names)),
     FIELD("holds", struct vrrp_member, holds, .is_required = true),

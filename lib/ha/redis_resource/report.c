@@ -17,8 +17,8 @@
 #define MAGIC  "redis-ha-report "
 #define HEADER MAGIC "2"
 
-/* Beyond this size, differences are only counted, so that the report fits in REPORT_TEXT_MAX. */
-#define DETAILS_MAX (REPORT_TEXT_MAX / 2)
+/* Beyond this size, differences are only counted. Release 3.0.0 reads at most twice as much. */
+#define DETAILS_MAX 32768
 
 static const char *const state_names[] = {
     [REPORT_HAS_PRIMARY] = "has-primary", [REPORT_ELECTING] = "electing",
@@ -69,11 +69,11 @@ static const char *const proof_names[] = {
 
 static const struct field header_fields[] = {
     FIELD("resource", struct report, resource, .is_required = true),
-    FIELD("node", struct report, node, .is_required = true),
+    FIELD_NODE_NAME("node", struct report, node, .is_required = true),
     FIELD("state", struct report, state, .is_required = true, FIELD_KEYWORDS(state_names)),
     FIELD("reason", struct report, reason, FIELD_KEYWORDS(reason_names)),
-    FIELD("primary", struct report, primary),
-    FIELD("successor", struct report, successor),
+    FIELD_NODE_NAME("primary", struct report, primary),
+    FIELD_NODE_NAME("successor", struct report, successor),
     FIELD("down-since", struct report, down_since_s),
     FIELD("down-since-exact", struct report, is_down_since_exact),
     FIELD("canceled-switchovers", struct report, canceled_switchovers),
@@ -110,7 +110,7 @@ static const struct field heartbeats_fields[] = {
 };
 
 static const struct field node_fields[] = {
-    FIELD("name", struct report_node, name, .is_required = true),
+    FIELD_NODE_NAME("name", struct report_node, name, .is_required = true),
     FIELD("presence", struct report_node, presence, FIELD_KEYWORDS(presence_names)),
     FIELD("status", struct report_node, status, FIELD_KEYWORDS(report_status_names)),
     FIELD("since", struct report_node, since_s),
@@ -149,8 +149,8 @@ static const struct field peer_fields[] = {
     FIELD("sends-heartbeats", struct report_peer, sends_heartbeats),
     FIELD("stalls-ring", struct report_peer, stalls_ring),
     FIELD("longest-silence", struct report_peer, longest_silence_ms),
-    FIELD("unheard", struct report_peer, unheard),
-    FIELD("broken-link", struct report_peer, broken_link),
+    FIELD_NODE_NAME("unheard", struct report_peer, unheard),
+    FIELD_NODE_NAME("broken-link", struct report_peer, broken_link),
     FIELD("resigned", struct report_peer, has_resigned),
     {0},
 };
@@ -168,7 +168,7 @@ static const struct field path_fields[] = {
 
 static const struct field compared_fields[] = {
     FIELD("rejected-writes", struct report_comparison, has_rejected_writes),
-    FIELD("primary", struct report_comparison, primary),
+    FIELD_NODE_NAME("primary", struct report_comparison, primary),
     FIELD("unknown", struct report_comparison, unknown),
     {0},
 };
@@ -187,8 +187,8 @@ static const struct field differs_fields[] = {
 
 static const struct field promotion_fields[] = {
     FIELD("time", struct report_promotion, when_s),
-    FIELD("from", struct report_promotion, from),
-    FIELD("to", struct report_promotion, to),
+    FIELD_NODE_NAME("from", struct report_promotion, from),
+    FIELD_NODE_NAME("to", struct report_promotion, to),
     FIELD("cause", struct report_promotion, cause, FIELD_KEYWORDS(redis_cause_names)),
     FIELD("proof", struct report_promotion, proof, FIELD_KEYWORDS(proof_names)),
     FIELD("downtime", struct report_promotion, downtime_ms),
@@ -208,7 +208,7 @@ static const char *const port_use_names[] = {
 };
 
 static const struct field endpoint_fields[] = {
-    FIELD("node", struct report_endpoint_probe, node),
+    FIELD_NODE_NAME("node", struct report_endpoint_probe, node),
     FIELD("host", struct report_endpoint_probe, host),
     FIELD("port", struct report_endpoint_probe, port),
     FIELD("error", struct report_endpoint_probe, error, .is_required = true),

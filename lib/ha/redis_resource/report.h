@@ -9,6 +9,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/strlist.h"
+#include "lib/corosync/nodes.h"
 #include "lib/ha/redis_resource/dataset.h"
 #include "lib/ha/redis_resource/display.h"
 #include "lib/ha/redis_resource/gate_status.h"
@@ -18,9 +19,9 @@
 
 /* This subdirectory of the run directory has RESOURCE.sock, which root and haclient may use. */
 #define REPORT_DIRECTORY  "status"
-#define REPORT_NAME_SIZE  64
+#define REPORT_NAME_SIZE  64 /* For resource IDs and addresses. Nodes have NODE_NAME_SIZE. */
 #define REPORT_HOST_SIZE  256
-#define REPORT_TEXT_MAX   65536 /* Bytes. */
+#define REPORT_TEXT_MAX   262144 /* Bytes. */
 #define REPORT_PROBES_MAX 48
 
 enum report_state {
@@ -76,9 +77,9 @@ struct report_differences {
 
 /* How a running replica differs from the primary. See lib/ha/redis_resource/differences.h. */
 struct report_comparison {
-    bool has_rejected_writes;       /* Its dataset lacks writes that it has acknowledged. */
-    char primary[REPORT_NAME_SIZE]; /* The node that it was compared with, or empty. */
-    unsigned unknown;               /* Bits of enum report_unknown. */
+    bool has_rejected_writes;     /* Its dataset lacks writes that it has acknowledged. */
+    char primary[NODE_NAME_SIZE]; /* The node that it was compared with, or empty. */
+    unsigned unknown;             /* Bits of enum report_unknown. */
     struct report_differences groups[REPORT_GROUPS];
 };
 
@@ -89,9 +90,9 @@ struct report_peer {
     /* The longest gap in a peer's heartbeats that has ended, or 0 if unknown. */
     uint32_t longest_silence_ms;
     /* A peer with which heartbeats fail although Corosync works. */
-    char unheard[REPORT_NAME_SIZE];
+    char unheard[NODE_NAME_SIZE];
     /* A peer with which they fail although a third node reaches both. */
-    char broken_link[REPORT_NAME_SIZE];
+    char broken_link[NODE_NAME_SIZE];
     bool has_resigned; /* It has asked to be replaced like a silent primary. */
 };
 
@@ -129,7 +130,7 @@ enum report_vote {
 
 /* Apart from `name` and `presence`, the fields have the last values that the node has sent. */
 struct report_node {
-    char name[REPORT_NAME_SIZE]; /* The node ID if the node was removed from the cluster. */
+    char name[NODE_NAME_SIZE]; /* The node ID if the node was removed from the cluster. */
     enum report_presence presence;
     enum protocol_status status;
     uint64_t since_s; /* With REPORT_OFFLINE, the time at which the node left. */
@@ -161,8 +162,8 @@ struct report_node {
 
 struct report_promotion {
     uint64_t when_s;
-    char to[REPORT_NAME_SIZE];
-    char from[REPORT_NAME_SIZE]; /* Empty if there was no previous primary. */
+    char to[NODE_NAME_SIZE];
+    char from[NODE_NAME_SIZE]; /* Empty if there was no previous primary. */
     enum redis_cause cause;
     enum redis_proof proof; /* With REDIS_PROOF_GIVEN, `lost` counts only acknowledged writes. */
     uint32_t downtime_ms;   /* Write downtime, or 0 if unknown. */
@@ -183,7 +184,7 @@ enum report_port_use {
 
 /* The result of a node's last attempt to connect to a virtual IP the way clients do. */
 struct report_endpoint_probe {
-    char node[REPORT_NAME_SIZE], host[REPORT_NAME_SIZE];
+    char node[NODE_NAME_SIZE], host[REPORT_NAME_SIZE];
     int port;
     enum report_port_use use;
     int error;               /* An errno value, or 0 if a Redis server responded. */
@@ -201,7 +202,7 @@ struct report_standby {
 
 struct report {
     char resource[REPORT_NAME_SIZE];
-    char node[REPORT_NAME_SIZE]; /* The node that produced the report. */
+    char node[NODE_NAME_SIZE]; /* The node that produced the report. */
     enum report_state state;
     enum rank_reason reason; /* Valid with REPORT_BLOCKED. */
     enum startup_wait startup_wait;
@@ -210,11 +211,11 @@ struct report {
     uint64_t down_since_s;
     /* True if redis-watch saw writes stop. Otherwise they may have continued after that time. */
     bool is_down_since_exact;
-    char primary[REPORT_NAME_SIZE];   /* Empty if there is no primary. */
-    char successor[REPORT_NAME_SIZE]; /* The most up-to-date server that is present, or empty. */
-    uint64_t write_rate;              /* Bytes per second in the last minute, or 0 if unknown. */
-    uint32_t canceled_switchovers;    /* Counted since this redis-watch started. */
-    bool awaits_promote;              /* Pacemaker does not list the primary as promoted yet. */
+    char primary[NODE_NAME_SIZE];   /* Empty if there is no primary. */
+    char successor[NODE_NAME_SIZE]; /* The most up-to-date server that is present, or empty. */
+    uint64_t write_rate;            /* Bytes per second in the last minute, or 0 if unknown. */
+    uint32_t canceled_switchovers;  /* Counted since this redis-watch started. */
+    bool awaits_promote;            /* Pacemaker does not list the primary as promoted yet. */
     /* The nodes that run Redis or have done so. Nodes that only vote are not listed. */
     size_t node_count;
     struct report_node nodes[REDIS_NODES_MAX];

@@ -36,13 +36,13 @@ char *selfcheck_run(const char *resource, const char *node, bool is_background)
 }
 
 bool selfcheck_read(const void *bytes, size_t length, const char *resource,
-                    char node[SELFCHECK_NODE_SIZE], struct strlist *facts)
+                    char node[NODE_NAME_SIZE], struct strlist *facts)
 {
     cleanup_free char *text = strndup(bytes, length);
     cleanup_free char *header = xasprintf(REPLY_HEADER "%s ", resource);
     char *rest = text, *line = strsep(&rest, "\n");
 
-    if (!str_starts(line, header) || sscanf(line + strlen(header), "%63s", node) != 1)
+    if (!str_starts(line, header) || sscanf(line + strlen(header), NODE_NAME_SCAN, node) != 1)
         return false;
     while ((line = strsep(&rest, "\n"))) {
         str_one_line(line);

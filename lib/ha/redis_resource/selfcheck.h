@@ -13,10 +13,10 @@
 #define RHA_LIB_HA_REDIS_RESOURCE_SELFCHECK_H
 
 #include "lib/base/strlist.h"
+#include "lib/corosync/nodes.h"
 #include <stdio.h>
 
-#define SELFCHECK_MS        4000 /* The time limit for redis-selfcheck. */
-#define SELFCHECK_NODE_SIZE 64
+#define SELFCHECK_MS 4000 /* The time limit for redis-selfcheck. */
 /* This leaves a minute for collecting the metrics within the five minutes that are promised. */
 #define SELFCHECK_INTERVAL_MS 210000
 #define SELFCHECK_EXPIRY_MS   300000
@@ -49,7 +49,7 @@ char *selfcheck_run(const char *resource, const char *node, bool is_background);
  * not a result for that resource.
  */
 bool selfcheck_read(const void *bytes, size_t length, const char *resource,
-                    char node[SELFCHECK_NODE_SIZE], struct strlist *facts);
+                    char node[NODE_NAME_SIZE], struct strlist *facts);
 
 /* Writes what selfcheck_read() has parsed as a paragraph, which that function can parse again. */
 void selfcheck_write(FILE *out, const char *resource, const char *node,

@@ -207,7 +207,7 @@ static int refuse_without_terminal(const struct promotion *promotion)
 static int confirm_losses(const struct promotion *promotion, const struct strlist *options)
 {
     for_each_loser (node, promotion) {
-        char input[2 * REPORT_NAME_SIZE] = "";
+        char input[2 * NODE_NAME_SIZE] = "";
 
         if (strlist_contains(options, text_format("give-up=%s", node->name)))
             continue;

@@ -31,16 +31,16 @@ struct report_socket {
 /* ---- The report ---- */
 
 /* Writes `known`, or the node's ID if that is empty. ID 0 writes nothing. */
-static void copy_name(const char *known, uint32_t id, char name[REPORT_NAME_SIZE])
+static void copy_name(const char *known, uint32_t id, char name[NODE_NAME_SIZE])
 {
     if (*known)
-        snprintf(name, REPORT_NAME_SIZE, "%.63s", known);
+        snprintf(name, NODE_NAME_SIZE, "%s", known);
     else if (id)
-        snprintf(name, REPORT_NAME_SIZE, "%u", id);
+        snprintf(name, NODE_NAME_SIZE, "%u", id);
 }
 
 /* Writes the node's current name, or its ID if it was removed from the cluster. */
-static void copy_node_name(const struct watch *watch, uint32_t id, char name[REPORT_NAME_SIZE])
+static void copy_node_name(const struct watch *watch, uint32_t id, char name[NODE_NAME_SIZE])
 {
     const struct node *node = node_map_find(watch->node_map, id);
 
@@ -262,8 +262,10 @@ static void add_promotion(const struct watch *watch, size_t index, struct report
     const struct promotion_names *names = &watch->past_names.promotions[index];
     struct report_promotion *promotion = &report->promotions[report->promotion_count++];
 
-    copy_name(names->primary, timeline->primary, promotion->to);
-    copy_name(names->from, timeline->from, promotion->from);
+    copy_name(past_name_in_full(names->primary, timeline->primary, &watch->nodes),
+              timeline->primary, promotion->to);
+    copy_name(past_name_in_full(names->from, timeline->from, &watch->nodes), timeline->from,
+              promotion->from);
     promotion->when_s = entry->promotion.unix_s;
     promotion->cause = entry->promotion.cause;
     promotion->proof = timeline->proof;
@@ -342,7 +344,7 @@ static void build_report(const struct watch *watch, struct report *report)
 
     *report = watch->diagnostics;
     snprintf(report->resource, sizeof(report->resource), "%.63s", watch->context.instance);
-    snprintf(report->node, sizeof(report->node), "%.63s", watch->context.node);
+    snprintf(report->node, sizeof(report->node), "%s", watch->context.node);
     report->state = cluster_state(watch, &report->reason, &awaited);
     report->down_since_s =
         is_writable || report->state == REPORT_STANDBY ? 0 : history_last_writable_s(history, p);
@@ -355,7 +357,7 @@ static void build_report(const struct watch *watch, struct report *report)
     copy_node_name(watch, primary ? primary->id : 0, report->primary);
     report->canceled_switchovers = p->move.cancel_count;
     report->awaits_promote = p->early.promoted || (primary && primary->last.early);
-    snprintf(report->successor, sizeof(report->successor), "%.63s", explain_successor(watch));
+    snprintf(report->successor, sizeof(report->successor), "%s", explain_successor(watch));
     for_each_member (p, m) {
         if (node_map_runs_redis(watch->node_map, m) || m->id == awaited)
             add_node(watch, m, report, awaited);

@@ -88,7 +88,7 @@ static void send_results(struct endpoint_probes *probes)
     cleanup_free char *text = NULL;
 
     snprintf(results.resource, sizeof(results.resource), "%.63s", context->instance);
-    snprintf(results.node, sizeof(results.node), "%.63s", context->node);
+    snprintf(results.node, sizeof(results.node), "%s", context->node);
     for (size_t i = 0; !probes->has_failed && i < probes->endpoints.count; i++) {
         const struct endpoint *endpoint = &probes->endpoints.endpoint[i];
         struct report_endpoint_probe *result;

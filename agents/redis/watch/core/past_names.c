@@ -7,11 +7,12 @@
 #include "lib/base/util.h"
 #include <string.h>
 
-static void copy_current_name(const struct nodes *nodes, uint32_t id, char name[REPORT_NAME_SIZE])
+static void copy_current_name(const struct nodes *nodes, uint32_t id,
+                              char name[NODE_SHORT_NAME_SIZE])
 {
     for (size_t i = 0; i < nodes->count; i++) {
         if (nodes->node[i].id == id)
-            snprintf(name, REPORT_NAME_SIZE, "%.63s", nodes->node[i].name);
+            snprintf(name, NODE_SHORT_NAME_SIZE, "%.63s", nodes->node[i].name);
     }
 }
 
@@ -59,4 +60,15 @@ void past_names_update(struct past_names *names, const struct protocol *p,
         else if ((!recorded && !is_new_node) || is_previous_primary_confirmed(p, history, timeline))
             copy_current_name(nodes, timeline->from, entry->from);
     }
+}
+
+const char *past_name_in_full(const char *recorded, uint32_t id, const struct nodes *nodes)
+{
+    for (size_t i = 0; i < nodes->count; i++) {
+        const struct node *node = &nodes->node[i];
+
+        if (node->id == id && strncmp(node->name, recorded, NODE_SHORT_NAME_SIZE - 1) == 0)
+            return node->name;
+    }
+    return recorded;
 }

@@ -14,7 +14,8 @@
 
 struct promotion_names {
     uint64_t epoch;
-    char primary[REPORT_NAME_SIZE], from[REPORT_NAME_SIZE]; /* A name is "" if it is unknown. */
+    /* A name is "" if it is unknown. The epoch file has room only for the start of a long one. */
+    char primary[NODE_SHORT_NAME_SIZE], from[NODE_SHORT_NAME_SIZE];
 };
 
 struct past_names {
@@ -26,5 +27,8 @@ struct past_names {
 /* Names the nodes of new timelines. Call this after each event, before the effects are applied. */
 void past_names_update(struct past_names *names, const struct protocol *protocol,
                        const struct history *history, const struct nodes *nodes);
+
+/* Returns the name of the node with that ID if `recorded` was cut from it, or else `recorded`. */
+const char *past_name_in_full(const char *recorded, uint32_t id, const struct nodes *nodes);
 
 #endif

@@ -28,7 +28,7 @@
 struct job {
     struct unprivileged inspector;
     struct strlist request;
-    char primary[REPORT_NAME_SIZE];
+    char primary[NODE_NAME_SIZE];
     uint64_t run; /* The local server's process. */
     bool is_with_itself;
     int64_t started_ms;
@@ -198,8 +198,7 @@ static void start_job(struct comparison *comparison, const struct protocol_membe
     job->run = watch->protocol->server.snapshot.run;
     job->is_with_itself = primary->id == watch->protocol->config.self;
     job->started_ms = clock_ms();
-    snprintf(job->primary, sizeof(job->primary), "%.63s",
-             node_map_name(watch->node_map, primary->id));
+    snprintf(job->primary, sizeof(job->primary), "%s", node_map_name(watch->node_map, primary->id));
     (void)node_map_get_address(watch->node_map, primary->id, host, &port);
     inspect_request_comparison(&watch->server.endpoint, host, port, TIMEOUT_MS, &job->request);
     (void)worker_start(comparison->worker, compare_servers, on_compared);

@@ -45,7 +45,7 @@ static bool is_valid(const struct result *result)
 static void store(struct selfchecks *selfchecks, uint32_t node, const char *text)
 {
     cleanup_strlist struct strlist facts = {0};
-    char name[SELFCHECK_NODE_SIZE];
+    char name[NODE_NAME_SIZE];
     int index = node_map_index(selfchecks->watch->node_map, node);
 
     if (index < 0 ||

@@ -30,6 +30,7 @@
 
 struct protocol_node {
     uint32_t id;
+    /* The start of the name. It breaks ties, so every release must cut it at the same length. */
     char name[64];
 };
 
