@@ -284,6 +284,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/gate/settings.c agents/redis/watch/gate/settings.h \
 	agents/redis/watch/gate/supervisor.c agents/redis/watch/gate/supervisor.h \
 	agents/redis/watch/monitor/backlog.c agents/redis/watch/monitor/backlog.h \
+	agents/redis/watch/monitor/error_table.c agents/redis/watch/monitor/error_table.h \
 	agents/redis/watch/monitor/write_probe.c agents/redis/watch/monitor/write_probe.h \
 	agents/redis/watch/monitor/certificates.c agents/redis/watch/monitor/certificates.h \
 	agents/redis/watch/monitor/comparison.c agents/redis/watch/monitor/comparison.h \

@@ -61,6 +61,9 @@ void redis_client_close(struct redis_client **client); /* Sets *client to NULL. 
 /* Returns true if this error from redis_client_open() proves that a server is running. */
 bool redis_client_was_refused(int rc);
 
+/* This error reply takes the place of a string that is too large to be received. */
+#define REDIS_TOO_LARGE_ERROR "ERR the reply is larger than 16 MiB"
+
 enum redis_error {
     REDIS_ERROR_NONE,
     REDIS_ERROR_LOADING, /* The server is alive and loading its dataset. */

@@ -59,6 +59,7 @@ static const struct field info_fields[] = {
     {"aof_last_rewrite_time_sec", FIELD_INT64, MEMBER(aof_last_duration_s)},
     {"total_forks", FIELD_INT64, MEMBER(forks)},
     {"evicted_keys", FIELD_INT64, MEMBER(evicted_keys)},
+    {"total_error_replies", FIELD_INT64, MEMBER(errors)},
     {"sync_full", FIELD_INT64, MEMBER(full_syncs)},
     {"rdb_changes_since_last_save", FIELD_INT64, MEMBER(changes)},
     {"master_replid", FIELD_TEXT, MEMBER(replid)},

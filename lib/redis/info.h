@@ -77,6 +77,7 @@ struct redis_info {
     int64_t forks;      /* total_forks; default -1, as before Redis 6.2. */
     int64_t full_syncs; /* sync_full */
     int64_t evicted_keys;
+    int64_t errors;            /* total_error_replies */
     int64_t unexpected_errors; /* unexpected_error_replies, such as those to the primary. */
     /* Replication */
     enum redis_role role;

@@ -21,7 +21,7 @@
 #define DEPTH_MAX      7          /* Maximum nesting of arrays, as in hiredis before 1.0. */
 
 #define LENGTH_DIGITS_MAX 9 /* A string of a gigabyte is not worth waiting for. */
-#define TOO_LARGE_REPLY   "-ERR the reply is larger than 16 MiB\r\n"
+#define TOO_LARGE_REPLY   "-" REDIS_TOO_LARGE_ERROR "\r\n"
 
 #if HIREDIS_MAJOR < 1
 typedef int element_count;

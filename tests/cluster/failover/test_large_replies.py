@@ -40,8 +40,8 @@ def test_distinct_script_errors_do_not_move_the_role(cluster):
     primary = cluster.wait_healthy()
     before = promotions(cluster, primary), cluster.run_id(primary)
     cause_errors(cluster, primary)
-    errors = cluster.info(primary, "errorstats")
-    assert len(errors) >= 360_000 or "errorstat_ERRORSTATS_DISABLED" in errors
+    cluster.wait(lambda: len(cluster.info(primary, "errorstats")) <= 20_000, 60, "Sentinel's INFO is small")
+    cluster.redis(primary, "SLOWLOG", "RESET")
     cluster.redis(primary, "CONFIG", "SET", "slowlog-max-len", 100_000, "slowlog-log-slower-than", 0)
     try:
         wait_ok(cluster)

@@ -7,6 +7,7 @@
 
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/monitor/backlog.h"
+#include "agents/redis/watch/monitor/error_table.h"
 #include "agents/redis/watch/monitor/rejected_writes.h"
 #include "agents/redis/watch/server/commands.h"
 #include "agents/redis/watch/server/process.h"
@@ -24,6 +25,7 @@
 struct snapshots {
     struct watch *watch;
     struct backlog *backlog;
+    struct error_table *error_table;
     struct rejected_writes *rejected_writes;
     struct loop_timer *backlog_timer;
     bool is_pending;      /* INFO has been sent, and its reply is outstanding. */
@@ -375,6 +377,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     rejected_writes_update(snapshots->rejected_writes, &info, &event.snapshot);
     watch_event(watch, &event);
     process_monitor_set_memory(watch->process_monitor, info.memory);
+    error_table_update(snapshots->error_table, &info);
 }
 
 static const char *const single_sections[] = {REDIS_INFO_SINGLE_SECTIONS};
@@ -489,6 +492,7 @@ struct snapshots *snapshots_open(struct watch *watch)
 
     snapshots->watch = watch;
     snapshots->backlog = backlog_open(watch);
+    snapshots->error_table = error_table_open(watch, snapshots_refresh);
     snapshots->rejected_writes = rejected_writes_open(watch);
     snapshots->backlog_timer = loop_timer_new(watch->loop, on_backlog_timer, snapshots);
     return snapshots;
