@@ -198,6 +198,33 @@ static void lag_does_not_count_while_the_primary_is_busy(void **unused)
     assert_true(machine.ring.current);
 }
 
+/* Lets the local server receive the primary's writes `lag_s` late, until the primary is lost. */
+static void lose_primary_with_lag(unsigned lag_s, unsigned duration_s)
+{
+    start_bound(2);
+    peer[2].current = true;
+    inject_state(machine.now_ms, 2, &peer[2]);
+    for (unsigned second = 0; second < duration_s; second++) {
+        peer[2].offset += 1000;
+        snapshot.offset += second < lag_s ? 1 : 1000;
+        inject_state(machine.now_ms, 2, &peer[2]);
+        pass(1000, ALL);
+        assert_true(machine.ring.current);
+    }
+    pass(7000, DISK);
+}
+
+/* The result must not depend on when the replica last reached an offset that it had awaited. */
+static void only_a_long_lag_outlasts_the_primary(void **unused)
+{
+    for (unsigned duration_s = 20; duration_s < 32; duration_s++) {
+        lose_primary_with_lag(1, duration_s);
+        assert_true(machine.ring.current);
+        lose_primary_with_lag(10, duration_s);
+        assert_false(machine.ring.current);
+    }
+}
+
 /* Node 2 learns of the new ring late, and grants the lease to node 3 until then. */
 static void successor_outwaits_the_last_grant(void **unused)
 {
@@ -519,6 +546,7 @@ int main(void)
         cmocka_unit_test(lag_counts_while_the_primary_is_heard),
         cmocka_unit_test(lag_does_not_count_while_the_primary_is_silent),
         cmocka_unit_test(lag_does_not_count_while_the_primary_is_busy),
+        cmocka_unit_test(only_a_long_lag_outlasts_the_primary),
         cmocka_unit_test(successor_outwaits_the_last_grant),
         cmocka_unit_test(replica_that_is_no_quorum_does_not_arm),
         cmocka_unit_test(replica_disarms_if_the_ring_turns),

@@ -524,15 +524,23 @@ static bool is_replicating(const struct protocol *p, const struct protocol_membe
 }
 
 /*
- * Rule 3: returns true if the primary was seen to continue for CURRENT_MS without the local server.
- * A primary that is silent or busy writes nothing that we know of, and Corosync needs much longer
- * than CURRENT_MS to exclude a lost one.
+ * Rule 3: judges whether the local server lags by CURRENT_MS or more, by timing how long it needs
+ * to reach an offset that the primary has reported. A primary that is out of contact or busy writes
+ * nothing that we know of, so the judgment stands while Corosync excludes a lost one.
  */
-static bool has_continued_alone(const struct protocol *p, const struct protocol_member *primary)
+static void measure_lag(struct protocol *p, const struct protocol_member *primary)
 {
-    uint64_t seen_ms = MAX(primary->last_ms, primary->peer.heard_ms);
+    uint64_t seen_ms = MAX(primary->last_ms, primary->peer.echo_ms);
+    bool is_overdue = seen_ms >= p->lag.awaited_ms + CURRENT_MS;
+    bool is_long = primary->last.is_busy ? p->lag.is_long : is_overdue;
 
-    return !primary->last.is_busy && seen_ms >= p->ring.linked_ms + CURRENT_MS;
+    if (p->own.offset < MIN(p->lag.awaited_offset, primary->last.offset)) {
+        p->lag.is_long |= is_long;
+        return;
+    }
+    p->lag.is_long = is_long && p->own.offset < primary->last.offset;
+    p->lag.awaited_offset = primary->last.offset;
+    p->lag.awaited_ms = p->ring.linked_ms;
 }
 
 /* Rule 3: a replica becomes current when it catches up, and remains so while it replicates. */
@@ -545,9 +553,10 @@ static void update_replica_current(struct protocol *p, const struct protocol_mem
         p->ring.current = true;
         p->ring.linked_ms = p->now_ms;
         p->ring.linked_offset = p->own.offset;
-    } else if (behind && has_continued_alone(p, primary)) {
-        p->ring.current = false;
     }
+    measure_lag(p, primary);
+    if (p->lag.is_long && has_elapsed(p, p->ring.linked_ms, CURRENT_MS))
+        p->ring.current = false;
 }
 
 /* Rule 3: a server is current if it is a primary with a lease, or replicates from one. */

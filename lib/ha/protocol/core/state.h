@@ -187,6 +187,11 @@ struct protocol {
         uint64_t linked_offset; /* Its offset at that time */
         bool knows_history;     /* Has been current, or started with a complete epoch file */
     } ring;
+    struct {
+        uint64_t awaited_offset; /* An offset of the primary that the local replica must reach */
+        uint64_t awaited_ms;     /* Since when it has been awaited, or its link has been down */
+        bool is_long;            /* It lacks writes that were old when the primary was last seen */
+    } lag;
 
     /* Epochs (epochs.c) and their persistence (file.c). */
     struct protocol_record record; /* What the epoch file should contain */
