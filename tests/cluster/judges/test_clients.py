@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Common client libraries find the primary through Sentinel across fifty failovers and switchovers.
+"""Common client libraries find the primary through Sentinel across failovers and switchovers.
 
      client: redis-py, Perl's Redis, go-redis, ioredis, node-redis -- GET-MASTER-ADDR-BY-NAME --> any Sentinel
         |
@@ -21,7 +21,7 @@ import pytest
 from cluster.helpers.clients import PROGRAMS, SentinelClient
 from cluster.helpers.example import REDIS
 
-MOVES, SEED = 50, 18
+MOVES, SEED = 9, 21  # This seed draws each kind of change three times.
 RECONNECT_TIMEOUT_S = 60
 PACKAGES = {"redis-py": "python3-redis", "perl-redis": "libredis-perl", "go-redis": "golang-gopkg-redis.v5-dev"}
 

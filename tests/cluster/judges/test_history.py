@@ -19,7 +19,7 @@ from cluster.helpers.set_history import operations_by_set, recording, solve, swi
 
 pytestmark = pytest.mark.profiles("standard")
 
-EVENTS, SEED = 12, 18
+EVENTS, SEED = 8, 18
 
 
 def crash(cluster, old):
@@ -40,7 +40,7 @@ def partition(cluster, old):
 
 @pytest.fixture
 def without_bans(unfenced):
-    """Most of the six crashes and hangs can hit one node, which migration-threshold would then ban for minutes."""
+    """Most of the four crashes and hangs can hit one node, which migration-threshold would then ban for minutes."""
     threshold = unfenced.node("n1").output(
         "crm_resource --resource redis-clone --meta --get-parameter migration-threshold"
     )

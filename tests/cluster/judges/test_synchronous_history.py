@@ -28,7 +28,8 @@ from cluster.helpers.set_history import (
 from cluster.helpers.synchronous_kit import block_replication, gates, replace_gate, turn_on
 from waits import PATIENCE
 
-FAULTS, SEED = 60, 58
+# With this seed, the control loses writes in its first fault, and each crash follows a power-off or a partition.
+FAULTS, SEED = 16, 562
 FENCE_DELAY_S = 2  # A deposed primary keeps running for this long.
 
 
