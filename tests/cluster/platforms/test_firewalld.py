@@ -31,7 +31,7 @@ def assert_check_passes(cluster, *options):
     assert result["state"] == "ok" and [each for each in result["findings"] if each["severity"] == "error"] == []
 
 
-@pytest.mark.parametrize("name", ["fast", "durable"])
+@pytest.mark.parametrize("name", ["durable"])  # test_tutorial_with_dnf runs `fast` behind firewalld.
 def test_profile_is_ok_and_fails_over(pytestconfig, name, report_figure):
     with new_lab(pytestconfig, "firewalld", token=TOKEN, systemd=True) as lab:
         on_all_nodes(lab, open_corosync)

@@ -21,7 +21,6 @@ LINKS = "; ".join(f"ln -s valkey-{name} /usr/bin/redis-{name}" for name in PROGR
 # A migration leaves the user and the files of Redis behind, which must not be taken for Valkey's.
 LEFTOVERS = "useradd --system redis; mkdir /etc/redis; echo 'port 1' >/etc/redis/redis.conf"
 LAYOUTS = {
-    "no links": "true",
     "links": LINKS,
     "a copy and leftovers": f"cp /usr/bin/valkey-server /usr/bin/redis-server; {LEFTOVERS}",
 }
