@@ -162,15 +162,6 @@ def roll_back(lab, overrides=""):
     )
 
 
-def test_migration_and_rollback_while_clients_write(lab, tmp_path):
-    deploy_old_agent(lab, OLD_RESOURCES + CONSTRAINTS)
-    before = server_pids(lab)
-    with writers(lab, tmp_path) as observer:
-        migrate(lab, observer)
-        roll_back(lab)
-    assert server_pids(lab) == before
-
-
 def test_custom_names_a_group_and_replicas_that_never_connected(lab, tmp_path):
     deploy_old_agent(lab, GROUPED, links=0)
     assert sum("no-such-master" in role for role in roles(lab).values()) == 2

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""An upgrade from the distribution's Redis to each `--server`, which must be a later release, one node at a time."""
+"""An upgrade from the distribution's Redis to a `--server`, which must be a later release, one node at a time."""
 
 import pytest
 
@@ -9,9 +9,11 @@ from cluster.helpers.setup_cluster import DATA
 
 
 def pytest_generate_tests(metafunc):
-    metafunc.parametrize(
-        "server", [pytest.param(path, id=path.parents[1].name) for path in metafunc.config.getoption("--server")]
-    )
+    """The test of the refusals gets each Valkey, which reports its version in another field, and the other each Redis."""
+    name = "valkey-server" if "last_step" in metafunc.function.__name__ else "redis-server"
+    servers = metafunc.config.getoption("--server")
+    chosen = [path for path in servers if path.name == name] or servers
+    metafunc.parametrize("server", [pytest.param(path, id=path.parents[1].name) for path in chosen])
 
 
 def install_and_restart(cluster, name, server):

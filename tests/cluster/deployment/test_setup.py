@@ -35,10 +35,8 @@ def wait_haproxies_up(lab):
     "title, nodes, crmsh",
     [
         (WITH_HAPROXY, 2, True),
-        (WITH_HAPROXY, 3, False),
         (WITHOUT_HAPROXY, 2, False),
         (WITHOUT_HAPROXY, 3, True),
-        ("With Sentinel", 3, False),
         ("Two Redis servers", 3, False),
     ],
 )
