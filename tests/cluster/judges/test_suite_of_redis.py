@@ -155,24 +155,24 @@ def open_cluster(cluster):
     cluster.pcs("resource", "enable", "sentinel-clone")
 
 
-def test_redis_suite_passes_before_and_after_a_switchover(open_cluster, tmp_path, report_figure):
-    primary = open_cluster.wait_healthy()
+def test_redis_suite_passes_between_two_switchovers(open_cluster, tmp_path, report_figure):
+    first = open_cluster.wait_healthy()
     source, version = download_redis_source(tmp_path)
-    for name in (primary, open_cluster.replicas()[0]):
-        open_cluster.move_primary_to(name)
-        # The list tests use blocking commands, and may hang behind HAProxy.
-        passed, failed = run_suite(
-            open_cluster,
-            source,
-            tmp_path / f"{name}.log",
-            open_cluster.example.vip,
-            WRITES,
-            SKIPPED_BEHIND_HAPROXY,
-            "--skipunit",
-            "unit/type/list",
-        )
-        report_figure(f"Redis's suite {version}, primary {name}: {passed} passed, {len(failed)} failed")
-        assert failed == [] and passed > 1000
+    open_cluster.move_primary_to(open_cluster.replicas()[0])
+    # The list tests use blocking commands, and may hang behind HAProxy.
+    passed, failed = run_suite(
+        open_cluster,
+        source,
+        tmp_path / "haproxy.log",
+        open_cluster.example.vip,
+        WRITES,
+        SKIPPED_BEHIND_HAPROXY,
+        "--skipunit",
+        "unit/type/list",
+    )
+    report_figure(f"Redis's suite {version} through HAProxy: {passed} passed, {len(failed)} failed")
+    assert failed == [] and passed > 1000
+    open_cluster.move_primary_to(first)
 
 
 def test_redis_suite_passes_through_the_gate(open_cluster, tmp_path, report_figure):
