@@ -5,9 +5,8 @@
  */
 #include "lib/redis/empty_sync.h"
 
-#include "lib/base/util.h"
+#include "lib/redis/wire.h"
 #include <errno.h>
-#include <hiredis/hiredis.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <string.h>
@@ -32,68 +31,83 @@ int redis_empty_sync_listen(int *port)
     return fd;
 }
 
-/* Reads once. Returns 0, -ECONNRESET at the end of the stream, or another negative errno value. */
-static int receive(int fd, redisReader *reader, struct deadline deadline)
+/* Unlike fd_wait(), this times out even if the peer keeps sending. */
+static int wait_for_input(const struct redis_wire *wire, struct deadline deadline)
 {
-    char chunk[CHUNK_SIZE];
-    int rc = deadline_left_ms(deadline) > 0 ? fd_wait(fd, POLLIN, deadline) : -ETIMEDOUT;
-    ssize_t count;
+    return deadline_left_ms(deadline) > 0 ? fd_wait(wire->fd, POLLIN, deadline) : -ETIMEDOUT;
+}
 
-    if (rc)
-        return rc;
-    count = recv(fd, chunk, sizeof(chunk), 0);
-    if (count <= 0)
-        return count ? -errno : -ECONNRESET;
-    return redisReaderFeed(reader, chunk, (size_t)count) == REDIS_OK ? 0 : -ENOMEM;
+/* A command has the format of a reply, and gets the same limits, since any local user can connect.
+ */
+static int receive_command(struct redis_wire *wire, struct deadline deadline,
+                           struct strlist *command)
+{
+    for (;;) {
+        int rc = redis_wire_reply(wire, command);
+
+        if (rc || command->count)
+            return rc;
+        rc = wait_for_input(wire, deadline);
+        if (!rc)
+            rc = redis_wire_pump(wire);
+        if (rc)
+            return rc;
+    }
 }
 
 /* Returns 1 for PSYNC, 0 for any other command, or -errno. */
-static int answer(int fd, const redisReply *command)
+static int answer(int fd, const struct strlist *command)
 {
-    const char *name = command->elements ? command->element[0]->str : NULL;
+    const char *name = command->item[0];
     const char *reply = str_eq(name, "PING") ? "+PONG\r\n" : "+OK\r\n";
     bool is_psync = str_eq(name, "PSYNC");
 
-    if (is_psync && (command->elements < 2 || str_eq(command->element[1]->str, "?")))
+    if (is_psync && (command->count < 2 || str_eq(command->item[1], "?")))
         return -ENODATA;
     if (is_psync)
         reply = "+CONTINUE\r\n";
     return send(fd, reply, strlen(reply), MSG_NOSIGNAL) < 0 ? -errno : is_psync;
 }
 
-static int converse(int fd, redisReader *reader, struct deadline deadline)
+/* Discards all input until the replica closes the link. */
+static int wait_for_close(struct redis_wire *wire, struct deadline deadline)
+{
+    char chunk[CHUNK_SIZE];
+    ssize_t count = 0;
+
+    (void)shutdown(wire->fd, SHUT_WR);
+    while (count >= 0) {
+        int rc = wait_for_input(wire, deadline);
+
+        count = rc ? rc : redis_wire_transfer(wire, chunk, sizeof(chunk));
+    }
+    return count == -ECONNRESET ? 0 : (int)count;
+}
+
+static int converse(struct redis_wire *wire, struct deadline deadline)
 {
     int rc = 0;
 
     while (!rc) {
-        void *command = NULL;
+        cleanup_strlist struct strlist command = {0};
 
-        if (redisReaderGetReply(reader, &command) != REDIS_OK)
-            return -EPROTO;
-        rc = command ? answer(fd, command) : receive(fd, reader, deadline);
-        freeReplyObject(command);
+        rc = receive_command(wire, deadline, &command);
+        if (!rc)
+            rc = answer(wire->fd, &command);
     }
-    if (rc < 0)
-        return rc;
-    (void)shutdown(fd, SHUT_WR);
-    do
-        rc = receive(fd, reader, deadline);
-    while (!rc);
-    return rc == -ECONNRESET ? 0 : rc;
+    return rc < 0 ? rc : wait_for_close(wire, deadline);
 }
 
 int redis_empty_sync_serve(int listener, struct deadline deadline)
 {
     int rc = fd_wait(listener, POLLIN, deadline);
-    cleanup_close int fd = rc ? -1 : accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
-    redisReader *reader;
+    int fd = rc ? -1 : accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    struct redis_wire wire;
 
     if (fd < 0)
         return rc ? rc : -errno;
-    reader = redisReaderCreate();
-    if (!reader)
-        return -ENOMEM;
-    rc = converse(fd, reader, deadline);
-    redisReaderFree(reader);
+    redis_wire_adopt(&wire, fd);
+    rc = converse(&wire, deadline);
+    redis_wire_close(&wire);
     return rc;
 }

@@ -150,6 +150,12 @@ int redis_wire_open(struct redis_wire *wire, const struct redis_endpoint *endpoi
     return wire->fd < 0 ? wire->fd : 0;
 }
 
+void redis_wire_adopt(struct redis_wire *wire, int fd)
+{
+    *wire = (struct redis_wire){.fd = fd, .is_connected = true};
+    reader_new(wire);
+}
+
 void redis_wire_close(struct redis_wire *wire)
 {
     redis_tls_free(wire->tls);

@@ -30,6 +30,8 @@ struct redis_wire { /* The reader points to this struct, so it must not be moved
  * The caller must always call redis_wire_close().
  */
 int redis_wire_open(struct redis_wire *wire, const struct redis_endpoint *endpoint, bool resolve);
+/* Takes ownership of a non-blocking socket that a peer has connected to, and sends no greeting. */
+void redis_wire_adopt(struct redis_wire *wire, int fd);
 void redis_wire_close(struct redis_wire *wire);
 
 /* Queues a command, given as a NULL-terminated array. */
