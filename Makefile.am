@@ -555,29 +555,31 @@ unit_tests = \
 
 unit_headers = tests/unit/agent_call.h tests/unit/cib_file.h tests/unit/finding_scenarios.h tests/unit/format_samples.h tests/unit/haproxy_samples.h tests/unit/heartbeat_machine.h tests/unit/protocol_machine.h tests/unit/sample_agent.h tests/unit/sample_record.h tests/unit/scratch.h tests/unit/server_run.h
 
-# Each fuzz target has its own main(). `make check` runs them briefly. See docs/dev/building.md.
-fuzz_targets = tests/fuzz/fuzz_gate_relay tests/fuzz/fuzz_data_files tests/fuzz/fuzz_haproxy_reply tests/fuzz/fuzz_haproxy_conf \
-	tests/fuzz/fuzz_log_parser tests/fuzz/fuzz_route tests/fuzz/fuzz_message tests/fuzz/fuzz_redis_reply \
-	tests/fuzz/fuzz_redis_conf tests/fuzz/fuzz_redis_info tests/fuzz/fuzz_selfcheck tests/fuzz/fuzz_sentinel_conf \
-	tests/fuzz/fuzz_sentinel_feed tests/fuzz/fuzz_heartbeat tests/fuzz/fuzz_gate_barrier \
-	tests/fuzz/fuzz_differences tests/fuzz/fuzz_fields
-tests_fuzz_fuzz_fields_SOURCES = tests/fuzz/fuzz_fields.c tests/fuzz/replay.h
-tests_fuzz_fuzz_data_files_SOURCES = tests/fuzz/fuzz_data_files.c tests/fuzz/replay.h
-tests_fuzz_fuzz_differences_SOURCES = tests/fuzz/fuzz_differences.c tests/fuzz/replay.h
-tests_fuzz_fuzz_gate_barrier_SOURCES = tests/fuzz/fuzz_gate_barrier.c tests/fuzz/replay.h
-tests_fuzz_fuzz_haproxy_reply_SOURCES = tests/fuzz/fuzz_haproxy_reply.c tests/fuzz/replay.h
-tests_fuzz_fuzz_haproxy_conf_SOURCES = tests/fuzz/fuzz_haproxy_conf.c tests/fuzz/replay.h
-tests_fuzz_fuzz_log_parser_SOURCES = tests/fuzz/fuzz_log_parser.c tests/fuzz/replay.h
-tests_fuzz_fuzz_route_SOURCES = tests/fuzz/fuzz_route.c tests/fuzz/replay.h
-tests_fuzz_fuzz_heartbeat_SOURCES = tests/fuzz/fuzz_heartbeat.c tests/fuzz/replay.h
-tests_fuzz_fuzz_gate_relay_SOURCES = tests/fuzz/fuzz_gate_relay.c tests/fuzz/replay.h
-tests_fuzz_fuzz_message_SOURCES = tests/fuzz/fuzz_message.c tests/fuzz/replay.h
-tests_fuzz_fuzz_redis_reply_SOURCES = tests/fuzz/fuzz_redis_reply.c tests/fuzz/replay.h
-tests_fuzz_fuzz_redis_conf_SOURCES = tests/fuzz/fuzz_redis_conf.c tests/fuzz/replay.h
-tests_fuzz_fuzz_redis_info_SOURCES = tests/fuzz/fuzz_redis_info.c tests/fuzz/replay.h
-tests_fuzz_fuzz_selfcheck_SOURCES = tests/fuzz/fuzz_selfcheck.c tests/fuzz/replay.h
-tests_fuzz_fuzz_sentinel_conf_SOURCES = tests/fuzz/fuzz_sentinel_conf.c tests/fuzz/replay.h
-tests_fuzz_fuzz_sentinel_feed_SOURCES = tests/fuzz/fuzz_sentinel_feed.c tests/fuzz/replay.h
+# Each fuzz target is built from tests/fuzz/NAME.c. `make check` runs them briefly.
+fuzz_targets = \
+	tests/fuzz/fuzz_data_files \
+	tests/fuzz/fuzz_differences \
+	tests/fuzz/fuzz_empty_sync \
+	tests/fuzz/fuzz_fields \
+	tests/fuzz/fuzz_gate_barrier \
+	tests/fuzz/fuzz_gate_channel \
+	tests/fuzz/fuzz_gate_relay \
+	tests/fuzz/fuzz_haproxy_conf \
+	tests/fuzz/fuzz_haproxy_reply \
+	tests/fuzz/fuzz_heartbeat \
+	tests/fuzz/fuzz_log_parser \
+	tests/fuzz/fuzz_message \
+	tests/fuzz/fuzz_redis_conf \
+	tests/fuzz/fuzz_redis_info \
+	tests/fuzz/fuzz_redis_reply \
+	tests/fuzz/fuzz_route \
+	tests/fuzz/fuzz_selfcheck \
+	tests/fuzz/fuzz_sentinel_conf \
+	tests/fuzz/fuzz_sentinel_feed \
+	tests/fuzz/fuzz_snapshot \
+	tests/fuzz/fuzz_upstream \
+	tests/fuzz/fuzz_vrrp_adverts \
+	tests/fuzz/fuzz_watermark
 
 # The protocol simulation. `make check` runs a sample of schedules. See docs/dev/building.md.
 tests_sim_sim_CFLAGS = $(SIM_CFLAGS)
@@ -635,13 +637,20 @@ check-valgrind:
 	for nodes in 3 5; do $(VALGRIND) tests/sim/sim --nodes $$nodes --schedule 1 >/dev/null || exit 1; done
 .PHONY: check-valgrind
 
+# Runs each fuzz target in libFuzzer. This needs the build `fuzz` of tests/prepare.
+FUZZ_SECONDS = 150
+check-fuzz:
+	$(MAKE) $(AM_MAKEFLAGS) check-TESTS check_PROGRAMS='$(fuzz_targets)' TESTS=tests/fuzz/sample \
+	  CPPFLAGS='$(CPPFLAGS) -DRHA_LIBFUZZER' LDFLAGS='$(LDFLAGS) -fsanitize=fuzzer' FUZZ_SECONDS=$(FUZZ_SECONDS)
+.PHONY: check-fuzz
+
 # Runs the benchmarks (docs/dev/bench.md). Requires root. Pass options as BENCH='--runs 10'.
 bench: all
 	rm -rf bench-root && $(MAKE) $(AM_MAKEFLAGS) install DESTDIR='$(abs_builddir)/bench-root'
 	/usr/bin/python3 '$(srcdir)/tests/bench/bench' --install-dir '$(abs_builddir)/bench-root' \
 	  --out '$(abs_builddir)/bench-results' $(BENCH)
 clean-local:
-	rm -rf bench-root site
+	rm -rf bench-root fuzz-work site
 .PHONY: bench
 
 # distcheck must install the agents under its own prefix, not in the system's OCF directory.

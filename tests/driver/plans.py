@@ -157,8 +157,8 @@ PARTS = {
         UNIT_SANITIZED,
         UNPRIVILEGED,
         make("valgrind", "plain", "check-valgrind"),
-        make("fuzz", "sanitized", "check", "TESTS=tests/fuzz/sample", "FUZZ_SECONDS=180"),
     ],
+    "fuzz": make("fuzz", "fuzz", "check-fuzz"),
     "protocol": [simulation("protocol", "SIM_TIMES=10", "SIM_RULES=1"), pytest("model", "tests/model")],
     "agent": [BUILD_SANITIZED, with_sanitized_helpers(pytest("agent", "tests/agent"))],
     "lab": [

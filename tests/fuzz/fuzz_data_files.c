@@ -4,12 +4,13 @@
  * must be explained by the files in the data directory, so that no file outside it can have been
  * counted.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "lib/ha/redis_resource/state_files.h"
 #include "lib/redis/aof.h"
 #include <ftw.h>
 #include <sys/stat.h>
+#include <time.h>
 
 static char directory[] = "/dev/shm/fuzz-data-XXXXXX";
 
@@ -38,6 +39,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         *pairs[] = {dir, "dbfilename=dump.rdb", "appendfilename=aof", "appenddirname=.", NULL};
     static const struct strlist settings = {.count = 4, .item = pairs};
     struct redis_server server = {.privileges = {.uid = geteuid(), .gid = getegid()}};
+    uint64_t started_s = (uint64_t)time(NULL), saved_s;
     struct redis_extent extent;
 
     if (!*dir) {
@@ -48,14 +50,18 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     put("dump.rdb", data, size);
     put("aof.manifest", data, size);
-    (void)redis_stored_in_rdb(&server, &settings);
+    /* Without a time in the header, the result is the file's own time, which is the present. */
+    saved_s = redis_stored_in_rdb(&server, &settings) / 1000;
+    accepted("rdb", saved_s && (saved_s < started_s || saved_s > (uint64_t)time(NULL) + 1));
     (void)redis_stored_in_aof(&server, &settings);
     extent = redis_stored_extent(&server, &settings);
+    accepted("manifest", extent.size > 0);
     /* A manifest has at most 65536 bytes, and each of its lines has at least ten. */
     if (extent.size > 65536 / 10 * (7 + 2 * size))
         abort();
 
     size_t complete = aof_complete_length((const char *)data, size);
+    accepted("aof", complete > 0);
     if (complete > size || aof_complete_length((const char *)data, complete) != complete)
         abort();
     return 0;

@@ -6,7 +6,7 @@
  * CONFIG GET of the primary, and then those of the replica. Each line is an element of the reply,
  * and "nil" stands for a null element. The parser of the wire format has a target of its own.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "lib/ha/redis_resource/differences.c"
 #include "lib/ha/redis_resource/inspect.h"
@@ -86,7 +86,8 @@ static void read_as_reply(char *text)
 
     for (char *line; (line = strsep(&text, "\n"));)
         strlist_add(&reply, xstrdup(line));
-    if (inspect_read_comparison(&reply, &result) && result.summary.unknown > REPORT_UNKNOWN_ALL)
+    if (accepted("reply", inspect_read_comparison(&reply, &result)) &&
+        result.summary.unknown > REPORT_UNKNOWN_ALL)
         abort();
 }
 
@@ -98,6 +99,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     read_server(&rest, &primary);
     read_server(&rest, &replica);
+    accepted("servers", !primary.unknown && !replica.unknown);
     compare(&replica, &primary);
     compare(&primary, &replica);
     compare_with_itself(&primary);

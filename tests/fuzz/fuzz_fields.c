@@ -3,7 +3,7 @@
  * Uses the input as a NAME=VALUE record, and as a value. Both must survive a round trip on one
  * line.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "tests/unit/sample_record.h"
 
@@ -25,7 +25,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_free char *text = xasprintf("%.*s", (int)size, size ? (const char *)data : "");
     struct sample sample = {0};
 
-    if (fields_parse(text, sample_fields, &sample) && (sample.port || sample.path))
+    if (!accepted("record", fields_parse(text, sample_fields, &sample) == 0) &&
+        (sample.port || sample.path))
         abort();
     check_round_trip(&sample);
     fields_free(sample_fields, &sample);

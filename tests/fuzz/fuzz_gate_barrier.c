@@ -4,7 +4,7 @@
  * own. Every two bytes are a call and its argument. The input is also parsed as a gate's status,
  * which must survive a round trip.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "agents/redis/gate/core/barrier.h"
 #include "lib/base/util.h"
@@ -45,12 +45,6 @@ struct model {
     size_t count;
     struct reply reply[CALLS_MAX];
 };
-
-static void require(bool condition)
-{
-    if (!condition)
-        abort();
-}
 
 static bool is_replicated(const struct model *model, const struct reply *reply)
 {
@@ -188,7 +182,7 @@ static void check_status(const uint8_t *data, size_t size)
     cleanup_free char *first = NULL, *second = NULL;
     struct gate_status status;
 
-    if (!gate_status_read(line, &status))
+    if (!accepted("status", gate_status_read(line, &status)))
         return;
     first = gate_status_write(&status);
     for (const char *c = first; *c; c++)
@@ -208,6 +202,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         make_call(&model, (enum call)(data[2 * i] % CALLS), data[2 * i + 1]);
         compare(&model);
     }
+    accepted("release", model.barrier.released > 0);
     check_status(data, size);
     return 0;
 }

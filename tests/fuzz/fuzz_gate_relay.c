@@ -6,9 +6,11 @@
  * All bytes must arrive in order, and no client may receive a byte that the server wrote after the
  * last confirmed query had begun.
  */
+#include "fuzz.h"
+
 #include "agents/redis/gate/relay.h"
 #include "lib/base/util.h"
-#include "replay.h"
+#include <signal.h>
 #include <sys/socket.h>
 
 #define CLIENTS   3
@@ -174,6 +176,7 @@ static bool never_divert(void *data, int fd)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct world world = {.base = event_base_new(), .barrier.has_session = true};
+    bool has_replied = false;
 
     signal(SIGPIPE, SIG_IGN);
     world.relay = gate_relay_open(world.base, &world.barrier, CLIENTS + 2, connect_to_server,
@@ -186,9 +189,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         gate_relay_update(world.relay);
     }
     for (size_t i = 0; i < CLIENTS; i++) {
+        has_replied |= world.pair[i].client.read > 0;
         close_end(&world.pair[i].client);
         close_end(&world.pair[i].server);
     }
+    accepted("reply", has_replied);
     gate_relay_close(world.relay);
     event_base_free(world.base);
     return 0;

@@ -3,7 +3,7 @@
  * Fuzzes the input as a haproxy.cfg, as the generated backends and as HAProxy's error output. An
  * extracted alert must be a single line without quoted values.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "agents/haproxy/server/bypass.h"
 #include "agents/haproxy/server/configuration.c"
@@ -22,6 +22,7 @@ static void check_sections(const struct haproxy_params *params)
     cleanup_haproxy_sections struct haproxy_sections sections = {0};
 
     haproxy_config_sections(params, &sections);
+    accepted("sections", sections.first);
     backends_declare(&backends, &sections);
     free(backends_format(&backends));
     for (const struct haproxy_section *section = sections.first; section; section = section->next) {
@@ -38,6 +39,7 @@ static void check_generated(const char *text)
     cleanup_free struct backends *backends = backends_parse(text);
     cleanup_free char *written = backends_format(backends);
 
+    accepted("backends", backends->count > 0);
     for (const char *at = written; (at = strstr(at, "\n    server ")); at++)
         if (at[1 + strcspn(at + 1, "\n\"'$#\\;")] != '\n')
             abort();
@@ -53,7 +55,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     memcpy(text, data, size);
     alert = haproxy_alert(text, 0);
-    if (alert && strpbrk(alert, "\r\n\"<"))
+    if (accepted("alert", alert) && strpbrk(alert, "\r\n\"<"))
         abort();
     if (write(fd, data, size) != (ssize_t)size)
         return 0;

@@ -3,7 +3,7 @@
  * Fuzzes the replies of HAProxy's stats socket. Parsing must stay within the input, and no command
  * that results from it may contain a line break.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "agents/haproxy/watch/own_backends.h"
 #include "agents/haproxy/watch/sessions.h"
@@ -17,19 +17,13 @@ static const struct route sample = {.resource = "redis",
                                                {.node = "n1", .host = "192.0.2.11", .port = 6379},
                                                {.node = "n3", .host = "192.0.2.13", .port = 6379}}};
 
-static void require(bool condition)
-{
-    if (!condition)
-        abort();
-}
-
 static void check_clients(const char *reply, const struct strlist *to_disconnect)
 {
     cleanup_free char *copy = xstrdup(reply);
     char *rest = copy;
     struct session_client client;
 
-    while (sessions_next_client(&rest, to_disconnect, &client))
+    while (accepted("session", sessions_next_client(&rest, to_disconnect, &client)))
         require(client.fd >= 0 && memchr(client.address, '\0', sizeof(client.address)));
     require(!rest);
 }
@@ -69,7 +63,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 
     (void)haproxy_worker_pid(text);
     check_clients(text, &to_disconnect);
-    if (haproxy_stat_read(text, &stat))
+    if (!accepted("stat", haproxy_stat_read(text, &stat) == 0))
         return 0;
     service_problem = haproxy_service_problem(&stat, NULL, &is_pending);
     other = haproxy_service_problem(&stat, "writes", &is_pending);

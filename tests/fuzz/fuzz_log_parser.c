@@ -2,7 +2,7 @@
 /*
  * Uses the input as a Redis log. Every reason that is extracted from it must be a single line.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "lib/base/util.h"
 #include "lib/ha/redis_resource/log_parser.h"
@@ -21,6 +21,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bool in_config;
 
     reason = redis_log_exit_reason(log, "/dev/null", NULL, &in_config);
+    accepted("aborted-sync", advice);
+    accepted("link-error", link_error);
+    accepted("exit-reason", reason);
     if (!is_line(advice) || !is_line(link_error) || !is_line(reason) || (!reason && in_config))
         abort();
     return 0;

@@ -3,7 +3,7 @@
  * Fuzzes the parser for redis.conf and its aclfile. Every input must be either accepted or rejected
  * with a message, and every lookup must work on the result.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "lib/redis/conf.h"
 #include <string.h>
@@ -33,7 +33,7 @@ static void query_settings(const struct redis_conf *conf)
     free(text);
 }
 
-static void read_file(const char *path)
+static void read_file(const char *kind, const char *path)
 {
     cleanup_free char *problem = NULL;
     struct redis_conf *conf;
@@ -41,7 +41,7 @@ static void read_file(const char *path)
 
     if ((rc == 0) != (conf != NULL) || (rc == 0) != (problem == NULL))
         abort();
-    if (conf)
+    if (accepted(kind, conf))
         query_settings(conf);
     redis_conf_free(&conf);
 }
@@ -56,7 +56,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (write(fd, data, size) != (ssize_t)size || dprintf(names_it, "aclfile %s\n", path) < 0)
         return 0;
     if (!names_a_file(text))
-        read_file(path);
-    read_file(conf);
+        read_file("conf", path);
+    read_file("aclfile", conf);
     return 0;
 }

@@ -3,7 +3,7 @@
  * Fuzzes the INFO parser. It must not read past the input, and every string in the result must be
  * terminated within its field.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "lib/redis/info.c"
 
@@ -18,7 +18,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_free char *text = strndup((const char *)data, size);
     struct redis_info info;
 
-    if (redis_info_parse(text, &info))
+    if (!accepted("info", redis_info_parse(text, &info) == 0))
         return 0;
     for (size_t i = 0; i < ARRAY_SIZE(info_fields); i++)
         if (info_fields[i].type == FIELD_TEXT)

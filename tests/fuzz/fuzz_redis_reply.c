@@ -2,7 +2,7 @@
 /*
  * Fuzzes the parser for server replies, including nested arrays and false sizes.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "lib/redis/wire.c"
 
@@ -14,7 +14,7 @@ static bool parse_next_reply(struct redis_wire *wire)
 
     if (elements.count > ELEMENTS_MAX || (rc == -EREMOTEIO && !redis_error_of(elements.item[0])))
         abort();
-    return elements.count;
+    return accepted("reply", elements.count > 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -4,7 +4,7 @@
  * must survive a round trip. The fields of a Sentinel peer must not contain separators, since they
  * are passed on.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "lib/ha/redis_resource/report.h"
 #define main feed_main
@@ -16,7 +16,7 @@ static void check_peer(const uint8_t *data, size_t size)
     static const struct feed feed = {.context = {.instance = "sentinel"}};
     struct peer peer;
 
-    if (read_peer(&feed, data, size, &peer) &&
+    if (accepted("peer", read_peer(&feed, data, size, &peer)) &&
         (peer.port < 1 || peer.port > 65535 || strpbrk(peer.host, ", \r\n") ||
          strpbrk(peer.id, ", \r\n") || strpbrk(peer.key, " \r\n")))
         abort();
@@ -27,7 +27,7 @@ static void check_report(const uint8_t *data, size_t size)
     cleanup_free char *text = strndup((const char *)data, size), *first = NULL, *second = NULL;
     static struct report report;
 
-    if (report_read(text, &report))
+    if (!accepted("report", report_read(text, &report) == 0))
         return;
     first = report_write(&report);
     if (report_read(first, &report))
@@ -42,7 +42,7 @@ static void check_receipt(const uint8_t *data, size_t size)
     cleanup_free char *text = strndup((const char *)data, size), *written = NULL;
     struct route_receipt receipt, again;
 
-    if (!route_receipt_read(text, &receipt))
+    if (!accepted("receipt", route_receipt_read(text, &receipt)))
         return;
     written = route_receipt_write(&receipt);
     if (!route_receipt_read(written, &again) || !str_eq(again.resource, receipt.resource) ||
@@ -55,7 +55,7 @@ static void check_route(const uint8_t *data, size_t size)
     static struct route route, again;
     cleanup_free char *text = NULL;
 
-    if (route_read(data, size, &route))
+    if (!accepted("route", route_read(data, size, &route) == 0))
         return;
     text = route_write(&route);
     /* Names that fill the whole input may not fit when they are written again. */

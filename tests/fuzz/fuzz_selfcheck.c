@@ -3,7 +3,7 @@
  * Feeds arbitrary bytes to `redis-ha check` as the self-check of another node. Every command that
  * results must be safe for root to paste.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "agents/cli/render/render.h"
 #include "agents/cli/rules/rules.h"
@@ -71,7 +71,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_findings struct findings findings = {0};
     char node[NODE_NAME_SIZE];
 
-    if (selfcheck_read(data, size, "redis", node, &facts.nodes[0].selfcheck)) {
+    if (accepted("selfcheck",
+                 selfcheck_read(data, size, "redis", node, &facts.nodes[0].selfcheck))) {
         rules_evaluate(&facts, &findings);
         for_each_finding (finding, &findings) {
             check_remedy(finding_remedy(finding, TOOL_PCS));

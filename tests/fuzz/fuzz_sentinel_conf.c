@@ -3,7 +3,7 @@
  * Fuzzes the sentinel.conf that the parameter `config` names. In the generated file, the agent's
  * lines must be complete and come last, and no saved Sentinel state may precede them.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "agents/sentinel/server/file.c"
 #include <sys/mman.h>
@@ -57,9 +57,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct sentinel_redis redis = {.uses_tls = size % 2};
     cleanup_redis_conf struct redis_conf *config = NULL;
 
-    if (memchr(data, '\0', size) || write(fd, data, size) != (ssize_t)size ||
-        redis_conf_read(path, NULL, &config, &problem))
+    if (memchr(data, '\0', size) || write(fd, data, size) != (ssize_t)size)
         return 0;
-    check_file(&server, &redis, config);
+    if (accepted("conf", redis_conf_read(path, NULL, &config, &problem) == 0))
+        check_file(&server, &redis, config);
     return 0;
 }

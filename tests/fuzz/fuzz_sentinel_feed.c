@@ -3,24 +3,11 @@
  * Fuzzes Sentinel's replies to sentinel-feed. Every parsed value must be safe to use in a node
  * attribute or a hello message.
  */
-#include "replay.h"
+#include "fuzz.h"
 
 #include "agents/sentinel/server/sentinel.h"
 #include "lib/redis/async.c"
 #include "lib/redis/wire.c"
-
-static void require(bool condition)
-{
-    if (!condition)
-        abort();
-}
-
-static unsigned long seen;
-
-__attribute__((destructor)) static void print_seen(void)
-{
-    printf("%lu replies were delivered\n", seen);
-}
 
 static void check_entry(const struct sentinel_entry *entry)
 {
@@ -37,12 +24,13 @@ static void on_reply(void *data, const struct redis_reply *reply)
     struct sentinel_entry entries[4];
     size_t count = sentinel_entries_read(reply->elements, entries, ARRAY_SIZE(entries));
 
-    seen++;
+    accepted("entries", count > 0);
     require(count <= ARRAY_SIZE(entries));
     for (size_t i = 0; i < count; i++)
         check_entry(&entries[i]);
     if (reply->text)
         sentinel_quorum_read(reply->text, &view);
+    accepted("quorum", view.usable > 0);
     require(view.usable >= 0 && *sentinel_status(&view));
 }
 
