@@ -718,7 +718,7 @@ source_dirs = \
 	lib/redis
 EXTRA_DIST = $(unit_headers) $(source_dirs:=/README.md) autogen.sh quickstart .ci .clang-format .clang-tidy README.md NEWS.md crm-examples debian docs rpm \
 	.github mkdocs.yml pyproject.toml tests/README.md tests/docs_site tests/driver tests/prepare tests/run tests/unit/tap-awk \
-	tests/agent tests/apps tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/demo tests/documents.py tests/fuzz tests/lab tests/lua.py tests/model tests/observer tests/on-debian tests/certificates.py tests/platforms.py tests/ports.py tests/probe tests/selinux tests/sim tests/valkey.py tests/waits.py
+	tests/agent tests/apps tests/bench tests/check tests/clients tests/cluster tests/conftest.py tests/coverage tests/demo tests/documents.py tests/fuzz tests/lab tests/lua.py tests/model tests/observer tests/on-debian tests/certificates.py tests/platforms.py tests/ports.py tests/probe tests/selinux tests/sim tests/valkey.py tests/waits.py
 dist-hook:
 	find '$(distdir)' -depth \( -name __pycache__ -o -name .pytest_cache -o -name .deps -o -name .dirstamp \
 	  -o -name '*.o' \) -exec rm -rf {} +

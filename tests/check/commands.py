@@ -23,6 +23,7 @@ NOT_RUN = {
     "tests/sim/sim --schedule SEED": "open-ended; make check runs a sample",
     "sudo ./quickstart test --release": "it is what runs these tests",
     "sudo ./quickstart test --all": "takes hours; it is what runs these tests",
+    "sudo ./quickstart test --coverage": "takes hours; it is what runs these tests",
     "sudo ./quickstart test --all cluster": "part of `quickstart test --all`",
     "sudo ./quickstart test --all --resume cluster": "takes hours; tests/driver/test_resume.py resumes a small suite",
     "sudo ./quickstart test --all judges": "part of `quickstart test --all`",

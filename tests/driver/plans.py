@@ -289,6 +289,14 @@ def parts(*names):
     return [INSTALL, *(PARTS[name] for name in names)]
 
 
+def coverage(*names):
+    """quickstart test --coverage: the named parts, with programs that count the lines they reach"""
+    counting = PARTS | {"unit": make("unit", "coverage", "check"), "agent": pytest("agent", "tests/agent")}
+    # These parts run other builds or none, or would only measure the counters.
+    omitted = ("source", "fuzz", "protocol", "speed", "debian-testing")
+    return [prepare("build", "install", "coverage"), *(counting[name] for name in names if name not in omitted)]
+
+
 def stack():
     """quickstart test-stack: whether this system's cluster stack works with the agents"""
     return [
@@ -320,4 +328,4 @@ def soak(events):
     return [INSTALL, pytest("soak", *cluster_modules("soak"), f"--events={events}")]
 
 
-PLANS = {plan.__name__: plan for plan in (quick, extra, release, parts, stack, selinux, campaign, soak)}
+PLANS = {plan.__name__: plan for plan in (quick, extra, release, parts, coverage, stack, selinux, campaign, soak)}

@@ -43,6 +43,7 @@ def refusal(tmp_path):
         "test --release",
         "test --all",
         "test --all source agent",
+        "test --coverage agent",
         "test-stack",
         "bench",
         "apps",
@@ -90,7 +91,16 @@ def test_the_quick_plan_has_unit_agent_and_cluster_tests():
 
 
 @pytest.mark.parametrize(
-    "plan", ["extra", "release", "stack", "selinux policy", "campaign 2", "soak 2", f"parts {' '.join(PARTS)}"]
+    "plan",
+    [
+        "extra",
+        "release",
+        "stack",
+        "selinux policy",
+        "campaign 2",
+        "soak 2",
+        *(f"{name} {' '.join(PARTS)}" for name in ("parts", "coverage")),
+    ],
 )
 def test_the_tests_of_a_plan_exist(plan):
     commands = subprocess.check_output(f"tests/run --list {plan}".split(), cwd=TOP, text=True, timeout=60)
