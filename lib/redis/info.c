@@ -11,6 +11,9 @@
 #include <limits.h>
 #include <string.h>
 
+/* A number beyond this is ignored, so that callers can add and subtract a few without overflow. */
+#define NUMBER_MAX (INT64_C(1) << 60)
+
 enum field_type {
     FIELD_TEXT, /* A value that does not fit is ignored rather than truncated. */
     FIELD_INT,
@@ -99,7 +102,7 @@ static bool set_field(const struct field *field, struct redis_info *info, const 
         *(int *)target = (int)number;
         return true;
     case FIELD_INT64:
-        return parse_int64(value, INT64_MIN, INT64_MAX, target) == 0;
+        return parse_int64(value, -NUMBER_MAX, NUMBER_MAX, target) == 0;
     case FIELD_BOOL:
         if (parse_int64(value, 0, 1, &number))
             return false;
