@@ -40,13 +40,6 @@ int state_file_write(const char *directory, const char *name, const char *text)
     return rc;
 }
 
-int state_file_write_lines(const char *directory, const char *name, const struct strlist *lines)
-{
-    cleanup_free char *text = strlist_join((const char *const *)lines->item, "", "");
-
-    return state_file_write(directory, name, *text ? text : NULL);
-}
-
 void state_file_read_pairs(const char *directory, const char *name, struct strlist *pairs)
 {
     cleanup_free char *text = state_file_read(directory, name);

@@ -20,9 +20,6 @@ char *state_file_read(const char *directory, const char *name);
  */
 int state_file_write(const char *directory, const char *name, const char *text);
 
-/* Does the same for lines that each end in a newline. An empty list removes the file. */
-int state_file_write_lines(const char *directory, const char *name, const struct strlist *lines);
-
 /*
  * These read and write a file of KEY=VALUE lines. Reading adds to *pairs.
  * Writing returns 0 or -errno, which is logged.
