@@ -106,10 +106,14 @@ __attribute__((destructor)) static void print_counts(void)
 /* Keeps a copy of the bytes until the program exits. */
 static inline void add_seed(const void *data, size_t size)
 {
-    uint8_t *copy = malloc(size + 1);
+    struct fuzz_input *seed = &fuzz_seeds[fuzz_seed_count];
 
-    require(copy && fuzz_seed_count < SEEDS_MAX);
-    fuzz_seeds[fuzz_seed_count++] = (struct fuzz_input){memcpy(copy, data, size), size};
+    require(++fuzz_seed_count <= SEEDS_MAX);
+    seed->size = size;
+    seed->data = malloc(size + 1);
+    if (!seed->data)
+        abort();
+    memcpy(seed->data, data, size);
 }
 
 #ifdef RHA_LIBFUZZER
