@@ -1,9 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """What each test command of quickstart runs, and what runs at the same time.
 
-Only one job at a time has a lab, or two for a release. The compilers and the simulation beside a lab
+Only one job at a time has a lab, or two for a release and for the parts of the cluster suite. The compilers and the simulation beside a lab
 are idle jobs, so that they cannot cause a failover. The unit tests and the agent tests both take
-ports of the host, so they do not overlap. Nothing runs beside the benchmark or a part of `--all`.
+ports of the host, so they do not overlap. Nothing runs beside the benchmark or another part of `--all`.
 """
 
 import os
@@ -13,7 +13,7 @@ import sys
 from dataclasses import replace
 from pathlib import Path
 
-from .runner import Job, Parallel, jobs_of
+from .runner import Job, Parallel, TwoAtATime, jobs_of
 
 TOP = Path(__file__).resolve().parents[2]
 BUILD = TOP / "build"
@@ -150,6 +150,29 @@ UNIT_SANITIZED = make("unit-sanitized", "sanitized", "check")
 UNPRIVILEGED = [BUILD_TESTS, pytest("unprivileged", "tests/driver/test_make_check.py")]
 DRIVER = pytest("driver", "tests/driver", "--ignore=tests/driver/test_make_check.py")
 
+# The subjects of the cluster suite, roughly the longest first. Each is a directory of tests/cluster, or is listed below.
+SUBJECTS = """role deployment recovery status failover network operations topologies remedies standby virtual_ip size backup
+    pacemaker synchronous profiles routing security sentinel""".split()
+SPLIT_OFF = {
+    "role": [
+        *sorted(path.relative_to(TOP) for path in TOP.glob("tests/cluster/deployment/test_ansible*.py")),
+        *cluster_modules("life_cycle"),
+    ],
+    "remedies": cluster_modules("remedies"),
+}
+
+
+def subject(name):
+    if name in SPLIT_OFF:
+        return pytest(name, *SPLIT_OFF[name])
+    return pytest(
+        name,
+        f"tests/cluster/{name}",
+        *(f"--ignore={path}" for paths in (*SPLIT_OFF.values(), SERVER_VERSIONS) for path in paths),
+        *(f"--deselect={test}" for test in UPSTREAM_VERSIONS),
+    )
+
+
 # The parts of `quickstart test --all`
 PARTS = {
     "source": [script("source", "tests/check/run"), pytest("site", "tests/docs_site")],
@@ -166,14 +189,7 @@ PARTS = {
         prepare("build-probe", "make", "plain", "tests/probe/connection_probe"),
         pytest("lab", "tests/lab", "tests/observer", "tests/probe", "tests/demo", "tests/bench"),
     ],
-    "cluster": pytest(
-        "cluster",
-        "tests/cluster",
-        "--ignore=tests/cluster/judges",
-        "--ignore=tests/cluster/platforms",
-        *(f"--ignore={path}" for path in SERVER_VERSIONS),
-        *(f"--deselect={test}" for test in UPSTREAM_VERSIONS),
-    ),
+    **{name: subject(name) for name in SUBJECTS},
     "judges": [NPM, pytest("judges", "tests/cluster/judges")],
     "apps": [NPM, pytest("apps", "tests/apps")],
     "speed": script(
@@ -230,6 +246,17 @@ PARTS = {
         ),
     ],
 }
+PART_NAMES = [*PARTS, "cluster"]  # The last stands for all SUBJECTS.
+
+
+def arrange(plans, names):
+    """Returns the plans of the named parts. Those of the cluster suite come last, with two labs."""
+    names = {*names, *(SUBJECTS if "cluster" in names else ())}
+    paired = [*SUBJECTS, "judges", "platforms"]
+    return [
+        *(plan for name, plan in plans.items() if name in names and name not in paired),
+        TwoAtATime(plans[name] for name in paired if name in names),
+    ]
 
 
 def quick():
@@ -286,7 +313,7 @@ def release():
 
 def parts(*names):
     """quickstart test --all: every test of the named parts"""
-    return [INSTALL, *(PARTS[name] for name in names)]
+    return [INSTALL, *arrange(PARTS, names)]
 
 
 def coverage(*names):
@@ -294,7 +321,7 @@ def coverage(*names):
     counting = PARTS | {"unit": make("unit", "coverage", "check"), "agent": pytest("agent", "tests/agent")}
     # These parts run other builds or none, or would only measure the counters.
     omitted = ("source", "fuzz", "protocol", "speed", "debian-testing")
-    return [prepare("build", "install", "coverage"), *(counting[name] for name in names if name not in omitted)]
+    return [prepare("build", "install", "coverage"), *arrange(counting, set(names) - set(omitted))]
 
 
 def stack():

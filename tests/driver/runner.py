@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Runs a plan, shows its progress, and prints the totals.
 
-A plan is a Job, a list of plans that run in order, or a Parallel of plans that run at the same time.
+A plan is a Job, a list of plans that run in order, a Parallel of plans that run at the same time, or a TwoAtATime.
 """
 
 import os
@@ -13,7 +13,7 @@ import textwrap
 import time
 from contextlib import suppress
 from dataclasses import dataclass
-from itertools import zip_longest
+from itertools import chain, zip_longest
 from pathlib import Path
 
 from . import results
@@ -37,6 +37,10 @@ class Job:
 
 class Parallel(list):
     """Plans that run at the same time."""
+
+
+class TwoAtATime(list):
+    """Plans that start in order, each as soon as fewer than two are running."""
 
 
 def jobs_of(plan):
@@ -95,6 +99,10 @@ class Runner:
             return (yield from self.job_steps(plan))
         if isinstance(plan, Parallel):
             yield from zip_longest(*map(self.steps, plan))
+            return True
+        if isinstance(plan, TwoAtATime):
+            queue = map(self.steps, plan)
+            yield from zip_longest(chain.from_iterable(queue), chain.from_iterable(queue))
             return True
         for index, part in enumerate(plan, 1):
             if not (yield from self.steps(part)):

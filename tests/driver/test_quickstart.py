@@ -7,7 +7,7 @@ import subprocess
 
 import pytest
 
-from driver.plans import PARTS, TOP
+from driver.plans import PART_NAMES, TOP
 
 
 def without(capability):
@@ -82,7 +82,7 @@ def test_an_invalid_argument_is_refused(refusal, command):
 
 
 def test_quickstart_knows_all_parts(refusal):
-    assert refusal("test --all bogus").endswith(f": {' '.join(PARTS)}\n")
+    assert refusal("test --all bogus").endswith(f": {' '.join(PART_NAMES)}\n")
 
 
 def test_the_quick_plan_has_unit_agent_and_cluster_tests():
@@ -99,10 +99,15 @@ def test_the_quick_plan_has_unit_agent_and_cluster_tests():
         "selinux policy",
         "campaign 2",
         "soak 2",
-        *(f"{name} {' '.join(PARTS)}" for name in ("parts", "coverage")),
+        *(f"{name} {' '.join(PART_NAMES)}" for name in ("parts", "coverage")),
     ],
 )
 def test_the_tests_of_a_plan_exist(plan):
     commands = subprocess.check_output(f"tests/run --list {plan}".split(), cwd=TOP, text=True, timeout=60)
     paths = set(re.findall(r"(?: |--ignore=)(tests/[^\s:]+)", commands))
     assert paths and [path for path in paths if not (TOP / path).exists() and not (TOP / f"{path}.c").exists()] == []
+
+
+def test_each_directory_of_the_cluster_suite_is_a_part():
+    directories = {path.parent.name for path in TOP.glob("tests/cluster/*/test_*.py")}
+    assert directories <= set(PART_NAMES)

@@ -16,7 +16,7 @@ from waits import PATIENCE, until
 PROGRAM = """
 from pathlib import Path
 from driver import runner
-from driver.runner import Job, Parallel
+from driver.runner import Job, Parallel, TwoAtATime
 
 def suite(name, script="true", totals="1 passed, 0 failed, 0 skipped", **options):
     return Job(name, ["sh", "-c", f"echo {totals}; {script}"], Path(f"{name}.log"), **options)
@@ -60,6 +60,11 @@ def test_parallel_jobs_run_at_the_same_time(start):
         0,
         "2 passed, 0 failed, 0 skipped",
     )
+
+
+def test_a_third_job_starts_when_one_of_two_has_ended(start):
+    jobs = 'suite("a", "cat pipe"), suite("b"), suite("c", "grep -qw b history && echo >pipe")'
+    assert outcome(start(f"TwoAtATime([{jobs}])")) == (0, "3 passed, 0 failed, 0 skipped")
 
 
 @pytest.mark.parametrize(
