@@ -67,6 +67,7 @@ def test_cluster_starts_without_the_node_whose_units_are_running(pytestconfig):
 def test_unreachable_servers_on_all_nodes_are_named_and_their_keys_kept(pytestconfig):
     with new_lab(pytestconfig, "strays") as lab:
         n1, n2, n3 = lab.nodes
+        n1.run("mv /var/lib/redis /var/lib/volume && ln -s volume /var/lib/redis")
         start_units(n1, "redis-server")
         n2.run(BY_HAND.format("--bind '*' --protected-mode yes"))
         n3.run(BY_HAND.format("--bind '*' --requirepass another"))
@@ -84,4 +85,4 @@ def test_unreachable_servers_on_all_nodes_are_named_and_their_keys_kept(pytestco
                 assert n1.output("redis-cli GET precious") == "1"
             follow(cluster, finding)
         wait_ok(cluster)
-        n1.run("grep -q precious /var/lib/redis-copy.*/redis/dump.rdb")
+        n1.run("test ! -L /var/lib/redis-copy.*/redis && grep -q precious /var/lib/redis-copy.*/redis/dump.rdb")
