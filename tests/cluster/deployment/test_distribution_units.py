@@ -64,6 +64,17 @@ def test_cluster_starts_without_the_node_whose_units_are_running(pytestconfig):
         assert n1.output("systemctl is-active redis-server") == "active"
 
 
+def test_unit_that_cannot_be_masked_is_stopped(pytestconfig):
+    with new_lab(pytestconfig, "own-unit", systemd=True) as lab:
+        n1 = lab.node("n1")
+        unit = "[Service]\nUser=redis\nExecStart=/usr/bin/redis-server --bind 127.0.0.1 --save ''\n"
+        n1.write("/etc/systemd/system/cache.service", unit)
+        n1.run("systemctl daemon-reload && systemctl start cache")
+        cluster = ProfileCluster(lab, "standard")
+        follow(cluster, wait_finding(cluster, "n2", "port-in-use", on="n1"))
+        wait_ok(cluster)
+
+
 def test_unreachable_servers_on_all_nodes_are_named_and_their_keys_kept(pytestconfig):
     with new_lab(pytestconfig, "strays") as lab:
         n1, n2, n3 = lab.nodes
