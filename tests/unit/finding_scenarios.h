@@ -586,13 +586,13 @@ static void report_reason(const char *name, char *reason)
     X(replica_has_damaged_file, DEGRADED, "data-files-damaged node=n3 user=redis path=/data/dump.rdb", \
       stop_redis(n3); strcpy(n3->redis_failure.reason, \
           "[data-files-damaged user=redis path=/data/dump.rdb] Redis log: RDB CRC error")) \
-    X(unit_uses_port, DEGRADED, "port-in-use node=n3 unit=redis-server pid= may_have_keys=", \
+    X(unit_uses_port, DEGRADED, "port-in-use node=n3 unit=redis-server pid=", \
       stop_redis(n3); report(n3, "unit.redis-server=unmanaged"); strcpy(n3->redis_failure.reason, \
           "[port-in-use owner=redis-server keys=0 dir=] process 7 on port 6379 runs /bin/x")) \
-    X(process_with_keys_uses_port, DEGRADED, "port-in-use pid=7 unit= may_have_keys=yes dir=/data", \
+    X(process_with_keys_uses_port, DEGRADED, "port-in-use pid=7 unit= dir=/data", \
       stop_redis(n3); strcpy(n3->redis_failure.reason, \
           "[port-in-use owner=7 keys=12 dir=/data] process 7 on port 6379 runs /bin/x")) \
-    X(unknown_server_blocks_first_start, DOWN, "port-in-use node=n1 may_have_keys=yes", \
+    X(unknown_server_blocks_first_start, DOWN, "port-in-use node=n1 is_uncounted=yes", \
       stop_all_servers(); strcpy(n1->redis_failure.reason, \
           "[port-in-use owner=7 keys= dir=] process 7 on port 6379 runs /bin/x")) \
     X(awaited_node_is_blocked, DOWN, "port-in-use node=n2 | newest-data-unavailable", \

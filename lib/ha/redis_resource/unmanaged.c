@@ -109,12 +109,11 @@ static char *format_finding(const struct redis_server *server, const struct redi
 {
     const struct proc_id *id = &view->process;
     bool is_counted = view->info.process_id == id->pid && !view->info.loading;
-    bool is_empty = is_counted && !view->info.keys;
     cleanup_free char *keys = is_counted ? xasprintf("%" PRId64, view->info.keys) : NULL;
     cleanup_free char *owner = find_owner(server, id);
     const char *dir = NULL;
 
-    if (!is_empty && uses_data_dir(server, id))
+    if (uses_data_dir(server, id))
         dir = redis_conf_value(server->conf, "dir");
     return finding_reason(FINDING_PORT_IN_USE, "owner", owner, "keys", keys, "dir", dir, "detail",
                           text);

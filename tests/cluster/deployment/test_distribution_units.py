@@ -90,7 +90,7 @@ def test_unreachable_servers_on_all_nodes_are_named_and_their_keys_kept(pytestco
             if name == "n2":  # The only server of the cluster cannot confirm a write.
                 wait_finding(cluster, "n3", "synchronous-replicas-missing")
             cluster.wait(lambda: first_finding(cluster, "n3")["id"] == "port-in-use", 60, "it is the first finding")
-            assert ("cp -av" in finding["remedy_pcs"]) == (name != "n2")
+            assert "cp -av" in finding["remedy_pcs"]
             if name == "n1":
                 cluster.via_vip_retrying("SET", "key", "value")
                 assert n1.output("redis-cli GET precious") == "1"
