@@ -1030,6 +1030,9 @@ static void report_reason(const char *name, char *reason)
       report(n3, "unit.redis-server=inactive")) \
     X(unit_beside_cluster, DEGRADED, "systemd-unit-enabled may_be_adopted= is_running=yes", \
       report(n3, "unit.redis-server=unmanaged")) \
+    X(unit_in_maintenance, DEGRADED, "cluster-maintenance | systemd-unit-enabled may_be_adopted=yes", \
+      facts.managed = false; facts.maintenance_mode = true; \
+      report(n3, "unit.redis-server=unmanaged")) \
     X(redis_unit, DEGRADED, "systemd-unit-enabled unit=redis-server may_be_adopted=yes", \
       report(n3, "unit.redis-server=active\nunit.haproxy=active")) \
     X(haproxy_unit, DEGRADED, "systemd-unit-enabled unit=haproxy", \

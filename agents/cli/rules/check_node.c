@@ -338,11 +338,14 @@ static bool has_haproxy(const struct facts *facts, const struct facts_node *node
 }
 
 /* Pacemaker runs the service of this unit on the node. */
-static void check_unit(const struct facts_node *node, const char *unit, struct findings *findings)
+static void check_unit(const struct facts *facts, const struct facts_node *node, const char *unit,
+                       struct findings *findings)
 {
     const char *state = facts_selfcheck(node, text_format("unit.%s", unit));
     const struct finding *blocked = findings_find(findings, FINDING_PORT_IN_USE, node->name);
-    bool is_unmanaged = str_eq(state, "unmanaged");
+    /* While Pacemaker runs no action, nothing records a server that systemd has restarted. */
+    bool is_recorded = facts->managed && !facts->maintenance_mode && !node->in_maintenance;
+    bool is_unmanaged = is_recorded && str_eq(state, "unmanaged");
     bool is_stopped = str_eq(state, "inactive") || str_eq(state, "failed");
 
     /* That finding has the same command, and also protects the server's data. */
@@ -362,12 +365,12 @@ static void check_units(const struct facts *facts, const struct facts_node *node
     add_if_failed(findings, node, "units-failed", "its systemd units");
     for_each_product (product) {
         for (size_t i = 0; !node->is_proxy && i < ARRAY_SIZE(product->server_units); i++)
-            check_unit(node, product->server_units[i], findings);
+            check_unit(facts, node, product->server_units[i], findings);
         if (has_sentinel)
-            check_unit(node, product->sentinel_unit, findings);
+            check_unit(facts, node, product->sentinel_unit, findings);
     }
     if (has_haproxy(facts, node) && !config->haproxy_has_own_file)
-        check_unit(node, "haproxy", findings);
+        check_unit(facts, node, "haproxy", findings);
 }
 
 static void check_versions(const struct facts *facts, const struct facts_node *node,

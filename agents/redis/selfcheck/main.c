@@ -69,15 +69,20 @@ static void report_machine(void)
         print_fact("virtual", "1");
 }
 
-/* Returns true if a unit with this MainPID is known to run no server of a Redis resource. */
-static bool is_unmanaged(const struct ocf_context *context, const char *main_pid)
+/*
+ * Returns true if a unit with this MainPID is known to run no server of a Redis resource. An active
+ * unit without one, such as that of an init script, may run any.
+ */
+static bool is_unmanaged(const struct ocf_context *context, const char *main_pid, bool is_active)
 {
     struct proc_id id;
     int64_t pid;
 
     if (!main_pid || parse_int64(main_pid, 0, INT32_MAX, &pid))
         return false;
-    return !pid || (proc_identify((pid_t)pid, &id) == 0 && !server_is_managed(context, &id));
+    if (!pid)
+        return !is_active;
+    return proc_identify((pid_t)pid, &id) == 0 && !server_is_managed(context, &id);
 }
 
 /*
@@ -100,7 +105,8 @@ static void report_unit(const struct ocf_context *context, const char *block)
 
     bool is_stopped = str_eq(state, "inactive") || str_eq(state, "failed");
 
-    if (!is_stopped && is_unmanaged(context, strlist_lookup(&unit, "MainPID")))
+    if (!is_stopped &&
+        is_unmanaged(context, strlist_lookup(&unit, "MainPID"), str_eq(state, "active")))
         state = "unmanaged";
     printf("unit.%.*s=%s\n", (int)strcspn(id, "."), id, state);
 }
