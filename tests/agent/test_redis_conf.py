@@ -19,7 +19,7 @@ ACL_RULES = [
     (line, rule)
     for line in USERS[:2]
     for rule in re.findall(r" ([~+]\S+)", line)
-    if rule not in ("+sync", "+bgsave", "+client|list", "+acl|list")
+    if rule not in ("+sync", "+bgsave", "+client|list", "+acl|list", "+config|resetstat")
 ]  # The server starts and fails over without these.
 
 

@@ -79,7 +79,7 @@ const struct param redis_param_table[] = {
             "sentinel in the auth_file of ocf:redis-ha:sentinel, and haproxy for HAProxy's health "
             "checks.\n\n    user ha on #HASH ~redis-ha:* +info +ping +role +multi +replicaof "
             "+client|pause +client|unpause +client|kill +client|list +config|get +config|set "
-            "+setrange +bgsave +acl|list "
+            "+config|resetstat +setrange +bgsave +acl|list "
             "+replconf +psync\n    user copy on #HASH +replconf +psync +sync\n    user sentinel on "
             "#HASH &__sentinel__:hello +info +ping +publish +psubscribe +client|setname\n    user "
             "haproxy on #HASH +info +ping\n",
