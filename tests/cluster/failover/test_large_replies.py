@@ -5,7 +5,7 @@ import re
 
 import pytest
 
-from cluster.helpers.example import REDIS
+from cluster.helpers.example import REDIS, WATCH_LOG
 from cluster.helpers.heartbeats import promotions
 from cluster.helpers.topologies import wait_ok
 
@@ -41,6 +41,8 @@ def test_distinct_script_errors_do_not_move_the_role(cluster):
     before = promotions(cluster, primary), cluster.run_id(primary)
     cause_errors(cluster, primary)
     cluster.wait(lambda: len(cluster.info(primary, "errorstats")) <= 20_000, 60, "Sentinel's INFO is small")
+    was_reset = cluster.log_lines(primary, WATCH_LOG, "sending CONFIG RESETSTAT")
+    assert was_reset or "errorstat_ERRORSTATS_DISABLED" in cluster.info(primary, "errorstats")
     cluster.redis(primary, "SLOWLOG", "RESET")
     cluster.redis(primary, "CONFIG", "SET", "slowlog-max-len", 100_000, "slowlog-log-slower-than", 0)
     try:
