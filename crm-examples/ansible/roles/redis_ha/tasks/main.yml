@@ -18,6 +18,19 @@
         msg: This node runs {{ ansible_facts.distribution }}; expected Debian, Ubuntu, RHEL or a rebuild of it.
       when: redis_ha_platform == {}
 
+    # A variable would be evaluated again at each of its many uses, and access to hostvars is slow.
+    - name: Find the host and the SSH address for each node name in the inventory
+      ansible.builtin.set_fact:
+        redis_ha_routes: >-
+          {%- set routes = {} -%}
+          {%- for host in groups.get(redis_ha_group, []) -%}
+            {%- set own = hostvars[host] -%}
+            {%- set _ = routes.update({own.redis_ha_node_name | default(host):
+                                       {'host': host, 'route': own.ansible_host | default(host)}}) -%}
+          {%- endfor -%}
+          {{ routes }}
+      run_once: true
+
     - name: Survey the nodes
       ansible.builtin.import_tasks: survey.yml
 

@@ -18,9 +18,14 @@
   check_mode: false
   changed_when: false
 
-- name: Share the result with the other nodes
+- name: Add the host, name, address and votes of the node to the result
   ansible.builtin.set_fact:
     redis_ha_node: >-
       {{ redis_ha_survey.stdout | from_json
          | combine({'host': inventory_hostname, 'name': redis_ha_node_name, 'address': redis_ha_node_address,
                     'votes': 0 if redis_ha_is_proxy else 1}) }}
+
+- name: Share the results among the nodes
+  ansible.builtin.set_fact:
+    redis_ha_nodes: "{{ ansible_play_hosts | map('extract', hostvars, 'redis_ha_node') | list }}"
+  run_once: true

@@ -24,22 +24,14 @@ redis_ha_platforms:
     corosync_log: /var/log/cluster/corosync.log
 redis_ha_platform: "{{ redis_ha_platforms.get(ansible_facts.os_family, {}) }}"
 
-# redis_ha_node is the result of files/survey.sh, with the node's host, name, address and votes.
-redis_ha_nodes: "{{ ansible_play_hosts | map('extract', hostvars, 'redis_ha_node') | list }}"
+# tasks/survey.yml sets redis_ha_node and redis_ha_nodes.
 redis_ha_states: "{{ redis_ha_nodes | map(attribute='cluster') | unique | list }}"
 redis_ha_resource: "{{ redis_ha_node.resource }}"
 # This is what `redis-ha node-info` says about redis.conf. It is empty without a resource or a readable file.
 redis_ha_config: "{{ redis_ha_node.info.config | default({}, true) }}"
 redis_ha_has_two_passwords: "{{ redis_ha_old_password not in ['', redis_ha_password] }}"
 
-# For each node name in the inventory, this has the host and its SSH address.
-redis_ha_routes: >-
-  {%- set routes = {} -%}
-  {%- for host in groups.get(redis_ha_group, []) -%}
-    {%- set _ = routes.update({hostvars[host].redis_ha_node_name | default(host):
-                               {'host': host, 'route': hostvars[host].ansible_host | default(host)}}) -%}
-  {%- endfor -%}
-  {{ routes }}
+# tasks/main.yml sets redis_ha_routes.
 redis_ha_removed_hosts: >-
   {{ redis_ha_removed_nodes | select('in', redis_ha_routes) | map('extract', redis_ha_routes, 'host') | list }}
 
