@@ -3,6 +3,9 @@
 
 The nodes have no sshd, so Ansible's `ssh` is a script that enters their namespaces. They share
 Debian's packages with the host, so only the package of the agents is installed.
+
+The control node and all nodes share one machine's CPUs. PYTHON, CONFIG, TUNER and `spare_apt` halve
+the CPU time of a run, without changing which tasks run or what they do.
 """
 
 import json
@@ -30,6 +33,35 @@ pid=$(sed -n "s/.*\"$node\": \([0-9][0-9]*\).*/\1/p" {state})
 exec env HOME=/tmp nsenter -t "$pid" -m -u -i -n -p -- setpriv --pdeathsig KILL sh -c "$2"
 """
 
+# Each module would compile the copy of module_utils that comes with it. This uses the installed one.
+PYTHON = (
+    "/usr/bin/python3 -c"
+    """ 'import sys, ansible.module_utils; del sys.modules["ansible"]; exec(sys.stdin.buffer.read())'"""
+)
+
+CONFIG = """
+[defaults]
+inject_facts_as_vars = false
+internal_poll_interval = 0.01
+"""
+
+# Ansible forks for each task and host. Each child would load these plugins, and scan the whole heap.
+TUNER = """
+import gc
+
+from ansible.plugins.callback import CallbackBase
+from ansible.plugins.loader import filter_loader, test_loader
+
+
+class CallbackModule(CallbackBase):
+    CALLBACK_VERSION = 2.0
+
+    def v2_playbook_on_play_start(self, play):
+        list(filter_loader.all())
+        list(test_loader.all())
+        gc.disable()
+"""
+
 INTERRUPTER = """
 import os
 import signal
@@ -48,6 +80,11 @@ class CallbackModule(CallbackBase):
 """
 
 
+def spare_apt(node):
+    """Keeps apt from parsing the lists of a mirror that the lab cannot reach, and from indexing manual pages."""
+    node.run("rm -f /var/lib/apt/lists/*_Packages* /var/lib/man-db/auto-update")
+
+
 class Playbook:
     """A copy of the example. `variables` override those of its inventory."""
 
@@ -63,7 +100,7 @@ class Playbook:
             "ANSIBLE_REMOTE_TMP": "/tmp/ansible",
         }
         self.variables = {
-            "ansible_python_interpreter": "/usr/bin/python3",
+            "ansible_python_interpreter": PYTHON,
             "redis_ha_vip": f"{self.vip}/24",
             "redis_ha_password": PASSWORD,
             "redis_ha_fence_packages": [],
@@ -81,6 +118,12 @@ class Playbook:
             re.sub(r"192\.0\.2\.1([123])", lambda match: lab.node(f"n{match[1]}").address, inventory.read_text())
         )
         self._write_ssh()
+        (home / ".ansible.cfg").write_text(CONFIG)
+        self.callbacks = home / ".ansible/plugins/callback"
+        self.callbacks.mkdir(parents=True)
+        (self.callbacks / "tuner.py").write_text(TUNER)
+        for node in lab.nodes:
+            spare_apt(node)
 
     def _write_ssh(self):
         """A node gets new namespaces whenever it boots, so the script looks them up at each call."""
@@ -101,7 +144,7 @@ class Playbook:
             "nothing to add" in self.first.run(f"cd /tmp && redis-ha setup --profile {name} 2>&1", check=False).stdout
         )
 
-    def _execute(self, heading, options, variables, **env):
+    def _execute(self, heading, options, variables):
         """With -vvv, the output includes every command line and whatever a module sends to syslog."""
         (self.directory / "test.json").write_text(json.dumps({**self.variables, **variables}))
         (command,) = commands(GUIDE, heading)
@@ -109,7 +152,7 @@ class Playbook:
             f"exec {command} -vvv --diff -e @test.json {options} >log 2>&1",
             shell=True,
             cwd=self.directory,
-            env={**self.env, **env},
+            env=self.env,
             stdin=subprocess.DEVNULL,
             timeout=RUN_TIMEOUT,
         )
@@ -123,10 +166,10 @@ class Playbook:
 
     def interrupt(self, task, occurrence=1, **variables):
         """Runs the playbook, and kills it just before the task with this name starts or is skipped."""
-        plugins = self.directory / "interrupter"
-        plugins.mkdir(exist_ok=True)
-        (plugins / "interrupter.py").write_text(INTERRUPTER.format(task=task, occurrence=occurrence))
-        result = self._execute("Run the playbook", "", variables, ANSIBLE_CALLBACK_PLUGINS=str(plugins))
+        plugin = self.callbacks / "interrupter.py"
+        plugin.write_text(INTERRUPTER.format(task=task, occurrence=occurrence))
+        result = self._execute("Run the playbook", "", variables)
+        plugin.unlink()
         assert result.returncode == -signal.SIGKILL, self._errors()[:3000] or self.output[-3000:]
 
     def run(self, heading="Run the playbook", options="", failure=None, **variables):

@@ -16,7 +16,7 @@ import pytest
 
 from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.labs import new_lab
-from cluster.helpers.playbook import COROSYNC_CONF, GUIDE, Playbook
+from cluster.helpers.playbook import COROSYNC_CONF, GUIDE, Playbook, spare_apt
 from documents import TOP
 from observer import Observer
 
@@ -47,6 +47,7 @@ class RoleCluster:
         machine.power_on()
         machine.wait_booted()
         self._make_bare(machine)
+        spare_apt(machine)
         return machine
 
     def spare(self, is_proxy=False):
