@@ -12,31 +12,40 @@ from cluster.helpers.playbook import RUN_TIMEOUT, SECRET, Playbook
 
 
 class Machines:
-    """Runs one lab at a time. Tests share its cluster for as long as they leave it as the first run made it."""
+    """Runs one lab at a time. Tests share it for as long as they leave it in the state that was last kept."""
 
     def __init__(self, config, package, directories, stack):
         self.config, self.package, self.directories, self.stack = config, package, directories, stack
         self.playbook = self.baseline = None
+        self.is_deployed = False
 
-    def close(self):
+    def new(self):
         self.stack.close()
-        self.playbook = self.baseline = None
+        self.playbook, self.baseline, self.is_deployed = None, None, False
+        machines = self.stack.enter_context(undeployed_cluster(self.config, "ansible", bare=True, install_dir=None))
+        self.playbook = Playbook(machines.lab, self.directories.mktemp("ansible"), self.package)
+        return self.playbook
 
     def bare(self):
-        self.close()
-        machines = self.stack.enter_context(undeployed_cluster(self.config, "ansible", bare=True, install_dir=None))
-        self.playbook, self.baseline = Playbook(machines.lab, self.directories.mktemp("ansible"), self.package), None
+        if self.is_deployed or self.baseline != self._state():
+            self.new().use_debian_defaults()
+            self.keep()
         return self.playbook
 
     def deployed(self):
-        if self.baseline != self._state():
-            self.bare().use_debian_defaults()
+        if not self.is_deployed or self.baseline != self._state():
+            self.bare()
             self.deploy()
         return self.playbook
 
     def deploy(self):
         assert self.playbook.run() > 0
         assert self.playbook.redis("SET greeting hello") == "OK"
+        self.is_deployed = True
+        self.keep()
+
+    def keep(self):
+        """Lets the next test begin with the present state."""
         self.baseline = self._state()
 
     def _state(self):
@@ -57,18 +66,31 @@ def playbook(hosts):
 
 def test_a_stopped_cluster_is_left_alone(hosts):
     """The lab has written a corosync.conf of its own."""
-    assert hosts.bare().run(failure="Pacemaker is not running") == 0
+    assert hosts.new().run(failure="Pacemaker is not running") == 0
 
 
 def test_check_mode_on_bare_machines(hosts):
-    playbook = hosts.bare()
-    playbook.use_debian_defaults()
-    assert playbook.preview() > 0
+    assert hosts.bare().preview() > 0
+
+
+@pytest.mark.parametrize(
+    "failure, arguments",
+    [
+        ("--limit", {"options": "--limit n1"}),
+        ("must be one of", {"redis_ha_profile": "quick"}),
+        ("the user app has no password", {"redis_ha_settings": ["user app on"]}),
+        ("the user app has no password", {"redis_ha_settings": ["user other on nopass", "USER app on ~* +@all"]}),
+        ("must not contain dir,", {"redis_ha_settings": ["hz 10\n DIR\t/tmp"]}),
+        ("must not contain user default,", {"redis_ha_settings": [f"user  default on >{SECRET}"]}),
+        ("expected a future calendar event", {"redis_ha_backup_schedule": "often"}),
+    ],
+)
+def test_bad_input_is_refused_before_anything_is_installed(hosts, failure, arguments):
+    assert hosts.bare().run(failure=failure, **arguments) == 0
 
 
 def test_existing_data_stops_the_run_on_all_nodes(hosts):
     playbook = hosts.bare()
-    playbook.use_debian_defaults()
     node = playbook.lab.node("n2")
     node.run("systemctl start redis-server && redis-cli SET old data && systemctl stop redis-server")
     assert playbook.run(failure="contains data") == 0
@@ -78,10 +100,11 @@ def test_existing_data_stops_the_run_on_all_nodes(hosts):
 
 
 def test_one_run_creates_the_cluster_and_a_second_changes_nothing(playbook):
+    """An existing resource keeps its server, even if the inventory names another."""
     assert playbook.has_profile("fast")
     assert playbook.on_all("redis-cli CONFIG GET appendonly") == ["appendonly\nyes\n"] * 3
     before = playbook.snapshot()
-    assert playbook.run() == 0
+    assert playbook.run(redis_ha_server="valkey") == 0
     assert playbook.preview() == 0
     assert playbook.snapshot() == before
     assert playbook.on_all(f"grep -rls {SECRET} /var/log /var/lib/pacemaker /tmp /run/ansible-redis-ha") == [""] * 3
@@ -90,19 +113,13 @@ def test_one_run_creates_the_cluster_and_a_second_changes_nothing(playbook):
 @pytest.mark.parametrize(
     "failure, arguments",
     [
-        ("--limit", {"options": "--limit n1"}),
-        ("must be one of", {"redis_ha_profile": "quick"}),
         ("differs from", {"redis_ha_password": SECRET}),
         ("existing address", {"redis_ha_vip": "192.0.2.99/24"}),
         ("cannot be renamed", {"redis_ha_node_name": "other-{{ inventory_hostname }}"}),
         ("must be a memory value", {"redis_ha_settings": ["maxmemory plenty"]}),
-        ("the user app has no password", {"redis_ha_settings": ["user app on"]}),
-        ("the user app has no password", {"redis_ha_settings": ["user other on nopass", "USER app on ~* +@all"]}),
-        ("must not contain dir,", {"redis_ha_settings": ["hz 10\n DIR\t/tmp"]}),
-        ("must not contain user default,", {"redis_ha_settings": [f"user  default on >{SECRET}"]}),
     ],
 )
-def test_bad_input_changes_nothing(playbook, failure, arguments):
+def test_input_that_does_not_fit_the_cluster_changes_nothing(playbook, failure, arguments):
     assert playbook.run(failure=failure, **arguments) == 0
 
 
@@ -113,10 +130,6 @@ def test_a_setting_that_redis_conf_overrides_is_refused(playbook):
     assert changes == 0
 
 
-def test_an_existing_resource_keeps_its_server(playbook):
-    assert playbook.run(redis_ha_server="valkey") == 0
-
-
 def test_a_password_that_is_removed_from_the_settings_is_not_shown(playbook):
     playbook.first.run("cat >>/etc/redis-ha/ansible.conf", input=f"user old on >{SECRET}\n")
     changes = playbook.preview()
@@ -124,21 +137,14 @@ def test_a_password_that_is_removed_from_the_settings_is_not_shown(playbook):
     assert changes > 0
 
 
-def test_an_option_is_added_without_a_restart(playbook):
-    before = playbook.servers()
-    playbook.variables.update(redis_ha_synchronous=True)
+def test_changed_settings_are_applied(hosts, playbook):
+    playbook.variables["redis_ha_settings"] = ["appendonly yes", "databases 20"]
     assert playbook.preview() > 0
+    assert "+databases 20" in playbook.output
     playbook.run()
-    assert json.loads(playbook.first.output("redis-ha --json"))["synchronous"]
-    assert playbook.servers() == before
-
-
-def test_a_running_cluster_changes_to_the_durable_profile(playbook):
-    assert not playbook.has_profile("durable")
-    playbook.run(redis_ha_profile="durable", redis_ha_settings=[])
-    assert playbook.has_profile("durable")
-    assert playbook.on_all("redis-cli CONFIG GET appendfsync") == ["appendfsync\nalways\n"] * 3
+    assert playbook.on_all("redis-cli CONFIG GET databases") == ["databases\n20\n"] * 3
     assert playbook.redis("GET greeting") == "hello"
+    hosts.keep()
 
 
 def test_settings_that_keep_a_server_from_starting_are_rolled_back(playbook):
@@ -150,12 +156,18 @@ def test_settings_that_keep_a_server_from_starting_are_rolled_back(playbook):
     playbook.lab.wait(lambda: playbook.first.output("redis-ha"), 120, "the cluster is OK")
 
 
-def test_changed_settings_are_applied(playbook):
-    playbook.variables["redis_ha_settings"] = ["appendonly yes", "databases 20"]
+def test_an_option_is_added_without_a_restart_and_then_the_durable_profile(playbook):
+    before = playbook.servers()
+    playbook.variables.update(redis_ha_synchronous=True)
     assert playbook.preview() > 0
-    assert "+databases 20" in playbook.output
     playbook.run()
-    assert playbook.on_all("redis-cli CONFIG GET databases") == ["databases\n20\n"] * 3
+    assert json.loads(playbook.first.output("redis-ha --json"))["synchronous"]
+    assert playbook.servers() == before
+
+    assert not playbook.has_profile("durable")
+    playbook.run(redis_ha_profile="durable", redis_ha_settings=[])
+    assert playbook.has_profile("durable")
+    assert playbook.on_all("redis-cli CONFIG GET appendfsync") == ["appendfsync\nalways\n"] * 3
     assert playbook.redis("GET greeting") == "hello"
 
 
