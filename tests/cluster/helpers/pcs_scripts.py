@@ -22,7 +22,7 @@ def apply_script(node, path):
     configuration = node.output(["cibadmin", "--query", "--scope", "configuration"]).replace(lab.name, "")
     key = (
         node.read(path).replace(network, NETWORK),
-        lab.settings["install_dir"] or lab.name,
+        lab.settings["install_dir"] or object(),  # Any package may be installed, so nothing is reused.
         frozenset(re.findall("<.*?>", configuration)),  # The nodes are listed in the order in which they have joined.
     )
     if key in _patches:
