@@ -210,6 +210,11 @@ bool backlog_ensure(struct backlog *backlog, const struct redis_info *info)
     return false;
 }
 
+bool backlog_has_linked(const struct backlog *backlog, const struct redis_info *info)
+{
+    return str_eq(backlog->synced_run_id, info->run_id);
+}
+
 struct backlog *backlog_open(struct watch *watch)
 {
     struct backlog *backlog = xcalloc(1, sizeof(*backlog));

@@ -22,4 +22,7 @@ struct backlog *backlog_open(struct watch *watch);
  */
 bool backlog_ensure(struct backlog *backlog, const struct redis_info *info);
 
+/* Returns true if this process of the server got its backlog by a link to the daemon itself. */
+bool backlog_has_linked(const struct backlog *backlog, const struct redis_info *info);
+
 #endif

@@ -365,7 +365,8 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
         loop_timer_start(snapshots->backlog_timer, BACKLOG_POLL_MS);
         return;
     }
-    watch->history.has_lost_link = info.link_down_s >= 0;
+    watch->history.has_lost_link =
+        info.link_down_s >= 0 && !backlog_has_linked(snapshots->backlog, &info);
     watch->history.display.keys = (uint64_t)info.keys;
     watch->history.display.damaged = watch->local.stored.damaged;
     watch->history.display.progress = read_progress(&info);
