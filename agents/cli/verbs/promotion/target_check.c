@@ -8,11 +8,16 @@
 #include "agents/cli/support/cli.h"
 #include "agents/cli/support/dump.h"
 #include "lib/ha/redis_resource/inspect.h"
+#include <errno.h>
 #include <string.h>
 
-#define READ_MS 3000
+#define READ_MS  3000
+#define RETRY_MS 50
 
-/* Updates `result` and `is_too_small`, unless a server cannot be queried. */
+/*
+ * Updates `result` and `is_too_small`. If a server cannot be queried, the known differences remain,
+ * and the rest is unknown. For a second after a role change, redis-watch disconnects all clients.
+ */
 static void compare_now(const struct dump *dump, const struct report_node *replica_node,
                         const struct report_node *primary_node, struct report_comparison *result,
                         bool *is_too_small)
@@ -21,11 +26,20 @@ static void compare_now(const struct dump *dump, const struct report_node *repli
     cleanup_unprivileged struct unprivileged inspector = {.program =
                                                               cli_helper_program("redis-inspect")};
     cleanup_secrets struct strlist request = {0};
+    struct deadline deadline = deadline_in(READ_MS);
     struct inspect_comparison found;
+    int rc;
 
     inspect_request_comparison(&replica, primary_node->host, primary_node->port, READ_MS, &request);
-    if (inspect_compare(&inspector, &request, &found) < 0 || found.error)
+    do {
+        rc = inspect_compare(&inspector, &request, &found);
+        if (!rc)
+            rc = found.error;
+    } while ((rc == -ECONNRESET || rc == -EPIPE) && deadline_sleep(deadline, RETRY_MS));
+    if (rc) {
+        result->unknown = REPORT_UNKNOWN_ALL;
         return;
+    }
     result->unknown = found.summary.unknown;
     memcpy(result->groups, found.summary.groups, sizeof(result->groups));
     *is_too_small = found.is_too_small;

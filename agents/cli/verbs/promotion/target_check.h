@@ -27,7 +27,7 @@ struct target_check {
 
 /*
  * Compares a replica with the primary now, because the report may be a few seconds old. The report
- * is used if the servers cannot be queried.
+ * still supplies the known differences if the servers cannot be queried.
  */
 struct target_check target_check(const struct report *report, const struct report_node *replica);
 
