@@ -10,6 +10,7 @@ When a test fails, logs and cluster state are saved to a directory that the repo
 import os
 import random
 import re
+import shutil
 import subprocess
 import sys
 import tempfile
@@ -22,7 +23,9 @@ TESTS = Path(__file__).resolve().parents[1]
 sys.path[:0] = [str(TESTS), str(TESTS / "check")]
 
 import builds  # noqa: E402 - the path must be known first
+import source  # noqa: E402
 from cluster.helpers.backup_kit import deploy_backup_cluster  # noqa: E402
+from cluster.helpers.cache import cached  # noqa: E402
 from cluster.helpers.data_files import set_persistence  # noqa: E402
 from cluster.helpers.example import REDIS  # noqa: E402
 from cluster.helpers.package import add_future_fields, build  # noqa: E402
@@ -136,30 +139,34 @@ def bare_cluster(pytestconfig):
 def package(pytestconfig):
     """The Debian package, built in a fresh clone with the command from the tutorial."""
     if prebuilt := pytestconfig.getoption("--package"):
-        yield prebuilt.resolve()
-        return
-    build, _ = commands("docs/tutorial.md", "2. Install the agents")
-    with builds.copy() as clone:
-        subprocess.run(
-            build, shell=True, cwd=clone, check=True, timeout=1800, env={**os.environ, "DEB_BUILD_OPTIONS": "nocheck"}
-        )  # Unit tests run separately.
-        (result,) = clone.glob("build/*.deb")
-        yield result
+        return prebuilt.resolve()
+    command, _ = commands("docs/tutorial.md", "2. Install the agents")
+
+    def make(directory):
+        with builds.copy() as clone:
+            environment = {**os.environ, "DEB_BUILD_OPTIONS": "nocheck"}  # Unit tests run separately.
+            subprocess.run(command, shell=True, cwd=clone, check=True, timeout=1800, env=environment)
+            shutil.copy(*clone.glob("build/*.deb"), directory)
+
+    sources = [(path, (source.TOP / path).lstat().st_mtime_ns) for path in source.files() if path.parts[0] != "tests"]
+    (result,) = cached("package", sources, make).iterdir()
+    return result
 
 
 @pytest.fixture(scope="session")
-def previous_package(pytestconfig, tmp_path_factory):
+def previous_package(pytestconfig):
     """The package of the previous release."""
     if prebuilt := pytestconfig.getoption("--previous-package"):
         return prebuilt.resolve()
-    directory = tmp_path_factory.mktemp("release")
-    subprocess.run(
-        f"git archive {PREVIOUS_RELEASE} | tar --extract --directory {directory}",
-        shell=True,
-        cwd=TESTS.parent,
-        check=True,
-    )
-    return build(directory)
+
+    def make(directory):
+        with tempfile.TemporaryDirectory(prefix="redis-ha-release-") as tree:
+            command = f"git archive {PREVIOUS_RELEASE} | tar --extract --directory {tree}"
+            subprocess.run(command, shell=True, cwd=TESTS.parent, check=True)
+            shutil.copy(build(tree), directory)
+
+    (result,) = cached("package", PREVIOUS_RELEASE, make).iterdir()
+    return result
 
 
 @pytest.fixture
