@@ -151,13 +151,12 @@ UNPRIVILEGED = [BUILD_TESTS, pytest("unprivileged", "tests/driver/test_make_chec
 DRIVER = pytest("driver", "tests/driver", "--ignore=tests/driver/test_make_check.py")
 
 # The subjects of the cluster suite, roughly the longest first. Each is a directory of tests/cluster, or is listed below.
-SUBJECTS = """role deployment recovery status failover network operations topologies remedies standby virtual_ip size backup
-    pacemaker synchronous profiles routing security sentinel""".split()
+SUBJECTS = """role role_nodes role_proxies deployment recovery status failover network operations topologies remedies standby
+    virtual_ip size backup pacemaker synchronous profiles routing security sentinel""".split()
 SPLIT_OFF = {
-    "role": [
-        *sorted(path.relative_to(TOP) for path in TOP.glob("tests/cluster/deployment/test_ansible*.py")),
-        *cluster_modules("life_cycle"),
-    ],
+    "role": cluster_modules("ansible", "ansible_password", "ansible_tls", "ansible_upkeep"),
+    "role_nodes": cluster_modules("ansible_nodes", "life_cycle"),
+    "role_proxies": cluster_modules("ansible_proxies"),
     "remedies": cluster_modules("remedies"),
 }
 

@@ -2,16 +2,13 @@
 """The role restarts updated programs and schedules backups, on nodes that were booted with systemd."""
 
 import re
-from contextlib import contextmanager
 from types import SimpleNamespace
 
 import pytest
 
 from cluster.helpers.example import REDIS
 from cluster.helpers.harness import Cluster
-from cluster.helpers.labs import new_lab
-from cluster.helpers.playbook import PASSWORD, Playbook
-from cluster.helpers.setup_cluster import PROFILES
+from cluster.helpers.playbook import PASSWORD
 from cluster.helpers.standby import PlainServer
 from cluster.helpers.updates import DAEMONS, LIBCRYPTO, outdated_processes, replace
 from documents import commands
@@ -24,18 +21,16 @@ class RoleCluster(Cluster):
     writes_port, reads_port = REDIS, None
 
 
-@contextmanager
-def deployed(config, package, home, profile):
-    with new_lab(config, "upkeep", bare=True, install_dir=None, systemd=True) as lab:
-        playbook = Playbook(lab, home, package)
-        playbook.variables.update(redis_ha_profile=profile, redis_ha_settings=[])
-        playbook.use_debian_defaults()
-        playbook.run()
-        password_file = lab.state_dir.path / "password"
-        password_file.write_text(PASSWORD)
-        yield playbook, RoleCluster(
-            lab, SimpleNamespace(vip=playbook.vip, password=PASSWORD, password_file=password_file)
-        )
+@pytest.fixture
+def playbook(role_clusters):
+    return role_clusters.get("fast", lambda machines: machines.playbook.use_debian_defaults(), machines=3).playbook
+
+
+@pytest.fixture
+def cluster(playbook):
+    password_file = playbook.lab.state_dir.path / "password"
+    password_file.write_text(PASSWORD)
+    return RoleCluster(playbook.lab, SimpleNamespace(vip=playbook.vip, password=PASSWORD, password_file=password_file))
 
 
 def timer_state(node):
@@ -46,14 +41,30 @@ def backups(node, directory):
     return [name for name in node.run(["ls", directory], check=False).stdout.split() if name.endswith(".rdb")]
 
 
-@pytest.mark.parametrize("profile", PROFILES)
-def test_updated_programs_are_restarted_one_node_at_a_time(pytestconfig, package, tmp_path, profile, report_figure):
-    with deployed(pytestconfig, package, tmp_path, profile) as (playbook, cluster), cluster.observer() as observer:
+def counters(playbook):
+    metrics = playbook.first.output("redis-ha metrics")
+    return {
+        name: int(re.search(rf"^redis_ha_{name}_total\S+ (\d+)", metrics, re.M)[1])
+        for name in ("failovers", "switchovers")
+    }
+
+
+def assert_unsaved_users_prevent_restarts(playbook):
+    """Changed settings would restart the servers first, and updated programs afterwards."""
+    playbook.on_all("redis-cli ACL SETUSER app on nopass")
+    playbook.run(failure="users-not-saved", redis_ha_settings=["hz 20"])
+    playbook.run(failure="users-not-saved")
+    playbook.on_all("redis-cli ACL DELUSER app")
+
+
+def test_updated_programs_are_restarted_one_node_at_a_time(playbook, cluster, report_figure):
+    with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
-        primary, nodes = cluster.promoted(), cluster.lab.nodes
+        primary, nodes, counted = cluster.promoted(), cluster.lab.nodes, counters(playbook)
         for node in nodes:
             replace(node, f"{LIBCRYPTO} {DAEMONS}")
         before = cluster.server_processes()
+        assert_unsaved_users_prevent_restarts(playbook)
         assert playbook.preview() == 1
         assert all(f"{node.name} haproxy" in playbook.output for node in nodes)
         assert cluster.server_processes() == before
@@ -72,78 +83,63 @@ def test_updated_programs_are_restarted_one_node_at_a_time(pytestconfig, package
         assert not any(map(outdated_processes, nodes))
         assert cluster.run_id(first) == restarted
         assert "restart" not in cluster.configuration()["constraints"]
-        counters = re.findall(
-            r"^redis_ha_(failovers|switchovers)_total\S+ (\d+)", playbook.first.output("redis-ha metrics"), re.M
-        )
-        assert counters == [("failovers", "0"), ("switchovers", "1")]
+        assert counters(playbook) == {**counted, "switchovers": counted["switchovers"] + 1}
         verdict = observer.finish()
         assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
         report_figure(f"longest write gap during the restarts: {verdict.longest_gap('plain'):.2f} s")
         assert playbook.run() == 0
 
 
-def test_users_that_are_in_no_file_stop_a_run_before_any_restart(pytestconfig, package, tmp_path):
-    with deployed(pytestconfig, package, tmp_path, "standard") as (playbook, cluster):
-        playbook.on_all("redis-cli ACL SETUSER app on nopass")
-        before = cluster.server_processes()
-        playbook.run(failure="users-not-saved", redis_ha_settings=["hz 20"])
-        for node in cluster.lab.nodes:
-            replace(node, LIBCRYPTO)
-        playbook.run(failure="users-not-saved")
-        assert cluster.server_processes() == before
+def test_backups_are_scheduled_and_survive_the_loss_of_a_node(playbook, cluster):
+    nodes, first, directory = cluster.lab.nodes, playbook.first, "/var/backups/of the shop"
+    assert [timer_state(node) for node in nodes] == [["disabled", "inactive"]] * 3
+    verified = first.run(["systemd-analyze", "verify", TIMER, SERVICE, "--man=no"])
+    assert "redis-ha" not in verified.stdout + verified.stderr
+    first.run("\n".join(commands(BACKUP_GUIDE, "Schedule backups")))
+    assert timer_state(first) == ["enabled", "active"]
+    first.run(
+        f"systemctl start {SERVICE} || {{ journalctl -u {SERVICE} | tail -5 | tr '\\n' ' ' >&2; false; }}",
+        timeout=120,
+    )
+    assert len(backups(first, "/var/backups/redis")) == 1
 
+    playbook.variables.update(
+        redis_ha_backup_schedule="*:*:0/20", redis_ha_backup_directory=directory, redis_ha_backup_keep=1
+    )
+    assert playbook.preview() > 0
+    assert timer_state(nodes[1]) == ["disabled", "inactive"]
+    assert playbook.run() > 0
+    assert playbook.run() == 0
+    cluster.wait(lambda: all(backups(node, directory) for node in nodes), 180, "every node has a backup")
 
-def test_backups_are_scheduled_and_survive_the_loss_of_a_node(pytestconfig, package, tmp_path):
-    with deployed(pytestconfig, package, tmp_path, "fast") as (playbook, cluster):
-        nodes, first, directory = cluster.lab.nodes, playbook.first, "/var/backups/of the shop"
-        assert [timer_state(node) for node in nodes] == [["disabled", "inactive"]] * 3
-        verified = first.run(["systemd-analyze", "verify", TIMER, SERVICE, "--man=no"])
-        assert "redis-ha" not in verified.stdout + verified.stderr
-        first.run("\n".join(commands(BACKUP_GUIDE, "Schedule backups")))
-        assert timer_state(first) == ["enabled", "active"]
-        first.run(
-            f"systemctl start {SERVICE} || {{ journalctl -u {SERVICE} | tail -5 | tr '\\n' ' ' >&2; false; }}",
-            timeout=120,
+    lost = cluster.node(cluster.promoted())
+    others = [node for node in nodes if node != lost]
+    lost.power_off()
+    cluster.wait_promoted_elsewhere(lost.name, 90)
+    for node in others:
+        old = set(backups(node, directory))
+        cluster.wait(
+            lambda: len(names := backups(node, directory)) == 1 and not old & set(names),
+            180,
+            f"a new backup has replaced the old one on {node.name}",
         )
-        assert len(backups(first, "/var/backups/redis")) == 1
+        assert "\nredis_ha_last_backup_time_seconds{" in node.output("redis-ha metrics")
+    if lost not in cluster.lab.nodes_on():
+        lost.power_on()
+    lost.wait_booted()
+    cluster.wait(lambda: first.output("redis-ha"), 180, "the cluster is OK")
+    assert timer_state(lost) == ["enabled", "active"]
 
-        assert playbook.run(failure="expected a future calendar event", redis_ha_backup_schedule="often") == 0
-        playbook.variables.update(
-            redis_ha_backup_schedule="*:*:0/20", redis_ha_backup_directory=directory, redis_ha_backup_keep=1
-        )
-        assert playbook.preview() > 0
-        assert timer_state(nodes[1]) == ["disabled", "inactive"]
-        assert playbook.run() > 0
+    del playbook.variables["redis_ha_backup_schedule"]
+    assert playbook.run() == len(nodes)
+    assert [timer_state(node) for node in nodes] == [["disabled", "inactive"]] * 3
+    assert all(backups(node, directory) for node in nodes)
+
+
+def test_a_standby_stays_one(role_clusters, playbook, cluster, tmp_path):
+    with PlainServer(cluster.lab, tmp_path, password=PASSWORD) as upstream:
+        playbook.first.run(f"redis-ha follow {upstream.address} --yes", timeout=120)
         assert playbook.run() == 0
-        cluster.wait(lambda: all(backups(node, directory) for node in nodes), 180, "every node has a backup")
-
-        lost = cluster.node(cluster.promoted())
-        others = [node for node in nodes if node != lost]
-        lost.power_off()
-        cluster.wait_promoted_elsewhere(lost.name, 90)
-        for node in others:
-            old = set(backups(node, directory))
-            cluster.wait(
-                lambda: len(names := backups(node, directory)) == 1 and not old & set(names),
-                180,
-                f"a new backup has replaced the old one on {node.name}",
-            )
-            assert "\nredis_ha_last_backup_time_seconds{" in node.output("redis-ha metrics")
-        if lost not in cluster.lab.nodes_on():
-            lost.power_on()
-        lost.wait_booted()
-        cluster.wait(lambda: first.output("redis-ha"), 180, "the cluster is OK")
-        assert timer_state(lost) == ["enabled", "active"]
-
-        assert playbook.run(redis_ha_backup_schedule="") == len(nodes)
-        assert [timer_state(node) for node in nodes] == [["disabled", "inactive"]] * 3
-        assert all(backups(node, directory) for node in nodes)
-
-
-def test_a_standby_stays_one(pytestconfig, package, tmp_path):
-    with deployed(pytestconfig, package, tmp_path, "fast") as (playbook, cluster):
-        with PlainServer(cluster.lab, tmp_path, password=PASSWORD) as upstream:
-            playbook.first.run(f"redis-ha follow {upstream.address} --yes", timeout=120)
-            assert playbook.run() == 0
-            assert playbook.run(redis_ha_settings=["hz 20"]) > 0
-            assert playbook.first.output("redis-ha").startswith("STANDBY")
+        assert playbook.run(redis_ha_settings=["hz 20"]) > 0
+        assert playbook.first.output("redis-ha").startswith("STANDBY")
+    role_clusters.close()

@@ -194,12 +194,14 @@ class RoleClusters(ExitStack):
         self.profile = None
         super().close()
 
-    def get(self, profile, **options):
+    def get(self, profile, prepare=lambda cluster: None, **options):
+        """`prepare` is called before the first run of the playbook."""
         if profile != self.profile or not self.has_passed():
             self.close()
             self.cluster = self.enter_context(
                 role_cluster(self.config, self.directories.mktemp("ansible"), self.package, profile, **options)
             )
+            prepare(self.cluster)
             self.cluster.apply()
             self.profile = profile
         return self.cluster
