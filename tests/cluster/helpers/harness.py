@@ -407,9 +407,7 @@ class Cluster:
 
     def settle(self):
         """Waits until Pacemaker is idle and every monitor has run once."""
-        first = self.lab.nodes_on()[0]
-        self.wait(lambda: is_controller_idle(first), 100, "Pacemaker's transition has ended")
-        first.run(["crm_resource", "--wait", "--timeout=100"], timeout=120)  # It looks only every 2 s.
+        self.lab.nodes_on()[0].run(["crm_resource", "--wait", "--timeout=100"], timeout=120)
         # Pacemaker 2.1 shows a recurring monitor as pending forever if its first result is
         # degraded.
         self.wait(
