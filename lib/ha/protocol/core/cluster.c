@@ -524,14 +524,27 @@ static bool is_replicating(const struct protocol *p, const struct protocol_membe
 }
 
 /*
+ * Returns when the primary's node was last known to run. Heartbeats are given up only while the
+ * ring works, so a node that then stays in the ring is alive, although its daemon is silent.
+ */
+static uint64_t last_seen_ms(const struct protocol *p, const struct protocol_member *primary)
+{
+    const struct protocol_peer *peer = &primary->peer;
+    bool is_daemon_silent = !peer->connected && peer->disconnected_ms > primary->last_ms;
+
+    if (is_daemon_silent && has_elapsed(p, peer->disconnected_ms, CURRENT_MS))
+        return p->now_ms;
+    return MAX(primary->last_ms, peer->echo_ms);
+}
+
+/*
  * Rule 3: judges whether the local server lags by CURRENT_MS or more, by timing how long it needs
  * to reach an offset that the primary has reported. A primary that is out of contact or busy writes
  * nothing that we know of, so the judgment stands while Corosync excludes a lost one.
  */
 static void measure_lag(struct protocol *p, const struct protocol_member *primary)
 {
-    uint64_t seen_ms = MAX(primary->last_ms, primary->peer.echo_ms);
-    bool is_overdue = seen_ms >= p->lag.awaited_ms + CURRENT_MS;
+    bool is_overdue = last_seen_ms(p, primary) >= p->lag.awaited_ms + CURRENT_MS;
     bool is_long = primary->last.is_busy ? p->lag.is_long : is_overdue;
 
     if (p->own.offset < MIN(p->lag.awaited_offset, primary->last.offset)) {
