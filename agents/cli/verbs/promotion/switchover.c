@@ -102,6 +102,8 @@ static bool is_better_target(const struct switchover *run, const struct report_n
 
     if (check_of(run, a)->risk != check_of(run, b)->risk)
         return check_of(run, a)->risk < check_of(run, b)->risk;
+    if (!check_of(run, a)->unknown != !check_of(run, b)->unknown)
+        return !check_of(run, a)->unknown;
     if (lag_a != lag_b)
         return lag_a < lag_b;
     if (a->priority != b->priority)

@@ -15,8 +15,8 @@
 #define RETRY_MS 50
 
 /*
- * Updates `result` and `is_too_small`. If a server cannot be queried, the known differences remain,
- * and the rest is unknown. For a second after a role change, redis-watch disconnects all clients.
+ * Updates `result` and `is_too_small`, unless a server cannot be queried. For a second after a role
+ * change, redis-watch disconnects all clients.
  */
 static void compare_now(const struct dump *dump, const struct report_node *replica_node,
                         const struct report_node *primary_node, struct report_comparison *result,
@@ -36,10 +36,8 @@ static void compare_now(const struct dump *dump, const struct report_node *repli
         if (!rc)
             rc = found.error;
     } while ((rc == -ECONNRESET || rc == -EPIPE) && deadline_sleep(deadline, RETRY_MS));
-    if (rc) {
-        result->unknown = REPORT_UNKNOWN_ALL;
+    if (rc)
         return;
-    }
     result->unknown = found.summary.unknown;
     memcpy(result->groups, found.summary.groups, sizeof(result->groups));
     *is_too_small = found.is_too_small;
@@ -80,8 +78,7 @@ struct target_check target_check(const struct report *report, const struct repor
     bool is_too_small = false, is_too_new = compare_versions(report, replica, &check);
     struct dump dump = {0};
 
-    if (!*result.primary)
-        result.unknown = REPORT_UNKNOWN_ALL;
+    result.unknown = REPORT_UNKNOWN_ALL; /* The report's result may be older than a difference. */
     if (primary && report_has_dataset(primary) && dump_open_quietly(&dump, report->resource) == 0) {
         compare_now(&dump, replica, primary, &result, &is_too_small);
         redis_server_close(&dump.server);
