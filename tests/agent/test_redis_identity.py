@@ -205,8 +205,15 @@ def test_sentinel_on_the_port_is_not_adopted(redis, spawn, until):
 def test_unresponsive_program_on_the_port_is_not_adopted(redis, unresponsive_port):
     one = redis(at=unresponsive_port, down_after=200)
     one.probe(ocf.NOT_RUNNING)
-    assert str(os.getpid()) in one.must("start", ocf.ERR_GENERIC).reason[:128]
+    reason = one.must("start", ocf.ERR_GENERIC).reason
+    assert str(os.getpid()) in reason[:128] and "kill" not in reason
     one.must("stop")
+
+
+def test_only_a_server_gets_a_command_that_stops_it(node, unresponsive_port):
+    """Another program may be a container engine that forwards the port."""
+    one = node(at=unresponsive_port, down_after=200)
+    assert one.must("start", ocf.ERR_GENERIC).reason.startswith("[port-in-use owner= ")
 
 
 def test_server_bound_to_a_nonlocal_address_is_stopped(redis):

@@ -592,6 +592,9 @@ static void report_reason(const char *name, char *reason)
     X(process_with_keys_uses_port, DEGRADED, "port-in-use pid=7 unit= dir=/data", \
       stop_redis(n3); strcpy(n3->redis_failure.reason, \
           "[port-in-use owner=7 keys=12 dir=/data] process 7 on port 6379 runs /bin/x")) \
+    X(other_program_uses_port, DEGRADED, "port-in-use pid= unit= is_other_program=yes", \
+      stop_redis(n3); strcpy(n3->redis_failure.reason, \
+          "[port-in-use owner= keys= dir=] process 7 on port 6379 runs /usr/bin/dockerd")) \
     X(unknown_server_blocks_first_start, DOWN, "port-in-use node=n1 is_uncounted=yes", \
       stop_all_servers(); strcpy(n1->redis_failure.reason, \
           "[port-in-use owner=7 keys= dir=] process 7 on port 6379 runs /bin/x")) \

@@ -39,6 +39,7 @@ static struct finding *add_port_in_use(const struct facts_node *node, struct fin
     bool is_counted = parse_int64(finding_arg(finding, "keys"), 0, INT64_MAX, &keys) == 0;
 
     finding_set(finding, is_pid ? "pid" : "unit", owner);
+    finding_set(finding, "is_other_program", finding_flag(!*owner));
     finding_set(finding, "is_uncounted", finding_flag(!is_counted));
     if (is_counted)
         finding_set(finding, "key_count", format_keys(keys));

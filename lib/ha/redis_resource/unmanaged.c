@@ -92,6 +92,17 @@ bool unmanaged_find_on_port(const struct redis_server *server, struct proc_id *i
     return false;
 }
 
+/* Another program on the port, such as a container engine, may serve much more than this port. */
+static bool runs_a_server(const struct redis_server *server, const struct proc_id *id)
+{
+    const char *slash = strrchr(id->exe, '/');
+
+    if (!slash)
+        return false;
+    return str_starts(slash, "/redis") || str_starts(slash, "/valkey") ||
+           proc_runs_binary(id, server->binary);
+}
+
 /* Returns the systemd unit of the process without its suffix, or else the pid. */
 static char *find_owner(const struct redis_server *server, const struct proc_id *id)
 {
@@ -110,7 +121,7 @@ static char *format_finding(const struct redis_server *server, const struct redi
     const struct proc_id *id = &view->process;
     bool is_counted = view->info.process_id == id->pid && !view->info.loading;
     cleanup_free char *keys = is_counted ? xasprintf("%" PRId64, view->info.keys) : NULL;
-    cleanup_free char *owner = find_owner(server, id);
+    cleanup_free char *owner = runs_a_server(server, id) ? find_owner(server, id) : NULL;
     const char *dir = NULL;
 
     if (uses_data_dir(server, id))
@@ -122,12 +133,18 @@ static char *format_finding(const struct redis_server *server, const struct redi
 char *unmanaged_reason(const struct redis_server *server, const struct redis_view *view,
                        const char *defect)
 {
+    const struct proc_id *id = &view->process;
+    /* Without a start time, the pid is only what the server says, possibly in a container. */
     cleanup_free char *text =
-        xasprintf("process %d on port %d %s", (int)view->process.pid, server->port, defect);
+        id->start_ticks ? xasprintf("process %d on port %d %s", (int)id->pid, server->port, defect)
+                        : xasprintf("a server responds on port %d, but its process was not found",
+                                    server->port);
     cleanup_free char *command = NULL;
 
     if (server->mode == REDIS_MODE_PROMOTABLE && server->conf)
         return format_finding(server, view, text);
-    command = server_stop_command(&view->process);
+    if (!runs_a_server(server, id))
+        return steal_pointer(&text);
+    command = server_stop_command(id);
     return xasprintf("run `%s`: %s", command, text);
 }

@@ -47,7 +47,9 @@ def test_cluster_starts_without_the_node_whose_units_are_running(pytestconfig):
         n1.run(stop[1])
         follow(cluster, wait_finding(cluster, "n2", "haproxy-down", on="n1"))
         sentinel = wait_finding(cluster, "n1", "systemd-unit-enabled", "check", on="n1")
-        assert remedy_commands(sentinel) == ["systemctl mask --now redis-sentinel"]
+        assert remedy_commands(sentinel) == [
+            "systemctl mask --now redis-sentinel || systemctl disable --now redis-sentinel"
+        ]
         follow(cluster, sentinel)
         wait_ok(cluster)
 
@@ -58,7 +60,7 @@ def test_cluster_starts_without_the_node_whose_units_are_running(pytestconfig):
         n1.run("crm_resource --refresh --resource redis --node n1 && pcs resource manage redis-clone")
         cluster.wait_healthy()
         adopted = wait_finding(cluster, "n1", "systemd-unit-enabled", "check", on="n1")
-        assert remedy_commands(adopted) == ["systemctl mask redis-server"]
+        assert remedy_commands(adopted) == ["systemctl mask redis-server || systemctl disable redis-server"]
         follow(cluster, adopted)
         wait_ok(cluster)
         assert n1.output("systemctl is-active redis-server") == "active"
@@ -80,6 +82,7 @@ def test_unreachable_servers_on_all_nodes_are_named_and_their_keys_kept(pytestco
         n1, n2, n3 = lab.nodes
         n1.run("mv /var/lib/redis /var/lib/volume && ln -s volume /var/lib/redis")
         start_units(n1, "redis-server")
+        lab.wait(lambda: n1.output("redis-cli SET earlier 1 && redis-cli SAVE && redis-cli DEL earlier"), 30, "a save")
         n2.run(BY_HAND.format("--bind '*' --protected-mode yes"))
         n3.run(BY_HAND.format("--bind '*' --requirepass another"))
         lab.wait(lambda: n1.output("redis-cli SET precious 1") == "OK", 30, "the unit's server has a key")
@@ -97,3 +100,4 @@ def test_unreachable_servers_on_all_nodes_are_named_and_their_keys_kept(pytestco
             follow(cluster, finding)
         wait_ok(cluster)
         n1.run("test ! -L /var/lib/redis-copy.*/redis && grep -q precious /var/lib/redis-copy.*/redis/dump.rdb")
+        n1.run("grep -q earlier /var/lib/redis-before-stop.*/redis/dump.rdb")
