@@ -21,7 +21,8 @@ from cluster.helpers.package import install, with_higher_version
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
 from documents import TOP, commands
 
-HELPER_DAEMONS = ("redis-watch", "redis-gate", "sentinel-feed", "haproxy-watch", "vrrp-watch")
+EXAMPLE_DAEMONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
+DURABLE_DAEMONS = ("redis-watch", "redis-gate", "haproxy-watch", "vrrp-watch")
 REMOVE, PURGE = "apt-get remove --yes redis-ha-agents", "apt-get purge --yes redis-ha-agents"
 # A purge keeps the operator's files, and the state that belongs to the dataset.
 KEPT = ("/etc/redis-ha", "/var/lib/redis-ha/redis")
@@ -40,13 +41,16 @@ def packaged(pytestconfig, package):
         yield cluster
 
 
+def daemons_of(cluster):
+    return DURABLE_DAEMONS if isinstance(cluster, ProfileCluster) else EXAMPLE_DAEMONS
+
+
 def process_ids(cluster):
     """Returns the PIDs of all servers and helper daemons, by node and program."""
     return cluster.server_processes() | {
-        (node.name, program): pids
+        (node.name, program): cluster.processes(node.name, program)
         for node in cluster.lab.nodes
-        for program in HELPER_DAEMONS
-        if (pids := cluster.processes(node.name, program))
+        for program in daemons_of(cluster)
     }
 
 
@@ -109,7 +113,6 @@ def test_upgrade_restarts_no_process(packaged, package, tmp_path):
     cluster.settle()
     before = process_ids(cluster)
     assert all(before.values())
-    assert {"redis-watch", "sentinel-feed", "haproxy-watch"} <= {program for _, program in before}
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
         for node in cluster.lab.nodes:
@@ -151,7 +154,7 @@ def helper_executables(cluster, name):
     node = cluster.node(name)
     return {
         program: node.output(["readlink", f"/proc/{pid}/exe"])
-        for program in HELPER_DAEMONS
+        for program in daemons_of(cluster)
         for pid in cluster.processes(name, program)
     }
 
@@ -165,15 +168,14 @@ def replace_package(cluster, name, package, command=None):
     install(cluster.node(name), package, command)
     cluster.settle()
     assert process_ids(cluster) == before
-    replaced = helper_executables(cluster, name)
-    assert all(path.endswith(" (deleted)") for path in replaced.values())
+    assert all(path.endswith(" (deleted)") for path in helper_executables(cluster, name).values())
     verify_failover(cluster)
     for action in ("stop", "start"):
         cluster.node(name).run(["pcs", "cluster", action], timeout=240)
     cluster.lab.wait_online()
     verify_failover(cluster)
     paths = helper_executables(cluster, name)
-    assert "redis-watch" in paths and set(paths) == set(replaced), paths
+    assert set(paths) == set(daemons_of(cluster)), paths
     assert not any(path.endswith(" (deleted)") for path in paths.values()), paths
 
 
