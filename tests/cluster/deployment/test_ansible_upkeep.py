@@ -22,8 +22,13 @@ class RoleCluster(Cluster):
 
 
 @pytest.fixture
-def playbook(role_clusters):
-    return role_clusters.get("fast", lambda machines: machines.playbook.use_debian_defaults(), machines=3).playbook
+def machines(role_clusters):
+    return role_clusters.get("fast", lambda machines: machines.playbook.use_debian_defaults(), machines=3)
+
+
+@pytest.fixture
+def playbook(machines):
+    return machines.playbook
 
 
 @pytest.fixture
@@ -90,7 +95,7 @@ def test_updated_programs_are_restarted_one_node_at_a_time(playbook, cluster, re
         assert playbook.run() == 0
 
 
-def test_backups_are_scheduled_and_survive_the_loss_of_a_node(playbook, cluster):
+def test_backups_are_scheduled_and_survive_the_loss_of_a_node(machines, playbook, cluster):
     nodes, first, directory = cluster.lab.nodes, playbook.first, "/var/backups/of the shop"
     assert [timer_state(node) for node in nodes] == [["disabled", "inactive"]] * 3
     verified = first.run(["systemd-analyze", "verify", TIMER, SERVICE, "--man=no"])
@@ -114,8 +119,7 @@ def test_backups_are_scheduled_and_survive_the_loss_of_a_node(playbook, cluster)
 
     lost = cluster.node(cluster.promoted())
     others = [node for node in nodes if node != lost]
-    lost.power_off()
-    cluster.wait_promoted_elsewhere(lost.name, 90)
+    machines.kill(lost.name)
     for node in others:
         old = set(backups(node, directory))
         cluster.wait(
@@ -124,8 +128,7 @@ def test_backups_are_scheduled_and_survive_the_loss_of_a_node(playbook, cluster)
             f"a new backup has replaced the old one on {node.name}",
         )
         assert "\nredis_ha_last_backup_time_seconds{" in node.output("redis-ha metrics")
-    if lost not in cluster.lab.nodes_on():
-        lost.power_on()
+    lost.power_on()
     lost.wait_booted()
     cluster.wait(lambda: first.output("redis-ha"), 180, "the cluster is OK")
     assert timer_state(lost) == ["enabled", "active"]
