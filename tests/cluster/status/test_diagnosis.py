@@ -222,7 +222,8 @@ def test_output_buffer_limit_aborts_every_full_sync(unfenced):
         cluster.redis(primary, "CONFIG", "SET", "client-output-buffer-limit", value)
         cluster.wait(lambda: cluster.is_linked(replica, primary), 90, "the full sync succeeds")
     finally:
-        writer.kill()
+        cluster.node(primary).run("pkill --exact awk", check=False)  # The pipeline would outlive its shell.
+        writer.wait(60)
         cluster.redis(primary, "CONFIG", "SET", "client-output-buffer-limit", limits)
         cluster.redis(primary, "CONFIG", "SET", "repl-backlog-size", "64mb")
         cluster.redis(primary, "CONFIG", "SET", "rdbcompression", "yes")
