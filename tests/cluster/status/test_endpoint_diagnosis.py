@@ -198,6 +198,7 @@ def test_colocation_that_applies_only_to_a_promoted_virtual_ip(cluster):
         "cidr_netmask=24",
         "meta",
         "resource-stickiness=100",
+        "redis-ha-endpoint=true",
     )
     cluster.settle()
     if cluster.crm_mon().find(f".//resource[@id='vip']/node[@name='{replica}']") is None:
