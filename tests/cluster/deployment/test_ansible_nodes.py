@@ -13,7 +13,7 @@ from cluster.helpers.role_cluster import NEW_NAMES, assert_refused, with_profile
 
 @pytest.fixture
 def machines(role_clusters, request):
-    return role_clusters.get(getattr(request, "param", "durable"))
+    return role_clusters.get(getattr(request, "param", "durable"), machines=5)
 
 
 def server_processes(machines):
@@ -136,6 +136,16 @@ def test_an_interrupted_replacement_is_completed_by_the_next_run(machines):
 
         machines.apply()
     assert machines.run() == 0
+
+
+def test_two_servers_join_and_the_primary_and_another_leave(machines):
+    with machines.writers():
+        for _ in range(2):
+            machines.hosts[next(NEW_NAMES)] = machines.spare()
+        machines.apply()
+        machines.remove(machines.primary())
+        machines.remove(next(iter(machines.hosts)))
+        machines.apply()
 
 
 def test_the_manual_guide_works_without_pcsd(machines, package):

@@ -2,6 +2,7 @@
 """The playbook alone runs a durable cluster with TLS for its whole life, on machines with systemd and fencing.
 
 Each test continues with the cluster that the previous one has left, which has three servers again.
+test_ansible_nodes.py grows a cluster to five servers, without TLS.
 """
 
 import time
@@ -28,7 +29,7 @@ def prepare(machines):
 
 @pytest.fixture
 def machines(role_clusters):
-    return role_clusters.get("durable", prepare, machines=5)
+    return role_clusters.get("durable", prepare)
 
 
 def redis(machines, command, host=None, password=None):
@@ -60,17 +61,6 @@ def test_a_dead_primary_is_replaced(machines, report_figure):
         machines.kill(dead := machines.primary())
         machines.hosts[next(NEW_NAMES)] = machines.spare()
         machines.remove(dead)
-        machines.apply()
-
-
-def test_two_servers_join_and_the_primary_and_another_leave(machines, report_figure):
-    with stage(machines, report_figure, "two servers join"):
-        for _ in range(2):
-            machines.hosts[next(NEW_NAMES)] = machines.spare()
-        machines.apply()
-    with stage(machines, report_figure, "two servers leave"):
-        machines.remove(machines.primary())
-        machines.remove(next(iter(machines.hosts)))
         machines.apply()
 
 
