@@ -151,12 +151,14 @@ UNPRIVILEGED = [BUILD_TESTS, pytest("unprivileged", "tests/driver/test_make_chec
 DRIVER = pytest("driver", "tests/driver", "--ignore=tests/driver/test_make_check.py")
 
 # The subjects of the cluster suite, roughly the longest first. Each is a directory of tests/cluster, or is listed below.
-SUBJECTS = """role role_nodes role_proxies deployment recovery status failover network operations topologies remedies standby
-    virtual_ip size backup pacemaker synchronous profiles routing security sentinel""".split()
+# Ansible keeps a core busy, so the parts of the role alternate with others.
+SUBJECTS = """role recovery role_nodes status role_proxies failover life_cycle network deployment operations topologies
+    remedies standby virtual_ip size backup pacemaker synchronous profiles routing security sentinel""".split()
 SPLIT_OFF = {
     "role": cluster_modules("ansible", "ansible_password", "ansible_tls", "ansible_upkeep"),
-    "role_nodes": cluster_modules("ansible_nodes", "life_cycle"),
+    "role_nodes": cluster_modules("ansible_nodes"),
     "role_proxies": cluster_modules("ansible_proxies"),
+    "life_cycle": cluster_modules("life_cycle"),
     "remedies": cluster_modules("remedies"),
 }
 
