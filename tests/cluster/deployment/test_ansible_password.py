@@ -152,9 +152,9 @@ def test_an_interrupted_change_is_completed_although_servers_restart(deploy):
     assert playbook.run() == 0
 
 
-def test_a_generated_password_is_changed_without_disturbing_clients(deploy):
-    """This profile has every daemon that logs in."""
-    rotation = deploy(redis_ha_profile="durable", redis_ha_password="")
+@pytest.mark.parametrize("profile", ["standard", "durable"])
+def test_a_generated_password_is_changed_without_disturbing_clients(deploy, profile):
+    rotation = deploy(redis_ha_profile=profile, redis_ha_password="")
     playbook = rotation.playbook
     rotation.name_both()
     with rotation.undisturbed_clients(rotation.old):
