@@ -46,14 +46,6 @@ def backups(node, directory):
     return [name for name in node.run(["ls", directory], check=False).stdout.split() if name.endswith(".rdb")]
 
 
-def counters(playbook):
-    metrics = playbook.first.output("redis-ha metrics")
-    return {
-        name: int(re.search(rf"^redis_ha_{name}_total\S+ (\d+)", metrics, re.M)[1])
-        for name in ("failovers", "switchovers")
-    }
-
-
 def assert_unsaved_users_prevent_restarts(playbook):
     """Changed settings would restart the servers first, and updated programs afterwards."""
     playbook.on_all("redis-cli ACL SETUSER app on nopass")
@@ -63,9 +55,10 @@ def assert_unsaved_users_prevent_restarts(playbook):
 
 
 def test_updated_programs_are_restarted_one_node_at_a_time(playbook, cluster, report_figure):
+    """This test comes first, so the counters are those of a new cluster."""
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
-        primary, nodes, counted = cluster.promoted(), cluster.lab.nodes, counters(playbook)
+        primary, nodes = cluster.promoted(), cluster.lab.nodes
         for node in nodes:
             replace(node, f"{LIBCRYPTO} {DAEMONS}")
         before = cluster.server_processes()
@@ -88,7 +81,10 @@ def test_updated_programs_are_restarted_one_node_at_a_time(playbook, cluster, re
         assert not any(map(outdated_processes, nodes))
         assert cluster.run_id(first) == restarted
         assert "restart" not in cluster.configuration()["constraints"]
-        assert counters(playbook) == {**counted, "switchovers": counted["switchovers"] + 1}
+        counters = re.findall(
+            r"^redis_ha_(failovers|switchovers)_total\S+ (\d+)", playbook.first.output("redis-ha metrics"), re.M
+        )
+        assert counters == [("failovers", "0"), ("switchovers", "1")]
         verdict = observer.finish()
         assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
         report_figure(f"longest write gap during the restarts: {verdict.longest_gap('plain'):.2f} s")
