@@ -68,7 +68,7 @@ static const struct {
     {"is_loss_known", "if writes were lost", NULL},
     {"is_loss_unknown", "if the loss cannot be determined", NULL},
     {"is_lossless", "if no writes were lost", NULL},
-    {"is_other_program", "if it is not Redis or Valkey", "if it is Redis or Valkey"},
+    {"is_other_program", "unless it is known to be Redis or Valkey", "if it is Redis or Valkey"},
     {"is_unfit", "if another node is free of the fault", "if no other node is"},
     {"is_managed", "if Redis is managed", "if Redis is unmanaged"},
     {"is_moving", "during a move", "if no move is pending"},
