@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Invalid parameters and configurations of ocf:redis-ha:haproxy fail with the right code and change nothing."""
 
+import os
 import socket
 from concurrent.futures import ThreadPoolExecutor, wait
 from contextlib import ExitStack
@@ -77,6 +78,12 @@ def test_port_conflict_with_another_haproxy(proxy, spawn, directory, until, bind
     assert f"port {proxy.port} " in reason and f"(/usr/sbin/haproxy); stop it with: kill {process.pid}" in reason
     assert proxy.agent.recorded_pid() is None and process.poll() is None
     proxy.agent.must("monitor", ocf.NOT_RUNNING)
+
+
+def test_another_program_on_the_port_gets_no_command_that_stops_it(proxy):
+    with socket.create_server(("127.0.0.1", proxy.port), reuse_port=True):
+        reason = proxy.agent.must("start", ocf.ERR_GENERIC).reason
+    assert f"port {proxy.port} is in use by PID {os.getpid()} " in reason and "kill" not in reason
 
 
 def test_listeners_that_another_process_opens_during_the_start_are_not_a_conflict(proxy):

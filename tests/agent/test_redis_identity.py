@@ -216,6 +216,17 @@ def test_only_a_server_gets_a_command_that_stops_it(node, unresponsive_port):
     assert one.must("start", ocf.ERR_GENERIC).reason.startswith("[port-in-use owner= ")
 
 
+def test_a_server_whose_process_is_hidden_gets_no_command_that_stops_it(redis, spawn, until):
+    """The pid that a server in a container reports belongs to another process here, or to none."""
+    one = redis()
+    server = one.start_unmanaged(spawn)
+    until(one.is_open, "the server responds")
+    one.agent.inside = ["unshare", "--pid", "--fork", "--mount-proc"]
+    reason = one.must("start", ocf.ERR_GENERIC).reason
+    assert f"a server responds on port {one.port}, but its process was not found" in reason
+    assert "kill" not in reason and server.poll() is None
+
+
 def test_server_bound_to_a_nonlocal_address_is_stopped(redis):
     """The address has moved away with its interface. Nothing listens locally, so the resource is not running."""
     one = redis("bind 192.0.2.1", down_after=200)

@@ -114,7 +114,7 @@ static bool listeners_overlap(const struct listener *a, const struct listener *b
     return accepts_address(a, b->address) || accepts_address(b, a->address);
 }
 
-static char *describe_conflict(struct listener *other)
+static char *describe_conflict(const struct haproxy_server *server, struct listener *other)
 {
     const struct listeners single = {.count = 1, .listener = other};
     cleanup_free char *stop_command = NULL;
@@ -123,6 +123,9 @@ static char *describe_conflict(struct listener *other)
     if (listeners_owner(&single, NULL, &owner))
         return xasprintf("port %d is in use by a process that could not be identified",
                          other->port);
+    if (!proc_runs_binary(&owner, server->binary))
+        return xasprintf("port %d is in use by PID %d (%s); expected a free port", other->port,
+                         (int)owner.pid, owner.exe);
     stop_command = server_stop_command(&owner);
     return xasprintf("port %d is in use by PID %d (%s); stop it with: %s", other->port,
                      (int)owner.pid, owner.exe, stop_command);
@@ -148,7 +151,7 @@ char *haproxy_shared_port(const struct haproxy_server *server, const struct list
             struct listener *other = &before->listener[j];
 
             if (contains_listener(&now, other) && listeners_overlap(&ours.listener[i], other))
-                return describe_conflict(other);
+                return describe_conflict(server, other);
         }
     }
     return NULL;

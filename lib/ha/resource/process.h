@@ -61,7 +61,10 @@ bool server_is_managed(const struct ocf_context *context, const struct proc_id *
  */
 char *server_unit(pid_t pid, struct deadline deadline);
 
-/* Returns the shell command that stops the process permanently. The caller frees it. */
+/*
+ * Returns the shell command that stops the process permanently. The caller frees it. Offer it only
+ * for the program that the agent manages: another owner of a port may serve much more than that.
+ */
 char *server_stop_command(const struct proc_id *id);
 
 /*
