@@ -10,7 +10,7 @@ from contextlib import contextmanager
 import pytest
 
 from cluster.helpers.example import REDIS, WRITES
-from cluster.helpers.labs import new_lab
+from cluster.helpers.labs import new_lab, server_pids
 from cluster.helpers.standalone import HAPROXY_CFG, HAPROXY_REDIS
 from documents import TOP, commands, inline_command
 from observer import Observer
@@ -75,10 +75,6 @@ def count_connected(lab):
 
 def primary(lab):
     return next(name for name, role in roles(lab).items() if role[:1] == ["master"])
-
-
-def server_pids(lab):
-    return [node.output("pidof redis-server") for node in lab.nodes]
 
 
 def run_section(node, title, overrides, part=slice(None), check=True):
@@ -210,7 +206,7 @@ def test_custom_config_path_is_preserved(lab, tmp_path):
         for node in lab.nodes:
             run_section(node, "Prepare servers that were restarted", overrides, slice(1))
         run_section(lab.node("n1"), "Prepare servers that were restarted", overrides, slice(1, None))
-        for node, old_pid in zip(lab.nodes, before):
-            assert node.output("pidof redis-server") != old_pid
+        for node, old_pid, new_pid in zip(lab.nodes, before, server_pids(lab)):
+            assert new_pid != old_pid
             assert node.output("redis-cli CONFIG GET dir", env=ENV).split() == ["dir", directory]
         roll_back(lab, overrides)

@@ -15,7 +15,7 @@ from xml.etree import ElementTree
 import pytest
 
 from cluster.helpers.example import REDIS, WRITES
-from cluster.helpers.labs import new_lab
+from cluster.helpers.labs import new_lab, server_pids
 from cluster.helpers.setup_cluster import GUIDE, WITHOUT_HAPROXY, WITH_HAPROXY, role_at_read_only_vip, status
 from cluster.helpers.setup_steps import DOCUMENTED_VIP, SETUP_DIR, extend_setup, read_only_vip, run_setup
 from documents import TOP, commands
@@ -104,7 +104,7 @@ def test_haproxy_and_sentinel_are_added_while_clients_write(pytestconfig, tmp_pa
         password.write_text(f"{created.password}\n")
         servers = {node.name: (node.address, REDIS) for node in lab.nodes}
         lab.wait(lambda: status(lab)["primary"], 90, "redis-ha reports OK")
-        before = lab.node("n1").output("pidof redis-server")
+        before = server_pids(lab)
         with Observer(lab.client, (created.address, REDIS), servers, password, patience=lab.patience) as observer:
             observer.wait_writes_after(0, 30)
             extend_setup(lab, add_components)
@@ -118,7 +118,7 @@ def test_haproxy_and_sentinel_are_added_while_clients_write(pytestconfig, tmp_pa
             lab.node("n1").run(["redis-ha", "switchover"], timeout=60)
             observer.wait_writes_after(time.monotonic(), 30)
             assert observer.finish().lost_acknowledged == []
-        assert lab.node("n1").output("pidof redis-server") == before
+        assert server_pids(lab) == before
         repeated = lab.node("n1").run(f"cd {SETUP_DIR} && redis-ha setup --haproxy --sentinel", check=False)
         assert repeated.returncode == 1 and "nothing to add" in repeated.stderr
 

@@ -27,3 +27,8 @@ def undeployed_cluster(config, name, **options):
             yield Cluster(lab, Example(lab, directory))
     finally:
         shutil.rmtree(directory)
+
+
+def server_pids(lab):
+    """Returns the PID of each node's Redis server. A child that saves has the same name, so the oldest counts."""
+    return [node.output("pgrep --oldest --exact redis-server") for node in lab.nodes]

@@ -15,7 +15,7 @@ import pytest
 
 from cluster.helpers.example import REDIS
 from cluster.helpers.findings import finding_ids, remedy_commands, report, wait_finding
-from cluster.helpers.labs import new_lab
+from cluster.helpers.labs import new_lab, server_pids
 from cluster.helpers.setup_cluster import TOKEN
 from cluster.helpers.setup_steps import extend_setup, run_setup
 from observer import Observer
@@ -138,9 +138,9 @@ def test_setup_completes_a_running_cluster(lab, options):
     """That is the state of a cluster that has shrunk to two nodes."""
     first = lab.node("n1")
     first.run("pcs property set priority-fencing-delay= && pcs resource meta redis-clone priority=")
-    servers = [node.output("pidof redis-server") for node in lab.nodes]
+    servers = server_pids(lab)
     extend_setup(lab, f"redis-ha setup {options}")
     first.run("crm_resource --wait", timeout=120)
     assert RACE not in finding_ids(lab, "n1", "check")
-    assert [node.output("pidof redis-server") for node in lab.nodes] == servers
+    assert server_pids(lab) == servers
     assert "nothing to add" in first.run("cd /tmp/setup && redis-ha setup", check=False).stderr
