@@ -99,7 +99,7 @@ def test_server_at_maxclients(pair, full):
     two.monitor()
 
 
-def test_detached_replica(node, until):
+def test_detached_replica(node, until, port):
     one = node()
     one.must("start")
     one.monitor()
@@ -108,6 +108,12 @@ def test_detached_replica(node, until):
     )
     assert result.code == ocf.DEGRADED and "is detached" in result.reason[:128]
     assert one.status == "waiting" and one.score == "-INFINITY"
+
+    one.call("REPLICAOF", "127.0.0.1", str(port()))
+    for _ in range(2):  # A monitor also succeeds once whenever the reason changes.
+        assert one.monitor().reason is None, "the wait for a primary does not count against the link to it"
+    result = until(lambda: (result := one.agent("monitor", interval=10000)).code and result, "the link is overdue")
+    assert result.code == ocf.DEGRADED and result.reason.startswith("[replica-link-down]")
 
 
 def test_replica_with_a_wrong_password(pair, until):

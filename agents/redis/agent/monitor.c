@@ -64,23 +64,36 @@ static bool has_crashed(const struct redis_view *view)
 }
 
 /*
+ * Returns for how long a link has been down that has never been up, for which Redis reports no
+ * duration. The time starts again when the wait for a primary ends, because the first sync can only
+ * begin then.
+ */
+static int64_t first_link_down_ms(const struct redis_server *server, const struct redis_info *info,
+                                  const struct redis_watch_status *watch)
+{
+    bool is_waiting = redis_is_detached(info) && watch->state != REDIS_WATCH_OK;
+    cleanup_free char *subject = xasprintf("%s%s", info->run_id, is_waiting ? "-waiting" : "");
+
+    return condition_duration_ms(server->context, REDIS_CONDITION_LINK_DOWN, subject);
+}
+
+/*
  * Returns true if the monitor should report a lost replication link. Every start and every failover
  * interrupts the replication link briefly. The status attribute shows that immediately. The exit
  * code only does so after a grace period, because a degraded result stays in crm_mon until it is
  * cleaned up.
  */
-static bool is_link_lost(const struct redis_server *server, const struct redis_info *info)
+static bool is_link_lost(const struct redis_server *server, const struct redis_info *info,
+                         const struct redis_watch_status *watch)
 {
     int64_t down_ms = info->link_down_s * 1000;
 
     if (server->mode != REDIS_MODE_PROMOTABLE || server->context->is_probe)
         return false;
-    if (info->link_up || down_ms >= 0) {
+    if (info->link_up || down_ms >= 0)
         condition_end(server->context, REDIS_CONDITION_LINK_DOWN);
-    } else {
-        /* Redis reports no duration for a link that has never been up. */
-        down_ms = condition_duration_ms(server->context, REDIS_CONDITION_LINK_DOWN, info->run_id);
-    }
+    else
+        down_ms = first_link_down_ms(server, info, watch);
     if (info->link_up)
         return !redis_has_link(server, info);
     return down_ms >= LINK_GRACE_MS;
@@ -215,7 +228,7 @@ static void check_role(const struct redis_server *server, struct redis_view *vie
         input->watch->state == REDIS_WATCH_DEPOSED || input->watch->state == REDIS_WATCH_PAUSED;
 
     if (view->state == REDIS_REPLICA)
-        input->link_lost = is_link_lost(server, &view->info);
+        input->link_lost = is_link_lost(server, &view->info, input->watch);
     if (view->state != REDIS_PRIMARY)
         return;
     condition_end(server->context, REDIS_CONDITION_LINK_DOWN);
