@@ -101,60 +101,76 @@ class Rotation:
         assert set(self.playbook.on_all(f"grep -rls {SECRET} /var/log /var/lib/pacemaker /tmp")) == {""}
 
 
+@contextmanager
+def deployed(config, package, directory, **variables):
+    with undeployed_cluster(config, "rotation", bare=True, install_dir=None) as cluster:
+        playbook = Playbook(cluster.lab, directory, package)
+        playbook.variables.update(variables)
+        yield Rotation(playbook)
+
+
 @pytest.fixture
-def deploy(pytestconfig, package, tmp_path):
-    with undeployed_cluster(pytestconfig, "rotation", bare=True, install_dir=None) as cluster:
-
-        def create(**variables):
-            playbook = Playbook(cluster.lab, tmp_path, package)
-            playbook.variables.update(variables)
-            return Rotation(playbook)
-
-        yield create
+def rotation(pytestconfig, package, tmp_path, profile):
+    with deployed(pytestconfig, package, tmp_path, redis_ha_profile=profile, redis_ha_password="") as result:
+        yield result
 
 
-def test_an_interrupted_change_is_completed_although_servers_restart(deploy):
-    rotation = deploy(redis_ha_profile="fast")
-    playbook = rotation.playbook
-    assert (
-        playbook.run(failure="redis_ha_old_password", redis_ha_password=NEW, redis_ha_old_password=PASSWORD + "x") == 0
-    )
-    rotation.name_both()
-    assert playbook.preview() > 0
-    assert rotation.answers(NEW) == {False}
+class TestInterruptedChange:
+    """Each test continues with the cluster that the previous one has left, and can also run alone."""
 
-    playbook.interrupt(USE)
-    rotation.crash(rotation.status()["primary"])
-    assert rotation.answers(rotation.old) == rotation.answers(NEW) == {True}
-    assert playbook.run(failure="redis_ha_old_password", redis_ha_old_password="") == 0
+    @pytest.fixture(scope="class")
+    def rotation(self, pytestconfig, package, tmp_path_factory):
+        with deployed(pytestconfig, package, tmp_path_factory.mktemp("ansible"), redis_ha_profile="fast") as result:
+            yield result
 
-    playbook.interrupt(RETIRE)
-    node = rotation.lab.node(rotation.replica())
-    node.power_off()
-    rotation.lab.wait(lambda: node.is_on, 120, "fencing has rebooted the node")
-    rotation.lab.wait(lambda: rotation.run_id(node.name), 120, "Redis has started")
-    rotation.wait_ok()
-    playbook.run()
-    assert rotation.answers(rotation.old) == rotation.answers(NEW) == {True}
-    assert playbook.run() == 0
+    def test_a_wrong_old_password_and_a_preview_change_nothing(self, rotation):
+        playbook = rotation.playbook
+        wrong = {"redis_ha_password": NEW, "redis_ha_old_password": PASSWORD + "x"}
+        assert playbook.run(failure="redis_ha_old_password", **wrong) == 0
+        rotation.name_both()
+        assert playbook.preview() > 0
+        assert rotation.answers(NEW) == {False}
 
-    rotation.remove_old()
-    playbook.interrupt(RETIRE)
-    # The run has reached only one replica, which then lacks a password that the primary still accepts.
-    reached, other = sorted({"n1", "n2", "n3"} - {rotation.status()["primary"]})
-    rotation.lab.node(reached).run("redis-ha password finish", input=NEW)
-    rotation.kill_and_await_restart(other)
-    rotation.lab.wait(lambda: rotation.problems() == [("replica-users-differ", reached)], 120, "only the users differ")
-    assert playbook.run() > 0
-    assert rotation.status()["state"] == "ok"
-    rotation.assert_old_is_gone()
-    rotation.crash(rotation.status()["primary"])
-    assert playbook.run() == 0
+    def test_the_addition_is_completed_although_servers_restart(self, rotation):
+        playbook = rotation.playbook
+        rotation.name_both()
+        playbook.interrupt(USE)
+        rotation.crash(rotation.status()["primary"])
+        assert rotation.answers(rotation.old) == rotation.answers(NEW) == {True}
+        assert playbook.run(failure="redis_ha_old_password", redis_ha_old_password="") == 0
+
+        playbook.interrupt(RETIRE)
+        node = rotation.lab.node(rotation.replica())
+        node.power_off()
+        rotation.lab.wait(lambda: node.is_on, 120, "fencing has rebooted the node")
+        rotation.lab.wait(lambda: rotation.run_id(node.name), 120, "Redis has started")
+        rotation.wait_ok()
+        playbook.run()
+        assert rotation.answers(rotation.old) == rotation.answers(NEW) == {True}
+        assert playbook.run() == 0
+
+    def test_the_removal_is_completed_although_servers_restart(self, rotation):
+        playbook = rotation.playbook
+        rotation.name_both()
+        if rotation.answers(NEW) != {True}:
+            playbook.run()
+        rotation.remove_old()
+        playbook.interrupt(RETIRE)
+        # The run has reached only one replica, which then lacks a password that the primary still accepts.
+        reached, other = sorted({"n1", "n2", "n3"} - {rotation.status()["primary"]})
+        rotation.lab.node(reached).run("redis-ha password finish", input=NEW)
+        rotation.kill_and_await_restart(other)
+        expected = [("replica-users-differ", reached)]
+        rotation.lab.wait(lambda: rotation.problems() == expected, 120, "only the users differ")
+        assert playbook.run() > 0
+        assert rotation.status()["state"] == "ok"
+        rotation.assert_old_is_gone()
+        rotation.crash(rotation.status()["primary"])
+        assert playbook.run() == 0
 
 
 @pytest.mark.parametrize("profile", ["standard", "durable"])
-def test_a_generated_password_is_changed_without_disturbing_clients(deploy, profile):
-    rotation = deploy(redis_ha_profile=profile, redis_ha_password="")
+def test_a_generated_password_is_changed_without_disturbing_clients(rotation):
     playbook = rotation.playbook
     rotation.name_both()
     with rotation.undisturbed_clients(rotation.old):
