@@ -94,7 +94,9 @@ def test_long_full_sync_is_reported_once(cluster):
     cluster.wait_attributes("redis-status", {**dict.fromkeys(cluster.roles(), "replica"), primary: "primary"})
 
     statuses = attributes_written(cluster, replica, since)["redis-status"]
-    assert statuses[-2:] == ["syncing", "replica"] and "disconnected" not in statuses
+    assert "disconnected" not in statuses
+    # The replica loads what it has received. Whether a poll sees that depends on the size of the dataset.
+    assert statuses[statuses.index("syncing") :] in (["syncing", "replica"], ["syncing", "loading", "replica"])
     logged = cluster.node(replica).read(WATCH_LOG)[since:].partition("redis-status=syncing")[2].splitlines()
     texts = [line.split(maxsplit=3)[-1] for line in logged if line]
     assert len(texts) == len(set(texts)), logged
