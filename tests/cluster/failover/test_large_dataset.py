@@ -49,15 +49,14 @@ def fill(cluster):
 
 
 @pytest.fixture(scope="module")
-def flush_afterwards(_stage):
-    """Deletes the dataset, so that it does not slow down the tests of other modules."""
+def discard_afterwards(_stage):
+    """The tests of other modules need a small dataset, and servers with equal settings."""
     yield
-    if _stage.cluster:
-        _stage.cluster.via_vip_retrying("FLUSHALL", "ASYNC")
+    _stage.close()
 
 
 @pytest.fixture
-def large_cluster(cluster, flush_afterwards):
+def large_cluster(cluster, discard_afterwards):
     """Returns the cluster with the large dataset, and with automatic saves disabled."""
     for node in cluster.lab.nodes:
         cluster.redis(node.name, "CONFIG", "SET", "save", "")
