@@ -169,7 +169,7 @@ def previous_package(pytestconfig):
     return result
 
 
-@pytest.fixture
+@pytest.fixture(scope="class")
 def next_package(pytestconfig):
     """The package of a simulated future release, with extra fields in its messages and files."""
     if prebuilt := pytestconfig.getoption("--next-package"):

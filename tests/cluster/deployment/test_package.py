@@ -23,6 +23,7 @@ from documents import TOP, commands
 
 EXAMPLE_DAEMONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
 DURABLE_DAEMONS = ("redis-watch", "redis-gate", "haproxy-watch", "vrrp-watch")
+OLD_KEYS = [f"key{number}" for number in range(2000)]  # They are written before an upgrade.
 REMOVE, PURGE = "apt-get remove --yes redis-ha-agents", "apt-get purge --yes redis-ha-agents"
 # A purge keeps the operator's files, and the state that belongs to the dataset.
 KEPT = ("/etc/redis-ha", "/var/lib/redis-ha/redis")
@@ -108,25 +109,6 @@ def test_autopkgtest_passes(pytestconfig, package):
         assert result.returncode == 0, result.stdout[-4000:]
 
 
-def test_upgrade_restarts_no_process(packaged, package, tmp_path):
-    cluster, newer = packaged, with_higher_version(package, tmp_path)
-    cluster.settle()
-    before = process_ids(cluster)
-    assert all(before.values())
-    with cluster.observer() as observer:
-        observer.wait_writes_after(0, 30)
-        for node in cluster.lab.nodes:
-            install(node, newer)
-        cluster.settle()
-        assert process_ids(cluster) == before
-        old = cluster.promoted()
-        cluster.kill_redis(old)
-        cluster.wait_promoted_elsewhere(old)
-        cluster.wait_healthy()
-        verdict = observer.finish()
-    assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
-
-
 def verify_failover(cluster):
     """Kills the primary, and verifies that `redis-ha` can query every redis-watch, whatever its version."""
     old = cluster.wait_healthy()
@@ -179,38 +161,62 @@ def replace_package(cluster, name, package, command=None):
     assert not any(path.endswith(" (deleted)") for path in paths.values()), paths
 
 
-def upgrade_and_downgrade(cluster, older, newer):
-    """Goes from one package to the other and back, node by node, while clients write. Returns their verdict."""
-    [downgrade] = commands("docs/how-to/upgrade.md", "Upgrade or downgrade the agents")
+def roll_out(cluster, package, command=None):
+    """Installs a package node by node, while clients write."""
     cluster.wait_healthy()
-    cluster.via_vip_retrying("EVAL", "for i = 1, 2000 do redis.call('SET', 'key' .. i, i) end return 'OK'", 0)
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
-        for package, command in ((newer, None), (older, downgrade)):
-            for node in cluster.lab.nodes:
-                replace_package(cluster, node.name, package, command)
+        for node in cluster.lab.nodes:
+            replace_package(cluster, node.name, package, command)
         verdict = observer.finish()
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
-    assert int(cluster.via_vip_retrying("DBSIZE")) >= 2000
-    return verdict
+    assert not isinstance(cluster, ProfileCluster) or verdict.lost_acknowledged == []
+    assert cluster.via_vip_retrying("EXISTS", *OLD_KEYS) == str(len(OLD_KEYS))
 
 
-def test_rolling_upgrade_from_the_previous_release_and_back(pytestconfig, previous_package, package):
-    """The previous release generates the configuration. The profile is the one with the most persistent state."""
-    with new_lab(pytestconfig, "previous", token=TOKEN, install_dir=None) as lab:
-        for node in lab.nodes:
-            install(node, previous_package)
-        cluster = ProfileCluster(lab, "durable")
-        assert upgrade_and_downgrade(cluster, previous_package, package).lost_acknowledged == []
+class RollingUpgrade:
+    """A subclass provides `releases`: a cluster that runs the older of two packages, and both packages.
+
+    The downgrade continues with the cluster that the upgrade has left, and can also run alone.
+    """
+
+    @pytest.fixture(scope="class")
+    def upgraded(self, releases):
+        cluster, _, newer = releases
+        cluster.wait_healthy()
+        cluster.via_vip_retrying("MSET", *(word for key in OLD_KEYS for word in (key, "value")))
+        roll_out(cluster, newer)
+
+    def test_upgrade(self, upgraded):
+        """The fixture has the assertions."""
+
+    def test_downgrade(self, releases, upgraded):
+        cluster, older, _ = releases
+        [command] = commands("docs/how-to/upgrade.md", "Upgrade or downgrade the agents")
+        roll_out(cluster, older, command)
 
 
-def test_rolling_upgrade_to_a_future_release_and_back(pytestconfig, package, next_package):
+class TestFromThePreviousRelease(RollingUpgrade):
+    """That release generates the configuration. The profile is the one with the most persistent state."""
+
+    @pytest.fixture(scope="class")
+    def releases(self, pytestconfig, previous_package, package):
+        with new_lab(pytestconfig, "previous", token=TOKEN, install_dir=None) as lab:
+            for node in lab.nodes:
+                install(node, previous_package)
+            yield ProfileCluster(lab, "durable"), previous_package, package
+
+
+class TestToAFutureRelease(RollingUpgrade):
     """That release has additional fields in its messages and files."""
-    with undeployed_cluster(pytestconfig, "rolling", install_dir=None) as cluster:
-        for node in cluster.lab.nodes:
-            install(node, package)
-        cluster.example.deploy("pcs")
-        upgrade_and_downgrade(cluster, package, next_package)
+
+    @pytest.fixture(scope="class")
+    def releases(self, pytestconfig, package, next_package):
+        with undeployed_cluster(pytestconfig, "rolling", install_dir=None) as cluster:
+            for node in cluster.lab.nodes:
+                install(node, package)
+            cluster.example.deploy("pcs")
+            yield cluster, package, next_package
 
 
 def rpm_with_our_scripts(directory):
@@ -243,6 +249,25 @@ def test_both_formats_refuse_to_replace_a_release_before_3_0(pytestconfig, packa
             assert refused.returncode != 0 and "to release 3.0.0 first" in refused.stderr, refused
             assert node.output("redis-ha --version") == "redis-ha-agents 2.0.0"
             node.run(f"sed -i s/2.0.0/3.0.0/ /usr/sbin/redis-ha && {installer} /tmp/{file.name}", timeout=120)
+
+
+def test_upgrade_restarts_no_process(packaged, package, tmp_path):
+    cluster, newer = packaged, with_higher_version(package, tmp_path)
+    cluster.settle()
+    before = process_ids(cluster)
+    assert all(before.values())
+    with cluster.observer() as observer:
+        observer.wait_writes_after(0, 30)
+        for node in cluster.lab.nodes:
+            install(node, newer)
+        cluster.settle()
+        assert process_ids(cluster) == before
+        old = cluster.promoted()
+        cluster.kill_redis(old)
+        cluster.wait_promoted_elsewhere(old)
+        cluster.wait_healthy()
+        verdict = observer.finish()
+    assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
 
 
 def test_sos_report_is_complete_and_has_no_password(packaged):
