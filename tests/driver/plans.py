@@ -153,12 +153,13 @@ DRIVER = pytest("driver", "tests/driver", "--ignore=tests/driver/test_make_check
 # The subjects of the cluster suite, roughly the longest first. Each is a directory of tests/cluster, or is listed below.
 # Ansible keeps a core busy, so the parts of the role alternate with others.
 SUBJECTS = """role recovery role_nodes status role_proxies failover life_cycle network deployment operations topologies
-    remedies standby virtual_ip size backup pacemaker synchronous profiles routing security sentinel""".split()
+    package remedies standby virtual_ip size backup pacemaker synchronous profiles routing security sentinel""".split()
 SPLIT_OFF = {
     "role": cluster_modules("ansible", "ansible_password", "ansible_tls", "ansible_upkeep"),
     "role_nodes": cluster_modules("ansible_nodes"),
     "role_proxies": cluster_modules("ansible_proxies"),
     "life_cycle": cluster_modules("life_cycle"),
+    "package": cluster_modules("package", "tutorial"),
     "remedies": cluster_modules("remedies"),
 }
 
