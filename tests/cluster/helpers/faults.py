@@ -23,9 +23,14 @@ def node_lost(cluster, *names, **fencing):
             if is_unclean(cluster, name):  # Pacemaker has given up.
                 cluster.pcs("stonith", "fence", name)
         cluster.wait(lambda: all(cluster.node(name).is_on for name in names), 60, f"{', '.join(names)} rebooted")
-        # Another lost node may be rebooting now, and wait_online() would expect it to stay away.
-        cluster.wait(lambda: not is_being_fenced(cluster), 120, "no fencing is pending")
-        cluster.lab.wait_online()
+        cluster.wait(lambda: have_rejoined(cluster, names), 60, f"{', '.join(names)} rejoined", every=0.2)
+
+
+def have_rejoined(cluster, names):
+    """Returns true if all running nodes see each other, and include these. Another lost node may boot at any time."""
+    nodes = cluster.lab.nodes_on()
+    running = sorted(node.name for node in nodes)
+    return set(names) <= set(running) and all(node.online() == running for node in nodes)
 
 
 def block_replication(cluster):
