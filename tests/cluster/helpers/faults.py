@@ -23,7 +23,12 @@ def node_lost(cluster, *names, **fencing):
             if is_unclean(cluster, name):  # Pacemaker has given up.
                 cluster.pcs("stonith", "fence", name)
         cluster.wait(lambda: all(cluster.node(name).is_on for name in names), 60, f"{', '.join(names)} rebooted")
-        cluster.wait(lambda: have_rejoined(cluster, names), 60, f"{', '.join(names)} rejoined", every=0.2)
+        cluster.wait(
+            lambda: not is_being_fenced(cluster) and have_rejoined(cluster, names),
+            60,
+            f"{', '.join(names)} rejoined, and no fencing is pending",
+            every=0.2,
+        )
 
 
 def have_rejoined(cluster, names):
