@@ -115,7 +115,9 @@ def test_backups_are_scheduled_and_survive_the_loss_of_a_node(machines, playbook
 
     lost = cluster.node(cluster.promoted())
     others = [node for node in nodes if node != lost]
-    machines.kill(lost.name)
+    lost.power_off()
+    cluster.wait_promoted_elsewhere(lost.name, 90)
+    machines.kill(lost.name)  # A fence device that acted later would leave the node off.
     for node in others:
         old = set(backups(node, directory))
         cluster.wait(
