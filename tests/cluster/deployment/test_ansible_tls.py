@@ -6,7 +6,7 @@ import subprocess
 
 from certificates import Authority, renewal
 from cluster.helpers.example import ConfigFiles
-from cluster.helpers.labs import undeployed_cluster
+from cluster.helpers.labs import server_pids, undeployed_cluster
 from cluster.helpers.playbook import PASSWORD, Playbook
 from cluster.helpers.tls import TLS_DIR, TlsCluster
 
@@ -60,12 +60,12 @@ def test_cluster_is_created_with_tls_and_renewed(pytestconfig, package, tmp_path
         assert cluster.via_vip("SET", "greeting", "hello") == "OK"
         assert playbook.run() == 0
 
-        servers = playbook.on_all("pidof redis-server")
+        servers = server_pids(machines.lab)
         assert certificates.run() == 3
         assert cluster.all_serve_serial(
             playbook.first.run(f"openssl x509 -noout -serial -in {TLS_DIR}/redis.crt").stdout
         )
-        assert playbook.on_all("pidof redis-server") == servers
+        assert server_pids(machines.lab) == servers
 
         certificates.authority = Authority(certificates.directory)
         assert certificates.run(failure="cannot change in one run") == 0
