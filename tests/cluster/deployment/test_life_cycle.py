@@ -64,6 +64,13 @@ def test_a_dead_primary_is_replaced(machines, report_figure):
         machines.apply()
 
 
+def test_a_running_primary_is_replaced(machines, report_figure):
+    with stage(machines, report_figure, "a running primary is replaced"):
+        machines.hosts[next(NEW_NAMES)] = machines.spare()
+        machines.remove(machines.primary())
+        machines.apply()
+
+
 def test_the_password_is_changed(machines, report_figure):
     old = machines.variables["redis_ha_password"]
     with stage(machines, report_figure, "a password is added"):
