@@ -222,7 +222,8 @@ def test_output_buffer_limit_aborts_every_full_sync(unfenced):
         cluster.redis(primary, "CONFIG", "SET", "client-output-buffer-limit", value)
         cluster.wait(lambda: cluster.is_linked(replica, primary), 90, "the full sync succeeds")
     finally:
-        cluster.node(primary).run("pkill --exact awk", check=False)  # The pipeline would outlive its shell.
+        # The pipeline would outlive its shell. IPaddr2 runs awk too.
+        cluster.node(primary).run(["pkill", "--full", "^awk BEGIN . value = sprintf"], check=False)
         writer.wait(60)
         cluster.redis(primary, "CONFIG", "SET", "client-output-buffer-limit", limits)
         cluster.redis(primary, "CONFIG", "SET", "repl-backlog-size", "64mb")
