@@ -247,13 +247,18 @@ class Lab:
         quorum.
         """
         nodes = [self.node(n) for n in names] if names else self.nodes_on()
-        expected = sorted(n.name for n in nodes)
         self.wait(
-            lambda: all(n.online() == expected for n in nodes),
+            lambda: self.are_one_partition(nodes),
             deadline,
-            f"{', '.join(expected)} online in one quorate partition",
+            f"{', '.join(sorted(n.name for n in nodes))} online in one quorate partition",
             every=0.2,
         )
+
+    @staticmethod
+    def are_one_partition(nodes):
+        """Returns true if each of the nodes has quorum, and sees exactly these nodes online."""
+        names = sorted(node.name for node in nodes)
+        return all(node.online() == names for node in nodes)
 
     def wait(self, condition, deadline, why, every=0.1):
         """Polls `condition()` until it is true, and returns its value.

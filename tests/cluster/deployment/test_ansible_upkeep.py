@@ -117,7 +117,7 @@ def test_backups_are_scheduled_and_survive_the_loss_of_a_node(machines, playbook
     others = [node for node in nodes if node != lost]
     lost.power_off()
     cluster.wait_promoted_elsewhere(lost.name, 90)
-    machines.kill(lost.name)  # A fence device that acted later would leave the node off.
+    machines.wait_fenced(lost.name)  # A fence device that acted later would leave the node off.
     for node in others:
         old = set(backups(node, directory))
         cluster.wait(

@@ -34,8 +34,7 @@ def node_lost(cluster, *names, **fencing):
 def have_rejoined(cluster, names):
     """Returns true if all running nodes see each other, and include these. Another lost node may boot at any time."""
     nodes = cluster.lab.nodes_on()
-    running = sorted(node.name for node in nodes)
-    return set(names) <= set(running) and all(node.online() == running for node in nodes)
+    return set(names) <= {node.name for node in nodes} and cluster.lab.are_one_partition(nodes)
 
 
 def block_replication(cluster):

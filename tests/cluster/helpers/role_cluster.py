@@ -111,15 +111,18 @@ class RoleCluster:
         }
 
     def kill(self, name):
-        """Cuts the power of a node, and waits until it has been fenced."""
+        """Cuts the power of a node, and waits until it has been fenced and another node is the primary."""
         self.hosts[name].power_off()
+        self.wait_fenced(name)
+        self.lab.wait(lambda: self.status()["primary"] not in (None, name), 120, "another node is the primary")
+
+    def wait_fenced(self, name):
         self.lab.wait(
             lambda: self.member().crm_mon().find(f"nodes/node[@name='{name}'][@online='false'][@unclean='false']")
             is not None,
             120,
             f"{name} has been fenced",
         )
-        self.lab.wait(lambda: self.status()["primary"] not in (None, name), 120, "another node is the primary")
 
     def assert_matches_inventory(self):
         names, status = sorted(self.hosts), self.status()
