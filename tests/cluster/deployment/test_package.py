@@ -161,9 +161,14 @@ def replace_package(cluster, name, package, command=None):
     assert not any(path.endswith(" (deleted)") for path in paths.values()), paths
 
 
+def observer_keys(cluster):
+    return set(cluster.via_vip_retrying("KEYS", "observer:*").split())
+
+
 def roll_out(cluster, package, command=None):
-    """Installs a package node by node, while clients write."""
+    """Installs a package node by node, while clients write. What they wrote in an earlier rollout must survive too."""
     cluster.wait_healthy()
+    earlier = observer_keys(cluster)
     with cluster.observer() as observer:
         observer.wait_writes_after(0, 30)
         for node in cluster.lab.nodes:
@@ -172,6 +177,7 @@ def roll_out(cluster, package, command=None):
     assert (verdict.lost_confirmed, verdict.two_at_once) == ([], [])
     assert not isinstance(cluster, ProfileCluster) or verdict.lost_acknowledged == []
     assert cluster.via_vip_retrying("EXISTS", *OLD_KEYS) == str(len(OLD_KEYS))
+    assert earlier < observer_keys(cluster)
 
 
 class RollingUpgrade:
