@@ -138,16 +138,6 @@ def test_an_interrupted_replacement_is_completed_by_the_next_run(machines):
     assert machines.run() == 0
 
 
-def test_two_servers_join_and_the_primary_and_another_leave(machines):
-    with machines.writers():
-        for _ in range(2):
-            machines.hosts[next(NEW_NAMES)] = machines.spare()
-        machines.apply()
-        machines.remove(machines.primary())
-        machines.remove(next(iter(machines.hosts)))
-        machines.apply()
-
-
 def test_the_manual_guide_works_without_pcsd(machines, package):
     with machines.writers():
         machines.kill(dead := machines.primary())
@@ -177,6 +167,29 @@ def wait_complete(machines):
         )
 
     machines.lab.wait(is_complete, 180, "all servers count", every=1)
+
+
+def add_two_servers(machines):
+    with machines.writers():
+        for _ in range(2):
+            machines.hosts[next(NEW_NAMES)] = machines.spare()
+        machines.apply()
+
+
+def test_two_servers_join_in_one_run(machines):
+    """This leaves no spare machine, so only the next test may follow on this cluster."""
+    add_two_servers(machines)
+
+
+def test_the_primary_and_another_server_leave_in_one_run(machines):
+    if len(machines.hosts) == 3:  # The previous test has not run.
+        add_two_servers(machines)
+    earlier = machines.observer_keys()
+    with machines.writers():
+        machines.remove(machines.primary())
+        machines.remove(next(iter(machines.hosts)))
+        machines.apply()
+    assert earlier < machines.observer_keys()
 
 
 @with_profile("standard")

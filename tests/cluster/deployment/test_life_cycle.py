@@ -13,7 +13,6 @@ import pytest
 from certificates import Authority, renewal
 from cluster.helpers.package import with_higher_version
 from cluster.helpers.role_cluster import NEW_NAMES
-from cluster.helpers.tls import FILES, TLS_DIR
 from cluster.helpers.updates import DAEMONS, LIBCRYPTO, outdated_processes, replace
 
 
@@ -32,27 +31,15 @@ def machines(role_clusters):
     return role_clusters.get("durable", prepare)
 
 
-def redis(machines, command, host=None, password=None):
-    files = " ".join(f"{option} {TLS_DIR}/{name}" for option, name in zip(("--cacert", "--cert", "--key"), FILES))
-    return machines.member().output(
-        f"redis-cli --tls {files} -h {host or machines.playbook.vip} {command}",
-        env={"REDISCLI_AUTH": password or machines.variables["redis_ha_password"]},
-    )
-
-
-def keys(machines):
-    return set(redis(machines, "--scan --pattern 'observer:*'").split())
-
-
 @contextmanager
 def stage(machines, report_figure, name):
     """Runs writers during a stage. What was written in earlier stages must survive it too."""
-    begun, earlier = time.monotonic(), keys(machines)
+    begun, earlier = time.monotonic(), machines.observer_keys()
     with machines.writers() as observer:
         yield
     gap = max((event["gap"] for event in observer.events if event.get("up") and event["t"] > begun), default=0)
     report_figure(f"{name}: {time.monotonic() - begun:.0f} s, longest write gap after an error {gap:.2f} s")
-    present = keys(machines)
+    present = machines.observer_keys()
     assert earlier <= present and len(present - earlier) >= observer.verdict.acknowledged
 
 
@@ -80,7 +67,7 @@ def test_the_password_is_changed(machines, report_figure):
         del machines.variables["redis_ha_old_password"]
         machines.apply()
     for host in (machines.playbook.vip, *(machine.address for machine in machines.hosts.values())):
-        assert "NOAUTH" in redis(machines, "PING", host, old)
+        assert "NOAUTH" in machines.redis("PING", host, old)
 
 
 def test_the_packages_are_updated(machines, package, report_figure):
