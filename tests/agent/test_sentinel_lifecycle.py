@@ -1,6 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tests starting, monitoring and stopping ocf:redis-ha:sentinel with real Sentinel processes."""
 
+import re
+from contextlib import suppress
+
 import pytest
 
 import ocf
@@ -99,6 +102,24 @@ def test_clients_may_only_query_and_subscribe(sentinel):
     ):
         with pytest.raises(Refused, match="NOPERM"):
             send_command(sentinel.port, *command)
+
+
+def test_a_promoted_replica_is_not_turned_back(sentinel, redis_port, redis_id, until):
+    """Sentinel hears of a promotion a moment late, and may find the new primary among its replicas meanwhile."""
+    primary = redis_port()
+    replica = redis_port("--replicaof", "127.0.0.1", primary)
+    simulate_redis(redis_id, primary)
+    sentinel.agent.must("start")
+    with suppress(Refused):  # Redis 6.2 lacks this command, and takes half a minute.
+        sentinel.send_as_agent("SENTINEL", "DEBUG", "INFO-PERIOD", 100, "PUBLISH-PERIOD", 100)
+    until(lambda: sentinel.master()["num-slaves"] == "1", "Sentinel knows the replica")
+    send_command(replica, "REPLICAOF", "NO", "ONE")
+    until(
+        lambda: re.search("cmdstat_(exec|discard):", send_command(replica, "INFO", "commandstats")),
+        "Sentinel has tried to reconfigure the server",
+    )
+    assert send_command(replica, "ROLE")[0] == "master"
+    assert not re.search(r"cmdstat_config(\|rewrite)?:", send_command(replica, "INFO", "commandstats"))
 
 
 # ---- monitor ----

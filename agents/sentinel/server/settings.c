@@ -21,6 +21,13 @@
 #define FAILOVER_TIMEOUT "17592186224416" /* This is 2^44 ms plus three minutes. */
 
 /*
+ * Sentinel also demotes a primary that it knows as a replica, as it does until it hears of the
+ * promotion. It sends REPLICAOF, CONFIG REWRITE and CLIENT KILL in one transaction, which this
+ * setting turns into one without effect.
+ */
+#define DISCARD_TRANSACTIONS "rename-command EXEC DISCARD"
+
+/*
  * Clients may query and subscribe, but not change anything. That excludes is-master-down-by-addr,
  * which can request a vote.
  */
@@ -109,7 +116,8 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
         xasprintf("quorum %" PRId64 " down-after-milliseconds %" PRId64, quorum, down_after_ms);
     cleanup_free char *state =
         xasprintf("%s\n%s", values, redis->file_stamps ? redis->file_stamps : "");
-    cleanup_free char *set = xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT " %s",
+    cleanup_free char *set = xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT
+                                       " " DISCARD_TRANSACTIONS " %s",
                                        params->master_name, values);
     cleanup_strlist struct strlist settings = {0};
     cleanup_sentinel_applied struct sentinel_applied applied =
