@@ -104,22 +104,27 @@ def test_clients_may_only_query_and_subscribe(sentinel):
             send_command(sentinel.port, *command)
 
 
-def test_a_promoted_replica_is_not_turned_back(sentinel, redis_port, redis_id, until):
+@pytest.mark.parametrize("rules", ["+@all", "-discard", "-@transaction -client"])
+def test_a_promoted_replica_is_not_turned_back(sentinel, redis_port, redis_id, until, rules):
     """Sentinel hears of a promotion a moment late, and may find the new primary among its replicas meanwhile."""
     primary = redis_port()
     replica = redis_port("--replicaof", "127.0.0.1", primary)
+    send_command(replica, "ACL", "SETUSER", "default", *rules.split())
     simulate_redis(redis_id, primary)
     sentinel.agent.must("start")
     with suppress(Refused):  # Redis 6.2 lacks this command, and takes half a minute.
         sentinel.send_as_agent("SENTINEL", "DEBUG", "INFO-PERIOD", 100, "PUBLISH-PERIOD", 100)
     until(lambda: sentinel.master()["num-slaves"] == "1", "Sentinel knows the replica")
     send_command(replica, "REPLICAOF", "NO", "ONE")
-    until(
-        lambda: re.search("cmdstat_(exec|discard):", send_command(replica, "INFO", "commandstats")),
-        "Sentinel has tried to reconfigure the server",
-    )
-    assert send_command(replica, "ROLE")[0] == "master"
-    assert not re.search(r"cmdstat_config(\|rewrite)?:", send_command(replica, "INFO", "commandstats"))
+
+    def is_primary():
+        return send_command(replica, "ROLE")[0] == "master"
+
+    # The second attempt follows the replies to the first.
+    until(lambda: sentinel.log.read_text().count("+convert-to-slave") > 1 or not is_primary(), "Sentinel has acted")
+    assert is_primary()
+    statistics = send_command(replica, "INFO", "commandstats")
+    assert not re.search(r"cmdstat_(config|config\|rewrite|discard):", statistics)
 
 
 # ---- monitor ----

@@ -22,10 +22,11 @@
 
 /*
  * Sentinel also demotes a primary that it knows as a replica, as it does until it hears of the
- * promotion. It sends REPLICAOF, CONFIG REWRITE and CLIENT KILL in one transaction, which this
- * setting turns into one without effect.
+ * promotion. With these names, the server rejects SLAVEOF and CONFIG REWRITE, and with them the
+ * transaction that would also close its clients.
  */
-#define DISCARD_TRANSACTIONS "rename-command EXEC DISCARD"
+#define NO_RECONFIGURATION                                                                         \
+    "rename-command SLAVEOF disabled-slaveof rename-command CONFIG disabled-config"
 
 /*
  * Clients may query and subscribe, but not change anything. That excludes is-master-down-by-addr,
@@ -116,9 +117,9 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
         xasprintf("quorum %" PRId64 " down-after-milliseconds %" PRId64, quorum, down_after_ms);
     cleanup_free char *state =
         xasprintf("%s\n%s", values, redis->file_stamps ? redis->file_stamps : "");
-    cleanup_free char *set = xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT
-                                       " " DISCARD_TRANSACTIONS " %s",
-                                       params->master_name, values);
+    cleanup_free char *set =
+        xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT " " NO_RECONFIGURATION " %s",
+                  params->master_name, values);
     cleanup_strlist struct strlist settings = {0};
     cleanup_sentinel_applied struct sentinel_applied applied =
         sentinel_applied_read(server->context->run_dir);

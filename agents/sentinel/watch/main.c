@@ -535,8 +535,8 @@ static void on_masters_reply(void *data, const struct redis_reply *reply)
 
 /*
  * Resets Sentinel if it lists the primary as a replica. After the primary's node changes its
- * address, Sentinel lists the primary as a replica too, and would reconfigure it to replicate from
- * itself. A reset removes that entry.
+ * address, Sentinel lists the primary as a replica too, and would keep trying to make it replicate
+ * from itself. A reset removes that entry.
  */
 static void on_replicas_reply(void *data, const struct redis_reply *reply)
 {
