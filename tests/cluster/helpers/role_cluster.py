@@ -17,7 +17,7 @@ import pytest
 from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.labs import new_lab
 from cluster.helpers.playbook import COROSYNC_CONF, GUIDE, Playbook, spare_apt
-from cluster.helpers.tls import FILES, TLS_DIR
+from cluster.helpers.tls import TLS_DIR, cli_options
 from documents import TOP
 from observer import Observer
 
@@ -150,8 +150,7 @@ class RoleCluster:
 
     def redis(self, arguments, host=None, password=None):
         """Runs redis-cli on a member, by default with the virtual IP and the present password."""
-        files = " ".join(f"{option} {TLS_DIR}/{name}" for option, name in zip(("--cacert", "--cert", "--key"), FILES))
-        tls = f"--tls {files}" if self.certificates else ""
+        tls = " ".join(cli_options(TLS_DIR)) if self.certificates else ""
         return self.member().output(
             f"redis-cli {tls} -h {host or self.playbook.vip} {arguments}",
             env={"REDISCLI_AUTH": password or self.variables["redis_ha_password"]},

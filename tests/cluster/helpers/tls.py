@@ -15,6 +15,12 @@ COPY, STOP, EDIT, START = slice(1), slice(1, 2), slice(2, 5), slice(5, None)  # 
 NODES = ("n1", "n2", "n3")
 
 
+def cli_options(directory):
+    """Returns the options with which redis-cli uses the FILES in a directory."""
+    authority, certificate, key = (f"{directory}/{name}" for name in FILES)
+    return ["--tls", "--cacert", authority, "--cert", certificate, "--key", key]
+
+
 class TlsCluster(Cluster):
     """The example cluster, with TLS for all connections of the tests."""
 
@@ -55,12 +61,7 @@ class TlsCluster(Cluster):
         return all(self.served_serials(name) == [serial] * 2 for name in NODES)
 
     def _cli(self, host, port, args, password=True):
-        files = [
-            part
-            for option, name in zip(("--cacert", "--cert", "--key"), FILES)
-            for part in (option, self.certificates / name)
-        ]
-        return super()._cli(host, port, ("--tls", *files, *args), password)
+        return super()._cli(host, port, (*cli_options(self.certificates), *args), password)
 
     def observer(self, write_to=None, **options):
         observer = super().observer(write_to, **options)
