@@ -161,6 +161,25 @@ def test_switchover_is_canceled_if_the_link_stalls_at_the_pause(backup_cluster, 
     assert cluster.command("n1", "switchover", "n2").returncode == 0
 
 
+def test_switchover_whose_primary_crashes_does_not_promise_that_nothing_was_lost(backup_cluster):
+    """The demote action is held back until the server is gone."""
+    cluster, n1 = backup_cluster, backup_cluster.node("n1")
+    executor = n1.output("pidof pacemaker-execd").strip()
+    n1.run(["kill", "-STOP", executor])
+    try:
+        with start(cluster, "n3", "switchover", "n2") as command:
+            cluster.wait(
+                lambda: "1000" in n1.output("attrd_updater -Q -n master-redis -N n2"), 8, "n2 has the top score"
+            )
+            n1.run(f"kill -KILL $(pidof redis-server); kill -CONT {executor}")
+            output = command.stdout.read()
+    finally:
+        n1.run(["kill", "-CONT", executor])
+    assert command.returncode == 2 and "n2 is the primary, but the last writes to n1 may be lost" in output, output
+    assert cluster.wait_healthy() == "n2"
+    cluster.cleanup()
+
+
 def test_command_that_is_killed_while_it_waits_changes_nothing(backup_cluster):
     """A rolling restart waits in the same way, and releases its lock when it is interrupted."""
     cluster, before = backup_cluster, promotions(backup_cluster)

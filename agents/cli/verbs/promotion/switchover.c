@@ -334,8 +334,8 @@ static int wait_until_complete(struct switchover *run)
                         run->to);
     if (facts_last_promotion(report)->lost != 0)
         return cli_fail(true,
-                        "%s is the primary, but the handover was interrupted. The last writes to "
-                        "%s may be lost. See redis-ha history.",
+                        "%s is the primary, but the last writes to %s may be lost. See redis-ha "
+                        "history.",
                         run->to, run->from);
     return CLI_DONE;
 }
