@@ -44,6 +44,13 @@ extern const struct param sentinel_param_table[];
 #define SENTINEL_ENTRIES_MAX 64
 /* IDs and passwords have 40 hexadecimal digits. */
 #define SENTINEL_SECRET_SIZE 41
+/*
+ * Options for SENTINEL SET. Sentinel demotes a primary that it knows as a replica, as it does until
+ * it hears of the promotion. With these names, the server rejects SLAVEOF and CONFIG REWRITE, and
+ * with them the transaction that would also close its clients.
+ */
+#define SENTINEL_NO_DEMOTION                                                                       \
+    "rename-command SLAVEOF disabled-slaveof rename-command CONFIG disabled-config"
 
 /* This is generated at the first start on a node, and stored in a file that only root can read. */
 struct sentinel_identity {

@@ -21,14 +21,6 @@
 #define FAILOVER_TIMEOUT "17592186224416" /* This is 2^44 ms plus three minutes. */
 
 /*
- * Sentinel also demotes a primary that it knows as a replica, as it does until it hears of the
- * promotion. With these names, the server rejects SLAVEOF and CONFIG REWRITE, and with them the
- * transaction that would also close its clients.
- */
-#define NO_RECONFIGURATION                                                                         \
-    "rename-command SLAVEOF disabled-slaveof rename-command CONFIG disabled-config"
-
-/*
  * Clients may query and subscribe, but not change anything. That excludes is-master-down-by-addr,
  * which can request a vote.
  */
@@ -117,9 +109,9 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
         xasprintf("quorum %" PRId64 " down-after-milliseconds %" PRId64, quorum, down_after_ms);
     cleanup_free char *state =
         xasprintf("%s\n%s", values, redis->file_stamps ? redis->file_stamps : "");
-    cleanup_free char *set =
-        xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT " " NO_RECONFIGURATION " %s",
-                  params->master_name, values);
+    cleanup_free char *set = xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT
+                                       " " SENTINEL_NO_DEMOTION " %s",
+                                       params->master_name, values);
     cleanup_strlist struct strlist settings = {0};
     cleanup_sentinel_applied struct sentinel_applied applied =
         sentinel_applied_read(server->context->run_dir);

@@ -223,6 +223,20 @@ static void announce_primary(struct feed *feed, const struct sentinel_entry *bef
 }
 
 /*
+ * Keeps Sentinel from reconfiguring the servers of an additional primary. The agent cannot do that,
+ * because only a route shows that they belong to a resource of this cluster.
+ */
+static void forbid_demotion(struct feed *feed, const struct sentinel_entry *primary)
+{
+    cleanup_strlist struct strlist arguments = {0};
+
+    strlist_append(&arguments, "SENTINEL", "SET", primary->name, NULL);
+    strlist_split(SENTINEL_NO_DEMOTION, &arguments);
+    (void)redis_async_command(feed->sentinel, RESPONSE_MS, on_command_reply, feed,
+                              (const char *const *)arguments.item);
+}
+
+/*
  * Disconnects the clients of the local server. Clients that reconnected to the previous primary
  * while Sentinel still reported it may stay there forever, although it rejects their writes. So
  * redis-watch is asked to disconnect them once Sentinel reports the new primary. Sentinel does the
@@ -273,6 +287,8 @@ static bool apply_promotion(struct feed *feed, const struct sentinel_entry *prim
         if (was_just_notified)
             return false;
         announce_primary(feed, primary, route);
+        if (!str_eq(primary->name, feed->params.master_name))
+            forbid_demotion(feed, primary);
         task->notified_ms = now_ms;
         return true;
     }

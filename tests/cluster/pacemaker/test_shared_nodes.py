@@ -17,6 +17,7 @@ from documents import commands
 
 PORT = 6390
 CONFIG = "/etc/redis/sentinel.conf"
+SAVED_CONFIG = "/var/lib/redis-ha/sentinel/sentinel/data/sentinel.conf"
 WATCH_LOG = "/run/redis-ha/redis/{}/watch.log"
 
 
@@ -182,7 +183,7 @@ def test_setup_adds_a_sentinel_for_the_second_resource(cluster, primary_node):
 
 
 def test_one_sentinel_per_node_tracks_both_primaries(cluster, primary_node):
-    """The file in its parameter `config` makes Sentinel monitor the second primary too."""
+    """The file in its parameter `config` makes Sentinel monitor the second primary too, but not reconfigure it."""
     other = next(name for name in cluster.replicas() if name != primary_node)
 
     def announced():
@@ -214,5 +215,8 @@ def test_one_sentinel_per_node_tracks_both_primaries(cluster, primary_node):
             "every Sentinel announces the new primary of the second resource",
         )
         cluster.wait_sentinels_report(primary_node)
+        for node in cluster.lab.nodes:
+            saved = node.read(SAVED_CONFIG)
+            assert "rename-command second SLAVEOF" in saved and "rename-command second CONFIG" in saved
     finally:
         cluster.pcs("resource", "update", "sentinel", "config=")
