@@ -83,6 +83,20 @@ GATE_DIFFERENCES = {
         "NUMPATs returns the number of unique patterns",
     ),
 }
+# The clients that are blocked, other than the write check of redis-watch. The tests of pauses send no SETRANGE.
+OTHER_BLOCKED_CLIENTS = r"[regexp -all -line {flags=\w*b\w* (?!.*cmd=setrange)} [r client list]]"
+
+
+def count_only_own_paused_clients(source):
+    """The tests of pauses count the blocked clients, but a pause also holds the next write check of redis-watch."""
+    path = source / "tests/unit/pause.tcl"
+    path.write_text(
+        re.sub(
+            r"wait_for_blocked_clients_count (\d+) (\d+ \d+)",
+            r'wait_for_condition \2 {[s 0 blocked_clients] == \1} else {fail "Expected \1 blocked clients"}',
+            path.read_text(),
+        ).replace("[s 0 blocked_clients]", OTHER_BLOCKED_CLIENTS)
+    )
 
 
 def download_redis_source(directory):
@@ -113,6 +127,7 @@ def download_redis_source(directory):
     os.chmod(source / "runtest", 0o755)
     for program in ("redis-cli", "redis-benchmark"):  # The suite expects them in its build tree.
         (source / "src" / program).symlink_to(f"/usr/bin/{program}")
+    count_only_own_paused_clients(source)
     return source, version
 
 
