@@ -7,26 +7,43 @@
 #include "agents/redis/watch/monitor/error_table.h"
 
 #include "agents/redis/watch/server/commands.h"
+#include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include <errno.h>
 
-#define ENTRIES_MAX 10000 /* The server lists this many within a few milliseconds. */
+#define ENTRIES_MAX     10000 /* The server lists this many within a few milliseconds. */
+#define RETRY_MS        100
+#define DENIED_RETRY_MS 5000
 
 struct error_table {
     struct watch *watch;
     void (*take_snapshot)(struct snapshots *snapshots);
-    int64_t counted_errors; /* total_error_replies when the entries were last requested. */
-    bool is_reset_rejected; /* The table may now grow, so it is not requested any more. */
+    int64_t counted_errors; /* total_error_replies when the entries were last requested, or 0. */
+    int64_t reset_due_ms;   /* When a failed reset is repeated, or 0. */
+    bool was_denied;        /* The denial has been logged. */
 };
 
 static void on_reset_reply(void *data, const struct redis_reply *reply)
 {
     struct error_table *table = data;
+    bool is_denied = reply->rc == -EREMOTEIO && redis_error_is_permanent(reply->text);
 
-    if (reply->rc != -EREMOTEIO || !redis_error_is_permanent(reply->text))
-        return;
-    table->is_reset_rejected = true;
-    log_error("could not reset the statistics; run CONFIG RESETSTAT yourself: %s", reply->text);
+    if (is_denied && !table->was_denied)
+        log_error("could not reset the statistics; run CONFIG RESETSTAT yourself: %s", reply->text);
+    table->was_denied = is_denied;
+    table->reset_due_ms = reply->rc ? clock_ms() + (is_denied ? DENIED_RETRY_MS : RETRY_MS) : 0;
+}
+
+static void send_reset(struct error_table *table)
+{
+    struct watch *watch = table->watch;
+
+    /* This stands if the command cannot be sent, or if its connection is closed meanwhile. */
+    table->reset_due_ms = clock_ms() + RETRY_MS;
+    /* All three leave in one write, so the reset cannot hide a rejected write of a replica. */
+    table->take_snapshot(watch->snapshots);
+    (void)commands_send(watch->commands, on_reset_reply, table, COMMAND("CONFIG", "RESETSTAT"));
+    table->take_snapshot(watch->snapshots);
 }
 
 static bool is_too_large(const struct redis_reply *reply)
@@ -43,28 +60,32 @@ static bool is_too_large(const struct redis_reply *reply)
 static void on_entries_reply(void *data, const struct redis_reply *reply)
 {
     struct error_table *table = data;
-    struct watch *watch = table->watch;
 
-    if (!is_too_large(reply))
-        return;
-    log_warning("clients have caused more than %d distinct error codes, which slow down INFO; "
-                "sending CONFIG RESETSTAT",
-                ENTRIES_MAX);
-    /* All three leave in one write, so the reset cannot hide a rejected write of a replica. */
-    table->take_snapshot(watch->snapshots);
-    (void)commands_send(watch->commands, on_reset_reply, table, COMMAND("CONFIG", "RESETSTAT"));
-    table->take_snapshot(watch->snapshots);
+    if (is_too_large(reply)) {
+        log_warning("clients have caused more than %d distinct error codes, which slow down INFO; "
+                    "sending CONFIG RESETSTAT",
+                    ENTRIES_MAX);
+        send_reset(table);
+    } else if (reply->rc) {
+        table->counted_errors = 0; /* The entries are requested again. */
+    }
 }
 
 void error_table_update(struct error_table *table, const struct redis_info *info)
 {
-    if (info->errors < table->counted_errors) /* The server has restarted or was reset. */
+    if (info->errors < table->counted_errors) { /* The server has restarted or was reset. */
         table->counted_errors = 0;
-    if (table->is_reset_rejected || info->errors - table->counted_errors < ENTRIES_MAX)
-        return;
-    table->counted_errors = info->errors;
-    (void)commands_send(table->watch->commands, on_entries_reply, table,
-                        COMMAND("INFO", "errorstats"));
+        table->reset_due_ms = 0;
+    }
+    if (table->reset_due_ms) {
+        /* The table is known to be large, and listing it would only stall the server. */
+        if (clock_ms() >= table->reset_due_ms)
+            send_reset(table);
+    } else if (info->errors - table->counted_errors >= ENTRIES_MAX) {
+        table->counted_errors = info->errors;
+        (void)commands_send(table->watch->commands, on_entries_reply, table,
+                            COMMAND("INFO", "errorstats"));
+    }
 }
 
 struct error_table *error_table_open(struct watch *watch,
