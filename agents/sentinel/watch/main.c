@@ -72,6 +72,7 @@ struct feed {
     struct sentinel_view view;
     struct route_table known;
     struct task tasks[ROUTE_RESOURCES_MAX]; /* Indexed like `known`. */
+    struct strlist protected_names; /* What forbid_demotion() has sent on this connection. */
 
     size_t peer_count;
     struct peer peers[NODES_MAX]; /* One for each other node in the CPG group. */
@@ -223,20 +224,6 @@ static void announce_primary(struct feed *feed, const struct sentinel_entry *bef
 }
 
 /*
- * Keeps Sentinel from reconfiguring the servers of an additional primary. The agent cannot do that,
- * because only a route shows that they belong to a resource of this cluster.
- */
-static void forbid_demotion(struct feed *feed, const struct sentinel_entry *primary)
-{
-    cleanup_strlist struct strlist arguments = {0};
-
-    strlist_append(&arguments, "SENTINEL", "SET", primary->name, NULL);
-    strlist_split(SENTINEL_NO_DEMOTION, &arguments);
-    (void)redis_async_command(feed->sentinel, RESPONSE_MS, on_command_reply, feed,
-                              (const char *const *)arguments.item);
-}
-
-/*
  * Disconnects the clients of the local server. Clients that reconnected to the previous primary
  * while Sentinel still reported it may stay there forever, although it rejects their writes. So
  * redis-watch is asked to disconnect them once Sentinel reports the new primary. Sentinel does the
@@ -287,8 +274,6 @@ static bool apply_promotion(struct feed *feed, const struct sentinel_entry *prim
         if (was_just_notified)
             return false;
         announce_primary(feed, primary, route);
-        if (!str_eq(primary->name, feed->params.master_name))
-            forbid_demotion(feed, primary);
         task->notified_ms = now_ms;
         return true;
     }
@@ -300,6 +285,25 @@ static bool apply_promotion(struct feed *feed, const struct sentinel_entry *prim
         task->disconnects_left--;
     }
     return false;
+}
+
+/*
+ * Keeps Sentinel from reconfiguring the servers of an additional primary. The agent cannot do that,
+ * because only a route shows that they belong to a resource of this cluster.
+ */
+static void forbid_demotion(struct feed *feed, const struct sentinel_entry *primary)
+{
+    cleanup_strlist struct strlist arguments = {0};
+
+    if (str_eq(primary->name, feed->params.master_name) || !find_route(feed, primary))
+        return;
+    if (strlist_contains(&feed->protected_names, primary->name))
+        return;
+    strlist_append(&feed->protected_names, primary->name, NULL);
+    strlist_append(&arguments, "SENTINEL", "SET", primary->name, NULL);
+    strlist_split(SENTINEL_NO_DEMOTION, &arguments);
+    (void)redis_async_command(feed->sentinel, RESPONSE_MS, on_command_reply, feed,
+                              (const char *const *)arguments.item);
 }
 
 /* ---- the other Sentinels ---- */
@@ -542,6 +546,7 @@ static void on_masters_reply(void *data, const struct redis_reply *reply)
         if (str_eq(entries[i].name, feed->params.master_name))
             feed->view.primary = entries[i];
         was_notified |= apply_promotion(feed, &entries[i], now_ms);
+        forbid_demotion(feed, &entries[i]);
         if (entries[i].other_sentinels < (int)feed->peer_count)
             introduce_peers(feed, &entries[i]);
     }
@@ -611,6 +616,7 @@ static void on_disconnected(void *data, int rc, const char *text)
     redis_async_free(feed->sentinel);
     feed->sentinel = NULL;
     feed->is_connected = false;
+    strlist_clear(&feed->protected_names);
     publish_unreachable(feed, *text ? text : strerror(-rc));
     (void)loop_timer_start(feed->poll_timer, RECONNECT_MS);
 }

@@ -11,6 +11,7 @@ from collections import Counter
 import pytest
 
 from cluster.helpers.labs import new_lab
+from cluster.helpers.sentinels import as_agent
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
 from cluster.helpers.setup_steps import extend_setup
 from documents import commands
@@ -192,6 +193,9 @@ def test_one_sentinel_per_node_tracks_both_primaries(cluster, primary_node):
             for node in cluster.lab.nodes
         }
 
+    def renamed(name):
+        return set(re.findall(r"rename-command second (SLAVEOF|CONFIG) ", cluster.node(name).read(SAVED_CONFIG)))
+
     for node in cluster.lab.nodes:
         node.write(
             CONFIG,
@@ -215,8 +219,12 @@ def test_one_sentinel_per_node_tracks_both_primaries(cluster, primary_node):
             "every Sentinel announces the new primary of the second resource",
         )
         cluster.wait_sentinels_report(primary_node)
-        for node in cluster.lab.nodes:
-            saved = node.read(SAVED_CONFIG)
-            assert "rename-command second SLAVEOF" in saved and "rename-command second CONFIG" in saved
+        assert all(renamed(name) == {"SLAVEOF", "CONFIG"} for name in cluster.names)
+        # A Sentinel that has the newest epoch from its peers needs the names too.
+        as_agent(cluster, other, "SENTINEL", "SET", "second", "rename-command", "SLAVEOF", "SLAVEOF")
+        assert renamed(other) == {"CONFIG"}
+        cluster.signal(other, "sentinel-feed")
+        cluster.wait(lambda: renamed(other) == {"SLAVEOF", "CONFIG"}, 60, "a new sentinel-feed has set the names")
+        cluster.cleanup()
     finally:
         cluster.pcs("resource", "update", "sentinel", "config=")
