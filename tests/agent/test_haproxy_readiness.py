@@ -46,3 +46,10 @@ def test_other_connections_do_not_fail_the_check(connect, sent):
     check = connect()
     check.sendall(REQUEST)
     assert check.makefile("rb").read().startswith(b"HTTP/1.1 200 ")  # This also waits until HAProxy closes.
+
+
+def test_http_2_is_not_offered(connect):
+    """HAProxy would keep such a connection open for as long as it carries requests."""
+    connection = connect()
+    connection.sendall(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n")
+    assert connection.makefile("rb").read(9) in (b"", b"HTTP/1.1 ")
