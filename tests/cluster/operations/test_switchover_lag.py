@@ -92,6 +92,11 @@ def start(cluster, name, *args):
     return cluster.node(name).popen(["redis-ha", *args], text=True, stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
 
 
+def wait_n2_is_chosen(cluster):
+    n1 = cluster.node("n1")
+    cluster.wait(lambda: "1000" in n1.output("attrd_updater -Q -n master-redis -N n2"), 8, "n2 has the top score")
+
+
 def promotions(cluster):
     return cluster.node("n1").output("redis-ha history --json")
 
@@ -145,9 +150,7 @@ def test_switchover_is_canceled_if_the_link_stalls_at_the_pause(backup_cluster, 
         with writing(cluster, cluster.example.vip) as seen:
             n1.run(["kill", "-STOP", executor])
             with start(cluster, "n3", "switchover", "n2") as command:
-                cluster.wait(
-                    lambda: "1000" in n1.output("attrd_updater -Q -n master-redis -N n2"), 8, "n2 has the top score"
-                )
+                wait_n2_is_chosen(cluster)
                 n1.run(f"nft -f -; kill -CONT {executor}", input=stall)
                 output = command.stdout.read()
             print(output)
@@ -163,18 +166,16 @@ def test_switchover_is_canceled_if_the_link_stalls_at_the_pause(backup_cluster, 
 
 def test_switchover_whose_primary_crashes_does_not_promise_that_nothing_was_lost(backup_cluster):
     """The demote action is held back until the server is gone."""
-    cluster, n1 = backup_cluster, backup_cluster.node("n1")
-    executor = n1.output("pidof pacemaker-execd").strip()
-    n1.run(["kill", "-STOP", executor])
+    cluster = backup_cluster
+    cluster.signal("n1", "pacemaker-execd", "STOP")
     try:
         with start(cluster, "n3", "switchover", "n2") as command:
-            cluster.wait(
-                lambda: "1000" in n1.output("attrd_updater -Q -n master-redis -N n2"), 8, "n2 has the top score"
-            )
-            n1.run(f"kill -KILL $(pidof redis-server); kill -CONT {executor}")
+            wait_n2_is_chosen(cluster)
+            cluster.signal("n1", "redis-server")
+            cluster.signal("n1", "pacemaker-execd", "CONT")
             output = command.stdout.read()
     finally:
-        n1.run(["kill", "-CONT", executor])
+        cluster.signal("n1", "pacemaker-execd", "CONT")
     assert command.returncode == 2 and "n2 is the primary, but the last writes to n1 may be lost" in output, output
     assert cluster.wait_healthy() == "n2"
     cluster.cleanup()
