@@ -179,6 +179,25 @@ def _values(reply):
     return found
 
 
+CHECK_ROLE = f"""
+listen writes
+    bind :{WRITES}
+    option tcp-check
+    tcp-check send "AUTH {{password}}\\r\\nPING\\r\\nINFO replication\\r\\nQUIT\\r\\n"
+    tcp-check expect string role:master
+"""
+
+
+class StandalonePlain(Standalone):
+    """HAProxy has one backend, and asks each server for its role once a second."""
+
+    def deploy(self):
+        servers = "".join(f"    server {node.name} {node.address}:{REDIS} check inter 1s\n" for node in self.lab.nodes)
+        checks = CHECK_ROLE.format(password=self.example.password)
+        (self.directory / "haproxy.cfg").write_text(HAPROXY_DEFAULTS + checks + servers)
+        super().deploy()
+
+
 # HAProxy asks the local Sentinel for the primary, as a Sentinel client would. Unlike a check of
 # role:master, that neither waits for a hung server nor accepts a deposed one.
 ASK_SENTINEL = f"""

@@ -42,7 +42,7 @@ def _table(results, fault, text):
         "nodes lost or fenced",
     ]
     rows = [_row(results, fault, *both) for both in product(results["conditions"], results["systems"])]
-    return f"**{text}**\n\n{_grid(head, [row for row in rows if row])}" if any(rows) else None
+    return f"**{text}**\n\n{grid(head, [row for row in rows if row])}" if any(rows) else None
 
 
 def _row(results, fault, condition, system):
@@ -103,7 +103,7 @@ def _throughput(results):
         [results["systems"][name], spread(ratios, "{:.2f}")] for name, ratios in results.get("throughput", {}).items()
     ]
     title = "**SET from 50 clients through the virtual IP**"
-    return f"{title}\n\n{_grid(['system', 'rate, relative to a direct connection'], rows)}" if rows else None
+    return f"{title}\n\n{grid(['system', 'rate, relative to a direct connection'], rows)}" if rows else None
 
 
 def comparison(results):
@@ -126,7 +126,7 @@ def comparison(results):
         rates = pooled({system: ratios.get(system, []) for system in results["systems"]})
         rows.append(["relative throughput", *map(rounded, rates.values())])
     title = "**Comparison.** Systems whose ranges overlap share the median of all their runs."
-    return f"{title}\n\n{_grid(['', *results['systems'].values()], rows)}"
+    return f"{title}\n\n{grid(['', *results['systems'].values()], rows)}"
 
 
 def downtimes(results, fault, condition):
@@ -179,7 +179,7 @@ def _monitors(results):
         ]
         for system, cost in results["monitors"].items()
     ]
-    return _grid(head, rows) if rows else ""
+    return grid(head, rows) if rows else ""
 
 
 def _origin(results):
@@ -195,6 +195,6 @@ def _origin(results):
     ).rstrip()
 
 
-def _grid(head, rows):
+def grid(head, rows):
     lines = [head, ["---"] * len(head), *rows]
     return "\n".join(f"| {' | '.join(line)} |" for line in lines)

@@ -1,9 +1,10 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Clusters with TLS, set up or converted as docs/how-to/tls.md describes."""
 
-from cluster.helpers.example import REDIS, SENTINEL
-from cluster.helpers.harness import Cluster
-from cluster.helpers.setup_steps import run_with_fake_ssh
+from cluster.helpers.example import REDIS, SENTINEL, ConfigFiles
+from cluster.helpers.harness import CLONES, Cluster
+from cluster.helpers.partial_faults import wait_ok
+from cluster.helpers.setup_steps import run_setup, run_with_fake_ssh
 from documents import commands
 
 GUIDE = "docs/how-to/tls.md"
@@ -12,6 +13,7 @@ FILES = ("ca.crt", "redis.crt", "redis.crt.key")
 CREATE, CONVERT = "Create the certificates", "Convert a running cluster"
 RENEW = slice(3, None)  # These commands of CREATE renew the server's certificate.
 COPY, STOP, EDIT, START = slice(1), slice(1, 2), slice(2, 5), slice(5, None)  # The steps of CONVERT
+(SETUP,) = commands(GUIDE, "Set up a new cluster")
 NODES = ("n1", "n2", "n3")
 
 
@@ -67,6 +69,19 @@ class TlsCluster(Cluster):
         observer = super().observer(write_to, **options)
         observer.argv += ["--tls", str(self.certificates)]
         return observer
+
+
+def cluster_with_tls(lab, directory, command):
+    """Creates the certificates, runs a `setup` command, and returns the cluster once its status is OK."""
+    lab.node("n1").run("\n".join(["set -e", *commands(GUIDE, CREATE)]))
+    created = run_setup(lab, command)
+    cluster = TlsCluster(lab, ConfigFiles(directory, created.address, created.password))
+    cluster.writes_port = REDIS
+    cluster.clones = tuple(clone.get("id") for clone in cluster.crm_mon().iter("clone") if clone.get("id") in CLONES)
+    cluster.fetch_certificates()
+    cluster.wait_healthy()
+    wait_ok(cluster)
+    return cluster
 
 
 def convert_to_tls(plain):

@@ -9,17 +9,12 @@ import pytest
 from certificates import FAULTS, Authority, renewal
 from cluster.helpers.backup_kit import assert_round_trip
 from cluster.helpers.endpoint_probes import wait_all_probes_succeeded
-from cluster.helpers.example import REDIS, ConfigFiles
 from cluster.helpers.findings import report
-from cluster.helpers.harness import CLONES
 from cluster.helpers.labs import new_lab
 from cluster.helpers.load import full_syncs
 from cluster.helpers.setup_steps import extend_setup, run_setup
-from cluster.helpers.tls import NODES, TLS_DIR, TlsCluster
-from documents import commands
+from cluster.helpers.tls import NODES, SETUP, TLS_DIR, cluster_with_tls
 
-GUIDE = "docs/how-to/tls.md"
-(SETUP,) = commands(GUIDE, "Set up a new cluster")
 GIVEN = "/tmp/given"
 REASONS = {
     "missing intermediate": "unable to get local issuer",
@@ -113,18 +108,6 @@ def test_files_are_found_and_tested(pytestconfig, tmp_path):
         run_setup(lab, "redis-ha setup >redis.sh")
         node.run("rm -r /tmp/try")
         assert "does not convert" in refusal(node, f"--tls {GIVEN} --haproxy --sentinel")
-
-
-def cluster_with_tls(lab, directory, command):
-    lab.node("n1").run("\n".join(["set -e", *commands(GUIDE, "Create the certificates")]))
-    created = run_setup(lab, command)
-    cluster = TlsCluster(lab, ConfigFiles(directory, created.address, created.password))
-    cluster.writes_port = REDIS
-    cluster.clones = tuple(clone.get("id") for clone in cluster.crm_mon().iter("clone") if clone.get("id") in CLONES)
-    cluster.fetch_certificates()
-    cluster.wait_healthy()
-    wait_ok(lab)
-    return cluster
 
 
 @pytest.mark.parametrize("options", ["--profile standard --crmsh", "--profile durable"])
