@@ -283,6 +283,7 @@ def firewall(system):
         record.wait_healthy()
     if "error" not in record.result:
         record.result["outage_s"]["plain"] = round(longest_gap(times, record.started, repaired), 3)
+        record.result["failover_gap_s"] = record.result["outage_s"]["plain"]
         record.result["came_back"]["plain"] = times[-1] > repaired - SILENT
     return record.result
 

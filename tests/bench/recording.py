@@ -4,6 +4,7 @@
 import os
 import time
 from contextlib import contextmanager
+from math import inf
 
 from lab import LabTimeout
 from observer import ObserverError
@@ -13,6 +14,7 @@ RESUME_TIMEOUT = 120.0  # Seconds until the benchmark gives up and restores the 
 HEALTHY_TIMEOUT = 60.0  # Seconds for the running servers to become healthy
 REDUNDANT_TIMEOUT = 900.0  # Seconds for a failed server to be refilled
 COOL_DOWN = 2.0  # Seconds of writes after that
+AFTERMATH = 2.0  # Seconds after writes have resumed in which a further gap belongs to the failover
 STEP = 0.1  # Resolution of the write rate curve, in seconds
 SILENT = 2.0  # A writer that is idle this long at the end counts as not recovered
 WRITERS = ("plain", "confirmed")
@@ -25,6 +27,7 @@ class Recording:
     def __init__(self, system, observer):
         self.system, self.observer = system, observer
         self.started = self.injected = None  # Start and end of the fault injection
+        self.settled = inf  # A gap that begins after this is not part of the failover.
         self.load = os.getloadavg()[0]
         self.back, self.moved = True, True
         self.boots = {node: node.pid for node in system.lab.nodes}
@@ -55,7 +58,7 @@ class Recording:
 
     def wait_healthy(self):
         """Waits until the running servers are healthy. A timeout shows up in the other results."""
-        lab = self.system.lab
+        lab, self.settled = self.system.lab, time.monotonic() + AFTERMATH
 
         def lacks_node():
             return not all(node.is_on for node in lab.nodes)
@@ -102,9 +105,12 @@ class Recording:
         lost = {"plain": lost_plain, "confirmed": len(verdict.lost_confirmed)}
         outage = {name: round(longest_gap(verdict.times[name], self.started, end), 3) for name in WRITERS}
         back = {name: has_recovered(verdict.times[name], self.started, end) for name in WRITERS}
+        during, later = split_gaps(verdict.times["plain"], self.started, self.settled, end)
         before_s, after_s = self.recorded_before_s, self.system.recorded_downtime_s()
         return {
             "outage_s": outage,
+            "failover_gap_s": round(during, 3),
+            "later_gap_s": round(later, 3),
             "came_back": back,
             "lost": lost,
             "errors": verdict.errors["plain"],
@@ -130,11 +136,19 @@ def recorded(system, write_to=None, warm_up=WARM_UP):
         record.finish()
 
 
-def longest_gap(times, started, end):
-    """Returns the longest time without a write, from the last write before `started` until `end`."""
+def split_gaps(times, started, settled, end):
+    """Returns the longest time without a write that begins before `settled`, and the longest that begins later.
+
+    Both are from the last write before `started` until `end`.
+    """
     before = [t for t in times if t <= started]
     moments = [*before[-1:], *(t for t in times if started < t <= end), end]
-    return max(later - earlier for earlier, later in zip(moments, moments[1:]))
+    gaps = [(earlier >= settled, later - earlier) for earlier, later in zip(moments, moments[1:])]
+    return [max((gap for is_later, gap in gaps if is_later == wanted), default=0) for wanted in (False, True)]
+
+
+def longest_gap(times, started, end):
+    return max(split_gaps(times, started, inf, end))
 
 
 def has_recovered(times, started, end):

@@ -31,6 +31,8 @@ def _table(results, fault, text):
         "system",
         "runs",
         "outage, s",
+        "in the failover, s",
+        "later, s",
         "errors",
         "confirmed again, s",
         "lost, no WAIT",
@@ -52,11 +54,13 @@ def _row(results, fault, condition, system):
     titles = [results["conditions"][condition], results["systems"][system]]
     count = f"{len(runs)}" + (f", {len(failed)} failed" if failed else "")
     if not runs:
-        return [*titles, count, *[NONE] * 10]
+        return [*titles, count, *[NONE] * 12]
     return [
         *titles,
         count,
         outages(runs, "plain"),
+        spread([run.get("failover_gap_s") for run in runs], "{:.2f}"),
+        spread([run.get("later_gap_s") for run in runs], "{:.2f}"),
         _errors(runs),
         outages(runs, "confirmed"),
         _lost(runs, "plain"),
@@ -120,6 +124,8 @@ def comparison(results):
         )
         rows += [
             [f"{fault}: write downtime, s", *map(rounded, downtimes(results, fault, condition).values())],
+            [f"{fault}: longest gap in the failover, s", *_gaps(results, fault, condition, "failover_gap_s")],
+            [f"{fault}: longest later gap, s", *_gaps(results, fault, condition, "later_gap_s")],
             [f"{fault}: writes lost", *map(rounded, lost.values())],
         ]
     if ratios := results.get("throughput"):
@@ -127,6 +133,14 @@ def comparison(results):
         rows.append(["relative throughput", *map(rounded, rates.values())])
     title = "**Comparison.** Systems whose ranges overlap share the median of all their runs."
     return f"{title}\n\n{grid(['', *results['systems'].values()], rows)}"
+
+
+def _gaps(results, fault, condition, key):
+    samples = {
+        system: [run[key] for run in runs_of(results, fault, condition, system) if key in run]
+        for system in results["systems"]
+    }
+    return map(rounded, pooled(samples).values())
 
 
 def downtimes(results, fault, condition):

@@ -78,6 +78,13 @@ def test_recovery_depends_on_the_writes_before_the_end(times, expected):
     assert recording.has_recovered([0, *times], started=0, end=135) == expected
 
 
+def test_a_later_gap_is_not_taken_for_the_failover():
+    times = [0, 1, 2, *range(4, 20), *range(25, 30)]
+    assert recording.split_gaps(times, started=2, settled=6, end=30) == [2, 6]
+    assert recording.split_gaps([0, 1, 2], started=2, settled=6, end=30) == [28, 0]
+    assert recording.longest_gap(times, started=2, end=30) == 6
+
+
 def results_with(fault, outages, system="readme", **last_run):
     runs = [
         {
