@@ -222,6 +222,30 @@ static void a_busy_replica_keeps_its_readers(void **state)
     assert_false(is_stale(3));
 }
 
+static void a_restarted_replica_is_stale_until_it_has_caught_up(void **state)
+{
+    start_bound(SELF);
+    report_replica(true, false);
+    peer[3].live = false;
+    report_replica(false, false);
+    assert_true(is_stale(3));
+    pass(3000, ALL);
+    peer[3].live = true;
+    report_replica(false, false);
+    assert_true(is_stale(3));
+    report_replica(true, false);
+    assert_false(is_stale(3));
+}
+
+static void a_loading_replica_is_stale_at_once(void **state)
+{
+    start_bound(SELF);
+    report_replica(true, false);
+    peer[3].server = MEMBER_SERVER_LOADING;
+    report_replica(false, false);
+    assert_true(is_stale(3));
+}
+
 static void a_replica_outside_the_ring_is_stale_at_once(void **state)
 {
     start_as_primary();
@@ -353,6 +377,8 @@ int main(void)
         cmocka_unit_test(blocked_heartbeats_alone_do_not_close_the_route),
         cmocka_unit_test(a_replica_is_stale_after_three_seconds_behind),
         cmocka_unit_test(a_busy_replica_keeps_its_readers),
+        cmocka_unit_test(a_restarted_replica_is_stale_until_it_has_caught_up),
+        cmocka_unit_test(a_loading_replica_is_stale_at_once),
         cmocka_unit_test(a_replica_outside_the_ring_is_stale_at_once),
         cmocka_unit_test(a_proxy_node_ends_no_epoch_by_itself),
         cmocka_unit_test(a_proxy_node_forgets_an_epoch_that_no_member_knows),

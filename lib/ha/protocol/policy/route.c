@@ -142,13 +142,26 @@ static bool is_up_to_date(const struct protocol *p, const struct protocol_member
     return m->last.upstream ? is_current_in_standby(p, m) : m->last.current;
 }
 
+/*
+ * Returns true if the server has exited, is loading, or has only what its files had. That can be of
+ * any age, so it gets no time to catch up.
+ */
+static bool lacks_recent_data(const struct protocol *p, const struct protocol_member *m)
+{
+    if (m->last.server == MEMBER_SERVER_UNKNOWN || is_up_to_date(p, m))
+        return false;
+    return !m->last.live || m->last.server == MEMBER_SERVER_LOADING;
+}
+
 /* A replica that is busy with a slow command falls behind, but serves no stale reads meanwhile. */
 static void track_replicas(struct protocol *p)
 {
     for_each_member (p, m) {
         bool is_busy = m->fresh && m->last.is_busy && is_in_sight(p, m);
 
-        if (is_up_to_date(p, m) || (is_busy && !protocol_is_stale(p, m)))
+        if (lacks_recent_data(p, m))
+            p->route.up_to_date_ms[m - p->member] = 0;
+        else if (is_up_to_date(p, m) || (is_busy && !protocol_is_stale(p, m)))
             p->route.up_to_date_ms[m - p->member] = p->now_ms;
     }
 }
@@ -158,7 +171,9 @@ bool protocol_is_stale(const struct protocol *p, const struct protocol_member *m
 {
     uint64_t since_ms = MAX(p->route.up_to_date_ms[m - p->member], m->joined_ms);
 
-    return !m->in_ring || !since_ms || has_elapsed(p, since_ms, STALE_MS);
+    if (!m->in_ring || lacks_recent_data(p, m))
+        return true;
+    return !since_ms || has_elapsed(p, since_ms, STALE_MS);
 }
 
 /* ---- The result ---- */
