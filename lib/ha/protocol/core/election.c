@@ -128,6 +128,17 @@ static void require_upstream_data(const struct protocol *p, struct rank_result *
         protocol_withhold(p, rank, RANK_BLOCKED, RANK_REASON_BEHIND_UPSTREAM, 0);
 }
 
+/*
+ * Returns true if the local server is current, but its last report does not say so. None does that
+ * was sent between a change of the ring and the notification of its quorum.
+ */
+static bool has_outdated_report(const struct protocol *p)
+{
+    bool is_current = p->server.answered && p->server.live && p->ring.current;
+
+    return is_current && !local_member(p)->last.current;
+}
+
 /* Rule 3: ranks all known nodes and stores the result in the election state. */
 static void rank_members(struct protocol *p)
 {
@@ -150,6 +161,8 @@ static void rank_members(struct protocol *p)
             input.primary_offset = m->last.offset;
     }
     rank_candidates(&input, &p->election.rank);
+    if (p->election.rank.reason == RANK_REASON_HOLDER_ABSENT && has_outdated_report(p))
+        protocol_withhold(p, &p->election.rank, RANK_WAIT, RANK_REASON_NOT_FINAL, p->config.self);
     protocol_limit_wait(p, &input, &p->election.rank);
     p->election.waives_proof = protocol_require_proof(p, &input, &p->election.rank);
     require_upstream_data(p, &p->election.rank);
