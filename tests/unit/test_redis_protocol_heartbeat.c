@@ -27,6 +27,26 @@ static void ticks_suffice_unless_an_interim_ring_is_allowed(void **unused)
     assert_false(protocol_accepts_writes(&machine));
 }
 
+static unsigned count_ticks(uint64_t duration_ms, unsigned works)
+{
+    unsigned ticks = 0;
+
+    for (uint64_t passed_ms = 0; passed_ms < duration_ms; passed_ms += STEP_MS) {
+        seen = 0;
+        pass(STEP_MS, works);
+        ticks += was_seen(PROTOCOL_EFFECT_TICK);
+    }
+    return ticks;
+}
+
+static void ticks_are_rare_only_while_all_grants_arrive(void **unused)
+{
+    start_bound(SELF);
+    assert_int_equal(count_ticks(2100, ALL), 3);
+    pass(150, RING | N2 | DISK);
+    assert_int_equal(count_ticks(1000, RING | N2 | DISK), 10);
+}
+
 static void primary_keeps_its_score_and_role_through_a_stall(void **unused)
 {
     start_bound(SELF);
@@ -530,6 +550,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(bound_primary_pauses_whatever_corosync_reports),
         cmocka_unit_test(ticks_suffice_unless_an_interim_ring_is_allowed),
+        cmocka_unit_test(ticks_are_rare_only_while_all_grants_arrive),
         cmocka_unit_test(primary_keeps_its_score_and_role_through_a_stall),
         cmocka_unit_test(one_replica_keeps_the_lease_through_a_stall),
         cmocka_unit_test(grant_restores_an_expired_lease),

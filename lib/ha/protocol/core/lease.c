@@ -8,7 +8,9 @@
 
 #include <sys/param.h>
 
-#define TICK_STALL_MS 150 /* Age of the last tick at which link polling starts */
+#define SLOW_TICK_MS  700 /* Interval between ticks while all grants arrive */
+#define GRANT_LATE_MS 150 /* Age of a grant at which ticks return to their usual interval */
+#define TICK_LATE_MS  50  /* Delay of a tick at which link polling starts */
 #define LINK_POLL_MS  100 /* Interval between link polls */
 #define CONFIRM_MS    200 /* Time allowed for confirming a pause; deducted from the lease */
 
@@ -201,16 +203,34 @@ static bool needs_lease(const struct protocol *p)
     return protocol_wants_promotion(p) || p->election.in_progress;
 }
 
-/* Sends a tick every PROTOCOL_TICK_MS while a lease is needed. */
+/*
+ * Returns the interval between ticks. While all other nodes are armed and their grants arrive,
+ * neither ticks nor links add to the lease. Ticks then only show whether the ring works.
+ */
+static uint64_t tick_interval_ms(struct protocol *p)
+{
+    uint64_t granted_ms = granted_until(p, p->config.node_count - 1, is_armed);
+
+    if (p->role.state != PROTOCOL_PRIMARY || p->lease.awaits_reports)
+        return PROTOCOL_TICK_MS;
+    if (p->now_ms + PROTOCOL_LEASE_MS >= granted_ms + GRANT_LATE_MS)
+        return PROTOCOL_TICK_MS;
+    protocol_wake_at(p, granted_ms + GRANT_LATE_MS - PROTOCOL_LEASE_MS);
+    return SLOW_TICK_MS;
+}
+
+/* Sends ticks while a lease is needed. */
 static void send_ticks(struct protocol *p)
 {
     if (!p->ring.connected || !needs_lease(p))
         return;
-    if (has_elapsed(p, p->lease.tick_sent_ms, PROTOCOL_TICK_MS)) {
+
+    uint64_t interval_ms = tick_interval_ms(p);
+    if (has_elapsed(p, p->lease.tick_sent_ms, interval_ms)) {
         p->lease.tick_sent_ms = p->now_ms;
         protocol_add_effect(p, PROTOCOL_EFFECT_TICK);
     }
-    protocol_wake_at(p, p->lease.tick_sent_ms + PROTOCOL_TICK_MS);
+    protocol_wake_at(p, p->lease.tick_sent_ms + interval_ms);
 }
 
 /*
@@ -277,8 +297,10 @@ static bool may_be_quorate(const struct protocol *p)
 /* Polls the link status while ticks are not being delivered. */
 static void poll_links_if_stalled(struct protocol *p)
 {
-    if (!has_elapsed(p, p->lease.tick_ms, TICK_STALL_MS)) {
-        protocol_wake_at(p, p->lease.tick_ms + TICK_STALL_MS);
+    uint64_t stall_ms = tick_interval_ms(p) + TICK_LATE_MS;
+
+    if (!has_elapsed(p, p->lease.tick_ms, stall_ms)) {
+        protocol_wake_at(p, p->lease.tick_ms + stall_ms);
     } else if (has_elapsed(p, p->lease.links_polled_ms, LINK_POLL_MS)) {
         p->lease.links_polled_ms = p->now_ms;
         protocol_add_effect(p, PROTOCOL_EFFECT_POLL_LINKS);
