@@ -286,6 +286,32 @@ static void stored_position_counts_in_any_event_order(void **unused)
     }
 }
 
+/* Advances the offset, and lets two checkpoints pass. Returns the stored offset. */
+static uint64_t checkpoint_after(uint64_t bytes)
+{
+    snapshot.offset += bytes;
+    for (int i = 0; i < 2; i++)
+        inject_snapshot(machine.now_ms + 2000);
+    return machine.record.stored.offset;
+}
+
+static void pings_are_not_stored_while_all_servers_replicate(void **unused)
+{
+    start_as_replica();
+    peer[3].current = true;
+    inject_state(machine.now_ms, 3, &peer[3]);
+    deliver_own_state(machine.now_ms);
+    snapshot.aof = true;
+    snapshot.aof_size = 50;
+    assert_int_equal(checkpoint_after(50), 150);
+    assert_int_equal(checkpoint_after(14), 150);
+    snapshot.aof_size += 30;
+    assert_int_equal(checkpoint_after(30), 194);
+    peer[3].current = false;
+    inject_state(machine.now_ms, 3, &peer[3]);
+    assert_int_equal(checkpoint_after(14), 208);
+}
+
 /* A restarted server reports the position at which its file was saved. */
 static void data_missing_from_files_is_detected(void **unused)
 {
@@ -565,6 +591,7 @@ int main(void)
         cmocka_unit_test(unreported_primary_is_waited_for_until_written_off),
         cmocka_unit_test(new_daemon_delays_its_first_score),
         cmocka_unit_test(stored_position_counts_in_any_event_order),
+        cmocka_unit_test(pings_are_not_stored_while_all_servers_replicate),
         cmocka_unit_test(data_missing_from_files_is_detected),
         cmocka_unit_test(manual_primary_has_no_epoch),
         cmocka_unit_test(reports_during_epoch_file_read_are_kept),

@@ -20,7 +20,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define BACKLOG_POLL_MS 5 /* The polling interval while a backlog is being created. */
+#define DATA_DIR_MS     3000 /* The interval between queries of the data directory. */
+#define BACKLOG_POLL_MS 5    /* The polling interval while a backlog is being created. */
 
 struct snapshots {
     struct watch *watch;
@@ -33,7 +34,8 @@ struct snapshots {
     bool cannot_save;     /* The disk is full or faulty, so a primary would reject writes. */
     bool saves_rdb;       /* The server writes an RDB file when it is stopped. */
     bool syncs_every_write;
-    char *data_dir;          /* That of the running server, or NULL. */
+    char *data_dir; /* That of the running server, or NULL. */
+    int64_t data_dir_due_ms;
     char *temporary_aof;     /* The path of that file if it matters, or NULL. */
     pid_t loading_pid;       /* The server that was loading or syncing at its last reply, or 0. */
     uint64_t incomplete_run; /* The last server that has had load errors. */
@@ -160,6 +162,7 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .syncs_every_write = snapshots->syncs_every_write,
         .is_backlog_full = info->has_backlog && info->backlog_length >= info->backlog_size,
         .saved_s = (uint64_t)info->rdb_saved_s,
+        .aof_size = (uint64_t)info->aof_size,
         .eligible = commands_server_is_eligible(watch->commands) && !watch->awaits_fencing,
         .rejects_commands = commands_role_change_is_blocked(watch->commands),
         .role = roles[info->role],
@@ -257,8 +260,10 @@ static void on_dir_reply(void *data, const struct redis_reply *reply)
 {
     struct snapshots *snapshots = data;
 
-    if (!reply->rc)
-        str_replace(&snapshots->data_dir, redis_field(reply->elements, "dir"));
+    if (reply->rc)
+        return;
+    str_replace(&snapshots->data_dir, redis_field(reply->elements, "dir"));
+    snapshots->data_dir_due_ms = clock_ms() + DATA_DIR_MS;
 }
 
 static void on_aof_reply(void *data, const struct redis_reply *reply)
@@ -462,7 +467,8 @@ bool snapshots_request(struct snapshots *snapshots)
         return false;
     (void)commands_send(commands, on_ping_reply, snapshots, COMMAND("PING"));
     (void)commands_send(commands, on_save_reply, snapshots, COMMAND("CONFIG", "GET", "save"));
-    (void)commands_send(commands, on_dir_reply, snapshots, COMMAND("CONFIG", "GET", "dir"));
+    if (clock_ms() >= snapshots->data_dir_due_ms)
+        (void)commands_send(commands, on_dir_reply, snapshots, COMMAND("CONFIG", "GET", "dir"));
     (void)commands_send(commands, on_aof_reply, snapshots, COMMAND("CONFIG", "GET", "*append*"));
     if (watch->server.min_replicas)
         (void)commands_send(commands, on_min_replicas_reply, &watch->server,
@@ -474,6 +480,7 @@ bool snapshots_request(struct snapshots *snapshots)
 void snapshots_refresh(struct snapshots *snapshots)
 {
     snapshots->is_pending = false;
+    snapshots->data_dir_due_ms = 0;
     (void)snapshots_request(snapshots);
 }
 

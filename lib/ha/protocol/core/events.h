@@ -7,7 +7,7 @@
 
 #include "lib/ha/protocol/core/message.h"
 
-#define PROTOCOL_TICK_MS            100   /* Interval between ticks */
+#define PROTOCOL_TICK_MS            100   /* Interval between ticks, unless all grants arrive */
 #define PROTOCOL_LEASE_MS           500   /* Lease granted by one tick */
 #define PROTOCOL_WAIT_MS            1000  /* Grace period for unresponsive ring members */
 #define PROTOCOL_RETRY_MS           200   /* Retry interval for a failed command */
@@ -140,6 +140,7 @@ struct info_snapshot {
     bool saving;            /* A new data file is being written and is not yet in use */
     bool syncs_every_write; /* It has an AOF with `appendfsync always`, even during a rewrite */
     uint64_t saved_s;       /* Completion time of the last RDB save */
+    uint64_t aof_size;      /* Size of the AOF in bytes */
     /* The node's watermark before this process started, and whether it has loaded that extent */
     struct quorum_position watermark;
     bool has_loaded_watermark;

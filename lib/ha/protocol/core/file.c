@@ -70,6 +70,25 @@ void protocol_store_position(struct protocol *p)
         set_stored(p, p->own, exact);
 }
 
+static bool is_out_of_service(const struct protocol *p, const struct protocol_member *m)
+{
+    return protocol_find_holder(p, m->id)->node && !(m->fresh && m->last.current);
+}
+
+/*
+ * Returns true if only replication pings lie between the stored position and the next. They move
+ * the offset, but not the AOF. They still count while another server is out of service, because an
+ * election may compare its offset with the stored one.
+ */
+static bool adds_only_pings(const struct protocol *p)
+{
+    if (!p->server.snapshot.aof || p->file.next_stored.epoch != p->record.stored.epoch)
+        return false;
+    if (p->server.snapshot.aof_size != p->file.stored_aof_size)
+        return false;
+    return !find_member(p, m, is_out_of_service(p, m));
+}
+
 /*
  * Rule 3: advances the stored position to one that has certainly reached the disk, so that the
  * files have at least that much after a crash. With RDB, that is a position from before the last
@@ -102,10 +121,13 @@ static void checkpoint_position(struct protocol *p)
     }
 
     bool durable = snapshot->aof || save_completed;
-    if (durable && protocol_is_before(stored, &p->file.next_stored))
+    if (durable && protocol_is_before(stored, &p->file.next_stored) && !adds_only_pings(p)) {
         set_stored(p, p->file.next_stored, false);
+        p->file.stored_aof_size = p->file.next_aof_size;
+    }
     p->file.checkpoint_ms = p->now_ms;
     p->file.next_stored = p->own;
+    p->file.next_aof_size = snapshot->aof_size;
     /* A save that is already running need not contain the present position. */
     if (snapshot->saving)
         p->file.next_stored.epoch = 0;

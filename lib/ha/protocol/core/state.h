@@ -202,11 +202,12 @@ struct protocol {
         struct protocol_record on_disk;   /* Contents that are known to be on disk */
         struct quorum_position watermark; /* The local one, as read after that write */
         bool write_pending;
-        uint64_t began_ms;                    /* When that write began */
-        uint64_t failed_ms;                   /* When the last write failed; 0 if it succeeded */
-        struct protocol_position next_stored; /* Position to store once it is durable */
-        uint64_t checkpoint_ms;               /* When `next_stored` was taken */
-        uint64_t saved_s;                     /* Completion time of the last RDB save seen */
+        uint64_t began_ms;                       /* When that write began */
+        uint64_t failed_ms;                      /* When the last write failed; 0 if it succeeded */
+        struct protocol_position next_stored;    /* Position to store once it is durable */
+        uint64_t checkpoint_ms;                  /* When `next_stored` was taken */
+        uint64_t saved_s;                        /* Completion time of the last RDB save seen */
+        uint64_t next_aof_size, stored_aof_size; /* Size of the AOF at those two positions */
     } file;
 
     /* The local server (server.c). */
