@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Each call runs on its own detached thread. The thread owns `rc` until it has signalled the
- * eventfd.
+ * The first call starts the worker's thread, which then waits for further calls. The thread owns
+ * `rc` until it has signalled the eventfd.
  */
 #include "lib/loop/loop.h"
 
@@ -9,24 +9,30 @@
 #include <errno.h>
 #include <malloc.h>
 #include <pthread.h>
+#include <semaphore.h>
 #include <sys/eventfd.h>
 
 struct worker {
     void *data;
     int event; /* Becomes readable when the call has finished. */
-    bool is_busy;
+    sem_t calls;
+    bool has_thread, is_busy;
     worker_run_fn run;
     worker_done_fn done;
     int rc;
 };
 
-static void *run_call(void *data)
+static void *run_calls(void *data)
 {
     struct worker *worker = data;
 
     pthread_detach(pthread_self());
-    worker->rc = worker->run(worker->data);
-    (void)eventfd_write(worker->event, 1); /* The 64-bit counter cannot overflow. */
+    for (;;) {
+        if (sem_wait(&worker->calls) < 0)
+            continue; /* A signal has interrupted it. */
+        worker->rc = worker->run(worker->data);
+        (void)eventfd_write(worker->event, 1); /* The 64-bit counter cannot overflow. */
+    }
     return NULL;
 }
 
@@ -52,6 +58,7 @@ struct worker *worker_new(struct loop *loop, void *data)
      */
     mallopt(M_ARENA_MAX, 1);
     worker->data = data;
+    sem_init(&worker->calls, 0, 0);
     worker->event = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
     if (loop_watch_new(loop, worker->event, POLLIN, on_call_finished, worker, &watch) < 0)
         abort();
@@ -61,18 +68,18 @@ struct worker *worker_new(struct loop *loop, void *data)
 int worker_start(struct worker *worker, worker_run_fn run, worker_done_fn done)
 {
     pthread_t thread;
-    int rc;
 
     if (worker->is_busy)
         return -EBUSY;
     worker->is_busy = true;
     worker->run = run;
     worker->done = done;
-    rc = -pthread_create(&thread, NULL, run_call, worker);
-    if (rc) {
-        worker->rc = rc;
+    worker->rc = worker->has_thread ? 0 : -pthread_create(&thread, NULL, run_calls, worker);
+    worker->has_thread = !worker->rc;
+    if (worker->has_thread)
+        sem_post(&worker->calls);
+    else
         (void)eventfd_write(worker->event, 1);
-    }
     return 0;
 }
 
