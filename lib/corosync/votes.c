@@ -5,8 +5,10 @@
  */
 #include "lib/corosync/votes.h"
 
+#include "lib/base/library.h"
 #include "lib/corosync/private.h"
 #include <corosync/votequorum.h>
+#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
@@ -14,10 +16,21 @@
 /* With this node id, votequorum_getinfo() describes the local node. */
 #define LOCAL_NODE 0
 
+#define FUNCTIONS(USE) USE(votequorum_finalize) USE(votequorum_getinfo) USE(votequorum_initialize)
+
+static struct {
+    FUNCTIONS(LIBRARY_MEMBER)
+} corosync;
+static struct library library = {
+    .file = "libvotequorum.so.8",
+    .names = LIBRARY_NAMES(FUNCTIONS),
+    .functions = &corosync,
+};
+
 static int read_settings(votequorum_handle_t handle, struct votes *votes)
 {
     struct votequorum_info info;
-    int rc = corosync_error(votequorum_getinfo(handle, LOCAL_NODE, &info));
+    int rc = corosync_error(corosync.votequorum_getinfo(handle, LOCAL_NODE, &info));
 
     if (rc)
         return rc;
@@ -40,7 +53,8 @@ static int read_settings(votequorum_handle_t handle, struct votes *votes)
 static int read_node(votequorum_handle_t handle, const struct node *node, uint32_t *votes)
 {
     struct votequorum_info info;
-    int rc = node->id ? corosync_error(votequorum_getinfo(handle, node->id, &info)) : -ENOENT;
+    int rc =
+        node->id ? corosync_error(corosync.votequorum_getinfo(handle, node->id, &info)) : -ENOENT;
 
     *votes = rc ? node->configured_votes : info.node_votes;
     return rc == -ENOENT ? 0 : rc;
@@ -54,13 +68,15 @@ int votes_read(const struct nodes *nodes, struct votes *votes)
     *votes = (struct votes){.count = nodes->count};
     if (!nodes->has_votequorum)
         return 0;
-    rc = corosync_error(votequorum_initialize(&handle, NULL));
+    if (!library_load(&library))
+        return -ENOTCONN;
+    rc = corosync_error(corosync.votequorum_initialize(&handle, NULL));
     if (rc)
         return rc;
     rc = read_settings(handle, votes);
     for (size_t i = 0; !rc && i < nodes->count; i++)
         rc = read_node(handle, &nodes->node[i], &votes->node[i]);
-    (void)votequorum_finalize(handle);
+    (void)corosync.votequorum_finalize(handle);
     return rc;
 }
 
