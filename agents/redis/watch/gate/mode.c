@@ -3,6 +3,9 @@
  * The status changes from GATE_OFF only when the supervisor has a result, so HAProxy is not sent to
  * a gate that has yet to start. In the other direction, the status changes first, and the gate is
  * stopped after HAProxy has had time to leave it.
+ *
+ * The gate is polled often while clients use it or anything changes. Otherwise a poll each second
+ * is enough, because it gets new orders at once, and a pidfd shows its exit.
  */
 #include "agents/redis/watch/gate/mode.h"
 
@@ -12,12 +15,14 @@
 #include "agents/redis/watch/gate/supervisor.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/login.h"
+#include "lib/process/child.h"
 #include <errno.h>
 #include <string.h>
 
 #define POLL_MS       100
 #define FAST_POLL_MS  15   /* This applies in the first second of an outage, to find its end. */
 #define REPEAT_MS     1000 /* The interval for sending an unchanged state, and for new credentials. */
+#define QUIET_MS      3000 /* After this long without activity, polls are REPEAT_MS apart. */
 #define STOP_DELAY_MS 1500
 #define MISSED_MS     1200 /* At least two path probes fail in this time. */
 #define FLUSH_MS      100
@@ -41,6 +46,12 @@ struct gate_mode {
     int64_t sent_ms, reloaded_ms;
     int64_t missed_ms; /* Since when the probes of the primary's gate have failed, or 0. */
     char *password;    /* The one that the gate has last acknowledged, or NULL. */
+
+    int64_t active_ms; /* When there was last a reason to poll often. */
+    int64_t changes;   /* The server's count of writes at that time. */
+    pid_t watched_pid; /* The gate to which the next two belong, or 0. */
+    int pidfd;
+    struct loop_watch *exit_watch;
 
     struct redis_async *flush;
     loop_fn on_flushed;
@@ -180,6 +191,67 @@ void gate_mode_on_group_changed(struct gate_mode *mode)
         loop_timer_start(mode->timer, POLL_MS);
 }
 
+/* ---- The pace of the polls ---- */
+
+static bool is_quiet(const struct gate_mode *mode)
+{
+    return mode->watched_pid && clock_ms() >= mode->active_ms + QUIET_MS;
+}
+
+static void note_activity(struct gate_mode *mode)
+{
+    if (is_quiet(mode))
+        loop_timer_start(mode->timer, POLL_MS);
+    mode->active_ms = clock_ms();
+}
+
+/* Returns true if the gate works, and has had nothing to do since the previous poll. */
+static bool is_at_rest(struct gate_mode *mode, const struct gate_status *status)
+{
+    const struct gate_status *previous = &local_status(mode)->status;
+    bool is_ready = status->state == GATE_OPEN && status->linked >= status->required;
+
+    if (mode->supervisor.failed_polls || mode->missed_ms || *status->problem)
+        return false;
+    if (status->oldest_held_us || status->holds != previous->holds)
+        return false;
+    return is_ready || status->state == GATE_STANDBY;
+}
+
+static void stop_watching(struct gate_mode *mode)
+{
+    if (!mode->watched_pid)
+        return;
+    loop_watch_free(mode->exit_watch);
+    close(mode->pidfd);
+    mode->watched_pid = 0;
+}
+
+static void on_gate_exited(void *data)
+{
+    struct gate_mode *mode = data;
+
+    stop_watching(mode);
+    mode->active_ms = clock_ms();
+    loop_timer_start(mode->timer, 0);
+}
+
+/* If this fails, the frequent polls continue. */
+static void watch_for_exit(struct gate_mode *mode, pid_t pid)
+{
+    if (pid == mode->watched_pid)
+        return;
+    stop_watching(mode);
+    mode->pidfd = pid ? pidfd_of(pid) : -ESRCH;
+    if (mode->pidfd < 0)
+        return;
+    if (loop_watch_new(mode->watch->loop, mode->pidfd, POLLIN, on_gate_exited, mode,
+                       &mode->exit_watch))
+        close(mode->pidfd);
+    else
+        mode->watched_pid = pid;
+}
+
 /* ---- The local gate ---- */
 
 static int run_check(void *data)
@@ -253,6 +325,9 @@ static void on_checked(void *data, int rc)
         (void)redis_server_reload(&mode->watch->server);
     }
     status->misses_primary = misses_primary_gate(mode);
+    if (!is_at_rest(mode, status))
+        note_activity(mode);
+    watch_for_exit(mode, mode->supervisor.pid);
     set_local_status(mode, status);
     if (history->display.gate_wait_ms && clock_ms() < (int64_t)history->outage_start_ms + REPEAT_MS)
         loop_timer_start(mode->timer, FAST_POLL_MS);
@@ -303,7 +378,7 @@ static void on_timer(void *data)
 
     send_status_if_due(mode);
     if (is_on || mode->needs_stop || mode->needs_sending)
-        loop_timer_start(mode->timer, POLL_MS);
+        loop_timer_start(mode->timer, is_on && is_quiet(mode) ? REPEAT_MS : POLL_MS);
     if (worker_busy(mode->worker))
         return;
     if (is_on)
@@ -315,13 +390,19 @@ static void on_timer(void *data)
 /* The offset changes all the time, and can wait for the next poll. */
 void gate_mode_update(struct gate_mode *mode)
 {
+    const struct protocol *p = mode->watch->protocol;
     struct protocol_gate_orders orders;
 
     if (!mode->watch->params.synchronous || worker_busy(mode->worker))
         return;
-    protocol_gate_orders(mode->watch->protocol, &orders);
-    if (memcmp(&orders, &mode->orders, offsetof(struct protocol_gate_orders, on_disk)) != 0)
-        start_check(mode);
+    if (p->server.snapshot.changes != mode->changes || p->server.silent || !p->server.answered)
+        note_activity(mode);
+    mode->changes = p->server.snapshot.changes;
+    protocol_gate_orders(p, &orders);
+    if (memcmp(&orders, &mode->orders, offsetof(struct protocol_gate_orders, on_disk)) == 0)
+        return;
+    note_activity(mode);
+    start_check(mode);
 }
 
 void gate_mode_reload(struct gate_mode *mode)

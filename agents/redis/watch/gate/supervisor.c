@@ -190,11 +190,13 @@ static int launch(struct gate_supervisor *supervisor, const struct gate_task *ta
         else if (!deadline_sleep(deadline, 2))
             rc = -ETIMEDOUT;
     }
-    if (rc)
+    if (rc) {
         (void)proc_kill(&process, deadline_in(STOP_MS));
-    else
-        log_notice("started redis-gate on port %d, pid %d", task->port, (int)process.pid);
-    return rc;
+        return rc;
+    }
+    log_notice("started redis-gate on port %d, pid %d", task->port, (int)process.pid);
+    supervisor->pid = process.pid;
+    return 0;
 }
 
 static void start(struct gate_supervisor *supervisor, const struct gate_task *task, const char *log)
@@ -259,13 +261,16 @@ void gate_supervisor_check(struct gate_supervisor *supervisor, const struct gate
     cleanup_free char *log = gate_path(supervisor->context, "log");
     struct proc_id process;
 
+    supervisor->pid = 0;
     if (clock_ms() < supervisor->retry_ms)
         return;
     server_log_trim(log);
     if (gate_find(supervisor->context, &process)) {
         (void)reserve_port(supervisor, task->port);
-        if (poll_gate(supervisor, task, &process))
+        if (poll_gate(supervisor, task, &process)) {
+            supervisor->pid = process.pid;
             return;
+        }
         /* A process that survives this keeps its port, which makes the start fail. */
         (void)gate_terminate(supervisor->context, deadline_in(STOP_MS));
     } else if (supervisor->status.state >= GATE_STANDBY) {

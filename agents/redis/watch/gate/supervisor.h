@@ -23,6 +23,7 @@ struct gate_task {
 struct gate_supervisor {
     const struct ocf_context *context;
     struct gate_status status; /* The result of the last call. */
+    pid_t pid;                 /* The gate that the last call has polled or started, or 0. */
     int reservation;           /* The socket that keeps other users off the port, or -1. */
     int64_t retry_ms;          /* No gate is started before this time. */
     int64_t begin_ms;          /* The mode does not begin before this time. */
