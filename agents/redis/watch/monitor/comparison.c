@@ -14,14 +14,11 @@
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/inspect.h"
 #include <string.h>
-#include <sys/param.h>
 
-#define INTERVAL_MS     3000
+#define INTERVAL_MS     8000
 #define IDLE_MS         500 /* The interval while there is nothing to compare with. */
 #define TIMEOUT_MS      5000
 #define EXPIRY_MS       30000 /* After failures for this long, the result becomes unknown. */
-#define COST_FACTOR     20 /* A slow comparison is followed by a pause this many times as long. */
-#define INTERVAL_MAX_MS 8000
 #define MESSAGE_KEYWORD "redis-ha-compared"
 
 /* The worker owns this while it is busy. */
@@ -31,7 +28,6 @@ struct job {
     char primary[NODE_NAME_SIZE];
     uint64_t run; /* The local server's process. */
     bool is_with_itself;
-    int64_t started_ms;
     struct inspect_comparison result;
 };
 
@@ -161,9 +157,8 @@ static void on_compared(void *data, int rc)
 {
     struct comparison *comparison = data;
     struct job *job = &comparison->job;
-    int64_t pause_ms = (clock_ms() - job->started_ms) * COST_FACTOR;
 
-    loop_timer_start(comparison->timer, MIN(MAX(pause_ms, INTERVAL_MS), INTERVAL_MAX_MS));
+    loop_timer_start(comparison->timer, INTERVAL_MS);
     strlist_wipe(&job->request);
     if (rc && !comparison->has_failed)
         log_warning("redis-inspect could not compare the servers: %s", strerror(-rc));
@@ -197,7 +192,6 @@ static void start_job(struct comparison *comparison, const struct protocol_membe
 
     job->run = watch->protocol->server.snapshot.run;
     job->is_with_itself = primary->id == watch->protocol->config.self;
-    job->started_ms = clock_ms();
     snprintf(job->primary, sizeof(job->primary), "%s", node_map_name(watch->node_map, primary->id));
     (void)node_map_get_address(watch->node_map, primary->id, host, &port);
     inspect_request_comparison(&watch->server.endpoint, host, port, TIMEOUT_MS, &job->request);
