@@ -15,7 +15,9 @@
 
 #define STATE_SIZE     (256 + NODE_NAME_SIZE)
 #define CONNECTIONS_MS 200
-#define LISTED_PER_MS  5 /* This limits the CPU time that listing many connections takes. */
+#define QUIET_MS       1000 /* This interval applies while no client comes or goes. */
+#define ACTIVE_MS      5000 /* It begins this long after the last one did. */
+#define LISTED_PER_MS  5    /* This limits the CPU time that listing many connections takes. */
 #define CHANGES_MAX    ((CPG_GROUP_MESSAGE_MAX - 1) / sizeof(struct connection))
 
 enum message_kind {
@@ -54,7 +56,7 @@ struct vrrp_group {
 
     bool needs_reset; /* A member has joined, and does not have the set. */
     int read_error;
-    int64_t read_ms, compared_ms;
+    int64_t read_ms, compared_ms, changed_ms;
     struct connections replicated, local;
 };
 
@@ -94,8 +96,10 @@ static void send_difference(struct vrrp_group *group, enum message_kind kind,
     struct connection changes[CHANGES_MAX];
     size_t count = connections_subtract(set, other, changes, CHANGES_MAX);
 
-    if (count)
-        (void)send_message(group, kind, changes, count * sizeof(changes[0]));
+    if (!count)
+        return;
+    group->changed_ms = clock_ms();
+    (void)send_message(group, kind, changes, count * sizeof(changes[0]));
 }
 
 static void read_connections(struct vrrp_group *group)
@@ -131,11 +135,13 @@ void vrrp_group_publish(struct vrrp_group *group)
 {
     const struct vrrp_view *view = group->view;
     bool is_only_holder = view->self.holds && !eligibility_count_other_holders(view);
+    /* To list even a few connections, the kernel walks through its whole table. */
+    int interval_ms = clock_ms() < group->changed_ms + ACTIVE_MS ? CONNECTIONS_MS : QUIET_MS;
 
     if (!view->is_joined || group->in_flight)
         return;
     send_state(group);
-    if (is_only_holder && clock_ms() >= group->compared_ms + CONNECTIONS_MS)
+    if (is_only_holder && clock_ms() >= group->compared_ms + interval_ms)
         send_connections(group);
 }
 
