@@ -12,13 +12,15 @@ local HELD_PER_POLL_MS = 20  -- The interval grows by 1 ms for this many, to lim
 local FIRST_CHECKS_MS = 1000 -- A new worker considers every server up until it has been checked.
 local SUSPECT_MS = 2000      -- After this, only the health check decides whether a server is up.
 local RECONNECT_MS = 5
-local REVIEW_MS = 100
+local REVIEW_MS = 100        -- A new connection is judged by statistics of at most this age.
+local IDLE_REVIEW_MS = 1000  -- Without new connections, a thread reads them at most this often.
+local MS_PER_THREAD = 80     -- With many threads, it is this long for each.
 local REJECTED_MS = 1000
 local SILENT_REJECTIONS = 3  -- This many short connections in a row are not a crash.
 local SPARE_DIVISOR = 128    -- This part of maxconn stays free, so that HAProxy can refuse clients.
 local IDLE_TIMEOUT_S = 86400
 
-local monitors = {} -- By backend: {backend, primary, limit, link, closed_server, closed_ms}.
+local monitors = {} -- By backend: {backend, primary, link, closed_server, closed_ms, limit, ...}.
 local held = {count = 0}
 local started_ms
 
@@ -42,14 +44,18 @@ local function is_stopping()
     return core.get_info().Stopping ~= 0
 end
 
+local function gets_connections(server)
+    local stats = server:get_stats()
+    local is_up = stats.status:find('^UP') or stats.status == 'no check'
+
+    return is_up and stats.weight > 0
+end
+
 -- Returns the name of the only server that gets new connections, or nil.
 local function find_primary(backend)
     local primary
     for name, server in pairs(core.backends[backend].servers) do
-        local stats = server:get_stats()
-        local is_up = stats.status:find('^UP') or stats.status == 'no check'
-
-        if is_up and stats.weight > 0 then
+        if gets_connections(server) then
             if primary then return nil end
             primary = name
         end
@@ -139,12 +145,30 @@ local function is_standby(backend)
     return true
 end
 
+local function review_if_due(monitor)
+    if is_within(monitor.reviewed_ms, REVIEW_MS) then return end
+    monitor.reviewed_ms = now_ms()
+    review_link(monitor)
+    review_limit(monitor)
+    monitor.is_standby = is_standby(monitor.backend)
+end
+
+-- Returns true if the idle connection is where it belongs. This costs less than review_link().
+local function is_linked(monitor)
+    local link = monitor.link
+    local server = link and core.backends[monitor.backend].servers[link.server]
+
+    if not (server and link.is_connected and link.server == monitor.primary) then return false end
+    return server:get_addr() == link.address and gets_connections(server)
+end
+
+-- A thread needs its idle connection before its first client arrives.
 local function run_monitor(monitor)
+    local interval_ms = math.max(IDLE_REVIEW_MS, MS_PER_THREAD * core.get_info().Nbthread)
+
     while not is_stopping() do
-        review_link(monitor)
-        review_limit(monitor)
-        monitor.is_standby = is_standby(monitor.backend)
-        core.msleep(REVIEW_MS)
+        if not is_linked(monitor) then review_link(monitor) end
+        core.msleep(interval_ms)
     end
     if monitor.link then disconnect(monitor) end -- It would keep the worker running.
 end
@@ -194,11 +218,14 @@ end
 -- HAProxy calls this for each new connection, and again after each wait().
 local function hold(txn)
     local backend = txn.f:be_name()
-    local servers = txn.f:nbsrv(backend)
-    local has_primary = servers > 0 and not is_suspect(txn, backend)
     -- A stopping worker is not notified of the next primary, and may not see the current one. HAProxy
     -- itself closes the connection if there is no server.
     local cannot_hold = txn.f:stopping() == 1
+
+    if monitors[backend] and not cannot_hold then review_if_due(monitors[backend]) end
+
+    local servers = txn.f:nbsrv(backend)
+    local has_primary = servers > 0 and not is_suspect(txn, backend)
     local held_since_ms = txn:get_priv()
     local is_new = not held_since_ms or is_within(held_since_ms, REVIEW_MS)
 
