@@ -24,6 +24,7 @@
 #include <sys/statvfs.h>
 #include <sys/wait.h>
 
+#define RECHECK_MS    200 /* A server that has completed a slow command responds in this time. */
 #define LINK_GRACE_MS 5000
 #define FILE_CHECK_MS 4000
 
@@ -170,16 +171,26 @@ static char *find_save_error(const struct redis_server *server, struct redis_vie
     return finding_reason(FINDING_SAVE_FAILED, NULL);
 }
 
+static bool responds_again(const struct redis_server *server)
+{
+    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_free char *problem = NULL;
+
+    return redis_client_open(&server->endpoint, deadline_in(RECHECK_MS), &client, &problem) == 0;
+}
+
 /*
- * Returns true if the server is busy on a CPU, as it is in a script or a slow command. redis-watch
- * decides when that has lasted too long (watch/monitor/poller.c).
+ * Returns true if the server is busy on a CPU, as it is in a script or a slow command, or has just
+ * completed one. redis-watch decides when that has lasted too long (watch/monitor/poller.c).
  */
-static bool is_busy_under_watch(const struct redis_view *view,
+static bool is_busy_under_watch(const struct redis_server *server, const struct redis_view *view,
                                 const struct redis_watch_status *watch)
 {
+    bool is_hung = watch->state == REDIS_WATCH_HUNG;
+
     if (!redis_view_has_timed_out(view) || watch->state == REDIS_WATCH_NONE)
         return false;
-    return proc_sample_busy(&view->process);
+    return proc_sample_busy(&view->process) || (!is_hung && responds_again(server));
 }
 
 /*
@@ -263,7 +274,8 @@ static enum ocf_exit check_server(const struct redis_server *server, struct redi
         input.crashes = redis_crashes_count(server);
         advice = redis_corruption_advice(server);
     }
-    input.unresponsive_ms = is_busy_under_watch(view, watch) ? 0 : unresponsive_ms(server, view);
+    input.unresponsive_ms =
+        is_busy_under_watch(server, view, watch) ? 0 : unresponsive_ms(server, view);
     check_role(server, view, &input);
     log = find_replication_error(server, view, input.link_lost);
 

@@ -17,6 +17,7 @@
 #include "lib/process/sockets.h"
 #include <errno.h>
 #include <string.h>
+#include <sys/param.h>
 
 #define POLL_INTERVAL_MS      300
 #define FAST_POLL_INTERVAL_MS 100 /* This applies while the server does not respond. */
@@ -140,12 +141,14 @@ static int64_t sample_busy_time(struct poller *poller, int64_t now)
 {
     const struct local_server *local = &poller->watch->local;
     uint64_t cpu_ns = proc_sched_time_ns(&local->process);
-    int64_t elapsed_ms = now - poller->cpu_sampled_ms;
-    bool is_first_sample = poller->cpu_sampled_ms <= local->last_response_ms;
+    int64_t elapsed_ms = now - MAX(poller->cpu_sampled_ms, local->last_response_ms);
 
-    if (is_first_sample)
+    /* The first sample has no CPU time to compare with, so the state of the process decides. */
+    if (poller->cpu_sampled_ms <= local->last_response_ms) {
         poller->busy_ms = 0;
-    else if (proc_is_busy(&local->process, poller->cpu_ns, elapsed_ms))
+        poller->cpu_ns = cpu_ns;
+    }
+    if (proc_is_busy(&local->process, poller->cpu_ns, elapsed_ms))
         poller->busy_ms += elapsed_ms;
     poller->cpu_sampled_ms = now;
     poller->cpu_ns = cpu_ns;
