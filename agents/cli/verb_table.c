@@ -456,7 +456,8 @@ const struct verb verb_table[] = {
                  .help = "Do not wait for fencing when a node is lost: set `requires=quorum` on "
                          "the new and existing resources. With three or more servers, and unless "
                          "the virtual IP runs on the primary, do not wait for Corosync either: set "
-                         "`node_down_after=1000`. A frozen node that resumes may then "
+                         "`node_down_after=1000`, and `down_after=1000` unless it is set. A frozen "
+                         "node that resumes may then "
                          "acknowledge writes that are lost. This needs three or more nodes, and "
                          "cannot be combined with `no-quorum-policy=ignore`."},
                 {.name = "vrrp",

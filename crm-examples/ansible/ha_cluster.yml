@@ -23,6 +23,7 @@ ha_cluster_resource_primitives:
     agent: ocf:redis-ha:redis
     instance_attrs:
       - attrs:
+          - {name: down_after, value: 1000}
           - {name: node_down_after, value: 1000}
           - {name: startup_wait, value: 300}
     meta_attrs: &fast_failover

@@ -31,7 +31,7 @@ CIB_file="$cib" crm_attribute --name load-threshold --update 1000%
 # Redis runs on every node but the proxies, and Pacemaker promotes one instance to primary.
 # After an outage of all servers, a majority of them waits startup_wait seconds for the others. It then
 # resumes without the writes that only those have. With 0 it waits until they return.
-pcs -f "$cib" resource create redis ocf:redis-ha:redis node_down_after=1000 startup_wait=300 meta requires=quorum \
+pcs -f "$cib" resource create redis ocf:redis-ha:redis down_after=1000 node_down_after=1000 startup_wait=300 meta requires=quorum \
     op promote timeout=30s on-fail=demote \
     op monitor interval=1s role=Promoted timeout=20s on-fail=demote \
     op monitor interval=3s role=Unpromoted timeout=20s \
@@ -43,7 +43,7 @@ pcs -f "$cib" -- constraint location add redis-not-on-p1 redis-clone p1 -INFINIT
 pcs -f "$cib" -- constraint location add redis-not-on-p2 redis-clone p2 -INFINITY resource-discovery=never
 
 # Sentinel lets clients discover the primary. It never performs a failover itself.
-pcs -f "$cib" resource create sentinel ocf:redis-ha:sentinel auth_file=/etc/redis-ha/auth meta requires=quorum
+pcs -f "$cib" resource create sentinel ocf:redis-ha:sentinel auth_file=/etc/redis-ha/auth down_after=1000 meta requires=quorum
 pcs -f "$cib" resource clone sentinel sentinel-clone meta interleave=true \
     resource-stickiness=100 migration-threshold=5 failure-timeout=5min
 pcs -f "$cib" constraint order promote redis-clone then start sentinel-clone kind=Optional symmetrical=false

@@ -45,7 +45,7 @@ static void make_plan(struct plan *plan, const struct haproxy_stat *stat, size_t
     generated.backend[0].kind = variant / 6 % 3;
     generated.count = variant / 18 % 2;
     for_each_backend (backend, &generated)
-        plan_generated(plan, stat, backend, &route, "n3");
+        plan_generated(plan, stat, backend, &route, (struct transition){"n3", variant / 36 % 2});
     if (route_primary(&route))
         own_backends_plan(plan, stat, &generated, &route, "n1");
     (void)own_backends_survey(stat, &generated, &route);

@@ -191,15 +191,24 @@ static void test_fence_race_of_other_services_is_left_alone(void **state)
     assert_lacks(render_cluster(), "priority");
 }
 
+static size_t count_of(const char *text, const char *part)
+{
+    size_t count = 0;
+
+    for (text = strstr(text, part); text; text = strstr(text + 1, part))
+        count++;
+    return count;
+}
+
 /* ---- TLS ---- */
 
-static void test_tls_leaves_no_plain_port_or_check(void **state)
+static void test_tls_leaves_no_plain_port_and_gives_haproxy_no_secret(void **state)
 {
     plan.wants_haproxy = plan.wants_tls = true;
     assert_contains(render("redis.conf"), "\nport 0\ntls-port 6379\ntls-replication yes\n");
     assert_lacks(render("redis.conf"), "\nport 6379");
-    assert_lacks(render("haproxy.cfg"), "tcp-check connect\n");
-    assert_lacks(render("haproxy.cfg"), "default-server inter");
+    assert_lacks(render("haproxy.cfg"), PLAN_TLS_DIR);
+    assert_lacks(render("haproxy.cfg"), "/etc/redis-ha/auth");
     assert_contains(render("install.sh"), "-m 640 redis.crt.key " PLAN_TLS_DIR);
 }
 
@@ -208,9 +217,10 @@ static void test_additions_follow_the_existing_tls(void **state)
     plan.has.redis = plan.wants_haproxy = true;
     plan.existing_tls = PLAN_TLS_ON;
     assert_null(plan_tls_obstacle(&plan));
-    assert_contains(render("haproxy.cfg"), "check-ssl verify required");
     assert_lacks(render("install.sh"), PLAN_TLS_DIR);
     plan.existing_tls = PLAN_TLS_OTHER_FILES;
+    assert_null(plan_tls_obstacle(&plan));
+    plan.is_proxy[2] = true;
     assert_non_null(plan_tls_obstacle(&plan));
     plan.wants_tls = true;
     assert_null(plan_tls_obstacle(&plan));
@@ -254,11 +264,6 @@ static void test_documented_edits_of_haproxy_cfg_are_kept(void **state)
     assert_edit_is_kept("#bind 192.0.2.10:", "bind 192.0.2.99:");
     assert_edit_is_kept("bind :::6381 v4v6", "bind 192.0.2.99:6381");
     assert_edit_is_kept("admin.sock", "redis.sock");
-    assert_edit_is_kept("tcp-check connect\n", "tcp-check connect default\n");
-    assert_edit_is_kept("default-server ", "default-server check-ssl verify required ca-file /ca ");
-    assert_edit_is_kept("/etc/redis-ha/auth", "/etc/redis-ha/haproxy");
-    assert_edit_is_kept("*2\\r\\n\\$4\\r\\nAUTH", "*3\\r\\n\\$4\\r\\nAUTH\\r\\n\\$2\\r\\nlb");
-    assert_edit_is_kept("tcp-check send-lf", "#tcp-check send-lf");
 }
 
 static void test_other_lines_of_haproxy_cfg_are_reported(void **state)
@@ -276,7 +281,7 @@ static void test_other_lines_of_haproxy_cfg_are_reported(void **state)
     assert_string_equal(haproxy_file_lost_lines(merged, previous), "2, 4, 6-8");
     assert_contains(merged, "frontend write-port\n    bind :6380\n    default_backend");
     assert_contains(merged, "bind :::6381");
-    assert_contains(merged, "AUTH");
+    assert_lacks(merged, "AUTH");
 }
 
 static void test_haproxy_cfg_is_replaced_only_on_request(void **state)
@@ -473,7 +478,8 @@ static void test_second_redis_shares_haproxy_and_the_vip(void **state)
 {
     plan_second("durable");
     assert_null(plan_synchronous_obstacle(&plan));
-    assert_contains(render_cluster(), "/cache.conf node_down_after=1000 synchronous=true meta ");
+    assert_contains(render_cluster(),
+                    "/cache.conf down_after=1000 node_down_after=1000 synchronous=true meta ");
     assert_contains(render_cluster(), " resource update haproxy reload_token=new\n");
     assert_lacks(render_cluster(), "floating-ip");
     assert_lacks(render_cluster(), "create haproxy");
@@ -487,17 +493,12 @@ static void test_second_redis_shares_haproxy_and_the_vip(void **state)
     assert_contains(render("redis.conf"), "bind * -::*\n");
 }
 
-static void test_second_redis_has_the_health_check_of_the_first(void **state)
+static void test_second_redis_inherits_no_login_from_the_first(void **state)
 {
-    const char *check;
-
     plan_second("fast");
     plan.existing_tls = PLAN_TLS_ON;
-    plan.front.shared_ip = NULL;
-    check = strstr(render("haproxy-second.cfg"), "    balance ");
-    check = text_format("%.*s", (int)(strstr(check, "defaults ") - check), check);
-    assert_contains(check, "check-ssl");
-    assert_contains(render("haproxy.cfg"), check);
+    assert_int_equal(count_of(render("haproxy-second.cfg"), "    tcp-check connect\n"), 2);
+    assert_lacks(render("haproxy-second.cfg"), PLAN_TLS_DIR);
 }
 
 static void test_second_redis_avoids_the_proxies(void **state)
@@ -599,15 +600,6 @@ static void test_haproxy_is_added_first_and_the_vip_moved_later(void **state)
     assert_false(plan_is_needed(&plan));
 }
 
-static size_t count_of(const char *text, const char *part)
-{
-    size_t count = 0;
-
-    for (text = strstr(text, part); text; text = strstr(text + 1, part))
-        count++;
-    return count;
-}
-
 static void test_fast_failover_is_set_on_every_primitive_and_on_no_clone(void **state)
 {
     plan.wants_haproxy = true;
@@ -618,13 +610,26 @@ static void test_fast_failover_is_set_on_every_primitive_and_on_no_clone(void **
     for (int uses_crmsh = 0; uses_crmsh <= 1; uses_crmsh++) {
         plan.uses_crmsh = uses_crmsh;
         assert_int_equal(count_of(render_cluster(), "requires=quorum"), 4);
-        assert_contains(
-            render_cluster(),
-            "ocf:redis-ha:redis node_down_after=1000 startup_wait=300 meta requires=quorum");
-        assert_contains(render_cluster(), "/etc/redis-ha/auth meta requires=quorum");
+        assert_contains(render_cluster(), "ocf:redis-ha:redis down_after=1000 node_down_after=1000 "
+                                          "startup_wait=300 meta requires=quorum");
+        assert_contains(render_cluster(),
+                        "/etc/redis-ha/auth down_after=1000 meta requires=quorum");
         assert_contains(render_cluster(), "primary-in-sight meta requires=quorum");
         assert_contains(render_cluster(), "=24 \\\n    meta requires=quorum");
     }
+}
+
+static void test_down_after_of_the_operator_is_kept(void **state)
+{
+    plan.has.redis = plan.has.sentinel = plan.has.haproxy = plan.wants_fast_failover = true;
+    plan.has.vip = true;
+    assert_contains(render_cluster(), "resource update redis down_after=1000 ");
+    assert_contains(render_cluster(), "resource update sentinel down_after=1000\n");
+    plan.has.sentinel_down_after = true;
+    assert_lacks(render_cluster(), "resource update sentinel");
+    plan.has.sentinel_down_after = false;
+    plan.has.down_after = "5s";
+    assert_lacks(render_cluster(), " down_after");
 }
 
 static void test_fast_failover_is_added_to_existing_resources(void **state)
@@ -655,7 +660,7 @@ static void test_node_down_after_is_added_but_never_overwritten(void **state)
     plan.has.vip = true;
     plan.wants_fast_failover = true;
     assert_true(plan_is_needed(&plan));
-    assert_contains(render_cluster(), "resource update redis node_down_after=1000");
+    assert_contains(render_cluster(), "resource update redis down_after=1000 node_down_after=1000");
 
     plan.has.ban[2] = true;
     assert_false(plan_is_needed(&plan));
@@ -829,7 +834,7 @@ int main(void)
         TEST(test_primary_gets_a_head_start),
         TEST(test_crmsh_gets_one_property_statement),
         TEST(test_fence_race_of_other_services_is_left_alone),
-        TEST(test_tls_leaves_no_plain_port_or_check),
+        TEST(test_tls_leaves_no_plain_port_and_gives_haproxy_no_secret),
         TEST(test_additions_follow_the_existing_tls),
         TEST(test_standard_profile_is_the_full_example),
         TEST(test_fast_profile_equals_its_options),
@@ -842,7 +847,7 @@ int main(void)
         TEST(test_load_balancer_replaces_the_vip),
         TEST(test_load_balancer_excludes_virtual_ips),
         TEST(test_second_redis_shares_haproxy_and_the_vip),
-        TEST(test_second_redis_has_the_health_check_of_the_first),
+        TEST(test_second_redis_inherits_no_login_from_the_first),
         TEST(test_second_redis_avoids_the_proxies),
         TEST(test_second_redis_is_refused_where_haproxy_cannot_serve_it),
         TEST(test_haproxy_declares_backends_and_lists_no_nodes),
@@ -857,6 +862,7 @@ int main(void)
         TEST(test_haproxy_cfg_is_replaced_only_on_request),
         TEST(test_redis_is_banned_from_voters),
         TEST(test_fast_failover_is_set_on_every_primitive_and_on_no_clone),
+        TEST(test_down_after_of_the_operator_is_kept),
         TEST(test_fast_failover_is_added_to_existing_resources),
         TEST(test_node_down_after_needs_three_servers_and_no_vip_on_the_primary),
         TEST(test_node_down_after_is_added_but_never_overwritten),

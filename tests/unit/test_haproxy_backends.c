@@ -84,7 +84,7 @@ static void only_writes_use_the_port_of_the_gate(void **state)
                        SERVER("3", "16379", " disabled"));
     assert_servers("defaults r:replicas-of:redis", &route,
                    DISABLED("2") ENABLED("1") DISABLED("3"));
-    assert_servers("defaults h:health-of:redis", &route, ENABLED("2") ENABLED("1") ENABLED("3"));
+    assert_servers("defaults h:health-of:redis", &route, ENABLED("2") DISABLED("1") DISABLED("3"));
 }
 
 static void readiness_survives_a_reload_and_is_no_backend_of_a_resource(void **state)

@@ -21,14 +21,14 @@
 
 static struct route route;
 static struct backend backend;
-static const char *finishing;
+static struct transition transition;
 static bool lacks_server; /* This is the result of the last plan. */
 
 static int setup(void **state)
 {
     route = sample_route();
     backend = (struct backend){.name = "b", .resource = "redis", .kind = BACKEND_PRIMARY};
-    finishing = "";
+    transition = (struct transition){.finishing = ""};
     return 0;
 }
 
@@ -38,7 +38,7 @@ static void check(const char *servers, const char *commands)
     cleanup_plan struct plan plan = {0};
 
     assert_int_equal(haproxy_stat_read(servers, &stat), 0);
-    plan_generated(&plan, &stat, &backend, &route, finishing);
+    plan_generated(&plan, &stat, &backend, &route, transition);
     assert_plan(&plan, commands);
     assert_int_equal(plan_is_empty(&plan), !strstr(commands, "set "));
     lacks_server = plan.lacks_server;
@@ -93,7 +93,7 @@ static void clients_stay_until_there_is_a_successor(void **state)
 
 static void clients_may_read_their_last_replies_after_a_handover(void **state)
 {
-    finishing = "n1";
+    transition.finishing = "n1";
     check(HEAD IDLE_N2 N1("MAINT", "4") N3("MAINT", "1"), ENABLE("n2", "up") "disconnect b/n3;");
 }
 
@@ -152,13 +152,23 @@ static void a_read_backend_lends_no_server(void **state)
     assert_true(lacks_server);
 }
 
-static void a_health_backend_checks_all_servers_without_a_primary(void **state)
+static void a_health_backend_checks_only_the_primary(void **state)
 {
     backend.kind = BACKEND_HEALTH;
-    route.state = ROUTE_NONE;
     route.gate_port = 16379;
-    route.server[1].is_stale = true;
-    check(HEAD N2("UP", "0") N1("DOWN", "0") IDLE_N3, ENABLE("n3", "down"));
+    check(HEAD IDLE_N2 N1("UP", "0") IDLE_N3,
+          DISABLE("n1") ENABLE("n2", "down") "disconnect b/n1;");
+    route.state = ROUTE_NONE;
+    check(HEAD N2("UP", "0") IDLE_N1 IDLE_N3, DISABLE("n2") "disconnect b/n2;");
+}
+
+static void a_health_backend_keeps_the_previous_primary_during_a_failover(void **state)
+{
+    backend.kind = BACKEND_HEALTH;
+    transition.is_recent = true;
+    check(HEAD IDLE_N2 N1("UP", "0") IDLE_N3, ENABLE("n2", "down"));
+    route.state = ROUTE_NONE;
+    check(HEAD N2("UP", "0") IDLE_N1 IDLE_N3, "");
 }
 
 int main(void)
@@ -177,7 +187,9 @@ int main(void)
         cmocka_unit_test_setup(a_host_that_is_not_numeric_is_never_sent, setup),
         cmocka_unit_test_setup(readers_leave_the_primary_and_stale_replicas, setup),
         cmocka_unit_test_setup(a_read_backend_lends_no_server, setup),
-        cmocka_unit_test_setup(a_health_backend_checks_all_servers_without_a_primary, setup),
+        cmocka_unit_test_setup(a_health_backend_checks_only_the_primary, setup),
+        cmocka_unit_test_setup(a_health_backend_keeps_the_previous_primary_during_a_failover,
+                               setup),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -46,6 +46,8 @@ struct backend_target backend_target(const struct backend *backend, const struct
 
     if (backend->kind == BACKEND_REPLICAS)
         target.is_enabled = !is_primary && !server->is_stale;
+    if (backend->kind == BACKEND_HEALTH)
+        target.is_enabled = is_primary || route->is_standby;
     if (backend->kind == BACKEND_PRIMARY) {
         target.is_enabled = is_primary && route->state == ROUTE_OPEN;
         target.max_clients = route->max_clients;

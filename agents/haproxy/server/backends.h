@@ -23,7 +23,7 @@
 enum backend_kind {
     BACKEND_PRIMARY,  /* `primary-of`: only the primary, through its gate in synchronous mode. */
     BACKEND_REPLICAS, /* `replicas-of`: the replicas that are not stale. */
-    BACKEND_HEALTH,   /* `health-of`: checks all servers, and rejects clients. */
+    BACKEND_HEALTH,   /* `health-of`: checks the primary, and rejects clients. */
 };
 
 struct backend {

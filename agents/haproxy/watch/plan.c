@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A plan depends only on the route and on what HAProxy shows, so it can be repeated at any time.
+ * A plan depends only on its arguments, so it can be repeated at any time.
  */
 #include "agents/haproxy/watch/plan.h"
 
@@ -63,14 +63,14 @@ static void disable(struct plan *plan, const struct haproxy_row *row, bool must_
         strlist_add(&plan->to_disconnect, steal_pointer(&name));
 }
 
-/* The primary gets clients at once. Any other server has to pass its health check first. */
-static void enable(struct plan *plan, const struct haproxy_row *row, bool is_primary)
+/* Writers are sent to a server at once. For any other use, it has to pass its health check. */
+static void enable(struct plan *plan, const struct haproxy_row *row, bool is_for_writes)
 {
     cleanup_free char *name = haproxy_row_name(row);
 
     if (haproxy_row_has_status(row, "MAINT"))
         strlist_add(&plan->enable, xasprintf("set server %s state ready;set server %s health %s;",
-                                             name, name, is_primary ? "up" : "down"));
+                                             name, name, is_for_writes ? "up" : "down"));
 }
 
 static void limit_clients(struct plan *plan, const struct haproxy_row *row, int limit)
@@ -117,8 +117,8 @@ static void plan_refusal(struct plan *plan, const struct haproxy_row *row, bool 
 }
 
 /*
- * The health checks expect a primary that pings its replicas often, so they would reject every
- * server of a standby. They are suspended until there is a primary again.
+ * Health checks that log in expect a primary that pings its replicas often, so they would reject
+ * every server of a standby. All checks are suspended until there is a primary again.
  */
 static void plan_check(struct plan *plan, const struct haproxy_row *row, const struct route *route,
                        bool should_pass)
@@ -139,8 +139,9 @@ static void plan_check(struct plan *plan, const struct haproxy_row *row, const s
 
 static void plan_server(struct plan *plan, const struct haproxy_row *row,
                         const struct backend *backend, const struct route *route,
-                        const struct route_server *server, const char *finishing)
+                        const struct route_server *server, struct transition transition)
 {
+    bool is_kept = backend->kind == BACKEND_HEALTH && transition.is_recent;
     struct backend_target target = {0};
 
     if (server)
@@ -154,13 +155,14 @@ static void plan_server(struct plan *plan, const struct haproxy_row *row,
     if (server && !haproxy_row_has_address(row, server->host, target.port))
         readdress(plan, row, server, target.port);
     else if (target.is_enabled)
-        enable(plan, row, server == route_primary(route));
-    else
-        disable(plan, row, must_disconnect(backend, route, server, finishing));
+        enable(plan, row, backend->kind == BACKEND_PRIMARY);
+    else if (!is_kept)
+        disable(plan, row, must_disconnect(backend, route, server, transition.finishing));
 }
 
 void plan_generated(struct plan *plan, const struct haproxy_stat *stat,
-                    const struct backend *backend, const struct route *route, const char *finishing)
+                    const struct backend *backend, const struct route *route,
+                    struct transition transition)
 {
     const struct haproxy_row *rows[ROUTE_SERVERS_MAX] = {0};
 
@@ -173,6 +175,6 @@ void plan_generated(struct plan *plan, const struct haproxy_stat *stat,
             i++;
         if (is_in_backend(row, backend))
             plan_server(plan, row, backend, route, i < route->count ? &route->server[i] : NULL,
-                        finishing);
+                        transition);
     }
 }

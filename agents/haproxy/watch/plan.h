@@ -23,12 +23,20 @@ void plan_clear(struct plan *plan);
 /* Returns true if the plan has no command, so that HAProxy matches the route. */
 bool plan_is_empty(const struct plan *plan);
 
-/*
- * Adds the changes to one generated backend. `finishing` is NULL, or the node of a previous primary
- * that has closed its clients itself. Its last replies may still be on their way to them.
- */
+/* What still matters of the routes before the current one. */
+struct transition {
+    /*
+     * The node of a previous primary that has closed its clients itself, or "". Its last replies
+     * may still be on their way to them.
+     */
+    const char *finishing;
+    /* The primary has just changed or gone. A health backend keeps its servers meanwhile. */
+    bool is_recent;
+};
+
+/* Adds the changes to one generated backend. */
 void plan_generated(struct plan *plan, const struct haproxy_stat *stat,
                     const struct backend *backend, const struct route *route,
-                    const char *finishing);
+                    struct transition transition);
 
 #endif

@@ -17,6 +17,9 @@
 #define REQUEST_MS 1000 /* The timeout of each request to HAProxy. */
 #define LOCK_MS    1000 /* A reload that takes longer does not hold up a failover. */
 #define ROUNDS     4    /* These set an address, the state and the check, and read it all back. */
+#define FAILOVER_MS                                                                                \
+    10000 /* A shorter time without a primary does not show in a health backend.                   \
+           */
 
 struct pass {
     struct writer *writer;
@@ -81,15 +84,26 @@ static int execute(struct pass *pass, const struct plan *plan)
     return rc ? rc : send_commands(pass, &plan->readdress, &none, &none);
 }
 
+static bool has_same_primary(const struct route *a, const struct route *b)
+{
+    if (route_primary(a) && route_primary(b))
+        return str_eq(route_primary(a)->node, route_primary(b)->node);
+    return !route_primary(a) && !route_primary(b) && a->is_standby == b->is_standby;
+}
+
 static void plan_resource(const struct pass *pass, size_t index, struct plan *plan)
 {
     const struct route *route = &pass->writer->routes.route[index];
     struct writer_resource *resource = &pass->writer->resource[index];
     const struct route_server *primary = route_primary(route);
+    struct transition transition = {.finishing = resource->finishing};
 
+    if (!resource->changed_ms || !has_same_primary(route, &resource->applied))
+        resource->changed_ms = clock_ms();
+    transition.is_recent = clock_ms() < resource->changed_ms + FAILOVER_MS;
     for_each_backend (backend, pass->backends)
         if (str_eq(backend->resource, route->resource))
-            plan_generated(plan, &pass->stat, backend, route, resource->finishing);
+            plan_generated(plan, &pass->stat, backend, route, transition);
     if (!primary || str_eq(primary->node, resource->primary))
         return;
     own_backends_plan(plan, &pass->stat, pass->backends, route, resource->primary);

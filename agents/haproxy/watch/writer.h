@@ -24,6 +24,7 @@ struct writer_resource {
 
     /* The rest is private. */
     char primary[ROUTE_NAME_SIZE]; /* The last primary that the user's backends were told of. */
+    int64_t changed_ms;            /* When the primary last changed, came or went. */
     pid_t swept_worker;            /* The newest worker when the older ones were last examined. */
     bool has_spared_clients;       /* That examination has left those of `finishing` alone. */
     bool predates_gate;            /* `own_backend` was running before the mode was turned on. */

@@ -19,6 +19,7 @@ from valkey import SERVER  # noqa: E402
 
 EXAMPLE_DIR = documents.TOP / "crm-examples" / "three-nodes"
 OWN_BACKENDS_CFG = documents.TOP / "tests/cluster/helpers/own-backends.cfg"
+LOGIN_CHECKS_CFG = documents.TOP / "tests/cluster/helpers/login-checks.cfg"
 GUIDE = "crm-examples/three-nodes/README.md"
 NODE_COPY = "/tmp/three-nodes"  # Copy of the example on the node that configures the cluster
 PRIORITIES = {"n1": 100, "n2": 150, "n3": 200}
@@ -49,6 +50,11 @@ def own_backends_config(lab, vip=None):
     """Returns an haproxy.cfg that lists a lab's servers. With `vip`, it also serves the port of Redis at that address."""
     text = re.sub(r"192\.0\.2\.1([123])", lambda found: lab.node(f"n{found[1]}").address, OWN_BACKENDS_CFG.read_text())
     return text.replace("#bind 192.0.2.10:", f"bind {vip}:") if vip else text
+
+
+def login_checks_config(vip):
+    """Returns the haproxy.cfg of release 3.0.0. It also serves the port of Redis at that address."""
+    return LOGIN_CHECKS_CFG.read_text().replace("#bind 192.0.2.10:", f"bind {vip}:")
 
 
 class ConfigFiles:

@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Clusters with TLS, set up or converted as docs/how-to/tls.md describes."""
 
-from cluster.helpers.example import REDIS, SENTINEL, ConfigFiles
-from cluster.helpers.harness import CLONES, Cluster
+from cluster.helpers.example import LOGIN_CHECKS_CFG, REDIS, SENTINEL, ConfigFiles, login_checks_config
+from cluster.helpers.harness import CLONES, HAPROXY_CFG, Cluster
 from cluster.helpers.partial_faults import wait_ok
 from cluster.helpers.setup_steps import run_setup, run_with_fake_ssh
 from documents import commands
@@ -71,6 +71,13 @@ class TlsCluster(Cluster):
         return observer
 
 
+def install_login_checks(cluster):
+    """Writes the haproxy.cfg of release 3.0.0, with the same ports. It takes effect at the next reload."""
+    text = login_checks_config(cluster.example.vip) if cluster.writes_port == REDIS else LOGIN_CHECKS_CFG.read_text()
+    for node in cluster.lab.nodes:
+        node.write(HAPROXY_CFG, text, 0o644)
+
+
 def cluster_with_tls(lab, directory, command):
     """Creates the certificates, runs a `setup` command, and returns the cluster once its status is OK."""
     lab.node("n1").run("\n".join(["set -e", *commands(GUIDE, CREATE)]))
@@ -85,6 +92,8 @@ def cluster_with_tls(lab, directory, command):
 
 
 def convert_to_tls(plain):
+    """Returns the converted cluster. Its health checks log in, so HAProxy loads certificates too."""
+    install_login_checks(plain)
     cluster = TlsCluster(plain.lab, plain.example)
     cluster.writes_port, cluster.clones = plain.writes_port, plain.clones
     cluster.run_section(["n1"], CREATE)

@@ -15,8 +15,7 @@ from statistics import median
 
 import pytest
 
-from cluster.helpers.acl_guide import ACL_LINES, AUTH, DOCUMENT, HAPROXY_EDIT
-from cluster.helpers.harness import HAPROXY_CFG
+from cluster.helpers.acl_guide import ACL_LINES, AUTH, DOCUMENT
 from cluster.helpers.labs import new_lab
 from cluster.helpers.ledger import Ledger
 from cluster.helpers.setup_cluster import CONF, TOKEN
@@ -60,11 +59,9 @@ class AclCluster(DiskCluster):
             node.write(
                 CONF, re.sub("(?m)^(requirepass|masterauth) .*", "", node.read(CONF)) + lines, 0o640, "root:redis"
             )
-            node.write(HAPROXY_CFG, node.read(HAPROXY_CFG).replace(*HAPROXY_EDIT))
             node.write(AUTH, f"username ha\npassword {self.password}\n", 0o600)
         self.login = ("--user", "test")
         self.pcs("resource", "update", "redis", f"auth_file={AUTH}")
-        self.reload_haproxy("acl")
         self.pcs("resource", "enable", "redis-clone")
         wait_counted(self)
 

@@ -26,7 +26,7 @@ def test_down_after_is_reloaded_without_a_restart(cluster):
 
     cluster.wait_healthy()
     before = processes()
-    for parameter, milliseconds in (("1234", 1234), ("", 2000)):
+    for parameter, milliseconds in (("1234", 1234), ("", 2000), ("1000", 1000)):
         counts = reload_counts(milliseconds)
         cluster.pcs("resource", "update", "redis", f"down_after={parameter}")
         cluster.wait(

@@ -241,7 +241,7 @@ def test_the_only_copy_is_not_stopped_while_the_primary_hangs(tutorial):
         done = tutorial.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade", check=False)
     finally:
         tutorial.node("n2").run(f"kill -CONT {pid}")
-        tutorial.shell("n1", "pcs resource update redis down_after= && crm_resource --wait")
+        tutorial.shell("n1", "pcs resource update redis down_after=1000 && crm_resource --wait")
     assert done.returncode == 1 and "only up-to-date copy" in done.stderr
     tutorial.wait_healthy()
     assert tutorial.run_ids()["n1"] == before["n1"]

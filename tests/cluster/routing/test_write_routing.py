@@ -6,6 +6,7 @@ client writes through every HAProxy with a new connection for each write.
 """
 
 import re
+import time
 
 import pytest
 
@@ -91,18 +92,27 @@ def test_a_users_own_frontend_is_protected_from_its_first_connection(routed):
     routed.reload_haproxy("original")
 
 
-def test_a_failover_is_applied_once_the_monitor_has_replaced_a_killed_haproxy_watch(routed):
+@pytest.mark.profiles("standard", "durable")
+@pytest.mark.parametrize("signal", ["KILL", "STOP"])
+def test_a_failover_is_applied_once_the_monitor_has_replaced_haproxy_watch(routed, observed, report_figure, signal):
+    """The crashed primary returns as a replica, and passes its health check while HAProxy still sends it writes."""
     old = routed.promoted()
     for name in routed.names:
-        routed.signal(name, "haproxy-watch")
+        routed.signal(name, "haproxy-watch", signal)
     routed.kill_redis(old)
+    crashed = time.monotonic()
     new = routed.wait_promoted_elsewhere(old)
     routed.wait(
         lambda: all(routed.usable_servers(name, "writes") == {new} for name in routed.names),
         30,
         "every HAProxy uses the new primary",
     )
-    assert routed.via_vip("SET", "written", "after the replacement") == "OK"
+    observed.wait_writes_after(time.monotonic(), 30)
+    routed.wait_healthy()
+    verdict = observed.finish()
+    report_figure(f"crash after SIG{signal} for haproxy-watch: {verdict.longest_gap('plain'):.1f} s, {verdict.errors}")
+    # A write that the wrong server acknowledged would be lost. One may have been in flight at the crash.
+    assert len(verdict.lost_acknowledged) <= 1 and any(moment > crashed for moment in verdict.times["plain"])
 
 
 def test_an_haproxy_on_a_node_without_redis_follows_the_primary(routed):

@@ -155,7 +155,7 @@ def test_a_node_that_has_missed_a_change_catches_up_alone(cluster):
         (f"mv {CONF} /etc/redis/extra && ln -s extra {CONF}", "symbolic link"),
         (f"echo masteruser copy >>{CONF}", "ACL users"),
         (f"echo masterauth different >>{CONF}", "different passwords"),
-        ("sed -i s/,map.*// /etc/haproxy/haproxy.cfg", "health checks"),
+        ("echo tcp-check send AUTH secret >>/etc/haproxy/haproxy.cfg", "health checks"),
     ],
     ids=lambda text: text[:20],
 )

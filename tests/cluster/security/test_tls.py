@@ -14,7 +14,18 @@ from cluster.helpers.endpoint_probes import DROP_ADDRESS, wait_all_probes_succee
 from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.privileges import CLIENT_HELLO, assert_unprivileged, held, senders
 from cluster.helpers.setup_cluster import output_of
-from cluster.helpers.tls import CONVERT, CREATE, EDIT, NODES, RENEW, START, STOP, TLS_DIR, TlsCluster
+from cluster.helpers.tls import (
+    CONVERT,
+    CREATE,
+    EDIT,
+    NODES,
+    RENEW,
+    START,
+    STOP,
+    TLS_DIR,
+    TlsCluster,
+    install_login_checks,
+)
 
 
 @pytest.fixture(scope="module")
@@ -23,6 +34,7 @@ def encrypted(pytestconfig):
         plain.example.deploy("pcs")
         plain.wait_healthy()
         plain.via_vip_retrying("SET", "kept", "from before")
+        install_login_checks(plain)
         cluster = TlsCluster(plain.lab, plain.example)
         cluster.run_section(["n1"], CREATE)
         cluster.share_certificates()

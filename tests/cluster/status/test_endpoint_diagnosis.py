@@ -10,7 +10,7 @@ from contextlib import contextmanager
 import pytest
 
 from cluster.helpers.endpoint_probes import wait_all_probes_succeeded
-from cluster.helpers.example import REDIS, WRITES, own_backends_config
+from cluster.helpers.example import REDIS, WRITES, login_checks_config, own_backends_config
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.operator_session import wait_for_status
 from cluster.helpers.setup_cluster import output_of
@@ -46,7 +46,7 @@ def run_remedy(cluster, name, status, prefix):
 
 
 def test_health_check_fails_on_every_haproxy(cluster):
-    config = edited_haproxy_config(cluster, "string role:master", "string role:primary")
+    config = login_checks_config(cluster.address).replace("string role:master", "string role:primary")
     with cluster.haproxy_config(config, "wrong-role"):
         for name in ("n1", "n3"):
             wait_for_status(
@@ -63,7 +63,7 @@ def test_health_check_fails_on_every_haproxy(cluster):
 
 
 def test_health_check_sends_the_wrong_password(cluster):
-    config = edited_haproxy_config(cluster, "str(password),map(/etc/redis-ha/auth)", "str(yesterday)")
+    config = login_checks_config(cluster.address).replace("str(password),map(/etc/redis-ha/auth)", "str(yesterday)")
     with cluster.haproxy_config(config, "wrong-password"):
         status = wait_for_status(
             cluster,

@@ -20,7 +20,7 @@ import pytest
 
 from documents import TOP
 
-from cluster.helpers.example import REDIS, SENTINEL, WRITES
+from cluster.helpers.example import REDIS, SENTINEL, WRITES, login_checks_config
 
 pytestmark = pytest.mark.profiles("standard")
 
@@ -195,7 +195,7 @@ def vip_banned(cluster, primary):
 
 
 def health_checks_fail(cluster, primary):
-    config = cluster.example.text("haproxy.cfg").replace("string role:master", "string role:primary")
+    config = login_checks_config(cluster.address).replace("string role:master", "string role:primary")
     return cluster.haproxy_config(config, "wrong-check")
 
 

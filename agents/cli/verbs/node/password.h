@@ -75,10 +75,10 @@ const char *password_update_server(struct password_run *run, const char *own,
 /* Checks that HAProxy's health checks, if they log in, take the password from `auth_files`. */
 const char *password_check_haproxy(const struct password_run *run);
 /*
- * Fills in the TLS files of HAProxy's health checks, which the caller clears. Returns false if the
- * checks verify no server.
+ * Fills in the TLS files of HAProxy's health checks, or else those that `setup` installs. The
+ * caller clears them. Returns false if there are none.
  */
-bool password_find_haproxy_tls(const struct password_run *run, struct redis_tls_files *files);
+bool password_find_proxy_tls(const struct password_run *run, struct redis_tls_files *files);
 /* Waits until redis-watch, redis-gate, Sentinel and HAProxy have the given password. */
 const char *password_update_daemons(struct password_run *run);
 

@@ -72,9 +72,9 @@ static const char *log_in(const struct password_run *run, const struct facts_nod
     cleanup_free char *problem = NULL;
     int rc;
 
-    /* A proxy node has no redis.conf, so it connects as its HAProxy does. */
+    /* A proxy node has no redis.conf, which would show whether the servers use TLS. */
     if (run->node.self->is_proxy)
-        endpoint.tls = password_find_haproxy_tls(run, &tls) ? &tls : NULL;
+        endpoint.tls = password_find_proxy_tls(run, &tls) ? &tls : NULL;
     if (!node->online || !report_has_dataset(&node->redis))
         return text_format("Redis on %s is down, loading or not responding, so its passwords are "
                            "not known. See redis-ha status",

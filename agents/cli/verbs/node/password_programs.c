@@ -12,6 +12,7 @@
 #define DAEMONS_MS       60000 /* Several of Sentinel's monitors run in this time. */
 #define POLL_MS          100
 #define HAPROXY_VARIABLE "proc.password"
+#define TLS_DIRECTORY    "/etc/redis-tls" /* `setup` installs the certificates here. */
 
 /* ---- Redis ---- */
 
@@ -158,7 +159,7 @@ static bool haproxy_config_has(const struct password_run *run, const char *text)
     return false;
 }
 
-bool password_find_haproxy_tls(const struct password_run *run, struct redis_tls_files *files)
+bool password_find_proxy_tls(const struct password_run *run, struct redis_tls_files *files)
 {
     cleanup_haproxy_sections struct haproxy_sections sections = {0};
 
@@ -174,6 +175,10 @@ bool password_find_haproxy_tls(const struct password_run *run, struct redis_tls_
                     str_replace(&files->cert_file, line->item[i + 1]);
             }
         }
+    }
+    if (!files->ca_file && access(TLS_DIRECTORY "/ca.crt", F_OK) == 0) {
+        str_replace(&files->ca_file, TLS_DIRECTORY "/ca.crt");
+        str_replace(&files->cert_file, TLS_DIRECTORY "/redis.crt");
     }
     if (files->cert_file) {
         /* HAProxy takes the key from this file if the certificate's own has none. */

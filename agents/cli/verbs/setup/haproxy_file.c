@@ -9,10 +9,8 @@
 #include <fnmatch.h>
 #include <string.h>
 
-#define BLANKS         " \t\r"
-#define DEFAULT_SERVER "default-server "
-#define AUTH_LINE      "tcp-check send-lf *AUTH*"
-#define PASSWORD_LINE  "set-var proc.password *"
+#define BLANKS       " \t\r"
+#define STATS_SOCKET "stats socket *"
 
 static struct strlist split_lines(const char *text)
 {
@@ -103,36 +101,12 @@ static const char *bind_lines(const struct strlist *previous, const char *port)
     return has_port ? result : "";
 }
 
-/* Returns the options that docs/how-to/tls.md puts at the start of `default-server`, or "". */
-static const char *tls_options(const struct strlist *previous)
-{
-    const char *line = find_line(previous, DEFAULT_SERVER "check-ssl * inter *");
-
-    if (!line)
-        return "";
-    line += strlen(DEFAULT_SERVER);
-    return text_format("%.*s ", (int)(strstr(line, " inter ") - line), line);
-}
-
-/* Returns what takes the place of a directive of the generated file, or NULL to omit it. */
+/* Returns what takes the place of a directive of the generated file. */
 static const char *merge_directive(const char *directive, const struct strlist *previous)
 {
-    static const char *const copied[] = {"stats socket *", "tcp-check connect*", PASSWORD_LINE,
-                                         AUTH_LINE};
-    /* Any other kind of check may have worked without the password that ours needs. */
-    bool has_no_password = find_line(previous, "tcp-check send *") &&
-                           !find_line(previous, "*[Aa][Uu][Tt][Hh][\\\\ ]*");
+    const char *socket = find_line(previous, STATS_SOCKET);
 
-    if (has_no_password && (matches(directive, AUTH_LINE) || matches(directive, PASSWORD_LINE)))
-        return find_line(previous, matches(directive, AUTH_LINE) ? AUTH_LINE : PASSWORD_LINE);
-    for (size_t i = 0; i < ARRAY_SIZE(copied); i++) {
-        if (matches(directive, copied[i]) && find_line(previous, copied[i]))
-            return find_line(previous, copied[i]);
-    }
-    if (str_starts(directive, DEFAULT_SERVER))
-        return text_format(DEFAULT_SERVER "%s%s", tls_options(previous),
-                           directive + strlen(DEFAULT_SERVER));
-    return directive;
+    return socket && matches(directive, STATS_SOCKET) ? socket : directive;
 }
 
 static const char *port_of(const char *frontend)
@@ -155,7 +129,7 @@ const char *haproxy_file_merge(const char *generated, const char *previous)
         const char *directive = merge_directive(line + indent, &old);
         bool is_bind = str_starts(directive, "bind ") || str_starts(directive, "#bind ");
 
-        if (directive && !(is_bind && *binds))
+        if (!(is_bind && *binds))
             result = text_format("%s%.*s%s\n", result, indent, line, directive);
         if (str_starts(line, "frontend ")) {
             binds = bind_lines(&old, port_of(line));

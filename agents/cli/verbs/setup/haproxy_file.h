@@ -19,8 +19,7 @@ bool haproxy_file_binds(const char *text, const char *ip, int port);
 
 /*
  * Returns `generated` with the settings of `previous` that the guides tell an operator to edit: the
- * bind lines of the proxies on our two ports, the stats socket, and the credentials and TLS
- * options of the health checks.
+ * bind lines of the proxies on our two ports, and the stats socket.
  */
 const char *haproxy_file_merge(const char *generated, const char *previous);
 

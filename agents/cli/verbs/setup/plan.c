@@ -196,6 +196,18 @@ bool plan_sets_node_down_after(const struct plan *plan)
     return !plan_node_down_after_obstacle(plan);
 }
 
+bool plan_sets_down_after(const struct plan *plan)
+{
+    return plan_sets_node_down_after(plan) && !plan->has.down_after;
+}
+
+bool plan_sets_sentinel_down_after(const struct plan *plan)
+{
+    if (plan->has.sentinel)
+        return plan_sets_down_after(plan) && !plan->has.sentinel_down_after;
+    return plan_sets_down_after(plan) || str_eq(plan->has.down_after, PLAN_DOWN_AFTER);
+}
+
 const char *plan_synchronous_obstacle(const struct plan *plan)
 {
     bool uses_haproxy = plan->wants_haproxy || plan->has.haproxy;
@@ -246,10 +258,10 @@ bool plan_sets_fencing_delay(const struct plan *plan)
     return may_decide_fence_race(plan) && !plan->fence_race.has_delay && !plan->has.other_services;
 }
 
-/* Only these two have TLS settings of their own. The other programs follow redis.conf. */
-static bool adds_redis_or_haproxy(const struct plan *plan)
+/* The other programs follow redis.conf. `redis-ha password` needs the files on a proxy node. */
+static bool needs_certificates(const struct plan *plan)
 {
-    return !plan->has.redis || plan_adds_haproxy(plan);
+    return !plan->has.redis || (plan_adds_haproxy(plan) && plan_count_proxies(plan));
 }
 
 const char *plan_tls_obstacle(const struct plan *plan)
@@ -263,8 +275,7 @@ const char *plan_tls_obstacle(const struct plan *plan)
     if (is_for_existing_redis && plan->existing_tls == PLAN_TLS_UNKNOWN)
         return "--tls: redis.conf cannot be read on this node, so it is unknown whether Redis uses "
                "TLS. Run this command on a node that runs Redis";
-    if (plan->existing_tls == PLAN_TLS_OTHER_FILES && !plan->wants_tls &&
-        adds_redis_or_haproxy(plan))
+    if (plan->existing_tls == PLAN_TLS_OTHER_FILES && !plan->wants_tls && needs_certificates(plan))
         return "the existing Redis uses TLS, but not with the files in " PLAN_TLS_DIR
                ". Pass its CA, certificate and key with --tls";
     return NULL;
@@ -272,12 +283,12 @@ const char *plan_tls_obstacle(const struct plan *plan)
 
 bool plan_uses_tls(const struct plan *plan)
 {
-    return adds_redis_or_haproxy(plan) && (plan->wants_tls || plan->existing_tls == PLAN_TLS_ON);
+    return needs_certificates(plan) && (plan->wants_tls || plan->existing_tls == PLAN_TLS_ON);
 }
 
 bool plan_installs_certificates(const struct plan *plan)
 {
-    return plan->wants_tls && adds_redis_or_haproxy(plan);
+    return plan->wants_tls && needs_certificates(plan);
 }
 
 bool plan_is_needed(const struct plan *plan)
@@ -469,13 +480,18 @@ static void add_coexistence(const struct plan *plan, struct strlist *variables)
 
 static void add_fast_failover(const struct plan *plan, struct strlist *variables)
 {
+    static const char down_after[] = " down_after=" PLAN_DOWN_AFTER;
     bool is_wanted = plan->wants_fast_failover;
     bool sets_timeout = plan_sets_node_down_after(plan);
+    bool sets_sentinel = plan_sets_sentinel_down_after(plan);
 
     template_add_flag(variables, "is_fast_failover", is_wanted);
     template_add_flag(variables, "updates_node_down_after", sets_timeout && plan->has.redis);
     template_add(variables, "node_down_after",
                  sets_timeout ? " node_down_after=" PLAN_NODE_DOWN_AFTER : "");
+    template_add(variables, "down_after", plan_sets_down_after(plan) ? down_after : "");
+    template_add(variables, "sentinel_down_after", sets_sentinel ? down_after : "");
+    template_add_flag(variables, "updates_sentinel", sets_sentinel && plan->has.sentinel);
     template_add_flag(variables, "sets_load_threshold", plan_sets_load_threshold(plan));
     template_add(variables, "requires", is_wanted ? " requires=quorum" : "");
     template_add(variables, "meta_requires", is_wanted ? " meta requires=quorum" : "");
@@ -507,15 +523,8 @@ static void add_fence_race(const struct plan *plan, struct strlist *variables)
 
 static void add_tls(const struct plan *plan, struct strlist *variables)
 {
-    static const char check_options[] =
-        " check-ssl verify required ca-file " PLAN_TLS_DIR "/ca.crt crt " PLAN_TLS_DIR "/redis.crt";
-    bool uses_tls = plan_uses_tls(plan);
-
-    template_add_flag(variables, "uses_tls", uses_tls);
+    template_add_flag(variables, "uses_tls", plan_uses_tls(plan));
     template_add_flag(variables, "installs_certificates", plan_installs_certificates(plan));
-    template_add(variables, "check_options", uses_tls ? check_options : "");
-    /* Without this keyword, a check ignores the TLS options of its server. */
-    template_add(variables, "connect_options", uses_tls ? " default" : "");
 }
 
 const char *plan_render(const struct plan *plan, const char *template, const char *password,

@@ -23,6 +23,8 @@
 #define PLAN_PRIMITIVES_MAX 16
 /* The value of node_down_after that --fast-failover sets, in milliseconds. */
 #define PLAN_NODE_DOWN_AFTER "1000"
+/* The down_after that goes with it. Sentinel gets it too, because half would raise false alarms. */
+#define PLAN_DOWN_AFTER "1000"
 /* The certificates are installed here. The templates name this directory too. */
 #define PLAN_TLS_DIR "/etc/redis-tls"
 
@@ -47,7 +49,7 @@ enum plan_tls {
     PLAN_TLS_UNKNOWN, /* There is no such Redis, or its redis.conf cannot be read on this node. */
     PLAN_TLS_OFF,
     PLAN_TLS_ON,          /* It uses the files in PLAN_TLS_DIR. */
-    PLAN_TLS_OTHER_FILES, /* The user of Redis may control these, so HAProxy must not load them. */
+    PLAN_TLS_OTHER_FILES, /* The user of Redis may control these, so root must not load them. */
 };
 
 struct plan_port {
@@ -123,6 +125,8 @@ struct plan {
         bool vip_on_primary;      /* The virtual IP is colocated with the primary. */
         bool endpoint_on_primary; /* That or any other client endpoint is colocated with it. */
         bool node_down_after;     /* Redis has that parameter, and it is not 0. */
+        const char *down_after;   /* That parameter of Redis, or NULL. */
+        bool sentinel_down_after; /* Sentinel has one of its own. */
         bool synchronous;         /* Redis has synchronous=true. */
         bool ban[NODES_MAX];      /* A constraint keeps Redis off that node. */
         bool no_vote[NODES_MAX];  /* Corosync gives that node no vote. */
@@ -169,6 +173,9 @@ size_t plan_count_servers(const struct plan *plan);
 const char *plan_node_down_after_obstacle(const struct plan *plan);
 /* Returns true if the new or existing Redis resource is to get node_down_after. */
 bool plan_sets_node_down_after(const struct plan *plan);
+/* These do the same for down_after, of Redis and of Sentinel. An operator's value is kept. */
+bool plan_sets_down_after(const struct plan *plan);
+bool plan_sets_sentinel_down_after(const struct plan *plan);
 /* Returns why synchronous mode would not work in this cluster, or NULL. */
 const char *plan_synchronous_obstacle(const struct plan *plan);
 /* Returns true if the new or existing Redis resource is to get synchronous=true. */

@@ -538,6 +538,13 @@ static void print_probe_step(const char *service, const char *id, int *step)
                     service, id));
 }
 
+static void print_parameter_step(const char *resource, const char *name, const char *value,
+                                 int *step)
+{
+    print_step(step, text_format("On one node, run: crm_resource -r %s -p %s -v %s",
+                                 shell_quoted(resource), name, value));
+}
+
 static void print_load_steps(const struct plan *plan, const char *file, int *step)
 {
     const char *command = plan->uses_crmsh ? "crm configure load update" : "sh";
@@ -553,27 +560,22 @@ static void print_load_steps(const struct plan *plan, const char *file, int *ste
     if (!plan->uses_crmsh)
         return;
     if (plan_extends_haproxy(plan))
-        print_step(step,
-                   text_format("On one node, run: crm_resource -r %s -p reload_token -v %s",
-                               shell_quoted(plan->haproxy.primitive), plan->front.reload_token));
+        print_parameter_step(plan->haproxy.primitive, "reload_token", plan->front.reload_token,
+                             step);
     if (plan_changes_requires(plan))
         print_crmsh_requires(plan, step);
     if (plan->has.redis && plan_sets_priority(plan))
         print_step(step, text_format("On one node, run: crm_resource --meta -r %s -p priority -v 1",
                                      shell_quoted(plan->redis.clone)));
     if (updates_timeout)
-        print_step(
-            step,
-            text_format(
-                "On one node, run: crm_resource -r %s -p node_down_after -v " PLAN_NODE_DOWN_AFTER,
-                shell_quoted(redis)));
+        print_parameter_step(redis, "node_down_after", PLAN_NODE_DOWN_AFTER, step);
+    if (updates_timeout && plan_sets_down_after(plan))
+        print_parameter_step(redis, "down_after", PLAN_DOWN_AFTER, step);
+    if (plan->has.sentinel && plan_sets_sentinel_down_after(plan))
+        print_parameter_step(plan->sentinel.primitive, "down_after", PLAN_DOWN_AFTER, step);
     if (updates_mode)
-        print_step(step, text_format("On one node, run: crm_resource -r %s -p synchronous -v true",
-                                     shell_quoted(redis)));
+        print_parameter_step(redis, "synchronous", "true", step);
 }
-
-#define CHECKS_NOTE                                                                                \
-    "   Its health checks fail unless they have the credentials and TLS options that Redis needs."
 
 static void print_review_steps(const struct plan *plan, const char *lost_lines, int *step)
 {
@@ -583,13 +585,13 @@ static void print_review_steps(const struct plan *plan, const char *lost_lines, 
 
     if (plan->has_config_directory)
         print_step(step, text_format("Put the sections of " OUTPUT_DIR "/haproxy.cfg into the "
-                                     "directory %s, in place of those for Redis.\n" CHECKS_NOTE,
+                                     "directory %s, in place of those for Redis.",
                                      path));
     else if (*lost_lines)
         print_step(step,
                    text_format("Edit " OUTPUT_DIR "/haproxy.cfg, which lacks these lines of %s: "
                                "%s.\n   Copy those that you still need, including your ports and "
-                               "other services, but no servers of Redis.\n" CHECKS_NOTE,
+                               "other services, but no servers or health checks of Redis.",
                                path, lost_lines));
     if (!has_backend)
         print_step(step, text_format("In that file, rename primary-in-sight to %s, which the "

@@ -257,6 +257,8 @@ static void survey_node_down_after(struct plan *plan, const struct cluster_statu
                            CONFIGURATION "//primitive[@id='%s']/param[@name='node_down_after' "
                                          "and @value!='0' and @value!='']",
                            redis);
+    plan->has.down_after = pacemaker_param(cib, redis, "down_after");
+    plan->has.sentinel_down_after = pacemaker_param(cib, plan->sentinel.primitive, "down_after");
     plan->has.endpoint_on_primary = cluster_status_has(cib, "(%s)[param/@name='ip']",
                                                        text_own(cib_endpoints_xpath(redis, true)));
     for (size_t i = 0; i < plan->nodes.count; i++)
