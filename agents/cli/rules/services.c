@@ -114,6 +114,9 @@ static bool can_serve(const struct facts *facts, const struct facts_node *node)
 {
     if (!has_status(&node->haproxy, "up") || facts_is_lost(node))
         return false;
+    /* A primary that rejects all new clients still passes a check of its port. */
+    if (facts->write == WRITE_MAXCLIENTS)
+        return false;
     return facts->endpoint_count || !(node->redis.path.blocked & PATHS_HOLDER);
 }
 
