@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The watches of one node, one for each Redis resource, share their ticks in a separate CPG group.
- * The daemon with the lowest process ID sends them, and the others take over if it stops.
+ * The daemon with the lowest process ID sends them, and the others take over if it stops or
+ * slows down.
  */
 #include "agents/redis/watch/cluster/ticks.h"
 
@@ -17,6 +18,7 @@ struct ticks {
     uint64_t ring;           /* This group's current ring, or 0 if it is unknown. */
     int64_t ring_started_ms; /* When that ring was reported. */
     int64_t shared_tick_ms;  /* The last tick from a watch with a lower process ID, or 0. */
+    bool are_shared_often;   /* That tick followed the previous one at the usual interval. */
 };
 
 static void on_group_lost(void *data, int rc)
@@ -58,8 +60,10 @@ static void on_tick(void *data, struct cpg_group_member from, const void *bytes,
         return;
     if (event.message.kind != REDIS_MESSAGE_TICK)
         return;
-    if (from.pid < (uint32_t)getpid())
+    if (from.pid < (uint32_t)getpid()) {
+        ticks->are_shared_often = clock_ms() < ticks->shared_tick_ms + SENDER_TIMEOUT_MS;
         ticks->shared_tick_ms = clock_ms();
+    }
     record_latency(ticks, (int64_t)event.message.tick_ms);
     /* The two groups may learn of a new ring at different times. A tick needs them to agree. */
     if (ticks->ring == protocol_corosync_ring(watch->protocol))
@@ -76,7 +80,7 @@ void ticks_send_own(struct ticks *ticks)
 
 void ticks_send(struct ticks *ticks)
 {
-    if (!ticks->shared_tick_ms || clock_ms() >= ticks->shared_tick_ms + SENDER_TIMEOUT_MS)
+    if (!ticks->are_shared_often || clock_ms() >= ticks->shared_tick_ms + SENDER_TIMEOUT_MS)
         ticks_send_own(ticks);
 }
 
