@@ -123,6 +123,7 @@ static void a_restarted_daemon_does_not_drive_readers_away(void **state)
     struct redis_route route;
 
     start_as_primary();
+    peer[2].current = true;
     restart_until_ring(false);
     assert_false(protocol_route(&machine, &route) && is_stale(2));
     /* The addresses of the other servers arrive with their state messages. */
@@ -233,6 +234,44 @@ static void a_restarted_replica_is_stale_until_it_has_caught_up(void **state)
     peer[3].live = true;
     report_replica(false, false);
     assert_true(is_stale(3));
+    report_replica(true, false);
+    assert_false(is_stale(3));
+}
+
+static void a_restart_of_its_daemon_does_not_give_a_stale_replica_readers(void **state)
+{
+    start_bound(SELF);
+    report_replica(false, false);
+    pass(3100, ALL);
+    inject_members(machine.now_ms, PROTOCOL_EVENT_GROUP, 1, 2);
+    inject_members(machine.now_ms, PROTOCOL_EVENT_GROUP, 1, 3);
+    assert_true(is_stale(3));
+    report_replica(false, false);
+    assert_true(is_stale(3));
+}
+
+static void a_restarted_daemon_gives_a_stale_replica_no_readers(void **state)
+{
+    start_as_primary();
+    peer[3].current = false;
+    restart_until_ring(false);
+    rejoin();
+    assert_true(is_stale(3));
+}
+
+static void a_returning_node_gets_readers_only_once_it_replicates(void **state)
+{
+    start_as_primary();
+    report_replica(true, false);
+    inject_ring(1010, 2, 2, true);
+    pass(3100, RING | DISK);
+    inject_ring(machine.now_ms, 3, 3, true);
+    assert_true(is_stale(3));
+    peer[3].ring = 3;
+    peer[3].link = MEMBER_LINK_DOWN;
+    report_replica(true, false);
+    assert_true(is_stale(3));
+    peer[3].link = MEMBER_LINK_UP;
     report_replica(true, false);
     assert_false(is_stale(3));
 }
@@ -378,6 +417,9 @@ int main(void)
         cmocka_unit_test(a_replica_is_stale_after_three_seconds_behind),
         cmocka_unit_test(a_busy_replica_keeps_its_readers),
         cmocka_unit_test(a_restarted_replica_is_stale_until_it_has_caught_up),
+        cmocka_unit_test(a_restart_of_its_daemon_does_not_give_a_stale_replica_readers),
+        cmocka_unit_test(a_restarted_daemon_gives_a_stale_replica_no_readers),
+        cmocka_unit_test(a_returning_node_gets_readers_only_once_it_replicates),
         cmocka_unit_test(a_loading_replica_is_stale_at_once),
         cmocka_unit_test(a_replica_outside_the_ring_is_stale_at_once),
         cmocka_unit_test(a_proxy_node_ends_no_epoch_by_itself),

@@ -7,6 +7,8 @@ The haproxy.cfg of release 3.0.0, whose checks log in, keeps working.
 import time
 from contextlib import suppress
 
+import pytest
+
 from cluster.helpers.example import login_checks_config
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.load import connect
@@ -23,7 +25,8 @@ def read_once(cluster, key):
     return None
 
 
-def test_a_restarted_replica_serves_no_reads_from_its_files(cluster):
+@pytest.mark.parametrize("with_daemon", [False, True], ids=["alone", "with its daemon"])
+def test_a_restarted_replica_serves_no_reads_from_its_files(cluster, with_daemon):
     """It cannot reach the primary afterwards, so it keeps what it has loaded."""
     primary, (replica, other) = cluster.promoted(), cluster.replicas()
     cluster.via_vip("SET", "version", "saved")
@@ -37,7 +40,7 @@ def test_a_restarted_replica_serves_no_reads_from_its_files(cluster):
     try:
         log = next(node.log_dir.glob("*/*-server.log"))
         starts = log.read_text().count("Ready to accept connections")
-        cluster.kill_redis(replica)
+        node.run(["kill", "-KILL", cluster.pid(replica), *cluster.processes(replica, "redis-watch") * with_daemon])
 
         def has_restarted():
             values.add(read_once(cluster, "version"))

@@ -13,7 +13,7 @@
 #define REPLICA_POLL_MS 5
 /* A replica may fall behind for this long, as it does while it reconnects, and keep its readers. */
 #define STALE_MS 3000
-/* A daemon that has just joined waits this long for the state messages of the others. */
+/* A daemon that has just joined waits this long to learn the state of all servers. */
 #define MEETING_MS 1000
 
 /* Returns false until it is known whether this node's clients have to pass a gate. */
@@ -24,9 +24,21 @@ static bool knows_mode(const struct protocol *p)
     return !p->config.synchronous || p->gate.is_known;
 }
 
+/* Returns true if the local server may be about to count as a current replica. */
+static bool is_being_assessed(const struct protocol *p)
+{
+    const struct protocol_member *self = local_member(p);
+
+    if (protocol_runs_on_proxy(p) || !protocol_is_stale(p, self))
+        return false;
+    if (p->server.state == MEMBER_SERVER_UNKNOWN)
+        return true;
+    return p->server.answered && p->server.snapshot.link == MEMBER_LINK_UP;
+}
+
 /*
- * Returns false until a daemon that has just started knows the other servers. Its route would call
- * them stale, or have other addresses for them, and so close their readers.
+ * Returns false until a daemon that has just started knows all servers. Its route would call them
+ * stale, or have other addresses for them, and so close their readers.
  */
 static bool knows_servers(const struct protocol *p)
 {
@@ -34,10 +46,9 @@ static bool knows_servers(const struct protocol *p)
 
     if (!self->joined_ms)
         return false;
-    for_each_member (p, m)
-        if (m != self && m->in_group && !m->has_state)
-            return has_elapsed(p, self->joined_ms, MEETING_MS);
-    return true;
+    if (has_elapsed(p, self->joined_ms, MEETING_MS))
+        return true;
+    return !is_being_assessed(p) && !find_member(p, m, m != self && m->in_group && !m->has_state);
 }
 
 /* ---- The route of the local primary ---- */
@@ -154,26 +165,34 @@ static bool lacks_recent_data(const struct protocol *p, const struct protocol_me
 }
 
 /* A replica that is busy with a slow command falls behind, but serves no stale reads meanwhile. */
+static bool may_keep_readers(const struct protocol *p, const struct protocol_member *m)
+{
+    return is_up_to_date(p, m) || (m->fresh && m->last.is_busy && is_in_sight(p, m));
+}
+
+/* A node that returns still counts as current for a moment, so this needs a working link too. */
+static bool may_get_readers(const struct protocol *p, const struct protocol_member *m)
+{
+    if (!protocol_quorate(p) || !m->fresh || !is_up_to_date(p, m))
+        return false;
+    return has_upstream_link(p, m) || protocol_newest_timeline(p)->upstream;
+}
+
 static void track_replicas(struct protocol *p)
 {
     for_each_member (p, m) {
-        bool is_busy = m->fresh && m->last.is_busy && is_in_sight(p, m);
-
         if (lacks_recent_data(p, m))
             p->route.up_to_date_ms[m - p->member] = 0;
-        else if (is_up_to_date(p, m) || (is_busy && !protocol_is_stale(p, m)))
+        else if (protocol_is_stale(p, m) ? may_get_readers(p, m) : may_keep_readers(p, m))
             p->route.up_to_date_ms[m - p->member] = p->now_ms;
     }
 }
 
-/* A daemon that has just joined, or that this one has just met, has had no time to report. */
 bool protocol_is_stale(const struct protocol *p, const struct protocol_member *m)
 {
-    uint64_t since_ms = MAX(p->route.up_to_date_ms[m - p->member], m->joined_ms);
+    uint64_t since_ms = p->route.up_to_date_ms[m - p->member];
 
-    if (!m->in_ring || lacks_recent_data(p, m))
-        return true;
-    return !since_ms || has_elapsed(p, since_ms, STALE_MS);
+    return !m->in_ring || !since_ms || has_elapsed(p, since_ms, STALE_MS);
 }
 
 /* ---- The result ---- */
