@@ -405,8 +405,11 @@ static void query_or_start_watch(const struct redis_server *server, const struct
 {
     bool has_no_server = view->state == REDIS_STOPPED || view->state == REDIS_FOREIGN;
     bool is_invalid_probe = server->context->is_probe && !server->context->params_valid;
+    /* The other nodes must learn of the crash, or they would send readers to the next server. */
+    bool has_replica_crashed =
+        view->crashed && !server->context->is_probe && !redis_is_promoted(server);
 
-    if (has_no_server || is_invalid_probe)
+    if ((has_no_server && !has_replica_crashed) || is_invalid_probe)
         redis_watch_query(server, watch);
     else
         redis_watch_ensure_running(server, watch);

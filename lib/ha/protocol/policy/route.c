@@ -154,11 +154,13 @@ static bool is_up_to_date(const struct protocol *p, const struct protocol_member
 }
 
 /*
- * Returns true if the server has exited, is loading, or has only what its files had. That can be of
- * any age, so it gets no time to catch up.
+ * Returns true if the server has exited, is loading, has only what its files had, or has been
+ * replaced as the primary. Its data can be of any age, so it gets no time to catch up.
  */
 static bool lacks_recent_data(const struct protocol *p, const struct protocol_member *m)
 {
+    if (m->last.role == MEMBER_ROLE_PRIMARY && m->id != protocol_newest_timeline(p)->primary)
+        return true;
     if (m->last.server == MEMBER_SERVER_UNKNOWN || is_up_to_date(p, m))
         return false;
     return !m->last.live || m->last.server == MEMBER_SERVER_LOADING;
@@ -170,12 +172,20 @@ static bool may_keep_readers(const struct protocol *p, const struct protocol_mem
     return is_up_to_date(p, m) || (m->fresh && m->last.is_busy && is_in_sight(p, m));
 }
 
-/* A node that returns still counts as current for a moment, so this needs a working link too. */
+/* A node that is partitioned, or has just returned, counts as current for a moment. */
 static bool may_get_readers(const struct protocol *p, const struct protocol_member *m)
 {
-    if (!protocol_quorate(p) || !m->fresh || !is_up_to_date(p, m))
+    const struct protocol_member *primary = protocol_writable_primary(p);
+
+    if (!m->fresh || !is_up_to_date(p, m))
         return false;
-    return has_upstream_link(p, m) || protocol_newest_timeline(p)->upstream;
+    if (protocol_newest_timeline(p)->upstream)
+        return true;
+    if (!primary || (m != primary && !has_upstream_link(p, m)))
+        return false;
+    if (is_self(p, primary))
+        return protocol_has_lease(p);
+    return !has_elapsed(p, MAX(primary->last_ms, primary->peer.heard_ms), STALE_MS);
 }
 
 static void track_replicas(struct protocol *p)
