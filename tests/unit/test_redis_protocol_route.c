@@ -250,6 +250,17 @@ static void a_restart_of_its_daemon_does_not_give_a_stale_replica_readers(void *
     assert_true(is_stale(3));
 }
 
+static void a_daemon_that_is_stopped_before_its_report_leaves_a_stale_replica(void **state)
+{
+    start_bound(SELF);
+    report_replica(true, false);
+    inject_members(machine.now_ms + 1, PROTOCOL_EVENT_GROUP, 1, 2);
+    inject_members(machine.now_ms + 1, PROTOCOL_EVENT_GROUP, 1, 3);
+    assert_false(is_stale(3));
+    inject_members(machine.now_ms + 1, PROTOCOL_EVENT_GROUP, 1, 2);
+    assert_true(is_stale(3));
+}
+
 static void a_restarted_daemon_gives_a_stale_replica_no_readers(void **state)
 {
     start_as_primary();
@@ -418,6 +429,7 @@ int main(void)
         cmocka_unit_test(a_busy_replica_keeps_its_readers),
         cmocka_unit_test(a_restarted_replica_is_stale_until_it_has_caught_up),
         cmocka_unit_test(a_restart_of_its_daemon_does_not_give_a_stale_replica_readers),
+        cmocka_unit_test(a_daemon_that_is_stopped_before_its_report_leaves_a_stale_replica),
         cmocka_unit_test(a_restarted_daemon_gives_a_stale_replica_no_readers),
         cmocka_unit_test(a_returning_node_gets_readers_only_once_it_replicates),
         cmocka_unit_test(a_loading_replica_is_stale_at_once),

@@ -161,7 +161,10 @@ static bool lacks_recent_data(const struct protocol *p, const struct protocol_me
 {
     if (m->last.role == MEMBER_ROLE_PRIMARY && m->id != protocol_newest_timeline(p)->primary)
         return true;
-    if (m->last.server == MEMBER_SERVER_UNKNOWN || is_up_to_date(p, m))
+    /* Pacemaker has stopped a crashed server before its new daemon could report it. */
+    if (m->last.server == MEMBER_SERVER_UNKNOWN || m->last_ms < m->joined_ms)
+        return !m->in_group;
+    if (is_up_to_date(p, m))
         return false;
     return !m->last.live || m->last.server == MEMBER_SERVER_LOADING;
 }
@@ -181,11 +184,13 @@ static bool may_get_readers(const struct protocol *p, const struct protocol_memb
         return false;
     if (protocol_newest_timeline(p)->upstream)
         return true;
-    if (!primary || (m != primary && !has_upstream_link(p, m)))
+    if (m != primary && !has_upstream_link(p, m))
         return false;
-    if (is_self(p, primary))
+    if (!is_self(p, m))
+        return true;
+    if (m == primary)
         return protocol_has_lease(p);
-    return !has_elapsed(p, MAX(primary->last_ms, primary->peer.heard_ms), STALE_MS);
+    return primary && !has_elapsed(p, MAX(primary->last_ms, primary->peer.heard_ms), STALE_MS);
 }
 
 static void track_replicas(struct protocol *p)
