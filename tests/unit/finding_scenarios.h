@@ -777,7 +777,7 @@ static void report_reason(const char *name, char *reason)
       set_all_haproxies("degraded"); strcpy(facts.haproxy_check, "L7RSP for writes/n2")) \
     X(maxclients, DOWN, "maxclients-reached node=n2", set_all_haproxies("degraded"); \
       degrade(&n2->redis_failure, finding_reason(FINDING_MAXCLIENTS_REACHED, "port", "6379"))) \
-    X(maxclients_refuses_us, DEGRADED, "maxclients-reached node=n2", facts.write = WRITE_MAXCLIENTS) \
+    X(maxclients_refuses_us, DOWN, "maxclients-reached node=n2", facts.write = WRITE_MAXCLIENTS) \
     X(maxclients_before_the_monitor_notices, DOWN, "maxclients-reached node=n2", \
       set_all_haproxies("degraded"); facts.write = WRITE_MAXCLIENTS) \
     X(maxconn, DOWN, "haproxy-maxconn-reached node=n2", fail_two_probes(); \
