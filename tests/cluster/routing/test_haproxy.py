@@ -5,6 +5,8 @@ The load generator has three kinds of clients. Visitors open a new connection fo
 guests keep one connection open, and a reader uses the port for replicas.
 """
 
+import time
+
 import pytest
 
 from cluster.helpers.endpoint_probes import wait_all_probes_succeeded
@@ -17,6 +19,7 @@ pytestmark = pytest.mark.profiles("standard")
 
 NODES = ("n1", "n2", "n3")
 PERSISTENT_CLIENTS = 20
+BEFORE_STALE_S = 5  # A replica whose link has stalled is not stale yet.
 
 
 @pytest.mark.release
@@ -63,18 +66,22 @@ def test_client_gets_the_reply_of_a_long_script(cluster):
     assert cluster.log_lines_by_node(HAPROXY_LOG, "haproxy-status=degraded") == before, "the virtual IP could move"
 
 
-def test_replica_without_a_link_gets_no_more_reads(cluster, report_figure):
+@pytest.mark.parametrize("watch", ["running", pytest.param("frozen", marks=pytest.mark.release)])
+def test_replica_without_a_link_gets_no_more_reads(cluster, report_figure, watch):
     """The reader uses the HAProxy on the replica's node, which still reaches it. Writers use another HAProxy."""
     primary = cluster.wait_healthy()
     replica = next(name for name in NODES if name != primary)
     with cluster.visits(writes=cluster.node(primary).address, reads=cluster.node(replica).address) as clients:
         clients.wait_served()
         cluster.node(replica).drop(cluster.redis_port)
+        if watch == "frozen":
+            time.sleep(BEFORE_STALE_S)
+            cluster.signal(replica, "haproxy-watch", "STOP")
         cluster.wait(lambda: clients.report()["reader"].get("cut", 0) > 0, 60, "the reader is disconnected")
         cluster.lab.clear()
         clients.wait_served()
         report = clients.finish()
-    report_figure(f"stalest read from a replica without a link: {report['oldest_read_s']:.1f} s (documented: 7 s)")
+    report_figure(f"stalest read from a replica without a link, haproxy-watch {watch}: {report['oldest_read_s']:.1f} s")
     cluster.wait_healthy()
 
 
