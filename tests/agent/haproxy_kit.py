@@ -67,7 +67,6 @@ class Proxy:
         text = (example / "haproxy.cfg").read_text()
         for old, new in (
             ("/run/haproxy/admin.sock", self.socket),
-            ("/etc/redis-ha/auth", example / "auth"),
             (":::6380 v4v6 transparent", f"127.0.0.1:{self.port}"),
             (":::6381 v4v6 transparent", f"127.0.0.1:{self.pick_port()}"),
         ):
