@@ -223,6 +223,30 @@ static void a_busy_replica_keeps_its_readers(void **state)
     assert_false(is_stale(3));
 }
 
+static void slow_commands_do_not_excuse_a_replica_that_is_behind_between_them(void **state)
+{
+    start_bound(SELF);
+    report_replica(true, false);
+    for (int i = 0; i < 2; i++) {
+        report_replica(false, true);
+        pass(1000, ALL);
+        report_replica(false, false);
+        pass(1500, ALL);
+    }
+    assert_true(is_stale(3));
+}
+
+static void a_replica_without_its_daemon_keeps_its_readers_only_for_a_restart(void **state)
+{
+    start_bound(SELF);
+    report_replica(true, false);
+    inject_members(machine.now_ms, PROTOCOL_EVENT_GROUP, 1, 2);
+    pass(6000, ALL);
+    assert_false(is_stale(3));
+    pass(1000, ALL);
+    assert_true(is_stale(3));
+}
+
 static void a_restarted_replica_is_stale_until_it_has_caught_up(void **state)
 {
     start_bound(SELF);
@@ -427,6 +451,8 @@ int main(void)
         cmocka_unit_test(blocked_heartbeats_alone_do_not_close_the_route),
         cmocka_unit_test(a_replica_is_stale_after_three_seconds_behind),
         cmocka_unit_test(a_busy_replica_keeps_its_readers),
+        cmocka_unit_test(slow_commands_do_not_excuse_a_replica_that_is_behind_between_them),
+        cmocka_unit_test(a_replica_without_its_daemon_keeps_its_readers_only_for_a_restart),
         cmocka_unit_test(a_restarted_replica_is_stale_until_it_has_caught_up),
         cmocka_unit_test(a_restart_of_its_daemon_does_not_give_a_stale_replica_readers),
         cmocka_unit_test(a_daemon_that_is_stopped_before_its_report_leaves_a_stale_replica),

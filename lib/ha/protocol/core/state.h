@@ -499,6 +499,8 @@ struct protocol {
         struct redis_route reported; /* What the primary of that epoch has last said */
         /* When each server was last known to be fit for reads, in the order of `member` */
         uint64_t up_to_date_ms[REDIS_NODES_MAX];
+        uint64_t watched_ms[REDIS_NODES_MAX]; /* When its daemon was last in the group */
+        uint64_t tracked_ms;                  /* When both were last updated */
     } route;
 
     /* The state message as it is now, and as it was last sent (policy/state_message.c). */

@@ -13,6 +13,8 @@
 #define REPLICA_POLL_MS 5
 /* A replica may fall behind for this long, as it does while it reconnects, and keep its readers. */
 #define STALE_MS 3000
+/* The last report of a daemon outlasts it until the next monitor can have started another. */
+#define UNWATCHED_MS 3500
 /* A daemon that has just joined waits this long to learn the state of all servers. */
 #define MEETING_MS 1000
 
@@ -169,10 +171,18 @@ static bool lacks_recent_data(const struct protocol *p, const struct protocol_me
     return !m->last.live || m->last.server == MEMBER_SERVER_LOADING;
 }
 
-/* A replica that is busy with a slow command falls behind, but serves no stale reads meanwhile. */
+/*
+ * A replica that is busy with a slow command falls behind, but serves no stale reads meanwhile.
+ * That does not excuse one that was behind before the command.
+ */
 static bool may_keep_readers(const struct protocol *p, const struct protocol_member *m)
 {
-    return is_up_to_date(p, m) || (m->fresh && m->last.is_busy && is_in_sight(p, m));
+    size_t index = (size_t)(m - p->member);
+    bool was_fit = p->route.up_to_date_ms[index] == p->route.tracked_ms;
+
+    if (has_elapsed(p, p->route.watched_ms[index], UNWATCHED_MS))
+        return false;
+    return is_up_to_date(p, m) || (was_fit && m->last.is_busy && is_in_sight(p, m));
 }
 
 /* A node that is partitioned, or has just returned, counts as current for a moment. */
@@ -196,11 +206,14 @@ static bool may_get_readers(const struct protocol *p, const struct protocol_memb
 static void track_replicas(struct protocol *p)
 {
     for_each_member (p, m) {
+        if (m->in_group || !p->ring.connected)
+            p->route.watched_ms[m - p->member] = p->now_ms;
         if (lacks_recent_data(p, m))
             p->route.up_to_date_ms[m - p->member] = 0;
         else if (protocol_is_stale(p, m) ? may_get_readers(p, m) : may_keep_readers(p, m))
             p->route.up_to_date_ms[m - p->member] = p->now_ms;
     }
+    p->route.tracked_ms = p->now_ms;
 }
 
 bool protocol_is_stale(const struct protocol *p, const struct protocol_member *m)
