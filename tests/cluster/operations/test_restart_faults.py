@@ -249,12 +249,17 @@ def test_the_only_copy_is_not_stopped_while_the_primary_hangs(tutorial):
 
 def test_a_short_pause_of_the_primary_does_not_abort_the_run(tutorial):
     """The primary pauses just before the stop, as it does when it forks with a large dataset."""
+    # Unlike a fork, SIGSTOP counts towards down_after. This may move the primary, so it comes before prepare().
+    tutorial.shell("n1", "pcs resource update redis down_after=2000 && crm_resource --wait")
     prepare(tutorial, "pause:")
     pid = tutorial.info("n2")["process_id"]
     pause = f"kill -STOP {pid}; (sleep 1; kill -CONT {pid}) >/dev/null 2>&1 &"
     tutorial.node("n2").write(f"{GATE}/ssh", f'#!/bin/sh\n[ "$5" = true ] || exit 0\n{pause}\n', 0o755)
     tutorial.node("n2").run(f"rm -f {GATE}/cibadmin")
-    assert "n1: started" in tutorial.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade").stdout
+    try:
+        assert "n1: started" in tutorial.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade").stdout
+    finally:
+        tutorial.shell("n1", "pcs resource update redis down_after=1000 && crm_resource --wait")
 
 
 def test_the_remedy_works_when_the_local_server_does_not_start(tutorial):
