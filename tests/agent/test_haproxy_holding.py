@@ -179,12 +179,13 @@ def test_the_number_of_held_connections_is_limited(site):
     assert {reply(client) for client in held} == {PONG}
 
 
-def test_a_new_limit_of_the_server_applies_to_a_burst(site):
-    """At that limit, HAProxy itself would make the clients wait. The frontend is apart, as in generated files."""
+@pytest.mark.parametrize("frontend", ["writes", "reads"], ids=["listen", "frontend"])
+def test_a_new_limit_of_the_server_applies_to_a_burst(site, frontend):
+    """At that limit, HAProxy itself would make the clients wait."""
     site.wait_held(0)
     site.admin("set maxconn server writes/old 5")
     time.sleep(0.2)  # The script may use statistics that are 0.1 s old.
-    replies = [reply(site.send(b"PING", "reads")) for _ in range(MAXCONN // 2)]
+    replies = [reply(site.send(b"PING", frontend)) for _ in range(MAXCONN // 2)]
     assert replies == [PONG] * 5 + [b""] * (MAXCONN // 2 - 5)
 
 

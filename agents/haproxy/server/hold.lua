@@ -181,7 +181,10 @@ end
 
 local function is_full(txn, backend)
     local limit = monitors[backend] and monitors[backend].limit
-    return limit and txn.f:be_conn(backend) > limit
+    -- In a listen section, this connection does not count for the backend yet.
+    local uncounted = txn.f:fe_id() == txn.f:be_id() and 1 or 0
+
+    return limit and txn.f:be_conn(backend) + uncounted > limit
 end
 
 ---- Holding ----
