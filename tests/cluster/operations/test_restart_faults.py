@@ -229,10 +229,14 @@ def test_redis_stays_stopped_if_ssh_loses_its_connection(tutorial, tool):
     assert_n1_returns(tutorial, f"{tool}:")
 
 
+def set_down_after(tutorial, milliseconds):
+    """This may move the primary, so a test calls it before prepare()."""
+    tutorial.shell("n1", f"pcs resource update redis down_after={milliseconds} && crm_resource --wait")
+
+
 def test_the_only_copy_is_not_stopped_while_the_primary_hangs(tutorial):
     """The primary hangs just before the first stop. A long `down_after` keeps the cluster from noticing."""
-    # This may move the primary, so it comes before prepare().
-    tutorial.shell("n1", "pcs resource update redis down_after=60000 && crm_resource --wait")
+    set_down_after(tutorial, 60000)
     prepare(tutorial, "hang:")
     before, pid = tutorial.run_ids(), tutorial.info("n2")["process_id"]
     tutorial.node("n2").write(f"{GATE}/ssh", f'#!/bin/sh\n[ "$5" = true ] && kill -STOP {pid}\nexit 0\n', 0o755)
@@ -241,7 +245,7 @@ def test_the_only_copy_is_not_stopped_while_the_primary_hangs(tutorial):
         done = tutorial.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade", check=False)
     finally:
         tutorial.node("n2").run(f"kill -CONT {pid}")
-        tutorial.shell("n1", "pcs resource update redis down_after=1000 && crm_resource --wait")
+        set_down_after(tutorial, 1000)
     assert done.returncode == 1 and "only up-to-date copy" in done.stderr
     tutorial.wait_healthy()
     assert tutorial.run_ids()["n1"] == before["n1"]
@@ -249,8 +253,7 @@ def test_the_only_copy_is_not_stopped_while_the_primary_hangs(tutorial):
 
 def test_a_short_pause_of_the_primary_does_not_abort_the_run(tutorial):
     """The primary pauses just before the stop, as it does when it forks with a large dataset."""
-    # Unlike a fork, SIGSTOP counts towards down_after. This may move the primary, so it comes before prepare().
-    tutorial.shell("n1", "pcs resource update redis down_after=2000 && crm_resource --wait")
+    set_down_after(tutorial, 2000)  # Unlike a fork, SIGSTOP counts towards it.
     prepare(tutorial, "pause:")
     pid = tutorial.info("n2")["process_id"]
     pause = f"kill -STOP {pid}; (sleep 1; kill -CONT {pid}) >/dev/null 2>&1 &"
@@ -259,7 +262,7 @@ def test_a_short_pause_of_the_primary_does_not_abort_the_run(tutorial):
     try:
         assert "n1: started" in tutorial.shell("n2", f"PATH={GATE}:$PATH redis-ha restart n1 --run upgrade").stdout
     finally:
-        tutorial.shell("n1", "pcs resource update redis down_after=1000 && crm_resource --wait")
+        set_down_after(tutorial, 1000)
 
 
 def test_the_remedy_works_when_the_local_server_does_not_start(tutorial):
