@@ -33,7 +33,7 @@ is_customized() {
 
 # Succeeds if the file is neither a package's nor one that `redis-ha setup` generated.
 is_foreign() {
-    is_customized "$1" && ! grep -q /etc/redis-ha/auth "$1"
+    is_customized "$1" && ! grep -Eq '^# Install this file (unchanged )?on every ' "$1"
 }
 
 # Prints an attribute of all matching elements of the CIB, separated by spaces.
