@@ -2,6 +2,7 @@
 """redis-gate relays every kind of traffic, releases no reply before a replica has the write, and bounds its memory."""
 
 import errno
+import hmac
 import random
 import resource
 import socket
@@ -236,3 +237,25 @@ def test_random_bytes_and_abrupt_closes_disturb_no_other_client(gated):
             connection.sendall(b"INFO\r\n" * chance.randrange(20) + chance.randbytes(chance.randrange(100_000)))
         assert client.incr("counter") == number
     gated.wait_status(clients=1)
+
+
+def test_strangers_do_not_displace_a_gate_in_its_handshake(gated):
+    """Without an epoch, this gate is in the position of a replica's."""
+    key = bytes(range(32))
+    gated.settings.update(ended=gated.settings["epoch"], key=key.hex())
+    gated.wait_status(state="standby")
+
+    def greet():
+        connection = stack.enter_context(socket.create_connection((HOST, gated.port), timeout=60))
+        connection.sendall(b"redis-ha-gate nonce=00\n")
+        return connection, connection.recv(512).split()[1]
+
+    with ExitStack() as stack:
+        primary, greeting = greet()
+        strangers = [greet()[0] for _ in range(500)]
+        for line in (b"0 nonce=00", b"1 " + greeting):
+            key = hmac.digest(key, line, "sha256")
+        request = b"epoch=1 offset=0"
+        primary.sendall(b"%s %s\n" % (hmac.digest(key, b"2 " + request, "sha256").hex().upper().encode(), request))
+        assert b" epoch=1 " in primary.recv(512)
+        assert [connection.recv(512) for connection in strangers] == [b""] * len(strangers)

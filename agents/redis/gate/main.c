@@ -239,7 +239,9 @@ static void serve(struct gate *gate)
     gate->relay = gate_relay_open(gate->base, &gate->barrier, clients_max, connect_to_server,
                                   divert_gate, gate);
     gate->writer = gate_writer_open(gate->base, &gate->barrier.orders, STDIN_FILENO);
-    gate->responder = gate_responder_open(gate->base, &gate->barrier.orders, gate->writer);
+    /* The clients of a replica are not relayed, and so use only one of their two descriptors. */
+    gate->responder =
+        gate_responder_open(gate->base, &gate->barrier.orders, gate->writer, clients_max);
     gate->poller = gate_poller_open(gate->base, &gate->barrier, gate->relay, gate->writer);
     while (event_base_loop(gate->base, EVLOOP_ONCE) == 0 && !event_base_got_break(gate->base)) {
         if (!update(gate))

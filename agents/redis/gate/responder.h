@@ -9,14 +9,17 @@
 #include "agents/redis/gate/channel.h"
 #include "agents/redis/gate/writer.h"
 
-#define RESPONDER_PEERS_MAX 8
+#define RESPONDER_PEERS_MAX 8 /* This many authenticated gates can be connected. */
 
 struct gate_responder;
 
-/* The arguments must outlive the responder. */
+/*
+ * The arguments must outlive the responder. Connections that have not authenticated yet take at
+ * most `descriptors`.
+ */
 struct gate_responder *gate_responder_open(struct event_base *base,
                                            const struct barrier_orders *orders,
-                                           struct gate_writer *writer);
+                                           struct gate_writer *writer, size_t descriptors);
 void gate_responder_close(struct gate_responder *responder);
 
 /* Sets the key for new connections. */
