@@ -1,12 +1,12 @@
 <?xml version="1.0" encoding="utf-8"?>
 <!-- SPDX-License-Identifier: GPL-2.0-or-later -->
 <service>
-  <short>redis-ha</short>
-  <description>A Redis or Valkey cluster of redis-ha-agents on its default ports. Corosync and pcsd also need the service high-availability.</description>
+  <short>redis-ha nodes</short>
+  <description>All default ports of a Redis or Valkey cluster of redis-ha-agents. Open it for the addresses of the nodes, and the service redis-ha-clients for applications. Corosync and pcsd also need the service high-availability.</description>
   <!-- Redis, and the heartbeats between the nodes -->
   <port protocol="tcp" port="6379"/>
   <port protocol="udp" port="6379"/>
-  <!-- HAProxy: writes, reads and /ready -->
+  <!-- HAProxy: writes, reads, /ready, and replication to another site -->
   <port protocol="tcp" port="6380-6383"/>
   <!-- redis-gate -->
   <port protocol="tcp" port="16379"/>

@@ -16,6 +16,7 @@ from cluster.helpers.tutorial import on_all_nodes
 from documents import commands
 
 DEFAULT_SERVICES = {"dhcpv6-client", "ssh"}
+DOCUMENTED_NODES = "192.0.2.11 192.0.2.12 192.0.2.13"
 
 
 def open_corosync(node):
@@ -31,6 +32,13 @@ def assert_check_passes(cluster, *options):
     assert result["state"] == "ok" and [each for each in result["findings"] if each["severity"] == "error"] == []
 
 
+def assert_closed_to_clients(cluster, *ports):
+    for node in cluster.lab.nodes:
+        for port in ports:
+            result = cluster.lab.client.run(f"redis-cli -h {node.address} -p {port} PING", check=False)
+            assert "No route to host" in result.stderr
+
+
 @pytest.mark.parametrize("name", ["durable"])  # test_tutorial_with_dnf runs `fast` behind firewalld.
 def test_profile_is_ok_and_fails_over(pytestconfig, name, report_figure):
     with new_lab(pytestconfig, "firewalld", token=TOKEN, systemd=True) as lab:
@@ -43,9 +51,14 @@ def test_profile_is_ok_and_fails_over(pytestconfig, name, report_figure):
             assert set(node.output("firewall-cmd --list-services").split()) == {
                 *DEFAULT_SERVICES,
                 "high-availability",
-                "redis-ha",
+                "redis-ha-clients",
             }
-            assert "ALREADY_ENABLED" in node.run(*commands("docs/how-to/clients.md", "Firewall rules")).stderr
+            *additions, reload = commands("docs/how-to/clients.md", "Firewall rules")
+            for command in additions:
+                command = command.replace(DOCUMENTED_NODES, " ".join(each.address for each in lab.nodes))
+                assert "ALREADY_ENABLED" in node.run(command).stderr
+            node.run(reload)
+        assert_closed_to_clients(cluster, 6383, 16379)
         for fault in (crash, power_loss):
             primary = cluster.wait_healthy()
             lab.wait(lambda: status(lab), 120, "the state is OK")
@@ -64,3 +77,4 @@ def test_profile_is_ok_and_fails_over(pytestconfig, name, report_figure):
         Instance(cluster, "cache", CACHE_PORT, CACHE_PORT + 1).wait_healthy()
         lab.wait(lambda: lab.node("n1").output("redis-ha"), 120, "both instances are OK")
         assert_check_passes(cluster, "--resource", "cache")
+        assert_closed_to_clients(cluster, CACHE_PORT + 4, CACHE_PORT + 10000)

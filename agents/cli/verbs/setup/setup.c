@@ -771,23 +771,59 @@ static void print_layout_notes(const struct plan *plan)
                 plan_count_proxies(plan) ? "proxy" : "node");
 }
 
-/* Returns the options of firewall-cmd that open what the plan needs. */
-static const char *firewalld_options(const struct plan *plan)
+/* Returns the options of firewall-cmd that open what the clients need. */
+static const char *firewalld_client_options(const struct plan *plan)
 {
-    int ports[PLAN_SECOND_PORTS_MAX];
+    int port = plan->second_port;
     const char *options;
 
     if (!plan->second)
-        return "--add-service=redis-ha";
-    options = text_format("--add-port=%d/udp", plan->second_port);
-    for (size_t i = 0, count = plan_second_ports(plan, ports); i < count; i++) {
-        int offset = ports[i] - plan->second_port;
-        bool is_frontend = offset >= WRITES_PORT_OFFSET && offset <= UPSTREAM_PORT_OFFSET;
+        return "--add-service=redis-ha-clients";
+    options = plan_extends_haproxy(plan)
+                  ? text_format("--add-port=%d-%d/tcp", port, port + READS_PORT_OFFSET)
+                  : text_format("--add-port=%d/tcp", port);
+    if (!plan->wants_sentinel)
+        return options;
+    return text_format("%s --add-port=%d/tcp", options, plan_second_sentinel_port(plan));
+}
 
-        if (!is_frontend || plan_extends_haproxy(plan))
-            options = text_format("%s --add-port=%d/tcp", options, ports[i]);
-    }
-    return options;
+static const char *firewalld_rule(const char *family, const char *element)
+{
+    return text_format("--add-rich-rule=\"rule family=%s source address=$ip %s accept\"", family,
+                       element);
+}
+
+/* Returns the options of firewall-cmd that open what the node with the address $ip needs. */
+static const char *firewalld_node_options(const struct plan *plan, const char *family)
+{
+    const char *heartbeats;
+
+    if (!plan->second)
+        return firewalld_rule(family, "service name=redis-ha");
+    heartbeats =
+        firewalld_rule(family, text_format("port port=%d protocol=udp", plan->second_port));
+    if (!plan->wants_synchronous)
+        return heartbeats;
+    return text_format(
+        "%s %s", heartbeats,
+        firewalld_rule(family, text_format("port port=%d protocol=tcp", plan->gate_port)));
+}
+
+static const char *firewalld_command(const struct plan *plan)
+{
+    bool is_ipv6 = strchr(plan->nodes.node[0].address, ':');
+    const char *addresses = "";
+
+    for (size_t i = 0; i < plan->nodes.count; i++)
+        addresses = text_format("%s %s", addresses, shell_quoted(plan->nodes.node[i].address));
+    /* With IPv6, the kernel may choose the virtual IP as the source of a connection. */
+    if (is_ipv6 && plan->vip.ip && strchr(plan->vip.ip, ':'))
+        addresses = text_format("%s %s", addresses, plan->vip.ip);
+    return text_format(
+        "firewall-cmd --permanent %s && for ip in%s; do firewall-cmd --permanent %s; "
+        "done && firewall-cmd --reload",
+        firewalld_client_options(plan), addresses,
+        firewalld_node_options(plan, is_ipv6 ? "ipv6" : "ipv4"));
 }
 
 static bool is_firewalld_running(void)
@@ -801,9 +837,8 @@ static bool is_firewalld_running(void)
 /* If this node has no firewalld, another one may, so a new Redis gets the command as a note. */
 static void print_firewall_step(const struct plan *plan, int *step)
 {
-    const char *text = text_format(
-        "On every node with firewalld, run: firewall-cmd --permanent %s && firewall-cmd --reload",
-        firewalld_options(plan));
+    const char *text =
+        text_format("On every node with firewalld, run: %s", firewalld_command(plan));
 
     if (is_firewalld_running())
         print_step(step, text);

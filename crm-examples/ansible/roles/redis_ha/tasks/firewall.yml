@@ -4,8 +4,13 @@
     set -e
     systemctl is-active firewalld >/dev/null || exit 0
     {% if not ansible_check_mode %}
-    firewall-cmd --info-service=redis-ha >/dev/null 2>&1 || firewall-cmd --quiet --reload
+    firewall-cmd --info-service=redis-ha-clients >/dev/null 2>&1 || firewall-cmd --quiet --reload
     {% endif %}
+    add() { # KIND VALUE
+        firewall-cmd --quiet $options "--query-$1=$2" && return
+        echo "$options --add-$1=$2"
+        {{ '' if ansible_check_mode else 'firewall-cmd --quiet $options "--add-$1=$2"' }}
+    }
     for address in {{ addresses | map('quote') | join(' ') }}; do
         line=$(ip -o address show to "$address")
         [ -n "$line" ] || continue
@@ -13,15 +18,22 @@
         interface=${line%% *}
         zone=$(firewall-cmd --get-zone-of-interface="$interface") || zone=$(firewall-cmd --get-default-zone)
         for options in "--zone=$zone" "--zone=$zone --permanent"; do
-            for service in high-availability redis-ha; do
-                firewall-cmd --quiet $options --query-service=$service && continue
-                echo "$options --add-service=$service"
-                {{ '' if ansible_check_mode else 'firewall-cmd --quiet $options --add-service=$service' }}
+            add service high-availability
+            # Release 3.0.0 has opened this service to the whole zone, and it has all ports.
+            firewall-cmd --quiet $options --query-service=redis-ha && continue
+            add service redis-ha-clients
+            for source in {{ sources | map('quote') | join(' ') }}; do
+                case $source in *:*) family=ipv6 ;; *) family=ipv4 ;; esac
+                add rich-rule "rule family=$family source address=$source service name=redis-ha accept"
             done
         done
     done
   vars:
     addresses: "{{ [redis_ha_node.address, redis_ha_vip] | select | list }}"
+    # With IPv6, the kernel may choose the virtual IP as the source of a connection.
+    sources: >-
+      {{ redis_ha_nodes | map(attribute='address') | select | list
+         + [redis_ha_vip.split('/')[0]] | select('search', ':') | list }}
   register: redis_ha_firewall
   check_mode: false
   changed_when: redis_ha_firewall.stdout != ''
