@@ -41,6 +41,14 @@ groups:
         annotations:
           runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#the-cluster-is-degraded-or-unsafe
           <<: *texts
+      - alert: RedisHANotDurable
+        expr: max by (job, resource) (redis_ha_servers_not_durable and redis_ha:node_state) > 0
+        labels:
+          severity: critical
+        annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-server-is-not-durable
+          summary: '{{ $labels.resource }}: {{ $value }} server(s) of this durable cluster do not sync every write.'
+          description: redis-ha
       - alert: RedisHAStandbyBehind
         expr: max by (job, resource) ((redis_ha_upstream_links == 0 or redis_ha_upstream_lag_seconds > 30) and redis_ha:node_state)
         for: 2m

@@ -203,6 +203,12 @@ bool redis_conf_is_persistent(const struct redis_conf *conf)
     return has_default_save_points || redis_conf_value(conf, "save");
 }
 
+bool redis_conf_syncs_every_write(const struct redis_conf *conf)
+{
+    return redis_conf_equals(conf, "appendonly", "yes") &&
+           redis_conf_equals(conf, "appendfsync", "always");
+}
+
 char *redis_conf_save_points(const struct redis_conf *conf)
 {
     if (!redis_conf_argument(conf, "save", 0))

@@ -327,6 +327,8 @@ enum synchronous_state {
 extern const char *const synchronous_state_names[];
 
 enum synchronous_state facts_synchronous(const struct facts *facts);
+/* Returns true if the mode is configured, and any node's redis.conf has it sync every write. */
+bool facts_want_durable(const struct facts *facts);
 /* Returns the status of a node's gate, or NULL if `node` is NULL or has no recent one. */
 const struct gate_status *facts_gate(const struct facts_node *node);
 /* Returns the status of the primary's gate if its figures are valid, and otherwise NULL. */

@@ -72,6 +72,11 @@ bool facts_node_is_asynchronous(const struct facts *facts, const struct facts_no
     return node->bypasses_gate || (has_server && node->redis.gate.state == GATE_OFF);
 }
 
+static bool has_durable_config(const struct facts *facts, const struct facts_node *node)
+{
+    return facts_selfcheck_number(node, "durable") > 0;
+}
+
 static bool has_refused(const struct facts *facts, const struct facts_node *node)
 {
     return is_reporting(node) && node->redis.gate.state == GATE_REFUSED;
@@ -85,6 +90,11 @@ static bool any_node(const struct facts *facts,
             return true;
     }
     return false;
+}
+
+bool facts_want_durable(const struct facts *facts)
+{
+    return facts->wants_synchronous && any_node(facts, has_durable_config);
 }
 
 /* Returns the state of a resource that has synchronous=true. */

@@ -163,6 +163,15 @@ static double is_synchronous(const struct view *view)
     return if_known(mode != SYNCHRONOUS_UNKNOWN, mode == SYNCHRONOUS_ON);
 }
 
+static double servers_not_durable(const struct view *view)
+{
+    double count = 0;
+
+    for_each_finding (finding, view->findings)
+        count += finding->id == FINDING_SERVER_NOT_DURABLE;
+    return if_known(facts_want_durable(view->facts) && facts_are_current(view->facts), count);
+}
+
 /* ---- One sample for the primary's gate ---- */
 
 static double required_replicas(const struct gate_status *gate)
@@ -334,6 +343,8 @@ static const struct metric {
      "How far the best server of a standby is behind its upstream.", .of_resource = upstream_lag_s},
     {"redis_ha_synchronous", "Whether synchronous mode is on and confirms writes.",
      .of_resource = is_synchronous},
+    {"redis_ha_servers_not_durable", "Servers of a durable cluster that do not sync every write.",
+     .of_resource = servers_not_durable},
     {"redis_ha_unproven_promotions",
      "Promotions in the last hour that may have lost acknowledged writes.",
      .of_resource = unproven_promotions},

@@ -111,7 +111,7 @@ struct finding *report_haproxy_outage(const struct facts *facts, const struct fa
 
 rule_fn rule_primary_gate, rule_synchronous;
 rule_fn check_direct_clients, check_sentinel_bypass, check_synchronous_layout;
-node_rule_fn rule_replica_gate, check_gate_ports;
+node_rule_fn rule_durability, rule_replica_gate, check_gate_ports;
 
 /* Returns true if there is a primary, and synchronous mode is requested and not refused. */
 bool has_synchronous_primary(const struct facts *facts);

@@ -79,8 +79,22 @@ static void report_uncounted_replica(const struct facts_node *node, struct findi
         [REPORT_VOTE_INCOMPLETE] = "is_incomplete",
     };
 
+    /* rule_durability() has said more about that. */
+    if (node->redis.vote == REPORT_VOTE_NO_FSYNC &&
+        findings_find(findings, FINDING_SERVER_NOT_DURABLE, node->name))
+        return;
     findings_add(findings, FINDING_REPLICA_NOT_COUNTED, node->name, reasons[node->redis.vote],
                  finding_flag(true));
+}
+
+void rule_durability(const struct facts *facts, const struct facts_node *node,
+                     struct findings *findings)
+{
+    if (!facts_want_durable(facts) || !node->redis.lacks_fsync)
+        return;
+    findings_add(findings, FINDING_SERVER_NOT_DURABLE, node->name, "cli", redis_cli_command(node),
+                 "is_in_memory", finding_flag(!facts->report.is_durable), "has_other_config",
+                 finding_flag(facts_selfcheck_number(node, "durable") == 0));
 }
 
 void rule_replica_gate(const struct facts *facts, const struct facts_node *node,

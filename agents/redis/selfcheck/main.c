@@ -483,6 +483,7 @@ static void report_settings(const struct redis_server *server)
 
         print_fact(text_format("same.%s", settings[i][0]), "%s", value ? value : settings[i][1]);
     }
+    print_fact("durable", "%d", redis_conf_syncs_every_write(server->conf));
     report_disk(server);
 }
 

@@ -123,6 +123,7 @@ static const struct field node_fields[] = {
     FIELD("keys", struct report_node, keys),
     FIELD("lag", struct report_node, lag_s),
     FIELD("vote", struct report_node, vote, FIELD_KEYWORDS(vote_names)),
+    FIELD("no-fsync", struct report_node, lacks_fsync, .omits_zero = true),
     FIELD("hung", struct report_node, is_hung),
     FIELD("awaited", struct report_node, awaited),
     FIELD("interim", struct report_node, is_interim),

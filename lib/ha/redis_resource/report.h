@@ -152,6 +152,7 @@ struct report_node {
     struct report_path path;
     struct gate_status gate;
     enum report_vote vote;
+    bool lacks_fsync;  /* The server's settings do not have it sync every write. */
     bool is_busy;      /* The server has not answered for a second. */
     bool awaits_disk;  /* The server or the epoch file is waiting for a disk. */
     bool is_last_copy; /* The server is hung, but is not killed. */

@@ -298,3 +298,23 @@ tests:
         exp_alerts:
           - exp_labels: {severity: warning, job: redis, instance: n1}
             exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#metrics-are-stale', summary: n1 has stopped updating its redis-ha metrics., description: Check the node exporter and the timer that runs redis-ha metrics.}
+  # The primary of a durable cluster has been told not to sync.
+  - interval: 1m
+    input_series:
+      - series: 'node_textfile_mtime_seconds{file="/var/lib/prometheus/node-exporter/redis-ha.prom",job="redis",instance="n1"}'
+        values: 0+60x2
+      - series: 'redis_ha_state{resource="redis",job="redis",instance="n1"}'
+        values: 0 1 1
+      - series: 'redis_ha_servers_not_durable{resource="redis",job="redis",instance="n1"}'
+        values: 0 1 1
+    alert_rule_test:
+      - eval_time: 0m
+        alertname: RedisHANotDurable
+      - eval_time: 1m
+        alertname: RedisHANotDurable
+        exp_alerts:
+          - exp_labels: {severity: critical, job: redis, resource: redis}
+            exp_annotations:
+              runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-server-is-not-durable
+              summary: 'redis: 1 server(s) of this durable cluster do not sync every write.'
+              description: redis-ha

@@ -11,7 +11,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 from cluster.helpers.faults import is_being_fenced
-from cluster.helpers.findings import finding_ids, wait_finding
+from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.set_history import lost, operations_by_set, recording, recover, solve, wait_for_sets
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
@@ -97,7 +97,7 @@ def test_everysec_loses_writes_in_a_power_failure_and_says_so(durable, tmp_path,
     path, primary = tmp_path / "history.edn", durable.promoted()
     for name in durable.names:
         durable.redis(name, "CONFIG", "SET", "appendfsync", "everysec")
-    durable.wait(lambda: "in memory" in durable.node("n1").output("redis-ha"), 30, "the copies are in memory")
+    durable.wait(lambda: report(durable, "n1")["copies"] == "memory", 30, "the copies are in memory")
     with recording(durable, path, "--pipelined"):
         inject(durable, ["power failure"] * 3, 1)
         wait_finding(durable, primary, "position-unknown")

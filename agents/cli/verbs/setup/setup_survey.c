@@ -485,8 +485,7 @@ void setup_survey_node(struct plan *plan)
     plan->memory = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
     if (!path || redis_conf_read(path, &user, &conf, &problem) < 0)
         return;
-    plan->fsyncs_always = redis_conf_equals(conf, "appendonly", "yes") &&
-                          redis_conf_equals(conf, "appendfsync", "always");
+    plan->fsyncs_always = redis_conf_syncs_every_write(conf);
     plan->maxmemory = redis_conf_parse_size(redis_conf_value(conf, "maxmemory"));
     for (size_t i = 0; i < ARRAY_SIZE(policies); i++) {
         if (redis_conf_equals(conf, "maxmemory-policy", policies[i]))

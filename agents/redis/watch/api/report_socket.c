@@ -196,6 +196,7 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
     if (node->presence == REPORT_PRESENT) {
         node->gate = gate_mode_status(watch->gate_mode, m->id);
         node->vote = describe_vote(watch->protocol, m);
+        node->lacks_fsync = state->vote.lacks_fsync;
         node->set_aside_epoch = display->set_aside_epoch;
         node->progress = display->progress;
         node->upstream = display->upstream;
