@@ -16,12 +16,13 @@ AM_CPPFLAGS = -D_GNU_SOURCE -DRHA_LIBEXEC_DIR='"$(residentdir)"' \
 	-DRHA_DATA_DIR='"$(pkgdatadir)"' \
 	$(QB_CFLAGS) $(CMAP_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(VOTEQUORUM_CFLAGS) \
 	$(PACEMAKER_CFLAGS) $(SCHEDULER_CFLAGS) $(XML_CFLAGS) $(HIREDIS_CFLAGS) $(OPENSSL_CFLAGS) $(EVENT_CFLAGS) \
+	$(SECCOMP_CFLAGS) \
 	$(CMOCKA_CFLAGS)
 AM_CFLAGS = $(RHA_CFLAGS) -pthread
 AM_LDFLAGS = $(RHA_LDFLAGS)
 LDADD = agents/libagents.a lib/librha.a $(CMOCKA_LIBS) $(HIREDIS_LIBS) \
 	$(CMAP_LIBS) $(CPG_LIBS) $(QUORUM_LIBS) $(VOTEQUORUM_LIBS) $(PACEMAKER_LIBS) $(XML_LIBS) $(QB_LIBS) \
-	$(OPENSSL_LIBS) $(EVENT_LIBS)
+	$(OPENSSL_LIBS) $(EVENT_LIBS) $(SECCOMP_LIBS)
 
 noinst_LIBRARIES = lib/librha.a agents/libagents.a
 lib_librha_a_SOURCES = \
@@ -39,6 +40,7 @@ lib_librha_a_SOURCES = \
 	lib/process/memory.c lib/process/memory.h \
 	lib/process/proc.c lib/process/proc.h \
 	lib/process/run.c lib/process/run.h \
+	lib/process/sandbox.c lib/process/sandbox.h \
 	lib/process/sockets.c lib/process/sockets.h \
 	lib/process/start.c \
 	lib/process/unprivileged.c lib/process/unprivileged.h \
@@ -214,6 +216,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/redis_resource/watch_client.c lib/ha/redis_resource/watch_client.h \
 	agents/redis/agent/crash_report.c \
 	lib/ha/redis_resource/aof_check.c lib/ha/redis_resource/aof_check.h \
+	lib/ha/redis_resource/confinement.c lib/ha/redis_resource/confinement.h \
 	lib/ha/redis_resource/data_files.c lib/ha/redis_resource/data_files.h \
 	lib/ha/redis_resource/data_settings.c lib/ha/redis_resource/data_settings.h \
 	lib/ha/redis_resource/file_conflicts.c lib/ha/redis_resource/file_conflicts.h \

@@ -57,6 +57,7 @@ RHA_REQUIRE([XML], [libxml-2.0], [libxml2-dev], [libxml2-devel])
 RHA_REQUIRE([EVENT], [libevent_core >= 2.1], [libevent-dev], [libevent-devel])
 RHA_REQUIRE([HIREDIS], [hiredis >= 0.14], [libhiredis-dev], [hiredis-devel])
 RHA_REQUIRE([OPENSSL], [openssl >= 3.0], [libssl-dev], [openssl-devel])
+RHA_REQUIRE([SECCOMP], [libseccomp >= 2.5], [libseccomp-dev], [libseccomp-devel])
 RHA_REQUIRE_HEADER([crm/common/results.h], [$PACEMAKER_CFLAGS], [pacemaker-dev], [pacemaker-libs-devel])
 RHA_REQUIRED_ALL
 

@@ -9,6 +9,7 @@
 #include <fcntl.h>
 #include <grp.h>
 #include <linux/close_range.h>
+#include <linux/seccomp.h>
 #include <poll.h>
 #include <signal.h>
 #include <sys/prctl.h>
@@ -107,6 +108,30 @@ void child_prepare(int input, int output, int status_fd)
     if (input && dup2(input, STDIN_FILENO) < 0)
         child_fail(status_fd, errno);
     reset_signals();
+}
+
+static int enter_sandbox(const struct sandbox *sandbox)
+{
+    child_forbid_new_privileges();
+    if (sandbox->ruleset >= 0 && syscall(SYS_landlock_restrict_self, sandbox->ruleset, 0))
+        return -errno;
+    if (sandbox->filter.len && syscall(SYS_seccomp, SECCOMP_SET_MODE_FILTER, 0, &sandbox->filter))
+        return -errno;
+    return 0;
+}
+
+void child_exec(const struct sandbox *sandbox, const char *const *argv, char *const *environment,
+                int status_fd)
+{
+    int rc = sandbox ? enter_sandbox(sandbox) : 0;
+
+    if (rc)
+        child_fail(status_fd, -rc);
+    if (sandbox)
+        syscall(SYS_execve, argv[0], argv, environment, sandbox->key[0], sandbox->key[1]);
+    else
+        execve(argv[0], (char *const *)argv, environment);
+    child_fail(status_fd, errno);
 }
 
 void child_forbid_new_privileges(void)

@@ -9,6 +9,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/privileges.h"
 #include "lib/base/strlist.h"
+#include "lib/process/sandbox.h"
 #include <sys/types.h>
 
 /*
@@ -37,6 +38,12 @@ _Noreturn void child_fail(int fd, int error);
  * descriptors close-on-exec. On failure it calls child_fail().
  */
 void child_prepare(int input, int output, int status_fd);
+/*
+ * Enters the sandbox, which may be NULL or closed, and executes the program at the path argv[0]. On
+ * failure it calls child_fail().
+ */
+_Noreturn void child_exec(const struct sandbox *sandbox, const char *const *argv,
+                          char *const *environment, int status_fd);
 /*
  * Sets no_new_privs, which is inherited and cannot be undone. Set-user-ID bits and file
  * capabilities then have no effect. SELinux keeps the next program in our domain, unless its policy

@@ -109,6 +109,7 @@ struct proc_spec {
      * gets ours, without the variables of the cluster (OCF_*, HA_*, PCMK_*) and of systemd.
      */
     const struct strlist *environment;
+    const struct sandbox *sandbox; /* This may be NULL. */
 };
 
 /*

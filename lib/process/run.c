@@ -36,6 +36,7 @@ static int drop_privileges(const struct privileges *user)
 static _Noreturn void run_child(const struct run_options *options, const char *const *argv,
                                 int output, int status_fd, pid_t parent)
 {
+    char *const *environment = options->environment ? options->environment->item : environ;
     int rc = options->user ? drop_privileges(options->user) : 0;
 
     if (rc)
@@ -47,8 +48,9 @@ static _Noreturn void run_child(const struct run_options *options, const char *c
     if (getppid() != parent)          /* The parent died before prctl(). */
         _exit(127);
     child_prepare(options->input, output, status_fd);
-    execvpe(argv[0], (char *const *)argv,
-            options->environment ? options->environment->item : environ);
+    if (options->sandbox)
+        child_exec(options->sandbox, argv, environment, status_fd);
+    execvpe(argv[0], (char *const *)argv, environment);
     child_fail(status_fd, errno);
 }
 

@@ -24,6 +24,7 @@ struct run_options {
     const struct privileges *user;
     /* The program is one that proc_start() also runs, and needs the same SELinux domain. */
     bool is_server;
+    const struct sandbox *sandbox; /* If this is set, argv[0] must be a path. */
     int input; /* Descriptor for standard input, which is not closed, or 0 for /dev/null. */
 };
 

@@ -100,7 +100,8 @@ static int drop_privileges(const struct launch *launch)
 /* Runs in the grandchild, which becomes the daemon. */
 static _Noreturn void exec_daemon(const struct launch *launch, int status_fd)
 {
-    const char *const *argv = launch->spec->argv;
+    const struct strlist *environment =
+        launch->spec->environment ? launch->spec->environment : &launch->environment;
     int rc;
 
     raise_nofile_limit(launch->spec->nofile);
@@ -110,9 +111,7 @@ static _Noreturn void exec_daemon(const struct launch *launch, int status_fd)
     if (rc)
         child_fail(status_fd, -rc);
     child_prepare(launch->spec->input, launch->output, status_fd);
-    execve(argv[0], (char *const *)argv,
-           launch->spec->environment ? launch->spec->environment->item : launch->environment.item);
-    child_fail(status_fd, errno);
+    child_exec(launch->spec->sandbox, launch->spec->argv, environment->item, status_fd);
 }
 
 /* Runs in the intermediate child, which exits so that the daemon is reparented to init. */

@@ -19,7 +19,7 @@ def run_selfcheck(one):
     agent.run_dir.mkdir(parents=True, exist_ok=True)
     (agent.run_dir / "watch.params").write_text("".join(f"{key} {value}\n" for key, value in agent.params.items()))
     output = subprocess.run(
-        [ocf.INSTALLED / "usr/libexec/redis-ha/redis-selfcheck", agent.instance, "n1"],
+        [*agent.inside, ocf.INSTALLED / "usr/libexec/redis-ha/redis-selfcheck", agent.instance, "n1"],
         env=agent.extra,
         capture_output=True,
         text=True,

@@ -14,6 +14,7 @@ HEADERS = (
     ("hiredis", r"(hiredis/.*|hiredis\.h|sds\.h|async\.h)$", ("lib/redis",)),
     ("OpenSSL", r"openssl/", ("lib/redis", "lib/base/hmac")),
     ("libevent", r"event2/", ("agents/redis/gate",)),
+    ("libseccomp", r"seccomp\.h$", ("lib/process/sandbox",)),
     ("libqb", r"qb/", ("lib/base/log",)),
     ("corosync", r"corosync/", ("lib/corosync",)),
     ("Pacemaker", r"(crm/|pacemaker/)", ("lib/pacemaker",)),

@@ -38,6 +38,7 @@ PACKAGES = (
     "sed",
     "util-linux",
     "libevent-dev",
+    "libseccomp-dev",
     "libhiredis-dev",
 )
 UNNEEDED = re.compile(r"/usr/(share/(doc|man|locale|ri)|lib/ruby)/|/etc/corosync/")

@@ -265,6 +265,17 @@ static void check_overcommit(const struct facts *facts, const struct facts_node 
         findings_add(findings, FINDING_OVERCOMMIT_DISABLED, node->name);
 }
 
+static void check_sandbox(const struct facts *facts, const struct facts_node *node,
+                          struct findings *findings)
+{
+    const char *lacking = facts_selfcheck(node, "sandbox-lacks");
+
+    if (*lacking)
+        findings_add(findings, FINDING_SANDBOX_INCOMPLETE, node->name, "lacks_seccomp",
+                     finding_flag(strstr(lacking, "seccomp")), "lacks_landlock",
+                     finding_flag(strstr(lacking, "landlock")));
+}
+
 /*
  * Checks that the node has enough memory. While a forked process saves the dataset, Redis may need
  * twice its memory.
@@ -455,6 +466,7 @@ const struct node_check node_checks[] = {
     {"a save fits in the stop timeout", check_save, "end"},
     {"Redis is not bound to another service's address", check_foreign_bind, "running-bind"},
     {"vm.overcommit_memory is set", check_overcommit, "overcommit"},
+    {"the kernel supports the sandbox", check_sandbox, "sandbox-lacks"},
     {"there is enough memory for a save", check_memory, "data"},
     {"the backlog leaves room for keys", check_backlog, "setting.repl-backlog-size"},
     {"a replica can catch up from the backlog", check_replica_buffer,

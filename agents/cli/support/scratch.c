@@ -5,6 +5,7 @@
 #include "agents/cli/support/scratch.h"
 
 #include "agents/cli/support/progress.h"
+#include "lib/ha/redis_resource/confinement.h"
 #include "lib/ha/redis_resource/log_parser.h"
 #include "lib/ha/redis_resource/probe.h"
 #include "lib/process/memory.h"
@@ -210,26 +211,31 @@ static const char *explain_exit(const struct redis_server *server, struct run_re
     bool in_config;
     char *reason =
         redis_log_exit_reason(run->output, server->config, &server->privileges, &in_config);
+    const char *hint = redis_sandbox_hint(server, reason);
 
     if (!reason)
-        return text_format("the server exited with code %d", run->exit_code);
+        return text_format("%sthe server exited with code %d", hint, run->exit_code);
     str_one_line(reason);
-    return text_own(reason);
+    return text_format("%s%s", hint, text_own(reason));
 }
 
 static struct scratch_result run_server(struct scratch *scratch, const char *directory)
 {
     const struct redis_server *server = &scratch->dump->server;
+    cleanup_sandbox struct sandbox sandbox = SANDBOX_CLOSED;
     const struct run_options options = {.deadline =
                                             deadline_in(scratch->tests_config ? START_MS : LOAD_MS),
                                         .should_continue = poll_server,
                                         .data = scratch,
-                                        .user = &server->privileges};
+                                        .user = &server->privileges,
+                                        .sandbox = &sandbox};
     cleanup_strlist struct strlist argv = {0};
     cleanup_run struct run_result run = {0};
     struct scratch_result failure = {.outcome = SCRATCH_FAILED};
-    int rc;
+    int rc = redis_sandbox_open_scratch(server, directory, &sandbox);
 
+    if (rc)
+        return not_verified(text_format("the sandbox cannot be prepared: %s", strerror(-rc)));
     build_command(scratch, directory, &argv);
     if (!scratch->tests_config)
         scratch->progress = progress_begin("Loading the file in a scratch server");

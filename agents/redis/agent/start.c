@@ -9,6 +9,7 @@
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/aof_check.h"
+#include "lib/ha/redis_resource/confinement.h"
 #include "lib/ha/redis_resource/state_files.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/product.h"
@@ -182,7 +183,8 @@ static enum ocf_exit report_startup_exit(const struct redis_server *server, off_
         return ocf_fail(OCF_ERR_ARGS, "config: %s", cause);
     if (advice)
         return ocf_fail(OCF_ERR_GENERIC, "%s", advice);
-    return ocf_fail(OCF_ERR_GENERIC, "the server exited: %s%s%s%s", cause ? cause : "no output",
+    return ocf_fail(OCF_ERR_GENERIC, "the server exited: %s%s%s%s%s",
+                    redis_sandbox_hint(server, cause), cause ? cause : "no output",
                     cause ? "" : server_audit_hint(), log ? "; see " : "", log ? log : "");
 }
 
@@ -253,6 +255,7 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
     const char *user = server_user(server->params->user, server->binary);
     cleanup_free char *output = redis_output_path(server);
     cleanup_strlist struct strlist command = {0};
+    cleanup_sandbox struct sandbox sandbox = SANDBOX_CLOSED;
     off_t log_end = find_log_end(server);
     enum ocf_exit outcome;
     int rc;
@@ -267,11 +270,16 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
      * redis.conf.
      */
     server_make_run_dir(product_run_dir(user, server->binary), user);
+    rc = redis_sandbox_open(server, &sandbox);
+    if (rc)
+        return ocf_fail(OCF_ERR_GENERIC, "cannot prepare the sandbox (try sandbox=false): %s",
+                        strerror(-rc));
     (void)file_remove(output);
     rc = proc_start(&(struct proc_spec){.argv = (const char *const *)command.item,
                                         .user = user,
                                         .log_path = output,
-                                        .nofile = NOFILE},
+                                        .nofile = NOFILE,
+                                        .sandbox = &sandbox},
                     id);
     /* The server has exited already. */
     if (rc == -ESRCH)

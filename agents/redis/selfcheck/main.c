@@ -28,6 +28,7 @@
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
+#include "lib/process/sandbox.h"
 #include "lib/redis/tls_check.h"
 #include <errno.h>
 #include <glob.h>
@@ -459,6 +460,14 @@ static void report_disk(const struct redis_server *server)
                    (uint64_t)disk.f_blocks * disk.f_frsize, dir);
 }
 
+/* Reports what the kernel lacks for the sandbox, if that is turned on. */
+static void report_sandbox(const struct redis_server *server)
+{
+    if (server->params->sandbox)
+        print_fact("sandbox-lacks", "%s%s", sandbox_has_seccomp() ? "" : "seccomp ",
+                   sandbox_has_landlock() ? "" : "landlock");
+}
+
 static void report_settings(const struct redis_server *server)
 {
     /* Clients would notice if these differed between nodes. Each is listed with its default. */
@@ -484,6 +493,7 @@ static void report_settings(const struct redis_server *server)
         print_fact(text_format("same.%s", settings[i][0]), "%s", value ? value : settings[i][1]);
     }
     print_fact("durable", "%d", redis_conf_syncs_every_write(server->conf));
+    report_sandbox(server);
     report_disk(server);
 }
 

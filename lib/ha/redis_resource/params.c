@@ -227,6 +227,19 @@ const struct param redis_param_table[] = {
                     "and should restrict it like the server's own port.",
     },
     {
+        .name = "sandbox",
+        .type = PARAM_BOOLEAN,
+        .offset = OFFSET(sandbox),
+        .default_text = "true",
+        .shortdesc = "Run the server in a sandbox",
+        .longdesc =
+            "If true, a filter of system calls keeps the server and its modules from running other "
+            "programs. Where the kernel has Landlock (Linux 5.19), they can also write only to "
+            "`dir`, and to the directories of the configuration file, `aclfile`, `logfile`, "
+            "`pidfile` and `unixsocket`, as these were at the start. Set this to false if a module "
+            "needs more, or for RDMA. `redis-ha check` reports a kernel that lacks either part.",
+    },
+    {
         .name = "tls",
         .type = PARAM_BOOLEAN,
         .offset = OFFSET(tls),

@@ -24,6 +24,7 @@ struct redis_params {
     bool early_promotion;
     bool synchronous;
     int64_t gate_port; /* 0 selects the default, which depends on the server's port. */
+    bool sandbox;
     bool tls;
     const char *tls_ca_file, *tls_cert_file, *tls_key_file;
 };
