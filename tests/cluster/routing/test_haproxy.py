@@ -70,7 +70,9 @@ def test_client_gets_the_reply_of_a_long_script(cluster):
 def test_replica_without_a_link_gets_no_more_reads(cluster, report_figure, watch):
     """The reader uses the HAProxy on the replica's node, which still reaches it. Writers use another HAProxy."""
     primary = cluster.wait_healthy()
-    replica = next(name for name in NODES if name != primary)
+    replica, other = (name for name in NODES if name != primary)
+    cluster.wait(lambda: replica in cluster.usable_servers(replica, "reads"), 60, "the replica gets readers")
+    assert cluster.haproxy_command(replica, f"set weight reads/{other} 0") == ""
     with cluster.visits(writes=cluster.node(primary).address, reads=cluster.node(replica).address) as clients:
         clients.wait_served()
         cluster.node(replica).drop(cluster.redis_port)
@@ -78,6 +80,7 @@ def test_replica_without_a_link_gets_no_more_reads(cluster, report_figure, watch
             time.sleep(BEFORE_STALE_S)
             cluster.signal(replica, "haproxy-watch", "STOP")
         cluster.wait(lambda: clients.report()["reader"].get("cut", 0) > 0, 60, "the reader is disconnected")
+        cluster.haproxy_command(replica, f"set weight reads/{other} 1")
         cluster.lab.clear()
         clients.wait_served()
         report = clients.finish()
