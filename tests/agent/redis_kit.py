@@ -7,6 +7,7 @@ import pwd
 import signal
 import socket
 import socketserver
+import subprocess
 import threading
 from contextlib import contextmanager, suppress
 from pathlib import Path
@@ -263,6 +264,23 @@ def is_busy(redis):
     except Refused as error:
         return "BUSY" in str(error)
     return False
+
+
+def run_selfcheck(one):
+    """Returns the facts about a resource, whose parameters are saved first as the agent does for redis-watch."""
+    agent = one.agent
+    agent.run_dir.mkdir(parents=True, exist_ok=True)
+    (agent.run_dir / "watch.params").write_text("".join(f"{key} {value}\n" for key, value in agent.params.items()))
+    output = subprocess.run(
+        [*agent.inside, ocf.INSTALLED / "usr/libexec/redis-ha/redis-selfcheck", agent.instance, "n1"],
+        env=agent.extra,
+        capture_output=True,
+        text=True,
+        timeout=60,
+        check=True,
+    ).stdout
+    assert "secret" not in output
+    return dict(line.split("=", 1) for line in output.splitlines())
 
 
 def command_lines():

@@ -11,8 +11,7 @@ from pathlib import Path
 import pytest
 
 import ocf
-from redis_kit import promoted
-from test_selfcheck import run_selfcheck
+from redis_kit import promoted, run_selfcheck
 from valkey import SERVER
 
 # The command ATTEMPT ACTION ARGUMENT replies with an errno value, or 0. As arguments of `loadmodule`, a failed attempt

@@ -1089,6 +1089,15 @@ static void report_reason(const char *name, char *reason)
     X(only_ipmi, OK, "fencing-shares-power", facts.config.onboard_device_count = 1) \
     X(direct_clients, OK, "gate-bypassed count=2 addresses=::1 | sentinel-bypasses-gate", \
       enable_gates(); report(n2, "direct.count=2\ndirect.addresses=::1")) \
+    X(primary_does_not_sync, DEGRADED, \
+      "server-not-durable node=n2 is_in_memory=yes has_other_config= | sentinel-bypasses-gate", \
+      enable_gates(); report(n2, "direct.count=0\ndurable=1"); n2->redis.lacks_fsync = true) \
+    X(replica_has_other_config, DEGRADED, \
+      "server-not-durable node=n3 is_in_memory= has_other_config=yes | sentinel-bypasses-gate", \
+      enable_gates(); facts.report.is_durable = true; report(n2, "direct.count=0\ndurable=1"); \
+      report(n3, "durable=0"); n3->redis.lacks_fsync = true; n3->redis.vote = REPORT_VOTE_NO_FSYNC) \
+    X(synchronous_in_memory, OK, "sentinel-bypasses-gate", \
+      enable_gates(); report(n2, "direct.count=0\ndurable=0"); n2->redis.lacks_fsync = true) \
     X(clients_not_listed, OK, "gate-bypass-unknown | sentinel-bypasses-gate", \
       enable_gates()) \
     X(gate_firewalled, DEGRADED, "gate-unreachable peer=n3 port=16379 | sentinel-bypasses-gate", \

@@ -332,6 +332,7 @@ static const struct piece report_sample[] = {
     OR(" vote=writing-aof", nodes[0].vote, REPORT_VOTE_WRITING_AOF),
     OR(" vote=no-fsync", nodes[0].vote, REPORT_VOTE_NO_FSYNC),
     OR(" vote=incomplete", nodes[0].vote, REPORT_VOTE_INCOMPLETE),
+    VALUE(" no-fsync=1", nodes[0].lacks_fsync, true),
     BOOLEAN(" hung=", nodes[0].is_hung),
     BOOLEAN(" awaited=", nodes[0].awaited),
     BOOLEAN(" interim=", nodes[0].is_interim),

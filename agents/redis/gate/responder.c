@@ -26,8 +26,10 @@ struct peer {
     struct recorder_mark request;
 };
 
+TAILQ_HEAD(peer_queue, peer);
+
 struct peers {
-    TAILQ_HEAD(, peer) queue; /* The oldest comes first. */
+    struct peer_queue queue; /* The oldest comes first. */
     size_t count, limit;
 };
 

@@ -98,6 +98,7 @@ def test_everysec_loses_writes_in_a_power_failure_and_says_so(durable, tmp_path,
     for name in durable.names:
         durable.redis(name, "CONFIG", "SET", "appendfsync", "everysec")
     durable.wait(lambda: report(durable, "n1")["copies"] == "memory", 30, "the copies are in memory")
+    assert "can lose acknowledged writes" in wait_finding(durable, "n1", "server-not-durable")["text"]
     with recording(durable, path, "--pipelined"):
         inject(durable, ["power failure"] * 3, 1)
         wait_finding(durable, primary, "position-unknown")
