@@ -391,6 +391,7 @@ agents_cli_redis_ha_SOURCES = agents/cli/redis-ha.c agents/cli/support/cli.h \
 	agents/cli/support/scratch.c agents/cli/support/scratch.h \
 	agents/cli/support/startable.c agents/cli/support/startable.h \
 	agents/cli/verbs/setup/setup.c \
+	agents/cli/verbs/setup/setup_passwords.c agents/cli/verbs/setup/setup_passwords.h \
 	agents/cli/verbs/setup/setup_programs.c agents/cli/verbs/setup/setup_programs.h \
 	agents/cli/verbs/setup/setup_second.c agents/cli/verbs/setup/setup_second.h \
 	agents/cli/verbs/setup/setup_survey.c agents/cli/verbs/setup/setup_survey.h \
@@ -438,7 +439,7 @@ agents_redis_redis_watch_SOURCES = agents/redis/watch/main.c
 dist_pkgdata_DATA = lib/ocf/resource-agent.dtd agents/cli/sos/redis_ha.py agents/haproxy/server/hold.lua
 # The templates of `redis-ha setup`.
 templatedir = $(pkgdatadir)/templates
-dist_template_DATA = agents/cli/templates/auth.tmpl \
+dist_template_DATA = agents/cli/templates/admin-auth.tmpl agents/cli/templates/auth.tmpl \
 	agents/cli/templates/cluster.crm.tmpl \
 	agents/cli/templates/cluster.pcs.tmpl \
 	agents/cli/templates/haproxy-second.cfg.tmpl \

@@ -57,7 +57,8 @@ const struct verb verb_table[] = {
             "each redis.conf with a scratch server. Requires root.\n"
             "Run a remedy on the node under which it is listed, and a remedy for all nodes on any "
             "one of them. A change to redis.conf takes effect when that server next starts. "
-            "`redis-cli` reads the password from the environment variable `REDISCLI_AUTH`.",
+            "Unless a remedy sets it, `redis-cli` needs the password in the environment variable "
+            "`REDISCLI_AUTH`.",
         .options =
             {
                 {.name = "all", .help = "Also list the checks that passed."},
@@ -225,7 +226,7 @@ const struct verb verb_table[] = {
         .requires_operand = true,
         .summary = "Take one step of a password change on this node",
         .description =
-            "Changes the password of the default user without a restart. Every step reads the new "
+            "Changes the password of the applications without a restart. Every step reads the new "
             "password from standard input, or asks for it on a terminal. Run each step as root on "
             "every node, including those that only vote, before you begin the next.\n"
             "`add` makes this node accept the password in addition to the current one.\n"
@@ -238,7 +239,12 @@ const struct verb verb_table[] = {
             "the result back. It is refused if it could lock another node out, and can be repeated "
             "after any interruption. To cancel a change, run `use` and `finish` with the old "
             "password.",
-        .options = {{.name = "json", .help = "Print the result as JSON."},
+        .options = {{.name = "admin",
+                     .help = "Change the password of the user `redis-ha`, as whom the cluster and "
+                             "the operator log in. A cluster without that user gets it, and "
+                             "`finish` then takes the administrative commands away from the "
+                             "applications. That cannot be canceled."},
+                    {.name = "json", .help = "Print the result as JSON."},
                     {.name = "resource",
                      .value = "ID",
                      .help = "Select the Redis resource for `check`. The other steps refuse a "
@@ -345,9 +351,9 @@ const struct verb verb_table[] = {
         .options =
             {{.name = "auth-file",
               .value = "FILE",
-              .help =
-                  "Log in with the `password` and `username` lines of FILE, and not with the "
-                  "cluster's own. Every node that runs a server needs that file, with mode 0600."},
+              .help = "Log in with the `password` and `username` lines of FILE, and not with the "
+                      "password of this cluster's applications. Every node that runs a server "
+                      "needs that file, with mode 0600."},
              {.name = "yes", .help = "Do not ask for confirmation."},
              RESOURCE_OPTION},
         .exit_codes = {"The cluster is a standby.", "Nothing was changed.",
@@ -366,14 +372,17 @@ const struct verb verb_table[] = {
             "cluster has all of them.\n"
             "If the upstream is a plain server, the command asks for confirmation, and makes it a "
             "replica without a primary. It refuses one that Sentinels manage. If the upstream is "
-            "another cluster, run `follow` there first. If the command is killed, run it again.",
+            "another cluster, run `follow` there first. If the command is killed, run it again.\n"
+            "An upstream can create ACL users, so the command refuses while a server has one that "
+            "is not as its files define it.",
         .options = {{.name = "force",
                      .help = "Take over from a lost upstream. Writes that have not arrived are "
                              "lost, and nothing stops the upstream if it comes back."},
                     {.name = "yes", .help = "Do not ask for confirmation."},
                     RESOURCE_OPTION},
         .exit_codes = {"Clients can write.", "The cluster is still a standby, or never was one.",
-                       "Neither side may accept writes; see `redis-ha status`."},
+                       "Neither side may accept writes, or a user has changed meanwhile; see "
+                       "`redis-ha status`."},
         .example = "redis-ha take-over",
     },
     {
@@ -399,7 +408,7 @@ const struct verb verb_table[] = {
             "Prints the commands that add Redis to this Pacemaker cluster, on the nodes that "
             "Corosync knows. If the cluster was configured with `setup` before, it prints only "
             "what is missing. It applies nothing.\n"
-            "The configuration files for the nodes, with a new password, are written to the "
+            "The configuration files for the nodes, with new passwords, are written to the "
             "directory `./files`. The steps to follow are printed on standard error.",
         .options =
             {
@@ -474,6 +483,12 @@ const struct verb verb_table[] = {
                          "`redis.crt` and `redis.key`, or other usual names. The files are tested "
                          "first. This does not convert a cluster that runs without TLS, and later "
                          "runs of `setup` keep using TLS."},
+                {.name = "client-auth",
+                 .value = "FILE",
+                 .help = "In a new cluster, let applications keep the password in FILE, which has "
+                         "the line `password PASSWORD`, or only the password. With the word `none` "
+                         "instead of a file, they need no password, and anyone who reaches the "
+                         "ports can read and change all data."},
                 {.name = "binary",
                  .value = "PATH",
                  .help = "Run this `redis-server` or `valkey-server` instead of the "

@@ -10,7 +10,7 @@
 
 #include "agents/cli/support/cli.h"
 
-#define VERB_OPTIONS_MAX 16
+#define VERB_OPTIONS_MAX 20
 #define VERB_EXIT_CODES  4
 
 struct verb_option {

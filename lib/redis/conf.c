@@ -172,6 +172,13 @@ char *redis_conf_user_hash(const char *name)
     return xasprintf("%016llx", (unsigned long long)str_hash(STR_HASH_START, name));
 }
 
+bool redis_conf_has_user(const struct redis_conf *conf, const char *name)
+{
+    cleanup_free char *hash = redis_conf_user_hash(name);
+
+    return strlist_contains(redis_conf_users(conf), hash);
+}
+
 const char *redis_conf_value(const struct redis_conf *conf, const char *key)
 {
     const char *value = redis_conf_argument(conf, key, 0);

@@ -107,6 +107,8 @@ const struct strlist *redis_conf_modules(const struct redis_conf *conf);
 const struct strlist *redis_conf_users(const struct redis_conf *conf);
 /* Returns a text that stands for a user, whose name is part of a login. The caller frees it. */
 char *redis_conf_user_hash(const char *name);
+/* Returns true if `conf`, which may be NULL, defines this user other than `default`. */
+bool redis_conf_has_user(const struct redis_conf *conf, const char *name);
 
 /* Whether the last `bind` line makes the server listen on a given local address. */
 enum redis_bind {

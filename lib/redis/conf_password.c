@@ -5,6 +5,7 @@
  */
 #include "lib/redis/conf_password.h"
 
+#include "lib/redis/credentials.h"
 #include <hiredis/sds.h>
 #include <openssl/sha.h>
 #include <string.h>
@@ -24,6 +25,14 @@ char *redis_password_rule(const char *password)
     return rule;
 }
 
+char *redis_monitor_password(const char *admin_password)
+{
+    cleanup_secret char *input = xasprintf(MONITOR_USER " %s", admin_password);
+    cleanup_secret char *rule = redis_password_rule(input);
+
+    return xstrdup(rule + strlen("#"));
+}
+
 void redis_conf_password_rules(const struct redis_conf *conf, struct strlist *rules)
 {
     const char *rule, *password = redis_conf_value(conf, "requirepass");
@@ -38,73 +47,173 @@ void redis_conf_password_rules(const struct redis_conf *conf, struct strlist *ru
     }
 }
 
-static bool is_password_line(const char *line)
-{
-    static const char *const names[] = {"requirepass", "masterauth", "primaryauth"};
-    int count = 0;
-    sds *tokens = sdssplitargs(line, &count);
-    bool matches = count > 1 && !strcasecmp(tokens[0], "user") && str_eq(tokens[1], "default");
+/* ---- Lines ---- */
 
-    for (size_t i = 0; count && i < ARRAY_SIZE(names); i++)
-        matches |= !strcasecmp(tokens[0], names[i]);
-    for (int i = 0; i < count; i++)
-        explicit_bzero(tokens[i], sdslen(tokens[i]));
-    sdsfreesplitres(tokens, count);
-    return matches;
+/* The lines that a change replaces: those that define a user, and those with certain keys. */
+struct selector {
+    const char *user;    /* This may be NULL. */
+    const char *keys[6]; /* Terminated by NULL. */
+};
+
+static void split_lines(const char *text, struct strlist *lines)
+{
+    for (const char *line = text, *end; line; line = *end ? end + 1 : NULL) {
+        end = strchrnul(line, '\n');
+        strlist_add(lines, xasprintf("%.*s", (int)(end - line), line));
+    }
 }
 
-/* Returns the default user's line without its passwords. The caller frees it. */
-static char *format_permissions(const struct redis_conf *conf)
+static void split_words(const char *line, struct strlist *words)
 {
-    cleanup_strlist struct strlist words = {0};
-    const char *rule;
+    int count = 0;
+    sds *tokens = sdssplitargs(line, &count);
 
-    if (!redis_conf_value(conf, "user"))
-        return xstrdup(UNRESTRICTED_USER);
-    strlist_append(&words, "user", "default", NULL);
-    for (size_t i = 1; (rule = redis_conf_argument(conf, "user", i)); i++) {
+    for (int i = 0; i < count; i++) {
+        strlist_add(words, xstrdup(tokens[i]));
+        explicit_bzero(tokens[i], sdslen(tokens[i]));
+    }
+    sdsfreesplitres(tokens, count);
+}
+
+static bool is_selected(const struct selector *selector, const char *line)
+{
+    cleanup_secrets struct strlist words = {0};
+
+    split_words(line, &words);
+    for (size_t i = 0; words.count && selector->keys[i]; i++) {
+        if (!strcasecmp(words.item[0], selector->keys[i]))
+            return true;
+    }
+    return words.count > 1 && !strcasecmp(words.item[0], "user") &&
+           str_eq(words.item[1], selector->user);
+}
+
+/* Returns the index of the last selected line, or the number of lines if there is none. */
+static size_t find_last(const struct strlist *lines, const struct selector *selector)
+{
+    for (size_t i = lines->count; i > 0; i--) {
+        if (is_selected(selector, lines->item[i - 1]))
+            return i - 1;
+    }
+    return lines->count;
+}
+
+/*
+ * The new lines take the place of the last old one, so they override the same included files.
+ * Without an old one, they are appended.
+ */
+static char *replace_lines(const char *text, const struct selector *selector, const char *new_lines)
+{
+    cleanup_secrets struct strlist before = {0}, after = {0};
+    size_t last;
+
+    split_lines(text, &before);
+    last = find_last(&before, selector);
+    if (last == before.count)
+        return xasprintf("%s%s%s\n", text, *before.item[last - 1] ? "\n" : "", new_lines);
+    for (size_t i = 0; i < before.count; i++) {
+        if (!is_selected(selector, before.item[i]))
+            strlist_add(&after, xstrdup(before.item[i]));
+        else if (i == last)
+            strlist_add(&after, xstrdup(new_lines));
+    }
+    return strlist_join((const char *const *)after.item, "\n", "\n");
+}
+
+/* Returns the line that defines a user, or NULL. The caller frees it with secret_free(). */
+static char *find_user(const char *text, const char *name)
+{
+    cleanup_secrets struct strlist lines = {0};
+    size_t index;
+
+    split_lines(text, &lines);
+    index = find_last(&lines, &(struct selector){.user = name});
+    return index < lines.count ? xstrdup(lines.item[index]) : NULL;
+}
+
+bool redis_conf_text_has_user(const char *text, const char *name)
+{
+    cleanup_secret char *line = find_user(text, name);
+
+    return line;
+}
+
+/* Returns a user's line without its passwords. The caller frees it. */
+static char *remove_passwords(const char *line)
+{
+    cleanup_secrets struct strlist words = {0};
+    cleanup_strlist struct strlist kept = {0};
+
+    split_words(line, &words);
+    strlist_append(&kept, "user", words.item[1], NULL);
+    for (size_t i = 2; i < words.count; i++) {
+        const char *rule = words.item[i];
         bool needs_quotes = strpbrk(rule, " \t\r\n\"'");
 
         if (!strchr("><#!", *rule))
-            strlist_add(&words, needs_quotes ? redis_conf_quote(rule) : xstrdup(rule));
+            strlist_add(&kept, needs_quotes ? redis_conf_quote(rule) : xstrdup(rule));
     }
-    return strlist_join((const char *const *)words.item, " ", " ");
+    return strlist_join((const char *const *)kept.item, " ", " ");
 }
 
-static void add_password_lines(const struct redis_conf *conf, const char *own,
-                               const struct strlist *rules, struct strlist *lines)
-{
-    cleanup_secret char *quoted = redis_conf_quote(own);
-    cleanup_secret char *hashes = strlist_join((const char *const *)rules->item, " ", " ");
-    cleanup_free char *permissions = format_permissions(conf);
-    bool has_cleartext = redis_conf_default_password(conf);
+/* ---- Changes ---- */
 
-    if (has_cleartext)
-        strlist_add(lines, xasprintf("requirepass %s", quoted));
-    if (redis_conf_value(conf, "masterauth"))
-        strlist_add(lines, xasprintf("masterauth %s", quoted));
-    if (!has_cleartext || rules->count > 1 || !str_eq(permissions, UNRESTRICTED_USER))
-        strlist_add(lines, xasprintf("%s %s", permissions, hashes));
-}
-
-/* The new lines take the place of the last old one, so they override the same included files. */
 char *redis_conf_with_passwords(const char *text, const struct redis_conf *conf, const char *own,
                                 const struct strlist *rules)
 {
-    cleanup_secrets struct strlist before = {0}, after = {0};
-    size_t last = 0;
+    static const struct selector login = {"default", {"requirepass"}};
+    static const struct selector all = {"default", {"requirepass", "masterauth", "primaryauth"}};
+    cleanup_secret char *quoted = redis_conf_quote(own), *user = find_user(text, "default");
+    cleanup_secret char *hashes = strlist_join((const char *const *)rules->item, " ", " ");
+    cleanup_free char *permissions = remove_passwords(user ? user : UNRESTRICTED_USER);
+    cleanup_secret char *joined = NULL;
+    cleanup_secrets struct strlist lines = {0};
+    bool has_cleartext = redis_conf_default_password(conf);
+    bool replicates_as_default = !redis_conf_value(conf, "masteruser");
 
-    for (const char *line = text, *end; line; line = *end ? end + 1 : NULL) {
-        end = strchrnul(line, '\n');
-        strlist_add(&before, xasprintf("%.*s", (int)(end - line), line));
-        if (is_password_line(before.item[before.count - 1]))
-            last = before.count - 1;
-    }
-    for (size_t i = 0; i < before.count; i++) {
-        if (!is_password_line(before.item[i]))
-            strlist_add(&after, xstrdup(before.item[i]));
-        else if (i == last)
-            add_password_lines(conf, own, rules, &after);
-    }
-    return strlist_join((const char *const *)after.item, "\n", "\n");
+    if (has_cleartext)
+        strlist_add(&lines, xasprintf("requirepass %s", quoted));
+    if (replicates_as_default && redis_conf_value(conf, "masterauth"))
+        strlist_add(&lines, xasprintf("masterauth %s", quoted));
+    if (!has_cleartext || rules->count > 1 || !str_eq(permissions, UNRESTRICTED_USER))
+        strlist_add(&lines, xasprintf("%s %s", permissions, hashes));
+    joined = strlist_join((const char *const *)lines.item, "\n", "\n");
+    return replace_lines(text, replicates_as_default ? &all : &login, joined);
+}
+
+char *redis_conf_with_user(const char *text, const char *name, const char *permissions,
+                           const struct strlist *rules)
+{
+    cleanup_secret char *old = find_user(text, name);
+    cleanup_free char *start =
+        old ? remove_passwords(old) : xasprintf("user %s on %s", name, permissions);
+    cleanup_secret char *hashes = strlist_join((const char *const *)rules->item, " ", " ");
+    cleanup_secret char *line = xasprintf("%s %s", start, hashes);
+
+    return replace_lines(text, &(struct selector){.user = name}, line);
+}
+
+char *redis_conf_with_replication_login(const char *text, const char *name, const char *password)
+{
+    static const struct selector login = {
+        .keys = {"masteruser", "primaryuser", "masterauth", "primaryauth"}};
+    cleanup_secret char *quoted = redis_conf_quote(password);
+    cleanup_secret char *lines = xasprintf("masteruser %s\nmasterauth %s", name, quoted);
+
+    return replace_lines(text, &login, lines);
+}
+
+char *redis_conf_with_restricted_default(const char *text, const struct redis_conf *conf)
+{
+    const char *password = redis_conf_value(conf, "requirepass");
+    cleanup_secret char *old = find_user(text, "default"), *login = NULL, *line = NULL;
+
+    if (old && strstr(old, CLIENT_RESTRICTIONS))
+        return xstrdup(text);
+    login = password ? redis_password_rule(password) : xstrdup("nopass");
+    if (old)
+        line = xasprintf("%.*s " CLIENT_RESTRICTIONS, (int)strcspn(old, "\r"), old);
+    else
+        line = xasprintf(UNRESTRICTED_USER " " CLIENT_RESTRICTIONS " %s", login);
+    return replace_lines(text, &(struct selector){.user = "default"}, line);
 }

@@ -25,6 +25,7 @@ static const struct {
     {"replication_password", offsetof(struct credentials, replication_password)},
     {"sentinel_username", offsetof(struct credentials, sentinel_username)},
     {"sentinel_password", offsetof(struct credentials, sentinel_password)},
+    {"monitor_password", offsetof(struct credentials, monitor_password)},
 };
 
 static char **credentials_field(struct credentials *credentials, size_t index)
@@ -86,7 +87,8 @@ static int parse_lines(const char *text, const char *path, struct credentials *o
         if (parse_line(text, out)) {
             *problem = xasprintf("auth_file: %s line %d is not valid; expected one of "
                                  "username, password, replication_username, replication_password, "
-                                 "sentinel_username, sentinel_password, followed by a value",
+                                 "sentinel_username, sentinel_password, monitor_password, "
+                                 "followed by a value",
                                  path, number);
             return -EINVAL;
         }
@@ -144,6 +146,36 @@ char *credentials_with_password(const char *text, const char *password)
         credentials_clear(&parsed);
     }
     return strlist_join((const char *const *)lines.item, "\n", "\n");
+}
+
+char *credentials_with_monitor_password(const char *text, const char *password)
+{
+    cleanup_secrets struct strlist lines = {0};
+
+    for (const char *line = text, *end; *line; line = *end ? end + 1 : end) {
+        struct credentials parsed = {0};
+
+        end = strchrnul(line, '\n');
+        (void)parse_line(line, &parsed);
+        if (!parsed.monitor_password)
+            strlist_add(&lines, xasprintf("%.*s\n", (int)(end - line), line));
+        credentials_clear(&parsed);
+    }
+    strlist_add(&lines, xasprintf("monitor_password %s\n", password));
+    return strlist_join((const char *const *)lines.item, "", "");
+}
+
+const char *credentials_check_password(const char *password, size_t length)
+{
+    if (!length || length > PASSWORD_MAX)
+        return "expected a password of 1 to 512 bytes";
+    for (size_t i = 0; i < length; i++) {
+        if ((unsigned char)password[i] < ' ' || password[i] == '\x7f')
+            return "the password has a control character; expected one line of text";
+    }
+    if (password[0] == ' ' || password[length - 1] == ' ')
+        return "the password begins or ends with a space, which an auth file cannot represent";
+    return NULL;
 }
 
 static void set_if_absent(char **field, const char *value)

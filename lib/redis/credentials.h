@@ -7,10 +7,25 @@
 #ifndef RHA_LIB_REDIS_CREDENTIALS_H
 #define RHA_LIB_REDIS_CREDENTIALS_H
 
+#include <stddef.h>
+
+/*
+ * In a cluster from `redis-ha setup`, applications are the user `default`. The cluster and the
+ * operator are ADMIN_USER. Sentinel, which cannot know who listens on a port, is MONITOR_USER.
+ */
+#define ADMIN_USER       "redis-ha"
+#define MONITOR_USER     "redis-ha-monitor"
+#define AUTH_DIRECTORY   "/etc/redis-ha"
+#define CLIENT_AUTH_FILE AUTH_DIRECTORY "/auth" /* It also has the password of MONITOR_USER. */
+#define ADMIN_AUTH_FILE  AUTH_DIRECTORY "/admin-auth"
+
+#define PASSWORD_MAX 512 /* In bytes, for a password that we write. */
+
 struct credentials { /* Fields that are not set are NULL. */
     char *username, *password;
     char *replication_username, *replication_password;
     char *sentinel_username, *sentinel_password;
+    char *monitor_password; /* That of MONITOR_USER. */
 };
 
 /*
@@ -27,6 +42,12 @@ void credentials_clear(struct credentials *credentials);
  * `replication_password`. The caller frees it with secret_free().
  */
 char *credentials_with_password(const char *text, const char *password);
+
+/* Works likewise for the line `monitor_password`, which is added if it is missing. */
+char *credentials_with_monitor_password(const char *text, const char *password);
+
+/* Returns NULL if an auth_file can have these bytes as a password, and otherwise why not. */
+const char *credentials_check_password(const char *password, size_t length);
 
 struct redis_conf;
 /* Fills in credentials that the auth_file omits from redis.conf. `conf` may be NULL. */

@@ -83,8 +83,12 @@ def idle(job):
     return replace(job, is_idle=True)
 
 
+def with_environment(job, assignment):
+    return replace(job, command=["env", assignment, *job.command])
+
+
 def with_sanitized_helpers(job):
-    return replace(job, command=["env", f"RHA_SANITIZED_BUILD={BUILD / 'sanitized'}", *job.command])
+    return with_environment(job, f"RHA_SANITIZED_BUILD={BUILD / 'sanitized'}")
 
 
 def record_results(plan, resumes):
@@ -217,6 +221,10 @@ PARTS = {
         [
             conda("redis-8"),
             conda("valkey-9"),
+            with_environment(
+                pytest("permissions", "tests/agent/test_client_permissions.py"),
+                f"RHA_OTHER_SERVERS={BUILD}/conda/redis-8/bin/redis-server:{BUILD}/conda/valkey-9/bin/valkey-server",
+            ),
             pytest(
                 "versions",
                 *SERVER_VERSIONS,

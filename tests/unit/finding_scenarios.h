@@ -983,6 +983,13 @@ static void report_reason(const char *name, char *reason)
       facts.foreign[facts.foreign_count++] = (struct facts_foreign){"web", "192.0.2.30"}; \
       report(n3, "running-bind=::1 -192.0.2.30")) \
     X(overcommit, OK, "overcommit-disabled", report(n3, "overcommit=0")) \
+    X(no_landlock, OK, "sandbox-incomplete lacks_landlock=yes lacks_seccomp=", \
+      report(n3, "sandbox-lacks=landlock")) \
+    X(no_seccomp, OK, "sandbox-incomplete lacks_seccomp=yes", report(n3, "sandbox-lacks=seccomp ")) \
+    X(one_password, OK, "clients-are-administrators nodes=n3", \
+      report(n2, "default-is-admin=0"); report(n3, "default-is-admin=1")) \
+    X(remedy_for_the_administrator, OK, "persistence-disabled has_admin=yes", \
+      report(n3, "saves=0\nadmin-auth=1")) \
     X(large_maxmemory, OK, "maxmemory-too-high value=3814mb", report(n3, "limit=6000000000")) \
     X(backlog_fills_maxmemory, OK, "backlog-too-large value=4mb", \
       report(n3, "setting.repl-backlog-size=67108864\nlimit=67108864")) \

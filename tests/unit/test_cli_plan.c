@@ -25,10 +25,12 @@
 #define assert_lacks(text, part)    assert_null(strstr(text, part))
 
 static struct plan plan;
+static struct plan_passwords passwords;
 
 /* Plans a new cluster with the nodes and IDs of the examples. */
 static int set_up(void **state)
 {
+    passwords = (struct plan_passwords){0};
     plan = (struct plan){.nodes.count = 3,
                          .vip = {"192.0.2.10", "24"},
                          .redis = {"redis", "redis-clone"},
@@ -81,7 +83,8 @@ static const char *render_with_comments(const char *name, const char *password)
     size_t size;
     FILE *out = open_memstream(&text, &size);
 
-    assert_null(plan_render(&plan, template, password, out));
+    passwords.client = (char *)password;
+    assert_null(plan_render(&plan, template, &passwords, out));
     fclose(out);
     return text_own(text);
 }
@@ -568,6 +571,20 @@ static void test_password_may_contain_any_characters(void **state)
     assert_contains(render_with_comments("auth", password), "\npassword a\"b\\c {{d}}\n");
 }
 
+static void test_applications_are_no_administrators(void **state)
+{
+    passwords.admin = (char *)"of-the-cluster";
+    assert_contains(render("redis.conf"), "\nuser default on ~* &* +@all -@admin ");
+    assert_contains(render("redis.conf"), "\nmasteruser redis-ha\nmasterauth \"of-the-cluster\"\n");
+    assert_contains(render("redis.conf"), "\nprotected-mode yes\n");
+    assert_lacks(render("redis.conf"), PASSWORD);
+    assert_lacks(render("auth"), passwords.admin);
+    assert_string_equal(render("admin-auth"), "username redis-ha\npassword of-the-cluster\n");
+    assert_contains(render_with_comments("redis.conf", NULL), " nopass\n");
+    assert_contains(render_with_comments("redis.conf", NULL), "\nprotected-mode no\n");
+    assert_lacks(render_with_comments("auth", NULL), "\npassword ");
+}
+
 static void test_valkey_has_its_own_paths(void **state)
 {
     plan.product = PRODUCT_VALKEY;
@@ -853,6 +870,7 @@ int main(void)
         TEST(test_haproxy_declares_backends_and_lists_no_nodes),
         TEST(test_haproxy_takes_port_6379_of_the_vip_in_a_new_cluster),
         TEST(test_password_may_contain_any_characters),
+        TEST(test_applications_are_no_administrators),
         TEST(test_valkey_has_its_own_paths),
         TEST(test_haproxy_is_added_first_and_the_vip_moved_later),
         TEST(test_synchronous_mode_needs_three_servers_behind_haproxy),

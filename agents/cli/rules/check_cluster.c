@@ -349,6 +349,28 @@ static void check_consistency(const struct facts *facts, struct findings *findin
     compare_nodes(facts, "databases", NULL, findings);
 }
 
+static bool has_unrestricted_default(const struct facts *facts, const struct facts_node *node)
+{
+    return facts_selfcheck_number(node, "default-is-admin") > 0;
+}
+
+static bool knows_default_user(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        if (facts_selfcheck(node, "default-is-admin"))
+            return true;
+    }
+    return false;
+}
+
+static void check_default_user(const struct facts *facts, struct findings *findings)
+{
+    const char *nodes = list_nodes(facts, has_unrestricted_default);
+
+    if (*nodes)
+        findings_add(findings, FINDING_CLIENTS_ARE_ADMINISTRATORS, NULL, "nodes", nodes);
+}
+
 const struct cluster_check cluster_checks[] = {
     {"fencing is configured", check_fencing, NULL},
     {"every node has a fence device", check_coverage, has_fence_devices},
@@ -363,6 +385,7 @@ const struct cluster_check cluster_checks[] = {
     {"at least two servers can be promoted", check_priorities, has_several_replies},
     {"versions and settings are the same on all nodes", check_consistency, NULL},
     {"the replicas run with the primary's users and settings", check_running_servers, NULL},
+    {"the default user is no administrator", check_default_user, knows_default_user},
     {"no client was seen to bypass redis-gate", check_direct_clients, has_synchronous_primary},
     {"no Sentinel lets clients bypass redis-gate", check_sentinel_bypass, has_synchronous_primary},
     {"every quorum has all acknowledged writes", check_synchronous_layout, has_synchronous_primary},

@@ -88,8 +88,9 @@ static void check_start(const struct facts *facts, const struct facts_node *node
     }
     if (bind)
         set_config_line(finding, facts, node, text_format("bind %s", bind));
-    else if (facts_selfcheck(node, "auth-file") && facts->config.auth_file)
-        finding_set(finding, "auth_file", facts->config.auth_file);
+    else if (facts_selfcheck(node, "auth-file"))
+        finding_set(finding, "auth_file",
+                    facts->config.auth_file ? facts->config.auth_file : ADMIN_AUTH_FILE);
     else
         return;
     finding_set(finding, "has_command", finding_flag(true));
@@ -190,9 +191,9 @@ static void check_persistence(const struct facts *facts, const struct facts_node
                               struct findings *findings)
 {
     if (facts_selfcheck_number(node, "saves") == 0)
-        set_config_line(findings_add(findings, FINDING_PERSISTENCE_DISABLED, node->name, "cli",
-                                     redis_cli_command(node)),
-                        facts, node, NULL);
+        set_config_line(
+            set_redis_cli(findings_add(findings, FINDING_PERSISTENCE_DISABLED, node->name), node),
+            facts, node, NULL);
 }
 
 void rules_evaluate_save(const struct facts *facts, const struct facts_node *node,
@@ -210,7 +211,7 @@ void rules_evaluate_save(const struct facts *facts, const struct facts_node *nod
     if (fit.verdict == SAVE_NOT_NEEDED || fit.verdict == SAVE_FITS)
         return;
     finding = findings_add(findings, ids[fit.verdict], node->name, "resource", facts->resource);
-    finding_set(finding, "cli", redis_cli_command(node), "size", format_bytes(fit.bytes));
+    finding_set(set_redis_cli(finding, node), "size", format_bytes(fit.bytes));
     finding_set(finding, "duration", format_duration((uint64_t)fit.save_ms));
     finding_set(finding, "timeout", text_format("%g s", (double)fit.timeout_ms / 1000));
     finding_set(finding, "seconds", format_integer(save_fit_suggested_timeout_s(&fit)));
@@ -250,10 +251,10 @@ static void check_foreign_bind(const struct facts *facts, const struct facts_nod
             strlist_add(&own, xstrdup(bound.item[i]));
     }
     if (foreign.count)
-        findings_add(findings, FINDING_FOREIGN_ADDRESS_BOUND, node->name, "cli",
-                     redis_cli_command(node), "bind",
-                     text_own(strlist_join((const char *const *)own.item, " ", " ")), "addresses",
-                     text_own(strlist_join((const char *const *)foreign.item, ", ", " and ")));
+        finding_set(
+            set_redis_cli(findings_add(findings, FINDING_FOREIGN_ADDRESS_BOUND, node->name), node),
+            "bind", text_own(strlist_join((const char *const *)own.item, " ", " ")), "addresses",
+            text_own(strlist_join((const char *const *)foreign.item, ", ", " and ")));
 }
 
 /* ---- The machine ---- */

@@ -259,16 +259,20 @@ const char *redis_cli_program(const struct facts_node *node)
 }
 
 /* The command is rebuilt from known parts, so that another node cannot choose what root runs. */
-const char *redis_cli_command(const struct facts_node *node)
+struct finding *set_redis_cli(struct finding *finding, const struct facts_node *node)
 {
+    bool has_admin = facts_selfcheck(node, "admin-auth");
     int64_t port = facts_selfcheck_number(node, "port");
     const char *command = redis_cli_program(node);
 
     if (str_eq(facts_selfcheck(node, "cli"), text_format("%s --tls", command)))
         command = facts_selfcheck(node, "cli");
     if (port > 0 && port != REDIS_PORT)
-        return text_format("%s -p %" PRId64, command, port);
-    return command;
+        command = text_format("%s -p %" PRId64, command, port);
+    if (has_admin)
+        command = text_format("%s --user " ADMIN_USER, command);
+    finding_set(finding, "cli", command, "has_admin", finding_flag(has_admin));
+    return finding;
 }
 
 void set_config_line(struct finding *finding, const struct facts *facts,
@@ -287,9 +291,10 @@ struct finding *add_with_setting(const struct facts *facts, const struct facts_n
                                  struct findings *findings, enum finding_id id, const char *setting,
                                  const char *value)
 {
-    struct finding *finding = findings_add(findings, id, node->name, "cli", redis_cli_command(node),
-                                           "setting", setting, "value", value);
+    struct finding *finding =
+        findings_add(findings, id, node->name, "setting", setting, "value", value);
 
+    set_redis_cli(finding, node);
     set_config_line(finding, facts, node, text_format("%s %s", setting, value));
     return finding;
 }

@@ -301,8 +301,7 @@ void rule_acl(const struct facts *facts, const struct facts_node *node, struct f
         return;
     /* Redis rejects a rule that the user already has in a wider form, so each gets a command. */
     strlist_split(finding_arg(finding, "rules"), &rules);
-    finding_set(finding, "cli", redis_cli_command(node), "rule", rules.item[0], "second_rule",
-                rules.item[1]);
+    finding_set(set_redis_cli(finding, node), "rule", rules.item[0], "second_rule", rules.item[1]);
 }
 
 /*

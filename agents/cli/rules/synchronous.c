@@ -92,9 +92,9 @@ void rule_durability(const struct facts *facts, const struct facts_node *node,
 {
     if (!facts_want_durable(facts) || !node->redis.lacks_fsync)
         return;
-    findings_add(findings, FINDING_SERVER_NOT_DURABLE, node->name, "cli", redis_cli_command(node),
-                 "is_in_memory", finding_flag(!facts->report.is_durable), "has_other_config",
-                 finding_flag(facts_selfcheck_number(node, "durable") == 0));
+    finding_set(set_redis_cli(findings_add(findings, FINDING_SERVER_NOT_DURABLE, node->name), node),
+                "is_in_memory", finding_flag(!facts->report.is_durable), "has_other_config",
+                finding_flag(facts_selfcheck_number(node, "durable") == 0));
 }
 
 void rule_replica_gate(const struct facts *facts, const struct facts_node *node,

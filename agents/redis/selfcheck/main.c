@@ -347,6 +347,20 @@ static void report_running_bind(struct redis_client *client)
         print_owned("running-bind", xstrdup(redis_field(&reply, "bind")));
 }
 
+/* Reports whether the user `default` may change settings. Redis 6 cannot say. */
+static void report_default_user(struct redis_client *client)
+{
+    cleanup_secrets struct strlist user = {0};
+    cleanup_strlist struct strlist reply = {0};
+
+    if (redis_command_args(client, deadline_in(RESPONSE_MS), &user, "ACL", "GETUSER", "default") ||
+        redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "ACL", "DRYRUN", "default",
+                           "CONFIG", "SET", "appendfsync", "no"))
+        return;
+    print_fact("default-is-admin", "%d",
+               strlist_contains(&user, "on") && strlist_contains(&reply, "OK"));
+}
+
 static bool has_include(char *config)
 {
     char *state = NULL;
@@ -441,6 +455,7 @@ static void report_running_server(const struct redis_server *server, bool is_bac
     /* Listing thousands of users or clients delays all clients, and can only lead to a warning. */
     if (is_background)
         return;
+    report_default_user(client);
     if (server->conf)
         report_unsaved_users(server);
     if (server->params->synchronous && info.role != REDIS_ROLE_REPLICA)
@@ -477,6 +492,8 @@ static void report_settings(const struct redis_server *server)
     print_fact("config", "%s", server->config);
     print_fact("cli", "%s%s", product_client(product_of(server->binary)),
                server->uses_tls ? " --tls" : "");
+    if (str_eq(server->auth_file, ADMIN_AUTH_FILE))
+        print_fact("admin-auth", "1");
     print_fact("user", "%s", server_user(server->params->user, server->binary));
     print_fact("port", "%d", server->port);
     print_fact("priority", "%d", server->priority);
@@ -561,7 +578,7 @@ static void report_remedy(const struct redis_server *server)
 {
     if (server->auth_error == -EPERM) {
         /* The remedy is chown and chmod, which another user must not be able to redirect. */
-        if (path_is_root_controlled(server->params->auth_file))
+        if (path_is_root_controlled(server->auth_file))
             print_owned("auth-file", NULL);
     } else if (server->conf &&
                redis_conf_bind(server->conf, server->address) == REDIS_BIND_MISSING) {

@@ -71,8 +71,10 @@ static void read_resource(const struct sentinel_server *server, struct sentinel_
     redis->uses_tls = saved.uses_tls;
     if (!str_is_empty(config))
         read_conf(server, config, redis);
-    if (own->username || own->password)
+    if (own->username || own->password || own->monitor_password)
         return;
+    if (redis_conf_has_user(redis->conf, MONITOR_USER))
+        auth_file = CLIENT_AUTH_FILE;
     if (!str_is_empty(auth_file)) {
         add_file_stamp(redis, auth_file);
         if (credentials_read(auth_file, &inherited, &problem) < 0)
@@ -82,7 +84,17 @@ static void read_resource(const struct sentinel_server *server, struct sentinel_
         credentials_complete(&inherited, redis->conf);
     own->username = steal_pointer(&inherited.username);
     own->password = steal_pointer(&inherited.password);
+    own->monitor_password = steal_pointer(&inherited.monitor_password);
     credentials_clear(&inherited);
+}
+
+static void prefer_monitor_user(struct credentials *credentials)
+{
+    if (!credentials->monitor_password)
+        return;
+    str_replace(&credentials->username, MONITOR_USER);
+    secret_free(credentials->password);
+    credentials->password = steal_pointer(&credentials->monitor_password);
 }
 
 void sentinel_redis_read(const struct sentinel_server *server, struct sentinel_redis *redis)
@@ -95,6 +107,7 @@ void sentinel_redis_read(const struct sentinel_server *server, struct sentinel_r
         redis->error = credentials_read(auth_file, &redis->credentials, &redis->problem);
     }
     read_resource(server, redis);
+    prefer_monitor_user(&redis->credentials);
 }
 
 void sentinel_redis_clear(struct sentinel_redis *redis)

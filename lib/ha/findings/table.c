@@ -111,6 +111,7 @@ static const struct {
     {"primary_down", "if Sentinel considers the primary down", NULL},
     {"probers", "if an endpoint probe failed", NULL},
     {"reason", "if there is an exit reason", "if there is no exit reason"},
+    {"second_rule", "if the permission has two rules", NULL},
     {"rival", "if another resource has a priority", NULL},
     {"rule", "if the missing rules are known", "if the missing rules are not known"},
     {"standby_failure", "if a failure has caused the standby", NULL},

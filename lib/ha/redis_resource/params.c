@@ -67,19 +67,20 @@ const struct param redis_param_table[] = {
         .name = "auth_file",
         .type = PARAM_PATH,
         .offset = OFFSET(auth_file),
-        .default_description = "none; the credentials in config are used",
+        .default_description = "/etc/redis-ha/admin-auth if it exists and config has the user "
+                               "redis-ha, otherwise none",
         .shortdesc = "Credentials file",
         .longdesc =
             "Full path of a file with the credentials for the agent and for replication. The file "
             "must be owned by root and have mode 0600. It may contain the lines `username X`, "
-            "`password Y`, `replication_username X` and `replication_password Y`. If this "
-            "parameter is not set, the agent uses requirepass, `user default`, masteruser and "
-            "masterauth from the configuration file.\n\nThe following lines for redis.conf define "
-            "ACL users with the minimum permissions. Use ha in this file, copy as masteruser, "
-            "sentinel in the auth_file of ocf:redis-ha:sentinel, and haproxy for HAProxy's health "
-            "checks.\n\n    user ha on #HASH ~redis-ha:* +info +ping +role +multi +replicaof "
-            "+client|pause +client|unpause +client|kill +client|list +config|get +config|set "
-            "+config|resetstat +setrange +bgsave +acl|list "
+            "`password Y`, `replication_username X` and `replication_password Y`. For those that "
+            "it lacks, or without such a file, the agent uses requirepass, `user default`, "
+            "masteruser and masterauth from the configuration file.\n\nThe following lines for "
+            "redis.conf define ACL users with the minimum permissions. Use ha in this file, copy "
+            "as masteruser, sentinel in the auth_file of ocf:redis-ha:sentinel, and haproxy for "
+            "HAProxy's health checks.\n\n    user ha on #HASH ~redis-ha:* +info +ping +role +multi "
+            "+replicaof +client|pause +client|unpause +client|kill +client|list +config|get "
+            "+config|set +config|resetstat +setrange +bgsave +acl|list "
             "+replconf +psync\n    user copy on #HASH +replconf +psync +sync\n    user sentinel on "
             "#HASH &__sentinel__:hello +info +ping +publish +psubscribe +client|setname\n    user "
             "haproxy on #HASH +info +ping\n",
@@ -160,12 +161,13 @@ const struct param redis_param_table[] = {
         .name = "upstream_auth_file",
         .type = PARAM_PATH,
         .offset = OFFSET(upstream_auth_file),
-        .default_description = "none; the cluster's own credentials are used",
+        .default_description = "none; the password of the applications is used",
         .reloadable = true,
         .shortdesc = "Credentials file for the upstream",
         .longdesc =
             "Full path of a file like auth_file, with the credentials for the upstream. Every node "
-            "that runs a server needs it. A change of its contents applies at once.",
+            "that runs a server needs it. A change of its contents applies at once. Without it, "
+            "a resource whose auth_file is not /etc/redis-ha/admin-auth uses its own credentials.",
     },
     {
         .name = "max_lag",

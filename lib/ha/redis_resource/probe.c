@@ -431,6 +431,10 @@ static void explain_access_denied(const struct redis_server *server, struct redi
         set_problem(view, xasprintf("cannot determine the password: %s", server->conf_problem));
         return;
     }
+    if (server->auth_problem) {
+        set_problem(view, xstrdup(server->auth_problem));
+        return;
+    }
     if (!server->conf || server->credentials.password)
         return;
     if (!redis_conf_is_passwordless(server->conf))

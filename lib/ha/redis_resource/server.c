@@ -82,6 +82,20 @@ static void fill_endpoint(struct redis_server *server)
     };
 }
 
+/*
+ * A cluster gets its administrator without a new parameter, for which Pacemaker would restart all
+ * servers. While it is being converted, redis.conf has the user before the file exists.
+ */
+static const char *default_auth_file(const struct redis_conf *conf)
+{
+    bool is_converted = redis_conf_has_user(conf, MONITOR_USER) &&
+                        str_eq(redis_conf_value(conf, "masteruser"), ADMIN_USER);
+
+    if (conf && !redis_conf_has_user(conf, ADMIN_USER))
+        return NULL;
+    return is_converted || access(ADMIN_AUTH_FILE, F_OK) == 0 ? ADMIN_AUTH_FILE : NULL;
+}
+
 void redis_server_open(struct redis_server *server, const struct ocf_context *context,
                        const struct redis_params *params)
 {
@@ -98,9 +112,10 @@ void redis_server_open(struct redis_server *server, const struct ocf_context *co
     if (server->config)
         server->conf_error = redis_conf_read(server->config, &server->privileges, &server->conf,
                                              &server->conf_problem);
-    if (params->auth_file)
+    server->auth_file = params->auth_file ? params->auth_file : default_auth_file(server->conf);
+    if (server->auth_file)
         server->auth_error =
-            credentials_read(params->auth_file, &server->credentials, &server->auth_problem);
+            credentials_read(server->auth_file, &server->credentials, &server->auth_problem);
     credentials_complete(&server->credentials, server->conf);
     snprintf(server->address, sizeof(server->address), "%s", LOOPBACK);
     redis_load_endpoint(server);

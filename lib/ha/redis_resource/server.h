@@ -47,6 +47,7 @@ struct redis_server {
     struct redis_conf *conf; /* NULL if the file could not be read. */
     int conf_error;          /* The -errno from reading it, or 0. */
     char *conf_problem;      /* The message for conf_error, or NULL. */
+    const char *auth_file;   /* The parameter or its default, or NULL. */
     int auth_error;          /* The -errno from reading auth_file, or 0. */
     char *auth_problem;      /* The message for auth_error, or NULL. */
     struct credentials credentials;

@@ -178,7 +178,7 @@ static void save_credential_stamps(const struct redis_server *server, const char
 
 void redis_watch_update_password(const struct redis_server *server)
 {
-    const char *auth_file = server->params->auth_file;
+    const char *auth_file = server->auth_file;
     cleanup_free char *config = server->config ? file_stamp(server->config) : xstrdup("");
     cleanup_free char *auth = auth_file ? file_stamp(auth_file) : xstrdup("");
     cleanup_free char *stamps = xasprintf("%s%s", config, auth), *reason = NULL;

@@ -1,14 +1,18 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs the steps of `redis-ha password` out of order, with faults, and on a node that only votes."""
+"""Runs the steps of `redis-ha password` out of order, with faults, and on a node that only votes.
+
+Until the last test, the cluster has one password, so that all programs depend on it.
+"""
 
 import json
 from contextlib import contextmanager
 
 import pytest
 
+from cluster.helpers.findings import finding_ids
 from cluster.helpers.labs import new_lab
 from cluster.helpers.passwords import NEW_PASSWORD, NODES, accepting
-from cluster.helpers.setup_cluster import CONF, GUIDE, SetupCluster
+from cluster.helpers.setup_cluster import CONF, GUIDE, SetupCluster, remove_admin
 from cluster.helpers.updates import outdated_processes, replace
 
 SERVERS, VOTER = ["n1", "n2"], "n3"
@@ -19,7 +23,11 @@ OTHER = "another-pässword"
 @pytest.fixture(scope="module")
 def shared_cluster(pytestconfig):
     with new_lab(pytestconfig, "steps") as lab:
-        yield SetupCluster(lab, GUIDE, "Choose a profile", {"--profile fast": f"--profile standard --voter {VOTER}"})
+        cluster = SetupCluster(
+            lab, GUIDE, "Choose a profile", {"--profile fast": f"--profile standard --voter {VOTER}"}
+        )
+        remove_admin(cluster)
+        yield cluster
 
 
 @pytest.fixture
@@ -40,7 +48,8 @@ def snapshot(cluster, name):
 
 
 def step(cluster, name, which, password, code=0):
-    result = cluster.node(name).run(["redis-ha", "password", which, "--json"], input=password, check=False, timeout=180)
+    """`which` may be followed by options."""
+    result = cluster.node(name).run(f"redis-ha password {which} --json", input=password, check=False, timeout=180)
     assert result.returncode == code, result
     assert password not in result.stdout + result.stderr
     return result.stderr if code else json.loads(result.stdout)
@@ -177,4 +186,36 @@ def test_a_voter_that_restarts_its_updated_programs_can_log_in(cluster):
     voter.run(command, timeout=300)
     assert outdated_processes(voter) == set()
     assert "redis-restart" not in voter.output("cibadmin -Q -o constraints")
+    wait_ok(cluster)
+
+
+def test_a_conversion_with_mistakes_and_a_change_afterwards(cluster):
+    """The setting makes Redis reject a user whose channels are not reset first."""
+    admin = "of the administrator"
+    for name in SERVERS:
+        cluster.node(name).run("redis-ha append-config 'acl-pubsub-default allchannels'")
+        cluster.redis(name, "CONFIG", "SET", "acl-pubsub-default", "allchannels")
+    take(cluster, ["n1"], "add --admin", admin)
+    take(cluster, ["n2"], "add --admin", "mistyped")
+    assert "with --admin is in progress" in refusal(cluster, "n1", "add", OTHER)
+    assert "n2 rejects" in refusal(cluster, "n1", "use --admin", admin)
+    take(cluster, ["n2"], "add --admin", admin)
+    assert f"{VOTER} does not have both" in refusal(cluster, "n1", "use --admin", admin)
+    take(cluster, [VOTER], "add --admin", admin)
+    take(cluster, ["n1", VOTER], "use --admin", admin)
+    assert "n2 does not use" in refusal(cluster, "n1", "finish --admin", admin)
+    with irreplaceable(cluster.node("n2"), CONF):
+        assert CONF in step(cluster, "n2", "use --admin", admin, code=2)
+    cluster.kill_redis("n2")
+    wait_ok(cluster)
+    take(cluster, ["n2"], "use --admin", admin)
+    take(cluster, NODES, "finish --admin", admin)
+    cluster.forget_admin()
+    cluster.node("n1").run("redis-ha restart", timeout=300)
+    assert "clients-are-administrators" not in finding_ids(cluster, "n1", "check")
+
+    old = cluster.password
+    for which in ("add", "use", "finish"):
+        take(cluster, NODES, which, "the last one")
+    assert (accepting(cluster, old), accepting(cluster, "the last one")) == ([], SERVERS)
     wait_ok(cluster)

@@ -14,8 +14,6 @@
 #include <string.h>
 #include <sys/file.h>
 
-#define PASSWORD_MAX 512 /* In bytes. */
-
 /* ---- What the files say ---- */
 
 /* Returns the stage in which a node uses this password, or NULL if it is not part of the change. */
@@ -36,11 +34,16 @@ static bool needs_no_password(const struct password_run *run)
     return !run->in_use.count && !run->node.self->has_redis;
 }
 
+static bool is_conversion(const struct password_run *run)
+{
+    return str_eq(run->change.old, PASSWORD_UNCONVERTED);
+}
+
 static const char *find_obstacle(const struct password_run *run)
 {
     if (run->node.facts->is_one_of_several)
         return "the cluster has several Redis resources, which may share the files with the "
-               "password. See \"Change a user's password\" in docs/how-to/acl-users.md";
+               "password. See \"Change a password by hand\" in docs/how-to/passwords.md";
     if (run->obstacle)
         return run->obstacle;
     if (!run->in_use.count && !needs_no_password(run))
@@ -52,7 +55,7 @@ static const char *find_obstacle(const struct password_run *run)
             return "the files on this node have different passwords; expected the same in "
                    "requirepass, masterauth and each auth file";
     }
-    return password_check_haproxy(run);
+    return run->owner == OWNER_ADMIN ? NULL : password_check_haproxy(run);
 }
 
 /* Clients may depend on a password that somebody has added by hand. */
@@ -61,9 +64,9 @@ static const char *find_third_password(const struct password_run *run)
     cleanup_secrets struct strlist rules = {0}, known = {0};
     const char *problem = password_query_server(run, &rules);
 
-    if (problem)
+    if (problem || is_conversion(run)) /* The user is then of our own making. */
         return problem;
-    if (run->has_config)
+    if (run->has_config && run->owner != OWNER_ADMIN)
         redis_conf_password_rules(run->node.server.conf, &rules);
     strlist_add(&known, redis_password_rule(run->given));
     strlist_add(&known, redis_password_rule(run->in_use.item[0]));
@@ -73,27 +76,58 @@ static const char *find_third_password(const struct password_run *run)
     }
     for (size_t i = 0; i < rules.count; i++) {
         if (!strlist_contains(&known, rules.item[i]))
-            return "the default user has a further password. To remove it, run `redis-ha password "
-                   "finish` with the current one";
+            return "the user has a further password. To remove it, run `redis-ha password finish` "
+                   "with the current one";
     }
     return NULL;
 }
 
 /* ---- The steps ---- */
 
+static void add_rules(struct password_rules *rules, const char *password)
+{
+    cleanup_secret char *monitor = redis_monitor_password(password);
+
+    if (str_eq(password, PASSWORD_UNCONVERTED))
+        return;
+    strlist_add(&rules->owner, redis_password_rule(password));
+    strlist_add(&rules->monitor, redis_password_rule(monitor));
+}
+
 /* The server then logs in with `own`, and accepts either that alone, or both of the change. */
 static const char *configure_server(struct password_run *run, const char *own, bool accepts_both)
 {
-    cleanup_secrets struct strlist rules = {0};
+    struct password_rules rules = {0};
     const char *problem;
 
-    strlist_add(&rules, redis_password_rule(accepts_both ? run->change.old : own));
+    add_rules(&rules, accepts_both ? run->change.old : own);
     if (accepts_both)
-        strlist_add(&rules, redis_password_rule(run->change.new));
+        add_rules(&rules, run->change.new);
     problem = run->has_config ? password_write_config(run, own, &rules) : NULL;
-    if (problem || !run->node.self->has_redis)
+    if (!problem && run->node.self->has_redis)
+        problem = password_update_server(run, own, &rules);
+    strlist_wipe(&rules.owner);
+    strlist_wipe(&rules.monitor);
+    return problem;
+}
+
+/* A redis.conf that replicates as the administrator needs that user's auth file to start. */
+static const char *switch_login(struct password_run *run)
+{
+    const char *problem = is_conversion(run) ? password_write_auth_files(run) : NULL;
+
+    if (!problem)
+        problem = configure_server(run, run->given, true);
+    if (problem)
         return problem;
-    return password_update_server(run, own, &rules);
+    return is_conversion(run) ? password_relink_server(run) : password_write_auth_files(run);
+}
+
+static const char *restrict_clients(struct password_run *run)
+{
+    const char *problem = run->has_config ? password_restrict_config(run) : NULL;
+
+    return problem ? problem : password_restrict_server(run);
 }
 
 static const char *begin_change(struct password_run *run)
@@ -137,9 +171,7 @@ static const char *step_use(struct password_run *run)
     if (!problem && is_switch)
         problem = password_publish_stage(run, STAGE_SWITCHING);
     if (!problem)
-        problem = configure_server(run, run->given, true);
-    if (!problem)
-        problem = password_write_auth_files(run);
+        problem = switch_login(run);
     if (!problem)
         problem = password_update_daemons(run);
     return problem ? problem : password_publish_stage(run, stage);
@@ -167,12 +199,16 @@ static const char *step_finish(struct password_run *run)
     if (!uses_only(run, run->given))
         return "this node does not use that password. Run `redis-ha password use` on every node";
     problem = password_may_finish(run, stage_for(run, run->given));
+    if (!problem && is_conversion(run))
+        problem = password_check_replicas(run);
     if (!problem)
         problem = password_update_daemons(run);
     if (!problem)
         problem = password_publish_stage(run, NULL);
     if (!problem)
         problem = configure_server(run, run->given, false);
+    if (!problem && is_conversion(run))
+        problem = restrict_clients(run);
     if (problem || !run->change.old)
         return problem;
     problem = password_write_change(run, NULL, NULL);
@@ -187,9 +223,8 @@ static const struct step {
     const char *result;
 } steps[] = {
     {"check", NULL, NULL},
-    {"add", step_add, "accepts this password. When all nodes do, run `redis-ha password use`"},
-    {"use", step_use,
-     "uses this password. When all nodes and clients do, run `redis-ha password finish`"},
+    {"add", step_add, "accepts this password. When all nodes do, take the step `use`"},
+    {"use", step_use, "uses this password. When all nodes and clients do, take the step `finish`"},
     {"finish", step_finish, "has no other password than this one"},
 };
 
@@ -214,32 +249,24 @@ static const char *read_password(struct password_run *run)
     }
     if (length && text[length - 1] == '\n')
         text[--length] = '\0';
-    if (!length || length > PASSWORD_MAX)
-        return text_format("expected a password of 1 to %d bytes on standard input", PASSWORD_MAX);
-    for (size_t i = 0; i < length; i++) {
-        if ((unsigned char)text[i] < ' ' || text[i] == '\x7f')
-            return "the password has a control character; expected one line of text";
-    }
-    if (text[0] == ' ' || text[length - 1] == ' ')
-        return "the password begins or ends with a space, which an auth file cannot represent";
-    return NULL;
+    return credentials_check_password(text, length);
 }
 
 /* The lock lasts until the process exits. */
 static const char *lock_directory(void)
 {
     cleanup_free char *component = NULL;
-    int fd = untrusted_open_directory(PASSWORD_DIRECTORY);
+    int fd = untrusted_open_directory(AUTH_DIRECTORY);
 
     if (fd < 0)
-        return text_format("cannot open " PASSWORD_DIRECTORY ": %s", strerror(-fd));
-    if (untrusted_find_component(PASSWORD_DIRECTORY, &component))
-        return "a user other than root can change " PASSWORD_DIRECTORY;
+        return text_format("cannot open " AUTH_DIRECTORY ": %s", strerror(-fd));
+    if (untrusted_find_component(AUTH_DIRECTORY, &component))
+        return "a user other than root can change " AUTH_DIRECTORY;
     if (flock(fd, LOCK_EX | LOCK_NB) == 0)
         return NULL;
     if (errno == EWOULDBLOCK)
         return "another `redis-ha password` is running on this node";
-    return text_format("cannot lock " PASSWORD_DIRECTORY ": %s", strerror(errno));
+    return text_format("cannot lock " AUTH_DIRECTORY ": %s", strerror(errno));
 }
 
 static const char *run_step(struct password_run *run, const struct step *step, const char *resource)
@@ -303,6 +330,7 @@ int cli_password(const struct cli_args *args)
     if (!step) /* The operand is not repeated, since it could be a password. */
         return cli_refuse("expected the step add, use, finish or check, and the password on "
                           "standard input.");
+    run.owner = strlist_lookup(&args->options, "admin") ? OWNER_ADMIN : OWNER_SHARED;
     problem = run_step(&run, step, args->resource);
     if (problem)
         rc = cli_fail(run.has_changed, "%s.\n%s", problem,

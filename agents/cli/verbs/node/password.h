@@ -9,8 +9,20 @@
 
 #include "agents/cli/verbs/node/local_node.h"
 
-#define PASSWORD_DIRECTORY "/etc/redis-ha"
-#define PASSWORD_REPLY_MS  5000
+#define PASSWORD_REPLY_MS 5000
+
+/*
+ * The administrator's password on a node that does not log in as that user yet. A change from this
+ * value converts the cluster: it creates our users, and finally restricts the default user.
+ */
+#define PASSWORD_UNCONVERTED ""
+
+/* Whose password changes. */
+enum password_owner {
+    OWNER_SHARED,  /* The default user, as whom the cluster logs in too. */
+    OWNER_CLIENTS, /* The default user, which only applications use. */
+    OWNER_ADMIN,   /* ADMIN_USER, and with it MONITOR_USER. */
+};
 
 /* The values of the node attribute <redis>-password, which exists only during a change. */
 #define STAGE_OLD       "old"
@@ -21,11 +33,19 @@
 /* Both passwords are NULL unless a change is in progress on this node. */
 struct password_change {
     char *old, *new;
+    bool is_admin;
+};
+
+/* The "#HASH" rules that a server is to have. */
+struct password_rules {
+    struct strlist owner;
+    struct strlist monitor; /* These matter only for OWNER_ADMIN. */
 };
 
 struct password_run {
     struct local_node node;
     char *given; /* The password from standard input. */
+    enum password_owner owner;
     struct password_change change;
     bool has_config;           /* redis.conf has the password. A voter may have no such file. */
     struct strlist auth_files; /* The paths of the other files that have it. */
@@ -38,13 +58,15 @@ struct password_run {
 
 /* ---- password_files.c ---- */
 
-/* Sets the fields from `change` to `obstacle`. */
+/* Sets the fields from `change` to `obstacle`, and may turn OWNER_SHARED into OWNER_CLIENTS. */
 const char *password_read_files(struct password_run *run);
 /* Records a change durably, or deletes the record if both passwords are NULL. */
 const char *password_write_change(struct password_run *run, const char *old, const char *new);
-/* Makes redis.conf log in with `own`, and accept exactly the passwords of these "#HASH" rules. */
+/* Makes redis.conf log in with `own`, and accept exactly these passwords. */
 const char *password_write_config(struct password_run *run, const char *own,
-                                  const struct strlist *rules);
+                                  const struct password_rules *rules);
+/* Takes the administrative commands away from the default user in redis.conf. */
+const char *password_restrict_config(struct password_run *run);
 /* Puts the given password into all other files. */
 const char *password_write_auth_files(struct password_run *run);
 
@@ -63,15 +85,20 @@ const char *password_may_finish(const struct password_run *run, const char *stag
 
 /* ---- password_programs.c ---- */
 
-/* Returns true if the server confirms that a setting has this value. */
-bool password_is_setting(struct redis_client *client, const char *name, const char *value);
-/* Returns true if the server would log in to the others with this password. */
-bool password_is_used(struct redis_client *client, const char *password);
+/* Returns true unless the server would log in to the others with another password of the owner. */
+bool password_is_used(const struct password_run *run, struct redis_client *client,
+                      const char *password);
 /* Appends a "#HASH" rule for each password of the local server. A voter has none. */
 const char *password_query_server(const struct password_run *run, struct strlist *rules);
 /* Does to the running server what password_write_config() does to its file. */
 const char *password_update_server(struct password_run *run, const char *own,
-                                   const struct strlist *rules);
+                                   const struct password_rules *rules);
+/* Makes the local server open its replication link again, with the login that it has now. */
+const char *password_relink_server(const struct password_run *run);
+/* Checks that no replica of the local server is logged in as the default user. */
+const char *password_check_replicas(const struct password_run *run);
+/* Does to the running server what password_restrict_config() does to its file. */
+const char *password_restrict_server(struct password_run *run);
 /* Checks that HAProxy's health checks, if they log in, take the password from `auth_files`. */
 const char *password_check_haproxy(const struct password_run *run);
 /*

@@ -87,10 +87,12 @@ static const char *log_in(const struct password_run *run, const struct facts_nod
         return text_format("the address of %s is not known", node->name);
     /* The first connection shows that the port has a server, and that we agree about TLS. */
     rc = redis_client_open(&endpoint, deadline_in(PASSWORD_REPLY_MS), client, &problem);
-    if (!rc)
+    if (!rc && run->owner != OWNER_ADMIN)
         return text_format("Redis on %s requires no password", node->name);
-    if (rc == -EACCES) {
+    if (!rc || rc == -EACCES) {
+        redis_client_close(client);
         free(steal_pointer(&problem));
+        endpoint.username = run->owner == OWNER_ADMIN ? ADMIN_USER : NULL;
         endpoint.password = run->given;
         rc = redis_client_open(&endpoint, deadline_in(PASSWORD_REPLY_MS), client, &problem);
     }
@@ -122,7 +124,7 @@ static const char *require_used(const struct password_run *run, const struct fac
 
     if (problem)
         return problem;
-    return password_is_used(client, run->given) ? NULL : advise_use(node);
+    return password_is_used(run, client, run->given) ? NULL : advise_use(node);
 }
 
 /* ---- The rules ---- */
@@ -143,10 +145,14 @@ static bool is_in_other_stage(const char *reached, const char *expected)
     return reached && !str_eq(reached, STAGE_NONE) && !str_eq(reached, expected);
 }
 
-/* Once a node has switched, a latecomer can only join that change. Two changes never overlap. */
+/*
+ * Once a node has switched, a latecomer can only join that change. Two changes never overlap. A
+ * conversion cannot be canceled, so a mistyped password is replaced instead.
+ */
 const char *password_may_add(const struct password_run *run)
 {
-    const char *busy = run->change.old ? run->node.self->name : NULL;
+    bool must_finish = run->change.old && !str_eq(run->change.old, PASSWORD_UNCONVERTED);
+    const char *busy = must_finish ? run->node.self->name : NULL;
 
     for_each_node (node, run->node.facts) {
         const char *stage = password_stage_of(run, node);

@@ -7,6 +7,8 @@
 
 #include "agents/haproxy/server/configuration.h"
 #include "agents/haproxy/server/stats.h"
+#include "lib/redis/conf_password.h"
+#include <errno.h>
 #include <string.h>
 
 #define DAEMONS_MS       60000 /* Several of Sentinel's monitors run in this time. */
@@ -16,7 +18,7 @@
 
 /* ---- Redis ---- */
 
-bool password_is_setting(struct redis_client *client, const char *name, const char *value)
+static bool is_setting(struct redis_client *client, const char *name, const char *value)
 {
     cleanup_secrets struct strlist reply = {0};
 
@@ -25,117 +27,232 @@ bool password_is_setting(struct redis_client *client, const char *name, const ch
     return str_eq(redis_field(&reply, name), value);
 }
 
-static const char *connect_locally(const struct password_run *run, const char *password,
+/* `shared` is the password to use for OWNER_SHARED. Otherwise the login is that of the agent. */
+static const char *connect_locally(const struct password_run *run, const char *shared,
                                    struct redis_client **client)
 {
     struct redis_endpoint endpoint = run->node.server.endpoint;
     cleanup_free char *problem = NULL;
 
-    endpoint.password = password;
+    if (run->owner == OWNER_SHARED)
+        endpoint.password = shared;
     if (redis_client_open(&endpoint, deadline_in(PASSWORD_REPLY_MS), client, &problem))
         return text_format("cannot log in to Redis on this node: %s", problem);
     return NULL;
 }
 
-/* In the flattened reply, the hashes lie between the fields "passwords" and "commands". */
-static bool query_rules(struct redis_client *client, struct strlist *rules)
+/*
+ * In the flattened reply, the hashes lie between the fields "passwords" and "commands". Returns 0,
+ * -ENOENT if there is no such user, or another negative errno value.
+ */
+static int query_rules(struct redis_client *client, const char *user, struct strlist *rules)
 {
     cleanup_secrets struct strlist reply = {0};
     bool is_hash = false;
+    int rc =
+        redis_command_args(client, deadline_in(PASSWORD_REPLY_MS), &reply, "ACL", "GETUSER", user);
 
-    if (redis_command_args(client, deadline_in(PASSWORD_REPLY_MS), &reply, "ACL", "GETUSER",
-                           "default"))
-        return false;
+    if (rc)
+        return rc;
     for (size_t i = 0; i < reply.count && !str_eq(reply.item[i], "commands"); i++) {
         if (is_hash && reply.item[i])
             strlist_add(rules, xasprintf("#%s", reply.item[i]));
         is_hash |= str_eq(reply.item[i], "passwords");
     }
-    return is_hash;
+    return is_hash ? 0 : -ENOENT;
 }
 
 const char *password_query_server(const struct password_run *run, struct strlist *rules)
 {
     cleanup_redis_client struct redis_client *client = NULL;
     const char *problem;
+    int rc;
 
     if (!run->node.self->has_redis)
         return NULL;
     problem = connect_locally(run, run->in_use.item[0], &client);
     if (problem)
         return problem;
-    return query_rules(client, rules) ? NULL : "ACL GETUSER fails on this node's Redis";
+    rc = query_rules(client, run->owner == OWNER_ADMIN ? ADMIN_USER : "default", rules);
+    return rc && rc != -ENOENT ? "ACL GETUSER fails on this node's Redis" : NULL;
 }
 
-/* CONFIG REWRITE would save a stale `requirepass`, and the agent would then log in with that. */
-static bool needs_requirepass(struct redis_client *client, const char *own)
-{
-    return !password_is_setting(client, "requirepass", own) &&
-           !password_is_setting(client, "requirepass", "");
-}
-
-static bool has_upstream_login(struct redis_client *client)
-{
-    return password_is_setting(client, "masteruser", UPSTREAM_LOCKED_USER);
-}
-
-bool password_is_used(struct redis_client *client, const char *password)
-{
-    if (has_upstream_login(client))
-        return !needs_requirepass(client, password);
-    return password_is_setting(client, "masterauth", password);
-}
-
-static bool is_server_updated(struct redis_client *client, const char *own,
-                              const struct strlist *rules)
+static bool has_rules(struct redis_client *client, const char *user, const struct strlist *rules)
 {
     cleanup_secrets struct strlist actual = {0};
 
-    if (!query_rules(client, &actual) || actual.count != rules->count)
+    if (query_rules(client, user, &actual) || actual.count != rules->count)
         return false;
     for (size_t i = 0; i < rules->count; i++) {
         if (!strlist_contains(&actual, rules->item[i]))
             return false;
     }
-    return password_is_used(client, own) && !needs_requirepass(client, own);
+    return true;
+}
+
+/* Fills in the command that gives a user these passwords, and `permissions` if it is new. */
+static void format_setuser(struct redis_client *client, const char *user, const char *permissions,
+                           const struct strlist *rules, struct strlist *command)
+{
+    cleanup_secrets struct strlist actual = {0};
+
+    strlist_append(command, "ACL", "SETUSER", user, "resetpass", NULL);
+    if (permissions && query_rules(client, user, &actual) == -ENOENT)
+        strlist_split(text_format("on %s", permissions), command);
+    for (size_t i = 0; i < rules->count; i++)
+        strlist_add(command, xstrdup(rules->item[i]));
+}
+
+/* CONFIG REWRITE would save a stale `requirepass`, and the agent would then log in with that. */
+static bool needs_requirepass(struct redis_client *client, const char *own)
+{
+    return !is_setting(client, "requirepass", own) && !is_setting(client, "requirepass", "");
+}
+
+static bool has_upstream_login(struct redis_client *client)
+{
+    return is_setting(client, "masteruser", UPSTREAM_LOCKED_USER);
+}
+
+/* In a standby, redis-watch sets the login for each link. */
+static bool replicates_as_admin(const struct password_run *run, const char *own)
+{
+    return !run->node.redis_params.upstream && !str_eq(own, PASSWORD_UNCONVERTED);
+}
+
+bool password_is_used(const struct password_run *run, struct redis_client *client,
+                      const char *password)
+{
+    if (run->owner == OWNER_CLIENTS)
+        return true;
+    if (run->owner == OWNER_SHARED && has_upstream_login(client))
+        return !needs_requirepass(client, password);
+    if (run->owner == OWNER_ADMIN && !replicates_as_admin(run, password))
+        return true;
+    if (run->owner == OWNER_ADMIN && !is_setting(client, "masteruser", ADMIN_USER))
+        return false;
+    return is_setting(client, "masterauth", password);
+}
+
+static bool is_server_updated(const struct password_run *run, struct redis_client *client,
+                              const char *own, const struct password_rules *rules)
+{
+    if (!password_is_used(run, client, own))
+        return false;
+    if (run->owner == OWNER_ADMIN)
+        return has_rules(client, ADMIN_USER, &rules->owner) &&
+               has_rules(client, MONITOR_USER, &rules->monitor);
+    return has_rules(client, "default", &rules->owner) && !needs_requirepass(client, own);
 }
 
 /*
  * Setting `requirepass` drops the user's other passwords, so they are restored before any other
  * client is served. A server at maxmemory would refuse a transaction.
  */
-static void send_passwords(struct redis_client *client, const char *own,
-                           const struct strlist *rules)
+static void send_default_user(const struct password_run *run, struct redis_client *client,
+                              const char *own, const struct strlist *rules)
 {
     const char *const requirepass[] = {"CONFIG", "SET", "requirepass", own, NULL};
     struct deadline deadline = deadline_in(PASSWORD_REPLY_MS);
     cleanup_secrets struct strlist user = {0};
 
-    strlist_split("ACL SETUSER default resetpass", &user);
-    for (size_t i = 0; i < rules->count; i++)
-        strlist_add(&user, xstrdup(rules->item[i]));
+    format_setuser(client, "default", NULL, rules, &user);
     if (redis_command(client, deadline, NULL, (const char *const *)user.item))
         return;
     if (needs_requirepass(client, own))
         (void)redis_command_after(client, deadline, requirepass, (const char *const *)user.item);
-    if (!has_upstream_login(client))
+    if (run->owner == OWNER_SHARED && !has_upstream_login(client))
         (void)redis_command_args(client, deadline, NULL, "CONFIG", "SET", "masterauth", own);
 }
 
+static void send_admin(const struct password_run *run, struct redis_client *client, const char *own,
+                       const struct password_rules *rules)
+{
+    const char *const name[] = {"CONFIG", "SET", "masteruser", ADMIN_USER, NULL};
+    const char *const password[] = {"CONFIG", "SET", "masterauth", own, NULL};
+    struct deadline deadline = deadline_in(PASSWORD_REPLY_MS);
+    cleanup_secrets struct strlist admin = {0}, monitor = {0};
+
+    format_setuser(client, ADMIN_USER, ADMIN_RULES, &rules->owner, &admin);
+    format_setuser(client, MONITOR_USER, MONITOR_RULES, &rules->monitor, &monitor);
+    if (redis_command(client, deadline, NULL, (const char *const *)admin.item) ||
+        redis_command(client, deadline, NULL, (const char *const *)monitor.item))
+        return;
+    if (replicates_as_admin(run, own))
+        (void)redis_command_after(client, deadline, name, password);
+}
+
 const char *password_update_server(struct password_run *run, const char *own,
-                                   const struct strlist *rules)
+                                   const struct password_rules *rules)
 {
     cleanup_redis_client struct redis_client *client = NULL;
     const char *problem = connect_locally(run, own, &client);
 
-    if (problem || is_server_updated(client, own, rules))
+    if (problem || is_server_updated(run, client, own, rules))
         return problem;
     run->has_changed = true;
-    send_passwords(client, own, rules);
-    if (is_server_updated(client, own, rules))
+    if (run->owner == OWNER_ADMIN)
+        send_admin(run, client, own, rules);
+    else
+        send_default_user(run, client, own, &rules->owner);
+    if (is_server_updated(run, client, own, rules))
         return NULL;
     return "Redis on this node does not confirm its passwords. It must respond, and let the "
-           "default user run ACL and CONFIG";
+           "cluster's user run ACL and CONFIG";
+}
+
+/* ---- The conversion ---- */
+
+/* Sends a command to the local server, if this node has one. */
+static const char *run_locally(const struct password_run *run, const char *command,
+                               struct strlist *reply)
+{
+    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_strlist struct strlist words = {0};
+    const char *problem;
+
+    if (!run->node.self->has_redis)
+        return NULL;
+    problem = connect_locally(run, NULL, &client);
+    if (problem)
+        return problem;
+    strlist_split(command, &words);
+    if (redis_command(client, deadline_in(PASSWORD_REPLY_MS), reply,
+                      (const char *const *)words.item))
+        return text_format("`%s` fails on this node's Redis", command);
+    return NULL;
+}
+
+/* The replica reconnects at once, and continues from the primary's backlog. */
+const char *password_relink_server(const struct password_run *run)
+{
+    return run->node.redis_params.upstream ? NULL
+                                           : run_locally(run, "CLIENT KILL TYPE master", NULL);
+}
+
+const char *password_check_replicas(const struct password_run *run)
+{
+    cleanup_strlist struct strlist reply = {0};
+    const char *problem = run_locally(run, "CLIENT LIST TYPE replica", &reply);
+    char *rest = reply.count ? reply.item[0] : NULL, *line, address[HOST_PORT_SIZE] = "";
+
+    while (!problem && (line = strsep(&rest, "\n"))) {
+        if (!strstr(line, " user=default "))
+            continue;
+        (void)sscanf(line, "id=%*s addr=%63s", address);
+        problem = text_format(
+            "the replica at %s is logged in as the default user, and would lose its link. If it "
+            "belongs "
+            "to this cluster, repeat the step `use` on its node. Otherwise give it another user",
+            address);
+    }
+    return problem;
+}
+
+const char *password_restrict_server(struct password_run *run)
+{
+    run->has_changed = true;
+    return run_locally(run, "ACL SETUSER default " CLIENT_RESTRICTIONS, NULL);
 }
 
 /* ---- HAProxy ---- */
@@ -204,8 +321,7 @@ const char *password_check_haproxy(const struct password_run *run)
     if (haproxy_reads_auth_file(run) || !haproxy_config_has(run, "AUTH"))
         return NULL;
     return text_format("the health checks in %s would be locked out; expected them to use "
-                       "`set-var " HAPROXY_VARIABLE " str(password),map(" PASSWORD_DIRECTORY
-                       "/auth)`",
+                       "`set-var " HAPROXY_VARIABLE " str(password),map(" CLIENT_AUTH_FILE ")`",
                        run->node.haproxy_params.config);
 }
 
@@ -231,7 +347,7 @@ static bool update_haproxy(struct password_run *run)
     cleanup_secret char *encoded = xcalloc(3 * strlen(run->given) + 1, 1);
     cleanup_secret char *command = NULL, *reply = NULL;
 
-    if (!haproxy_reads_auth_file(run))
+    if (run->owner == OWNER_ADMIN || !haproxy_reads_auth_file(run))
         return true;
     if (!haproxy_shows(socket, run->given))
         run->has_changed = true;
@@ -249,8 +365,10 @@ static bool update_haproxy(struct password_run *run)
 static const char *update_watch(const struct password_run *run)
 {
     char reply[REQUEST_LINE_SIZE];
+    /* The daemon of release 3.0.0 does not know the administrator, and refuses that request. */
+    const char *request = run->owner == OWNER_ADMIN ? "admin-password" : "password";
     int rc =
-        helper_request(&run->node.redis_context, "password", deadline_in(PASSWORD_REPLY_MS), reply);
+        helper_request(&run->node.redis_context, request, deadline_in(PASSWORD_REPLY_MS), reply);
 
     if (rc)
         return text_format("redis-watch does not respond: %s", strerror(-rc));
@@ -260,9 +378,12 @@ static const char *update_watch(const struct password_run *run)
 static bool has_sentinel_updated(const struct password_run *run)
 {
     cleanup_sentinel_redis struct sentinel_redis redis = {0};
+    cleanup_secret char *monitor = redis_monitor_password(run->given);
 
     sentinel_redis_read(&run->node.sentinel, &redis);
-    return str_eq(redis.credentials.password, run->given) &&
+    if (run->owner == OWNER_CLIENTS && redis.credentials.username)
+        return true;
+    return str_eq(redis.credentials.password, run->owner == OWNER_ADMIN ? monitor : run->given) &&
            sentinel_has_credentials(&run->node.sentinel, &redis);
 }
 

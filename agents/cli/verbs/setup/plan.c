@@ -9,7 +9,7 @@
 #include "agents/cli/verbs/setup/template.h"
 #include "lib/ha/redis_resource/gate_status.h"
 #include "lib/ha/text/format.h"
-#include "lib/redis/conf.h"
+#include "lib/redis/conf_password.h"
 #include <inttypes.h>
 #include <sys/param.h>
 
@@ -527,10 +527,37 @@ static void add_tls(const struct plan *plan, struct strlist *variables)
     template_add_flag(variables, "installs_certificates", plan_installs_certificates(plan));
 }
 
-const char *plan_render(const struct plan *plan, const char *template, const char *password,
-                        FILE *out)
+/* Adds the password as it is, quoted for redis.conf, and as an ACL rule. It may be NULL. */
+static void add_password(struct strlist *variables, const char *owner, const char *password)
 {
-    cleanup_strlist struct strlist variables = {0};
+    cleanup_secret char *quoted = NULL, *rule = NULL;
+
+    if (!password)
+        return;
+    quoted = redis_conf_quote(password);
+    rule = redis_password_rule(password);
+    template_add(variables, text_format("%s_password", owner), password);
+    template_add(variables, text_format("%s_quoted", owner), quoted);
+    template_add(variables, text_format("%s_hash", owner), rule);
+}
+
+static void add_users(const struct plan_passwords *passwords, struct strlist *variables)
+{
+    cleanup_secret char *monitor =
+        passwords->admin ? redis_monitor_password(passwords->admin) : NULL;
+
+    add_password(variables, "client", passwords->client);
+    add_password(variables, "admin", passwords->admin);
+    add_password(variables, "monitor", monitor);
+    template_add(variables, "client_restrictions", CLIENT_RESTRICTIONS);
+    template_add(variables, "admin_rules", ADMIN_RULES);
+    template_add(variables, "monitor_rules", MONITOR_RULES);
+}
+
+const char *plan_render(const struct plan *plan, const char *template,
+                        const struct plan_passwords *passwords, FILE *out)
+{
+    cleanup_secrets struct strlist variables = {0};
 
     add_sections(plan, &variables);
     add_nodes(plan, &variables);
@@ -548,11 +575,7 @@ const char *plan_render(const struct plan *plan, const char *template, const cha
     add_synchronous(plan, &variables);
     add_fence_race(plan, &variables);
     add_tls(plan, &variables);
-    if (password) {
-        cleanup_secret char *quoted = redis_conf_quote(password);
-
-        template_add(&variables, "password", password);
-        template_add(&variables, "quoted_password", quoted);
-    }
+    if (passwords)
+        add_users(passwords, &variables);
     return template_render(template, &variables, out);
 }

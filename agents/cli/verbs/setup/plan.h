@@ -198,11 +198,16 @@ bool plan_installs_certificates(const struct plan *plan);
 /* Returns true if Pacemaker's configuration lacks anything that was requested. */
 bool plan_is_needed(const struct plan *plan);
 
+struct plan_passwords {
+    char *client; /* NULL if applications need none. */
+    char *admin;  /* NULL if the cluster logs in like the applications, as in release 3.0.0. */
+};
+
 /*
- * Prints a template of cli/templates, filled in for this plan. `password` may be NULL if the
- * template does not contain it. Returns NULL or the problem, as template_render() does.
+ * Prints a template of cli/templates, filled in for this plan. `passwords` may be NULL if the
+ * template contains none. Returns NULL or the problem, as template_render() does.
  */
-const char *plan_render(const struct plan *plan, const char *template, const char *password,
-                        FILE *out);
+const char *plan_render(const struct plan *plan, const char *template,
+                        const struct plan_passwords *passwords, FILE *out);
 
 #endif

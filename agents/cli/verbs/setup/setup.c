@@ -9,6 +9,7 @@
 
 #include "agents/cli/verbs/setup/haproxy_file.h"
 #include "agents/cli/verbs/setup/plan_layout.h"
+#include "agents/cli/verbs/setup/setup_passwords.h"
 #include "agents/cli/verbs/setup/setup_programs.h"
 #include "agents/cli/verbs/setup/setup_second.h"
 #include "agents/cli/verbs/setup/setup_survey.h"
@@ -21,7 +22,6 @@
 #include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
 #include "lib/process/sockets.h"
-#include "lib/redis/credentials.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
@@ -30,11 +30,9 @@
 
 #define OUTPUT_DIR      "files"
 #define TEMPLATE_DIR    RHA_DATA_DIR "/templates"
-#define INSTALLED_AUTH  "/etc/redis-ha/auth"
 #define SYSTEMCTL_MS    5000
 #define TEMPLATE_MAX    65536
 #define PACEMAKER_MS    10000
-#define PASSWORD_SIZE   33 /* This includes the terminating NUL. */
 #define SECOND_NAME_MAX 55 /* This leaves room for the suffixes of the resource IDs. */
 
 /* ---- The operator's request ---- */
@@ -340,7 +338,8 @@ static int make_plan(struct plan *plan, const struct cli_args *args)
 /* ---- The generated files ---- */
 
 /* Fills in the template `name`. Returns an exit code. The caller frees *text in any case. */
-static int render(const struct plan *plan, const char *name, const char *password, char **text)
+static int render(const struct plan *plan, const char *name, const struct plan_passwords *passwords,
+                  char **text)
 {
     const char *path = text_format(TEMPLATE_DIR "/%s.tmpl", name), *problem;
     cleanup_free char *template = NULL;
@@ -353,44 +352,23 @@ static int render(const struct plan *plan, const char *name, const char *passwor
     out = open_memstream(text, &size);
     if (!out)
         abort();
-    problem = plan_render(plan, template, password, out);
+    problem = plan_render(plan, template, passwords, out);
     if (fclose(out))
         abort();
     return problem ? cli_refuse("%s: %s.", path, problem) : CLI_DONE;
 }
 
-static int write_file(const struct plan *plan, const char *name, const char *password)
+static int write_file(const struct plan *plan, const char *name,
+                      const struct plan_passwords *passwords)
 {
     const char *path = text_format(OUTPUT_DIR "/%s", name);
     cleanup_secret char *text = NULL;
-    int rc = render(plan, name, password, &text);
+    int rc = render(plan, name, passwords, &text);
 
     if (rc)
         return rc;
     rc = file_write_atomic(path, text, 0600);
     return rc ? cli_refuse("%s: %s", path, strerror(-rc)) : CLI_DONE;
-}
-
-/*
- * Reuses the password of an earlier run, so that files which are already installed stay valid, and
- * otherwise generates one. Returns an exit code. The caller frees *password in any case.
- */
-static int choose_password(char **password)
-{
-    const char *path = access(OUTPUT_DIR "/auth", F_OK) == 0 ? OUTPUT_DIR "/auth" : INSTALLED_AUTH;
-    struct credentials credentials = {0};
-    cleanup_free char *problem = NULL;
-    int rc = credentials_read(path, &credentials, &problem);
-
-    *password = steal_pointer(&credentials.password);
-    credentials_clear(&credentials);
-    if (*password)
-        return CLI_DONE;
-    if (rc && rc != -ENOENT)
-        return cli_refuse("the existing password cannot be read: %s", problem);
-    *password = xcalloc(PASSWORD_SIZE, 1);
-    rc = random_hex(*password, PASSWORD_SIZE);
-    return rc ? cli_refuse("a password cannot be generated: %s", strerror(-rc)) : CLI_DONE;
 }
 
 static bool is_writable_by_others(const struct stat *status)
@@ -430,16 +408,13 @@ static int make_output_directory(void)
     return CLI_DONE;
 }
 
-static int write_redis_files(const struct plan *plan)
+static int write_redis_files(const struct plan *plan, const struct plan_passwords *passwords)
 {
-    cleanup_secret char *password = NULL;
-
-    if (choose_password(&password))
+    /* A second Redis shares the auth files of the first. */
+    if (!plan->second &&
+        (write_file(plan, "auth", passwords) || write_file(plan, "admin-auth", passwords)))
         return CLI_NOT_DONE;
-    /* A second Redis shares the password file of the first. */
-    if (!plan->second && write_file(plan, "auth", password))
-        return CLI_NOT_DONE;
-    return write_file(plan, "redis.conf", password);
+    return write_file(plan, "redis.conf", passwords);
 }
 
 static bool needs_files(const struct plan *plan)
@@ -475,7 +450,7 @@ static int write_certificates(const struct setup_tls *tls)
 }
 
 static int write_files(const struct plan *plan, const struct setup_tls *tls,
-                       const char **lost_lines)
+                       const struct plan_passwords *passwords, const char **lost_lines)
 {
     if (make_output_directory())
         return CLI_NOT_DONE;
@@ -483,7 +458,7 @@ static int write_files(const struct plan *plan, const struct setup_tls *tls,
         return CLI_NOT_DONE;
     if (plan_replaces_haproxy_config(plan) && write_haproxy_replacement(plan, lost_lines))
         return CLI_NOT_DONE;
-    if (!plan->has.redis && write_redis_files(plan))
+    if (!plan->has.redis && write_redis_files(plan, passwords))
         return CLI_NOT_DONE;
     if (plan_adds_haproxy(plan) && write_file(plan, "haproxy.cfg", NULL))
         return CLI_NOT_DONE;
@@ -914,13 +889,14 @@ static void print_instructions(const struct plan *plan, const char *lost_lines)
     if (plan_installs_certificates(plan))
         print_step(&step, "On every node, delete the copies of the secrets: rm -r " OUTPUT_DIR);
     else if (!plan->has.redis)
-        print_step(&step, "On every node, delete the copies of the password: rm -r " OUTPUT_DIR);
+        print_step(&step, "On every node, delete the copies of the passwords: rm -r " OUTPUT_DIR);
 }
 
 int cli_setup(const struct cli_args *args)
 {
     struct plan plan = {0};
     cleanup_setup_tls struct setup_tls tls = {0};
+    cleanup_setup_passwords struct plan_passwords passwords = {0};
     cleanup_free char *configuration = NULL;
     const char *lost_lines = "";
     bool has_files;
@@ -930,18 +906,26 @@ int cli_setup(const struct cli_args *args)
     if (setup_tls_choose(&plan, strlist_lookup(&args->options, "tls"), &tls) ||
         setup_require_tls_support(&plan))
         return CLI_NOT_DONE;
+    if (setup_passwords_choose(&plan, strlist_lookup(&args->options, "client-auth"), OUTPUT_DIR,
+                               &passwords))
+        return CLI_NOT_DONE;
     has_files = needs_files(&plan) || plan_replaces_haproxy_config(&plan);
     if (!plan_is_needed(&plan) && !has_files)
         return cli_refuse("nothing to add; the cluster already has everything that was requested.");
     if (plan_is_needed(&plan) &&
         render(&plan, plan.uses_crmsh ? "cluster.crm" : "cluster.pcs", NULL, &configuration))
         return CLI_NOT_DONE;
-    if (has_files && write_files(&plan, &tls, &lost_lines))
+    if (has_files && write_files(&plan, &tls, &passwords, &lost_lines))
         return CLI_NOT_DONE;
     fputs(configuration ? configuration : "", stdout);
     if (fflush(stdout) || ferror(stdout))
         return cli_refuse("cannot write to standard output: %s", strerror(errno));
     print_instructions(&plan, lost_lines);
     setup_warn_of_old_programs(&plan);
+    if (!plan.has.redis && !passwords.client)
+        fputs(
+            "Warning: Applications need no password, and protected mode is off. Anyone who reaches "
+            "the ports\ncan read, change and delete all data.\n",
+            stderr);
     return CLI_DONE;
 }

@@ -101,6 +101,17 @@ static void handle_password(struct watch *watch, struct request *request)
         request_reply(request, "done");
 }
 
+/* Works like handle_password(), and also logs our connection in again, as the administrator. */
+static void handle_admin_password(struct watch *watch, struct request *request)
+{
+    const struct credentials *login = &watch->server.credentials;
+
+    handle_password(watch, request);
+    if (login->username && login->password)
+        (void)commands_send(watch->commands, NULL, NULL,
+                            COMMAND("AUTH", login->username, login->password));
+}
+
 static void handle_reload(struct watch *watch, struct request *request)
 {
     if (watch_config_reload(watch)) {
@@ -277,6 +288,8 @@ static void on_request(void *data, struct request *request, const char *line)
         handle_reload(watch, request);
     else if (str_eq(line, "password"))
         handle_password(watch, request);
+    else if (str_eq(line, "admin-password"))
+        handle_admin_password(watch, request);
     else if (str_eq(line, "drop"))
         handle_drop(watch, request);
     else if (str_eq(line, "recovery"))
