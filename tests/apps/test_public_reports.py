@@ -102,7 +102,7 @@ def test_sidekiq_never_reaches_a_server_that_is_loading(system, start):
     cluster, old = system.cluster, system.primary()
     node, conf = cluster.node(old), cluster.node(old).read(CONF)
     cluster.via_vip("EVAL", "for i = 1, 5000 do redis.call('SET', 'key' .. i, i) end", "0")
-    cluster.via_vip("SAVE")
+    cluster.redis(old, "SAVE")
     sidekiq = wait_for_work(start(BY_NAME["Sidekiq"]))
     node.write(CONF, f"{conf}\nkey-load-delay 1000\nloading-process-events-interval-bytes 1024\n", 0o640, "root:redis")
     try:

@@ -307,7 +307,7 @@ def external_replica(cluster):
     address.
     """
     primary = cluster.wait_healthy()
-    passwords = re.findall("^(?:requirepass|masterauth) .*\n", cluster.example.text("redis.conf"), re.M)
+    passwords = re.findall("^(?:user|masteruser|masterauth) .*\n", cluster.example.text("redis.conf"), re.M)
     with tempfile.TemporaryDirectory(prefix="redis-ha-outsider-") as directory:
         server = cluster.lab.client.popen(
             ["redis-server", "-"], stdin=subprocess.PIPE, stdout=subprocess.DEVNULL, text=True

@@ -18,6 +18,7 @@ class Connection:
     tls = None  # The default ssl.SSLContext for all connections of the program
 
     def __init__(self, address, password=None, connect_within=0.3, answer_within=1.0, tls=None):
+        """`password` may also be a pair of a user and its password."""
         self._socket = socket.create_connection(address, timeout=connect_within)
         self._socket.setsockopt(socket.IPPROTO_TCP, socket.TCP_NODELAY, 1)
         self._socket.settimeout(answer_within)
@@ -26,7 +27,7 @@ class Connection:
         self._stream = self._socket.makefile("rb")
         if password:
             try:
-                self.call("AUTH", password)
+                self.call("AUTH", *([password] if isinstance(password, str) else password))
             except BaseException:
                 self.close()
                 raise

@@ -9,6 +9,7 @@ import pytest
 
 from cluster.helpers.backup_kit import BACKUPS, DATA, NODES
 from cluster.helpers.example import REDIS
+from cluster.helpers.users import ADMIN_CLI
 from valkey import SERVER
 
 GOOD, MODIFIED = ["good"] * 3, ["modified"] * 3
@@ -61,10 +62,7 @@ def test_every_acknowledged_write_is_in_the_saved_dataset(backup_cluster):
 def test_an_overwrite_during_the_pause_is_noticed(backup_cluster):
     """The number of keys stays the same."""
     path = backup_cluster.make_backup("n2")
-    overwrite = (
-        f"printf 'CLIENT UNPAUSE\\nSET state latest\\n' |"
-        f" REDISCLI_AUTH={backup_cluster.example.password} redis-cli -h {backup_cluster.host_of('n1')}"
-    )
+    overwrite = f"printf 'CLIENT UNPAUSE\\nSET state latest\\n' | {ADMIN_CLI} -h {backup_cluster.host_of('n1')}"
     result = backup_cluster.command_with_fault(
         "n2", ["restore", path], "Copying the dataset", lambda pid: backup_cluster.node("n1").run(overwrite)
     )

@@ -9,6 +9,7 @@ import pytest
 
 from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.playbook import RUN_TIMEOUT, SECRET, Playbook
+from cluster.helpers.users import ADMIN_CLI
 
 
 class Machines:
@@ -102,7 +103,7 @@ def test_existing_data_stops_the_run_on_all_nodes(hosts):
 def test_one_run_creates_the_cluster_and_a_second_changes_nothing(playbook):
     """An existing resource keeps its server, even if the inventory names another."""
     assert playbook.has_profile("fast")
-    assert playbook.on_all("redis-cli CONFIG GET appendonly") == ["appendonly\nyes\n"] * 3
+    assert playbook.on_all(f"{ADMIN_CLI} CONFIG GET appendonly") == ["appendonly\nyes\n"] * 3
     before = playbook.snapshot()
     assert playbook.run(redis_ha_server="valkey") == 0
     assert playbook.preview() == 0
@@ -142,7 +143,7 @@ def test_changed_settings_are_applied(hosts, playbook):
     assert playbook.preview() > 0
     assert "+databases 20" in playbook.output
     playbook.run()
-    assert playbook.on_all("redis-cli CONFIG GET databases") == ["databases\n20\n"] * 3
+    assert playbook.on_all(f"{ADMIN_CLI} CONFIG GET databases") == ["databases\n20\n"] * 3
     assert playbook.redis("GET greeting") == "hello"
     hosts.keep()
 
@@ -167,7 +168,7 @@ def test_an_option_is_added_without_a_restart_and_then_the_durable_profile(playb
     assert not playbook.has_profile("durable")
     playbook.run(redis_ha_profile="durable", redis_ha_settings=[])
     assert playbook.has_profile("durable")
-    assert playbook.on_all("redis-cli CONFIG GET appendfsync") == ["appendfsync\nalways\n"] * 3
+    assert playbook.on_all(f"{ADMIN_CLI} CONFIG GET appendfsync") == ["appendfsync\nalways\n"] * 3
     assert playbook.redis("GET greeting") == "hello"
 
 

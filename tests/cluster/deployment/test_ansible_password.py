@@ -8,6 +8,7 @@ import pytest
 
 from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.playbook import PASSWORD, SECRET, Playbook
+from cluster.helpers.users import ADMIN_CLI
 from observer.handle import Visits
 
 # Contains the characters that are special to the shell, redis.conf and HAProxy.
@@ -187,6 +188,6 @@ def test_a_generated_password_is_changed_without_disturbing_clients(rotation):
     # Every component must authenticate again.
     for node in rotation.lab.nodes:
         for kind in ("normal", "pubsub", "replica"):
-            rotation.cli(NEW, node.address, "CLIENT", "KILL", "TYPE", kind)
+            node.run(f"{ADMIN_CLI} -e CLIENT KILL TYPE {kind}")
     rotation.crash(rotation.status()["primary"])
     assert rotation.cli(NEW, playbook.vip, "SET", "after", "1") == "OK\n"

@@ -10,6 +10,7 @@ from certificates import Authority, renewal
 from cluster.helpers.node_guide import exchange_nodes, prepare_node
 from cluster.helpers.package import install
 from cluster.helpers.role_cluster import NEW_NAMES, assert_refused, role_cluster, with_profile
+from cluster.helpers.users import ADMIN_CLI
 from documents import commands
 
 
@@ -88,7 +89,7 @@ def test_the_settings_and_the_password_are_changed(machines):
     variables.update(redis_ha_settings=["maxmemory 100mb"], redis_ha_backup_schedule="daily")
     with machines.writers():
         machines.apply()
-    assert str(100 << 20) in "".join(machines.playbook.on_all("redis-cli CONFIG GET maxmemory"))
+    assert str(100 << 20) in "".join(machines.playbook.on_all(f"{ADMIN_CLI} CONFIG GET maxmemory"))
     for machine in machines.hosts.values():
         assert (
             machine.run("systemctl is-enabled redis-ha-backup.timer", check=False).returncode == 0

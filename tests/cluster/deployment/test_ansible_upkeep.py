@@ -11,6 +11,7 @@ from cluster.helpers.harness import Cluster
 from cluster.helpers.playbook import PASSWORD
 from cluster.helpers.standby import PlainServer
 from cluster.helpers.updates import DAEMONS, LIBCRYPTO, outdated_processes, replace
+from cluster.helpers.users import ADMIN_CLI
 from documents import commands
 
 BACKUP_GUIDE = "docs/how-to/backup.md"
@@ -48,10 +49,10 @@ def backups(node, directory):
 
 def assert_unsaved_users_prevent_restarts(playbook):
     """Changed settings would restart the servers first, and updated programs afterwards."""
-    playbook.on_all("redis-cli ACL SETUSER app on nopass")
+    playbook.on_all(f"{ADMIN_CLI} ACL SETUSER app on nopass")
     playbook.run(failure="users-not-saved", redis_ha_settings=["hz 20"])
     playbook.run(failure="users-not-saved")
-    playbook.on_all("redis-cli ACL DELUSER app")
+    playbook.on_all(f"{ADMIN_CLI} ACL DELUSER app")
 
 
 def test_updated_programs_are_restarted_one_node_at_a_time(playbook, cluster, report_figure):

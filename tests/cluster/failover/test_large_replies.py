@@ -8,6 +8,7 @@ import pytest
 from cluster.helpers.example import REDIS, WATCH_LOG
 from cluster.helpers.heartbeats import promotions
 from cluster.helpers.topologies import wait_ok
+from cluster.helpers.users import ADMIN
 
 CONNECT = """import os, socket, sys
 def encode(*words):
@@ -15,7 +16,7 @@ def encode(*words):
 def connect():
     link = socket.create_connection((sys.argv[1], int(sys.argv[2])), 300)
     replies = link.makefile("rb")
-    link.sendall(encode(b"AUTH", os.environ["REDISCLI_AUTH"].encode()))
+    link.sendall(encode(b"AUTH", sys.argv[4].encode(), os.environ["REDISCLI_AUTH"].encode()))
     assert replies.readline() == b"+OK\\r\\n"
     return link, replies"""
 # Up to Redis 7.2, INFO without a section has a line for each of these errors. 360,000 make it 18 MB long.
@@ -41,8 +42,8 @@ replies.readline()"""
 
 
 def cause_errors(cluster, name, count, client=ERROR_CLIENT):
-    argv = ["python3", "-c", CONNECT + client, cluster.node(name).address, REDIS, count]
-    cluster.lab.client.run(argv, env={"REDISCLI_AUTH": cluster.example.password}, timeout=300)
+    argv = ["python3", "-c", CONNECT + client, cluster.node(name).address, REDIS, count, ADMIN]
+    cluster.lab.client.run(argv, env={"REDISCLI_AUTH": cluster.admin_password}, timeout=300)
 
 
 def wait_table_is_small(cluster, name):
@@ -94,7 +95,7 @@ def test_a_reset_that_meets_a_long_script_is_repeated(cluster):
 def test_a_denied_reset_is_logged_and_repeated_once_it_is_allowed(cluster):
     primary = cluster.wait_healthy()
     before = promotions(cluster, primary), cluster.run_id(primary)
-    cluster.redis(primary, "ACL", "SETUSER", "default", "-config|resetstat")
+    cluster.redis(primary, "ACL", "SETUSER", ADMIN, "-config|resetstat")
     try:
         cause_errors(cluster, primary, 30_000)
         if "errorstat_ERRORSTATS_DISABLED" not in cluster.info(primary, "errorstats"):
@@ -104,7 +105,7 @@ def test_a_denied_reset_is_logged_and_repeated_once_it_is_allowed(cluster):
                 "redis-watch has logged the denial",
             )
     finally:
-        cluster.redis(primary, "ACL", "SETUSER", "default", "+@all")
+        cluster.redis(primary, "ACL", "SETUSER", ADMIN, "+@all")
     wait_table_is_small(cluster, primary)
     wait_ok(cluster)
     assert (cluster.wait_healthy(), promotions(cluster, primary), cluster.run_id(primary)) == (primary, *before)

@@ -6,6 +6,7 @@ import time
 import pytest
 
 from cluster.helpers.synchronous_kit import wait_counted
+from cluster.helpers.users import ADMIN
 from lua import busy_loop
 
 SCRIPT = f"{busy_loop(22)} return 'done'"
@@ -46,10 +47,10 @@ def test_link_without_offsets_is_replaced(cluster):
     primary = wait_counted(cluster)
     before = full_syncs(cluster, primary)
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", 3_000_000 // int(cluster.redis(primary, "DBSIZE")))
-    cluster.redis(primary, "ACL", "SETUSER", "default", "-psync")
+    cluster.redis(primary, "ACL", "SETUSER", ADMIN, "-psync")
     cluster.redis(primary, "CLIENT", "KILL", "TYPE", "replica")
     cluster.wait(lambda: full_syncs(cluster, primary) >= before + 2, 30, "both replicas have sent SYNC")
-    cluster.redis(primary, "ACL", "SETUSER", "default", "+@all")
+    cluster.redis(primary, "ACL", "SETUSER", ADMIN, "+@all")
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", 0)
     assert wait_counted(cluster) == primary
     cluster.wait_replicated()

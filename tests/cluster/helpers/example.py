@@ -10,6 +10,7 @@ import re
 import shutil
 import subprocess
 import sys
+from hashlib import sha256
 from pathlib import Path
 
 sys.path.insert(0, str(Path(__file__).resolve().parents[2]))
@@ -57,6 +58,10 @@ def login_checks_config(vip):
     return LOGIN_CHECKS_CFG.read_text().replace("#bind 192.0.2.10:", f"bind {vip}:")
 
 
+def password_hash(password):
+    return sha256(password.encode()).hexdigest()
+
+
 class ConfigFiles:
     """The virtual IP, password and configuration files of a cluster. The caller must remove `directory`."""
 
@@ -68,7 +73,12 @@ class ConfigFiles:
 
     def change_password(self, new):
         """Sets the password for files that are installed later, and for all test clients."""
-        for name, spell in (("auth", str), ("password", str), ("redis.conf", json.dumps)):
+        for name, spell in (
+            ("auth", str),
+            ("password", str),
+            ("redis.conf", json.dumps),
+            ("redis.conf", password_hash),
+        ):
             (self.directory / name).write_text(self.text(name).replace(spell(self.password), spell(new)))
         self.password = new
 
@@ -85,7 +95,8 @@ class ConfigFiles:
             node.write("/etc/redis/redis.conf", self.redis_conf(node.name), 0o640, "root:redis")
         if node.is_proxy or not node.lab.proxies:
             node.write("/etc/haproxy/haproxy.cfg", self.text("haproxy.cfg"), 0o644)
-        node.write("/etc/redis-ha/auth", self.text("auth"), 0o600)
+        for path in self.directory.glob("*auth"):
+            node.write(f"/etc/redis-ha/{path.name}", path.read_text(), 0o600)
 
 
 class Example(ConfigFiles):

@@ -8,6 +8,7 @@ commands and injects process faults.
 import re
 import sys
 from contextlib import contextmanager
+from functools import cached_property
 from pathlib import Path
 from xml.etree import ElementTree
 
@@ -20,6 +21,7 @@ from observer.resp import fields  # noqa: E402
 from valkey import named  # noqa: E402
 
 from cluster.helpers.example import READS, REDIS, SENTINEL, SENTINEL_LOG, WRITES  # noqa: E402
+from cluster.helpers.users import ADMIN, admin_password  # noqa: E402
 
 CLONES = ("redis-clone", "sentinel-clone", "haproxy-clone")
 VRRP_CLONE = "floating-ip-clone"
@@ -194,9 +196,19 @@ class Cluster:
 
     # State of the servers
 
+    @cached_property
+    def admin_password(self):
+        """It is None in a cluster that has only the password of the applications."""
+        return admin_password(self.lab.nodes_on()[0])
+
+    def forget_admin(self):
+        self.__dict__.pop("admin_password", None)
+
     def redis(self, node, *args):
-        """Sends a command from the client host to the Redis server of a node, and returns the reply."""
-        return self._cli(self.node(node).address, REDIS, args)
+        """Sends an administrator's command from the client host to the server of a node, and returns the reply."""
+        if not self.admin_password:
+            return self._cli(self.node(node).address, REDIS, args)
+        return self._cli(self.node(node).address, REDIS, ("--user", ADMIN, *args), self.admin_password)
 
     def sentinel(self, node, *args):
         """Sends a SENTINEL subcommand to the Sentinel of a node, and returns the reply."""
@@ -228,7 +240,9 @@ class Cluster:
         return self.wait(lambda: [self.via_vip(*args)], 60, f"a reply to {args[0]}")[0]
 
     def _cli(self, host, port, args, password=True):
-        env = {"REDISCLI_AUTH": self.example.password} if password else {}
+        """`password` may be True for that of the applications, or False for none."""
+        password = self.example.password if password is True else password
+        env = {"REDISCLI_AUTH": password} if password else {}
         text = self.lab.client.output(
             ["timeout", "10", "redis-cli", "-h", host, "-p", port, *args], env=env, timeout=30
         )

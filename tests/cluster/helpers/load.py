@@ -9,6 +9,7 @@ from contextlib import ExitStack, closing, contextmanager
 
 from cluster.helpers.setup_cluster import CONF, ProfileCluster
 from cluster.helpers.synchronous_kit import wait_counted
+from cluster.helpers.users import ADMIN
 from observer import Crowd
 from observer.resp import Connection
 
@@ -46,12 +47,13 @@ def disks_stalled(cluster, names, *directories):
 
 
 def connect(cluster, address=None, answer_within=120):
-    """Returns a context with a connection from the client, by default to the write port."""
+    """Returns a context with a connection from the client: the administrator's, or an application's to the write port."""
+    is_admin = address and cluster.admin_password
     with cluster.lab.client.network():
         return closing(
             Connection(
                 address or (cluster.example.vip, cluster.writes_port),
-                cluster.example.password,
+                (ADMIN, cluster.admin_password) if is_admin else cluster.example.password,
                 connect_within=5,
                 answer_within=answer_within,
             )

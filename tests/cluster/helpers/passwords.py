@@ -36,7 +36,7 @@ def add_new_password(cluster, after_step=lambda number: None):
 
     # CONFIG REWRITE leaves such a line, which overrides `requirepass`.
     user_line = f"user default on #{hashlib.sha256(cluster.example.password.encode()).hexdigest()} ~* &* +@all"
-    for name in NODES:
+    for name in () if cluster.admin_password else NODES:
         cluster.node(name).run(f"echo '{user_line}' >>/etc/redis/redis.conf")
     run_guide_step(cluster, "2. Accept both passwords")
     after_step(2)

@@ -9,6 +9,7 @@ from cluster.helpers.example import REDIS, ConfigFiles
 from cluster.helpers.harness import CLONES, HEALTHY_WITHIN, Cluster
 from cluster.helpers.labs import new_lab
 from cluster.helpers.setup_steps import DOCUMENTED_VIP, read_only_vip, run_setup
+from cluster.helpers.users import ADMIN, ADMIN_AUTH, with_one_password
 from documents import commands
 
 GUIDE = "docs/how-to/setup.md"
@@ -51,6 +52,30 @@ class ProfileCluster(SetupCluster):
         self.profile = profile
 
 
+class OnePasswordCluster(ProfileCluster):
+    """A profile in which the cluster logs in like the applications, as in release 3.0.0."""
+
+    def __init__(self, lab, profile):
+        super().__init__(lab, profile)
+        remove_admin(self)
+
+
+def remove_admin(cluster):
+    """Gives a cluster from `setup` the files of release 3.0.0, and restarts its servers."""
+    files = cluster.example
+    cluster.settle()
+    cluster.pcs("resource", "disable", "redis-clone", "--wait=120")
+    (files.directory / "redis.conf").write_text(with_one_password(files.text("redis.conf"), cluster.password))
+    (files.directory / "auth").write_text(f"password {cluster.password}\n")
+    (files.directory / "admin-auth").unlink()
+    for node in cluster.lab.nodes:
+        files.install(node)
+        node.run(["rm", ADMIN_AUTH])
+    cluster.forget_admin()
+    cluster.pcs("resource", "enable", "redis-clone", "--wait=120")
+    cluster.cleanup()
+
+
 class TutorialCluster(SetupCluster):
     """The cluster of the tutorial, for tests of `redis-ha` itself.
 
@@ -73,10 +98,11 @@ class TutorialCluster(SetupCluster):
         return result
 
     def redis(self, name, *args):
-        """Sends a command to the server of a node, or to the virtual IP if `name` is None."""
-        host = self.node(name).address if name else self.address
+        """Sends a command to a node's server as the administrator, or to the virtual IP if `name` is None."""
+        host, is_admin = self.node(name).address if name else self.address, name and self.admin_password
+        user, password = (["--user", ADMIN], self.admin_password) if is_admin else ([], self.password)
         return self.lab.client.output(
-            ["timeout", "20", "redis-cli", "-e", "-h", host, *args], env={"REDISCLI_AUTH": self.password}
+            ["timeout", "20", "redis-cli", "-e", "-h", host, *user, *args], env={"REDISCLI_AUTH": password}
         )
 
     def info(self, name, section="default"):

@@ -48,9 +48,10 @@ def run_setup(lab, command, has_fence_device=True, reuses_result=False):
         apply_script(first, f"{SETUP_DIR}/{name}")
     else:
         first.run(f"cd {SETUP_DIR} && {load}", timeout=TIMEOUT)
-    password = re.search(r"^password (.*)$", first.read("/etc/redis-ha/auth"), re.M)[1]
+    password = "".join(re.findall(r"^password (.*)$", first.read("/etc/redis-ha/auth"), re.M))
+    secrets = first.output("sed -n 's/^[a-z_]*password //p' /etc/redis-ha/*auth")
     for node in lab.nodes:
-        node.run(f"cd {SETUP_DIR} && {remove} && ! grep -r {password} .")
+        node.run(f"cd {SETUP_DIR} && {remove} && ! grep -rFf - .", input=secrets)
     return SetupResult(address, password, output, files)
 
 

@@ -12,7 +12,7 @@ from cluster.helpers.heartbeats import ring_changes
 from cluster.helpers.load import SlowDiskCluster
 from cluster.helpers.proxies import ProxyCluster
 from cluster.helpers.second_instance import add_cache
-from cluster.helpers.setup_cluster import ProfileCluster
+from cluster.helpers.setup_cluster import OnePasswordCluster, ProfileCluster
 from cluster.helpers.site_outage import DiskCluster
 
 QUEUE, WORKERS, JOBS = "topologies:jobs", 4, 20
@@ -37,6 +37,7 @@ class Topology:
 
 TOPOLOGIES = {
     "plain": Topology(ProfileCluster),
+    "one-password": Topology(OnePasswordCluster),
     "proxies": Topology(ProxyCluster, {"proxies": 2}),
     "balancer": Topology(BalancedCluster, {"routed": True}),
     "balancer-proxies": Topology(BalancedCluster, {"routed": True, "proxies": 2}),

@@ -30,6 +30,7 @@ from cluster.helpers.site_outage import (
     wait_ok,
 )
 from cluster.helpers.synchronous_kit import lagging, wait_counted
+from cluster.helpers.users import ADMIN_AUTH, with_one_password
 
 MAXMEMORY = 32 << 20
 ROLES = ("primary", "confirming", "lagging")
@@ -56,10 +57,10 @@ class AclCluster(DiskCluster):
         lines = lines.replace("HASH", sha256(self.password.encode()).hexdigest()).replace("PASSWORD", self.password)
         self.pcs("resource", "disable", "redis-clone", "--wait=60")
         for node in lab.nodes:
-            node.write(
-                CONF, re.sub("(?m)^(requirepass|masterauth) .*", "", node.read(CONF)) + lines, 0o640, "root:redis"
-            )
+            node.write(CONF, with_one_password(node.read(CONF), None) + lines, 0o640, "root:redis")
             node.write(AUTH, f"username ha\npassword {self.password}\n", 0o600)
+            node.run(["rm", ADMIN_AUTH])
+        self.forget_admin()
         self.login = ("--user", "test")
         self.pcs("resource", "update", "redis", f"auth_file={AUTH}")
         self.pcs("resource", "enable", "redis-clone")

@@ -159,13 +159,10 @@ def open_cluster(cluster):
     cluster.clones = tuple(clone for clone in CLONES if clone != "sentinel-clone")
     for node in cluster.lab.nodes:
         cluster.redis(node.name, "CONFIG", "SET", "protected-mode", "no")
-        cluster.redis(node.name, "ACL", "SETUSER", "default", "nopass")
-        # A primary without a password rejects a replica that sends one.
-        cluster.redis(node.name, "CONFIG", "SET", "masterauth", "")
+        cluster.redis(node.name, "ACL", "SETUSER", "default", "nopass", "+@all")
     yield cluster
     for node in cluster.lab.nodes:
-        for name in ("requirepass", "masterauth"):
-            cluster.redis(node.name, "CONFIG", "SET", name, cluster.example.password)
+        cluster.redis(node.name, "CONFIG", "SET", "requirepass", cluster.example.password)
     cluster.clones = CLONES
     cluster.pcs("resource", "enable", "sentinel-clone")
 

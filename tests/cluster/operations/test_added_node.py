@@ -20,6 +20,7 @@ from cluster.helpers.tutorial import (
     on_all_nodes,
     run_documented,
 )
+from cluster.helpers.users import ADMIN_CLI, admin_password
 from documents import commands
 
 CONF = "/etc/redis/redis.conf"
@@ -114,13 +115,13 @@ def verify_switchover_fails_if_no_replica_can_connect(extended):
 
     def set_masterauth(password):
         for name in others:
-            extended.redis(extended.lab.node(name).address, "CONFIG", "SET", "masterauth", password)
+            extended.lab.node(name).run(f"{ADMIN_CLI} -e CONFIG SET masterauth {password}")
 
     set_masterauth("wrong")
     result = extended.n1.run(["redis-ha", "switchover", target], check=False, timeout=COMMAND_TIMEOUT)
     assert result.returncode == 2 and "no replica is connected to it" in " ".join(result.stderr.split()), result
     assert "Done." not in result.stdout, result
-    set_masterauth(extended.password)
+    set_masterauth(admin_password(extended.n1))
     extended.wait_replicas(3)
 
 

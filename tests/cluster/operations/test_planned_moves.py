@@ -28,7 +28,7 @@ import sys, time
 sys.path.insert(0, "{TESTS}")
 from observer.resp import Connection
 host, port, password, skips_pings = sys.stdin.readline().split()
-control, writer, slow_reader = (Connection((host, int(port)), password, 30, 30) for _ in range(3))
+control, writer, slow_reader = (Connection((host, int(port)), ("redis-ha", password), 30, 30) for _ in range(3))
 slow_reader.send("EVAL", "return string.rep('x', 2e7)", 0)
 writer_id = writer.call("CLIENT", "ID")
 print("ready", flush=True)
@@ -104,7 +104,7 @@ def ping_in_flight(cluster, primary):
         print(
             node.address,
             cluster.redis_port,
-            cluster.example.password,
+            cluster.admin_password,
             skips_pings(cluster),
             file=script.stdin,
             flush=True,

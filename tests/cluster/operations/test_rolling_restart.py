@@ -87,7 +87,7 @@ def test_restart_repairs_a_replica_with_a_wrong_password(cluster):
     def suggests_restart():
         return f"redis-ha restart {replica}" in node.run(["redis-ha"], check=False).stdout
 
-    node.write(CONF, f"{conf}\nrequirepass mistaken\nmasterauth mistaken\n", 0o640, "root:redis")
+    node.write(CONF, f"{conf}\nmasterauth mistaken\n", 0o640, "root:redis")
     cluster.kill_redis(replica)
     cluster.wait(suggests_restart, 60, "redis-ha suggests a restart")
     node.write(CONF, conf, 0o640, "root:redis")

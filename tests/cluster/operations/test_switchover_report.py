@@ -96,6 +96,6 @@ def test_replica_that_cannot_connect_to_the_new_primary_is_reported(backup_clust
     try:
         result = switchover(backup_cluster, "n3").partition("n3 is now the primary.\n")[2]
     finally:
-        backup_cluster.redis("n2", "CONFIG", "SET", "masterauth", backup_cluster.example.password)
+        backup_cluster.redis("n2", "CONFIG", "SET", "masterauth", backup_cluster.admin_password)
     assert "  n2: not replicating\n" in result
     assert re.search(r"^  n1: (caught up, )?replication lag \d+ B$", result, re.M)

@@ -29,6 +29,7 @@ from cluster.helpers.outages import (
 from cluster.helpers.setup_steps import run_with_fake_ssh
 from cluster.helpers.status_screen import ACTION, ALTERNATIVE, finding_ids, remedy, wait_for_screen
 from cluster.helpers.terminal import run_as_printed
+from cluster.helpers.users import ADMIN
 
 pytestmark = pytest.mark.profiles("standard")
 
@@ -529,7 +530,7 @@ def test_a_volume_is_mounted_again(filled):
 
 def test_the_newest_data_are_on_a_server_that_rejects_commands(filled):
     """Only n3 has the last 100 keys, but cannot be promoted."""
-    filled.redis("n3", "ACL", "SETUSER", "default", "-client|pause")
+    filled.redis("n3", "ACL", "SETUSER", ADMIN, "-client|pause")
     filled.node("n2").drop(filled.redis_port)
     filled.redis("n1", "EVAL", "for i = 1, 100 do redis.call('SET', 'late' .. i, i) end", 0)
     filled.wait(lambda: filled.redis("n3", "DBSIZE") == str(KEYS + 100), 30, "n3 has the keys")
@@ -538,7 +539,7 @@ def test_the_newest_data_are_on_a_server_that_rejects_commands(filled):
     filled.lab.clear()
     output = force_as_advised(filled, ALTERNATIVE, "n2", KEYS, "newest-server-unusable")
     assert f"n3 has {KEYS + 100} keys" in output
-    filled.redis("n3", "ACL", "SETUSER", "default", "+@all")
+    filled.redis("n3", "ACL", "SETUSER", ADMIN, "+@all")
     assert_serves(filled, KEYS)
 
 

@@ -12,6 +12,7 @@ import pytest
 
 from cluster.helpers.data_files import set_persistence
 from cluster.helpers.status_screen import unwrapped, wait_for_screen
+from cluster.helpers.users import ADMIN
 from documents import commands
 from observer.resp import fields
 from valkey import named
@@ -32,11 +33,12 @@ CONNECTIONS = {
     "port 6400": {"port": 6400},
     **{f"{line}\nmasterauth other": {"password": "other"} for line in ("requirepass other", f"aclfile {USERS}")},
 }
+ONE_PASSWORD = pytest.mark.topologies("one-password")
 CHANGES = [
     *(pytest.param(mode, "appendonly {other}", marks=pytest.mark.gate) for mode in ("RDB", "AOF")),
     ("RDB", f"dir {OTHER}"),
     ("AOF", "appenddirname other"),
-    *(("RDB", line) for line in CONNECTIONS),
+    *(pytest.param("RDB", line, marks=ONE_PASSWORD if "masterauth" in line else ()) for line in CONNECTIONS),
 ]
 
 
@@ -78,10 +80,11 @@ def restart(cluster):
 
 
 def query(cluster, name, *command, port=6379, password=None):
+    user = ADMIN if cluster.admin_password else "default"
     return cluster.lab.client.run(
-        ["redis-cli", "-h", cluster.host_of(name), "-p", str(port), *command],
+        ["redis-cli", "-h", cluster.host_of(name), "-p", str(port), "--user", user, *command],
         check=False,
-        env={"REDISCLI_AUTH": password or cluster.example.password},
+        env={"REDISCLI_AUTH": password or cluster.admin_password or cluster.example.password},
     ).stdout
 
 
@@ -170,7 +173,7 @@ def test_the_documented_change_of_the_data_directory(cluster, conf):
         restart_with_command(cluster, f"runuser -u redis -- mv {old}/dump.rdb {new}")
         assert is_served(cluster)
         for node in cluster.lab.nodes:
-            assert query(cluster, node.name, "CONFIG", "GET", "dir").split() == ["dir", new]
+            assert cluster.redis(node.name, "CONFIG", "GET", "dir").split() == ["dir", new]
 
 
 def test_the_documented_change_of_the_port(cluster, conf):
@@ -230,6 +233,7 @@ def test_servers_started_by_systemd_do_not_overwrite_newer_data(cluster, conf):
     assert query(cluster, cluster.promoted(), "GET", "written", port=6400) == "later\n"
 
 
+@ONE_PASSWORD
 def test_a_changed_password_does_not_restart_the_servers(cluster, conf):
     """The servers still have the old password. A restart would lose the data, which are only in memory."""
     keep_in_memory(cluster, conf)

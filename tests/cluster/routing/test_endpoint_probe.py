@@ -16,6 +16,7 @@ from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.faults import block_replication
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.setup_cluster import CONF
+from cluster.helpers.users import ADMIN
 
 pytestmark = pytest.mark.profiles("standard")
 
@@ -160,13 +161,13 @@ def test_firewall_that_blocks_one_port_is_reported(cluster):
 def test_replication_port_without_a_replica_does_not_affect_writes(cluster):
     primary = cluster.wait_healthy()
     wait_all_probes_succeeded(cluster)
-    cluster.redis(primary, "ACL", "SETUSER", "default", "-psync", "-sync")
+    cluster.redis(primary, "ACL", "SETUSER", ADMIN, "-psync", "-sync")
     try:
         cluster.redis(primary, "CLIENT", "KILL", "TYPE", "replica")
         cluster.wait(lambda: not cluster.usable_servers(cluster.vip_node(), "reads"), 60, "no replica is usable")
         status = cluster.node(primary).run("redis-ha", check=False).stdout
     finally:
-        cluster.redis(primary, "ACL", "SETUSER", "default", "+@all")
+        cluster.redis(primary, "ACL", "SETUSER", ADMIN, "+@all")
     assert "Some clients cannot write" not in status and "endpoint-port-closed" not in status
 
 

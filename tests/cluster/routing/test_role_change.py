@@ -7,6 +7,7 @@ import pytest
 
 from cluster.helpers.heartbeats import count_in_logs
 from cluster.helpers.role_change_clients import Clients, idle, late_reader, producer, reader_during_pause
+from cluster.helpers.users import ADMIN
 
 NODES = ("n1", "n2", "n3")
 XREAD = ("XREAD", "BLOCK", 0, "STREAMS", "role-change:stream", "$")
@@ -40,10 +41,10 @@ def wait_routed_to(cluster, primary):
 def denied(cluster, *commands):
     """Takes commands away from the user of redis-watch on all servers."""
     for node in NODES:
-        cluster.redis(node, "ACL", "SETUSER", "default", *(f"-{command}" for command in commands))
+        cluster.redis(node, "ACL", "SETUSER", ADMIN, *(f"-{command}" for command in commands))
     yield
     for node in NODES:
-        cluster.redis(node, "ACL", "SETUSER", "default", "+@all")
+        cluster.redis(node, "ACL", "SETUSER", ADMIN, "+@all")
 
 
 def test_crash_closes_the_clients_of_a_replica_only_if_one_is_blocked(cluster, clients):

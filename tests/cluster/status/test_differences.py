@@ -8,6 +8,7 @@ import pytest
 from cluster.helpers.findings import finding_ids, remedy_commands, wait_degraded, wait_finding
 from cluster.helpers.setup_cluster import tutorial_cluster
 from cluster.helpers.terminal import Terminal
+from cluster.helpers.users import ADMIN, ADMIN_CLI
 from documents import commands
 
 SECRET = "c0rrect-h0rse"
@@ -133,7 +134,7 @@ def test_a_restart_applies_the_users_of_redis_conf(tutorial):
         assert "app" in tutorial.redis(name, "ACL", "USERS").split()
         tutorial.shell(name, "sed -i '/^user app /d' /etc/redis/redis.conf")
     tutorial.shell("n1", "redis-ha restart")
-    assert {tutorial.redis(name, "ACL", "USERS") for name in tutorial.names} == {"default"}
+    assert {tutorial.redis(name, "ACL", "USERS") for name in tutorial.names} == {f"default\n{ADMIN}\n{ADMIN}-monitor"}
 
 
 def test_a_lower_maxmemory_bars_a_switchover(tutorial):
@@ -155,27 +156,27 @@ def test_a_lower_maxmemory_bars_a_switchover(tutorial):
 
 def test_sync_does_not_lock_out_the_cluster(tutorial):
     """Rules that would break replication are not copied, and users that cannot be read are unknown."""
-    tutorial.redis("n1", "ACL", "SETUSER", "default", "-psync")
+    tutorial.redis("n1", "ACL", "SETUSER", ADMIN, "-psync")
     result = tutorial.shell("n1", "redis-ha sync", check=False)
-    tutorial.redis("n1", "ACL", "SETUSER", "default", "+@all")
+    tutorial.redis("n1", "ACL", "SETUSER", ADMIN, "+@all")
     assert result.returncode == 1 and "could lock out" in result.stdout
     assert "-psync" not in tutorial.redis("n2", "ACL", "LIST")
 
-    tutorial.redis("n2", "ACL", "SETUSER", "default", "-acl|list")
+    tutorial.redis("n2", "ACL", "SETUSER", ADMIN, "-acl|list")
     finding = wait_finding(tutorial, "n1", "comparison-incomplete", "check", on="n2", deadline=30)
     assert "ACL users" in finding["text"] and tutorial.status()["nodes"][1]["differences"] is None
-    tutorial.redis("n2", "ACL", "SETUSER", "default", "+@all")
+    tutorial.redis("n2", "ACL", "SETUSER", ADMIN, "+@all")
 
 
 def test_thousands_of_users_are_compared_and_copied(tutorial):
-    tutorial.shell("n1", "seq -f 'ACL SETUSER u%g on >pw ~app:* +@read' 3000 | redis-cli >/dev/null")
+    tutorial.shell("n1", f"seq -f 'ACL SETUSER u%g on >pw ~app:* +@read' 3000 | {ADMIN_CLI} >/dev/null")
     assert "more" in wait_degraded(tutorial, "replica-users-differ", "n2")["text"]
     tutorial.shell("n1", "redis-ha sync >/dev/null")
-    assert len(tutorial.redis("n3", "ACL", "USERS").split()) == 3001
+    assert len(tutorial.redis("n3", "ACL", "USERS").split()) == 3003
     for name in tutorial.names:  # The self-checks name only the first users, which are the same everywhere.
         tutorial.redis(name, "ACL", "SETUSER", f"z-{name}", "on")
     assert "[users-not-saved]" in tutorial.shell("n1", "redis-ha restart n3", check=False).stderr
     for name in tutorial.names:
         tutorial.redis(name, "ACL", "DELUSER", f"z-{name}")
     for name in tutorial.names:
-        tutorial.shell(name, "seq -f 'ACL DELUSER u%g' 3000 | redis-cli >/dev/null")
+        tutorial.shell(name, f"seq -f 'ACL DELUSER u%g' 3000 | {ADMIN_CLI} >/dev/null")

@@ -7,6 +7,7 @@ import pytest
 
 from cluster.helpers.findings import finding_ids, remedy_commands, report, wait_finding
 from cluster.helpers.setup_cluster import CONF, DATA, tutorial_cluster
+from cluster.helpers.users import ADMIN_CLI
 
 
 @pytest.fixture(scope="module")
@@ -60,7 +61,7 @@ def test_a_primary_that_cannot_save_is_down(tutorial):
         assert status["state"] == "down" and status["findings"][0]["id"] in ("save-failed", "save-denied"), status
     finally:
         for name in tutorial.names:
-            tutorial.shell(name, f"chmod 750 {DATA}; redis-cli SAVE")
+            tutorial.shell(name, f"chmod 750 {DATA}; {ADMIN_CLI} SAVE")
 
 
 def test_a_pause_that_the_cluster_does_not_know_of_is_down(tutorial):

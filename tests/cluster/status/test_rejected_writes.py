@@ -6,6 +6,7 @@ import pytest
 from cluster.helpers.findings import finding_ids, remedy_commands, wait_degraded
 from cluster.helpers.modules import MODULE_SOURCE
 from cluster.helpers.setup_cluster import CONF, tutorial_cluster
+from cluster.helpers.users import ADMIN
 
 MODULE = "/usr/local/lib/example-module.so"
 
@@ -57,7 +58,7 @@ def test_a_replica_that_rejects_writes_is_not_promoted(tutorial):
     assert tutorial.shell("n1", "redis-ha switchover n2 --force", check=False).returncode == 1
 
     # n1 has the rejected writes but misses a later one, so n2 has the higher offset.
-    tutorial.redis("n3", "ACL", "SETUSER", "default", "-psync")
+    tutorial.redis("n3", "ACL", "SETUSER", ADMIN, "-psync")
     tutorial.redis("n1", "CLIENT", "KILL", "TYPE", "master")
     assert crash(tutorial, "n3", before="(echo EXAMPLE.SET late x; echo WAIT 1 5000) | redis-cli") == "n1"
     assert tutorial.count("n1", "module:") == 100

@@ -129,7 +129,7 @@ def test_switchover_names_the_setting_that_the_target_lacks(tutorial):
         output = tutorial.shell("n1", "redis-ha switchover").stdout
         assert "nothing was lost" not in output and "notify-keyspace-events" in output.partition("Done.")[2]
         tutorial.shell("n1", output.splitlines()[-1])
-        assert tutorial.redis(None, "CONFIG", "GET", "notify-keyspace-events").split()[1] == "xE"
+        assert tutorial.redis(tutorial.wait_healthy(), "CONFIG", "GET", "notify-keyspace-events").split()[1] == "xE"
 
         tutorial.redis(tutorial.wait_healthy(), "CONFIG", "SET", "timeout", "3600")
         result = tutorial.shell("n1", f"redis-ha restart {replicas_of(tutorial)[0]}")

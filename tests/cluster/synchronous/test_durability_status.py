@@ -41,5 +41,5 @@ def test_changed_setting_is_reported_until_the_remedy_has_run(cluster, where, se
     assert metric(cluster) == str(len(names))
     for finding in found:
         for command in remedy_commands(finding):
-            cluster.node(finding["node"]).run(command, env={"REDISCLI_AUTH": cluster.example.password})
+            cluster.node(finding["node"]).run(command)
     wait_durable(cluster)

@@ -8,6 +8,7 @@ import pytest
 from cluster.helpers.findings import finding_ids, remedy_commands, report, wait_finding
 from cluster.helpers.outages import power_cycle_all
 from cluster.helpers.synchronous_kit import force_promote, lagging, last_promotion, wait_counted
+from cluster.helpers.users import ADMIN_CLI
 
 pytestmark = [pytest.mark.release, pytest.mark.profiles("durable")]
 WATERMARKS = "grep -ao 'aof-size=[0-9]*' /var/lib/redis-ha/redis/redis/watermark"
@@ -127,8 +128,7 @@ def test_a_replica_confirms_nothing_while_it_writes_its_first_aof(cluster):
         cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
     cluster.redis(other, "BGREWRITEAOF")
     cluster.node(syncing).run(
-        ["redis-cli"],
-        env={"REDISCLI_AUTH": cluster.password},  # This causes a full sync.
+        ADMIN_CLI,  # This causes a full sync.
         input=f"MULTI\nREPLICAOF NO ONE\nREPLICAOF {cluster.host_of(primary)} 6379\nEXEC\n",
     )
     cluster.discard_after_test()
@@ -169,8 +169,7 @@ def test_an_aof_that_was_turned_off_and_on_proves_nothing(cluster, first):
     cluster.discard_after_test()
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
     cluster.node(primary).run(
-        ["redis-cli"],
-        env={"REDISCLI_AUTH": cluster.password},
+        ADMIN_CLI,
         input=f"{first}\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n",
     )
     cluster.wait(lambda: str(2**63 - 1) in cluster.node(primary).output(WATERMARKS), 30, "the watermark records that")
@@ -186,7 +185,7 @@ def test_an_aof_that_was_turned_off_and_on_unnoticed_proves_nothing(cluster):
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
     cluster.node(primary).run(
         "pkill -STOP -x redis-watch && "
-        r"printf 'CONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | redis-cli && "
+        rf"printf 'CONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | {ADMIN_CLI} && "
         f"timeout 10 redis-cli -e -h {cluster.address} SET overlapping acknowledged",
         env={"REDISCLI_AUTH": cluster.password},
     )

@@ -12,6 +12,7 @@ from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.routing_kit import reload_and_restart_haproxy, rogue_server, standby, writing
 from cluster.helpers.setup_cluster import cluster_from_setup
 from cluster.helpers.synchronous_kit import gates, last_promotion, replace_gate, turn_off, turn_on
+from cluster.helpers.users import ADMIN
 from lua import busy_loop
 
 GATE = REDIS + 10000
@@ -69,8 +70,8 @@ def counting_bypasses(cluster):
     """Yields a function that counts the writes that reach the primary from another node, rather than from its gate."""
     node = cluster.node(cluster.promoted())
     monitor = node.popen(
-        ["sh", "-c", "timeout 900 redis-cli MONITOR >/tmp/monitor & read end; kill $!"],
-        env={"REDISCLI_AUTH": cluster.example.password},
+        ["sh", "-c", f"timeout 900 redis-cli --user {ADMIN} MONITOR >/tmp/monitor & read end; kill $!"],
+        env={"REDISCLI_AUTH": cluster.admin_password},
         stdin=subprocess.PIPE,
     )
 

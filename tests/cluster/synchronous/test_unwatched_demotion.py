@@ -7,6 +7,7 @@ import pytest
 
 from cluster.helpers.outages import power_cycle_all
 from cluster.helpers.synchronous_kit import last_promotion, wait_counted
+from cluster.helpers.users import ADMIN_CLI
 
 pytestmark = pytest.mark.profiles("durable")
 POLLS_S = 2  # A new redis-watch has polled its server and written its epoch file by then.
@@ -50,7 +51,7 @@ def test_an_aof_that_still_awaits_its_first_rewrite_proves_nothing(cluster):
     suspend_monitors(cluster)
     cluster.node(primary).run(
         f"kill -STOP {' '.join(map(str, cluster.processes(primary, 'redis-watch')))} && "
-        r"printf 'BGSAVE\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | redis-cli && "
+        rf"printf 'BGSAVE\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | {ADMIN_CLI} && "
         f"timeout 10 redis-cli -e -h {cluster.address} SET unwatched acknowledged",
         env={"REDISCLI_AUTH": cluster.password},
     )

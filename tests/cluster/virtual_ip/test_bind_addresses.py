@@ -77,7 +77,7 @@ def test_another_services_address_is_never_bound_and_is_no_client_endpoint(deplo
         own = " ".join(running_bind(deployment, "n2"))
         deployment.redis("n2", "CONFIG", "SET", "bind", f"{own} -{address}")
         report = deployment.node("n1").run("redis-ha check", check=False, timeout=60).stdout
-        (remedy,) = re.findall(r"^ +(redis-cli CONFIG SET bind .*)$", report, re.M)
+        (remedy,) = re.findall(r"^ +(.*redis-cli.* CONFIG SET bind .*)$", report, re.M)
         deployment.node("n2").run(remedy, env={"REDISCLI_AUTH": deployment.example.password})
         assert " ".join(running_bind(deployment, "n2")) == own
 
