@@ -49,6 +49,15 @@ void strlist_wipe(struct strlist *list)
     strlist_clear(list);
 }
 
+void strlist_lookup_all(const struct strlist *list, const char *name, struct strlist *values)
+{
+    size_t length = strlen(name);
+
+    for (size_t i = 0; i < list->count; i++)
+        if (str_starts(list->item[i], name) && list->item[i][length] == '=')
+            strlist_add(values, xstrdup(list->item[i] + length + 1));
+}
+
 bool strlist_contains(const struct strlist *list, const char *string)
 {
     for (size_t i = 0; i < list->count; i++)

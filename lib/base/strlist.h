@@ -49,6 +49,8 @@ char *shell_quote(const char *string);
 
 /* Returns the value of a variable in a list of NAME=VALUE strings, or NULL if it is not set. */
 const char *strlist_lookup(const struct strlist *environment, const char *name);
+/* Appends a copy of every value that such a list has for this name. */
+void strlist_lookup_all(const struct strlist *list, const char *name, struct strlist *values);
 /* Adds or replaces a NAME=VALUE string, and takes ownership of it. */
 void strlist_assign(struct strlist *environment, char *assignment);
 

@@ -31,7 +31,8 @@ struct scratch {
     struct scratch_result result;
     bool is_decided;
     bool tests_config; /* The server has no data. The question is whether the agent could use it. */
-    bool replays_sample; /* Such a server loads SCRATCH_AOF. */
+    bool replays_sample;   /* Such a server loads SCRATCH_AOF. */
+    struct strlist *users; /* Otherwise this gets its ACL users. */
 };
 
 static struct scratch_result not_verified(const char *reason)
@@ -154,9 +155,12 @@ static struct scratch_result test_commands(const struct scratch *scratch)
 {
     struct redis_server server = scratch->dump->server;
     struct deadline deadline = deadline_in(COMMANDS_MS);
-    const char *missing;
+    const char *missing, *problem;
 
     server.endpoint = scratch->endpoint;
+    if (dump_command(&server.endpoint, (const char *const[]){"ACL", "LIST", NULL}, scratch->users,
+                     &problem))
+        strlist_wipe(scratch->users);
     missing = text_own(redis_missing_permission(&server, deadline));
     if (!missing)
         missing = text_own(redis_missing_replication_permission(&server, deadline));
@@ -169,7 +173,7 @@ static struct scratch_result credentials_rejected(const struct redis_server *ser
     const char *reason = "the server would reject the agent's credentials; expected a user and "
                          "password in auth_file that redis.conf or its ACL file accepts";
 
-    if (!server->params->auth_file)
+    if (!server->auth_file)
         reason = "the server would reject the agent, because `requirepass` is not a password of "
                  "the default user; correct redis.conf, or set auth_file";
     return (struct scratch_result){.outcome = SCRATCH_FAILED, .reason = reason};
@@ -340,9 +344,10 @@ static struct scratch_result run_in_temporary_directory(struct scratch *scratch)
     return result;
 }
 
-struct scratch_result scratch_test_config(const struct dump *dump)
+struct scratch_result scratch_test_config(const struct dump *dump, struct strlist *users)
 {
-    return run_in_temporary_directory(&(struct scratch){.dump = dump, .tests_config = true});
+    return run_in_temporary_directory(
+        &(struct scratch){.dump = dump, .tests_config = true, .users = users});
 }
 
 struct scratch_result scratch_test_replay(const struct dump *dump)

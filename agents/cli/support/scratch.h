@@ -33,9 +33,9 @@ struct scratch_result scratch_load(const struct dump *dump, const char *director
 /*
  * Starts a scratch server in an empty temporary directory, to see whether Redis accepts redis.conf,
  * the credentials and the commands that the agent and replicas need. Takes two seconds at most, and
- * prints nothing.
+ * prints nothing. If it does, the lines of its ACL LIST are appended to *users, if permitted.
  */
-struct scratch_result scratch_test_config(const struct dump *dump);
+struct scratch_result scratch_test_config(const struct dump *dump, struct strlist *users);
 
 /*
  * Works likewise, but has the server load an append-only file with a transaction of ordinary

@@ -5,6 +5,7 @@
  */
 #include "agents/cli/support/write_pause.h"
 
+#include "lib/ha/redis_resource/inspect.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <pthread.h>
@@ -18,6 +19,7 @@
 struct write_pause {
     struct redis_endpoint endpoint;
     struct redis_client *client;
+    struct unprivileged inspector; /* If it has a program, it takes the place of the client. */
     pthread_t thread;
     _Atomic int64_t until_ms; /* Writes are paused at least until this clock_ms(). */
     int64_t changes;          /* The server's write counter at the last renewal. */
@@ -25,6 +27,20 @@ struct write_pause {
     atomic_bool
         is_primary_gone; /* The server was demoted or has exited, so it accepts no writes. */
 };
+
+static const char *const pause_command[] = {"CLIENT", "PAUSE", PAUSE_TEXT, "WRITE", NULL};
+
+/* Returns 0 or -errno. */
+static int pause_foreign_server(struct write_pause *pause, struct redis_info *info)
+{
+    cleanup_free char *reply = NULL, *text = NULL;
+    int rc =
+        inspect_command(&pause->inspector, &pause->endpoint, pause_command, true, REPLY_MS, &reply);
+
+    if (!rc)
+        rc = inspect_command(&pause->inspector, &pause->endpoint, NULL, true, REPLY_MS, &text);
+    return rc ? rc : redis_info_parse(text, info);
+}
 
 /* Returns 0 or -errno. */
 static int pause_and_query_info(struct write_pause *pause, struct redis_info *info)
@@ -38,7 +54,7 @@ static int pause_and_query_info(struct write_pause *pause, struct redis_info *in
         rc = redis_client_open(&pause->endpoint, deadline, &pause->client, &problem);
     if (rc)
         return rc;
-    rc = redis_command_args(pause->client, deadline, NULL, "CLIENT", "PAUSE", PAUSE_TEXT, "WRITE");
+    rc = redis_command(pause->client, deadline, NULL, pause_command);
     if (rc)
         return rc;
     rc = redis_command_info(pause->client, deadline, &reply);
@@ -55,7 +71,8 @@ static bool renew(struct write_pause *pause)
 {
     struct redis_info info = {0};
     int64_t sent_ms = clock_ms();
-    int rc = pause_and_query_info(pause, &info);
+    int rc = pause->inspector.program ? pause_foreign_server(pause, &info)
+                                      : pause_and_query_info(pause, &info);
     bool is_renewal = pause->until_ms != 0;
 
     if (is_renewal && clock_ms() > pause->until_ms)
@@ -84,15 +101,22 @@ static void *keep_renewing(void *data)
     return NULL;
 }
 
-struct write_pause *write_pause_open(const struct redis_endpoint *endpoint)
+static void pause_free(struct write_pause *pause)
+{
+    redis_client_close(&pause->client);
+    unprivileged_close(&pause->inspector);
+    free(pause);
+}
+
+struct write_pause *write_pause_open(const struct redis_endpoint *endpoint, bool is_foreign)
 {
     struct write_pause *pause = xcalloc(1, sizeof(*pause));
 
     pause->endpoint = *endpoint;
+    pause->inspector.program = is_foreign ? INSPECT_PROGRAM : NULL;
     if (renew(pause) && pthread_create(&pause->thread, NULL, keep_renewing, pause) == 0)
         return pause;
-    redis_client_close(&pause->client);
-    free(pause);
+    pause_free(pause);
     return NULL;
 }
 
@@ -110,7 +134,6 @@ bool write_pause_close(struct write_pause **pause)
     (*pause)->is_closing = true;
     pthread_join((*pause)->thread, NULL);
     had_gap = (*pause)->had_gap || (!(*pause)->is_primary_gone && !write_pause_is_intact(*pause));
-    redis_client_close(&(*pause)->client);
-    free(steal_pointer(pause));
+    pause_free(steal_pointer(pause));
     return had_gap;
 }

@@ -12,9 +12,9 @@ struct write_pause;
 
 /*
  * Returns once writes are paused, or NULL if they could not be paused. The endpoint is copied, but
- * its strings must outlive the pause.
+ * its strings must outlive the pause. Only redis-inspect talks to a server that `is_foreign`.
  */
-struct write_pause *write_pause_open(const struct redis_endpoint *endpoint);
+struct write_pause *write_pause_open(const struct redis_endpoint *endpoint, bool is_foreign);
 
 /* Returns true if writes are paused now and have been without a gap. */
 bool write_pause_is_intact(const struct write_pause *pause);

@@ -9,6 +9,8 @@
 #include "lib/ha/redis_resource/inspect.h"
 #include "lib/ha/redis_resource/login.h"
 #include "lib/redis/async.h"
+#include "lib/redis/conf.h"
+#include <errno.h>
 #include <string.h>
 
 struct address {
@@ -108,13 +110,77 @@ static void examine_upstream(const struct strlist *request, const struct login *
     fields_to_list(upstream_status_fields, &status, reply);
 }
 
+/* ---- Commands ---- */
+
+static void add_lines(const char *text, struct strlist *reply)
+{
+    while (text && *text) {
+        size_t length = strcspn(text, "\r\n");
+
+        strlist_add(reply, xasprintf(INSPECT_LINE "=%.*s", (int)length, text));
+        text += length + strspn(text + length, "\r\n");
+    }
+    strlist_add(reply, xstrdup(INSPECT_LINE "="));
+}
+
+static int send_command(struct redis_client *client, const struct strlist *command,
+                        struct deadline deadline, struct strlist *reply)
+{
+    cleanup_strlist struct strlist result = {0};
+    int rc = command->count
+                 ? redis_command(client, deadline, &result, (const char *const *)command->item)
+                 : redis_command_info(client, deadline, &result);
+
+    if (rc)
+        strlist_add(reply,
+                    xasprintf(INSPECT_LINE "=%s",
+                              rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc)));
+    else
+        add_lines(result.count ? result.item[0] : NULL, reply);
+    return rc;
+}
+
+static void run_command(const struct strlist *request, const struct login *login,
+                        struct strlist *reply)
+{
+    static struct redis_client *client;
+    struct deadline deadline = deadline_in(timeout_of(request));
+    struct address address = parse_address(strlist_lookup(request, INSPECT_SERVER));
+    struct redis_endpoint endpoint = login_endpoint(login, address.host, address.port, false);
+    cleanup_strlist struct strlist command = {0};
+    cleanup_free char *problem = NULL;
+    int rc = client ? 0 : redis_client_open(&endpoint, deadline, &client, &problem);
+
+    strlist_lookup_all(request, INSPECT_ARGUMENT, &command);
+    if (rc)
+        strlist_add(reply, xasprintf(INSPECT_LINE "=%s", problem));
+    else
+        rc = send_command(client, &command, deadline, reply);
+    strlist_add(reply, xasprintf(INSPECT_ERROR "=%d", -rc));
+    if (rc || !strlist_lookup(request, INSPECT_KEEPS))
+        redis_client_close(&client);
+}
+
 /* ---- Finding users ---- */
+
+/* Adds a user to `known` if the server has it just as a line of ACL LIST defines it. */
+static void add_if_unchanged(const struct running_config *config, const char *definition,
+                             struct strlist *known)
+{
+    const char *user = definition + strlen("user "), *rules = strchr(user, ' ');
+    cleanup_free char *name = rules ? xasprintf("%.*s", (int)(rules - user), user) : NULL;
+    const char *running = name ? running_config_user(config, name) : NULL;
+    bool is_harmful;
+
+    if (running && !user_rules_compare(running, rules + 1, true, &is_harmful))
+        strlist_add(known, redis_conf_user_hash(name));
+}
 
 static void find_users(const struct strlist *request, const struct login *login,
                        struct strlist *reply)
 {
     cleanup_running_config struct running_config config = {0};
-    cleanup_strlist struct strlist known = {0};
+    cleanup_strlist struct strlist known = {0}, definitions = {0};
     cleanup_free char *names = NULL;
     int rc = read_server(login, strlist_lookup(request, INSPECT_SERVER),
                          strlist_lookup(request, LOGIN_OWNER), deadline_in(timeout_of(request)),
@@ -123,10 +189,10 @@ static void find_users(const struct strlist *request, const struct login *login,
     strlist_add(reply, xasprintf(INSPECT_ERROR "=%d", -rc));
     if (rc || (config.unknown & REPORT_UNKNOWN_USERS))
         return;
-    for (size_t i = 0; i < request->count; i++) {
-        if (str_starts(request->item[i], INSPECT_KNOWN_USER "="))
-            strlist_append(&known, request->item[i] + strlen(INSPECT_KNOWN_USER "="), NULL);
-    }
+    strlist_lookup_all(request, INSPECT_KNOWN_USER, &known);
+    strlist_lookup_all(request, INSPECT_DEFINITION, &definitions);
+    for (size_t i = 0; i < definitions.count; i++)
+        add_if_unchanged(&config, definitions.item[i], &known);
     names = running_config_other_users(&config, &known, INSPECT_USERS_MAX);
     strlist_add(reply, xasprintf(INSPECT_USERS "=%s", names));
 }
@@ -210,6 +276,8 @@ static void handle(const struct strlist *request, struct strlist *reply)
         copy(request, &login, reply);
     else if (str_eq(task, INSPECT_TASK_UPSTREAM))
         examine_upstream(request, &login, reply);
+    else if (str_eq(task, INSPECT_TASK_COMMAND))
+        run_command(request, &login, reply);
     else if (str_eq(task, INSPECT_TASK_USERS))
         find_users(request, &login, reply);
     else if (str_eq(task, INSPECT_TASK_PROBE))

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The upstream may have renamed CONFIG. Each probe has a connection of its own, because a proxy
- * may lead to another server each time.
+ * The upstream may have renamed CONFIG, or forbid it. Each probe has a connection of its own,
+ * because a proxy may lead to another server each time.
  */
 #include "agents/redis/inspect/upstream.h"
 
@@ -22,6 +22,8 @@ struct server {
     struct running_config config; /* It has the version and the modules. */
     struct strlist settings;      /* The reply to CONFIG GET, if that is allowed. */
     bool has_no_password, denies_config;
+    bool is_unelectable; /* INFO shows a replica with priority 0. */
+    bool needs_replicas; /* INFO shows min-replicas-to-write, and no supervision by systemd. */
     char *problem;
 };
 
@@ -62,11 +64,30 @@ static int read_server(const struct redis_endpoint *endpoint, const char *settin
         rc = redis_command_info(client, deadline, &reply);
     if (!rc)
         rc = redis_info_parse(reply.item[0], &server->info);
-    if (rc)
+    if (rc) {
         server->problem = xasprintf("INFO has failed: %s", describe_error(client, rc));
-    else
-        running_config_parse_info(&reply, &server->config);
-    return rc;
+        return rc;
+    }
+    server->is_unelectable = strstr(reply.item[0], "\nslave_priority:0\r");
+    server->needs_replicas = strstr(reply.item[0], "\nmin_slaves_good_slaves:") &&
+                             strstr(reply.item[0], "\nprocess_supervised:no\r");
+    running_config_parse_info(&reply, &server->config);
+    return 0;
+}
+
+/* redis-watch sets these two on all of its servers. INFO shows only the first, and only in a
+ * replica. */
+static bool is_of_cluster(const struct server *server)
+{
+    if (server->denies_config)
+        return server->is_unelectable;
+    return !setting_of(server, "replica-priority") && !setting_of(server, "repl-backlog-ttl");
+}
+
+static bool may_be_primary_of_cluster(const struct server *server)
+{
+    return server->denies_config && server->info.role == REDIS_ROLE_PRIMARY &&
+           server->needs_replicas;
 }
 
 static int64_t dataset_size(const struct redis_info *info)
@@ -90,9 +111,7 @@ static void describe(const struct server *upstream, struct upstream_status *stat
     const struct redis_info *info = &upstream->info;
 
     status->has_responded = true;
-    /* redis-watch sets these two on all of its servers. */
-    status->is_cluster =
-        !setting_of(upstream, "replica-priority") && !setting_of(upstream, "repl-backlog-ttl");
+    status->is_cluster = is_of_cluster(upstream);
     status->is_primary = info->role == REDIS_ROLE_PRIMARY;
     status->lacks_history = status->is_primary && !info->aof_enabled && info->replid2_offset <= 0;
     status->needs_password = !upstream->has_no_password;
@@ -119,8 +138,10 @@ static void check_compatibility(const struct server *own, const struct server *u
         set_problem(status, "%s on this node", difference->text);
     if (upstream->info.is_sentinel || upstream->info.is_cluster_enabled)
         set_problem(status, "it is a Sentinel, or a node of a Redis Cluster");
-    else if (upstream->denies_config)
-        set_problem(status, "the user may not run CONFIG GET, which tells a cluster from a server");
+    else if (may_be_primary_of_cluster(upstream))
+        set_problem(status,
+                    "it may be the primary of a cluster, so use its port 6383. If it is not, "
+                    "set min-replicas-to-write 0 there, or let the user run CONFIG GET");
     else if (!version_can_replicate(own->config.version, upstream->config.version))
         set_problem(status, "its version is %s, whose data %s on this node cannot load",
                     upstream->config.version, own->config.version);
@@ -142,7 +163,9 @@ static void check_permission(struct redis_endpoint endpoint, struct deadline dea
     }
     if (redis_command_args(client, deadline, NULL, "REPLCONF") == 0)
         (void)redis_command_args(client, deadline, NULL, "PSYNC", "redis-ha-test", "0", "FAILOVER");
-    if (redis_error_is_permanent(redis_client_error_text(client)))
+    if (str_starts(redis_client_error_text(client), "NOPERM "))
+        set_problem(status, "its user needs +replconf +psync: %s", redis_client_error_text(client));
+    else if (redis_error_is_permanent(redis_client_error_text(client)))
         set_problem(status, "it blocks replication, so use redis-ha restore: %s",
                     redis_client_error_text(client));
 }

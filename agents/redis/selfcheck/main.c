@@ -420,10 +420,12 @@ static void report_unsaved_users(const struct redis_server *server)
     char *names;
     int rc;
 
+    strlist_add(&known, redis_conf_user_hash("default"));
     redis_stored_users(server->context, &known);
     for (size_t i = 0; i < saved->count; i++)
         strlist_append(&known, saved->item[i], NULL);
-    rc = inspect_find_users(&inspector, &server->endpoint, &known, RESPONSE_MS, &names);
+    rc = inspect_find_users(&inspector, &server->endpoint, &known, &(struct strlist){0},
+                            RESPONSE_MS, &names);
     if (!rc)
         print_owned("unsaved-users", names);
     else if (rc != -ENODATA)
@@ -622,10 +624,22 @@ static void report_aof_replay(const struct dump *dump)
                    result.reason);
 }
 
-/* Tests redis.conf with a scratch server, because only redis-server knows all directives. */
-static void report_scratch_start(const struct dump *dump)
+/* Reports the users that the running server has in another way than `saved`, or in addition. */
+static void report_changed_users(const struct redis_server *server, const struct strlist *saved)
 {
-    struct scratch_result result = scratch_test_config(dump);
+    cleanup_unprivileged struct unprivileged inspector = {.program = INSPECT_PROGRAM};
+    char *names;
+
+    if (!inspect_find_users(&inspector, &server->endpoint, &(struct strlist){0}, saved, RESPONSE_MS,
+                            &names))
+        print_owned("changed-users", names);
+}
+
+/* Tests redis.conf with a scratch server, because only redis-server knows all directives. */
+static void report_scratch_start(const struct dump *dump, bool is_background)
+{
+    cleanup_secrets struct strlist users = {0};
+    struct scratch_result result = scratch_test_config(dump, &users);
 
     if (result.outcome == SCRATCH_NOT_VERIFIED)
         report_start_unverified(result.reason);
@@ -633,9 +647,11 @@ static void report_scratch_start(const struct dump *dump)
         print_fact("start", "%s", result.outcome == SCRATCH_FAILED ? result.reason : "");
     if (result.outcome == SCRATCH_LOADED)
         report_aof_replay(dump);
+    if (users.count && !is_background)
+        report_changed_users(&dump->server, &users);
 }
 
-static void report_start(struct dump *dump)
+static void report_start(struct dump *dump, bool is_background)
 {
     struct redis_server *server = &dump->server;
     struct proc_id process;
@@ -656,7 +672,7 @@ static void report_start(struct dump *dump)
     if (obstacle)
         print_fact("start", "%s", obstacle);
     else
-        report_scratch_start(dump);
+        report_scratch_start(dump, is_background);
 }
 
 /* ---- Certificates ---- */
@@ -759,7 +775,7 @@ static void report_redis(struct dump *dump, bool is_background)
     report_from_watch(&report);
     report_haproxy_limits(report.haproxy, dump->context.instance);
     report_haproxy_backends();
-    report_start(dump);
+    report_start(dump, is_background);
     report_corosync(&nodes);
     report_units(&dump->context);
     report_peers(server, &report);

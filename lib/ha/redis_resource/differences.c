@@ -160,7 +160,8 @@ char *running_config_other_users(const struct running_config *config, struct str
     uint64_t hash = STR_HASH_START;
     size_t more = 0;
 
-    strlist_add(known, redis_conf_user_hash("default"));
+    /* qsort() and bsearch() do not take NULL, and no user has this hash. */
+    strlist_add(known, xstrdup(""));
     qsort(known->item, known->count, sizeof(*known->item), compare_strings);
     for (size_t i = 0; i < config->users.count; i++) {
         const char *user = config->users.item[i], *rules = strchr(user, ' ');

@@ -39,7 +39,7 @@ void running_config_clear(struct running_config *config);
 const char *running_config_user(const struct running_config *config, const char *name);
 
 /*
- * Returns the names of the enabled users other than `default` and those in `known`, which is sorted
+ * Returns the names of the enabled users other than those in `known`, which is sorted
  * here. inspect_find_users() describes the format. The caller frees the text.
  */
 char *running_config_other_users(const struct running_config *config, struct strlist *known,

@@ -173,10 +173,46 @@ int inspect_upstream(struct unprivileged *inspector, const struct strlist *reque
     return 0;
 }
 
+/* ---- Commands ---- */
+
+static char *join_lines(const struct strlist *reply, const char *separator)
+{
+    cleanup_strlist struct strlist lines = {0};
+
+    strlist_lookup_all(reply, INSPECT_LINE, &lines);
+    return strlist_join((const char *const *)lines.item, separator, separator);
+}
+
+int inspect_command(struct unprivileged *inspector, const struct redis_endpoint *server,
+                    const char *const *command, bool keeps_connection, int64_t timeout_ms,
+                    char **text)
+{
+    cleanup_secrets struct strlist request = {0};
+    cleanup_strlist struct strlist reply = {0};
+    int rc, result = 0;
+
+    begin_request(INSPECT_TASK_COMMAND, timeout_ms, &request);
+    strlist_add(&request, xasprintf(INSPECT_SERVER "=%s %d", server->host, server->port));
+    login_export(server, &request);
+    add_if_set(&request, INSPECT_KEEPS, keeps_connection ? "1" : NULL);
+    for (size_t i = 0; command && command[i]; i++)
+        add_if_set(&request, INSPECT_ARGUMENT, command[i]);
+    rc = call(inspector, &request, &reply);
+    if (!rc && !read_errors(&reply, 1, &result))
+        rc = reject_reply(inspector);
+    if (rc) {
+        *text = xasprintf("redis-inspect has failed: %s", strerror(-rc));
+        return rc;
+    }
+    *text = join_lines(&reply, result ? " " : "\r\n");
+    return result;
+}
+
 /* ---- Finding users ---- */
 
 int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoint *server,
-                       const struct strlist *known, int64_t timeout_ms, char **names)
+                       const struct strlist *known, const struct strlist *definitions,
+                       int64_t timeout_ms, char **names)
 {
     cleanup_secrets struct strlist request = {0};
     cleanup_strlist struct strlist reply = {0};
@@ -187,6 +223,8 @@ int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoi
     login_export(server, &request);
     for (size_t i = 0; i < known->count; i++)
         strlist_add(&request, xasprintf(INSPECT_KNOWN_USER "=%s", known->item[i]));
+    for (size_t i = 0; i < definitions->count; i++)
+        add_if_set(&request, INSPECT_DEFINITION, definitions->item[i]);
     rc = call(inspector, &request, &reply);
     if (rc)
         return rc;

@@ -41,6 +41,24 @@ void inspect_request_upstream(const struct redis_endpoint *local,
 int inspect_upstream(struct unprivileged *inspector, const struct strlist *request,
                      struct upstream_status *status);
 
+/* ---- Sending a command to a server that is not ours ---- */
+
+#define INSPECT_TASK_COMMAND "command"
+#define INSPECT_ARGUMENT     "argument" /* Without any, the command is redis_command_info(). */
+#define INSPECT_KEEPS        "keeps"    /* If this is present, the connection is used again. */
+#define INSPECT_LINE         "line" /* In a reply: a line of the first string, or the problem. */
+#define INSPECT_COMMAND_MAX  (32 << 20) /* This is the `reply_max` that the task needs. */
+
+/*
+ * Sends `command`, or INFO if that is NULL. With `keeps_connection`, the inspector must always get
+ * the same server. Returns what redis_client_open() or redis_command() does, or an error of
+ * unprivileged_call(). *text is the first string of the reply, or on failure the problem. It has
+ * only printable characters and line ends, and the caller frees it.
+ */
+int inspect_command(struct unprivileged *inspector, const struct redis_endpoint *server,
+                    const char *const *command, bool keeps_connection, int64_t timeout_ms,
+                    char **text);
+
 /* ---- Comparing a replica with the primary ---- */
 
 #define INSPECT_TASK_COMPARE "compare"
@@ -96,18 +114,20 @@ void inspect_request_sync(const struct redis_endpoint *target, const char *sourc
 #define INSPECT_TASK_USERS "users"
 #define INSPECT_SERVER     "server"
 #define INSPECT_KNOWN_USER "known-user"
+#define INSPECT_DEFINITION "definition"
 #define INSPECT_USERS      "users"
 #define INSPECT_USERS_MAX  20
 
 /*
- * Finds the enabled ACL users of the local server, other than `default` and those whose
- * redis_conf_user_hash() is in `known`. Sets *names to the first INSPECT_USERS_MAX of them in
- * sorted order, separated by spaces, and followed by "+N:CHECKSUM" if there are N more. The caller
- * frees it. Returns 0, -ENODATA if the server refuses to list its users, the -errno of a failed
- * query, or an error of unprivileged_call().
+ * Finds the enabled ACL users of the local server, other than those whose redis_conf_user_hash() is
+ * in `known`, and those that match a line of ACL LIST in `definitions`. Sets *names to the first
+ * INSPECT_USERS_MAX of them in sorted order, separated by spaces, and followed by "+N:CHECKSUM" if
+ * there are N more. The caller frees it. Returns 0, -ENODATA if the server refuses to list its
+ * users, the -errno of a failed query, or an error of unprivileged_call().
  */
 int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoint *server,
-                       const struct strlist *known, int64_t timeout_ms, char **names);
+                       const struct strlist *known, const struct strlist *definitions,
+                       int64_t timeout_ms, char **names);
 
 /* ---- Probing client endpoints ---- */
 

@@ -55,6 +55,9 @@ bool upstream_login_open(struct upstream_login *login, const struct redis_server
         login->problem = xasprintf("upstream: \"%s\" is not valid; expected HOST:PORT", address);
         return false;
     }
+    /* The administrator's password leaves the cluster only if the operator names its file. */
+    if (!auth_file && str_eq(server->auth_file, ADMIN_AUTH_FILE))
+        auth_file = CLIENT_AUTH_FILE;
     if (!auth_file)
         *credentials = (struct credentials){
             .username = xstrdup(server->credentials.username),

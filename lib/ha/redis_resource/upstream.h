@@ -69,8 +69,8 @@ struct upstream_login {
 
 /*
  * Fills a zeroed login, which borrows the TLS files of `server`. Without an `auth_file`, it has
- * that server's credentials. Returns false and sets `problem` on failure. The caller always closes
- * it.
+ * that server's credentials, or those of the applications if the server has ADMIN_AUTH_FILE.
+ * Returns false and sets `problem` on failure. The caller always closes it.
  */
 struct redis_server;
 bool upstream_login_open(struct upstream_login *login, const struct redis_server *server,

@@ -11,16 +11,19 @@ import time
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import closing, contextmanager, suppress
 
+from cluster.helpers.example import password_hash
 from cluster.helpers.findings import report
 from cluster.helpers.labs import new_lab
 from cluster.helpers.load import connect
-from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
+from cluster.helpers.setup_cluster import CONF, TOKEN, ProfileCluster
+from documents import sample_output
 from lab import LabError
 from observer.resp import Connection, Refused
 
 AUTH_FILE = "/etc/redis-ha/upstream"
 READ_PORT, REPLICATION_PORT = 6381, 6383
 OLD_PASSWORD = "the old one"
+STANDBY_USER, STANDBY_PASSWORD = "standby", "of the other site"
 
 
 @contextmanager
@@ -31,9 +34,24 @@ def new_site(config, name, profile):
         yield cluster
 
 
-def share_password(cluster, password):
+def share_password(cluster, password, user=None):
     for node in cluster.lab.servers:
-        node.write(AUTH_FILE, f"password {password}\n", 0o600)
+        node.write(AUTH_FILE, f"password {password}\n" + (f"username {user}\n" if user else ""), 0o600)
+
+
+def add_standby_user(cluster):
+    """Gives every server the runbook's user for another site. The runbook would restart them instead."""
+    (line,) = sample_output("docs/runbooks/second-site.md", "Set up the standby")
+    line = line.strip().replace("HASH", password_hash(STANDBY_PASSWORD))
+    for node in cluster.lab.servers:
+        node.run(f"grep -q '^user {STANDBY_USER} ' {CONF} || redis-ha append-config '{line}'")
+        cluster.redis(node.name, "ACL", "SETUSER", *line.split()[1:])
+
+
+def allow_way_back(cluster, old):
+    """Lets a plain server log in to the cluster for replication."""
+    add_standby_user(cluster)
+    old.call("CONFIG", "SET", "masteruser", STANDBY_USER, "masterauth", STANDBY_PASSWORD)
 
 
 def run(cluster, command, answer="", code=0, on="n1"):

@@ -17,6 +17,7 @@ from cluster.helpers.standby import (
     OLD_PASSWORD,
     READ_PORT,
     PlainServer,
+    allow_way_back,
     follow,
     run,
     share_password,
@@ -225,7 +226,7 @@ def test_a_server_without_the_data_does_not_accept_an_emptied_upstream(cluster, 
 
 def test_a_successor_that_restarts_empty_does_not_erase_the_cluster(standby, old):
     run(standby, TAKE_OVER)
-    old.call("CONFIG", "SET", "masterauth", standby.password)
+    allow_way_back(standby, old)
     old.call("REPLICAOF", standby.address, 6383)
     standby.wait(lambda: old.info("master_link_status") == "up", 60, "the old server replicates")
     follow(standby, old.address)

@@ -16,6 +16,7 @@ from cluster.helpers.standby import (
     OLD_PASSWORD,
     PlainServer,
     Writers,
+    allow_way_back,
     follow,
     kill_after,
     kill_at_cib,
@@ -47,7 +48,7 @@ def test_the_runbook_moves_in_and_back(cluster, old, pytestconfig, report_figure
         for first in range(0, keys, BATCH):
             write_keys(connection, "data", range(first, first + BATCH))
     with Writers(old):
-        assert "STANDBY" in run_section(cluster, "Follow the old server", "follow")
+        assert "STANDBY" in run_section(cluster, "Follow the old server", "follow\nfollow")
     old.call("DEL", "written")
     with Writers(old, cluster) as writers:
         writers.wait_writes(old)
@@ -60,10 +61,10 @@ def test_the_runbook_moves_in_and_back(cluster, old, pytestconfig, report_figure
         report_figure(f"{cluster.profile}, moving in with {keys} keys: {gap:.2f} s without writes")
         wait_state(cluster, "ok")
 
-        old.call("CONFIG", "SET", "masterauth", cluster.password)
+        allow_way_back(cluster, old)
         run_section(cluster, "Keep a way back")
         cluster.wait(lambda: old.info("master_link_status") == "up", 120, "the old server replicates")
-        run_section(cluster, "Go back", "follow")
+        run_section(cluster, "Go back", "follow\nfollow")
         writers.wait_writes(old)
         writers.assert_all_are_on(old)
         assert len(writers.gaps()) == 2
@@ -105,7 +106,7 @@ def test_replaced_data_is_shown_confirmed_and_restorable(cluster, old):
     command = f"redis-ha follow {old.address} --auth-file {AUTH_FILE}"
     assert "Upstream: 100 keys" in run(cluster, command, "no", code=1)
     assert cluster.via_vip("SET", "last", "write") == "OK"
-    path = re.search(r"saved to (\S+) on n1", run(cluster, command, "follow"))[1]
+    path = re.search(r"saved to (\S+) on n1", run(cluster, command, "follow\nfollow"))[1]
     wait_value(cluster, "origin", "upstream")
     run(cluster, "redis-ha take-over", "no", code=1)
     assert old.call("SET", "still", "writable")

@@ -15,8 +15,11 @@ from cluster.helpers.site_outage import boot, kept, power_failure
 from cluster.helpers.standby import (
     AUTH_FILE,
     READ_PORT,
+    STANDBY_PASSWORD,
+    STANDBY_USER,
     Wan,
     Writers,
+    add_standby_user,
     follow,
     kill_after,
     kill_at_cib,
@@ -33,7 +36,7 @@ RUNBOOK = "docs/runbooks/second-site.md"
 SWAPS = 4
 
 
-def run_line(site, line, answer="follow"):
+def run_line(site, line, answer="follow\nfollow"):
     return run(site, re.sub(r"[\d.]+:6383", site.wan.address, line), answer)
 
 
@@ -41,8 +44,9 @@ def run_line(site, line, answer="follow"):
 def _sites(request, pytestconfig):
     with new_site(pytestconfig, "a", request.param) as a, new_site(pytestconfig, "b", request.param) as b:
         with closing(Wan(a, b)) as a.wan, closing(Wan(b, a)) as b.wan:
-            share_password(a, b.password)
-            share_password(b, a.password)
+            for site in (a, b):
+                add_standby_user(site)
+                share_password(site, STANDBY_PASSWORD, STANDBY_USER)
             run_line(b, *commands(RUNBOOK, "Set up the standby"))
             yield a, b
 

@@ -320,7 +320,7 @@ static const char *back_up_primary(struct restore *run, struct write_pause **pau
     const char *name = run->primary->name, *problem;
 
     printf("Pausing writes on %s to back up the current dataset.\n", name);
-    *pause = write_pause_open(&endpoint);
+    *pause = write_pause_open(&endpoint, false);
     if (!*pause || dump_query_info(&endpoint, &before))
         return text_format("%s does not respond, or refuses to pause writes", name);
     problem = restore_download_previous(run);

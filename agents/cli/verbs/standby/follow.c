@@ -76,11 +76,37 @@ static int check_results(const struct follow *run)
     return site_check_memory(site);
 }
 
+/* Even the test logs in, so a mistyped address must be noticed before it. */
+static int confirm_login(const struct follow *run)
+{
+    const struct site *site = &run->site;
+    cleanup_upstream_login struct upstream_login login = {0};
+    bool is_in_use =
+        str_eq(run->address, site->upstream) && str_eq(run->auth_file, site->auth_file);
+
+    if (!upstream_login_open(&login, &site->dump.server, run->address, run->auth_file))
+        return refuse_unchanged("%s", login.problem);
+    if (is_in_use || site->is_confirmed || !login.credentials.replication_password)
+        return CLI_DONE;
+    if (run->auth_file)
+        printf("To test %s, every node will send it the password in %s.\n", run->address,
+               run->auth_file);
+    else
+        printf("To test %s, every node will send it this cluster's password for the user %s.\n"
+               "To send another one, use --auth-file.\n",
+               run->address, login.credentials.username ? login.credentials.username : "default");
+    puts("Continue only if you trust that server: while it is followed, it can run any command "
+         "here.");
+    return site_confirm(site, "follow");
+}
+
 static int test_upstream(struct follow *run)
 {
     struct site *site = &run->site;
-    int rc = site_test(site, run->address, run->auth_file), port;
+    int rc = confirm_login(run), port;
 
+    if (!rc)
+        rc = site_test(site, run->address, run->auth_file);
     if (rc)
         return rc;
     if (is_own_server(site))
@@ -116,7 +142,7 @@ static const char *set_parameters(const struct follow *run)
 
 static bool has_standby_caught_up(struct site *site, const struct redis_info *source)
 {
-    return site_has_stream(&site->login.endpoint, source);
+    return site_has_stream(site, &site->login.endpoint, source);
 }
 
 static bool has_handed_over(struct site *site)

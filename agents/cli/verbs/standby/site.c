@@ -20,6 +20,7 @@
 #define APPROACH_MS  15000 /* The replicas have this long to come close, while clients write. */
 #define CLOSE_MS     700
 #define PAUSE_MS     3000
+#define REPLY_MS     3000
 
 static int check_cluster(const struct gathered *gathered)
 {
@@ -52,6 +53,8 @@ int site_open(struct site *site, const struct cli_args *args)
     int rc;
 
     site->lock_fd = -1;
+    site->inspector =
+        (struct unprivileged){.program = INSPECT_PROGRAM, .reply_max = INSPECT_COMMAND_MAX};
     if (geteuid() != 0)
         return cli_refuse("run this command as root.");
     setvbuf(stdout, NULL, _IOLBF, 0); /* The operator needs the output if the command is killed. */
@@ -75,6 +78,7 @@ int site_open(struct site *site, const struct cli_args *args)
 void site_close(struct site *site)
 {
     upstream_login_close(&site->login);
+    unprivileged_close(&site->inspector);
     redis_server_close(&site->dump.server);
     cleanup_closep(&site->lock_fd);
 }
@@ -144,11 +148,40 @@ const char *site_set_parameter(const struct site *site, const char *name, const 
     return text_format("the parameter %s could not be changed: %s", name, tool_failure());
 }
 
-bool site_has_stream(const struct redis_endpoint *server, const struct redis_info *source)
+const char *site_command(struct site *site, const char *const *command, const char **reply)
+{
+    char *text;
+    int rc =
+        inspect_command(&site->inspector, &site->login.endpoint, command, false, REPLY_MS, &text);
+
+    if (reply)
+        *reply = text;
+    (void)text_own(text);
+    return rc ? text : NULL;
+}
+
+static bool is_upstream(const struct site *site, const struct redis_endpoint *server)
+{
+    return server == &site->login.endpoint;
+}
+
+int site_query_info(struct site *site, const struct redis_endpoint *server, struct redis_info *info)
+{
+    cleanup_free char *text = NULL;
+    int rc;
+
+    if (!is_upstream(site, server))
+        return dump_query_info(server, info);
+    rc = inspect_command(&site->inspector, server, NULL, false, REPLY_MS, &text);
+    return rc ? rc : redis_info_parse(text, info);
+}
+
+bool site_has_stream(struct site *site, const struct redis_endpoint *server,
+                     const struct redis_info *source)
 {
     struct redis_info info;
 
-    if (dump_query_info(server, &info) || info.loading)
+    if (site_query_info(site, server, &info) || info.loading)
         return false;
     if (str_eq(info.replid2, source->replid))
         return info.replid2_offset > redis_info_offset(source);
@@ -163,7 +196,7 @@ static bool catches_up(struct site *site, const struct redis_endpoint *primary,
     struct redis_info source;
     struct deadline deadline;
 
-    if (dump_query_info(primary, &source))
+    if (site_query_info(site, primary, &source))
         return false;
     deadline = deadline_in(limit_ms);
     while (!has_caught_up(site, &source))
@@ -183,7 +216,7 @@ struct write_pause *site_pause(struct site *site, const struct redis_endpoint *p
         if (!deadline_sleep(deadline, CLOSE_MS))
             return NULL;
     puts("Pausing writes.");
-    pause = write_pause_open(primary);
+    pause = write_pause_open(primary, is_upstream(site, primary));
     if (!pause)
         *problem = "CLIENT PAUSE WRITE has failed; it needs Redis 6.2 and that permission";
     else if (!catches_up(site, primary, has_caught_up, PAUSE_MS) || !write_pause_is_intact(pause))

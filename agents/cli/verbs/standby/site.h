@@ -9,6 +9,7 @@
 #include "agents/cli/support/cli.h"
 #include "agents/cli/support/dump.h"
 #include "agents/cli/support/write_pause.h"
+#include "lib/ha/redis_resource/inspect.h"
 
 #define SITE_POLL_MS    5
 #define SITE_CLUSTER_MS 60000 /* The time for Pacemaker to act on a changed parameter. */
@@ -21,6 +22,7 @@ struct site {
     struct report report;
     struct upstream_login login;   /* These two are from the last site_test(). */
     struct upstream_status tested; /* The result on this node. */
+    struct unprivileged inspector; /* Nothing else talks to the upstream. */
     int lock_fd;
 };
 
@@ -44,8 +46,19 @@ int site_confirm(const struct site *site, const char *word);
 /* Sets a parameter, or deletes it if `value` is NULL. Returns NULL or the problem. */
 const char *site_set_parameter(const struct site *site, const char *name, const char *value);
 
-/* Returns true if that server has all of the stream that `source` describes. */
-bool site_has_stream(const struct redis_endpoint *server, const struct redis_info *source);
+/*
+ * Sends a command to the tested upstream. Returns NULL or the problem. *reply, unless `reply` is
+ * NULL, gets the text of the reply. Both are printable, and need not be freed.
+ */
+const char *site_command(struct site *site, const char *const *command, const char **reply);
+
+/* Queries one of our servers, or `login.endpoint`. Returns 0 or a negative errno value. */
+int site_query_info(struct site *site, const struct redis_endpoint *server,
+                    struct redis_info *info);
+
+/* Returns true if such a server has all of the stream that `source` describes. */
+bool site_has_stream(struct site *site, const struct redis_endpoint *server,
+                     const struct redis_info *source);
 
 /*
  * Pauses the writes of `primary` once its replicas are close, and waits until they have all of

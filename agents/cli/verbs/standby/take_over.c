@@ -49,7 +49,7 @@ static bool have_caught_up(struct site *site, const struct redis_info *source)
     for_each_node (node, &site->report) {
         struct redis_endpoint endpoint = dump_endpoint(&site->dump, node);
 
-        count += is_complete(node) && site_has_stream(&endpoint, source);
+        count += is_complete(node) && site_has_stream(site, &endpoint, source);
     }
     return are_enough(&site->report, count);
 }
@@ -92,26 +92,59 @@ static bool have_written_aofs(const struct report *report, const char *unused)
     return true;
 }
 
-/* ---- A plain upstream ---- */
-
-static const char *run_upstream(const struct site *site, const char *const *command,
-                                struct strlist *reply)
+/*
+ * An upstream can put any command into its stream, and a user that it creates or changes would
+ * outlive the link. Returns NULL, or which users differ from the files. *unknown gets a node that
+ * could not say.
+ */
+static const char *find_foreign_users(const struct site *site, const char **unknown)
 {
-    const char *problem = NULL;
+    cleanup_gathered struct gathered gathered = {0};
 
-    return dump_command(&site->login.endpoint, command, reply, &problem) ? problem : NULL;
+    gather_for_rules(site->resource, SITE_CLUSTER_MS, &gathered);
+    gather_selfchecks(gathered.facts[0]);
+    for_each_node (node, gathered.facts[0]) {
+        const char *users = facts_selfcheck(node, "changed-users");
+
+        if (!users)
+            users = facts_selfcheck(node, "unsaved-users");
+        if (!users && node->in_report && site_runs(&node->redis))
+            *unknown = text_format("%s", node->name);
+        if (!str_is_empty(users))
+            return text_format("these ACL users on %s are not as its files define them, and may be "
+                               "the upstream's work: %s. Delete them, or correct the files, or "
+                               "restart that server with redis-ha restart",
+                               node->name, shell_quoted(users));
+    }
+    return NULL;
 }
 
-/* Every Sentinel subscribes to the servers that it monitors. */
-static int check_no_sentinels(const struct site *site)
+static int check_users(const struct site *site, bool is_forced)
 {
-    cleanup_strlist struct strlist reply = {0};
-    const char *problem = run_upstream(site, ARGV("CLIENT", "LIST", "TYPE", "pubsub"), &reply);
+    const char *unknown = NULL, *problem = find_foreign_users(site, &unknown);
+
+    if (problem)
+        return refuse_unchanged("%s", problem);
+    if (unknown && !is_forced)
+        return refuse_unchanged("the ACL users on %s are not known; see redis-ha check", unknown);
+    if (unknown)
+        printf("Warning:   The ACL users on %s are not known. The upstream may have added some.\n",
+               unknown);
+    return CLI_DONE;
+}
+
+/* ---- A plain upstream ---- */
+
+/* Every Sentinel subscribes to the servers that it monitors. */
+static int check_no_sentinels(struct site *site)
+{
+    const char *reply;
+    const char *problem = site_command(site, ARGV("CLIENT", "LIST", "TYPE", "pubsub"), &reply);
 
     if (problem)
         return refuse_unchanged("it is unknown whether Sentinels manage %s: %s", site->upstream,
                                 problem);
-    if (reply.item[0] && client_is_sentinel(reply.item[0]))
+    if (client_is_sentinel(reply))
         return refuse_unchanged("Sentinels still manage %s, and would promote one of its replicas. "
                                 "Stop them, or run SENTINEL REMOVE on each",
                                 site->upstream);
@@ -126,9 +159,9 @@ static void advise_against_restart(const struct site *site)
 }
 
 /* No other run of this command can have relied on a server that has remained writable. */
-static int undo_retirement(const struct site *site)
+static int undo_retirement(struct site *site)
 {
-    const char *problem = run_upstream(site, ARGV("REPLICAOF", "NO", "ONE"), NULL);
+    const char *problem = site_command(site, ARGV("REPLICAOF", "NO", "ONE"), NULL);
 
     if (problem)
         return cli_fail(true, "%s is a writable replica now, and rejects REPLICAOF NO ONE: %s.",
@@ -142,7 +175,7 @@ static int verify_retirement(struct site *site, const char *error)
 {
     struct redis_info info;
 
-    if (dump_query_info(&site->login.endpoint, &info))
+    if (site_query_info(site, &site->login.endpoint, &info))
         return cli_fail(true, "it is unknown whether %s accepts writes. Run the command again.",
                         site->upstream);
     if (!redis_has_retired(&info))
@@ -177,11 +210,11 @@ static int retire_server(struct site *site)
     pause = site_pause(site, &site->login.endpoint, have_caught_up, &problem);
     if (!pause)
         return refuse_unchanged("%s, so writes continue on %s", problem, site->upstream);
-    problem = run_upstream(site, ARGV("REPLICAOF", REDIS_DETACHED_HOST, REDIS_RETIRED_PORT), NULL);
+    problem = site_command(site, ARGV("REPLICAOF", REDIS_DETACHED_HOST, REDIS_RETIRED_PORT), NULL);
     rc = verify_retirement(site, problem);
     (void)write_pause_close(&pause);
     if (rc)
-        (void)run_upstream(site, ARGV("CLIENT", "UNPAUSE"), NULL);
+        (void)site_command(site, ARGV("CLIENT", "UNPAUSE"), NULL);
     return rc;
 }
 
@@ -197,7 +230,7 @@ static int stop_server(struct site *site)
     rc = has_retired ? verify_retirement(site, NULL) : retire_server(site);
     if (rc)
         return rc;
-    (void)run_upstream(site, ARGV("CLIENT", "UNPAUSE"), NULL); /* Waiting writers get READONLY. */
+    (void)site_command(site, ARGV("CLIENT", "UNPAUSE"), NULL); /* Waiting writers get READONLY. */
     advise_against_restart(site);
     return CLI_DONE;
 }
@@ -209,7 +242,7 @@ static int await_cluster(struct site *site)
     struct deadline deadline = deadline_in(RETIREMENT_MS);
     struct redis_info info;
 
-    while (dump_query_info(&site->login.endpoint, &info) || !redis_has_retired(&info))
+    while (site_query_info(site, &site->login.endpoint, &info) || !redis_has_retired(&info))
         if (!deadline_sleep(deadline, SITE_POLL_MS))
             return refuse_unchanged("the cluster at %s has not handed over. Run redis-ha follow "
                                     "there first, with the address of this cluster",
@@ -312,6 +345,7 @@ static int promote(struct site *site, bool is_forced)
 {
     const char *problem = site->upstream ? site_set_parameter(site, "upstream", NULL) : NULL;
     struct report *report = &site->report;
+    const char *unknown = NULL;
 
     if (!problem && is_forced && cli_wait(report, SITE_CLUSTER_MS, NULL, is_decided) &&
         report->state == REPORT_BLOCKED && report->standby.epoch)
@@ -324,6 +358,10 @@ static int promote(struct site *site, bool is_forced)
         return cli_fail(true, "%s. See redis-ha status.", problem);
     printf("Takeover complete: %s is the primary. Send the clients to this cluster.\n",
            report->primary);
+    /* The link was open until now. */
+    problem = find_foreign_users(site, &unknown);
+    if (problem)
+        return cli_fail(true, "%s.", problem);
     return cli_print_state(site->resource, SETTLE_MS);
 }
 
@@ -347,6 +385,8 @@ int cli_take_over(const struct cli_args *args)
         return rc;
     if (!site.upstream && !has_begun(&site.report))
         return refuse_unchanged("this cluster is not a standby");
+    if (site.upstream && check_users(&site, is_forced))
+        return CLI_NOT_DONE;
     if (is_forced && !*site.report.primary)
         rc = confirm_loss(&site);
     else if (!is_forced && site.upstream)
