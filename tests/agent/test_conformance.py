@@ -26,6 +26,7 @@ PARAMETERS = {
         "early_promotion": "true",
         "synchronous": "false",
         "gate_port": None,
+        "sandbox": "true",
         "tls": None,
         "tls_ca_file": None,
         "tls_cert_file": None,
