@@ -117,3 +117,14 @@ def test_a_retired_password_does_not_stay_in_the_file(sentinel, redis_port, redi
     auth.write_text("password current\n")
     sentinel.agent.must("monitor", interval=5000)
     assert "retired" not in sentinel.file.read_text() and "current" in sentinel.file.read_text()
+
+
+def test_the_monitor_user_comes_and_goes_with_its_line(sentinel, redis_port, redis_id, directory):
+    simulate_redis(redis_id, redis_port())
+    auth = sentinel.agent.params["auth_file"] = auth_file(directory, "password shared\nmonitor_password harmless\n")
+    sentinel.agent.must("start")
+    sentinel.agent.must("monitor", interval=5000)
+    assert "redis-ha-monitor" in sentinel.file.read_text() and "shared" not in sentinel.file.read_text()
+    auth.write_text("password shared\n")
+    sentinel.agent.must("monitor", interval=5000)
+    assert "redis-ha-monitor" not in sentinel.file.read_text() and "shared" in sentinel.file.read_text()

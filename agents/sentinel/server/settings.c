@@ -120,7 +120,10 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
     if (other_sentinels >= 0 && str_eq(applied.settings, state))
         return 0;
     strlist_split(set, &settings);
-    strlist_add_pair(&settings, "auth-user", redis->credentials.username);
+    /* An empty name replaces that of a user who has been removed from the file. */
+    if (redis->credentials.username || redis->credentials.password)
+        strlist_add_pair(&settings, "auth-user",
+                         redis->credentials.username ? redis->credentials.username : "");
     strlist_add_pair(&settings, "auth-pass", redis->credentials.password);
     rc = configure_clients(&redis->credentials, client, problem);
     if (!rc)
