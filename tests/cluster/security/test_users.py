@@ -164,16 +164,16 @@ def test_the_port_of_a_stopped_server_gets_no_password(cluster, options):
         cluster.cleanup()
 
 
-@pytest.mark.parametrize("source", ["/root/existing", "none"])
+@pytest.mark.parametrize("source", ["/run/existing", "none"])
 def test_applications_keep_their_password_or_none(pytestconfig, source):
     with new_lab(pytestconfig, "clientauth") as lab:
         first = lab.node("n1")
-        first.write("/root/existing", "as before\n", 0o600)
-        first.write("/root/wrong", "two\nlines\n", 0o600)
-        for wrong in ("/root/wrong", "/root/missing"):
-            refusal = first.run(f"cd /root && redis-ha setup --client-auth {wrong}", check=False)
+        first.write("/run/existing", "as before\n", 0o600)
+        first.write("/run/wrong", "two\nlines\n", 0o600)
+        for wrong in ("/run/wrong", "/run/missing"):
+            refusal = first.run(f"cd /run && redis-ha setup --client-auth {wrong}", check=False)
             assert (refusal.returncode, refusal.stderr.count("\n")) == (1, 1) and "--client-auth" in refusal.stderr
-        output = first.run(f"mkdir /root/x && cd /root/x && redis-ha setup --client-auth {source}").stderr
+        output = first.run(f"mkdir /run/x && cd /run/x && redis-ha setup --client-auth {source}").stderr
         assert output.count("Warning: Applications need no password") == (source == "none")
 
         option = {"--profile fast": f"--profile fast --client-auth {source}"}
