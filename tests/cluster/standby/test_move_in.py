@@ -104,7 +104,7 @@ def test_another_server_moves_in_from_this_one(cluster, old, pytestconfig, repor
 @pytest.mark.profiles("durable")
 def test_replaced_data_is_shown_confirmed_and_restorable(cluster, old):
     command = f"redis-ha follow {old.address} --auth-file {AUTH_FILE}"
-    assert "Upstream: 100 keys" in run(cluster, command, "no", code=1)
+    assert "Upstream: 100 keys" in run(cluster, command, "follow\nno", code=1)
     assert cluster.via_vip("SET", "last", "write") == "OK"
     path = re.search(r"saved to (\S+) on n1", run(cluster, command, "follow\nfollow"))[1]
     wait_value(cluster, "origin", "upstream")
