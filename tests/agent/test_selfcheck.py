@@ -2,7 +2,6 @@
 """Tests that redis-selfcheck, which `redis-ha check` runs on every node, predicts whether Redis would start."""
 
 import shutil
-import subprocess
 
 import pytest
 
