@@ -191,7 +191,7 @@ def test_a_voter_that_restarts_its_updated_programs_can_log_in(cluster):
 
 def test_a_conversion_with_mistakes_and_a_change_afterwards(cluster):
     """The setting makes Redis reject a user whose channels are not reset first."""
-    admin = "of the administrator"
+    admin, cluster.example.password = "of the administrator", cluster.password
     for name in SERVERS:
         cluster.node(name).run("redis-ha append-config 'acl-pubsub-default allchannels'")
         cluster.redis(name, "CONFIG", "SET", "acl-pubsub-default", "allchannels")
