@@ -962,6 +962,8 @@ static void report_reason(const char *name, char *reason)
     X(shared_pid_file, OK, "file-shared", report(n3, "shared=pidfile")) \
     X(acl_rule_missing, DEGRADED, "acl-missing user=ha rule=~redis-ha:* second_rule=+setrange", \
       report_reason("permission", NO_ACL("ha", "~redis-ha:* +setrange"))) \
+    X(node_lacks_the_administrator, DEGRADED, "acl-missing admin_nodes=n1 rule= other_rule=", \
+      report(n1, "admin-auth=1"); report_reason("permission", NO_ACL("default", "+replicaof"))) \
     X(command_renamed, DEGRADED, "command-rejected", report(n3, "permission=rename-command")) \
     X(peer_silent, DEGRADED, "peer-unreachable peer=n1 is_silent=yes", \
       report(n3, "peer.n1=silent 192.0.2.11 6379")) \

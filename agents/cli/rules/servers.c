@@ -282,6 +282,11 @@ static const char *current_reason(const struct facts *facts, const struct facts_
     return NULL;
 }
 
+static bool has_admin_file(const struct facts *facts, const struct facts_node *node)
+{
+    return facts_selfcheck(node, "admin-auth");
+}
+
 void rule_acl(const struct facts *facts, const struct facts_node *node, struct findings *findings)
 {
     const char *reason = current_reason(facts, node, "permission", FINDING_ACL_PERMISSION_MISSING);
@@ -296,9 +301,16 @@ void rule_acl(const struct facts *facts, const struct facts_node *node, struct f
         return;
     }
     finding = add_from_reason(findings, FINDING_ACL_PERMISSION_MISSING, node->name, reason);
-    /* Another node must not get root to grant arbitrary permissions. */
-    if (!facts_selfcheck(node, "cli") || !redis_permission_is_known(finding_arg(finding, "rules")))
+    if (str_eq(finding_arg(finding, "user"), "default") && *list_nodes(facts, has_admin_file)) {
+        finding_set(finding, "admin_nodes", list_nodes(facts, has_admin_file));
         return;
+    }
+    /* Another node must not get root to grant arbitrary permissions. */
+    if (!facts_selfcheck(node, "cli") ||
+        !redis_permission_is_known(finding_arg(finding, "rules"))) {
+        finding_set(finding, "other_rule", finding_flag(true));
+        return;
+    }
     /* Redis rejects a rule that the user already has in a wider form, so each gets a command. */
     strlist_split(finding_arg(finding, "rules"), &rules);
     finding_set(set_redis_cli(finding, node), "rule", rules.item[0], "second_rule", rules.item[1]);

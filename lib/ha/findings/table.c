@@ -40,6 +40,7 @@ static const struct {
     const char *if_set;
     const char *if_empty;
 } conditions[] = {
+    {"admin_nodes", "if only this node logs in as the default user", NULL},
     {"attribute", "if the constraints test a node attribute", NULL},
     {"auth_file", "if the auth_file has the wrong owner or mode", NULL},
     {"backup", "if a backup may contain the lost writes", NULL},
@@ -105,6 +106,7 @@ static const struct {
     {"no_quorum", "if the status is `no-quorum`", NULL},
     {"no_successor", "if no replica can be promoted", NULL},
     {"other", "if another node is known", NULL},
+    {"other_rule", "if no command can be given", NULL},
     {"path", "if the path fits into the exit reason", "otherwise"},
     {"pid", "if the process has no systemd unit", NULL},
     {"primary", "if there is a primary", "if there is no primary"},

@@ -96,6 +96,18 @@ static const char *default_auth_file(const struct redis_conf *conf)
     return is_converted || access(ADMIN_AUTH_FILE, F_OK) == 0 ? ADMIN_AUTH_FILE : NULL;
 }
 
+/*
+ * As the default user, the agent would report missing permissions that applications must not get.
+ * A start still fails for the file.
+ */
+static void fall_back_on_replication_login(struct redis_server *server)
+{
+    if (!str_eq(redis_conf_value(server->conf, "masteruser"), ADMIN_USER))
+        return;
+    server->credentials.username = xstrdup(ADMIN_USER);
+    server->credentials.password = xstrdup(redis_conf_value(server->conf, "masterauth"));
+}
+
 void redis_server_open(struct redis_server *server, const struct ocf_context *context,
                        const struct redis_params *params)
 {
@@ -116,6 +128,8 @@ void redis_server_open(struct redis_server *server, const struct ocf_context *co
     if (server->auth_file)
         server->auth_error =
             credentials_read(server->auth_file, &server->credentials, &server->auth_problem);
+    if (server->auth_error && !params->auth_file)
+        fall_back_on_replication_login(server);
     credentials_complete(&server->credentials, server->conf);
     snprintf(server->address, sizeof(server->address), "%s", LOOPBACK);
     redis_load_endpoint(server);
