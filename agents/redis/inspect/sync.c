@@ -216,6 +216,9 @@ static bool needs_confirmation(const struct sync *run, const struct target *targ
     if (difference->subject == DIFFERENCE_USER) {
         actual = running_config_user(&target->config, name);
         wanted = running_config_user(&run->source, name);
+        /* Beside an administrator, the default user is restricted on purpose. */
+        if (str_eq(name, "default") && running_config_user(&target->config, ADMIN_USER))
+            return true;
         return actual && (!wanted || !user_rules_have_same_login(actual, wanted));
     }
     actual = strlist_lookup(&target->config.settings, name);

@@ -9,13 +9,13 @@ from contextlib import ExitStack, contextmanager
 
 import pytest
 
-from cluster.helpers.findings import finding_ids
+from cluster.helpers.findings import finding_ids, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.load import connect, full_syncs
 from cluster.helpers.setup_cluster import CONF, GUIDE, SetupCluster
 from cluster.helpers.setup_steps import extend_setup
 from cluster.helpers.topologies import wait_ok
-from cluster.helpers.users import ADMIN, ADMIN_CLI, CLIENT_AUTH, convert
+from cluster.helpers.users import ADMIN, ADMIN_AUTH, ADMIN_CLI, CLIENT_AUTH, convert
 from observer.resp import Refused
 
 WARNING = "clients-are-administrators"
@@ -125,6 +125,24 @@ def test_the_administrators_password_changes_under_writers(cluster, observed):
         assert "WRONGPASS" in node.run(f"redis-cli --user {ADMIN} PING", env={"REDISCLI_AUTH": old}).stderr
         assert node.run(f"grep -rlF {old} /etc/redis /etc/redis-ha", check=False).stdout == ""
     cluster.node("n1").run("redis-ha restart", timeout=300)
+    assert_applications_are_restricted(cluster)
+
+
+def test_a_missing_file_is_named_and_no_remedy_opens_the_default_user(cluster):
+    node = cluster.node(cluster.replicas()[0])
+    node.run(f"mv {ADMIN_AUTH} /run/kept")
+    try:
+        finding = wait_finding(cluster, "n1", "start-would-fail", "check", on=node.name)
+        assert ADMIN_AUTH in finding["text"] and "acl-missing" not in finding_ids(cluster, "n1", "check")
+    finally:
+        node.run(f"mv /run/kept {ADMIN_AUTH}")
+
+
+def test_a_widened_default_user_is_not_spread_unasked_and_can_be_restricted_again(cluster):
+    name = cluster.replicas()[0]
+    cluster.redis(name, "ACL", "SETUSER", "default", "+@all")
+    assert cluster.node("n1").run(f"redis-ha sync --from {name}", input="", check=False).returncode == 1
+    cluster.node(name).run("redis-ha password finish --admin", input=cluster.admin_password, timeout=180)
     assert_applications_are_restricted(cluster)
 
 

@@ -51,6 +51,10 @@ static const char *find_obstacle(const struct password_run *run)
     for (size_t i = 0; i < run->in_use.count; i++) {
         bool is_expected = run->change.old ? stage_for(run, run->in_use.item[i]) != NULL : i == 0;
 
+        if (!is_expected && run->owner == OWNER_ADMIN)
+            return "masteruser and masterauth in redis.conf do not match " ADMIN_AUTH_FILE
+                   ". Copy both files from another node. If redis.conf has no masteruser, you can "
+                   "delete the other file instead, and take all steps on this node";
         if (!is_expected)
             return "the files on this node have different passwords; expected the same in "
                    "requirepass, masterauth and each auth file";
@@ -195,11 +199,13 @@ static void await_comparison(const struct password_run *run)
 static const char *step_finish(struct password_run *run)
 {
     const char *problem;
+    bool restricts;
 
     if (!uses_only(run, run->given))
         return "this node does not use that password. Run `redis-ha password use` on every node";
     problem = password_may_finish(run, stage_for(run, run->given));
-    if (!problem && is_conversion(run))
+    restricts = is_conversion(run) || (run->owner == OWNER_ADMIN && password_default_is_admin(run));
+    if (!problem && restricts)
         problem = password_check_replicas(run);
     if (!problem)
         problem = password_update_daemons(run);
@@ -207,7 +213,7 @@ static const char *step_finish(struct password_run *run)
         problem = password_publish_stage(run, NULL);
     if (!problem)
         problem = configure_server(run, run->given, false);
-    if (!problem && is_conversion(run))
+    if (!problem && restricts)
         problem = restrict_clients(run);
     if (problem || !run->change.old)
         return problem;

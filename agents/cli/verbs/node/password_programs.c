@@ -230,6 +230,14 @@ const char *password_relink_server(const struct password_run *run)
                                            : run_locally(run, "CLIENT KILL TYPE master", NULL);
 }
 
+bool password_default_is_admin(const struct password_run *run)
+{
+    cleanup_strlist struct strlist reply = {0};
+
+    (void)run_locally(run, "ACL DRYRUN default CONFIG SET appendfsync no", &reply);
+    return strlist_contains(&reply, "OK");
+}
+
 const char *password_check_replicas(const struct password_run *run)
 {
     cleanup_strlist struct strlist reply = {0};
