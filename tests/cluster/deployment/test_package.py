@@ -11,6 +11,7 @@ import os
 import re
 import shutil
 import subprocess
+import time
 
 import pytest
 
@@ -19,6 +20,9 @@ from cluster.helpers.example import EPOCHS
 from cluster.helpers.labs import new_lab, undeployed_cluster
 from cluster.helpers.package import install, with_higher_version
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
+from cluster.helpers.topologies import wait_ok
+from cluster.helpers.user_checks import assert_applications_are_restricted, refused_logins
+from cluster.helpers.users import convert
 from documents import TOP, commands
 
 EXAMPLE_DAEMONS = ("redis-watch", "sentinel-feed", "haproxy-watch")
@@ -211,6 +215,28 @@ class TestFromThePreviousRelease(RollingUpgrade):
             for node in lab.nodes:
                 install(node, previous_package)
             yield ProfileCluster(lab, "durable"), previous_package, package
+
+
+@pytest.mark.parametrize("name", ["fast", "durable"])
+def test_the_previous_release_is_upgraded_and_converted_under_writers(pytestconfig, previous_package, package, name):
+    with new_lab(pytestconfig, "converted", token=TOKEN, install_dir=None) as lab:
+        for node in lab.nodes:
+            install(node, previous_package)
+        cluster = ProfileCluster(lab, name)
+        cluster.wait_healthy()
+        with cluster.observer() as observer:
+            observer.wait_writes_after(0, 30)
+            for node in lab.nodes:
+                install(node, package)
+            lab.node("n1").run("redis-ha restart --updated", timeout=600)
+            for node in lab.nodes:
+                node.run("\n".join(commands("docs/how-to/haproxy.md", "Remove the login from the health checks")))
+            cluster.reload_haproxy("no-login")
+            convert(cluster, lambda _: observer.wait_writes_after(time.monotonic(), 30))
+            wait_ok(cluster)
+            assert_applications_are_restricted(cluster)
+            assert (refused_logins(cluster), observer.finish().lost_acknowledged) == ([], [])
+        verify_failover(cluster)
 
 
 class TestToAFutureRelease(RollingUpgrade):

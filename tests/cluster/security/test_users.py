@@ -15,10 +15,9 @@ from cluster.helpers.load import connect, full_syncs
 from cluster.helpers.setup_cluster import CONF, GUIDE, SetupCluster
 from cluster.helpers.setup_steps import extend_setup
 from cluster.helpers.topologies import wait_ok
+from cluster.helpers.user_checks import WARNING, assert_applications_are_restricted, refused_logins
 from cluster.helpers.users import ADMIN, ADMIN_AUTH, ADMIN_CLI, CLIENT_AUTH, convert
-from observer.resp import Refused
 
-WARNING = "clients-are-administrators"
 MONITOR = "redis-ha-monitor"
 
 # This takes port 6379 at the node's address as soon as it is free, and prints all that it receives.
@@ -50,25 +49,12 @@ while time.monotonic() < end:
 """
 
 
-def assert_applications_are_restricted(cluster):
-    with connect(cluster) as application:
-        for command in ("CONFIG SET appendfsync no", "CONFIG GET masterauth", "ACL SETUSER x", "REPLICAOF NO ONE"):
-            with pytest.raises(Refused, match="NOPERM"):
-                application.call(*command.split())
-        assert application.call("EVAL", "return redis.call('SET', 'key', 'value')", 0) == "OK"
-    assert WARNING not in finding_ids(cluster, "n1", "check")
-
-
 def logins(cluster):
     """Returns the users as whom replicas and Sentinels are logged in."""
     lines = [line for name in cluster.names for line in cluster.redis(name, "CLIENT", "LIST").splitlines()]
     return [
         {re.search(r" user=(\S+)", line)[1] for line in lines if mark in line} for mark in (" flags=S ", "=sentinel-")
     ]
-
-
-def refused_logins(cluster):
-    return [name for name in cluster.names if "\nreason\nauth\n" in cluster.redis(name, "ACL", "LOG", "100")]
 
 
 def change_password(cluster, password, *options):
