@@ -24,6 +24,7 @@ MODULE = r"""
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/ptrace.h>
 #include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -57,6 +58,8 @@ static int act(const char *action, char *argument)
         return unlink(argument);
     if (!strcmp(action, "link"))
         return symlink("/", argument);
+    if (!strcmp(action, "trace"))
+        return ptrace(PTRACE_SEIZE, atoi(argument), 0, 0);
     if (!strcmp(action, "socket"))
         return socket(atoi(argument), SOCK_DGRAM, 0);
     return unshare(CLONE_NEWUSER);
@@ -151,6 +154,7 @@ def test_module_is_confined_unless_the_sandbox_is_off(redis, module, owned, spaw
         ("truncate", elsewhere / "file"): errno.EACCES,
         ("remove", elsewhere / "file"): errno.EACCES,
         ("link", one.directory / "link"): errno.EACCES,
+        ("trace", sibling.pid): errno.EPERM,
         ("socket", 16): errno.EAFNOSUPPORT,
         ("unshare", "user"): errno.EPERM,
     }
@@ -159,7 +163,8 @@ def test_module_is_confined_unless_the_sandbox_is_off(redis, module, owned, spaw
     if sandbox == "true":
         assert results == attempts
     else:
-        del results["unshare", "user"], results["write", f"/proc/{sibling.pid}/mem"]  # The host may forbid these.
+        # The host may forbid these.
+        del results["unshare", "user"], results["write", f"/proc/{sibling.pid}/mem"], results["trace", sibling.pid]
         assert set(results.values()) == {0}
     assert one.call("ATTEMPT", "write", str(one.directory / "new")) == 0
 
