@@ -97,7 +97,7 @@ def test_only_root_can_reconfigure_sentinel(acl_cluster):
 
 
 def test_application_user_can_write_and_publish_but_not_flush_or_spoof_sentinel(acl_cluster):
-    rules = re.search(r"`user (app on .*)`", DOCUMENT)[1].replace("HASH", 64 * "a").split()
+    rules = re.search(r"`user (app on [^`]*)`", DOCUMENT)[1].replace("HASH", 64 * "a").split()
     on_all_servers(acl_cluster, "ACL", "SETUSER", *rules)
     assert acl_cluster.via_vip_retrying("ACL", "DRYRUN", "app", "SET", "any:key", "1") == "OK"
     assert acl_cluster.via_vip_retrying("ACL", "DRYRUN", "app", "PUBLISH", "news", "1") == "OK"
