@@ -20,7 +20,7 @@ from pathlib import Path
 
 from valkey import HIDDEN
 
-from . import launch
+from . import launch, memory
 from .corosync import TRANSPORTS
 from .dump import write_dump
 from .errors import LabError, LabTimeout
@@ -52,6 +52,7 @@ class Lab:
         systemd=False,
         proxies=0,
         routed=False,
+        memory_mb=None,
     ):
         """Describes a lab without starting it.
 
@@ -70,12 +71,15 @@ class Lab:
         systemd: boot the nodes with the host's systemd. This needs cgroup2.
         proxies: how many of the nodes, the last ones, have no vote and no Redis. The others then have no HAProxy.
         routed: give each node a subnet of its own, with a round trip of 2 ms to the others. This needs /dev/net/tun.
+        memory_mb: the memory of each node, beyond which the kernel kills one of its processes.
         """
         nodes = 3 + proxies if nodes is None else nodes
         if not 1 <= nodes <= 16:
             raise LabError(f"nodes {nodes}: expected 1 to 16")
         if not 0 <= proxies < nodes:
             raise LabError(f"proxies {proxies}: expected 0 to {nodes - 1}, because they are among the {nodes} nodes")
+        if memory_mb and systemd:
+            raise LabError("nodes with systemd cannot have a memory limit")
         if routed and ipv6:
             raise LabError("a routed lab has only IPv4 addresses")
         if not 0.4 <= token <= 60:
@@ -96,6 +100,8 @@ class Lab:
             "data_disks": data_disks,
             "systemd": systemd,
             "routed": routed,
+            "memory_mb": memory_mb,
+            "memory_group": memory_mb and str(memory.group_for(name)),
             "proxies": [f"n{number}" for number in range(nodes - proxies + 1, nodes + 1)],
         }
         self.dump_dir = dump_dir

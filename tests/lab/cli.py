@@ -30,6 +30,7 @@ def up(options):
         token=options.token,
         transport=options.transport,
         systemd=options.systemd,
+        memory_mb=options.memory,
         proxies=options.proxies,
         routed=options.routed,
     )
@@ -172,6 +173,7 @@ def parser():
         argument("--transport", choices=TRANSPORTS, default="knet", help="corosync's transport (default: knet)"),
         argument("--ipv6", action="store_true", help="use IPv6 only"),
         argument("--routed", action="store_true", help="put the nodes into separate subnets, 2 ms apart"),
+        argument("--memory", type=int, metavar="MB", help="limit the memory of each node"),
         argument("--systemd", action="store_true", help="boot the nodes with the host's systemd"),
         argument("--unnamed", action="store_true", help="omit the node names from corosync.conf"),
         argument(

@@ -18,7 +18,7 @@ import sys
 import time
 from pathlib import Path
 
-from . import kernel, switch, systemd
+from . import kernel, memory, switch, systemd
 from .services import Services, datagrams
 from .state import CLIENT, StateDir
 
@@ -42,6 +42,11 @@ def main(lab, name):
             systemd.enter_cgroup(lab, name)
             _build_root(state_dir, name, _copy_device)
             systemd.confine()
+        elif config["memory_group"]:
+            memory.enter(Path(config["memory_group"], name), config["memory_mb"])
+            _build_root(state_dir, name, _bind_device)
+            memory.mount(Path(config["memory_group"], name))
+            _make_run_directories()
         else:
             _build_root(state_dir, name, _bind_device)
             _make_run_directories()
@@ -95,6 +100,9 @@ def _build_root(state_dir, name, add_device):
     kernel.mount("tmpfs", "/tmp", "tmpfs", kernel.MS_NOSUID | kernel.MS_NODEV, "mode=1777")
     restricted = kernel.MS_NOSUID | kernel.MS_NODEV | kernel.MS_NOEXEC
     kernel.mount("proc", "/proc", "proc", restricted)
+    # No namespace covers these settings, so a node would change them for the host.
+    kernel.bind("/proc/sys/vm", "/proc/sys/vm")
+    kernel.make_read_only("/proc/sys/vm")
     kernel.mount("sysfs", "/sys", "sysfs", restricted | kernel.MS_RDONLY)
 
 

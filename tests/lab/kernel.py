@@ -33,6 +33,11 @@ def bind(source, target):
     mount(source, target, flags=MS_BIND | MS_REC)
 
 
+def make_read_only(mount_point):
+    """Affects only this mount, and not the file system."""
+    mount(None, mount_point, flags=MS_REMOUNT | MS_BIND | MS_RDONLY)
+
+
 def unshare(flags):
     if _libc.unshare(flags) != 0:
         code = ctypes.get_errno()

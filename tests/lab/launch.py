@@ -159,6 +159,8 @@ def down(state_dir):
         raise LabError(f"lab '{state_dir.name}': its daemon (pid {found['pid']}) could not be killed")
     if (state_dir.config() or {}).get("systemd"):
         systemd.remove_cgroup(systemd.cgroup(state_dir.name))
+    if group := (state_dir.config() or {}).get("memory_group"):
+        systemd.remove_cgroup(group)
     state.remove(state_dir)
 
 

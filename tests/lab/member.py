@@ -16,7 +16,7 @@ from xml.etree import ElementTree
 
 from valkey import named
 
-from . import data_disk, frost, kernel, launch
+from . import data_disk, frost, kernel, launch, memory
 from .errors import LabError
 from .init import ENVIRONMENT
 
@@ -157,6 +157,32 @@ class Node(Member):
             "KILL",
             *_argv(cmd),
         ]
+
+    def start_daemon(self, cmd):
+        """Runs a command that leaves a daemon behind. Unlike with run(), a limit of the node's memory applies to it."""
+        enter = ["sh", "-c", 'echo 0 >"$0/cgroup.procs" && exec "$@"']
+        prefix = [*enter, str(self._memory_group)] if self.lab.state_dir.config()["memory_group"] else []
+        result = subprocess.run(
+            prefix + self.command(cmd), env=self.environment(), capture_output=True, text=True, timeout=RUN_TIMEOUT
+        )
+        if result.returncode != 0:
+            raise LabError(f"{self.name}: {_format_command(cmd)}: exit {result.returncode}: {result.stderr.strip()}")
+
+    # Memory. These require the lab's option `memory_mb`.
+
+    @property
+    def _memory_group(self):
+        return Path(self.lab.state_dir.config()["memory_group"], self.name)
+
+    def limit_memory(self, megabytes):
+        memory.set_limit(self._memory_group, megabytes)
+
+    def memory_used(self):
+        """Returns the megabytes that the kernel cannot reclaim."""
+        return memory.used_megabytes(self._memory_group)
+
+    def oom_kills(self):
+        return memory.oom_kills(self._memory_group)
 
     # Power and cluster services
 

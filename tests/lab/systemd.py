@@ -69,7 +69,7 @@ def confine():
     kernel.bind("/proc/sys/net", "/proc/sys/net")
     kernel.bind("/proc/sys", "/proc/sys")
     for directory in ("/proc/sys", "/"):
-        kernel.mount(None, directory, flags=kernel.MS_REMOUNT | kernel.MS_BIND | kernel.MS_RDONLY)
+        kernel.make_read_only(directory)
     Path("/var/log/journal").mkdir(exist_ok=True)
 
 
