@@ -187,6 +187,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/rules/standby.c \
 	agents/cli/rules/synchronous.c \
 	agents/cli/rules/vrrp.c \
+	agents/cli/rules/memory.c \
 	agents/cli/rules/writes.c \
 	lib/ha/text/format.c lib/ha/text/format.h \
 	lib/ha/findings/findings.h lib/ha/findings/table.def \
@@ -233,6 +234,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	lib/ha/redis_resource/inspect.c lib/ha/redis_resource/inspect.h \
 	lib/ha/redis_resource/login.c lib/ha/redis_resource/login.h \
 	lib/ha/redis_resource/last_save.c lib/ha/redis_resource/last_save.h \
+	lib/ha/redis_resource/oom_kills.c lib/ha/redis_resource/oom_kills.h \
 	lib/ha/redis_resource/log_parser.c lib/ha/redis_resource/log_parser.h \
 	lib/ha/redis_resource/probe.c lib/ha/redis_resource/probe.h \
 	lib/ha/redis_resource/unmanaged.c lib/ha/redis_resource/unmanaged.h \
@@ -291,6 +293,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/monitor/write_probe.c agents/redis/watch/monitor/write_probe.h \
 	agents/redis/watch/monitor/certificates.c agents/redis/watch/monitor/certificates.h \
 	agents/redis/watch/monitor/comparison.c agents/redis/watch/monitor/comparison.h \
+	agents/redis/watch/monitor/saves.c agents/redis/watch/monitor/saves.h \
 	agents/redis/watch/monitor/selfchecks.c agents/redis/watch/monitor/selfchecks.h \
 	agents/redis/watch/monitor/rejected_writes.c agents/redis/watch/monitor/rejected_writes.h \
 	agents/redis/watch/monitor/poller.c agents/redis/watch/monitor/poller.h \
@@ -306,6 +309,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/routing/publisher.c agents/redis/watch/routing/publisher.h \
 	agents/redis/watch/routing/drain.c agents/redis/watch/routing/drain.h \
 	agents/redis/watch/server/commands.c agents/redis/watch/server/commands.h \
+	agents/redis/watch/server/oom_monitor.c agents/redis/watch/server/oom_monitor.h \
 	agents/redis/watch/server/process.c agents/redis/watch/server/process.h \
 	agents/redis/watch/server/disk_probe.c agents/redis/watch/server/disk_probe.h \
 	agents/redis/watch/server/file_keeper.c agents/redis/watch/server/file_keeper.h \

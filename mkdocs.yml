@@ -79,6 +79,7 @@ nav:
       - Incidents:
           - runbooks/alerts.md
           - troubleshooting.md
+          - runbooks/memory.md
           - how-to/backup.md
           - how-to/flushall.md
           - runbooks/second-site.md

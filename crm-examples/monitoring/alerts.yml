@@ -49,6 +49,32 @@ groups:
           runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-server-is-not-durable
           summary: '{{ $labels.resource }}: {{ $value }} server(s) of this durable cluster do not sync every write.'
           description: redis-ha
+      - alert: RedisHASaveFailing
+        expr: max by (job, resource, node) (redis_ha_finding{id=~"save-(failed|denied|disk-full)"} and on (job, instance, resource) redis_ha:node_state)
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-save-fails-or-memory-is-short
+          summary: '{{ $labels.resource }}: Redis on {{ $labels.node }} cannot save its data.'
+          description: redis-ha
+      - alert: RedisHAOutOfMemory
+        expr: max by (job, resource, node) (redis_ha_finding{id="out-of-memory"} and on (job, instance, resource) redis_ha:node_state)
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-save-fails-or-memory-is-short
+          summary: '{{ $labels.resource }}: the kernel on {{ $labels.node }} has killed Redis or a fork for lack of memory.'
+          description: redis-ha
+      - alert: RedisHAMemoryNearlyFull
+        expr: max by (job, resource) (redis_ha_memory_usage_ratio and on (job, instance, resource) redis_ha:node_state) > 0.8
+        for: 2m
+        labels:
+          severity: warning
+        annotations:
+          runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-save-fails-or-memory-is-short
+          summary: '{{ $labels.resource }}: the dataset uses {{ $value | humanizePercentage }} of the memory that it may have.'
+          description: redis-ha check
       - alert: RedisHAStandbyBehind
         expr: max by (job, resource) ((redis_ha_upstream_links == 0 or redis_ha_upstream_lag_seconds > 30) and redis_ha:node_state)
         for: 2m

@@ -1,10 +1,13 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Tests the agent with a server that rejects writes because it cannot save its data."""
+"""Tests the agent with a server that cannot save its data."""
+
+from pathlib import Path
 
 import pytest
 
 import ocf
 from observer.resp import Refused
+from redis_kit import promoted
 
 
 @pytest.fixture
@@ -33,3 +36,36 @@ def test_failed_save_is_reported_in_both_roles(unsaved, until):
         until(lambda one=one: one.info()["rdb_last_bgsave_status"] == "ok", "the save has succeeded")
     primary.monitor(ocf.RUNNING_PROMOTED)
     replica.monitor()
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize(("save", "code"), [("3600 1", ocf.DEGRADED_PROMOTED), ('""', ocf.RUNNING_PROMOTED)])
+def test_failed_save_that_blocks_no_write_is_reported_if_saves_are_scheduled(redis, until, save, code):
+    one = promoted(redis, f"save {save}", "stop-writes-on-bgsave-error no")
+    one.directory.chmod(0o555)
+    one.call("BGSAVE")
+    until(lambda: one.info()["rdb_last_bgsave_status"] == "err", "the save has failed")
+    assert one.call("SET", "key", "value") == "OK"
+    assert "rejects writes" not in (one.monitor(code).reason or "")
+    one.directory.chmod(0o755)
+
+
+@pytest.mark.gate
+@pytest.mark.parametrize(
+    ("lines", "server", "fork"),
+    [((), range(1, 502), 1000), (["oom-score-adj no"], [0], 0), (["oom-score-adj-values 5 6 7"], [5], 7)],
+)
+def test_oom_killer_prefers_a_fork_unless_the_configuration_decides(redis, until, lines, server, fork):
+    def score(pid):
+        return int(Path(f"/proc/{pid}/oom_score_adj").read_text()) - inherited
+
+    def forks():
+        return Path(f"/proc/{one.pid}/task/{one.pid}/children").read_text().split()
+
+    inherited = max(int(Path("/proc/self/oom_score_adj").read_text()), 0)
+    one = promoted(redis, *lines, "rdb-key-save-delay 2000000")
+    one.call("SET", "key", "value")
+    one.call("BGSAVE")
+    until(lambda: forks() and score(forks()[0]) == min(fork, 1000 - inherited), "the fork has its score")
+    assert score(one.pid) in server
+    one.call("CONFIG", "SET", "rdb-key-save-delay", "0")

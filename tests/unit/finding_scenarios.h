@@ -261,7 +261,7 @@ static void add_check_facts(void)
     report_everywhere(
         "config=/etc/redis/redis.conf\ncli=redis-cli\nport=6379\nstart=\nrestart=\n"
         "shared=\npermission=\nmin-replicas=0\nsaves=1\nsave.needed=1\nsave.bytes=1000000000\n"
-        "overcommit=1\nmemory=8000000000\ndata=1000000000\nlimit=0\nconfig-modified=1\n"
+        "overcommit=1\nmemory=8000000000\ndata=1000000000\nlimit=3000000000\nconfig-modified=1\n"
         "disk=9000000000 50000000000 /var/lib/redis\nclock-off=0\npriority=100\n"
         "ring-change=6600 3000\nvirtual=1\nsame.version=7.0.15\nsame.redis-ha=3.0.0\n"
         "same.maxmemory=0\npeer.n1=open 192.0.2.11 6379\npeer.n2=open 192.0.2.12 6379\nend=\n");
@@ -573,6 +573,24 @@ static void report_reason(const char *name, char *reason)
       degrade(&n2->redis_failure, finding_reason(FINDING_SAVE_DISK_FULL, "dir", "/d")); \
       degrade(&n3->redis_failure, \
               finding_reason(FINDING_SAVE_DENIED, "dir", "/d", "user", "redis", "error", "no"))) \
+    /* Memory. */ \
+    X(fork_was_killed, OK, "out-of-memory node=n2", \
+      n2->redis.oom.limit = 1; n2->redis.oom.fork_s = NOW_S - 5) \
+    X(fork_was_killed_long_ago, OK, "", n2->redis.oom.limit = 1; n2->redis.oom.fork_s = NOW_S - 3600) \
+    X(killed_save, DEGRADED, "out-of-memory node=n2 | save-failed node=n2 is_certain=", \
+      n2->redis.oom.limit = 1; n2->redis.oom.fork_s = NOW_S - 5; \
+      degrade(&n2->redis_failure, finding_reason(FINDING_SAVE_FAILED, NULL))) \
+    X(killed_save_stops_writes, DOWN, "out-of-memory node=n2 | save-failed stops_writes=yes", \
+      n2->redis.oom.limit = 1; n2->redis.oom.fork_s = NOW_S - 5; facts.write = WRITE_MISCONF; \
+      strcpy(n2->redis.info.rdb_last_bgsave_status, "err")) \
+    X(failed_rewrite, DEGRADED, "save-failed is_rewrite=yes", \
+      strcpy(n2->redis.info.rdb_last_bgsave_status, "ok"); \
+      degrade(&n2->redis_failure, finding_reason(FINDING_SAVE_FAILED, NULL))) \
+    X(killed_sync, DEGRADED, "out-of-memory node=n2 waiting=n3", \
+      n2->redis.oom.limit = 1; n2->redis.oom.fork_s = n2->redis.oom.sync_s = NOW_S - 5; \
+      n3->redis.status = PROTOCOL_STATUS_DISCONNECTED) \
+    X(killed_replica, DEGRADED, "out-of-memory node=n3 victim=Redis | redis-stopped node=n3", \
+      stop_redis(n3); n3->redis.oom.limit = 1; n3->redis.oom.server_s = n3->redis.since_s) \
     /* Replicas. */ \
     X(replica_offline, DEGRADED, "node-offline node=n3 successors=n1", power_off(n3)) \
     X(no_replica_runs, DEGRADED, "redis-stopped node=n1 no_successor=yes | redis-stopped node=n3", \
@@ -992,7 +1010,15 @@ static void report_reason(const char *name, char *reason)
       report(n2, "default-is-admin=0"); report(n3, "default-is-admin=1")) \
     X(remedy_for_the_administrator, OK, "persistence-disabled has_admin=yes", \
       report(n3, "saves=0\nadmin-auth=1")) \
-    X(large_maxmemory, OK, "maxmemory-too-high value=3814mb", report(n3, "limit=6000000000")) \
+    X(large_maxmemory, OK, "maxmemory-too-high value=2846mb", report(n3, "limit=6000000000")) \
+    X(maxmemory_leaves_nothing_to_the_system, OK, "maxmemory-too-high node=n3", \
+      report(n3, "memory=2800000000\nlimit=1400000000\ndata=1000")) \
+    X(no_maxmemory, OK, "maxmemory-too-high node=n3 value=1321mb", \
+      report(n3, "limit=0"); report(n1, "memory=4000000000\nlimit=1500000000")) \
+    X(no_maxmemory_for_a_large_dataset, OK, "maxmemory-too-high value=3558mb", \
+      report(n3, "limit=0\ndata=3000000000")) \
+    X(no_maxmemory_would_fit, OK, "memory-low node=n1", \
+      report(n3, "limit=0"); report(n1, "memory=1500000000")) \
     X(backlog_fills_maxmemory, OK, "backlog-too-large value=4mb", \
       report(n3, "setting.repl-backlog-size=67108864\nlimit=67108864")) \
     X(backlog_fills_tiny_maxmemory, OK, "backlog-too-large value=128kb", \

@@ -11,7 +11,18 @@
     FIXED("\ninfo"), \
     VALUE(" maxmemory=4096", info.maxmemory, "4096"), \
     VALUE(" redis_version=7.2.4", info.redis_version, "7.2.4"), \
-    VALUE(" valkey_version=8.1.1", info.valkey_version, "8.1.1")
+    VALUE(" valkey_version=8.1.1", info.valkey_version, "8.1.1"), \
+    VALUE(" used_memory=2048", info.used_memory, "2048"), \
+    VALUE(" maxmemory_policy=noeviction", info.maxmemory_policy, "noeviction"), \
+    VALUE(" rdb_last_save_time=1024", info.rdb_last_save_time, "1024"), \
+    VALUE(" rdb_last_bgsave_status=err", info.rdb_last_bgsave_status, "err")
+
+#define OOM_LINE(oom) \
+    VALUE("\noom limit=6001", oom.limit, 6001), \
+    VALUE(" server=6002", oom.server_s, 6002), \
+    VALUE(" epoch=6003", oom.server_epoch, 6003), \
+    VALUE(" fork=6004", oom.fork_s, 6004), \
+    VALUE(" sync=6005", oom.sync_s, 6005)
 
 #define STATUSES(prefix, name) \
     VALUE(prefix "primary", name, PROTOCOL_STATUS_PRIMARY), \
@@ -125,8 +136,9 @@ static const struct piece epochs_sample[] = {
     VALUE(" epoch=1101", protocol.timelines[0].resumption.epoch, 1101),
     VALUE(" from=1102", protocol.timelines[0].resumption.from.epoch, 1102),
     VALUE(" offset=1103", protocol.timelines[0].resumption.from.offset, 1103),
-    VALUE("\noutage unobserved=1", history.epochs[0].promotion.is_unobserved, true),
-    OR("", history.epochs[0].promotion.is_unobserved, false),
+    BOOLEAN("\noutage unobserved=", history.epochs[0].promotion.is_unobserved),
+    VALUE(" oom-limit=1104", history.epochs[0].promotion.oom_limit, 1104),
+    OR("", history.epochs[0].promotion.oom_limit, 0),
     IMPLIED(protocol.holder_count, 1),
     FIXED("\nheld"),
     VALUE(" 1023", protocol.holders[0].node, 1023),
@@ -214,12 +226,14 @@ static const struct piece display_sample[] = {
     OR("", promotion.is_unobserved, false),
     VALUE(" keys=2013", promotion.keys, 2013),
     VALUE(" until=2014", promotion.until_s, 2014),
+    VALUE(" oom-limit=2206", promotion.oom_limit, 2206),
     FIXED("\nended"),
     VALUE(" epoch=2015", primary_epoch, 2015),
     VALUE(" offset=2016", last_offset.offset, 2016),
     VALUE(" keys=2017", last_offset.keys, 2017),
     VALUE(" shared=2018", last_offset.shared_s, 2018),
     VALUE(" last=2019", last_offset.last_s, 2019),
+    OOM_LINE(oom),
     FIXED("\ntotals"),
     VALUE(" epoch=2020", totals.epoch, 2020),
     VALUE(" failovers=2021", totals.failovers, 2021),
@@ -357,6 +371,7 @@ static const struct piece report_sample[] = {
     NODE_NAME(" ", "broken-link", nodes[0].peer.broken_link, "p6"),
     BOOLEAN(" resigned=", nodes[0].peer.has_resigned),
     INFO_LINE(nodes[0].info),
+    OOM_LINE(nodes[0].oom),
     FIXED("\npath"),
     VALUE(" blocked=3022", nodes[0].path.blocked, 3022),
     VALUE(" unfit=3023", nodes[0].path.unfit, 3023),
@@ -429,6 +444,7 @@ static const struct piece report_sample[] = {
     VALUE(" keys-before=3046", promotions[0].keys_before, 3046),
     VALUE(" until=3047", promotions[0].until_s, 3047),
     VALUE(" last=3048", promotions[0].last_s, 3048),
+    VALUE(" oom-limit=6006", promotions[0].oom_limit, 6006),
     IMPLIED(endpoint_count, 1),
     FIXED("\nprobe"),
     NODE_NAME(" ", "node", endpoints[0].node, "n9"),

@@ -148,6 +148,19 @@ const char *facts_server_version(const struct report_node *server)
     return *server->info.redis_version ? text_format("Redis %s", server->info.redis_version) : NULL;
 }
 
+uint64_t facts_last_save_s(const struct facts_node *node)
+{
+    return strtoull(node->redis.info.rdb_last_save_time, NULL, 10);
+}
+
+/* While a forked process saves the dataset, Redis may need twice its memory. */
+int64_t facts_dataset_capacity(const struct facts_node *node)
+{
+    int64_t memory = facts_selfcheck_number(node, "memory");
+
+    return memory > 0 ? redis_usable_memory(memory) / 2 : 0;
+}
+
 bool facts_is_incompatible(const struct report_node *replica, const struct report_node *primary)
 {
     const char *own = facts_server_version(replica), *other = facts_server_version(primary);

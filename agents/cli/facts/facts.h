@@ -263,6 +263,11 @@ bool facts_is_replicating(const struct facts_node *node);
 
 /* Returns a text such as "Valkey 8.1.1", or NULL if the server's version is unknown. */
 const char *facts_server_version(const struct report_node *server);
+/* Returns the Unix time of the server's last successful save, or else of its start, or 0. */
+uint64_t facts_last_save_s(const struct facts_node *node);
+/* Returns the bytes of the largest dataset that the node has the memory to save, or 0 if unknown.
+ */
+int64_t facts_dataset_capacity(const struct facts_node *node);
 /* Returns true if both versions are known, and `replica` may not understand `primary`. */
 bool facts_is_incompatible(const struct report_node *replica, const struct report_node *primary);
 

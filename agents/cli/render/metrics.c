@@ -242,6 +242,19 @@ static double differences(const struct facts *facts, const struct facts_node *no
     return if_known(count >= 0, (double)count);
 }
 
+/* A policy that may evict any key keeps the dataset at maxmemory without rejecting a write. */
+static double memory_usage(const struct facts *facts, const struct facts_node *node)
+{
+    const struct info_values *info = &node->redis.info;
+    double limit = strtod(info->maxmemory, NULL);
+
+    if (limit > 0 && str_starts(info->maxmemory_policy, "allkeys-"))
+        return NAN;
+    if (limit <= 0)
+        limit = (double)facts_dataset_capacity(node);
+    return *info->used_memory && limit > 0 ? strtod(info->used_memory, NULL) / limit : NAN;
+}
+
 /* ---- One sample per node and program ---- */
 
 static void print_needed_restarts(FILE *out, const char *name, const struct view *view)
@@ -372,6 +385,9 @@ static const struct metric {
     {"redis_ha_replica_differences",
      "Number of settings, users, modules and versions in which this replica differs.",
      .of_node = differences},
+    {"redis_ha_memory_usage_ratio",
+     "Used share of maxmemory, or else of what fits the memory. Absent if any key may be evicted.",
+     .of_node = memory_usage},
     {"redis_ha_update_needs_restart",
      "Whether this program still runs an executable or library that was replaced.",
      .print = print_needed_restarts},

@@ -58,7 +58,7 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
     case FINDING_SAVE_DURATION_UNKNOWN:
         return node && includes(change->restarted, node->name);
     case FINDING_SAVE_WOULD_FAIL:
-        /* A primary that cannot save rejects writes. */
+        /* A primary that cannot save may reject writes. */
         return node &&
                (includes(change->restarted, node->name) || includes(change->promoted, node->name));
     case FINDING_START_WOULD_FAIL:

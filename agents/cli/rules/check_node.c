@@ -277,28 +277,6 @@ static void check_sandbox(const struct facts *facts, const struct facts_node *no
                      finding_flag(strstr(lacking, "landlock")));
 }
 
-/*
- * Checks that the node has enough memory. While a forked process saves the dataset, Redis may need
- * twice its memory.
- */
-static void check_memory(const struct facts *facts, const struct facts_node *node,
-                         struct findings *findings)
-{
-    int64_t memory = facts_selfcheck_number(node, "memory");
-    int64_t used = facts_selfcheck_number(node, "data");
-    int64_t limit = facts_selfcheck_number(node, "limit");
-
-    if (memory <= 0)
-        return;
-    if (limit > memory / 2)
-        finding_set(add_with_setting(facts, node, findings, FINDING_MAXMEMORY_TOO_HIGH, "maxmemory",
-                                     text_format("%" PRId64 "mb", (memory / 2) >> 20)),
-                    "limit", format_bytes(limit), "memory", format_bytes(memory));
-    else if (used > memory / 2)
-        findings_add(findings, FINDING_MEMORY_LOW, node->name, "size", format_bytes(used), "memory",
-                     format_bytes(memory));
-}
-
 /* A node must not name any user but that of a product. */
 static const char *default_user(const struct facts_node *node)
 {

@@ -100,7 +100,8 @@ static void report_promotion(const struct facts *facts, const struct report_prom
     uint64_t began_s = last->when_s - (began_earlier ? last->downtime_ms / 1000 : 0);
     const char *backup = promotion_emptied_database(last) ? NULL : useful_backup(facts, last);
     bool is_resolved = !backup && findings_state(findings) == SERVICE_OK &&
-                       !findings_find(findings, FINDING_PROMOTION_UNPROVEN, NULL);
+                       !findings_find(findings, FINDING_PROMOTION_UNPROVEN, NULL) &&
+                       !findings_find(findings, FINDING_OUT_OF_MEMORY, NULL);
     struct finding *finding = findings_add(findings, FINDING_RECENT_FAILOVER, last->from);
 
     finding_set(finding, is_failover(last) ? "is_failover" : "is_other", finding_flag(true));

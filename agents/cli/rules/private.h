@@ -44,6 +44,10 @@ rule_fn rule_endpoints, rule_read_only_ip, rule_foreign_addresses, rule_vrrp;
 rule_fn rule_reachability, rule_recent_promotion;
 rule_fn check_address_subnets;
 
+/* Adds to a finding about a failed save since when the node's RDB file has been out of date. */
+void describe_failed_save(const struct facts *facts, const struct facts_node *node,
+                          struct finding *finding);
+
 /* Returns true if there is a virtual IP that check_address_subnets() can judge. */
 bool has_uniform_address(const struct facts *facts);
 
@@ -81,6 +85,13 @@ struct finding *find_placement_constraints(const struct findings *findings);
 
 node_rule_fn rule_server_absent, rule_replication, rule_lag, rule_server_degraded;
 node_rule_fn rule_acl, rule_config_drift;
+
+/* ---- memory.c ---- */
+
+node_rule_fn rule_out_of_memory, check_memory;
+
+/* Returns true if the server lacks a full sync because the primary's fork for that was killed. */
+bool awaits_killed_sync(const struct facts *facts, const struct facts_node *node);
 
 /* ---- proxies.c ---- */
 

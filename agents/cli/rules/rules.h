@@ -23,4 +23,9 @@ void rules_evaluate_save(const struct facts *facts, const struct facts_node *nod
 /* Returns the repl-backlog-size that suits a maxmemory of that many bytes, such as "4mb". */
 const char *rules_backlog_size(int64_t maxmemory);
 
+/* Returns the maxmemory that suits a node with that much memory. Both are in bytes. */
+int64_t rules_maxmemory(int64_t memory);
+/* Returns a maxmemory that leaves a dataset some room to grow, such as "120mb". */
+const char *rules_maxmemory_for(int64_t dataset_bytes);
+
 #endif

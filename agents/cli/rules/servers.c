@@ -243,6 +243,8 @@ void rule_replication(const struct facts *facts, const struct facts_node *node,
         findings_add(findings, FINDING_REPLICA_UNRESPONSIVE, node->name);
     else if (primary->redis.awaits_disk && primary->redis.is_busy)
         return; /* The link has timed out, and will resume from the backlog. */
+    else if (awaits_killed_sync(facts, node))
+        return; /* rule_out_of_memory() reports that. */
     else if (degraded_id(&primary->redis_failure) == FINDING_FULL_SYNC_ABORTED)
         add_from_reason(findings, FINDING_FULL_SYNC_ABORTED, primary->name,
                         primary->redis_failure.reason);
@@ -389,6 +391,9 @@ void rule_server_degraded(const struct facts *facts, const struct facts_node *no
     case FINDING_SAVE_FAILED:
     case FINDING_SAVE_DISK_FULL:
     case FINDING_SAVE_DENIED:
+        describe_failed_save(facts, node,
+                             add_from_reason(findings, id, node->name, monitor->reason));
+        break;
     case FINDING_MAXCLIENTS_REACHED:
     case FINDING_FULL_SYNC_ABORTED:
         add_from_reason(findings, id, node->name, monitor->reason);

@@ -35,7 +35,8 @@ void explain_upstream_link(const struct facts *facts, const struct facts_node *n
     bool has_link = facts_is_replicating(node) && upstream->state != UPSTREAM_UNUSABLE;
 
     if (upstream->exceeds_memory)
-        findings_add(findings, FINDING_UPSTREAM_TOO_LARGE, node->name);
+        findings_add(findings, FINDING_UPSTREAM_TOO_LARGE, node->name, "needed",
+                     upstream->memory ? rules_maxmemory_for((int64_t)upstream->memory) : NULL);
     if (common_cause(facts) != FINDING_ID_COUNT)
         return;
     if (!has_link || (node->in_report && !upstream->has_lag))

@@ -14,23 +14,44 @@ static bool is_save_failure(enum finding_id id)
 
 static bool is_write_failure(enum finding_id id)
 {
-    switch (id) {
-    case FINDING_WRITES_REJECTED:
-    case FINDING_WRITES_REJECTED_OOM:
-    case FINDING_WRITES_REJECTED_NOREPLICAS:
-        return true;
-    default:
-        return is_save_failure(id);
-    }
+    return id == FINDING_WRITES_REJECTED || id == FINDING_WRITES_REJECTED_OOM ||
+           id == FINDING_WRITES_REJECTED_NOREPLICAS;
 }
 
-static void report_rejection(const struct facts_node *primary, enum finding_id id,
-                             const char *reason, struct findings *findings)
+void describe_failed_save(const struct facts *facts, const struct facts_node *node,
+                          struct finding *finding)
+{
+    const char *status = node->redis.info.rdb_last_bgsave_status;
+
+    if (str_eq(status, "ok"))
+        finding_set(finding, "is_rewrite", finding_flag(finding->state != SERVICE_DOWN));
+    if (!str_eq(status, "err"))
+        return;
+    finding_set(finding, "saved", format_time(facts_last_save_s(node), facts->now_s));
+    finding_set(finding, "stops_writes", finding_flag(finding->state == SERVICE_DOWN));
+}
+
+static struct finding *report_rejection(const struct facts_node *primary, enum finding_id id,
+                                        const char *reason, struct findings *findings)
 {
     struct finding *finding = add_from_reason(findings, id, primary->name, reason);
 
     finding_set(finding, "is_certain", finding_flag(true));
     finding_escalate(finding, SERVICE_DOWN);
+    return finding;
+}
+
+/* Reports that the primary rejects writes with MISCONF. Its monitor may know why. */
+static void report_failed_save(const struct facts *facts, const struct facts_node *primary,
+                               struct findings *findings)
+{
+    const struct facts_failure *monitor = &primary->redis_failure;
+    enum finding_id id = degraded_id(monitor);
+    struct finding *finding = is_save_failure(id)
+                                  ? report_rejection(primary, id, monitor->reason, findings)
+                                  : report_rejection(primary, FINDING_SAVE_FAILED, "", findings);
+
+    describe_failed_save(facts, primary, finding);
 }
 
 static void report_pause(const struct facts *facts, const struct facts_node *primary,
@@ -48,15 +69,10 @@ static void report_pause(const struct facts *facts, const struct facts_node *pri
 static bool report_exhaustion(const struct facts *facts, const struct facts_node *primary,
                               struct findings *findings)
 {
-    const struct facts_failure *monitor = &primary->redis_failure;
-    enum finding_id id = degraded_id(monitor);
-
     if (facts->write == WRITE_OOM)
         report_rejection(primary, FINDING_WRITES_REJECTED_OOM, facts->write_error, findings);
-    else if (facts->write == WRITE_MISCONF && is_save_failure(id))
-        report_rejection(primary, id, monitor->reason, findings);
     else if (facts->write == WRITE_MISCONF)
-        report_rejection(primary, FINDING_SAVE_FAILED, facts->write_error, findings);
+        report_failed_save(facts, primary, findings);
     else
         return false;
     return true;
@@ -80,7 +96,9 @@ static void explain_pause(const struct facts *facts, const struct facts_node *pr
         report_rejection(primary, FINDING_WRITES_REJECTED_NOREPLICAS, "", findings);
     else if (is_write_failure(id))
         report_rejection(primary, id, monitor->reason, findings);
-    else if (monitor->is_degraded)
+    else if (is_save_failure(id) && facts->write == WRITE_NOT_TESTED)
+        report_failed_save(facts, primary, findings);
+    else if (monitor->is_degraded && !is_save_failure(id))
         report_rejection(primary, FINDING_WRITES_REJECTED, monitor->reason, findings);
     else if (lacks_replicas && facts->write != WRITE_BLOCKED)
         findings_add(findings, FINDING_WRITES_REJECTED_NOREPLICAS, primary->name, "is_likely",

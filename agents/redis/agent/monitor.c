@@ -21,7 +21,6 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/statvfs.h>
 #include <sys/wait.h>
 
 #define RECHECK_MS    200 /* A server that has completed a slow command responds in this time. */
@@ -133,42 +132,47 @@ static const char *test_write(const struct redis_server *server, struct redis_vi
     return error;
 }
 
-/* Returns true if the file system has no free inodes, or less space than the dataset needs. */
-static bool is_disk_full(const struct redis_server *server, const char *dir, int64_t dataset_bytes)
+/* Returns true if a save or an AOF rewrite has failed, and Redis will try it again by itself. */
+static bool has_failed_save(const struct redis_server *server, struct redis_view *view)
 {
-    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    struct statvfs disk;
+    cleanup_strlist struct strlist reply = {0};
 
-    if (statvfs(dir, &disk) < 0)
-        return false;
-    if (disk.f_files && !disk.f_favail)
+    if (view->info.aof_enabled && str_eq(view->info.aof_rewrite_status, "err"))
         return true;
-    return disk.f_bavail * disk.f_frsize < (uint64_t)dataset_bytes;
+    if (!str_eq(view->info.rdb_save_status, "err"))
+        return false;
+    if (redis_command_args(view->client, response_deadline(server), &reply, "CONFIG", "GET",
+                           "save"))
+        return true;
+    return !str_is_empty(redis_field(&reply, "save"));
 }
 
 /*
- * Returns an exit reason if the server rejects writes after a failed save, or NULL. Such a server
- * also rejects PING, but does not give the cause, so the data directory is examined. The caller
+ * Returns an exit reason if the server cannot save, or NULL. If it rejects writes for that reason,
+ * it also rejects PING. It does not give the cause, so the data directory is examined. The caller
  * frees the reason.
  */
 static char *find_save_error(const struct redis_server *server, struct redis_view *view)
 {
     const char *dir = redis_conf_value(server->conf, "dir");
     int rc = redis_command_args(view->client, response_deadline(server), NULL, "PING");
-    const char *user;
+    bool rejects_writes =
+        rc == -EREMOTEIO && str_starts(redis_client_error_text(view->client), "MISCONF ");
+    const char *rejects = rejects_writes ? "1" : NULL;
 
-    if (rc != -EREMOTEIO || !str_starts(redis_client_error_text(view->client), "MISCONF "))
+    if (!rejects_writes && (rc || !has_failed_save(server, view)))
         return NULL;
     if (!dir)
-        return finding_reason(FINDING_SAVE_FAILED, NULL);
-    user = server_user(server->params->user, server->binary);
-    rc = server_user_access(user, dir, W_OK | X_OK);
+        return finding_reason(FINDING_SAVE_FAILED, "rejects", rejects);
+    rc = last_save_check_directory(server->context, &server->privileges, dir,
+                                   view->info.memory_used);
+    if (rc == -ENOSPC)
+        return finding_reason(FINDING_SAVE_DISK_FULL, "rejects", rejects, "dir", dir);
     if (rc)
-        return finding_reason(FINDING_SAVE_DENIED, "user", user, "dir", dir, "error",
-                              strerror(-rc));
-    if (is_disk_full(server, dir, view->info.memory_used))
-        return finding_reason(FINDING_SAVE_DISK_FULL, "dir", dir);
-    return finding_reason(FINDING_SAVE_FAILED, NULL);
+        return finding_reason(FINDING_SAVE_DENIED, "rejects", rejects, "user",
+                              server_user(server->params->user, server->binary), "dir", dir,
+                              "error", strerror(-rc));
+    return finding_reason(FINDING_SAVE_FAILED, "rejects", rejects);
 }
 
 static bool responds_again(const struct redis_server *server)

@@ -10,9 +10,11 @@
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/aof_check.h"
 #include "lib/ha/redis_resource/confinement.h"
+#include "lib/ha/redis_resource/oom_kills.h"
 #include "lib/ha/redis_resource/state_files.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/product.h"
+#include "lib/process/memory.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
@@ -23,12 +25,36 @@
 #define REASON_SIZE   128   /* Pacemaker keeps this many bytes of an exit reason. */
 #define NOFILE        10032 /* The default maxclients, plus 32 for Redis itself. */
 
+/*
+ * Has the kernel's OOM killer choose a fork before a server, and a server before the cluster's
+ * daemons. A score is in thousandths of the memory, and is added to the size of a process. The
+ * server's is the share of those daemons. With more, it would be killed for another program's leak.
+ *
+ * If Pacemaker is exempt from the OOM killer, Redis must not inherit that.
+ */
+static void add_oom_options(const struct redis_server *server, struct strlist *command)
+{
+    int64_t memory = memory_limit(getpid());
+    cleanup_free char *score =
+        xasprintf("%d", 1000 - (int)(redis_usable_memory(memory) * 1000 / memory));
+    cleanup_free char *inherited = NULL;
+
+    if (redis_conf_value(server->conf, "oom-score-adj"))
+        return;
+    (void)file_read("/proc/self/oom_score_adj", 16, &inherited);
+    strlist_append(command, "--oom-score-adj", str_starts(inherited, "-") ? "absolute" : "relative",
+                   NULL);
+    if (!redis_conf_value(server->conf, "oom-score-adj-values"))
+        strlist_append(command, "--oom-score-adj-values", score, score, "1000", NULL);
+}
+
 /* Adds the part of the command line that precedes the options of redis_data_prepare(). */
 static void add_base_options(const struct redis_server *server, struct strlist *command)
 {
     strlist_append(command, server->binary, server->config, NULL);
     redis_port_options(server, command);
     strlist_append(command, "--daemonize", "no", "--supervised", "no", NULL);
+    add_oom_options(server, command);
     /* By default, the primary would report the replica's source address to Sentinel. */
     if (server->mode == REDIS_MODE_PROMOTABLE &&
         str_is_empty(redis_conf_value(server->conf, "replica-announce-ip")))

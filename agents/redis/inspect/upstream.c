@@ -8,6 +8,7 @@
 #include "lib/ha/redis_resource/differences.h"
 #include "lib/ha/redis_resource/probe.h"
 #include "lib/ha/resource/versions.h"
+#include "lib/process/memory.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -98,7 +99,8 @@ static int64_t dataset_size(const struct redis_info *info)
 /* A replica ignores maxmemory, and would evict keys or reject writes only when it is promoted. */
 static bool exceeds_memory(const struct redis_info *own, const struct redis_info *source)
 {
-    int64_t limit = own->memory_limit ? own->memory_limit : own->system_memory;
+    int64_t limit =
+        own->memory_limit ? own->memory_limit : MIN(own->system_memory, memory_limit(getpid()));
 
     /* A cache is always at its limit. */
     if (source->memory_limit && source->memory_limit <= limit)

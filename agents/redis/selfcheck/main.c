@@ -27,6 +27,7 @@
 #include "lib/ha/resource/versions.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/process/memory.h"
 #include "lib/process/run.h"
 #include "lib/process/sandbox.h"
 #include "lib/redis/tls_check.h"
@@ -63,7 +64,7 @@ static void report_machine(void)
     cleanup_free char *cpuinfo = NULL;
 
     print_fact("clock", "%" PRId64, (int64_t)time(NULL));
-    print_fact("memory", "%" PRId64, (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE));
+    print_fact("memory", "%" PRId64, memory_limit(getpid()));
     if (file_read("/proc/sys/vm/overcommit_memory", 16, &overcommit) == 0)
         print_fact("overcommit", "%d", atoi(overcommit));
     if (file_read("/proc/cpuinfo", 1 << 24, &cpuinfo) == 0 && strstr(cpuinfo, " hypervisor"))

@@ -33,6 +33,7 @@
 #include "agents/redis/watch/server/commands.h"
 #include "agents/redis/watch/server/disk_probe.h"
 #include "agents/redis/watch/server/file_keeper.h"
+#include "agents/redis/watch/server/oom_monitor.h"
 #include "agents/redis/watch/server/process.h"
 #include "agents/redis/watch/server/upstream.h"
 #include "agents/redis/watch/server/witness.h"
@@ -192,6 +193,7 @@ static void open_server_modules(struct watch *watch)
     watch->attributes = attributes_open(watch);
     watch->failure_reporter = failure_reporter_open(watch);
     watch->disconnected_store = disconnected_store_open(watch);
+    watch->oom_monitor = oom_monitor_open(watch);
     watch->disk_probe = disk_probe_open(watch);
     watch->file_keeper = file_keeper_open(watch);
     watch->witness = witness_open(watch);

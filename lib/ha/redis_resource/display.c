@@ -81,6 +81,7 @@ static const struct field promotion_fields[] = {
     SPARSE("unobserved", promotion.is_unobserved),
     SPARSE("keys", promotion.keys),
     SPARSE("until", promotion.until_s),
+    SPARSE("oom-limit", promotion.oom_limit),
     {0},
 };
 
@@ -101,16 +102,18 @@ static const struct field totals_fields[] = {
 static const struct {
     const char *keyword;
     const struct field *fields;
-    size_t offset;    /* Of the struct that the table describes. */
-    bool is_optional; /* That struct begins with a text, and is left out if that is empty. */
+    size_t offset; /* Of the struct that the table describes. */
+    /* The line is left out if that struct begins with so many zeros. With 0, it never is. */
+    size_t key_size;
 } lines[] = {
-    {"server", server_fields, 0, false},
-    {"promotion", promotion_fields, 0, false},
-    {"ended", ended_fields, 0, false},
-    {"totals", totals_fields, 0, false},
-    {"upstream", upstream_status_fields, offsetof(struct display_record, upstream), true},
-    {"tested", upstream_status_fields, offsetof(struct display_record, tested), true},
-    {"info", info_values_fields, offsetof(struct display_record, info), false},
+    {"server", server_fields, 0, 0},
+    {"promotion", promotion_fields, 0, 0},
+    {"ended", ended_fields, 0, 0},
+    {"oom", oom_kills_fields, offsetof(struct display_record, oom), sizeof(uint64_t)},
+    {"totals", totals_fields, 0, 0},
+    {"upstream", upstream_status_fields, offsetof(struct display_record, upstream), 1},
+    {"tested", upstream_status_fields, offsetof(struct display_record, tested), 1},
+    {"info", info_values_fields, offsetof(struct display_record, info), 0},
 };
 
 size_t display_write(const struct display_record *record, void *bytes, size_t size)
@@ -124,7 +127,7 @@ size_t display_write(const struct display_record *record, void *bytes, size_t si
     for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
         const char *values = (const char *)record + lines[i].offset;
 
-        if (!lines[i].is_optional || *values)
+        if (!lines[i].key_size || memcmp(values, &(uint64_t){0}, lines[i].key_size) != 0)
             fields_print(out, lines[i].keyword, lines[i].fields, values);
     }
     if (fclose(out))

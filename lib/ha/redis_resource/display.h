@@ -9,6 +9,7 @@
 
 #include "lib/ha/protocol/protocol.h"
 #include "lib/ha/redis_resource/info_values.h"
+#include "lib/ha/redis_resource/oom_kills.h"
 #include "lib/ha/redis_resource/upstream.h"
 
 /* The status of a server as it is displayed to the operator. */
@@ -75,6 +76,7 @@ struct promotion_details {
     bool is_unobserved;   /* The outage began before the new primary's daemon started */
     uint64_t keys;        /* Number of keys at the start */
     uint64_t until_s;     /* The data had all writes up to this time */
+    uint64_t oom_limit;   /* The memory of a previous primary that the kernel killed, or 0 */
 };
 
 /* How far a server has come with a load or a full sync, in bytes. 0 means unknown. */
@@ -102,6 +104,7 @@ struct display_record {
     uint64_t primary_epoch; /* Last ended epoch of which this server was the primary, or 0 */
     struct redis_last_offset last_offset; /* The last write of that epoch */
     struct redis_totals totals;
+    struct oom_kills oom;
     struct info_values info;
     struct upstream_status upstream, tested; /* The last probe, and a recent test */
 };

@@ -9,7 +9,11 @@
 #include "lib/base/fields.h"
 
 /* Each entry is NUMBER(field) or TEXT(field). The name of the field is also its JSON key. */
-#define INFO_VALUES(NUMBER, TEXT) NUMBER(maxmemory) TEXT(redis_version) TEXT(valkey_version)
+// clang-format off
+#define INFO_VALUES(NUMBER, TEXT)                                                                  \
+    NUMBER(maxmemory) TEXT(redis_version) TEXT(valkey_version) NUMBER(used_memory)                 \
+    TEXT(maxmemory_policy) NUMBER(rdb_last_save_time) TEXT(rdb_last_bgsave_status)
+// clang-format on
 
 #define INFO_VALUE_SIZE       128
 #define INFO_VALUES_EXPIRY_MS 7000 /* A node sends its values at least every five seconds. */

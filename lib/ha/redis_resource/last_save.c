@@ -1,10 +1,15 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Keeps the measurement of the last background save.
+ * Keeps the measurement of the last background save, and looks for the cause of a failed one.
  */
 #include "lib/ha/redis_resource/last_save.h"
 
+#include "lib/ha/redis_resource/oom_kills.h"
 #include "lib/ha/resource/state_file.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <sys/statvfs.h>
+#include <time.h>
 
 #define STATE_FILE "last-save"
 
@@ -44,4 +49,25 @@ struct last_save last_save_update(const struct ocf_context *context, const struc
     last.forks = forks;
     (void)state_record_write(context->run_dir, STATE_FILE, save_fields, &last);
     return last;
+}
+
+/*
+ * Redis deletes the file of a failed save, so a disk that was too small has free space again. It
+ * counts as full if the dataset might not fit, unless the save is known to have lacked memory.
+ */
+int last_save_check_directory(const struct ocf_context *context, const struct privileges *user,
+                              const char *directory, int64_t dataset_bytes)
+{
+    bool was_killed = (uint64_t)time(NULL) < oom_kills_load(context).fork_s + OOM_KILL_EFFECT_S;
+    uint64_t needed = was_killed ? 1 : (uint64_t)dataset_bytes;
+    cleanup_privileges struct privileges before = privileges_assume(user);
+    struct statvfs disk;
+
+    if (faccessat(AT_FDCWD, directory, W_OK | X_OK, AT_EACCESS) < 0)
+        return -errno;
+    if (statvfs(directory, &disk) < 0)
+        return 0;
+    if (disk.f_files && !disk.f_favail)
+        return -ENOSPC;
+    return disk.f_bavail * disk.f_frsize < needed ? -ENOSPC : 0;
 }

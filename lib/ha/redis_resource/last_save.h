@@ -9,6 +9,7 @@
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_LAST_SAVE_H
 #define RHA_LIB_HA_REDIS_RESOURCE_LAST_SAVE_H
 
+#include "lib/base/privileges.h"
 #include "lib/ocf/ocf.h"
 #include "lib/redis/info.h"
 
@@ -24,5 +25,13 @@ struct last_save {
  * `info` may be NULL if the server does not respond. A failure to write the state file is logged.
  */
 struct last_save last_save_update(const struct ocf_context *context, const struct redis_info *info);
+
+/*
+ * Examines the data directory after a failed save, on behalf of the server's `user`. Returns 0 if
+ * nothing is wrong with it, -ENOSPC if it is full, or another -errno if it is not writable. This
+ * blocks if the disk is stalled.
+ */
+int last_save_check_directory(const struct ocf_context *context, const struct privileges *user,
+                              const char *directory, int64_t dataset_bytes);
 
 #endif

@@ -199,6 +199,7 @@ static const struct field promotion_fields[] = {
     FIELD("keys-before", struct report_promotion, keys_before),
     FIELD("until", struct report_promotion, until_s),
     FIELD("last", struct report_promotion, last_s),
+    FIELD("oom-limit", struct report_promotion, oom_limit, .omits_zero = true),
     {0},
 };
 
@@ -259,6 +260,8 @@ static void write_node(FILE *out, const char *keyword, const struct report_node 
     fields_print(out, "dataset", dataset_fields, &node->dataset);
     fields_print(out, "peer", peer_fields, &node->peer);
     fields_print(out, "info", info_values_fields, &node->info);
+    if (node->oom.limit)
+        fields_print(out, "oom", oom_kills_fields, &node->oom);
     if (node->path.blocked || node->path.unfit)
         fields_print(out, "path", path_fields, &node->path);
     if (*node->upstream.address)
@@ -329,6 +332,8 @@ static int read_node_details(const char *line, struct report_node *node)
         return fields_parse(line, peer_fields, &node->peer);
     if (str_starts(line, "info "))
         return fields_parse(line, info_values_fields, &node->info);
+    if (str_starts(line, "oom "))
+        return fields_parse(line, oom_kills_fields, &node->oom);
     if (str_starts(line, "path "))
         return fields_parse(line, path_fields, &node->path);
     if (str_starts(line, "gate "))

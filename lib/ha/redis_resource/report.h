@@ -159,6 +159,7 @@ struct report_node {
     struct load_progress progress;
     struct upstream_status upstream, tested; /* See struct display_record. */
     uint64_t set_aside_epoch, damaged;       /* See struct display_record. */
+    struct oom_kills oom;
 };
 
 struct report_promotion {
@@ -174,6 +175,7 @@ struct report_promotion {
     uint64_t keys_before;   /* Keys on the previous primary when it was last seen. */
     uint64_t until_s;       /* The new primary has every write up to this time. */
     uint64_t last_s;        /* The time of the last write to the previous primary. */
+    uint64_t oom_limit;     /* See struct promotion_details. */
 };
 
 /* Where a port of a client endpoint leads. */

@@ -175,7 +175,7 @@ const char *format_cause(const struct report_promotion *promotion)
         [REDIS_CAUSE_LOST] = "%s lost power or its network connection",
         [REDIS_CAUSE_FORCED] = "forced by an operator",
         [REDIS_CAUSE_STAYED] = "the primary resumed after the other nodes had declared it failed",
-        [REDIS_CAUSE_FULL] = "%s could not accept writes (full disk or maxmemory)",
+        [REDIS_CAUSE_FULL] = "%s could not save its data, or had reached maxmemory",
         [REDIS_CAUSE_GATE] = "redis-gate on %s failed",
         [REDIS_CAUSE_RECONFIGURED] = "synchronous mode was switched, or its servers changed",
         [REDIS_CAUSE_TAKEOVER] = "takeover from the upstream",
@@ -187,6 +187,9 @@ const char *format_cause(const struct report_promotion *promotion)
 
     if (promotion_was_slow(promotion))
         return text_format("Pacemaker demoted %s", previous);
+    if (promotion->oom_limit && promotion->cause == REDIS_CAUSE_CRASHED)
+        return text_format("the kernel killed Redis on %s for lack of memory (limit: %s)", previous,
+                           format_bytes((int64_t)promotion->oom_limit));
     /* A cause that is missing, or that only a newer release knows, is read as REDIS_CAUSE_FIRST. */
     if (promotion->cause == REDIS_CAUSE_FIRST && *promotion->from)
         return "unknown cause";

@@ -318,3 +318,47 @@ tests:
               runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-server-is-not-durable
               summary: 'redis: 1 server(s) of this durable cluster do not sync every write.'
               description: redis-ha
+  # The dataset grows by 1 % a minute, and would reach maxmemory after 30 minutes. Later a fork is killed.
+  - interval: 1m
+    input_series:
+      - series: 'node_textfile_mtime_seconds{file="/var/lib/prometheus/node-exporter/redis-ha.prom",job="redis",instance="n1"}'
+        values: 0+60x30
+      - series: 'redis_ha_state{resource="redis",job="redis",instance="n1"}'
+        values: 0x19 1x10
+      - series: 'redis_ha_memory_usage_ratio{resource="redis",node="n2",job="redis",instance="n1"}'
+        values: 0.705+0.01x29
+      - series: 'redis_ha_finding{resource="redis",id="out-of-memory",severity="warning",node="n2",job="redis",instance="n1"}'
+        values: _x20 1x10
+      - series: 'redis_ha_finding{resource="redis",id="save-failed",severity="error",node="n2",job="redis",instance="n1"}'
+        values: _x20 1x10
+    alert_rule_test:
+      - eval_time: 9m
+        alertname: RedisHAMemoryNearlyFull
+      - eval_time: 12m
+        alertname: RedisHAMemoryNearlyFull
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, resource: redis}
+            exp_annotations:
+              runbook_url: &memory file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-save-fails-or-memory-is-short
+              summary: 'redis: the dataset uses 82.5% of the memory that it may have.'
+              description: redis-ha check
+      - eval_time: 19m
+        alertname: RedisHAOutOfMemory
+      - eval_time: 20m
+        alertname: RedisHAOutOfMemory
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, resource: redis, node: n2}
+            exp_annotations:
+              runbook_url: *memory
+              summary: 'redis: the kernel on n2 has killed Redis or a fork for lack of memory.'
+              description: redis-ha
+      - eval_time: 20m
+        alertname: RedisHASaveFailing
+      - eval_time: 21m
+        alertname: RedisHASaveFailing
+        exp_alerts:
+          - exp_labels: {severity: warning, job: redis, resource: redis, node: n2}
+            exp_annotations:
+              runbook_url: *memory
+              summary: 'redis: Redis on n2 cannot save its data.'
+              description: redis-ha

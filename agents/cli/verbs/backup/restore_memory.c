@@ -5,6 +5,7 @@
  */
 #include "agents/cli/verbs/backup/restore.h"
 
+#include "agents/cli/rules/rules.h"
 #include <sys/param.h>
 
 /* Returns the bytes that the backup needs. Without a scratch server, this is an estimate. */
@@ -54,10 +55,11 @@ int restore_check_memory(const struct restore *run)
     }
     if (fits || run->is_forced)
         return CLI_DONE;
-    return cli_refuse("the backup (%s in memory) exceeds maxmemory. Nothing was changed.\n"
-                      "Raise `maxmemory` in redis.conf on the nodes that are listed above, and run "
-                      "the restore again.\nTo accept the consequences instead, add --force.",
-                      format_bytes(memory_needed(run)));
+    return cli_refuse(
+        "the backup (%s in memory) exceeds maxmemory. Nothing was changed.\n"
+        "Raise `maxmemory` to at least %s in redis.conf on the nodes that are listed "
+        "above, and run\nthe restore again. To accept the consequences instead, add --force.",
+        format_bytes(memory_needed(run)), rules_maxmemory_for(memory_needed(run)));
 }
 
 void restore_report_memory(const struct restore *run)

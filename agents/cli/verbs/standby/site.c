@@ -6,6 +6,7 @@
 #include "agents/cli/verbs/standby/site.h"
 
 #include "agents/cli/facts/facts.h"
+#include "agents/cli/rules/rules.h"
 #include "agents/cli/verbs/safeguards/maintenance_lock.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
@@ -122,11 +123,12 @@ int site_check_memory(const struct site *site)
 {
     for_each_node (node, &site->report)
         if (site_runs(node) && node->tested.exceeds_memory)
-            return refuse_unchanged("the dataset of %s (%s) exceeds maxmemory or the memory of %s, "
-                                    "which as the primary "
-                                    "would evict keys or reject writes. Raise that limit",
-                                    site->tested.address,
-                                    format_bytes((int64_t)site->tested.memory), node->name);
+            return refuse_unchanged(
+                "the dataset of %s (%s) exceeds maxmemory or the memory of %s, "
+                "which as the primary "
+                "would evict keys or reject writes. Raise that limit to at least %s on all nodes",
+                site->tested.address, format_bytes((int64_t)site->tested.memory), node->name,
+                rules_maxmemory_for((int64_t)site->tested.memory));
     return CLI_DONE;
 }
 

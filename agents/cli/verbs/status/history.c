@@ -42,6 +42,30 @@ static void print_table(const struct report *report)
     }
 }
 
+static void print_oom_kill(const struct report_node *node, const char *victim, uint64_t when_s)
+{
+    if (when_s)
+        printf("%s  The kernel on %s killed %s for lack of memory (limit: %s).\n",
+               format_time(when_s, when_s + DAY_S), node->name, victim,
+               format_bytes((int64_t)node->oom.limit));
+}
+
+/* Most kills cause no promotion, so each node's latest ones follow the table. */
+static void print_oom_kills(const struct report *report)
+{
+    bool has_kills = false;
+
+    for_each_node (node, report) {
+        if (node->oom.limit && !has_kills)
+            putchar('\n');
+        has_kills = has_kills || node->oom.limit;
+        print_oom_kill(node, "Redis", node->oom.server_s);
+        print_oom_kill(node, "a fork of Redis", node->oom.fork_s);
+    }
+    if (has_kills)
+        puts("Add memory, or reduce the dataset. `redis-ha check` shows whether a save fits.");
+}
+
 static void print_promotions_json(const struct report *report)
 {
     print_json_text(stdout, "{\"resource\": ", report->resource);
@@ -58,6 +82,8 @@ static void print_promotions_json(const struct report *report)
         print_json_number(stdout, ", \"lost_bytes\": ", promotion->lost);
         print_json_text(stdout,
                         ", \"why\": ", knows_cause ? redis_cause_names[promotion->cause] : NULL);
+        print_json_number(
+            stdout, ", \"oom_limit\": ", promotion->oom_limit ? (int64_t)promotion->oom_limit : -1);
         printf(", \"proven\": %s", proofs[promotion->proof].json);
         fputs(i ? "}, " : "}", stdout);
     }
@@ -78,9 +104,11 @@ int cli_history(const struct cli_args *args)
     if (!cli_wait(&report, LOAD_MS, NULL, has_history))
         return cli_refuse(
             "redis-watch has not loaded the history yet. Try again, or use another node.");
-    if (strlist_lookup(&args->options, "json"))
+    if (strlist_lookup(&args->options, "json")) {
         print_promotions_json(&report);
-    else
-        print_table(&report);
+        return CLI_DONE;
+    }
+    print_table(&report);
+    print_oom_kills(&report);
     return CLI_DONE;
 }

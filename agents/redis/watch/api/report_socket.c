@@ -202,6 +202,7 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
         node->upstream = display->upstream;
         node->tested = display->tested;
         node->damaged = display->damaged;
+        node->oom = display->oom;
         node->is_busy = state->is_busy;
         node->awaits_disk = m->last.awaits_disk;
         node->is_last_copy = display->diagnostics.is_last_copy;
@@ -275,6 +276,7 @@ static void add_promotion(const struct watch *watch, size_t index, struct report
     promotion->lost = lost_bytes(&watch->history, &watch->protocol->record, index);
     promotion->keys = entry->promotion.keys;
     promotion->until_s = entry->promotion.until_s;
+    promotion->oom_limit = entry->promotion.oom_limit;
     if (!index)
         return;
     promotion->keys_before = entry[-1].last_offset.keys;

@@ -109,9 +109,10 @@ static const struct field upstream_fields[] = {
     {0},
 };
 
-/* This line follows a timeline whose downtime is an upper bound. */
+/* This line follows a timeline whose downtime is an upper bound, or was caused by an OOM kill. */
 static const struct field outage_fields[] = {
     FIELD("unobserved", struct history_epoch, promotion.is_unobserved),
+    FIELD("oom-limit", struct history_epoch, promotion.oom_limit, .omits_zero = true),
     {0},
 };
 
@@ -182,7 +183,7 @@ char *epoch_file_write(const struct epoch_file *file)
             fields_print(out, "upstream", upstream_fields, &line.timeline);
         if (line.timeline.resumption.epoch)
             fields_print(out, "resumption", resumption_fields, &line.timeline.resumption);
-        if (line.history.promotion.is_unobserved)
+        if (line.history.promotion.is_unobserved || line.history.promotion.oom_limit)
             fields_print(out, "outage", outage_fields, &line.history);
     }
     for (size_t i = 0; i < record->holder_count; i++)

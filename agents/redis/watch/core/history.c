@@ -401,8 +401,9 @@ static void record_standby(struct history *h, const struct protocol *p)
 static enum protocol_status primary_status(const struct protocol *p)
 {
     const struct info_snapshot *snapshot = &p->server.snapshot;
+    bool rejects_writes = snapshot->full && !snapshot->writes_anyway;
 
-    if (snapshot->lacks_replicas || protocol_cannot_serve(p))
+    if (snapshot->lacks_replicas || rejects_writes || p->gate.has_failed)
         return PROTOCOL_STATUS_PAUSED;
     return protocol_accepts_writes(p) ? PROTOCOL_STATUS_PRIMARY : PROTOCOL_STATUS_PAUSED;
 }
@@ -768,6 +769,16 @@ static enum redis_cause promotion_cause(const struct history *h, const struct pr
     return previous->last.live ? REDIS_CAUSE_DETACHED : REDIS_CAUSE_CRASHED;
 }
 
+/* Returns the memory of the last primary if the kernel has killed it for lack of that, or 0. */
+static uint64_t find_oom_limit(const struct history *h, const struct protocol *p)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    const struct protocol_member *previous = protocol_find_member(p, newest->primary);
+    const struct oom_kills *kills = previous ? &display_of(h, p, previous)->oom : NULL;
+
+    return kills && kills->server_s && kills->server_epoch == newest->epoch ? kills->limit : 0;
+}
+
 /* ---- The local display record ---- */
 
 /* Adds the last offset of the latest finished epoch in which the local server was primary. */
@@ -812,6 +823,7 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
                                      .killed = h->was_killed,
                                      .set_aside_epoch = h->display.set_aside_epoch,
                                      .damaged = h->display.damaged,
+                                     .oom = h->display.oom,
                                      .progress = h->display.progress,
                                      .upstream = h->display.upstream,
                                      .tested = h->display.tested,
@@ -837,6 +849,7 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
                                              .is_unobserved = is_unobserved,
                                              .keys = display.keys,
                                              .until_s = recovery_point_s,
+                                             .oom_limit = find_oom_limit(h, p),
                                              .unix_s = p->unix_s};
 }
 

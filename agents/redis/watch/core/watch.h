@@ -71,6 +71,7 @@ struct watch {
     struct node_map *node_map;
     struct commands *commands;
     struct process_monitor *process_monitor;
+    struct oom_monitor *oom_monitor;
     struct disk_probe *disk_probe;
     struct file_keeper *file_keeper;
     struct upstream *upstream;

@@ -9,7 +9,9 @@
 #include "agents/redis/watch/monitor/backlog.h"
 #include "agents/redis/watch/monitor/error_table.h"
 #include "agents/redis/watch/monitor/rejected_writes.h"
+#include "agents/redis/watch/monitor/saves.h"
 #include "agents/redis/watch/server/commands.h"
+#include "agents/redis/watch/server/oom_monitor.h"
 #include "agents/redis/watch/server/process.h"
 #include "agents/redis/watch/server/upstream.h"
 #include "lib/base/clock.h"
@@ -28,10 +30,10 @@ struct snapshots {
     struct backlog *backlog;
     struct error_table *error_table;
     struct rejected_writes *rejected_writes;
+    struct saves *saves;
     struct loop_timer *backlog_timer;
     bool is_pending;      /* INFO has been sent, and its reply is outstanding. */
     bool is_in_handshake; /* The handshake with the primary lasts until a full sync begins. */
-    bool cannot_save;     /* The disk is full or faulty, so a primary would reject writes. */
     bool saves_rdb;       /* The server writes an RDB file when it is stopped. */
     bool syncs_every_write;
     char *data_dir; /* That of the running server, or NULL. */
@@ -118,18 +120,20 @@ static enum protocol_rewrite rewrite_state(const struct snapshots *snapshots,
     return is_first ? PROTOCOL_REWRITE_FIRST : PROTOCOL_REWRITE_ANY;
 }
 
-/* Returns how many bytes the server could store as a primary, which is 0 if it cannot save. */
-static uint64_t memory_capacity(const struct snapshots *snapshots, const struct redis_info *info)
+/* A server that cannot save has no capacity, even if it still accepts writes. */
+static void set_capacity(const struct snapshots *snapshots, const struct redis_info *info,
+                         struct info_snapshot *snapshot)
 {
-    bool has_disk_error =
-        str_eq(info->rdb_save_status, "err") || str_eq(info->aof_write_status, "err");
+    bool rejects_writes = saves_block_writes(snapshots->saves, info);
+    bool is_at_limit = redis_info_is_out_of_memory(info);
 
-    if (snapshots->cannot_save)
-        return 0;
-    /* Before Redis 7.0, a replica does not report a disk error in its reply to PING. */
-    if (info->role == REDIS_ROLE_REPLICA && has_disk_error)
-        return 0;
-    return info->memory_limit > 0 ? (uint64_t)info->memory_limit : UINT64_MAX;
+    if (rejects_writes || saves_lack_disk(snapshots->saves))
+        snapshot->memory_capacity = 0;
+    else
+        snapshot->memory_capacity =
+            info->memory_limit > 0 ? (uint64_t)info->memory_limit : UINT64_MAX;
+    snapshot->full = snapshot->memory_capacity == 0 || is_at_limit;
+    snapshot->writes_anyway = snapshot->full && !rejects_writes && !is_at_limit;
 }
 
 static void copy_position(const struct redis_info *info, struct info_snapshot *snapshot)
@@ -179,10 +183,9 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .has_loaded_watermark = stored->has_loaded_watermark,
         .from_aof = stored->is_recorded ? stored->from_aof : info->aof_enabled,
         .changes = info->changes,
-        .memory_capacity = memory_capacity(snapshots, info),
     };
 
-    snapshot.full = snapshot.memory_capacity == 0 || redis_info_is_out_of_memory(info);
+    set_capacity(snapshots, info, &snapshot);
     snapshot.lacks_replicas =
         snapshot.role == MEMBER_ROLE_PRIMARY && (int)snapshot.replicas < watch->server.min_replicas;
 
@@ -304,22 +307,6 @@ static void on_min_replicas_reply(void *data, const struct redis_reply *reply)
     log_notice("min-replicas-to-write was lowered to %d at run time", server->min_replicas);
 }
 
-/*
- * Records whether a disk error blocks writes. Redis rejects PING whenever it rejects writes because
- * of a disk error. INFO shows the error, but not whether the configuration blocks writes in that
- * case.
- */
-static void on_ping_reply(void *data, const struct redis_reply *reply)
-{
-    struct snapshots *snapshots = data;
-    bool has_disk_error = reply->rc == -EREMOTEIO && str_starts(reply->text, "MISCONF ");
-
-    if (has_disk_error && !snapshots->cannot_save)
-        log_error("Redis rejects writes because it cannot save its data: %s", reply->text);
-    if (has_disk_error || !reply->rc)
-        snapshots->cannot_save = has_disk_error;
-}
-
 /* A handover takes a snapshot every few milliseconds, which need not search the run directory. */
 static uint8_t count_other_primaries(struct snapshots *snapshots)
 {
@@ -363,6 +350,8 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     if (reply->rc || redis_info_parse(reply->text, &info) < 0)
         return;
     complete_start(watch, &info);
+    oom_monitor_on_info(watch->oom_monitor, &info);
+    saves_on_info(snapshots->saves, &info, snapshots->saves_rdb, snapshots->data_dir);
     snapshots->loading_pid = info.loading || info.sync_in_progress ? watch->local.process.pid : 0;
     query_handshake(snapshots, &info);
     upstream_on_info(watch->upstream, &info);
@@ -465,7 +454,7 @@ bool snapshots_request(struct snapshots *snapshots)
 
     if (snapshots->is_pending)
         return false;
-    (void)commands_send(commands, on_ping_reply, snapshots, COMMAND("PING"));
+    saves_query(snapshots->saves);
     (void)commands_send(commands, on_save_reply, snapshots, COMMAND("CONFIG", "GET", "save"));
     if (clock_ms() >= snapshots->data_dir_due_ms)
         (void)commands_send(commands, on_dir_reply, snapshots, COMMAND("CONFIG", "GET", "dir"));
@@ -502,6 +491,7 @@ struct snapshots *snapshots_open(struct watch *watch)
     snapshots->backlog = backlog_open(watch);
     snapshots->error_table = error_table_open(watch, snapshots_refresh);
     snapshots->rejected_writes = rejected_writes_open(watch);
+    snapshots->saves = saves_open(watch);
     snapshots->backlog_timer = loop_timer_new(watch->loop, on_backlog_timer, snapshots);
     return snapshots;
 }

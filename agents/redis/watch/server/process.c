@@ -8,6 +8,7 @@
 #include "agents/redis/watch/server/process.h"
 
 #include "agents/redis/watch/server/commands.h"
+#include "agents/redis/watch/server/oom_monitor.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data_files.h"
@@ -83,6 +84,7 @@ void process_monitor_check(struct process_monitor *monitor)
     if (!is_exiting && proc_check(process) != PROC_GONE)
         return;
     log_notice("Redis (pid %d) %s", (int)process->pid, is_exiting ? "is exiting" : "has exited");
+    oom_monitor_on_exit(monitor->watch->oom_monitor);
     loop_watch_free(steal_pointer(&monitor->pidfd_watch));
     monitor->unsent_bytes = INT64_MAX;
     monitor->drain_deadline_ms = clock_ms() + DRAIN_TIMEOUT_MS;
@@ -141,6 +143,7 @@ bool process_monitor_attach(struct process_monitor *monitor)
         return false;
     }
     local->process = process;
+    oom_monitor_on_attach(watch->oom_monitor);
     local->stored = is_recorded ? redis_stored_load(&watch->context) : (struct redis_stored){0};
     local->awaits_aof = is_recorded && redis_data_awaits_aof(&watch->server);
     local->last_response_ms = clock_ms();

@@ -177,6 +177,7 @@ struct info_snapshot {
     bool lacks_replicas;      /* The user's own min-replicas-to-write is not met */
     uint64_t stored_s;        /* Unix time at which the loaded data was saved, or 0 */
     bool full;                /* Disk or memory is full */
+    bool writes_anyway;       /* It is full, but accepts writes. This is only displayed */
     uint64_t memory_capacity; /* Memory limit in bytes; 0 if the disk prevents writes */
     uint8_t other_primaries;  /* Primaries of other Redis resources on this node */
 };

@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The kernel counts the victims of its OOM killer for each cgroup, but names them only in its log,
+ * which a container cannot read. A process counts as the victim if it ends right after the count of
+ * its cgroup has risen.
+ */
+#include "agents/redis/watch/server/oom_monitor.h"
+
+#include "lib/base/clock.h"
+#include "lib/base/log.h"
+#include "lib/process/memory.h"
+#include <string.h>
+#include <time.h>
+
+#define REAP_MS   3000 /* Redis has reaped even a large fork within this time after the kill. */
+#define LOCATE_MS 3000 /* The interval at which a move to another cgroup is looked for. */
+
+struct oom_monitor {
+    struct watch *watch;
+    struct oom_counter counter;
+    int64_t located_ms;
+    int64_t count;   /* The value of that counter, or -1 if it is unknown. */
+    int64_t rose_ms; /* When it rose without a known victim, or 0. */
+    int64_t limit;   /* The memory of the server, in bytes. */
+    /* These are as of the end of the last fork. */
+    int64_t ended_forks, full_syncs;
+};
+
+static void locate(struct oom_monitor *monitor)
+{
+    pid_t pid = monitor->watch->local.process.pid;
+    struct oom_counter counter;
+
+    monitor->located_ms = clock_ms();
+    monitor->limit = memory_limit(pid);
+    memory_find_oom_counter(pid, &counter);
+    if (str_eq(counter.path, monitor->counter.path))
+        return;
+    monitor->counter = counter;
+    monitor->count = memory_read_oom_counter(&counter);
+}
+
+/* Returns true if the count has risen since the last call. */
+static bool has_risen(struct oom_monitor *monitor)
+{
+    int64_t before = monitor->count;
+
+    monitor->count = memory_read_oom_counter(&monitor->counter);
+    return before >= 0 && monitor->count > before;
+}
+
+static void record(struct oom_monitor *monitor, const char *victim)
+{
+    struct oom_kills *kills = &monitor->watch->history.display.oom;
+
+    log_error("the kernel has killed %s for lack of memory; the limit is %lld MB", victim,
+              (long long)(monitor->limit >> 20));
+    kills->limit = (uint64_t)monitor->limit;
+    oom_kills_save(&monitor->watch->context, kills);
+    monitor->rose_ms = 0;
+}
+
+void oom_monitor_on_attach(struct oom_monitor *monitor)
+{
+    *monitor = (struct oom_monitor){.watch = monitor->watch};
+    locate(monitor);
+}
+
+void oom_monitor_on_info(struct oom_monitor *monitor, const struct redis_info *info)
+{
+    struct oom_kills *kills = &monitor->watch->history.display.oom;
+    int64_t ended_forks = info->forks - (info->rdb_saving || info->aof_rewriting ? 1 : 0);
+
+    if (has_risen(monitor))
+        monitor->rose_ms = clock_ms();
+    if (clock_ms() >= monitor->located_ms + LOCATE_MS)
+        locate(monitor);
+    if (ended_forks == monitor->ended_forks)
+        return;
+    if (monitor->rose_ms && clock_ms() < monitor->rose_ms + REAP_MS) {
+        kills->fork_s = (uint64_t)time(NULL);
+        if (info->full_syncs != monitor->full_syncs)
+            kills->sync_s = kills->fork_s;
+        record(monitor, "a fork of Redis");
+    }
+    monitor->ended_forks = ended_forks;
+    monitor->full_syncs = info->full_syncs;
+}
+
+/* A server that has replied after a rise was not its victim, so only a new rise counts. */
+void oom_monitor_on_exit(struct oom_monitor *monitor)
+{
+    struct oom_kills *kills = &monitor->watch->history.display.oom;
+
+    if (!has_risen(monitor))
+        return;
+    kills->server_s = (uint64_t)time(NULL);
+    kills->server_epoch = monitor->watch->protocol->own.epoch;
+    record(monitor, "Redis");
+}
+
+struct oom_monitor *oom_monitor_open(struct watch *watch)
+{
+    struct oom_monitor *monitor = xcalloc(1, sizeof(*monitor));
+
+    monitor->watch = watch;
+    monitor->count = -1;
+    watch->history.display.oom = oom_kills_load(&watch->context);
+    return monitor;
+}

@@ -1,0 +1,20 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Notices that the kernel has killed the local server, or a fork of it, for lack of memory. The
+ * result is only displayed, and no decision of the protocol depends on it.
+ */
+#ifndef RHA_REDIS_WATCH_SERVER_OOM_MONITOR_H
+#define RHA_REDIS_WATCH_SERVER_OOM_MONITOR_H
+
+#include "agents/redis/watch/core/watch.h"
+#include "lib/redis/info.h"
+
+/* Loads what an earlier redis-watch has recorded. */
+struct oom_monitor *oom_monitor_open(struct watch *watch);
+
+/* These report a new process in `watch->local.process`, its replies to INFO, and its exit. */
+void oom_monitor_on_attach(struct oom_monitor *monitor);
+void oom_monitor_on_info(struct oom_monitor *monitor, const struct redis_info *info);
+void oom_monitor_on_exit(struct oom_monitor *monitor);
+
+#endif
