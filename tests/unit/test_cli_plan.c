@@ -828,9 +828,13 @@ static void the_backlog_is_sized_for_the_memory(void **state)
 {
     plan.memory = INT64_C(64) << 30;
     assert_contains(render("redis.conf"), "repl-backlog-size 64mb\n");
-    assert_lacks(render("redis.conf"), "maxmemory");
+    assert_contains(render("redis.conf"), "maxmemory 26009mb\nmaxmemory-policy noeviction\n");
     plan.memory = 512 << 20;
-    assert_contains(render("redis.conf"), "repl-backlog-size 8mb\n");
+    assert_contains(render("redis.conf"), "maxmemory 102mb\nmaxmemory-policy noeviction\n"
+                                          "repl-backlog-size 6mb\n"
+                                          "client-output-buffer-limit replica 32mb 0 0\n");
+    plan.may_have_data = true;
+    assert_lacks(render("redis.conf"), "maxmemory");
     plan.maxmemory = 64 << 20;
     plan.maxmemory_policy = "allkeys-lru";
     assert_contains(render("redis.conf"),

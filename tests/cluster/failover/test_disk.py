@@ -9,6 +9,7 @@ import time
 import pytest
 
 from cluster.helpers.data_files import DATA, MOUNT_SMALL_DISK
+from cluster.helpers.findings import wait_finding
 from cluster.helpers.setup_cluster import STOP_TIMEOUT
 from lab.frost import frozen
 
@@ -97,8 +98,8 @@ def set_process_limit(cluster, name, count):
     )
 
 
-def fill_disk(cluster):
-    """Writes random data until the primary rejects writes."""
+def fill_disk(cluster, is_full):
+    """Writes random data until `is_full` is true of the reply."""
     script = 'head -c 500000 /dev/urandom | redis-cli -h "$1" -p 6380 -x SET "$(date +%N)"'
 
     def write():
@@ -108,15 +109,34 @@ def fill_disk(cluster):
             env={"REDISCLI_AUTH": cluster.example.password},
         ).stdout
 
-    cluster.wait(lambda: "MISCONF" in write(), 60, "the primary rejects writes")
+    cluster.wait(lambda: is_full(write()), 60, "the disk is full")
+
+
+def test_full_disk_causes_a_switchover_although_the_primary_accepts_writes(cluster, primary_on, observed):
+    def has_moved(reply):
+        assert "MISCONF" not in reply
+        return cluster.promoted() not in (old, None)
+
+    cluster.discard_after_test()
+    old = primary_on(MOUNT_SMALL_DISK)
+    wait_save_status(cluster, old, "ok")
+    fill_disk(cluster, has_moved)
+    new = cluster.wait_healthy()
+    finding = wait_finding(cluster, new, "save-disk-full", on=old, state="degraded")
+    assert "No save has succeeded since" in finding["text"]
+    assert f"{old} could not save its data" in cluster.node(new).output("redis-ha history")
+    assert (cluster.promoted(), observed.finish().lost_acknowledged) == (new, [])
 
 
 def test_full_disk_causes_a_switchover_to_a_replica_that_can_save(cluster, primary_on, break_replica_saves, observed):
-    """As long as no replica can save, the primary keeps its role and serves reads."""
+    """With the default of Redis, the primary rejects writes. While no replica can save, it keeps its role."""
+    cluster.discard_after_test()
     old = primary_on(MOUNT_SMALL_DISK)
+    for name in cluster.names:
+        cluster.redis(name, "CONFIG", "SET", "stop-writes-on-bgsave-error", "yes")
     pid, (other, successor) = cluster.pid(old), break_replica_saves(old)
     wait_save_status(cluster, old, "ok")
-    fill_disk(cluster)
+    fill_disk(cluster, lambda reply: "MISCONF" in reply)
     cluster.wait(
         lambda: (cluster.exit_reason(old, "monitor") or "").startswith("[save-disk-full]"),
         60,
@@ -166,6 +186,7 @@ def test_node_with_a_hung_disk_is_fenced_without_blocking_the_failover(cluster, 
 
 def test_maxmemory_causes_a_switchover_only_to_a_replica_with_a_higher_limit(cluster, observed):
     old, names = cluster.wait_healthy(), [node.name for node in cluster.lab.nodes]
+    configured = cluster.info(old, "memory")["maxmemory"]
     for name in names:
         cluster.redis(name, "CONFIG", "SET", "maxmemory", "1mb")
     cluster.wait(lambda: cluster.attributes("redis-status")[old] == "paused", 60, "the primary rejects writes")
@@ -175,4 +196,4 @@ def test_maxmemory_causes_a_switchover_only_to_a_replica_with_a_higher_limit(clu
     cluster.redis(successor, "CONFIG", "SET", "maxmemory", "0")
     assert cluster.wait_promoted_elsewhere(old) == successor
     for name in names:
-        cluster.redis(name, "CONFIG", "SET", "maxmemory", "0")
+        cluster.redis(name, "CONFIG", "SET", "maxmemory", configured)

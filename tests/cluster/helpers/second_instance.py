@@ -4,6 +4,7 @@
 from cluster.helpers.example import REDIS
 from cluster.helpers.setup_cluster import GUIDE
 from cluster.helpers.setup_steps import extend_setup
+from cluster.helpers.users import ADMIN_CLI
 from documents import commands
 from observer import Observer
 from observer.resp import fields
@@ -80,3 +81,6 @@ def add_cache(cluster):
     cluster.queue = Instance(cluster, "redis", REDIS, cluster.writes_port)
     cluster.cache = Instance(cluster, "cache", CACHE_PORT, CACHE_PORT + 1)
     cluster.cache.wait_healthy()
+    for node in cluster.lab.servers:  # The guide leaves this figure to the operator.
+        node.run("redis-ha append-config 'maxmemory 2gb' --file /etc/redis/cache.conf")
+        node.run(f"{ADMIN_CLI} -p {CACHE_PORT} CONFIG SET maxmemory 2gb")

@@ -89,6 +89,7 @@ class TutorialCluster(SetupCluster):
         else:
             super().__init__(lab, "docs/how-to/setup.md", WITH_HAPROXY)
         self.conf = self.node("n1").read(CONF)
+        self.maxmemory = self.info("n1", "memory")["maxmemory"]
         self.wait_healthy()
 
     def shell(self, name, command, check=True):

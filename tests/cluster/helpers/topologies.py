@@ -43,6 +43,7 @@ TOPOLOGIES = {
     "balancer-proxies": Topology(BalancedCluster, {"routed": True, "proxies": 2}),
     "cache": Topology(ProfileCluster, has_cache=True),
     "balancer-cache": Topology(BalancedCluster, {"routed": True}, has_cache=True),
+    "limited": Topology(ProfileCluster, {"memory_mb": 900}),
     "disks": Topology(DiskCluster, {"data_disks": True}),
     "slow-disks": Topology(SlowDiskCluster, {"data_disks": "stallable"}),
 }

@@ -136,11 +136,13 @@ def test_unmanaged_primary_hangs(unfenced):
     cluster.wait_promoted_elsewhere(old)
 
 
-def test_data_directory_is_not_writable_on_any_node(unfenced):
+@pytest.mark.parametrize(("stops_writes", "state"), [("yes", "DOWN"), ("no", "DEGRADED")])
+def test_data_directory_is_not_writable_on_any_node(unfenced, stops_writes, state):
     """The advice must include BGSAVE, because Redis might not try to save again for 15 minutes."""
     cluster = unfenced
     replicas, primary = cluster.replicas(), cluster.wait_healthy()
     for name in (*replicas, primary):
+        cluster.redis(name, "CONFIG", "SET", "stop-writes-on-bgsave-error", stops_writes)
         cluster.node(name).run("chown root:root /var/lib/redis; chmod o+rx /var/lib/redis")
         cluster.redis(name, "BGSAVE", "SCHEDULE")
         cluster.wait(
@@ -151,8 +153,9 @@ def test_data_directory_is_not_writable_on_any_node(unfenced):
     output = wait_for_status(
         cluster,
         "n1",
-        "DOWN",
+        state,
         "Finding save-denied",
+        "No save has succeeded since",
         "user redis cannot write to /var/lib/redis",
         f"send BGSAVE to Redis on {primary}",
         *(f"The data directory on {name} is not writable" for name in replicas),

@@ -146,12 +146,12 @@ def test_a_lower_maxmemory_bars_a_switchover(tutorial):
     assert "Warning: n2" in tutorial.shell("n1", "redis-ha switchover n2 --force").stdout
     wait_degraded(tutorial, "primary-lacks-config", "n3")
     assert tutorial.shell("n1", "redis-ha sync", check=False).returncode == 1
-    assert tutorial.info("n3")["maxmemory"] == "0"
+    assert tutorial.info("n3")["maxmemory"] == tutorial.maxmemory
     tutorial.shell("n1", "redis-ha sync --yes")
     assert tutorial.status()["state"] == "ok"
     assert tutorial.info("n3")["maxmemory"] == "524288000"
     assert "running-config-differs" not in finding_ids(tutorial, "n1", "check")
-    tutorial.set_everywhere("maxmemory", "0")
+    tutorial.set_everywhere("maxmemory", tutorial.maxmemory)
 
 
 def test_sync_does_not_lock_out_the_cluster(tutorial):

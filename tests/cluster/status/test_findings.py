@@ -46,10 +46,12 @@ def test_a_primary_at_maxmemory_is_down(tutorial):
     try:
         assert_down_at_once(tutorial, "writes-rejected-oom")
     finally:
-        tutorial.set_everywhere("maxmemory", "0")
+        tutorial.set_everywhere("maxmemory", tutorial.maxmemory)
 
 
 def test_a_primary_that_cannot_save_is_down(tutorial):
+    """The setting is the default of Redis, and so that of release 3.0.0."""
+    tutorial.set_everywhere("stop-writes-on-bgsave-error", "yes")
     for name in reversed(tutorial.names):
         tutorial.shell(name, f"chmod 500 {DATA}")
         tutorial.redis(name, "BGSAVE")
@@ -62,6 +64,7 @@ def test_a_primary_that_cannot_save_is_down(tutorial):
     finally:
         for name in tutorial.names:
             tutorial.shell(name, f"chmod 750 {DATA}; {ADMIN_CLI} SAVE")
+        tutorial.set_everywhere("stop-writes-on-bgsave-error", "no")
 
 
 def test_a_pause_that_the_cluster_does_not_know_of_is_down(tutorial):

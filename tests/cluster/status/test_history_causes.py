@@ -37,7 +37,7 @@ def memory_limit(cluster, policy):
     try:
         yield
     finally:
-        cluster.set_everywhere("maxmemory", "0")
+        cluster.set_everywhere("maxmemory", cluster.maxmemory)
         cluster.wait(lambda: cluster.redis(cluster.promoted(), "FLUSHALL"), 60, "the keys are deleted")
 
 

@@ -72,6 +72,12 @@ static bool are_certificates_loaded(const struct local_node *node)
     return !server->uses_tls || has_loaded(server->context, server->conf, &server->privileges);
 }
 
+/* Returns true if the cluster is running, and has no Redis resource yet. */
+static bool awaits_setup(const struct local_node *node, const struct cli_args *args)
+{
+    return node->gathered.cluster && !*node->facts->resource && !args->resource;
+}
+
 int cli_node_info(const struct cli_args *args)
 {
     cleanup_local_node struct local_node node = {0};
@@ -80,11 +86,12 @@ int cli_node_info(const struct cli_args *args)
     if (geteuid() != 0)
         return cli_refuse("run this command as root.");
     problem = local_node_open(&node, args->resource);
-    if (problem && node.facts->pacemaker != FACTS_ABSENT)
+    if (problem && node.facts->pacemaker != FACTS_ABSENT && !awaits_setup(&node, args))
         return cli_refuse("%s.", problem);
     if (!problem)
         loaded = are_certificates_loaded(&node) ? "true" : "false";
     print_json_text(stdout, "{\"state_directory\": ", RHA_STATE_DIR);
+    print_json_number(stdout, ", \"memory\": ", redis_memory_limit());
     printf(", \"certificates_loaded\": %s, \"config\": ", loaded);
     print_config(&node.server);
     puts("}");

@@ -445,24 +445,35 @@ static void add_parameters(const struct plan *plan, struct strlist *variables)
     template_add(variables, "sentinel_parameters", sentinel);
 }
 
-/*
- * Without a limit, the backlog is sized for a modest one, because the operator may add it later. A
- * quarter of the memory is assumed on a small machine.
- */
+/* A second Redis shares the memory with the first, and only the operator can divide that. */
+bool plan_sets_default_maxmemory(const struct plan *plan)
+{
+    bool is_new = !plan->has.redis && !plan->second && !plan->may_have_data;
+
+    return is_new && !plan->maxmemory && plan->memory > 0;
+}
+
+/* Without a limit, the backlog is sized for a modest one, because the operator may add it later. */
 static void add_memory(const struct plan *plan, struct strlist *variables)
 {
-    int64_t limit = plan->memory ? MIN(plan->memory / 4, ASSUMED_MAXMEMORY) : ASSUMED_MAXMEMORY;
-    int64_t buffer_mb = (plan->memory ? plan->memory : ASSUMED_MEMORY) / 8 >> 20;
+    int64_t memory = plan->memory ? plan->memory : ASSUMED_MEMORY;
+    int64_t limit = MIN(rules_maxmemory(memory), ASSUMED_MAXMEMORY);
+    int64_t buffer_mb = MAX(memory / 8 >> 20, REPLICA_BUFFER_MIN_MB);
 
+    if (plan_sets_default_maxmemory(plan)) {
+        template_add(variables, "default_maxmemory",
+                     text_format("%" PRId64 "mb", rules_maxmemory(memory) >> 20));
+        template_add(variables, "memory", format_bytes(memory));
+        buffer_mb = redis_usable_memory(memory) / 8 >> 20;
+    }
     if (plan->maxmemory) {
         limit = plan->maxmemory;
         template_add(variables, "maxmemory", text_format("%" PRId64, limit));
     }
-    if (plan->maxmemory_policy)
+    if (plan->maxmemory && plan->maxmemory_policy)
         template_add(variables, "maxmemory_policy", plan->maxmemory_policy);
     template_add(variables, "backlog_size", rules_backlog_size(limit));
-    template_add(variables, "replica_buffer",
-                 text_format("%" PRId64 "mb", MAX(buffer_mb, REPLICA_BUFFER_MIN_MB)));
+    template_add(variables, "replica_buffer", text_format("%" PRId64 "mb", buffer_mb));
 }
 
 /* These keep our resources from clashing with what else the cluster runs. */

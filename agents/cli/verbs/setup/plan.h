@@ -99,6 +99,7 @@ struct plan {
     /* The memory of this node, and the settings in its current redis.conf. */
     int64_t memory, maxmemory;    /* In bytes; 0 if unknown or not set. */
     const char *maxmemory_policy; /* NULL if it is not set. */
+    bool may_have_data;           /* This node has data files, or a server that may have keys. */
     bool fsyncs_always;           /* That file has `appendonly yes` and `appendfsync always`. */
 
     /* The existing HAProxy. Its parameters are NULL if they are not set. */
@@ -185,6 +186,8 @@ bool plan_sets_synchronous(const struct plan *plan);
 
 /* Returns true for a new asynchronous resource. An existing one keeps its operator's choice. */
 bool plan_sets_startup_wait(const struct plan *plan);
+/* Returns true if redis.conf gets a maxmemory that is derived from this node's memory. */
+bool plan_sets_default_maxmemory(const struct plan *plan);
 /* Returns true if the output gives Redis a priority, so that its primary wins a fence race. */
 bool plan_sets_priority(const struct plan *plan);
 /* Returns true if the output sets the cluster property priority-fencing-delay. */

@@ -7,6 +7,7 @@
  */
 #include "agents/cli/support/cli.h"
 
+#include "agents/cli/rules/rules.h"
 #include "agents/cli/verbs/setup/haproxy_file.h"
 #include "agents/cli/verbs/setup/plan_layout.h"
 #include "agents/cli/verbs/setup/setup_passwords.h"
@@ -821,8 +822,26 @@ static void print_firewall_step(const struct plan *plan, int *step)
         fprintf(stderr, "%s\n", text);
 }
 
+static void print_memory_note(const struct plan *plan)
+{
+    char host[HOST_NAME_MAX + 1] = "";
+
+    (void)gethostname(host, sizeof(host) - 1);
+    if (plan_sets_default_maxmemory(plan))
+        fprintf(stderr,
+                "maxmemory is %" PRId64 "mb, for the %s of %s. If a server has less memory, run "
+                "setup there.\n",
+                rules_maxmemory(plan->memory) >> 20, format_bytes(plan->memory), host);
+    else if (plan->may_have_data && !plan->maxmemory)
+        fprintf(stderr,
+                "maxmemory is not set, because %s may have data. `redis-ha check` will "
+                "suggest a value.\n",
+                host);
+}
+
 static void print_notes(const struct plan *plan)
 {
+    print_memory_note(plan);
     if (plan_uses_tls(plan))
         fputs("Clients must use TLS, and present a certificate from the CA in " PLAN_TLS_DIR
               "/ca.crt.\n",

@@ -10,15 +10,22 @@
 #include "agents/cli/verbs/setup/haproxy_file.h"
 #include "agents/cli/verbs/setup/plan_layout.h"
 #include "agents/cli/verbs/setup/setup_tls.h"
+#include "lib/ha/redis_resource/oom_kills.h"
 #include "lib/ha/redis_resource/server.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/product.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
+#include "lib/process/sockets.h"
 #include "lib/redis/conf.h"
+#include "lib/redis/info.h"
 #include <errno.h>
 #include <glob.h>
 #include <string.h>
+#include <sys/stat.h>
+
+#define EMPTY_RDB_MAX 256 /* Bytes. templates/install.sh.tmpl has the same figure. */
+#define SERVER_MS     2000
 
 #define PACEMAKER_MS  10000
 #define SENTINEL_PORT 26379
@@ -469,6 +476,57 @@ int setup_survey_cluster(struct plan *plan)
     return plan->readers.ip ? survey_readers(plan, cib) : CLI_DONE;
 }
 
+/* Returns true if a directory, or one directly below it, has a file that may hold keys. */
+static bool has_data_files(const char *directory)
+{
+    bool has_data = false;
+    struct stat status;
+    glob_t found = {0};
+
+    (void)glob(text_format("%s/{*.rdb,*.aof,*/*.rdb,*/*.aof}", directory), GLOB_BRACE, NULL,
+               &found);
+    for (size_t i = 0; i < found.gl_pathc && !has_data; i++)
+        has_data = stat(found.gl_pathv[i], &status) == 0 && status.st_size > EMPTY_RDB_MAX;
+    globfree(&found);
+    return has_data;
+}
+
+/* No password is sent, so only a server like the distribution's can show that it has no keys. */
+static bool runs_server_with_keys(int port)
+{
+    const struct redis_endpoint endpoint = {.host = "127.0.0.1", .port = port};
+    struct deadline deadline = deadline_in(SERVER_MS);
+    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_strlist struct strlist reply = {0};
+    cleanup_free char *problem = NULL;
+    struct redis_info info;
+    struct proc_id owner;
+
+    if (listener_owner(NULL, NULL, port, NULL, &owner) == -ENOENT)
+        return false;
+    if (redis_client_open(&endpoint, deadline, &client, &problem) < 0 ||
+        redis_command_info(client, deadline, &reply) < 0 ||
+        redis_info_parse(reply.item[0], &info) < 0)
+        return true;
+    return info.keys > 0 || info.loading;
+}
+
+/* `conf` is the node's current redis.conf, or NULL. */
+static bool may_have_data(const struct plan *plan, const struct redis_conf *conf)
+{
+    const char *directory = redis_conf_value(conf, "dir");
+    int64_t port;
+
+    if (has_data_files(text_format("/var/lib/%s", plan_server_name(plan))))
+        return true;
+    if (str_starts(directory, "/") && has_data_files(directory))
+        return true;
+    if (!parse_int64(redis_conf_value(conf, "port"), 1, UINT16_MAX, &port) &&
+        runs_server_with_keys((int)port))
+        return true;
+    return runs_server_with_keys(REDIS_PORT);
+}
+
 void setup_survey_node(struct plan *plan)
 {
     static const char *const policies[] = {"noeviction",      "allkeys-lru",  "allkeys-lfu",
@@ -482,8 +540,11 @@ void setup_survey_node(struct plan *plan)
     cleanup_redis_conf struct redis_conf *conf = NULL;
     cleanup_free char *problem = NULL;
 
-    plan->memory = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
-    if (!path || redis_conf_read(path, &user, &conf, &problem) < 0)
+    if (path)
+        (void)redis_conf_read(path, &user, &conf, &problem);
+    plan->memory = redis_memory_limit();
+    plan->may_have_data = !plan->has.redis && may_have_data(plan, conf);
+    if (!conf)
         return;
     plan->fsyncs_always = redis_conf_syncs_every_write(conf);
     plan->maxmemory = redis_conf_parse_size(redis_conf_value(conf, "maxmemory"));

@@ -1,8 +1,26 @@
 # Registers the Pacemaker commands as redis_ha_setup, and an archive of the files as redis_ha_files.
 # `redis-ha setup` prints only what the cluster lacks and applies nothing, so check mode runs it too.
+- name: Measure the memory of the servers
+  ansible.builtin.command: redis-ha node-info
+  register: redis_ha_machine
+  check_mode: false
+  changed_when: false
+  when: redis_ha_node.resource == '' and redis_ha_node.votes and redis_ha_node.name not in redis_ha_voters
+
+# Setup derives maxmemory from the node on which it runs.
+- name: Choose the smallest server
+  ansible.builtin.set_fact:
+    redis_ha_setup_host: >-
+      {%- set sizes = [] -%}
+      {%- for host in ansible_play_hosts if 'stdout' in hostvars[host].redis_ha_machine -%}
+      {%- set _ = sizes.append([(hostvars[host].redis_ha_machine.stdout | from_json).memory, host]) -%}
+      {%- endfor -%}
+      {{ (sizes | min)[1] if sizes else redis_ha_server_host }}
+  run_once: true
+
 - name: Generate the configuration
   run_once: true
-  delegate_to: "{{ redis_ha_server_host }}"
+  delegate_to: "{{ redis_ha_setup_host }}"
   check_mode: false
   block:
     # Setup reuses the password that it finds in files/auth.
