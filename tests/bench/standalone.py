@@ -75,7 +75,7 @@ class Standalone(System):
         }
         for program in PROGRAMS:
             if not self.cluster.processes(node.name, program):
-                node.run(commands[program])
+                node.start_daemon(commands[program])
 
     def primary(self):
         """Returns the node that all Sentinels report as the primary, or None."""
@@ -148,15 +148,21 @@ class Standalone(System):
             self.move_vip(self.lab.nodes_on()[0].name)
 
     def restart_servers(self):
-        primary = self.lab.wait(self._confirmed_primary, 30, "a primary that responds")
+        primary = self.lab.wait(self.confirmed_primary, 30, "a primary that responds")
         for node in self.lab.nodes:
             self._start(node, primary)
+
+    def restart_all_servers(self):
+        """Also starts a primary that Sentinel could not replace."""
+        primary = self.lab.wait(self.primary, 60, "the Sentinels agree")
+        for node in self.lab.nodes:
+            self._start(node, None if node.name == primary else primary)
 
     def restore(self):
         self.wake()
         self.lab.heal()
         self.lab.clear()
-        primary = self.lab.wait(self._confirmed_primary, 30, "a primary that responds")
+        primary = self.lab.wait(self.confirmed_primary, 30, "a primary that responds")
         for node in self.lab.nodes:
             if not node.is_on:
                 node.power_on()
@@ -164,7 +170,7 @@ class Standalone(System):
         self.move_vip(primary)
         self._wait_healthy()
 
-    def _confirmed_primary(self):
+    def confirmed_primary(self):
         """Returns primary() if that server also reports the primary role, and None otherwise."""
         name = self.primary()
         return name if name and self.cluster.info(name)["role"] == "master" else None
