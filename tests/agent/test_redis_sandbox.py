@@ -215,6 +215,11 @@ def test_start_that_the_sandbox_prevents_names_it(node, module):
     node(line, sandbox="false").must("start")
 
 
+def test_missing_module_is_not_blamed_on_the_sandbox(node):
+    reason = node("loadmodule /missing.so").must("start", ocf.ERR_GENERIC).reason
+    assert "missing.so" in reason and "sandbox" not in reason
+
+
 @pytest.mark.parametrize(("call", "part"), [("seccomp", "seccomp"), ("landlock_create_ruleset", "landlock")])
 def test_server_starts_on_a_kernel_without_support(node, module, call, part):
     one = node(f"loadmodule {module}")

@@ -66,7 +66,8 @@ int redis_sandbox_open_scratch(const struct redis_server *server, const char *di
 
 /*
  * Redis itself needs nothing that the sandbox forbids, except for RDMA. The server is not tried
- * without the sandbox to find out, because a compromised one could then escape by failing.
+ * without the sandbox to find out, because a compromised one could then escape by failing. The
+ * sandbox forbids no reading, so it cannot be why the dynamic linker "failed to load" a module.
  */
 const char *redis_sandbox_hint(const struct redis_server *server, const char *cause)
 {
@@ -74,6 +75,8 @@ const char *redis_sandbox_hint(const struct redis_server *server, const char *ca
     bool is_about_module = has_modules && (!cause || strcasestr(cause, "module"));
     bool is_about_rdma = cause && strcasestr(cause, "rdma");
 
+    if (cause && strstr(cause, " failed to load: "))
+        return "";
     if (server->params->sandbox && (is_about_module || is_about_rdma))
         return "in its sandbox (try sandbox=false): ";
     return "";
