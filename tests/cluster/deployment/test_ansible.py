@@ -23,7 +23,9 @@ class Machines:
     def new(self):
         self.stack.close()
         self.playbook, self.baseline, self.is_deployed = None, None, False
-        machines = self.stack.enter_context(undeployed_cluster(self.config, "ansible", bare=True, install_dir=None))
+        options = {"bare": True, "install_dir": None, "memory_mb": 4096}
+        machines = self.stack.enter_context(undeployed_cluster(self.config, "ansible", **options))
+        machines.lab.node("n2").limit_memory(1512)
         self.playbook = Playbook(machines.lab, self.directories.mktemp("ansible"), self.package)
         return self.playbook
 
@@ -109,6 +111,10 @@ def test_one_run_creates_the_cluster_and_a_second_changes_nothing(playbook):
     assert playbook.preview() == 0
     assert playbook.snapshot() == before
     assert playbook.on_all(f"grep -rls {SECRET} /var/log /var/lib/pacemaker /tmp /run/ansible-redis-ha") == [""] * 3
+
+
+def test_maxmemory_suits_the_smallest_server(playbook):
+    assert playbook.on_all(f"{ADMIN_CLI} CONFIG GET maxmemory") == [f"maxmemory\n{400 << 20}\n"] * 3
 
 
 @pytest.mark.parametrize(

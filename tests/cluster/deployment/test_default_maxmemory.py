@@ -40,7 +40,7 @@ def run_setup(node):
 def test_the_limit_follows_the_cgroup_of_pacemaker_despite_an_empty_server(node):
     start_server(node, "SAVE")
     limits, output = run_setup(node)
-    assert limits == ["400mb"] and "for the 1.6 GB of n1" in output
+    assert limits == ["400mb"] and "for the 1585 MB of n1" in output
 
 
 @pytest.mark.parametrize(
