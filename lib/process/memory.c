@@ -14,7 +14,7 @@
 
 #define TEXT_MAX 65536
 
-static const struct hierarchy {
+static const struct memory_hierarchy {
     const char *marker; /* This precedes the group's path in /proc/PID/cgroup. */
     const char *root, *limit_file;
     const char *usage_key;   /* This line of memory.stat counts memory that cannot be reclaimed. */
@@ -45,45 +45,54 @@ static int64_t read_number(const char *directory, const char *file, const char *
     return -1;
 }
 
-/*
- * Adds the directories of a process's memory cgroup and of its ancestors, innermost first, and
- * returns their hierarchy. Some may not exist, because a container sees only a subtree.
- */
-static const struct hierarchy *find_groups(pid_t pid, struct strlist *directories)
+void memory_find_group(pid_t pid, struct memory_group *group)
 {
     cleanup_free char *path = xasprintf("/proc/%d/cgroup", (int)pid);
     cleanup_free char *groups = NULL;
 
+    *group = (struct memory_group){0};
     if (file_read(path, TEXT_MAX, &groups) < 0)
-        return NULL;
-    for (size_t i = 0; i < ARRAY_SIZE(hierarchies); i++) {
-        const struct hierarchy *hierarchy = &hierarchies[i];
-        const char *group = strstr(groups, hierarchy->marker);
-        cleanup_free char *directory = NULL;
+        return;
+    for (size_t i = 0; i < ARRAY_SIZE(hierarchies) && !group->hierarchy; i++) {
+        const char *name = strstr(groups, hierarchies[i].marker);
 
-        if (!group)
+        if (!name)
             continue;
-        group += strlen(hierarchy->marker);
-        directory = xasprintf("%s%.*s", hierarchy->root, (int)strcspn(group, "\n"), group);
-        for (; str_starts(directory, hierarchy->root); *strrchr(directory, '/') = '\0')
-            strlist_append(directories, directory, NULL);
-        return hierarchy;
+        name += strlen(hierarchies[i].marker);
+        group->hierarchy = &hierarchies[i];
+        snprintf(group->directory, sizeof(group->directory), "%s%.*s", hierarchies[i].root,
+                 (int)strcspn(name, "\n"), name);
     }
-    return NULL;
+}
+
+/*
+ * Adds the directories of a cgroup and of its ancestors, innermost first. Some may not exist,
+ * because a container sees only a subtree.
+ */
+static void list_directories(const struct memory_group *group, struct strlist *directories)
+{
+    cleanup_free char *directory = xstrdup(group->directory);
+
+    while (group->hierarchy && str_starts(directory, group->hierarchy->root)) {
+        strlist_append(directories, directory, NULL);
+        *strrchr(directory, '/') = '\0';
+    }
 }
 
 int64_t memory_available(void)
 {
-    cleanup_strlist struct strlist groups = {0};
-    const struct hierarchy *hierarchy = find_groups(getpid(), &groups);
+    cleanup_strlist struct strlist directories = {0};
     int64_t kilobytes = read_number("/proc", "meminfo", "MemAvailable:");
     int64_t available = kilobytes * 1024;
+    struct memory_group group;
 
     if (kilobytes < 0)
         return -1;
-    for (size_t i = 0; i < groups.count; i++) {
-        int64_t limit = read_number(groups.item[i], hierarchy->limit_file, "");
-        int64_t used = read_number(groups.item[i], "memory.stat", hierarchy->usage_key);
+    memory_find_group(getpid(), &group);
+    list_directories(&group, &directories);
+    for (size_t i = 0; i < directories.count; i++) {
+        int64_t limit = read_number(directories.item[i], group.hierarchy->limit_file, "");
+        int64_t used = read_number(directories.item[i], "memory.stat", group.hierarchy->usage_key);
 
         if (limit >= 0)
             available = MIN(available, MAX(limit - MAX(used, 0), 0));
@@ -91,19 +100,42 @@ int64_t memory_available(void)
     return available;
 }
 
-int64_t memory_limit(pid_t pid)
+int64_t memory_group_limit(const struct memory_group *group)
 {
-    cleanup_strlist struct strlist groups = {0};
-    const struct hierarchy *hierarchy = find_groups(pid, &groups);
+    cleanup_strlist struct strlist directories = {0};
     int64_t smallest = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
 
-    for (size_t i = 0; i < groups.count; i++) {
-        int64_t limit = read_number(groups.item[i], hierarchy->limit_file, "");
+    list_directories(group, &directories);
+    for (size_t i = 0; i < directories.count; i++) {
+        int64_t limit = read_number(directories.item[i], group->hierarchy->limit_file, "");
 
         if (limit > 0)
             smallest = MIN(smallest, limit);
     }
     return smallest;
+}
+
+int64_t memory_group_oom_kills(const struct memory_group *group)
+{
+    cleanup_strlist struct strlist directories = {0};
+
+    list_directories(group, &directories);
+    for (size_t i = 0; i < directories.count; i++) {
+        int64_t count =
+            read_number(directories.item[i], group->hierarchy->events_file, "oom_kill ");
+
+        if (count >= 0)
+            return count;
+    }
+    return read_number("/proc", "vmstat", "oom_kill ");
+}
+
+int64_t memory_limit(pid_t pid)
+{
+    struct memory_group group;
+
+    memory_find_group(pid, &group);
+    return memory_group_limit(&group);
 }
 
 int64_t memory_limit_of_program(const char *name)
@@ -121,23 +153,4 @@ int64_t memory_limit_of_program(const char *name)
             return memory_limit(pid);
     }
     return memory_limit(getpid());
-}
-
-void memory_find_oom_counter(pid_t pid, struct oom_counter *counter)
-{
-    cleanup_strlist struct strlist groups = {0};
-    const struct hierarchy *hierarchy = find_groups(pid, &groups);
-
-    for (size_t i = 0; i < groups.count; i++) {
-        snprintf(counter->path, sizeof(counter->path), "%s/%s", groups.item[i],
-                 hierarchy->events_file);
-        if (access(counter->path, R_OK) == 0)
-            return;
-    }
-    snprintf(counter->path, sizeof(counter->path), "/proc/vmstat");
-}
-
-int64_t memory_read_oom_counter(const struct oom_counter *counter)
-{
-    return read_number("", counter->path, "oom_kill ");
 }

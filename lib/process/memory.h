@@ -25,15 +25,21 @@ int64_t memory_limit(pid_t pid);
  */
 int64_t memory_limit_of_program(const char *name);
 
-/* The kernel's count of the victims of its OOM killer. It outlasts the process. */
-struct oom_counter {
-    char path[PATH_MAX];
+/* The memory cgroup of a process. It can still be read after that process has ended. */
+struct memory_group {
+    const struct memory_hierarchy *hierarchy; /* NULL stands for the whole machine. */
+    char directory[PATH_MAX];
 };
 
-/* Finds the counter of a process's cgroup, or else that of the machine. */
-void memory_find_oom_counter(pid_t pid, struct oom_counter *counter);
+void memory_find_group(pid_t pid, struct memory_group *group);
 
-/* Returns the count, or -1 if it is unknown. It rises before the victim gets its signal. */
-int64_t memory_read_oom_counter(const struct oom_counter *counter);
+/* Returns what memory_limit() would now return for a process of that cgroup. */
+int64_t memory_group_limit(const struct memory_group *group);
+
+/*
+ * Returns how many processes of the cgroup, or else of the machine, the OOM killer has killed, or
+ * -1 if that is unknown. The count rises before the victim gets its signal.
+ */
+int64_t memory_group_oom_kills(const struct memory_group *group);
 
 #endif

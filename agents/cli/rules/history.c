@@ -101,7 +101,7 @@ static void report_promotion(const struct facts *facts, const struct report_prom
     const char *backup = promotion_emptied_database(last) ? NULL : useful_backup(facts, last);
     bool is_resolved = !backup && findings_state(findings) == SERVICE_OK &&
                        !findings_find(findings, FINDING_PROMOTION_UNPROVEN, NULL) &&
-                       !findings_find(findings, FINDING_OUT_OF_MEMORY, NULL);
+                       !last->oom_limit;
     struct finding *finding = findings_add(findings, FINDING_RECENT_FAILOVER, last->from);
 
     finding_set(finding, is_failover(last) ? "is_failover" : "is_other", finding_flag(true));

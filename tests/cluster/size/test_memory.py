@@ -102,13 +102,15 @@ def test_a_server_is_killed_before_the_daemons_and_the_history_says_why(cluster,
     old = cluster.wait_healthy()
     node = cluster.node(old)
     daemons = node.output("pgrep 'corosync|pacemaker|haproxy|keepalived'")
-    node.limit_memory(node.memory_used() + 60)
+    limit = node.memory_used() + 60
+    node.limit_memory(limit)
     with suppress(OSError), connect(cluster, (node.address, cluster.redis_port)) as connection:
         connection.call("EVAL", "local t = {} for i = 1, 300 do t[i] = string.rep('x', 1e6) .. i end", 0)
     cluster.wait_promoted_elsewhere(old)
     cluster.wait_healthy()
     assert (node.oom_kills(), node.output("pgrep 'corosync|pacemaker|haproxy|keepalived'")) == (1, daemons)
-    assert re.search(rf"killed Redis on {old} for lack of memory \(limit: \d+ MB\)", show(cluster, "redis-ha history"))
+    shown = re.search(rf"killed Redis on {old} for lack of memory \(limit: (\d+) MB", show(cluster, "redis-ha history"))
+    assert int(shown[1]) == pytest.approx((limit << 20) / 10**6, abs=1)
     wait_ok(cluster)
     assert first_finding(cluster)["id"] == "out-of-memory" and "No action is needed" not in show(cluster, "redis-ha")
 

@@ -9,7 +9,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/process/memory.h"
-#include <string.h>
+#include <inttypes.h>
 #include <time.h>
 
 #define REAP_MS   3000 /* Redis has reaped even a large fork within this time after the kill. */
@@ -17,27 +17,24 @@
 
 struct oom_monitor {
     struct watch *watch;
-    struct oom_counter counter;
+    struct memory_group group;
     int64_t located_ms;
-    int64_t count;   /* The value of that counter, or -1 if it is unknown. */
+    int64_t count;   /* The kills in that cgroup, or -1 if it is unknown. */
     int64_t rose_ms; /* When it rose without a known victim, or 0. */
-    int64_t limit;   /* The memory of the server, in bytes. */
     /* These are as of the end of the last fork. */
     int64_t ended_forks, full_syncs;
 };
 
 static void locate(struct oom_monitor *monitor)
 {
-    pid_t pid = monitor->watch->local.process.pid;
-    struct oom_counter counter;
+    struct memory_group group;
 
     monitor->located_ms = clock_ms();
-    monitor->limit = memory_limit(pid);
-    memory_find_oom_counter(pid, &counter);
-    if (str_eq(counter.path, monitor->counter.path))
+    memory_find_group(monitor->watch->local.process.pid, &group);
+    if (monitor->count >= 0 && str_eq(group.directory, monitor->group.directory))
         return;
-    monitor->counter = counter;
-    monitor->count = memory_read_oom_counter(&counter);
+    monitor->group = group;
+    monitor->count = memory_group_oom_kills(&group);
 }
 
 /* Returns true if the count has risen since the last call. */
@@ -45,7 +42,7 @@ static bool has_risen(struct oom_monitor *monitor)
 {
     int64_t before = monitor->count;
 
-    monitor->count = memory_read_oom_counter(&monitor->counter);
+    monitor->count = memory_group_oom_kills(&monitor->group);
     return before >= 0 && monitor->count > before;
 }
 
@@ -53,16 +50,16 @@ static void record(struct oom_monitor *monitor, const char *victim)
 {
     struct oom_kills *kills = &monitor->watch->history.display.oom;
 
-    log_error("the kernel has killed %s for lack of memory; the limit is %lld MB", victim,
-              (long long)(monitor->limit >> 20));
-    kills->limit = (uint64_t)monitor->limit;
+    kills->limit = (uint64_t)memory_group_limit(&monitor->group);
+    log_error("the kernel has killed %s for lack of memory; the limit is %" PRIu64 " MB", victim,
+              kills->limit / 1000000);
     oom_kills_save(&monitor->watch->context, kills);
     monitor->rose_ms = 0;
 }
 
 void oom_monitor_on_attach(struct oom_monitor *monitor)
 {
-    *monitor = (struct oom_monitor){.watch = monitor->watch};
+    *monitor = (struct oom_monitor){.watch = monitor->watch, .count = -1};
     locate(monitor);
 }
 
