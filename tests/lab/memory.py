@@ -12,7 +12,7 @@ from . import kernel
 from .errors import LabError
 
 ROOT = Path("/sys/fs/cgroup")
-V1 = ROOT / "memory"
+LEGACY_ROOT = ROOT / "memory"
 
 
 def group_for(lab):
@@ -23,14 +23,14 @@ def group_for(lab):
     """
     name = f"redis-ha-lab-{lab}-memory"
     if own := re.search(r":memory:/(.*)", Path("/proc/self/cgroup").read_text()):
-        return V1 / own[1] / name
+        return LEGACY_ROOT / own[1] / name
     if not (ROOT / "memory.stat").exists():
         raise LabError("a memory limit requires the memory controller of cgroups")
     return ROOT / name
 
 
 def _is_v1(directory):
-    return V1 in directory.parents
+    return LEGACY_ROOT in directory.parents
 
 
 def enter(directory, megabytes):
@@ -64,8 +64,8 @@ def mount(directory):
     """Shows the hierarchy of a cgroup in the fresh /sys of a node, read-only."""
     if _is_v1(directory):
         kernel.mount("tmpfs", ROOT, "tmpfs")
-        V1.mkdir()
-        kernel.mount("cgroup", V1, "cgroup", options="memory")
+        LEGACY_ROOT.mkdir()
+        kernel.mount("cgroup", LEGACY_ROOT, "cgroup", options="memory")
     else:
         kernel.mount("cgroup2", ROOT, "cgroup2")
-    kernel.make_read_only(V1 if _is_v1(directory) else ROOT)
+    kernel.make_read_only(LEGACY_ROOT if _is_v1(directory) else ROOT)

@@ -89,8 +89,7 @@ class TutorialCluster(SetupCluster):
         else:
             super().__init__(lab, "docs/how-to/setup.md", WITH_HAPROXY)
         self.conf = self.node("n1").read(CONF)
-        self.maxmemory = self.info("n1", "memory")["maxmemory"]
-        self.wait_healthy()
+        self.maxmemory = self.info(self.wait_healthy(), "memory")["maxmemory"]
 
     def shell(self, name, command, check=True):
         """Runs a command as root on a node, with the password that redis-cli needs."""

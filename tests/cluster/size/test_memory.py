@@ -14,6 +14,7 @@ from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.load import connect, downtime, fill, write_keys
 from cluster.helpers.memory import KEYS, begin_save, leave_no_room_for_a_fork, overwriting, slow_down_saves
 from cluster.helpers.topologies import wait_ok
+from documents import commands
 from observer.resp import Refused
 
 pytestmark = pytest.mark.topologies("limited")
@@ -113,6 +114,17 @@ def test_a_server_is_killed_before_the_daemons_and_the_history_says_why(cluster,
     assert int(shown[1]) == pytest.approx((limit << 20) / 10**6, abs=1)
     wait_ok(cluster)
     assert first_finding(cluster)["id"] == "out-of-memory" and "No action is needed" not in show(cluster, "redis-ha")
+
+
+def test_the_runbook_leads_to_a_maxmemory_that_fits_the_cgroup(cluster):
+    cluster.discard_after_test()
+    configured = cluster.info(cluster.wait_healthy(), "memory")["maxmemory"]
+    cluster.redis("n3", "CONFIG", "SET", "maxmemory", "0")
+    (command,) = commands("docs/runbooks/memory.md", "Set `maxmemory`")
+    assert "maxmemory is not set, and the node has 943 MB" in show(cluster, command)
+    cluster.node("n3").run(["sh", "-ec", wait_finding(cluster, "n2", "maxmemory-too-high", "check")["remedy"]])
+    assert cluster.info("n3", "memory")["maxmemory"] == configured
+    assert "maxmemory-too-high" not in finding_ids(cluster, "n2", "check")
 
 
 def memory_usage(cluster):
