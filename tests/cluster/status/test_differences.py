@@ -38,6 +38,11 @@ def run_documented(cluster, heading):
     return terminal.text
 
 
+def list_users(cluster, name):
+    """Each process of Redis 7.0 lists a user's commands in another order."""
+    return [sorted(line.split()) for line in cluster.redis(name, "ACL", "LIST").splitlines()]
+
+
 def test_a_user_that_only_the_primary_has_is_reported_and_copied(tutorial):
     """A user made with ACL SETUSER bars a switchover until `sync` has copied it, and no secret is shown."""
     tutorial.redis("n1", "ACL", "SETUSER", "vault", "on", f">{SECRET}", "~app:*", "+@read", "+ping", "(~job:* +set)")
@@ -53,7 +58,7 @@ def test_a_user_that_only_the_primary_has_is_reported_and_copied(tutorial):
     shown += run_documented(tutorial, "Copy users and settings")
     assert "n3: user revoked is not on the primary: deleted" in shown and "were not changed" in shown
     assert tutorial.status("n2")["state"] == "ok"
-    assert len({tutorial.redis(name, "ACL", "LIST") for name in tutorial.names}) == 1
+    assert list_users(tutorial, "n1") == list_users(tutorial, "n2") == list_users(tutorial, "n3")
     shown += refusal.stderr + tutorial.node("n2").read("/run/redis-ha/redis/redis/watch.log")
     for secret in (SECRET, tutorial.password):
         assert secret not in shown and hashlib.sha256(secret.encode()).hexdigest()[:16] not in shown
