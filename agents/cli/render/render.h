@@ -57,7 +57,7 @@ const char *force_promote_command(const struct facts *facts, const char *node);
 
 /* Prints text that begins at column `indent`, where the cursor is, wrapping it at 80 columns. */
 void print_wrapped(FILE *out, const char *text, int indent);
-/* Prints each command on a line of its own, unwrapped, so that it can be pasted. */
+/* Prints each command on a line of its own, or breaks it after `||`, so that it can be pasted. */
 void print_commands(FILE *out, const char *commands, int indent);
 /* Prints a paragraph and its commands, either of which may be empty, behind a label. */
 void print_labelled(FILE *out, const char *label, const char *text, const char *commands);

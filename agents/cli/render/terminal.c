@@ -11,6 +11,7 @@
 #define MARGIN         2
 #define LABEL_WIDTH    13
 #define COMMAND_INDENT 2
+#define OR             " ||" /* A shell continues on the next line after this. */
 
 void print_wrapped(FILE *out, const char *text, int indent)
 {
@@ -33,9 +34,12 @@ void print_commands(FILE *out, const char *commands, int indent)
 {
     while (*commands) {
         int length = (int)strcspn(commands, "\n");
+        const char *alternative = memmem(commands, (size_t)length, OR " ", strlen(OR " "));
 
+        if (alternative && indent + COMMAND_INDENT + length > WIDTH)
+            length = (int)(alternative - commands) + (int)strlen(OR);
         fprintf(out, "%*s%.*s\n", indent + COMMAND_INDENT, "", length, commands);
-        commands += length + (commands[length] == '\n');
+        commands += length + (commands[length] != '\0');
     }
 }
 
