@@ -833,6 +833,8 @@ static void the_backlog_is_sized_for_the_memory(void **state)
     assert_contains(render("redis.conf"), "maxmemory 102mb\nmaxmemory-policy noeviction\n"
                                           "repl-backlog-size 6mb\n"
                                           "client-output-buffer-limit replica 32mb 0 0\n");
+    plan.maxmemory_policy = "volatile-ttl";
+    assert_contains(render("redis.conf"), "maxmemory 102mb\nmaxmemory-policy volatile-ttl\n");
     plan.may_have_data = true;
     assert_lacks(render("redis.conf"), "maxmemory");
     plan.maxmemory = 64 << 20;

@@ -57,6 +57,7 @@ def test_a_node_that_may_have_data_gets_no_limit(node, commands):
 def test_the_limit_is_not_installed_over_the_data_of_another_node(node):
     run_setup(node)
     start_server(node, "DEBUG POPULATE 100", "SHUTDOWN SAVE")
+    node.run("echo maxmemory 4gb >>/etc/redis/redis.conf")
     refusal = node.run("sh /run/setup/files/install.sh", check=False)
     assert refusal.returncode == 1 and "may exceed maxmemory 400mb" in refusal.stderr
     node.run("! test -e /etc/redis-ha/auth")

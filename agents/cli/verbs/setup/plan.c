@@ -470,8 +470,8 @@ static void add_memory(const struct plan *plan, struct strlist *variables)
         limit = plan->maxmemory;
         template_add(variables, "maxmemory", text_format("%" PRId64, limit));
     }
-    if (plan->maxmemory && plan->maxmemory_policy)
-        template_add(variables, "maxmemory_policy", plan->maxmemory_policy);
+    template_add(variables, "maxmemory_policy",
+                 plan->maxmemory_policy ? plan->maxmemory_policy : "noeviction");
     template_add(variables, "backlog_size", rules_backlog_size(limit));
     template_add(variables, "replica_buffer", text_format("%" PRId64 "mb", buffer_mb));
 }
