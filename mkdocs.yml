@@ -139,6 +139,7 @@ nav:
           - dev/quorum.md
           - dev/daemons.md
           - dev/timeouts.md
+          - dev/memory.md
           - dev/reachability.md
           - dev/links.md
           - dev/synchronous.md

@@ -104,6 +104,7 @@ struct proc_spec {
     const char *dir;       /* Working directory, or NULL for "/". */
     const char *log_path;  /* File to append standard output and error to, or NULL for /dev/null. */
     uint64_t nofile;       /* RLIMIT_NOFILE, as far as permitted, or 0 to inherit it. */
+    int oom_score_adj;     /* 1 to 1000, or 0 to inherit it. A failure to set it is ignored. */
     /*
      * The complete environment. If NULL, a program of another user gets a minimal one. Any other
      * gets ours, without the variables of the cluster (OCF_*, HA_*, PCMK_*) and of systemd.

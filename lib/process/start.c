@@ -12,6 +12,7 @@
 #include <fcntl.h>
 #include <pwd.h>
 #include <signal.h>
+#include <string.h>
 #include <sys/resource.h>
 #include <sys/wait.h>
 
@@ -23,6 +24,7 @@ struct launch {
     struct privileges user;
     struct strlist environment;
     int output;
+    char oom_score[12]; /* Empty if it is inherited. */
 };
 
 /*
@@ -87,6 +89,14 @@ static void raise_nofile_limit(uint64_t wanted)
     setrlimit(RLIMIT_NOFILE, &limit);
 }
 
+static void set_oom_score(const char *score)
+{
+    cleanup_close int fd = *score ? open("/proc/self/oom_score_adj", O_WRONLY | O_CLOEXEC) : -1;
+
+    if (fd >= 0)
+        (void)!write(fd, score, strlen(score));
+}
+
 static int drop_privileges(const struct launch *launch)
 {
     child_forbid_new_privileges();
@@ -105,6 +115,7 @@ static _Noreturn void exec_daemon(const struct launch *launch, int status_fd)
     int rc;
 
     raise_nofile_limit(launch->spec->nofile);
+    set_oom_score(launch->oom_score);
     rc = drop_privileges(launch);
     if (rc == 0 && chdir(launch->spec->dir ? launch->spec->dir : "/"))
         rc = -errno;
@@ -183,6 +194,8 @@ int proc_start(const struct proc_spec *spec, struct proc_id *id)
         child_minimal_environment(&launch.environment);
     else
         inherit_environment(&launch.environment);
+    if (spec->oom_score_adj)
+        snprintf(launch.oom_score, sizeof(launch.oom_score), "%d", spec->oom_score_adj);
     rc = spawn(&launch, id);
     strlist_clear(&launch.environment);
     close(launch.output);

@@ -50,22 +50,31 @@ def test_failed_save_that_blocks_no_write_is_reported_if_saves_are_scheduled(red
     one.directory.chmod(0o755)
 
 
+def forks(one):
+    return Path(f"/proc/{one.pid}/task/{one.pid}/children").read_text().split()
+
+
+def oom_score(pid):
+    return int(Path(f"/proc/{pid}/oom_score_adj").read_text())
+
+
 @pytest.mark.gate
-@pytest.mark.parametrize(
-    ("lines", "server", "fork"),
-    [((), range(1, 502), 1000), (["oom-score-adj no"], [0], 0), (["oom-score-adj-values 5 6 7"], [5], 7)],
-)
-def test_oom_killer_prefers_a_fork_unless_the_configuration_decides(redis, until, lines, server, fork):
-    def score(pid):
-        return int(Path(f"/proc/{pid}/oom_score_adj").read_text()) - inherited
-
-    def forks():
-        return Path(f"/proc/{one.pid}/task/{one.pid}/children").read_text().split()
-
-    inherited = max(int(Path("/proc/self/oom_score_adj").read_text()), 0)
-    one = promoted(redis, *lines, "rdb-key-save-delay 2000000")
+@pytest.mark.parametrize("line", ["", "oom-score-adj yes", "oom-score-adj no"])
+def test_oom_killer_prefers_a_fork_and_then_a_server_unless_the_configuration_decides(redis, until, line):
+    one = promoted(redis, line, "rdb-key-save-delay 2000000")
     one.call("SET", "key", "value")
     one.call("BGSAVE")
-    until(lambda: forks() and score(forks()[0]) == min(fork, 1000 - inherited), "the fork has its score")
-    assert score(one.pid) in server
+    if line == "oom-score-adj no":
+        assert oom_score(until(lambda: forks(one), "a save runs")[0]) == oom_score(one.pid) == oom_score("self")
+    else:
+        until(lambda: forks(one) and oom_score(forks(one)[0]) > oom_score(one.pid), "the fork has its score")
+        assert oom_score(one.pid) > oom_score("self")
     one.call("CONFIG", "SET", "rdb-key-save-delay", "0")
+
+
+def test_server_has_its_oom_score_while_it_loads(redis):
+    one = promoted(redis, "key-load-delay 1000", "rdbcompression no", "save 3600 1")
+    one.call("MSET", *(part for number in range(4000) for part in (number, 2000 * "x")))
+    one.must("stop")
+    one.must("start")
+    assert (oom_score(one.pid) > oom_score("self"), one.info()["loading"]) == (True, "1")

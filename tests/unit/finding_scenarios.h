@@ -1012,11 +1012,12 @@ static void report_reason(const char *name, char *reason)
       report(n3, "saves=0\nadmin-auth=1")) \
     X(large_maxmemory, OK, "maxmemory-too-high value=2846mb", report(n3, "limit=6000000000")) \
     X(maxmemory_leaves_nothing_to_the_system, OK, "maxmemory-too-high node=n3", \
-      report(n3, "memory=2800000000\nlimit=1400000000\ndata=1000")) \
+      report(n3, "memory=3300000000\nlimit=1650000000")) \
     X(no_maxmemory, OK, "maxmemory-too-high node=n3 value=1321mb", \
       report(n3, "limit=0"); report(n1, "memory=4000000000\nlimit=1500000000")) \
     X(no_maxmemory_for_a_large_dataset, OK, "maxmemory-too-high value=3558mb", \
-      report(n3, "limit=0\ndata=3000000000")) \
+      report(n3, "limit=0\ndata=2900000000")) \
+    X(no_maxmemory_leaves_room_to_grow, OK, "memory-low node=n3", report(n3, "limit=0\ndata=3600000000")) \
     X(no_maxmemory_would_fit, OK, "memory-low node=n1", \
       report(n3, "limit=0"); report(n1, "memory=1500000000")) \
     X(backlog_fills_maxmemory, OK, "backlog-too-large value=4mb", \

@@ -10,6 +10,7 @@
 #define MB (INT64_C(1) << 20)
 
 #define REPORTED_S 3600
+#define EFFECT_S   120 /* A kill is taken to be the cause of a failure that follows this soon. */
 
 /* Two copies of the dataset and a replica buffer of an eighth leave 7 % for fragmentation. */
 int64_t rules_maxmemory(int64_t memory)
@@ -26,7 +27,7 @@ const char *rules_maxmemory_for(int64_t dataset_bytes)
 
 static bool is_in_effect(const struct facts *facts, uint64_t killed_s)
 {
-    return facts->now_s < killed_s + OOM_KILL_EFFECT_S;
+    return facts->now_s < killed_s + EFFECT_S;
 }
 
 bool awaits_killed_sync(const struct facts *facts, const struct facts_node *node)
@@ -49,7 +50,7 @@ static bool is_down_since_kill(const struct facts *facts, const struct facts_nod
 
     if (!killed_s || node == facts_active_primary(facts) || facts_is_replicating(node))
         return false;
-    return node->redis.since_s < killed_s + OOM_KILL_EFFECT_S;
+    return node->redis.since_s < killed_s + EFFECT_S;
 }
 
 void rule_out_of_memory(const struct facts *facts, const struct facts_node *node,
@@ -78,7 +79,12 @@ void rule_out_of_memory(const struct facts *facts, const struct facts_node *node
 
 /* ---- The limit ---- */
 
-/* Returns a maxmemory that suits the smallest server, and that no dataset has nearly reached. */
+static bool has_room_to_grow(int64_t dataset, int64_t limit)
+{
+    return dataset <= limit / 5 * 4;
+}
+
+/* Returns a maxmemory that suits the smallest server and the largest dataset, or 0 if none does. */
 static int64_t suggest_maxmemory(const struct facts *facts)
 {
     int64_t usual = INT64_MAX, highest = INT64_MAX, largest_dataset = 0;
@@ -90,9 +96,9 @@ static int64_t suggest_maxmemory(const struct facts *facts)
         highest = MIN(highest, facts_dataset_capacity(node));
         largest_dataset = MAX(largest_dataset, facts_selfcheck_number(node, "data"));
     }
-    if (largest_dataset <= usual / 5 * 4)
+    if (has_room_to_grow(largest_dataset, usual))
         return usual;
-    return largest_dataset < highest ? highest : 0;
+    return has_room_to_grow(largest_dataset, highest) ? highest : 0;
 }
 
 void check_memory(const struct facts *facts, const struct facts_node *node,
@@ -101,14 +107,15 @@ void check_memory(const struct facts *facts, const struct facts_node *node,
     int64_t memory = facts_selfcheck_number(node, "memory");
     int64_t used = facts_selfcheck_number(node, "data");
     int64_t limit = facts_selfcheck_number(node, "limit");
-    int64_t suggested = suggest_maxmemory(facts);
+    int64_t capacity = facts_dataset_capacity(node), suggested = suggest_maxmemory(facts);
+    bool lacks_limit = limit == 0 || limit > capacity;
     struct finding *finding;
 
     if (memory <= 0)
         return;
-    if (used >= facts_dataset_capacity(node))
+    if (used > capacity || (lacks_limit && !has_room_to_grow(used, capacity)))
         finding = findings_add(findings, FINDING_MEMORY_LOW, node->name);
-    else if (suggested > 0 && (limit == 0 || limit > facts_dataset_capacity(node)))
+    else if (lacks_limit && suggested > 0)
         finding = add_with_setting(facts, node, findings, FINDING_MAXMEMORY_TOO_HIGH, "maxmemory",
                                    text_format("%" PRId64 "mb", suggested / MB));
     else

@@ -159,13 +159,14 @@ static char *find_save_error(const struct redis_server *server, struct redis_vie
     bool rejects_writes =
         rc == -EREMOTEIO && str_starts(redis_client_error_text(view->client), "MISCONF ");
     const char *rejects = rejects_writes ? "1" : NULL;
+    cleanup_free char *logfile = redis_conf_path(server->conf, "logfile");
+    const struct save_place place = {server->privileges, dir, logfile};
 
     if (!rejects_writes && (rc || !has_failed_save(server, view)))
         return NULL;
     if (!dir)
         return finding_reason(FINDING_SAVE_FAILED, "rejects", rejects);
-    rc = last_save_check_directory(server->context, &server->privileges, dir,
-                                   view->info.memory_used);
+    rc = last_save_check_directory(server->context, &place, view->info.memory_used);
     if (rc == -ENOSPC)
         return finding_reason(FINDING_SAVE_DISK_FULL, "rejects", rejects, "dir", dir);
     if (rc)
@@ -574,7 +575,7 @@ static bool await_turn_to_report(const struct redis_server *server, struct redis
 
 static enum ocf_exit monitor_with_watch(const struct redis_server *server, struct redis_view *view)
 {
-    cleanup_free char *output = redis_output_path(server);
+    cleanup_free char *output = redis_output_path(server->context);
     bool is_probe = server->context->is_probe;
     struct redis_watch_status watch;
     enum ocf_exit rc;

@@ -14,9 +14,6 @@
 
 /* ---- start.c ---- */
 
-/* Returns the path of the file that receives the server's standard output. The caller frees it. */
-char *redis_output_path(const struct redis_server *server);
-
 /*
  * Starts the server without waiting for it and stores its process in *id. The previous process
  * must have released its port (see proc_is_dying()). Once redis_probe() finds the server

@@ -18,34 +18,43 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 #define START_POLL_MS 3
-#define LOG_TAIL      16384 /* Bytes at the end of the log that are searched for errors. */
 #define REASON_SIZE   128   /* Pacemaker keeps this many bytes of an exit reason. */
-#define NOFILE        10032 /* The default maxclients, plus 32 for Redis itself. */
+#define OPEN_FILES    10032 /* The default maxclients, plus 32 for Redis itself. */
 
 /*
- * Has the kernel's OOM killer choose a fork before a server, and a server before the cluster's
- * daemons. A score is in thousandths of the memory, and is added to the size of a process. The
- * server's is the share of those daemons. With more, it would be killed for another program's leak.
+ * Returns the server's oom_score_adj, or 0 if redis.conf decides otherwise. Redis would set its own
+ * only after it has loaded its data.
  *
- * If Pacemaker is exempt from the OOM killer, Redis must not inherit that.
+ * The score adds thousandths of the memory to the size of a process. With the share of the
+ * cluster's daemons, the kernel kills the server before them, but not for the leak of a much larger
+ * program. If Pacemaker is exempt from the OOM killer, Redis must not inherit that.
  */
-static void add_oom_options(const struct redis_server *server, struct strlist *command)
+static int choose_oom_score(const struct redis_server *server)
 {
+    const char *mode = redis_conf_value(server->conf, "oom-score-adj");
     int64_t memory = memory_limit(getpid());
-    cleanup_free char *score =
-        xasprintf("%d", 1000 - (int)(redis_usable_memory(memory) * 1000 / memory));
+    int share = 1000 - (int)(redis_usable_memory(memory) * 1000 / memory);
     cleanup_free char *inherited = NULL;
 
+    if (mode && (strcasecmp(mode, "no") == 0 || strcasecmp(mode, "absolute") == 0))
+        return 0;
+    if (file_read("/proc/self/oom_score_adj", 16, &inherited) < 0)
+        return share;
+    return MIN(MAX(atoi(inherited), 0) + share, 1000);
+}
+
+/* Has the kernel kill a fork first. The values are added to the score of choose_oom_score(). */
+static void add_oom_options(const struct redis_server *server, struct strlist *command)
+{
     if (redis_conf_value(server->conf, "oom-score-adj"))
         return;
-    (void)file_read("/proc/self/oom_score_adj", 16, &inherited);
-    strlist_append(command, "--oom-score-adj", str_starts(inherited, "-") ? "absolute" : "relative",
-                   NULL);
+    strlist_append(command, "--oom-score-adj", "relative", NULL);
     if (!redis_conf_value(server->conf, "oom-score-adj-values"))
-        strlist_append(command, "--oom-score-adj-values", score, score, "1000", NULL);
+        strlist_append(command, "--oom-score-adj-values", "0", "0", "1000", NULL);
 }
 
 /* Adds the part of the command line that precedes the options of redis_data_prepare(). */
@@ -86,7 +95,7 @@ static off_t find_log_end(const struct redis_server *server)
  */
 static char *find_exit_cause(const struct redis_server *server, off_t from, bool *in_config)
 {
-    cleanup_free char *output_path = redis_output_path(server);
+    cleanup_free char *output_path = redis_output_path(server->context);
     cleanup_free char *log_path = redis_conf_path(server->conf, "logfile");
     cleanup_free char *output = NULL, *log = NULL;
     char *cause = NULL;
@@ -177,14 +186,9 @@ static char *format_corruption_advice(const struct redis_server *server, const c
 
 char *redis_log_tail(const struct redis_server *server)
 {
-    cleanup_free char *log = redis_conf_path(server->conf, "logfile");
-    cleanup_free char *output = redis_output_path(server);
-    cleanup_privileges struct privileges before =
-        privileges_assume(log ? &server->privileges : NULL);
-    const char *path = log ? log : output;
-    off_t end = server_log_end(path), from = end > LOG_TAIL ? end - LOG_TAIL : 0;
+    cleanup_free char *logfile = redis_conf_path(server->conf, "logfile");
 
-    return server_log_since(path, from);
+    return redis_log_read_tail(server->context, &server->privileges, logfile);
 }
 
 char *redis_corruption_advice(const struct redis_server *server)
@@ -271,15 +275,10 @@ static enum ocf_exit wait_for_response(const struct redis_server *server, const 
     return check_started(server, id, view, deadline);
 }
 
-char *redis_output_path(const struct redis_server *server)
-{
-    return xasprintf("%s/start.log", server->context->run_dir);
-}
-
 enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id)
 {
     const char *user = server_user(server->params->user, server->binary);
-    cleanup_free char *output = redis_output_path(server);
+    cleanup_free char *output = redis_output_path(server->context);
     cleanup_strlist struct strlist command = {0};
     cleanup_sandbox struct sandbox sandbox = SANDBOX_CLOSED;
     off_t log_end = find_log_end(server);
@@ -304,7 +303,8 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
     rc = proc_start(&(struct proc_spec){.argv = (const char *const *)command.item,
                                         .user = user,
                                         .log_path = output,
-                                        .nofile = NOFILE,
+                                        .nofile = OPEN_FILES,
+                                        .oom_score_adj = choose_oom_score(server),
                                         .sandbox = &sandbox},
                     id);
     /* The server has exited already. */

@@ -4,12 +4,11 @@
  */
 #include "lib/ha/redis_resource/last_save.h"
 
-#include "lib/ha/redis_resource/oom_kills.h"
+#include "lib/ha/redis_resource/log_parser.h"
 #include "lib/ha/resource/state_file.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/statvfs.h>
-#include <time.h>
 
 #define STATE_FILE "last-save"
 
@@ -53,19 +52,19 @@ struct last_save last_save_update(const struct ocf_context *context, const struc
 
 /*
  * Redis deletes the file of a failed save, so a disk that was too small has free space again. It
- * counts as full if the dataset might not fit, unless the save is known to have lacked memory.
+ * counts as full if the dataset might not fit, unless the save has failed for lack of its fork.
  */
-int last_save_check_directory(const struct ocf_context *context, const struct privileges *user,
-                              const char *directory, int64_t dataset_bytes)
+int last_save_check_directory(const struct ocf_context *context, const struct save_place *place,
+                              int64_t dataset_bytes)
 {
-    bool was_killed = (uint64_t)time(NULL) < oom_kills_load(context).fork_s + OOM_KILL_EFFECT_S;
-    uint64_t needed = was_killed ? 1 : (uint64_t)dataset_bytes;
-    cleanup_privileges struct privileges before = privileges_assume(user);
+    cleanup_free char *log = redis_log_read_tail(context, &place->user, place->logfile);
+    uint64_t needed = redis_log_save_lost_its_fork(log) ? 1 : (uint64_t)dataset_bytes;
+    cleanup_privileges struct privileges before = privileges_assume(&place->user);
     struct statvfs disk;
 
-    if (faccessat(AT_FDCWD, directory, W_OK | X_OK, AT_EACCESS) < 0)
+    if (faccessat(AT_FDCWD, place->directory, W_OK | X_OK, AT_EACCESS) < 0)
         return -errno;
-    if (statvfs(directory, &disk) < 0)
+    if (statvfs(place->directory, &disk) < 0)
         return 0;
     if (disk.f_files && !disk.f_favail)
         return -ENOSPC;

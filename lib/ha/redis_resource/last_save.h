@@ -26,12 +26,17 @@ struct last_save {
  */
 struct last_save last_save_update(const struct ocf_context *context, const struct redis_info *info);
 
+struct save_place {
+    struct privileges user; /* That of the server. */
+    const char *directory;
+    const char *logfile; /* NULL if the server logs to its standard output. */
+};
+
 /*
- * Examines the data directory after a failed save, on behalf of the server's `user`. Returns 0 if
- * nothing is wrong with it, -ENOSPC if it is full, or another -errno if it is not writable. This
- * blocks if the disk is stalled.
+ * Examines the data directory after a failed save. Returns 0 if nothing is wrong with it, -ENOSPC
+ * if it is full, or another -errno if it is not writable. This blocks if a disk is stalled.
  */
-int last_save_check_directory(const struct ocf_context *context, const struct privileges *user,
-                              const char *directory, int64_t dataset_bytes);
+int last_save_check_directory(const struct ocf_context *context, const struct save_place *place,
+                              int64_t dataset_bytes);
 
 #endif

@@ -9,6 +9,7 @@
 
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/probe.h"
+#include "lib/ha/resource/process.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
@@ -17,6 +18,7 @@
 #define QUOTATION           ">>> '"
 #define PANIC               "Guru Meditation: "
 #define RECENT_S            70 /* A replica retries a full sync every 30 seconds. */
+#define TAIL_BYTES          16384
 #define BUFFER_LIMIT_MIN_MB 64
 #define MESSAGE_MAX         90 /* Pacemaker keeps only 128 characters of an exit reason. */
 
@@ -311,4 +313,42 @@ char *redis_log_describe_damage(const char *cause)
             *c = '?';
     }
     return text;
+}
+
+char *redis_output_path(const struct ocf_context *context)
+{
+    return xasprintf("%s/start.log", context->run_dir);
+}
+
+char *redis_log_read_tail(const struct ocf_context *context, const struct privileges *user,
+                          const char *logfile)
+{
+    cleanup_free char *output = redis_output_path(context);
+    cleanup_privileges struct privileges before = privileges_assume(logfile ? user : NULL);
+    const char *path = logfile ? logfile : output;
+    off_t end = server_log_end(path);
+
+    return server_log_since(path, end > TAIL_BYTES ? end - TAIL_BYTES : 0);
+}
+
+bool redis_log_save_lost_its_fork(const char *log)
+{
+    static const struct {
+        const char *text;
+        bool lost_fork;
+    } failures[] = {
+        {"Background saving terminated by signal", true},
+        {"Background AOF rewrite terminated by signal", true},
+        {" in background: fork: ", true},
+        {"Background saving error", false},
+        {"Background AOF rewrite terminated with error", false},
+    };
+    bool lost_fork = false;
+
+    /* Each search begins at the latest failure that has been found so far. */
+    for (size_t i = 0; i < ARRAY_SIZE(failures); i++) {
+        for (const char *found; (found = strstr(log, failures[i].text)); log = found + 1)
+            lost_fork = failures[i].lost_fork;
+    }
+    return lost_fork;
 }

@@ -1,14 +1,28 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Extracts the cause of a failed start or of a broken replication link from the server's log.
+ * Extracts the cause of a failed start, save or replication link from the server's log.
  */
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_LOG_PARSER_H
 #define RHA_LIB_HA_REDIS_RESOURCE_LOG_PARSER_H
 
 #include "lib/base/privileges.h"
+#include "lib/ocf/ocf.h"
 #include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
+
+/* Returns the path of the file that receives the server's standard output. The caller frees it. */
+char *redis_output_path(const struct ocf_context *context);
+
+/*
+ * Returns the end of `logfile`, which is read as `user`, or of the server's output if that is NULL.
+ * The caller frees the text.
+ */
+char *redis_log_read_tail(const struct ocf_context *context, const struct privileges *user,
+                          const char *logfile);
+
+/* Returns true if the last save or AOF rewrite that failed was killed, or could not fork. */
+bool redis_log_save_lost_its_fork(const char *log);
 
 /*
  * Returns the reason why the server exited, as one line without passwords, or NULL if `log` is

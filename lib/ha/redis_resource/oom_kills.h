@@ -9,9 +9,6 @@
 #include "lib/base/fields.h"
 #include "lib/ocf/ocf.h"
 
-/* A kill is taken to be the cause of a failure that follows within this many seconds. */
-#define OOM_KILL_EFFECT_S 120
-
 /* The times are Unix times, or 0 if there has been no such kill since the node booted. */
 struct oom_kills {
     uint64_t limit; /* The memory that Redis had at the last kill, in bytes, or 0. */

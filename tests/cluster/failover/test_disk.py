@@ -128,6 +128,20 @@ def test_full_disk_causes_a_switchover_although_the_primary_accepts_writes(clust
     assert (cluster.promoted(), observed.finish().lost_acknowledged) == (new, [])
 
 
+def test_killed_save_moves_nothing_although_the_dataset_exceeds_the_disk(cluster, primary_on):
+    """The values compress well, so that they do fit."""
+    cluster.discard_after_test()
+    old = primary_on(MOUNT_SMALL_DISK)
+    wait_save_status(cluster, old, "ok")
+    cluster.redis(old, "EVAL", "for i = 1, 20 do redis.call('SETRANGE', i, 1e6, 'x') end", "0")
+    cluster.redis(old, "CONFIG", "SET", "rdb-key-save-delay", "5000000", "save", "1 1")
+    for _ in range(4):
+        kill = ["pkill", "-KILL", "--parent", str(cluster.pid(old))]
+        cluster.wait(lambda: cluster.node(old).run(kill, check=False).returncode == 0, 30, "a save is killed")
+        wait_finding(cluster, old, "save-failed", on=old)
+    assert cluster.promoted() == old
+
+
 def test_full_disk_causes_a_switchover_to_a_replica_that_can_save(cluster, primary_on, break_replica_saves, observed):
     """With the default of Redis, the primary rejects writes. While no replica can save, it keeps its role."""
     cluster.discard_after_test()

@@ -15,6 +15,7 @@ from cluster.helpers.load import connect, downtime, fill, write_keys
 from cluster.helpers.memory import KEYS, begin_save, leave_no_room_for_a_fork, overwriting, slow_down_saves
 from cluster.helpers.topologies import wait_ok
 from documents import commands
+from lab import LabError
 from observer.resp import Refused
 
 pytestmark = pytest.mark.topologies("limited")
@@ -114,6 +115,17 @@ def test_a_server_is_killed_before_the_daemons_and_the_history_says_why(cluster,
     assert int(shown[1]) == pytest.approx((limit << 20) / 10**6, abs=1)
     wait_ok(cluster)
     assert first_finding(cluster)["id"] == "out-of-memory" and "No action is needed" not in show(cluster, "redis-ha")
+
+
+def test_the_kill_of_another_program_is_not_taken_for_that_of_a_fork(cluster):
+    cluster.discard_after_test()
+    node = cluster.node(cluster.wait_healthy())
+    with pytest.raises(LabError):
+        node.start_daemon("choom -n 1000 tail /dev/zero")
+    cluster.redis(node.name, "BGSAVE")
+    cluster.wait(lambda: not forks(cluster, node.name), 30, "the save has ended")
+    wait_ok(cluster)
+    assert node.oom_kills() == 1 and "out-of-memory" not in finding_ids(cluster, "n2")
 
 
 def test_the_runbook_leads_to_a_maxmemory_that_fits_the_cgroup(cluster):

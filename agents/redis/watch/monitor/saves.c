@@ -23,7 +23,7 @@ struct saves {
 
     /* These belong to the worker while it is busy. */
     struct privileges user;
-    char *data_dir;
+    char *data_dir, *logfile;
     int64_t dataset_bytes;
 };
 
@@ -60,9 +60,9 @@ void saves_query(struct saves *saves)
 static int check_directory(void *data)
 {
     const struct saves *saves = data;
+    const struct save_place place = {saves->user, saves->data_dir, saves->logfile};
 
-    return last_save_check_directory(&saves->watch->context, &saves->user, saves->data_dir,
-                                     saves->dataset_bytes);
+    return last_save_check_directory(&saves->watch->context, &place, saves->dataset_bytes);
 }
 
 static void on_directory_checked(void *data, int rc)
@@ -85,6 +85,8 @@ void saves_on_info(struct saves *saves, const struct redis_info *info, bool is_s
     saves->user = saves->watch->server.privileges;
     saves->dataset_bytes = info->memory_used;
     str_replace(&saves->data_dir, data_dir);
+    free(saves->logfile);
+    saves->logfile = redis_conf_path(saves->watch->server.conf, "logfile");
     (void)worker_start(saves->worker, check_directory, on_directory_checked);
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The kernel counts the victims of its OOM killer for each cgroup, but names them only in its log,
- * which a container cannot read. A process counts as the victim if it ends right after the count of
- * its cgroup has risen.
+ * which a container cannot read. A process counts as the victim if it fails right after the count
+ * of its cgroup has risen.
  */
 #include "agents/redis/watch/server/oom_monitor.h"
 
@@ -23,6 +23,7 @@ struct oom_monitor {
     int64_t rose_ms; /* When it rose without a known victim, or 0. */
     /* These are as of the end of the last fork. */
     int64_t ended_forks, full_syncs;
+    size_t online; /* The replicas that had completed their sync, in the previous reply. */
 };
 
 static void locate(struct oom_monitor *monitor)
@@ -63,25 +64,47 @@ void oom_monitor_on_attach(struct oom_monitor *monitor)
     locate(monitor);
 }
 
-void oom_monitor_on_info(struct oom_monitor *monitor, const struct redis_info *info)
+static size_t count_online(const struct redis_info *info)
+{
+    size_t count = 0;
+
+    for (size_t i = 0; i < info->replica_count; i++)
+        count += info->replicas[i].online;
+    return count;
+}
+
+/* A fork has ended right after a kill. INFO has no status for a sync that bypasses the disk. */
+static void judge_fork(struct oom_monitor *monitor, const struct redis_info *info)
 {
     struct oom_kills *kills = &monitor->watch->history.display.oom;
+    bool lost_sync =
+        info->full_syncs != monitor->full_syncs && count_online(info) <= monitor->online;
+    bool lost_save =
+        str_eq(info->rdb_save_status, "err") || str_eq(info->aof_rewrite_status, "err");
+
+    if (!lost_sync && !lost_save)
+        return;
+    kills->fork_s = (uint64_t)time(NULL);
+    if (lost_sync)
+        kills->sync_s = kills->fork_s;
+    record(monitor, "a fork of Redis");
+}
+
+void oom_monitor_on_info(struct oom_monitor *monitor, const struct redis_info *info)
+{
     int64_t ended_forks = info->forks - (info->rdb_saving || info->aof_rewriting ? 1 : 0);
 
     if (has_risen(monitor))
         monitor->rose_ms = clock_ms();
     if (clock_ms() >= monitor->located_ms + LOCATE_MS)
         locate(monitor);
-    if (ended_forks == monitor->ended_forks)
-        return;
-    if (monitor->rose_ms && clock_ms() < monitor->rose_ms + REAP_MS) {
-        kills->fork_s = (uint64_t)time(NULL);
-        if (info->full_syncs != monitor->full_syncs)
-            kills->sync_s = kills->fork_s;
-        record(monitor, "a fork of Redis");
+    if (ended_forks != monitor->ended_forks) {
+        if (monitor->rose_ms && clock_ms() < monitor->rose_ms + REAP_MS)
+            judge_fork(monitor, info);
+        monitor->ended_forks = ended_forks;
+        monitor->full_syncs = info->full_syncs;
     }
-    monitor->ended_forks = ended_forks;
-    monitor->full_syncs = info->full_syncs;
+    monitor->online = count_online(info);
 }
 
 /* A server that has replied after a rise was not its victim, so only a new rise counts. */
