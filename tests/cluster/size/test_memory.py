@@ -33,6 +33,10 @@ def forks(cluster, name):
     return cluster.node(name).run(["pgrep", "--parent", str(cluster.pid(name))], check=False).stdout.split()
 
 
+def kill_forks(cluster, name):
+    return cluster.node(name).run(["pkill", "-KILL", "--parent", str(cluster.pid(name))], check=False).returncode == 0
+
+
 def show(cluster, command):
     output = cluster.node("n2").run(command, check=False).stdout
     print(f"root@n2:~# {command}\n{output}")
@@ -52,6 +56,8 @@ def test_a_save_that_exhausts_the_memory_costs_only_that_save(crowded, profile, 
         for name in cluster.names:
             begin_save(cluster, name)
         cluster.wait(lambda: all(node.oom_kills() for node in cluster.lab.nodes), 60, "every node has had an OOM kill")
+        for name in cluster.names:  # A monitor can see the failure just before redis-watch polls the server.
+            wait_finding(cluster, "n2", "out-of-memory", on=name)
         wait_finding(cluster, "n2", "save-failed", on=primary, state="degraded")
         assert first_finding(cluster)["id"] == "out-of-memory"
         assert f"The kernel on {primary} killed a fork of Redis for lack of memory" in show(cluster, "redis-ha history")
@@ -71,13 +77,13 @@ def test_writes_continue_although_every_fork_is_killed(cluster, observed, report
         cluster.redis(name, "CONFIG", "SET", "save", "1 1")
     for _ in range(3):
         for name in cluster.names:
-            cluster.node(name).run(["kill", "-KILL", *cluster.wait(lambda: forks(cluster, name), 30, "a save runs")])
+            cluster.wait(lambda: kill_forks(cluster, name), 30, "a save has been killed")
     finding = wait_finding(cluster, "n2", "save-failed", on=primary, state="degraded")
     assert "No save has succeeded since" in show(cluster, "redis-ha") and "MISCONF" not in finding["text"]
     assert first_finding(cluster)["id"] == "save-failed"
     for name in cluster.names:  # The observer's keys would make a slow save last for minutes.
         cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", "0")
-        cluster.node(name).run(["kill", "-KILL", *forks(cluster, name)], check=False)
+        kill_forks(cluster, name)
     wait_ok(cluster)
     report_figure(f"{downtime(observed):.2f} s without writes while saves fail")
     assert (cluster.promoted(), observed.verdict.lost_acknowledged) == (primary, [])
