@@ -103,6 +103,20 @@ def test_the_link_needs_no_config_and_root_does_not_talk_to_the_upstream(cluster
         node.run("nft delete table inet root")
 
 
+def test_a_server_that_is_kept_from_detaching_does_not_send_its_own_password(cluster, relay):
+    follow(cluster, relay.address)
+    relay.inject("ACL", "SETUSER", "redis-ha", "-replicaof")
+    cluster.wait(lambda: "-replicaof" in cluster.redis("n2", "ACL", "LIST"), 30, "the server has run the command")
+    cluster.discard_after_test()
+    for _ in range(3):
+        links, relay.links = relay.links, []
+        for link in links:
+            with suppress(OSError):
+                link.shutdown(socket.SHUT_RDWR)
+        cluster.wait(lambda: relay.links or cluster.admin_password.encode() in relay.received, 60, "a new link")
+        assert cluster.admin_password.encode() not in relay.received
+
+
 @pytest.mark.parametrize(
     ("user", "change", "undo"),
     [("intruder", "on nopass +@all", "DELUSER intruder"), ("redis-ha", ">planted", "SETUSER redis-ha <planted")],

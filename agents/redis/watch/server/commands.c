@@ -35,6 +35,7 @@ enum link_settings {
 
 struct commands {
     enum link_settings settings;
+    uint64_t attachments; /* The number of orders to replicate from the upstream so far. */
     struct watch *watch;
     int64_t rejected_ms[PROTOCOL_EFFECT_DROP_CLIENTS + 1]; /* By kind of order; 0 if never. */
     char rejection[256];                                   /* The latest error message. */
@@ -44,7 +45,8 @@ struct commands {
 struct pending_order {
     struct commands *commands;
     enum protocol_effect_kind kind;
-    uint64_t number; /* 0 if sentinel-feed requested it, rather than the protocol. */
+    uint64_t number;      /* 0 if sentinel-feed requested it, rather than the protocol. */
+    uint64_t attachments; /* That count before this order. */
 };
 
 int commands_send(struct commands *commands, redis_reply_fn on_reply, void *data,
@@ -133,53 +135,7 @@ const char *commands_last_rejection(const struct commands *commands)
     return commands->rejection;
 }
 
-/* ---- Orders ---- */
-
-static bool needs_confirmation(enum protocol_effect_kind kind)
-{
-    return kind >= PROTOCOL_EFFECT_PAUSE && kind <= PROTOCOL_EFFECT_MIN_REPLICAS;
-}
-
-static void on_order_reply(void *data, const struct redis_reply *reply)
-{
-    struct pending_order order = *(struct pending_order *)data;
-    struct watch *watch = order.commands->watch;
-    bool is_error_reply = reply->rc == -EREMOTEIO;
-
-    free(data);
-    if (reply->rc == 0 || is_error_reply) {
-        watch->local.last_response_ms = clock_ms();
-        if (order.number)
-            watch->local.completed_order = order.number;
-    }
-    if (reply->rc == 0) {
-        if (needs_confirmation(order.kind))
-            watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_CONFIRMED,
-                                                        .number = order.number});
-    } else if (is_error_reply && redis_error_is_permanent(reply->text)) {
-        record_rejection(order.commands, order.kind, reply->text);
-    } else if (reply->rc != -ECONNRESET) { /* The poller logs a lost connection. */
-        log_warning("command %" PRIu64 " failed: %s", order.number,
-                    is_error_reply ? reply->text : strerror(-reply->rc));
-    }
-}
-
-/* Sends the command whose reply completes the order. */
-static void send_order(struct commands *commands, const struct protocol_effect *effect,
-                       const char *const *argv)
-{
-    struct pending_order *order = xcalloc(1, sizeof(*order));
-    int rc;
-
-    order->commands = commands;
-    order->kind = effect->kind;
-    order->number = effect->order;
-    rc = commands_send(commands, on_order_reply, order, argv);
-    if (rc) {
-        log_warning("could not send command %" PRIu64 ": %s", order->number, strerror(-rc));
-        free(order);
-    }
-}
+/* ---- The login for replication ---- */
 
 static void set_login(struct commands *commands, enum link_settings settings, const char *user,
                       const char *password)
@@ -216,6 +172,61 @@ static void restore_own_settings(struct commands *commands)
         return;
     set_login(commands, SETTINGS_OWN, own->replication_username, own->replication_password);
     set_repl_timeout(commands, 0);
+}
+
+/* ---- Orders ---- */
+
+static bool needs_confirmation(enum protocol_effect_kind kind)
+{
+    return kind >= PROTOCOL_EFFECT_PAUSE && kind <= PROTOCOL_EFFECT_MIN_REPLICAS;
+}
+
+static void on_order_reply(void *data, const struct redis_reply *reply)
+{
+    struct pending_order order = *(struct pending_order *)data;
+    struct watch *watch = order.commands->watch;
+    bool is_error_reply = reply->rc == -EREMOTEIO;
+
+    free(data);
+    if (reply->rc == 0 || is_error_reply) {
+        watch->local.last_response_ms = clock_ms();
+        if (order.number)
+            watch->local.completed_order = order.number;
+    }
+    if (reply->rc == 0) {
+        /* Until now, the server might have sent its own password to the upstream. */
+        if (order.kind <= PROTOCOL_EFFECT_PROMOTE &&
+            order.attachments == order.commands->attachments)
+            restore_own_settings(order.commands);
+        if (needs_confirmation(order.kind))
+            watch_event(watch, &(struct protocol_event){.kind = PROTOCOL_EVENT_CONFIRMED,
+                                                        .number = order.number});
+    } else if (is_error_reply && redis_error_is_permanent(reply->text)) {
+        record_rejection(order.commands, order.kind, reply->text);
+    } else if (reply->rc != -ECONNRESET) { /* The poller logs a lost connection. */
+        log_warning("command %" PRIu64 " failed: %s", order.number,
+                    is_error_reply ? reply->text : strerror(-reply->rc));
+    }
+}
+
+/* Sends the command whose reply completes the order. */
+static void send_order(struct commands *commands, const struct protocol_effect *effect,
+                       const char *const *argv)
+{
+    struct pending_order *order = xcalloc(1, sizeof(*order));
+    int rc;
+
+    order->commands = commands;
+    order->kind = effect->kind;
+    order->number = effect->order;
+    order->attachments = commands->attachments;
+    if (effect->kind == PROTOCOL_EFFECT_REPLICATE && effect->node == PROTOCOL_UPSTREAM)
+        commands->attachments++;
+    rc = commands_send(commands, on_order_reply, order, argv);
+    if (rc) {
+        log_warning("could not send command %" PRIu64 ": %s", order->number, strerror(-rc));
+        free(order);
+    }
 }
 
 /* Redis sends the user name only if it has a password too. */
@@ -287,8 +298,6 @@ void commands_execute(struct commands *commands, const struct protocol_effect *e
 
     if (!commands->watch->local.is_connected || is_retry_too_soon(commands, effect->kind))
         return;
-    if (effect->kind <= PROTOCOL_EFFECT_PROMOTE)
-        restore_own_settings(commands);
     if (effect->kind == PROTOCOL_EFFECT_REPLICATE) {
         send_replicaof(commands, effect);
     } else if (effect->node == PROTOCOL_UPSTREAM) {
