@@ -156,6 +156,17 @@ static uint64_t supported_part(uint64_t access)
     return landlock_abi() >= LANDLOCK_ABI_TRUNCATE ? access : access & ~ACCESS_TRUNCATE;
 }
 
+/* Returns true if one of the two is below the other, or if it is unknown where `fd` is. */
+static bool overlaps(int fd, const char *directory)
+{
+    cleanup_free char *link = xasprintf("/proc/self/fd/%d", fd);
+    cleanup_free char *opened = realpath(link, NULL), *resolved = realpath(directory, NULL);
+    cleanup_free char *first = xasprintf("%s/", !opened || str_eq(opened, "/") ? "" : opened);
+    cleanup_free char *second = xasprintf("%s/", resolved ? resolved : directory);
+
+    return str_starts(first, second) || str_starts(second, first);
+}
+
 void sandbox_allow(const struct sandbox *sandbox, const char *path, enum sandbox_access access)
 {
     static const uint64_t rights[] = {[SANDBOX_WRITE] = ACCESS_WRITE,
@@ -165,7 +176,7 @@ void sandbox_allow(const struct sandbox *sandbox, const char *path, enum sandbox
     const struct landlock_path_beneath_attr rule = {
         .allowed_access = supported_part(rights[access]), .parent_fd = fd};
 
-    if (fd >= 0)
+    if (fd >= 0 && !(sandbox->off_limits && overlaps(fd, sandbox->off_limits)))
         (void)syscall(SYS_landlock_add_rule, sandbox->ruleset, LANDLOCK_RULE_PATH_BENEATH, &rule,
                       0);
 }

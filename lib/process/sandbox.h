@@ -18,6 +18,7 @@ struct sandbox {
     int ruleset;              /* The Landlock rules, or -1. */
     struct sock_fprog filter; /* Its length is 0 if there is none. */
     unsigned long key[2];     /* The filter permits execve() only with these extra arguments. */
+    const char *off_limits;   /* sandbox_allow() skips what is above or below this directory. */
 };
 
 enum sandbox_access {

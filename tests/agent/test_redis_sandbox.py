@@ -6,6 +6,7 @@ import os
 import shutil
 import subprocess
 import sys
+import tempfile
 from pathlib import Path
 
 import pytest
@@ -204,6 +205,24 @@ def test_server_writes_wherever_its_configuration_says(redis, owned, until):
     assert (log / "log").exists() and (run / "pid").exists() and (sockets / "socket").exists()
     one.must("stop")
     assert os.listdir(run) == os.listdir(sockets) == []
+
+
+@pytest.mark.parametrize("parent", ["/", "/var/lib", "{}", "{link}"])
+def test_no_setting_opens_the_files_of_sentinel(redis, module, directory, parent):
+    """The server can edit its redis.conf, and have itself restarted."""
+    with tempfile.TemporaryDirectory(dir=ocf.STATE_DIR) as state:
+        shutil.chown(state, SERVER)
+        (directory / "link").symlink_to(state)
+        pidfile = Path(parent.format(state, link=directory / "link"), "redis.pid")
+        one = promoted(redis, f"loadmodule {module}", f"pidfile {pidfile}")
+        assert one.call("ATTEMPT", "write", f"{state}/sentinel.conf") == errno.EACCES
+
+
+def test_log_may_be_a_link_to_a_file_that_is_yet_to_be_created(redis, owned):
+    link, target = owned("log") / "link", owned("disk") / "log"
+    link.symlink_to("../disk/log")
+    promoted(redis, f"logfile {link}")
+    assert "Ready to accept" in target.read_text()
 
 
 def test_start_that_the_sandbox_prevents_names_it(node, module):

@@ -5,7 +5,9 @@
  */
 #include "lib/ha/redis_resource/confinement.h"
 
+#include "config.h"
 #include <libgen.h>
+#include <limits.h>
 #include <string.h>
 
 static void allow_directory_of(const struct sandbox *sandbox, const char *path,
@@ -19,6 +21,18 @@ static void allow_directory_of(const struct sandbox *sandbox, const char *path,
         sandbox_allow(sandbox, directory, access);
 }
 
+/* The target of a link need not exist yet, and may be rotated. */
+static void allow_directory_of_target(const struct sandbox *sandbox, const char *link)
+{
+    char target[PATH_MAX] = "";
+    cleanup_free char *copy = xstrdup(link), *path = NULL;
+
+    if (!link || str_starts(link, "/dev/") || readlink(link, target, sizeof(target) - 1) < 0)
+        return;
+    path = *target == '/' ? xstrdup(target) : xasprintf("%s/%s", dirname(copy), target);
+    allow_directory_of(sandbox, path, SANDBOX_FILES);
+}
+
 static void allow_configured_paths(const struct redis_server *server, const struct sandbox *sandbox)
 {
     static const char *const files[] = {"logfile", "pidfile", "aclfile", "cluster-config-file"};
@@ -29,9 +43,7 @@ static void allow_configured_paths(const struct redis_server *server, const stru
     cleanup_free char *socket = redis_conf_path(server->conf, "unixsocket");
     cleanup_free char *log = redis_conf_path(server->conf, "logfile");
 
-    /* A server without `dir` starts in the root directory, where it cannot save anyway. */
-    if (!str_eq(data_dir, "/"))
-        sandbox_allow(sandbox, data_dir, SANDBOX_FILES);
+    sandbox_allow(sandbox, data_dir, SANDBOX_FILES);
     for (size_t i = 0; i < ARRAY_SIZE(files); i++) {
         cleanup_free char *path = redis_conf_path(server->conf, files[i]);
 
@@ -42,6 +54,7 @@ static void allow_configured_paths(const struct redis_server *server, const stru
     /* These two may be links to another disk. */
     sandbox_allow(sandbox, aof_dir, SANDBOX_FILES);
     sandbox_allow(sandbox, log, SANDBOX_WRITE);
+    allow_directory_of_target(sandbox, log);
 }
 
 int redis_sandbox_open(const struct redis_server *server, struct sandbox *sandbox)
@@ -49,6 +62,9 @@ int redis_sandbox_open(const struct redis_server *server, struct sandbox *sandbo
     int rc = server->params->sandbox ? sandbox_open(sandbox) : 0;
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
 
+    /* The server can edit redis.conf, and must not reach the file from which Sentinel runs scripts.
+     */
+    sandbox->off_limits = RHA_STATE_DIR;
     if (server->conf)
         allow_configured_paths(server, sandbox);
     return rc;
