@@ -207,8 +207,13 @@ char *redis_conf_with_restricted_default(const char *text, const struct redis_co
 {
     const char *password = redis_conf_value(conf, "requirepass");
     cleanup_secret char *old = find_user(text, "default"), *login = NULL, *line = NULL;
+    cleanup_free char *permissions = old ? remove_passwords(old) : NULL;
+    const char *restrictions = old ? strstr(permissions, CLIENT_RESTRICTIONS) : NULL;
 
-    if (old && strstr(old, CLIENT_RESTRICTIONS))
+    /* A later rule overrides an earlier one. */
+    while (restrictions && !str_eq(restrictions, CLIENT_RESTRICTIONS))
+        restrictions = strstr(restrictions + 1, CLIENT_RESTRICTIONS);
+    if (restrictions)
         return xstrdup(text);
     login = password ? redis_password_rule(password) : xstrdup("nopass");
     if (old)

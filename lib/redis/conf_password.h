@@ -10,10 +10,11 @@
 
 /*
  * The ACL rules of the users of credentials.h. Applications keep every command that writes data,
- * because Redis 7.0 replays an AOF with their permissions. SCRIPT DEBUG would freeze the server.
+ * because Redis 7.0 replays an AOF with their permissions. SCRIPT DEBUG and MIGRATE, which is
+ * logged as DEL, would freeze the server.
  */
 #define ADMIN_RULES         "~* &* +@all"
-#define CLIENT_RESTRICTIONS "-@admin -script|debug +role +lastsave +client|list"
+#define CLIENT_RESTRICTIONS "-@admin -script|debug -migrate +role +lastsave +client|list"
 #define MONITOR_RULES                                                                              \
     "resetchannels &__sentinel__:hello +info +ping +publish +subscribe +psubscribe "               \
     "+client|setname"

@@ -85,8 +85,9 @@ def test_no_permitted_command_administers_the_server(server):
         # Those that begin with V belong to the vector sets of Redis 8.
         others = [name for name in permitted if name not in about_data and not re.match(r"cluster|V|.*\|help$", name)]
         assert sorted(set(others) - set(REVIEWED)) == []
-        # An AOF may be replayed with these permissions.
-        assert set(admin.call("ACL", "CAT", "write")) - set(permitted) <= {"pfdebug", "cluster|flushslot"}
+        # An AOF may be replayed with these permissions. MIGRATE can block the server until it is replaced.
+        assert set(admin.call("ACL", "CAT", "write")) - set(permitted) <= {"pfdebug", "cluster|flushslot", "migrate"}
+        assert "migrate" not in permitted
 
         before = state(admin)
         for name, line in lines.items():
@@ -102,3 +103,9 @@ def test_no_permitted_command_administers_the_server(server):
                 assert "secret" not in str(reply) or name == "command|docs"
                 assert name in permitted or isinstance(reply, Refused), command
         assert state(admin) == before
+
+
+def test_the_advice_to_widen_the_default_user_keeps_its_restrictions():
+    assert f"`~* &* +@all {' '.join(RESTRICTIONS)}`" in " ".join(
+        (TOP / "docs/reference/findings.md").read_text().split()
+    )

@@ -202,6 +202,13 @@ static const char *find_obstacle(const struct sync *run, const struct target *ta
     return find_data_risk(run, target, name, value);
 }
 
+/* Beside an administrator, the default user is restricted on purpose. */
+static bool is_restricted_user(const struct target *target, const struct difference *difference)
+{
+    return difference->subject == DIFFERENCE_USER && str_eq(difference->name, "default") &&
+           running_config_user(&target->config, ADMIN_USER);
+}
+
 /*
  * Returns true if a change may destroy the last copy of something, or let in a password or a user
  * that was revoked. The output shows any other value that is overwritten.
@@ -211,14 +218,11 @@ static bool needs_confirmation(const struct sync *run, const struct target *targ
 {
     const char *name = difference->name, *actual, *wanted;
 
-    if (difference->is_surplus)
+    if (difference->is_surplus || is_restricted_user(target, difference))
         return true;
     if (difference->subject == DIFFERENCE_USER) {
         actual = running_config_user(&target->config, name);
         wanted = running_config_user(&run->source, name);
-        /* Beside an administrator, the default user is restricted on purpose. */
-        if (str_eq(name, "default") && running_config_user(&target->config, ADMIN_USER))
-            return true;
         return actual && (!wanted || !user_rules_have_same_login(actual, wanted));
     }
     actual = strlist_lookup(&target->config.settings, name);
@@ -296,6 +300,9 @@ static const char *describe_plan(const struct sync *run, const struct target *ta
 {
     const char *action = needs_confirmation(run, target, difference) ? "overwritten" : "copied";
 
+    if (is_restricted_user(target, difference))
+        return text_format("%s, and a wider one may make applications administrators: would be %s",
+                           difference->text, action);
     return text_format("%s: would be %s", difference->text,
                        is_deletion(run, difference) ? "deleted" : action);
 }

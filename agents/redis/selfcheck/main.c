@@ -14,6 +14,7 @@
 #include "config.h"
 #include "lib/corosync/nodes.h"
 #include "lib/corosync/votes.h"
+#include "lib/ha/redis_resource/acl_check.h"
 #include "lib/ha/redis_resource/inspect.h"
 #include "lib/ha/redis_resource/last_save.h"
 #include "lib/ha/redis_resource/probe.h"
@@ -348,18 +349,15 @@ static void report_running_bind(struct redis_client *client)
         print_owned("running-bind", xstrdup(redis_field(&reply, "bind")));
 }
 
-/* Reports whether the user `default` may change settings. Redis 6 cannot say. */
 static void report_default_user(struct redis_client *client)
 {
     cleanup_secrets struct strlist user = {0};
-    cleanup_strlist struct strlist reply = {0};
+    int is_admin = redis_default_user_is_admin(client, deadline_in(RESPONSE_MS));
 
-    if (redis_command_args(client, deadline_in(RESPONSE_MS), &user, "ACL", "GETUSER", "default") ||
-        redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "ACL", "DRYRUN", "default",
-                           "CONFIG", "SET", "appendfsync", "no"))
+    if (is_admin < 0 ||
+        redis_command_args(client, deadline_in(RESPONSE_MS), &user, "ACL", "GETUSER", "default"))
         return;
-    print_fact("default-is-admin", "%d",
-               strlist_contains(&user, "on") && strlist_contains(&reply, "OK"));
+    print_fact("default-is-admin", "%d", is_admin && strlist_contains(&user, "on"));
 }
 
 static bool has_include(char *config)

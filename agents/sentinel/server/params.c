@@ -114,14 +114,16 @@ const struct param sentinel_param_table[] = {
         .offset = OFFSET(auth_file),
         .default_description = "none; the Redis resource's credentials are used",
         .shortdesc = "File with user names and passwords",
-        .longdesc = "Path of a credentials file, which must be owned by root and have mode 0600. "
-                    "The lines `username X` and `password Y` set the credentials that Sentinel "
-                    "uses to connect to Redis; without them, those of the Redis resource are used. "
-                    "A line `monitor_password Y` overrides both, and selects the user "
-                    "redis-ha-monitor. "
-                    "The lines `sentinel_username X` and `sentinel_password Y` set the credentials "
-                    "that Sentinel requires from its clients. Everything after the key is taken "
-                    "literally as the value. Changes are applied by the next monitor operation.",
+        .longdesc =
+            "Path of a credentials file, which must be owned by root and have mode 0600. "
+            "The lines `username X` and `password Y` set the credentials that Sentinel "
+            "uses to connect to Redis; without them, those of the Redis resource are used. "
+            "A line `monitor_password Y` overrides both, and selects the user "
+            "redis-ha-monitor. "
+            "The lines `sentinel_username X` and `sentinel_password Y` set the credentials "
+            "that Sentinel requires from its clients. Such a named user has all permissions. "
+            "Everything after the key is taken "
+            "literally as the value. Changes are applied by the next monitor operation.",
     },
     {.name = NULL},
 };

@@ -136,3 +136,23 @@ char *redis_missing_replication_permission(const struct redis_server *server,
         return missing;
     return find_rejected_command(&server->endpoint, deadline, replication_commands, count);
 }
+
+int redis_default_user_is_admin(struct redis_client *client, struct deadline deadline)
+{
+    static const char *const commands[] = {"CONFIG GET masterauth", "CONFIG SET appendfsync no",
+                                           "ACL SETUSER default", "REPLICAOF NO ONE"};
+
+    for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
+        cleanup_strlist struct strlist words = {0}, reply = {0};
+        int rc;
+
+        strlist_append(&words, "ACL", "DRYRUN", "default", NULL);
+        strlist_split(commands[i], &words);
+        rc = redis_command(client, deadline, &reply, (const char *const *)words.item);
+        if (rc)
+            return rc;
+        if (strlist_contains(&reply, "OK"))
+            return 1;
+    }
+    return 0;
+}

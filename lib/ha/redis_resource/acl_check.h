@@ -9,6 +9,7 @@
 #include "lib/base/clock.h"
 #include <stdbool.h>
 
+struct redis_client;
 struct redis_server;
 
 /*
@@ -27,5 +28,11 @@ char *redis_missing_replication_permission(const struct redis_server *server,
 
 /* Returns true if `rules` are the ACL rules for one of the commands that the agent needs. */
 bool redis_permission_is_known(const char *rules);
+
+/*
+ * Returns 1 if the user `default` may read or change a setting, a user or the role, and 0 if not.
+ * Returns a negative errno value if the server cannot say, like Redis 6.
+ */
+int redis_default_user_is_admin(struct redis_client *client, struct deadline deadline);
 
 #endif

@@ -124,11 +124,16 @@ def test_a_missing_file_is_named_and_no_remedy_opens_the_default_user(cluster):
         node.run(f"mv /run/kept {ADMIN_AUTH}")
 
 
-def test_a_widened_default_user_is_not_spread_unasked_and_can_be_restricted_again(cluster):
+@pytest.mark.parametrize("rules", ["+@all", "+config|get", "+@all -config"])
+def test_a_widened_default_user_is_not_spread_unasked_and_can_be_restricted_again(cluster, rules):
     name = cluster.replicas()[0]
-    cluster.redis(name, "ACL", "SETUSER", "default", "+@all")
-    assert cluster.node("n1").run(f"redis-ha sync --from {name}", input="", check=False).returncode == 1
+    cluster.redis(name, "ACL", "SETUSER", "default", *rules.split())
+    cluster.node(name).run(["sed", "-i", f"/^user default /s/$/ {rules}/", "/etc/redis/redis.conf"])
+    wait_finding(cluster, "n1", "clients-are-administrators", "check")
+    refusal = cluster.node("n1").run(f"redis-ha sync --from {name}", input="", check=False)
+    assert refusal.returncode == 1 and "administrator" in refusal.stdout + refusal.stderr
     cluster.node(name).run("redis-ha password finish --admin", input=cluster.admin_password, timeout=180)
+    cluster.node(name).run(f"redis-ha restart {name}", timeout=180)
     assert_applications_are_restricted(cluster)
 
 

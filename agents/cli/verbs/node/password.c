@@ -54,7 +54,8 @@ static const char *find_obstacle(const struct password_run *run)
         if (!is_expected && run->owner == OWNER_ADMIN)
             return "masteruser and masterauth in redis.conf do not match " ADMIN_AUTH_FILE
                    ". Copy both files from another node. If redis.conf has no masteruser, you can "
-                   "delete the other file instead, and take all steps on this node";
+                   "instead delete the other file, restart this node's Redis, and take all steps "
+                   "here";
         if (!is_expected)
             return "the files on this node have different passwords; expected the same in "
                    "requirepass, masterauth and each auth file";
@@ -131,7 +132,12 @@ static const char *restrict_clients(struct password_run *run)
 {
     const char *problem = run->has_config ? password_restrict_config(run) : NULL;
 
-    return problem ? problem : password_restrict_server(run);
+    if (!problem)
+        problem = password_restrict_server(run);
+    if (!problem && password_default_is_admin(run))
+        return "a selector still gives the default user administrative commands. Remove it from "
+               "the server and from redis.conf";
+    return problem;
 }
 
 static const char *begin_change(struct password_run *run)

@@ -95,7 +95,7 @@ const char *password_update_server(struct password_run *run, const char *own,
                                    const struct password_rules *rules);
 /* Makes the local server open its replication link again, with the login that it has now. */
 const char *password_relink_server(const struct password_run *run);
-/* Returns true if the local server confirms that the default user may change settings. */
+/* Returns true if the local server confirms that the default user may administer it. */
 bool password_default_is_admin(const struct password_run *run);
 /* Checks that no replica of the local server is logged in as the default user. */
 const char *password_check_replicas(const struct password_run *run);

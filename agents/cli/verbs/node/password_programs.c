@@ -7,6 +7,7 @@
 
 #include "agents/haproxy/server/configuration.h"
 #include "agents/haproxy/server/stats.h"
+#include "lib/ha/redis_resource/acl_check.h"
 #include "lib/redis/conf_password.h"
 #include <errno.h>
 #include <string.h>
@@ -232,10 +233,11 @@ const char *password_relink_server(const struct password_run *run)
 
 bool password_default_is_admin(const struct password_run *run)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_redis_client struct redis_client *client = NULL;
 
-    (void)run_locally(run, "ACL DRYRUN default CONFIG SET appendfsync no", &reply);
-    return strlist_contains(&reply, "OK");
+    if (!run->node.self->has_redis || connect_locally(run, NULL, &client))
+        return false;
+    return redis_default_user_is_admin(client, deadline_in(PASSWORD_REPLY_MS)) > 0;
 }
 
 const char *password_check_replicas(const struct password_run *run)
