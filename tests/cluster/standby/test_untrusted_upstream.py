@@ -108,13 +108,11 @@ def test_a_server_that_is_kept_from_detaching_does_not_send_its_own_password(clu
     relay.inject("ACL", "SETUSER", "redis-ha", "-replicaof")
     cluster.wait(lambda: "-replicaof" in cluster.redis("n2", "ACL", "LIST"), 30, "the server has run the command")
     cluster.discard_after_test()
-    for _ in range(3):
-        links, relay.links = relay.links, []
-        for link in links:
-            with suppress(OSError):
-                link.shutdown(socket.SHUT_RDWR)
-        cluster.wait(lambda: relay.links or cluster.admin_password.encode() in relay.received, 60, "a new link")
-        assert cluster.admin_password.encode() not in relay.received
+    for link in relay.links:
+        link.shutdown(socket.SHUT_RDWR)
+    pings = relay.received.count(b"PING")
+    cluster.wait(lambda: relay.received.count(b"PING") > pings + 30, 60, "the servers have tried again and again")
+    assert cluster.admin_password.encode() not in relay.received
 
 
 @pytest.mark.parametrize(
