@@ -113,6 +113,9 @@ def test_a_server_that_is_kept_from_detaching_does_not_send_its_own_password(clu
     pings = relay.received.count(b"PING")
     cluster.wait(lambda: relay.received.count(b"PING") > pings + 30, 60, "the servers have tried again and again")
     assert cluster.admin_password.encode() not in relay.received
+    for name in cluster.names:
+        cluster.redis(name, "ACL", "SETUSER", "redis-ha", "+replicaof")
+    cluster.wait(lambda: cluster.node("n1").run(f"{TAKE_OVER} --force"), 60, "the rejections have expired", every=2)
 
 
 @pytest.mark.parametrize(

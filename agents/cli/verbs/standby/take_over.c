@@ -296,7 +296,8 @@ static int confirm_loss(struct site *site)
     const struct upstream_status *upstream = best ? &best->upstream : NULL;
 
     if (!best)
-        return refuse_unchanged("no server has finished loading its data; see redis-ha status");
+        return refuse_unchanged("a server is loading its data, or all are down, syncing, or have "
+                                "just rejected a command; see redis-ha status");
     printf("Best data: %s on %s\n", format_keys(best->keys), best->name);
     if (best->dataset.epoch < site->report.standby.replacing_epoch)
         puts("Warning:   That may be the dataset from before redis-ha follow.");
