@@ -225,6 +225,14 @@ def test_log_may_be_a_link_to_a_file_that_is_yet_to_be_created(redis, owned):
     assert "Ready to accept" in target.read_text()
 
 
+def test_scratch_server_accepts_a_file_that_is_included_after_the_log_was_named(node, owned, directory):
+    (directory / "included.conf").write_text("hz 10\n")
+    one = node(f"logfile {owned('logs')}/log", f"include {directory}/included.conf")
+    assert run_selfcheck(one)["start"] == ""
+    one.must("start")
+    assert run_selfcheck(one)["start"] == ""
+
+
 def test_start_that_the_sandbox_prevents_names_it(node, module):
     """The self-check predicts that, and its scratch server is no way out of the sandbox."""
     line = f"loadmodule {module} run /bin/true"

@@ -75,8 +75,16 @@ int redis_sandbox_open_scratch(const struct redis_server *server, const char *di
 {
     int rc = server->params->sandbox ? sandbox_open(sandbox) : 0;
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *log = redis_conf_path(server->conf, "logfile");
 
     sandbox_allow(sandbox, directory, SANDBOX_FILES);
+    /* At the end of each included file, Redis opens the log that has been named so far. */
+    sandbox->off_limits = RHA_STATE_DIR;
+    sandbox_allow(sandbox, log, SANDBOX_WRITE);
+    if (log && access(log, F_OK) < 0) {
+        allow_directory_of(sandbox, log, SANDBOX_FILES);
+        allow_directory_of_target(sandbox, log);
+    }
     return rc;
 }
 
