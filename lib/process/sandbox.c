@@ -6,6 +6,7 @@
  */
 #include "lib/process/sandbox.h"
 
+#include "lib/base/log.h"
 #include "lib/base/util.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -176,7 +177,12 @@ void sandbox_allow(const struct sandbox *sandbox, const char *path, enum sandbox
     const struct landlock_path_beneath_attr rule = {
         .allowed_access = supported_part(rights[access]), .parent_fd = fd};
 
-    if (fd >= 0 && !(sandbox->off_limits && overlaps(fd, sandbox->off_limits)))
+    if (fd < 0)
+        return;
+    if (sandbox->off_limits && overlaps(fd, sandbox->off_limits))
+        log_info("the sandbox permits no writes to %s, because it overlaps %s", path,
+                 sandbox->off_limits);
+    else
         (void)syscall(SYS_landlock_add_rule, sandbox->ruleset, LANDLOCK_RULE_PATH_BENEATH, &rule,
                       0);
 }

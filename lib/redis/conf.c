@@ -42,6 +42,7 @@ struct redis_conf {
     size_t count;
     struct strlist monitored;   /* The names of all `sentinel monitor` lines. */
     struct strlist modules;     /* The paths of all `loadmodule` lines. */
+    struct strlist logfiles;    /* The absolute paths of all `logfile` lines. */
     struct strlist users;       /* A hash for each `user` line but that of `default`. */
     struct strlist outline;     /* See redis_conf_outline(). */
     struct strlist save_points; /* The arguments of the `save` lines since the last empty one. */
@@ -102,6 +103,7 @@ void redis_conf_free(struct redis_conf **conf)
     tdestroy((*conf)->settings, setting_free);
     strlist_clear(&(*conf)->monitored);
     strlist_clear(&(*conf)->modules);
+    strlist_clear(&(*conf)->logfiles);
     strlist_clear(&(*conf)->users);
     strlist_clear(&(*conf)->outline);
     strlist_clear(&(*conf)->save_points);
@@ -158,6 +160,11 @@ const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf)
 const struct strlist *redis_conf_modules(const struct redis_conf *conf)
 {
     return &conf->modules;
+}
+
+const struct strlist *redis_conf_logfiles(const struct redis_conf *conf)
+{
+    return &conf->logfiles;
 }
 
 const struct strlist *redis_conf_users(const struct redis_conf *conf)
@@ -346,6 +353,8 @@ static int reader_add(struct reader *reader, const struct source *source, sds *t
     }
     if (count > 1 && token_is(tokens[0], "loadmodule"))
         strlist_add(&conf->modules, xstrdup(tokens[1]));
+    if (count > 1 && token_is(tokens[0], "logfile") && *tokens[1])
+        strlist_add(&conf->logfiles, resolve_path(conf->directory, tokens[1]));
     if (token_is(tokens[0], "save"))
         add_save_points(conf, tokens, count);
     setting = xcalloc(1, sizeof(*setting));

@@ -99,6 +99,8 @@ const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf);
 
 /* Returns the paths of all `loadmodule` lines as they are written. `conf` owns them. */
 const struct strlist *redis_conf_modules(const struct redis_conf *conf);
+/* Returns the absolute paths of all `logfile` lines. `conf` owns them. */
+const struct strlist *redis_conf_logfiles(const struct redis_conf *conf);
 
 /*
  * Returns the redis_conf_user_hash() of each ACL user other than `default`. `conf` owns them and

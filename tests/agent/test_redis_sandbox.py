@@ -225,9 +225,10 @@ def test_log_may_be_a_link_to_a_file_that_is_yet_to_be_created(redis, owned):
     assert "Ready to accept" in target.read_text()
 
 
-def test_scratch_server_accepts_a_file_that_is_included_after_the_log_was_named(node, owned, directory):
-    (directory / "included.conf").write_text("hz 10\n")
-    one = node(f"logfile {owned('logs')}/log", f"include {directory}/included.conf")
+def test_logs_that_are_named_before_the_end_of_an_included_file_can_be_opened(node, owned, directory):
+    (directory / "included.conf").write_text(f"logfile {owned('first')}/log\n")
+    (directory / "empty.conf").touch()
+    one = node(f"include {directory}/included.conf", f"logfile {owned('last')}/log", f"include {directory}/empty.conf")
     assert run_selfcheck(one)["start"] == ""
     one.must("start")
     assert run_selfcheck(one)["start"] == ""

@@ -33,6 +33,20 @@ static void allow_directory_of_target(const struct sandbox *sandbox, const char 
     allow_directory_of(sandbox, path, SANDBOX_FILES);
 }
 
+/* At the end of each included file, Redis opens or creates the log that has been named so far. */
+static void allow_opening_logs(const struct redis_conf *conf, const struct sandbox *sandbox)
+{
+    const struct strlist *logs = redis_conf_logfiles(conf);
+
+    for (size_t i = 0; i < logs->count; i++) {
+        sandbox_allow(sandbox, logs->item[i], SANDBOX_WRITE);
+        if (access(logs->item[i], F_OK) == 0)
+            continue;
+        allow_directory_of(sandbox, logs->item[i], SANDBOX_FILES);
+        allow_directory_of_target(sandbox, logs->item[i]);
+    }
+}
+
 static void allow_configured_paths(const struct redis_server *server, const struct sandbox *sandbox)
 {
     static const char *const files[] = {"logfile", "pidfile", "aclfile", "cluster-config-file"};
@@ -55,6 +69,7 @@ static void allow_configured_paths(const struct redis_server *server, const stru
     sandbox_allow(sandbox, aof_dir, SANDBOX_FILES);
     sandbox_allow(sandbox, log, SANDBOX_WRITE);
     allow_directory_of_target(sandbox, log);
+    allow_opening_logs(server->conf, sandbox);
 }
 
 int redis_sandbox_open(const struct redis_server *server, struct sandbox *sandbox)
@@ -75,16 +90,11 @@ int redis_sandbox_open_scratch(const struct redis_server *server, const char *di
 {
     int rc = server->params->sandbox ? sandbox_open(sandbox) : 0;
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    cleanup_free char *log = redis_conf_path(server->conf, "logfile");
 
     sandbox_allow(sandbox, directory, SANDBOX_FILES);
-    /* At the end of each included file, Redis opens the log that has been named so far. */
     sandbox->off_limits = RHA_STATE_DIR;
-    sandbox_allow(sandbox, log, SANDBOX_WRITE);
-    if (log && access(log, F_OK) < 0) {
-        allow_directory_of(sandbox, log, SANDBOX_FILES);
-        allow_directory_of_target(sandbox, log);
-    }
+    if (server->conf)
+        allow_opening_logs(server->conf, sandbox);
     return rc;
 }
 
