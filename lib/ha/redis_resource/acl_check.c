@@ -139,8 +139,17 @@ char *redis_missing_replication_permission(const struct redis_server *server,
 
 int redis_default_user_is_admin(struct redis_client *client, struct deadline deadline)
 {
-    static const char *const commands[] = {"CONFIG GET masterauth", "CONFIG SET appendfsync no",
-                                           "ACL SETUSER default", "REPLICAOF NO ONE"};
+    static const char *const commands[] = {"CONFIG GET masterauth",
+                                           "CONFIG SET appendfsync no",
+                                           "ACL SETUSER default",
+                                           "ACL DELUSER none",
+                                           "ACL LOAD",
+                                           "REPLICAOF NO ONE",
+                                           "SLAVEOF NO ONE",
+                                           "FAILOVER",
+                                           "SHUTDOWN",
+                                           "MODULE LOAD none",
+                                           "DEBUG HELP"};
 
     for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
         cleanup_strlist struct strlist words = {0}, reply = {0};
@@ -149,7 +158,9 @@ int redis_default_user_is_admin(struct redis_client *client, struct deadline dea
         strlist_append(&words, "ACL", "DRYRUN", "default", NULL);
         strlist_split(commands[i], &words);
         rc = redis_command(client, deadline, &reply, (const char *const *)words.item);
-        if (rc)
+        /* Once the server has answered such a question, an error means that the command was
+         * renamed. */
+        if (rc && (i == 0 || rc != -EREMOTEIO))
             return rc;
         if (strlist_contains(&reply, "OK"))
             return 1;

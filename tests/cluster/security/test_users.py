@@ -124,7 +124,7 @@ def test_a_missing_file_is_named_and_no_remedy_opens_the_default_user(cluster):
         node.run(f"mv /run/kept {ADMIN_AUTH}")
 
 
-@pytest.mark.parametrize("rules", ["+@all", "+config|get", "+@all -config"])
+@pytest.mark.parametrize("rules", ["+@all", "+config|get", "+@all -config", "+slaveof"])
 def test_a_widened_default_user_is_not_spread_unasked_and_can_be_restricted_again(cluster, rules):
     cluster.discard_after_test()
     name = cluster.replicas()[0]
