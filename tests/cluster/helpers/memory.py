@@ -65,7 +65,9 @@ def leave_no_room_for_a_fork(cluster, primary):
     fill(cluster, primary, KEYS)
     with overwriting(cluster):
         cluster.wait(is_backlog_full, 60, "the backlog has reached its size")
-    cluster.wait(lambda: not any(is_saving(cluster, name) for name in cluster.names), 60, "no server has a fork")
+    cluster.wait(
+        lambda: not any(is_saving(cluster, node.name) for node in cluster.lab.servers), 60, "no server has a fork"
+    )
     slow_down_saves(cluster)
     for node in cluster.lab.nodes:
         node.limit_memory(node.memory_used() + SPARE_MB)
