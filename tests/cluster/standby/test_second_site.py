@@ -161,6 +161,7 @@ def test_the_standby_follows_failovers_and_never_counts_for_wait(sites):
             active.wait_promoted_elsewhere(failed)
             assert_replicates(active, standby, f"after the failure of {failed}")
             primary = active.wait_healthy()
+        active.lab.wait_online()  # Pacemaker discards what pcs changes on a node that has not joined yet.
         active.pcs("node", "standby", *active.replicas(), "--wait")
         wait_finding(standby, "n1", "upstream-link-down")
         assert active.redis(primary, "WAIT", 1, 5000) == "0"
