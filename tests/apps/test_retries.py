@@ -12,7 +12,11 @@ def survivors(system, directory, python, page, is_documented):
     primary = system.lab.node(system.primary()).address
     return system.lab.client.output(
         [python, "-B", PROGRAMS / "retries.py", primary],
-        env={"PYTHONPATH": str(directory), "REDISCLI_AUTH": system.example.password},
+        env={
+            "PYTHONPATH": str(directory),
+            "REDISCLI_AUTH": system.example.password,
+            "ADMIN_PASSWORD": system.cluster.admin_password,
+        },
     ).split()
 
 

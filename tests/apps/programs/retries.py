@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Sends a command and a pipeline with a page's settings, and prints which survive a closed connection.
 
-The argument is the server's own address, through which the command is held up and its client killed.
+The argument is the server's own address, through which the administrator holds up the command and kills its client.
 """
 
 import os
@@ -13,7 +13,7 @@ import redis
 
 from settings import connection
 
-server = redis.Redis(sys.argv[1], password=os.environ["REDISCLI_AUTH"])
+server = redis.Redis(sys.argv[1], username="redis-ha", password=os.environ["ADMIN_PASSWORD"])
 
 
 def waiting_client():
