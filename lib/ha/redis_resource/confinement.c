@@ -77,8 +77,7 @@ int redis_sandbox_open(const struct redis_server *server, struct sandbox *sandbo
     int rc = server->params->sandbox ? sandbox_open(sandbox) : 0;
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
 
-    /* The server can edit redis.conf, and must not reach the file from which Sentinel runs scripts.
-     */
+    /* The server can edit redis.conf, and must not reach the file that names Sentinel's scripts. */
     sandbox->off_limits = RHA_STATE_DIR;
     if (server->conf)
         allow_configured_paths(server, sandbox);
