@@ -35,12 +35,12 @@
  */
 static int choose_oom_score(const struct redis_server *server)
 {
-    const char *mode = redis_conf_value(server->conf, "oom-score-adj");
     int64_t memory = memory_limit(getpid());
     int share = 1000 - (int)(redis_usable_memory(memory) * 1000 / memory);
     cleanup_free char *inherited = NULL;
 
-    if (mode && (strcasecmp(mode, "no") == 0 || strcasecmp(mode, "absolute") == 0))
+    if (redis_conf_equals(server->conf, "oom-score-adj", "no") ||
+        redis_conf_equals(server->conf, "oom-score-adj", "absolute"))
         return 0;
     if (file_read("/proc/self/oom_score_adj", 16, &inherited) < 0)
         return share;
