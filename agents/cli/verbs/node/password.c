@@ -135,8 +135,8 @@ static const char *restrict_clients(struct password_run *run)
     if (!problem)
         problem = password_restrict_server(run);
     if (!problem && password_default_is_admin(run))
-        return "a selector still gives the default user administrative commands. Remove it from "
-               "the server and from redis.conf";
+        return "the default user may still run administrative commands. Look for a selector in its "
+               "rules, in the server and in redis.conf";
     return problem;
 }
 
