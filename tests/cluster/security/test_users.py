@@ -68,7 +68,8 @@ def change_password(cluster, password, *options):
 @pytest.mark.profiles("fast", "durable")
 def test_applications_cannot_administer_a_new_cluster(cluster):
     assert_applications_are_restricted(cluster)
-    assert cluster.node("n1").output(f"{ADMIN_CLI} CONFIG GET maxmemory").split()[0] == "maxmemory"
+    limit = cluster.info("n1", "memory")["maxmemory"]
+    assert cluster.node("n1").output(f"{ADMIN_CLI} CONFIG GET maxmemory").split() == ["maxmemory", limit]
 
 
 @pytest.mark.release
