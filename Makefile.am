@@ -282,6 +282,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/redis/watch/core/history.c agents/redis/watch/core/history.h \
 	agents/redis/watch/core/past_names.c agents/redis/watch/core/past_names.h \
 	agents/redis/watch/core/lag.c agents/redis/watch/core/lag.h \
+	agents/redis/watch/core/loss.c agents/redis/watch/core/loss.h \
 	agents/redis/watch/core/node_map.c agents/redis/watch/core/node_map.h \
 	agents/redis/watch/core/stall.c agents/redis/watch/core/stall.h \
 	agents/redis/watch/core/watch.h \

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Tests the encoding and the authentication of heartbeats.
+ * Tests the encoding and the authentication of heartbeats, and the measurement of their loss.
  */
 #include "heartbeat_machine.h"
 
 #include "agents/redis/watch/cluster/datagram.h"
+#include "agents/redis/watch/core/loss.h"
 #include <errno.h>
 
 static const struct redis_heartbeat_key key = {{1, 2, 3}};
@@ -89,6 +90,43 @@ static void fields_of_a_later_release_are_skipped(void **unused)
     assert_int_equal(received.heartbeat.state.ended, 1);
 }
 
+/* Delivers the next heartbeats, each of them twice, except for every `nth`. Returns the loss. */
+static unsigned deliver(struct loss_meter *meter, uint64_t *number, unsigned count, unsigned nth)
+{
+    for (unsigned i = 1; i <= count; i++) {
+        ++*number;
+        for (int copy = 0; copy < 2 && i % nth; copy++)
+            loss_meter_add(meter, 1, *number, *number * 100);
+    }
+    return loss_meter_percent(meter, *number * 100);
+}
+
+static void only_repeated_short_gaps_count_as_loss(void **unused)
+{
+    struct loss_meter meter = {0};
+    uint64_t number = 5000;
+
+    assert_int_equal(deliver(&meter, &number, 1000, 100), 0);
+    for (int partition = 0; partition < 10; partition++) {
+        number += 30;
+        assert_int_equal(deliver(&meter, &number, 10, 100), 0);
+    }
+    assert_int_equal(deliver(&meter, &number, 1001, 10), 11);
+    assert_int_equal(loss_meter_percent(&meter, number * 100 + 6000), 0);
+    assert_int_equal(deliver(&meter, &number, 1000, 50), 2);
+    assert_int_equal(deliver(&meter, &number, 200, 1000), 0);
+}
+
+static void a_restarted_peer_has_lost_nothing(void **unused)
+{
+    struct loss_meter meter = {0};
+    uint64_t number = 0;
+
+    assert_true(deliver(&meter, &number, 200, 5) > 0);
+    loss_meter_add(&meter, 2, 1, number * 100);
+    assert_int_equal(loss_meter_percent(&meter, number * 100), 0);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -97,6 +135,8 @@ int main(void)
         cmocka_unit_test(any_change_is_rejected),
         cmocka_unit_test(wrong_and_missing_keys_are_rejected),
         cmocka_unit_test(fields_of_a_later_release_are_skipped),
+        cmocka_unit_test(only_repeated_short_gaps_count_as_loss),
+        cmocka_unit_test(a_restarted_peer_has_lost_nothing),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -70,6 +70,8 @@ static const struct field server_fields[] = {
     SPARSE("load-total", progress.total),
     SPARSE("maxclients", max_clients),
     SPARSE("gate-wait", gate_wait_ms),
+    SPARSE("loss", loss.percent),
+    SPARSE("loss-at", loss.suspect),
     {0},
 };
 

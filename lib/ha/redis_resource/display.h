@@ -84,6 +84,12 @@ struct load_progress {
     uint64_t done, total;
 };
 
+/* The loss of heartbeats that one node receives. All zero if it is negligible. */
+struct packet_loss {
+    uint32_t percent; /* Of the worst peer */
+    uint32_t suspect; /* The ID of that peer, or of this node if several peers are affected */
+};
+
 struct display_record {
     enum protocol_status status;
     uint64_t since_s;
@@ -96,6 +102,7 @@ struct display_record {
     uint64_t set_aside_epoch; /* Its files from before this epoch were set aside recently, or 0 */
     uint64_t damaged;         /* See struct redis_stored */
     struct load_progress progress;
+    struct packet_loss loss;
     int max_clients; /* The maxclients of the server, or 0 if unknown */
     /* While its gate cannot acknowledge writes, how long clients had waited at first; else 0 */
     uint32_t gate_wait_ms;

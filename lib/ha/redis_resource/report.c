@@ -153,6 +153,8 @@ static const struct field peer_fields[] = {
     FIELD_NODE_NAME("unheard", struct report_peer, unheard),
     FIELD_NODE_NAME("broken-link", struct report_peer, broken_link),
     FIELD("resigned", struct report_peer, has_resigned),
+    FIELD("loss", struct report_peer, loss_percent, .omits_zero = true),
+    FIELD_NODE_NAME("loss-at", struct report_peer, loss_suspect),
     {0},
 };
 

@@ -93,6 +93,9 @@ struct report_peer {
     char unheard[NODE_NAME_SIZE];
     /* A peer with which they fail although a third node reaches both. */
     char broken_link[NODE_NAME_SIZE];
+    /* The share of the heartbeats to this node that is lost, as in struct packet_loss. */
+    uint32_t loss_percent;
+    char loss_suspect[NODE_NAME_SIZE];
     bool has_resigned; /* It has asked to be replaced like a silent primary. */
 };
 

@@ -9,6 +9,7 @@
 #include "agents/redis/watch/api/explain.h"
 #include "agents/redis/watch/clients/endpoint_probes.h"
 #include "agents/redis/watch/clients/reachability.h"
+#include "agents/redis/watch/cluster/heartbeats.h"
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/core/stall.h"
 #include "agents/redis/watch/gate/mode.h"
@@ -21,6 +22,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
+#define LOSS_EXPIRY_MS   20000
 #define READER_GROUP     "haclient"
 #define TAG_AWAITS_PROBE 1
 
@@ -117,15 +119,30 @@ static struct report_comparison current_comparison(const struct watch *watch,
     return result;
 }
 
+/* Another node's figure arrives every few seconds, but later while the loss stalls Corosync. */
+static struct packet_loss current_loss(const struct watch *watch, const struct protocol_member *m)
+{
+    const struct protocol *p = watch->protocol;
+
+    if (m->id == p->config.self)
+        return heartbeats_loss(watch->heartbeats);
+    if (!m->in_ring || p->now_ms > m->last_ms + LOSS_EXPIRY_MS)
+        return (struct packet_loss){0};
+    return history_of(&watch->history, p, m)->display.loss;
+}
+
 /* Adds what heartbeats show. A silent node is offline, although Corosync does not know that yet. */
 static void add_peer(const struct watch *watch, const struct protocol_member *m,
                      const struct protocol_diagnostics *found, struct report_node *node)
 {
     const struct protocol *p = watch->protocol;
     const struct protocol_member *across = stall_across_link(p, m);
+    struct packet_loss loss = current_loss(watch, m);
     uint64_t heard_ms =
         m->id == p->interim_ring.lost ? p->interim_ring.silent_since_ms : m->peer.heard_ms;
 
+    node->peer.loss_percent = loss.percent;
+    copy_node_name(watch, loss.suspect, node->peer.loss_suspect);
     node->peer.longest_silence_ms = found->longest_silence_ms;
     copy_node_name(watch, found->unheard_node, node->peer.unheard);
     copy_node_name(watch, across ? across->id : 0, node->peer.broken_link);

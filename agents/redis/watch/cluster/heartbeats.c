@@ -5,11 +5,13 @@
 #include "agents/redis/watch/cluster/heartbeats.h"
 
 #include "agents/redis/watch/cluster/datagram.h"
+#include "agents/redis/watch/core/loss.h"
 #include "agents/redis/watch/core/node_map.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <netdb.h>
 #include <netinet/in.h>
+#include <sys/param.h>
 #include <sys/random.h>
 
 /* This limits the datagrams read at a time, so that a flood cannot delay the loop's timers. */
@@ -28,6 +30,7 @@ struct heartbeats {
     int logged_rc; /* The result of the last attempt to bind. */
     struct redis_heartbeat_key key;
     struct redis_heartbeat_key peer_keys[NODES_MAX]; /* In the order of watch->nodes. */
+    struct loss_meter meters[NODES_MAX];             /* Likewise. */
 };
 
 /* Returns 0, or -EINVAL if the host is not a numeric address. This never queries DNS. */
@@ -104,9 +107,27 @@ static void on_readable(void *data)
         if (!key || datagram_read(bytes, (size_t)length, key, &datagram) < 0)
             continue;
         store_display(heartbeats->watch, &datagram);
+        loss_meter_add(&heartbeats->meters[key - heartbeats->peer_keys], datagram.heartbeat.session,
+                       datagram.heartbeat.number, (uint64_t)clock_ms());
         event.heartbeat = datagram.heartbeat;
         watch_event(heartbeats->watch, &event);
     }
+}
+
+struct packet_loss heartbeats_loss(const struct heartbeats *heartbeats)
+{
+    const struct watch *watch = heartbeats->watch;
+    struct packet_loss loss = {0};
+
+    for (size_t i = 0; i < watch->nodes.count; i++) {
+        unsigned percent = loss_meter_percent(&heartbeats->meters[i], (uint64_t)clock_ms());
+
+        if (!percent)
+            continue;
+        loss.suspect = loss.percent ? watch->config.self : watch->nodes.node[i].id;
+        loss.percent = MAX(loss.percent, percent);
+    }
+    return loss;
 }
 
 static void close_socket(struct heartbeats *heartbeats)

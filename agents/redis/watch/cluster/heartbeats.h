@@ -29,4 +29,7 @@ void heartbeats_gate_key(struct heartbeats *heartbeats, uint32_t node, uint8_t k
 /* Sends a heartbeat to each peer without blocking. Theirs arrive as PROTOCOL_EVENT_HEARTBEAT. */
 void heartbeats_send(struct heartbeats *heartbeats);
 
+/* Returns how many of the heartbeats to this node are being lost. */
+struct packet_loss heartbeats_loss(const struct heartbeats *heartbeats);
+
 #endif

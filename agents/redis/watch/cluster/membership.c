@@ -183,6 +183,7 @@ void membership_send_state(struct membership *membership)
 
     snprintf(message.address.host, sizeof(message.address.host), "%.63s", watch->server.address);
     watch->history.display.uses_tls = watch->server.uses_tls;
+    watch->history.display.loss = heartbeats_loss(watch->heartbeats);
     if (watch->proxy_owner)
         snprintf(watch->history.display.haproxy, sizeof(watch->history.display.haproxy), "%s",
                  watch->proxy_owner);
