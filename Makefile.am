@@ -157,6 +157,7 @@ agents_libagents_a_SOURCES = $(protocol_sources) $(barrier_sources) $(eligibilit
 	agents/cli/facts/updates.c \
 	agents/cli/render/advice.c \
 	agents/cli/render/check.c \
+	agents/cli/render/groups.c \
 	agents/cli/render/json.c \
 	agents/cli/render/metrics.c \
 	agents/cli/render/reference.c \

@@ -32,8 +32,8 @@ const struct verb verb_table[] = {
             {
                 {.name = "all",
                  .help =
-                     "Show everything that is known, with one column per node. Include this in bug "
-                     "reports."},
+                     "Show every finding in full, including symptoms, and what is known about each "
+                     "node. Include this in bug reports."},
                 {.name = "json", .help = "Print the same result as JSON."},
                 {.name = "watch", .help = "Refresh every two seconds until interrupted."},
                 PCS_OPTION,
@@ -49,7 +49,6 @@ const struct verb verb_table[] = {
     {
         .name = "check",
         .run = cli_check,
-        .needs_ring = true,
         .summary = "Find configuration problems before they cause an outage",
         .description =
             "Checks all nodes for problems that would make a failover, a restart or a restore "
@@ -61,7 +60,9 @@ const struct verb verb_table[] = {
             "`REDISCLI_AUTH`.",
         .options =
             {
-                {.name = "all", .help = "Also list the checks that passed."},
+                {.name = "all",
+                 .help =
+                     "Show symptoms and each node's findings in full, and the checks that passed."},
                 {.name = "json", .help = "Print the result as JSON, in the format of `status`."},
                 PCS_OPTION,
                 CRMSH_OPTION,

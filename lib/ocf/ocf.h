@@ -13,6 +13,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+/* The exit reason for a directory and its error. The tag is that of a finding of `redis-ha`. */
+#define OCF_STORAGE_REASON "[storage-failed] %s: %s"
+
 /* The exit codes of OCF 1.1, plus Pacemaker's two degraded codes (crm/common/results.h). */
 enum ocf_exit {
     OCF_SUCCESS = 0,

@@ -7,6 +7,7 @@
 #define RHA_TESTS_UNIT_FINDING_SCENARIOS_H
 
 #include "agents/cli/rules/rules.h"
+#include "lib/ocf/ocf.h"
 #include <errno.h>
 #include <string.h>
 
@@ -147,6 +148,22 @@ static void stop_redis(struct facts_node *node)
 {
     node->redis.presence = REPORT_SILENT;
     node->runs = false;
+}
+
+static void forget_files(struct facts_node *node)
+{
+    stop_redis(node);
+    strcpy(node->redis_failure.reason, "[node-not-set-up] config: `bind` lacks the address");
+    node->sentinel = (struct facts_service){
+        .failure = {.reason = "auth_file: cannot read it", .is_not_installed = true}};
+    strcpy(node->haproxy.status, "degraded");
+    degrade(&node->haproxy.failure, finding_reason(FINDING_NODE_NOT_SET_UP, "detail", "backend"));
+}
+
+static void lose_packets(struct facts_node *node, const char *suspect, uint32_t percent)
+{
+    snprintf(node->redis.peer.loss_suspect, NODE_NAME_SIZE, "%s", suspect);
+    node->redis.peer.loss_percent = percent;
 }
 
 static void lose_watch(void)
@@ -502,7 +519,7 @@ static void report_reason(const char *name, char *reason)
     X(aof_was_damaged, OK, "aof-damaged node=n2 directory=damaged-7", n2->redis.damaged = 7) \
     X(files_were_set_aside, OK, "files-set-aside node=n2 directory=before-epoch-7", \
       n2->redis.set_aside_epoch = 7) \
-    X(awaited_node_fails, DOWN, "newest-data-unavailable is_offline= | redis-failed node=n2", \
+    X(awaited_node_fails, DOWN, "redis-failed node=n2 | newest-data-unavailable is_offline=", \
       block_election(RANK_REASON_HOLDER_ABSENT); stop_redis(n2); facts.report.is_down_since_exact = false; \
       strcpy(n2->redis_failure.reason, "move the files away")) \
     X(awaited_node_banned, DOWN, "newest-data-unavailable | placement-constrained node=n2", \
@@ -555,7 +572,7 @@ static void report_reason(const char *name, char *reason)
     X(paused, DOWN, "primary-paused time=00:23:20", n2->redis.status = PROTOCOL_STATUS_PAUSED) \
     X(interim, DOWN, "interim-primary | node-offline node=n3", \
       n2->redis.status = PROTOCOL_STATUS_PAUSED; n2->redis.is_interim = true; power_off(n3)) \
-    X(paused_without_replica, DOWN, "writes-rejected-noreplicas linked=1 | node-offline", \
+    X(paused_without_replica, DOWN, "primary-paused is_foreign= | node-offline", \
       n2->redis.status = PROTOCOL_STATUS_PAUSED; power_off(n3)) \
     X(test_write_blocks, DOWN, "primary-paused", facts.write = WRITE_BLOCKED) \
     X(test_write_oom, DOWN, "writes-rejected-oom", facts.write = WRITE_OOM) \
@@ -591,6 +608,22 @@ static void report_reason(const char *name, char *reason)
       n3->redis.status = PROTOCOL_STATUS_DISCONNECTED) \
     X(killed_replica, DEGRADED, "out-of-memory node=n3 victim=Redis | redis-stopped node=n3", \
       stop_redis(n3); n3->redis.oom.limit = 1; n3->redis.oom.server_s = n3->redis.since_s) \
+    /* One cause and its symptoms. */ \
+    X(not_set_up, DEGRADED, \
+      "node-not-set-up node=n3 | redis-failed | haproxy-degraded | sentinel-down", forget_files(n3)) \
+    X(two_not_set_up, DEGRADED, \
+      "node-not-set-up node=n1 | node-not-set-up node=n3 | redis-failed | redis-failed " \
+      "| haproxy-degraded | haproxy-degraded | sentinel-down | sentinel-down", \
+      forget_files(n1); forget_files(n3)) \
+    X(dead_disk, DEGRADED, "storage-failed node=n3 | redis-failed node=n3", stop_redis(n3); \
+      snprintf(n3->redis_failure.reason, FACTS_TEXT_SIZE, OCF_STORAGE_REASON, "/var", "I/O error")) \
+    X(dead_disk_under_a_server, DEGRADED, "storage-failed node=n3", \
+      report(n3, "storage=/var/lib/redis: Input/output error")) \
+    X(lossy_primary, UNKNOWN, "packet-loss node=n2 percent=12 | primary-unreachable", \
+      lose_packets(n1, "n2", 9); lose_packets(n2, "n2", 12); lose_packets(n3, "n2", 8); \
+      facts.reaches_primary = false) \
+    X(lossy_link, DEGRADED, "packet-loss node=n1 | packet-loss node=n3", \
+      lose_packets(n1, "n3", 9); lose_packets(n3, "n1", 8)) \
     /* Replicas. */ \
     X(replica_offline, DEGRADED, "node-offline node=n3 successors=n1", power_off(n3)) \
     X(no_replica_runs, DEGRADED, "redis-stopped node=n1 no_successor=yes | redis-stopped node=n3", \
@@ -621,9 +654,12 @@ static void report_reason(const char *name, char *reason)
           "[port-in-use owner=7 keys= dir=] process 7 on port 6379 runs /bin/x")) \
     X(command_may_be_running, DEGRADED, "maintenance-lock-held command_node=n3", \
       stop_redis(n3); strcpy(facts.locked_by, "n1"); strcpy(facts.command_node, "n3")) \
-    X(node_stops, DEGRADED, "node-stopping", stop_redis(n3); n3->is_leaving = true) \
-    X(node_joins, DEGRADED, "node-starting is_member=", stop_redis(n3); n3->is_joining = true) \
-    X(replica_starts, DEGRADED, "node-starting is_member=yes", \
+    X(node_stops, DEGRADED, "node-without-pacemaker is_leaving=yes", stop_redis(n3); n3->is_leaving = true) \
+    X(node_joins, DEGRADED, "node-without-pacemaker is_joining=yes", \
+      stop_redis(n3); n3->is_joining = true) \
+    X(only_corosync_has_joined, DEGRADED, "node-without-pacemaker is_joining=yes", \
+      stop_redis(n3); n3->is_joining = n3->standby = true) \
+    X(replica_starts, DEGRADED, "node-starting", \
       stop_redis(n3); facts.placement = (struct facts_simulation){.node = "n3", .is_scheduled = true}) \
     X(only_corosync_runs, DEGRADED, "node-without-pacemaker", stop_redis(n3); n3->online = false) \
     X(node_is_red, DEGRADED, "node-unhealthy", stop_redis(n3); n3->is_unhealthy = true) \
@@ -666,7 +702,7 @@ static void report_reason(const char *name, char *reason)
       enable_gates(); n2->redis.gate.state = GATE_REFUSED) \
     X(gate_without_haproxy, DEGRADED, "synchronous-without-haproxy", \
       enable_gates(); remove_haproxy(); n2->redis.gate.linked = 0) \
-    X(haproxy_bypasses_gate, DEGRADED, "synchronous-turning-on nodes=n3", \
+    X(haproxy_bypasses_gate, DEGRADED, "synchronous-pending is_wanted=yes nodes=n3", \
       enable_gates(); n3->bypasses_gate = true) \
     X(own_backends_keep_gates_from_starting, DEGRADED, \
       "synchronous-own-backends node=n3 backend=writes haproxy=lb", \
@@ -682,9 +718,9 @@ static void report_reason(const char *name, char *reason)
     X(bypassing_start_is_refused_everywhere, DOWN, \
       "haproxy-bypasses-gate node=n1 | haproxy-bypasses-gate | haproxy-bypasses-gate", \
       enable_gates(); refuse_start(n1); refuse_start(n2); refuse_start(n3)) \
-    X(replica_without_gate, DEGRADED, "synchronous-turning-on nodes=n1", \
+    X(replica_without_gate, DEGRADED, "synchronous-pending is_wanted=yes nodes=n1", \
       enable_gates(); n1->redis.gate.state = GATE_OFF) \
-    X(gates_still_running, DEGRADED, "synchronous-turning-off", \
+    X(gates_still_running, DEGRADED, "synchronous-pending is_unwanted=yes", \
       enable_gates(); facts.wants_synchronous = false) \
     X(gate_status_stale, DEGRADED, "synchronous-unknown", \
       enable_gates(); n2->redis.gate.age_ms = 5000) \
@@ -763,7 +799,7 @@ static void report_reason(const char *name, char *reason)
       n3->sentinel = (struct facts_service){.failure.reason = "timeout"}) \
     X(sentinel_banned, DEGRADED, "sentinel-down", \
       n3->sentinel = (struct facts_service){.is_missing = true}) \
-    X(sentinels_disabled, DEGRADED, "sentinel-disabled", facts.sentinel.disabled = true; \
+    X(sentinels_disabled, DEGRADED, "sentinel-down is_stopped=yes | sentinel-down node=n3", facts.sentinel.disabled = true; \
       n1->sentinel = n3->sentinel = (struct facts_service){.is_missing = true}) \
     X(sentinel_ignores_hellos, DEGRADED, "sentinel-out-of-sync node=n3 announced=", \
       n3->is_sentinel_out_of_sync = true) \
@@ -856,7 +892,7 @@ static void report_reason(const char *name, char *reason)
     X(vip_not_bound, DOWN, "endpoint-not-bound family=4", \
       vip->with_primary = true; add_probe("n2", 6379, ECONNREFUSED, 0)) \
     X(vrrp_no_holder, DOWN, "vrrp-no-holder", vip->vrrp.is_running = true; *vip->node = 0) \
-    X(vrrp_duplicate, DEGRADED, "vrrp-duplicate", strcpy(vip->vrrp.duplicate_nodes, "n1 and n2")) \
+    X(vrrp_duplicate, DEGRADED, "vrrp-blocked nodes=", strcpy(vip->vrrp.duplicate_nodes, "n1 and n2")) \
     X(backup_is_unreachable, DEGRADED, "node-unreachable node=n3 blocked_port=6379", \
       block_path(n3, PATH_SERVER); strcpy(n3->haproxy.status, "degraded")) \
     X(holder_is_unreachable, DOWN, "node-unreachable node=n2 blocked_port=6379", \
@@ -917,7 +953,7 @@ static void report_reason(const char *name, char *reason)
       set_all_haproxies("degraded"); facts_excuse_haproxy(&facts)) \
     X(other_resource_hides_no_fault, DEGRADED, "haproxy-no-server node=n3", \
       strcpy(n3->haproxy.status, "degraded"); facts_excuse_haproxy(&facts)) \
-    X(voter_offline, DEGRADED, "voter-offline node=n4", \
+    X(voter_offline, DEGRADED, "node-offline node=n4 is_voter=yes", \
       facts.nodes[facts.node_count++] = (struct facts_node){.name = "n4", .in_cib = true}) \
     /* History. */ \
     X(failover, OK, "recent-failover is_loss_unknown=yes 'downtime=at least 2.7 s'", \
@@ -959,7 +995,7 @@ static void report_reason(const char *name, char *reason)
     X(check_sees_services, DEGRADED, "haproxy-down node=n1 | haproxy-down node=n3", \
       n1->haproxy = n3->haproxy = (struct facts_service){.failure.reason = "bind"}) \
     X(no_reply, OK, "node-not-checked node=n3", strlist_clear(&n3->selfcheck)) \
-    X(partial_reply, OK, "node-check-incomplete", \
+    X(partial_reply, OK, "node-not-checked is_slow=yes", \
       strlist_clear(&n3->selfcheck); report(n3, "same.redis-ha=3.0.0")) \
     X(voter_in_standby, OK, "spare-node-standby", n3->standby = true; n3->has_redis = false) \
     X(failure_on_record, OK, "past-failure", n3->has_past_failure = true) \
@@ -998,7 +1034,7 @@ static void report_reason(const char *name, char *reason)
       report(n3, "save.bytes=90000000\nsave.last-s=599\nsave.last-bytes=90000000")) \
     X(large_save, OK, "save-unmeasured", report(n3, "save.bytes=90000000000")) \
     X(failing_save, OK, "save-would-fail", report(n3, "save.fails=1")) \
-    X(save_of_unknown_size, OK, "save-duration-unknown no_size=yes", report(n3, "save.bytes=")) \
+    X(save_of_unknown_size, OK, "save-unmeasured no_size=yes", report(n3, "save.bytes=")) \
     X(bound_to_foreign_address, OK, "foreign-address | foreign-address-bound bind=::1", \
       facts.foreign[facts.foreign_count++] = (struct facts_foreign){"web", "192.0.2.30"}; \
       report(n3, "running-bind=::1 -192.0.2.30")) \
@@ -1143,8 +1179,10 @@ static void report_reason(const char *name, char *reason)
     X(gates_and_two_voters, OK, "sentinel-bypasses-gate | synchronous-minority copies=2", \
       enable_gates(); report(n2, "direct.count=0"); add_voter("n4"); add_voter("n5")) \
     X(heartbeats_work, OK, "", enable_heartbeats(0); n1->redis.peer.longest_silence_ms = 150) \
-    X(short_silence, OK, "longest-silence safe=600 is_too_short=", \
-      enable_heartbeats(1000); n1->redis.peer.longest_silence_ms = 150) \
+    X(short_silence_so_far, OK, "", enable_heartbeats(1000); n1->redis.peer.longest_silence_ms = 150) \
+    X(short_silence, OK, "longest-silence safe=600 is_too_short= days=12", \
+      enable_heartbeats(1000); n1->redis.peer.longest_silence_ms = 150; \
+      report(n3, "ticks=1040000 190")) \
     X(long_silence, OK, "longest-silence silence=850 safe=1150 is_too_short=yes", \
       enable_heartbeats(1000); n3->redis.peer.longest_silence_ms = 850) \
     X(udp_port_closed, OK, "heartbeats-blocked port=6379 | node-down-after-ineffective | " \

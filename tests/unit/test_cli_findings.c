@@ -15,7 +15,7 @@
 #include "finding_scenarios.h"
 
 static struct findings findings;
-static const struct view view = {&facts, &findings, TOOL_PCS};
+static const struct view view = {.facts = &facts, .findings = &findings, .tool = TOOL_PCS};
 
 #define for_each_scenario(scenario)                                                                \
     for (const struct scenario *scenario = scenarios;                                              \
@@ -47,7 +47,10 @@ static void print_status(FILE *out, const struct view *printed)
 
 static void print_whole_check(FILE *out, const struct view *printed)
 {
-    print_check(out, printed, true);
+    struct view whole = *printed;
+
+    whole.shows_all = true;
+    print_check(out, &whole);
 }
 
 static void print_one_resource_metrics(FILE *out, const struct view *printed)
@@ -105,8 +108,12 @@ static size_t count_wrong_scenarios(void)
         evaluate(scenario->prepare);
         if (findings_state(&findings) == scenario->state && has_expected_findings(scenario))
             continue;
-        print_error("%s: expected %s, got\n%s\n", scenario->name, scenario->findings,
-                    render(print_json));
+        print_error("%s: expected %s, got state %d and", scenario->name, scenario->findings,
+                    findings_state(&findings));
+        for_each_finding (finding, &findings)
+            print_error(" | %s node=%s", finding_table[finding->id].id,
+                        finding_arg(finding, "node"));
+        print_error("\n");
         wrong++;
     }
     return wrong;
@@ -247,6 +254,35 @@ static void every_entry_is_complete(void **unused)
     assert_non_null(finding_table[0].section);
 }
 
+/* Fails if a symptom is unknown, or if the chain of symptoms is longer than any without a circle.
+ */
+static void assert_symptoms_end(enum finding_id id, int depth)
+{
+    const struct finding_type *type = &finding_table[id];
+    cleanup_strlist struct strlist symptoms = {0};
+
+    strlist_split(text_format("%s %s", type->explains ? type->explains : "",
+                              type->explains_anywhere ? type->explains_anywhere : ""),
+                  &symptoms);
+    for (size_t i = 0; i < symptoms.count; i++) {
+        enum finding_id symptom = finding_lookup(symptoms.item[i]);
+
+        if (symptom == FINDING_ID_COUNT || depth > 8)
+            fail_msg("%s explains %s", type->id, symptoms.item[i]);
+        /* A cause takes over the first line, and must not hide a symptom from `status`. */
+        if (finding_is_in_status(&finding_table[symptom]) &&
+            !(type->brief && finding_is_in_status(type)))
+            fail_msg("%s cannot stand for %s", type->id, symptoms.item[i]);
+        assert_symptoms_end(symptom, depth + 1);
+    }
+}
+
+static void causes_name_known_symptoms_without_a_circle(void **unused)
+{
+    for (enum finding_id id = 0; id < FINDING_ID_COUNT; id++)
+        assert_symptoms_end(id, 0);
+}
+
 static void the_reference_shows_each_form_of_a_template(void **unused)
 {
     const char *template = "{node} [[{is_off?}is off]][[has `{key}`]][[left at {time}]].[[ Wait.]]";
@@ -310,6 +346,64 @@ static void the_first_line_promises_writes_only_where_they_work(void **unused)
     }
 }
 
+static size_t count_occurrences(const char *text, const char *part)
+{
+    size_t count = 0;
+
+    for (; (text = strstr(text, part)); text++)
+        count++;
+    return count;
+}
+
+static void print_screen(FILE *out, const struct view *printed)
+{
+    print_headline(out, printed, "");
+    print_details(out, printed);
+}
+
+static void print_whole_status(FILE *out, const struct view *printed)
+{
+    struct view whole = *printed;
+
+    whole.shows_all = true;
+    print_details(out, &whole);
+}
+
+static void the_status_fits_one_screen_and_begins_with_a_cause(void **unused)
+{
+    for_each_scenario (scenario) {
+        evaluate(scenario->prepare);
+        findings_reduce_to_status(&findings);
+        assert_true(!findings.first || !findings.first->cause);
+        if (count_occurrences(render(print_screen), "\n") > 30)
+            fail_msg("%s:\n%s", scenario->name, render(print_screen));
+    }
+}
+
+static void one_cause_on_two_nodes_is_one_finding(void **unused)
+{
+    evaluate(two_not_set_up);
+    assert_int_equal(count_occurrences(render(print_screen), "  Finding "), 1);
+    assert_contains(render(print_screen), "Each of n1 and n3 ");
+    assert_contains(render(print_screen),
+                    "--node n1\n                 crm_resource --cleanup --node n3\n");
+    assert_contains(render(print_screen), "redis-failed, haproxy-degraded and sentinel-down\n");
+    assert_contains(render(print_check), "1 error, 0 warnings");
+
+    assert_int_equal(count_occurrences(render(print_whole_status), "  Finding "), 8);
+    assert_int_equal(count_occurrences(render(print_json), "\"caused_by\": \"node-not-set-up"), 6);
+}
+
+static void a_cause_on_one_node_does_not_hide_a_fault_of_another(void **unused)
+{
+    evaluate(dead_disk);
+    stop_redis(n1);
+    strcpy(n1->redis_failure.reason, "config: a typo");
+    evaluate_again();
+    assert_contains(render(print_screen), "a typo");
+    assert_null(findings_find(&findings, FINDING_REDIS_FAILED, "n1")->cause);
+}
+
 static void sync_both_replicas(void)
 {
     n1->redis.status = n3->redis.status = PROTOCOL_STATUS_SYNCING;
@@ -350,6 +444,7 @@ static void only_commands_are_wider_than_the_terminal(void **unused)
     for_each_scenario (scenario) {
         evaluate(scenario->prepare);
         assert_fits_terminal(scenario->name, render(print_status));
+        assert_fits_terminal(scenario->name, render(print_check));
         assert_fits_terminal(scenario->name, render(print_whole_check));
     }
 }
@@ -437,7 +532,8 @@ static void json_keeps_its_keys(void **unused)
         "{\"name\": \"n3\", \"role\": \"replica\", \"link\": \"down\", \"behind_bytes\": 900, "
         "\"since\": \"2001-09-09T00:23:20Z\", \"behind_seconds\": 0, \"differences\": 0",
         "}], \"proxies\": [], \"findings\": [{\"id\": \"replica-link-down\", "
-        "\"severity\": \"error\", \"applies\": \"now\", \"node\": \"n3\", \"text\": \"",
+        "\"severity\": \"error\", \"applies\": \"now\", \"node\": \"n3\", \"caused_by\": null, "
+        "\"text\": \"",
         "\", \"remedy\": \"",
         "\", \"remedy_pcs\": \"",
         "\", \"remedy_crmsh\": \"",
@@ -551,6 +647,10 @@ int main(void)
         cmocka_unit_test(the_status_is_not_ok_while_check_has_an_error),
         cmocka_unit_test(a_change_is_refused_only_for_what_it_worsens),
         cmocka_unit_test(every_entry_is_complete),
+        cmocka_unit_test(causes_name_known_symptoms_without_a_circle),
+        cmocka_unit_test(the_status_fits_one_screen_and_begins_with_a_cause),
+        cmocka_unit_test(one_cause_on_two_nodes_is_one_finding),
+        cmocka_unit_test(a_cause_on_one_node_does_not_hide_a_fault_of_another),
         cmocka_unit_test(the_reference_shows_each_form_of_a_template),
         cmocka_unit_test(every_placeholder_is_filled_and_both_remedies_exist),
         cmocka_unit_test(a_tag_survives_truncation_of_its_text),

@@ -33,6 +33,7 @@ struct facts_failure {
     char reason[FACTS_TEXT_SIZE]; /* The exit reason, with its tag. */
     bool is_degraded;             /* The resource is running, and its monitor still reports this. */
     int interval_s;               /* The interval of that monitor. */
+    bool is_not_installed;        /* It failed for lack of its agent, a program or a file. */
 };
 
 /* The HAProxy or Sentinel instance of one node. */
@@ -183,7 +184,7 @@ struct facts {
     bool is_near_maxmemory; /* The test write was accepted, but a larger one might not be. */
 
     /* The following come from Pacemaker. */
-    char version[REPORT_NAME_SIZE];
+    char version[REPORT_NAME_SIZE], cluster_name[REPORT_NAME_SIZE];
     bool has_dc, quorate, maintenance_mode, fencing_disabled;
     bool has_fencing_property;     /* fencing-enabled is set, and overrides stonith-enabled. */
     bool managed, disabled;        /* The state of the Redis resource. */

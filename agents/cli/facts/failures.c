@@ -174,14 +174,14 @@ static bool is_recovered(const struct cluster_status *cluster, const struct fail
 }
 
 /*
- * Returns the exit reason of an unrecovered failure, or NULL. A failed start explains best why a
- * resource is not running. Otherwise the last failure counts.
+ * Returns an unrecovered failure, or NULL. A failed start explains best why a resource is not
+ * running. Otherwise the last failure counts.
  */
-static const char *unresolved_reason(const struct cluster_status *cluster,
-                                     const struct failed_actions *actions, const char *resource,
-                                     const char *node)
+static const struct failed_action *find_unresolved(const struct cluster_status *cluster,
+                                                   const struct failed_actions *actions,
+                                                   const char *resource, const char *node)
 {
-    const char *start_reason = NULL, *last_reason = NULL;
+    const struct failed_action *start = NULL, *last = NULL;
 
     for (size_t i = 0; i < actions->count; i++) {
         const struct failed_action *failure = &actions->items[i];
@@ -190,11 +190,19 @@ static const char *unresolved_reason(const struct cluster_status *cluster,
             continue;
         if (is_recovered(cluster, failure))
             continue;
-        last_reason = failure->reason;
+        last = failure;
         if (str_eq(failure->action, "start"))
-            start_reason = failure->reason;
+            start = failure;
     }
-    return str_is_empty(start_reason) ? last_reason : start_reason;
+    return start && *start->reason ? start : last;
+}
+
+/* Our probes never return this code, so it is Pacemaker's. It does not list that as a failure. */
+static bool lacks_agent(const struct cluster_status *cluster, const char *resource,
+                        const char *node)
+{
+    return cluster_status_has(cluster, HISTORY "[@task='probe' and @rc='%d']", node, resource,
+                              OCF_ERR_INSTALLED);
 }
 
 static const char *monitor_reason(const struct failed_actions *actions, const char *resource,
@@ -226,11 +234,17 @@ struct facts_failure failed_actions_current(const struct cluster_status *cluster
     int interval_ms = degraded_interval_ms(cluster, resource, node);
     struct facts_failure current = {.is_degraded = interval_ms > 0,
                                     .interval_s = (interval_ms + 999) / 1000};
+    const struct failed_action *failure = find_unresolved(cluster, actions, resource, node);
 
-    if (current.is_degraded)
+    if (current.is_degraded) {
         COPY_TEXT(current.reason, monitor_reason(actions, resource, node, interval_ms));
-    else
-        COPY_TEXT(current.reason, unresolved_reason(cluster, actions, resource, node));
+    } else if (lacks_agent(cluster, resource, node)) {
+        COPY_TEXT(current.reason, "the package redis-ha-agents is not installed");
+        current.is_not_installed = true;
+    } else if (failure) {
+        COPY_TEXT(current.reason, failure->reason);
+        current.is_not_installed = failure->exit_code == OCF_ERR_INSTALLED;
+    }
     mark_truncation(current.reason);
     return current;
 }

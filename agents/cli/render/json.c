@@ -162,6 +162,8 @@ static void print_findings(FILE *out, const struct view *view)
         print_json_text(out, ", \"severity\": ", finding_severity_names[finding_severity(finding)]);
         print_json_text(out, ", \"applies\": ", type->time == APPLIES_NOW ? "now" : "next-failure");
         print_json_text(out, ", \"node\": ", finding_arg(finding, "node"));
+        print_json_text(
+            out, ", \"caused_by\": ", finding->cause ? finding_table[finding->cause->id].id : NULL);
         print_json_text(out, ", \"text\": ", finding_description(finding));
         print_json_text(out, ", \"remedy\": ", finding_remedy(finding, view->tool));
         print_json_text(out, ", \"remedy_pcs\": ", finding_remedy(finding, TOOL_PCS));

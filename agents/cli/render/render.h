@@ -20,6 +20,7 @@ struct view {
     const struct facts *facts;
     const struct findings *findings;
     enum remedy_tool tool;
+    bool shows_all; /* No finding is folded into another, or left out for lack of room. */
 };
 
 /* ---- advice.c: the texts of one finding ---- */
@@ -53,6 +54,26 @@ const char *status_headline(const struct view *view);
 /* Returns the command line that forces the promotion of `node`, ready to be pasted. */
 const char *force_promote_command(const struct facts *facts, const char *node);
 
+/* ---- groups.c: the findings that a terminal shows as one ---- */
+
+/* Equal findings of several nodes, and the symptoms that they explain. */
+struct group {
+    const struct finding *members[FACTS_NODES_MAX]; /* The first stands for all of them. */
+    size_t count;
+    const char *nodes;    /* As in "n1, n2 and n3"; empty for a finding about the cluster. */
+    const char *symptoms; /* Their IDs in the same form, or "". */
+};
+
+/* Returns false if `finding` is shown as part of another group, and otherwise fills in its own. */
+bool group_of(const struct view *view, const struct finding *finding, struct group *group);
+
+/* Does what fill_text() does, and names all nodes of the group. */
+const char *group_text(const struct group *group, const char *template);
+
+/* Does what step_commands() does for all members. Equal commands appear once. */
+const char *group_commands(const struct group *group, const struct finding_step *step,
+                           enum remedy_tool tool);
+
 /* ---- terminal.c ---- */
 
 /* Prints text that begins at column `indent`, where the cursor is, wrapping it at 80 columns. */
@@ -76,12 +97,15 @@ void print_all_facts(FILE *out, const struct facts *facts);
 
 /* ---- status.c and check.c ---- */
 
+/* Returns the first line of `status` without the name of the state. */
+const char *status_headline(const struct view *view);
+
 /* Prints the first line of `status`, with `name` before the text unless that is empty. */
 void print_headline(FILE *out, const struct view *view, const char *name);
 /* Prints the rest of `status`: the table of nodes, and the findings. */
 void print_details(FILE *out, const struct view *view);
-/* Prints all findings grouped by node, and a summary. */
-void print_check(FILE *out, const struct view *view, bool lists_passed);
+/* Prints the findings, the nodes that have none, and a summary. */
+void print_check(FILE *out, const struct view *view);
 
 /* ---- reference.c ---- */
 

@@ -10,6 +10,84 @@
 #define STATE_WIDTH 10
 #define MARGIN      2
 
+#define SCREEN_LINES   30
+#define OMISSION_LINES 3 /* The list of the findings that did not fit may need this many. */
+
+/* Returns "No primary since 02:47:31 (25 min)", or as much of that as is known. */
+static const char *describe_outage(const struct facts *facts)
+{
+    uint64_t since_s = facts->report.down_since_s;
+    const char *since = format_time(since_s, facts->now_s);
+
+    if (!since_s || since_s > facts->now_s)
+        return "No primary";
+    /* After a full outage, only a time at which writes were still accepted is known. */
+    if (!facts->report.is_down_since_exact)
+        return text_format("No primary since %s or later", since);
+    return text_format("No primary since %s (%s)", since, format_age(facts->now_s - since_s));
+}
+
+/* Returns the finding's own first line, or "" if its `brief` is to be used. */
+static const char *own_headline(const struct finding *finding)
+{
+    const struct finding_type *type = &finding_table[finding->id];
+    bool is_escalated = finding->state != type->state;
+
+    if (!type->headline || (type->brief && is_escalated))
+        return "";
+    return fill_text(finding, type->headline);
+}
+
+/* The first line must not say "Clients can write" if a later finding says that some cannot. */
+static const char *find_own_headline(const struct findings *findings)
+{
+    for_each_finding (finding, findings) {
+        bool affects_writes = finding->id >= FINDING_ENDPOINT_PORT_CLOSED &&
+                              finding->id <= FINDING_MAXCLIENTS_REACHED;
+
+        if (findings->first->state == SERVICE_DEGRADED && affects_writes && *own_headline(finding))
+            return own_headline(finding);
+    }
+    return own_headline(findings->first);
+}
+
+static const char *standby_headline(const struct facts *facts)
+{
+    int64_t lag_s = facts_upstream_lag_s(facts);
+    const char *line = text_format("Standby of %s, lag %s", facts_upstream(facts),
+                                   lag_s < 0 ? "unknown" : format_age((uint64_t)lag_s));
+
+    return text_format("%s. %zu of %zu connected.", line, facts_count_linked(facts),
+                       facts_count_replicas(facts));
+}
+
+const char *status_headline(const struct view *view)
+{
+    const struct finding *worst = view->findings->first;
+    const char *headline, *brief, *primary;
+    struct group group;
+
+    if (facts_upstream(view->facts))
+        return standby_headline(view->facts);
+    if (!worst || worst->state == SERVICE_OK)
+        return text_own(
+            template_expand(FINDING_HEADLINE_WRITABLE, &view->findings->context, TEMPLATE_TEXT));
+    headline = find_own_headline(view->findings);
+    if (*headline)
+        return headline;
+    (void)group_of(view, worst, &group);
+    /* The space keeps the clause from being taken for the start of a sentence. */
+    brief = group_text(&group, text_format(" %s", finding_table[worst->id].brief)) + 1;
+    primary = finding_arg(worst, "primary");
+    if (worst->state == SERVICE_UNKNOWN)
+        return text_format("%s.", brief);
+    if (worst->state == SERVICE_DEGRADED)
+        return text_format("Clients can write to %s, but %s.", primary, brief);
+    if (*primary)
+        return text_format("Clients cannot write to %s: %s.", primary, brief);
+    return text_format("%s: %s.", describe_outage(view->facts), brief);
+}
+
 static const struct finding *find_recent_failover(const struct findings *findings)
 {
     for_each_finding (finding, findings) {
@@ -80,35 +158,92 @@ static void print_nodes(FILE *out, const struct view *view)
     print_proxies(out, facts, is_marked);
 }
 
-/* Returns true if the finding has the same advice as the previous one, which is printed once. */
-static bool repeats_advice(const struct finding *finding, const struct finding *previous,
-                           enum remedy_tool tool)
+/* Commands that need neither pcs nor crmsh act on the node where they run. */
+static const char *step_text(const struct group *group, const struct finding_step *step)
 {
-    if (!previous || previous->id != finding->id)
-        return false;
-    return str_eq(finding_remedy(finding, tool), finding_remedy(previous, tool));
+    if (!step->text && step->run && *group->nodes)
+        return text_format("Run on %s:", group->nodes);
+    return group_text(group, step->text);
 }
 
-static void print_finding(FILE *out, const struct finding *finding, const struct finding *previous,
-                          enum remedy_tool tool)
+static void print_group(FILE *out, const struct group *group, enum remedy_tool tool)
 {
-    const struct finding_type *type = &finding_table[finding->id];
+    const struct finding_type *type = &finding_table[group->members[0]->id];
     enum finding_label last_label = LABEL_CAUSE;
 
-    if (repeats_advice(finding, previous, tool)) {
-        print_labelled(out, "Also", fill_text(finding, type->text), "");
-        return;
-    }
     fputc('\n', out);
     print_labelled(out, "Finding", type->id, "");
-    print_labelled(out, finding_label_names[LABEL_CAUSE], fill_text(finding, type->text), "");
-    for_each_step (step, finding) {
+    print_labelled(out, finding_label_names[LABEL_CAUSE], group_text(group, type->text), "");
+    for_each_step (step, group->members[0]) {
         if (step->label == LABEL_LOST)
             continue;
         print_labelled(out, step->label == last_label ? "" : finding_label_names[step->label],
-                       fill_text(finding, step->text), step_commands(finding, step, tool));
+                       step_text(group, step), group_commands(group, step, tool));
         last_label = step->label;
     }
+    if (*group->symptoms)
+        print_labelled(out, "Related", group->symptoms, "");
+}
+
+/* A text that is held back until its length is known. */
+struct draft {
+    FILE *out;
+    char *text;
+    size_t size;
+};
+
+static FILE *draft_open(struct draft *draft)
+{
+    draft->out = open_memstream(&draft->text, &draft->size);
+    if (!draft->out)
+        abort();
+    return draft->out;
+}
+
+/* Returns the text, which belongs to the text pool. */
+static const char *draft_close(struct draft *draft)
+{
+    if (fclose(draft->out))
+        abort();
+    return text_own(draft->text);
+}
+
+static int count_lines(const char *text)
+{
+    int count = 0;
+
+    for (; *text; text++)
+        count += *text == '\n';
+    return count;
+}
+
+/* Prints the first finding, and further ones while they fit. The others are only listed. */
+static void print_findings(FILE *out, const struct view *view, int lines_left)
+{
+    const char *omitted = "";
+    struct group group;
+
+    for_each_finding (finding, view->findings) {
+        bool is_required = finding == view->findings->first || view->shows_all;
+        struct draft draft;
+        const char *text;
+
+        if (!group_of(view, finding, &group))
+            continue;
+        print_group(draft_open(&draft), &group, view->tool);
+        text = draft_close(&draft);
+        lines_left -= count_lines(text);
+        if (is_required || lines_left >= (finding->next ? OMISSION_LINES : 0))
+            fputs(text, out);
+        else
+            omitted =
+                text_format("%s%s%s%s%s", omitted, *omitted ? "; " : "",
+                            finding_table[finding->id].id, *group.nodes ? " on " : "", group.nodes);
+    }
+    if (!*omitted)
+        return;
+    fputc('\n', out);
+    print_labelled(out, "Also", text_format("%s (see --all)", omitted), "");
 }
 
 /* ---- The summary of a healthy cluster ---- */
@@ -132,10 +267,38 @@ static const char *describe_agreement(const struct facts *facts, const struct fa
     return text;
 }
 
+/* The profiles of `setup` are shorthand, so this names the one whose guarantees are in effect. */
+static const char *describe_profile(const struct facts *facts)
+{
+    bool is_fast = facts->requires_quorum && facts->report.heartbeats.node_down_after_ms;
+
+    if (!facts->wants_synchronous)
+        return is_fast ? "fast" : "standard";
+    return is_fast && facts->report.is_durable ? "durable" : "custom";
+}
+
+/* Returns "Cluster shop, profile fast: Redis 7.0.15 with 1,200 keys in 3.1 MB." */
+static const char *describe_cluster(const struct facts *facts, const struct facts_node *primary)
+{
+    const char *version = facts_server_version(&primary->redis);
+    const char *used = primary->redis.info.used_memory;
+    const char *text =
+        *facts->cluster_name ? text_format("Cluster %s", facts->cluster_name) : "Unnamed cluster";
+
+    if (facts->watch != FACTS_RESPONDED || facts->pacemaker != FACTS_RESPONDED)
+        return text_format("%s.", text);
+    text = text_format("%s, profile %s", text, describe_profile(facts));
+    if (!version || !*used)
+        return text_format("%s.", text);
+    return text_format("%s: %s with %s in %s.", text, version, format_keys(primary->redis.keys),
+                       format_bytes(strtoll(used, NULL, 10)));
+}
+
 static void add_healthy_summary(const struct facts *facts, struct strlist *lines)
 {
     const struct facts_node *primary = facts_primary(facts);
 
+    strlist_add(lines, xstrdup(describe_cluster(facts, primary)));
     if (primary->promoted)
         strlist_add(lines, xstrdup(describe_agreement(facts, primary)));
     for_each_endpoint (endpoint, facts) {
@@ -204,12 +367,19 @@ static void print_summary(FILE *out, const struct view *view)
 
 void print_details(FILE *out, const struct view *view)
 {
-    const struct finding *previous = NULL;
+    const char *headline, *nodes, *summary;
+    struct draft draft;
 
-    print_nodes(out, view);
-    for_each_finding (finding, view->findings) {
-        print_finding(out, finding, previous, view->tool);
-        previous = finding;
-    }
-    print_summary(out, view);
+    print_headline(draft_open(&draft), view, "");
+    headline = draft_close(&draft);
+    print_nodes(draft_open(&draft), view);
+    nodes = draft_close(&draft);
+    print_summary(draft_open(&draft), view);
+    summary = draft_close(&draft);
+
+    fputs(nodes, out);
+    print_findings(out, view,
+                   SCREEN_LINES - count_lines(headline) - count_lines(nodes) -
+                       count_lines(summary));
+    fputs(summary, out);
 }

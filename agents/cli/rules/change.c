@@ -55,7 +55,6 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
     switch (finding->id) {
     case FINDING_SAVE_TOO_SLOW:
     case FINDING_SAVE_UNMEASURED:
-    case FINDING_SAVE_DURATION_UNKNOWN:
         return node && includes(change->restarted, node->name);
     case FINDING_SAVE_WOULD_FAIL:
         /* A primary that cannot save may reject writes. */

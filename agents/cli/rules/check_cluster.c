@@ -65,7 +65,8 @@ static void check_fencing(const struct facts *facts, struct findings *findings)
         id = FINDING_NO_FENCE_DEVICE;
     else
         return;
-    findings_add(findings, id, NULL, "reason", reason_text(risk), "has_device",
+    findings_add(findings, id, NULL, "reason", reason_text(risk), "fencing_property",
+                 facts->has_fencing_property ? "fencing-enabled" : "stonith-enabled", "has_device",
                  finding_flag(has_device), "needs_stonith_enabled",
                  finding_flag(has_device && !facts->has_fencing_property), "needs_fencing_enabled",
                  finding_flag(has_device && facts->has_fencing_property));
@@ -197,6 +198,13 @@ static struct latency observed_latency(const struct facts *facts)
         latency.longest_ms = MAX(latency.longest_ms, MIN(longest_ms, INT32_MAX));
     }
     return latency;
+}
+
+int64_t observed_days(const struct facts *facts)
+{
+    int64_t observed_s = observed_latency(facts).observed_s;
+
+    return observed_s >= OBSERVATION_S ? observed_s / DAY_S : 0;
 }
 
 static const char *format_failover_s(double ring_change_ms)

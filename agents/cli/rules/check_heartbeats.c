@@ -155,11 +155,12 @@ static void check_node_down_after(const struct facts *facts, struct findings *fi
     }
 }
 
-/* Reports the longest silence. Without fast failover, only `check --all` shows it. */
+/* Reports the longest silence if it is too long, or if a short one has been observed for days. */
 static void report_silence(const struct facts *facts, struct findings *findings)
 {
     uint32_t current_ms = facts->report.heartbeats.node_down_after_ms;
-    int64_t longest_ms = 0, safe_ms;
+    int64_t longest_ms = 0, safe_ms, days = observed_days(facts);
+    bool is_too_short;
     struct finding *finding;
 
     for_each_node (node, facts)
@@ -167,18 +168,20 @@ static void report_silence(const struct facts *facts, struct findings *findings)
     if (!longest_ms)
         return;
     safe_ms = MAX(longest_ms + SILENCE_MARGIN_MS, NODE_DOWN_AFTER_MIN_MS);
-    if (!current_ms && !facts->requires_quorum) {
+    is_too_short = current_ms && current_ms < safe_ms;
+    if (!is_too_short && !(days && facts->requires_quorum)) {
         record_passed(findings, "",
-                      text_format("the longest silence of a node was %s ms, so node_down_after=%s "
-                                  "would have been safe",
-                                  format_integer(longest_ms), format_integer(safe_ms)));
+                      text_format("the longest silence of a node so far was %s ms",
+                                  format_integer(longest_ms)));
         return;
     }
     finding = findings_add(findings, FINDING_LONGEST_SILENCE, NULL, "silence",
                            format_integer(longest_ms), "safe", format_integer(safe_ms));
     if (current_ms)
         finding_set(finding, "current", format_integer(current_ms), "is_too_short",
-                    finding_flag(current_ms < safe_ms));
+                    finding_flag(is_too_short));
+    if (days)
+        finding_set(finding, "days", format_integer(days));
 }
 
 void check_heartbeats(const struct facts *facts, struct findings *findings)

@@ -57,9 +57,10 @@ static void check_reply(const struct facts *facts, const struct facts_node *node
     if (!is_in_service(node))
         return;
     if (!facts_selfcheck(node, "same.redis-ha"))
-        findings_add(findings, FINDING_NODE_NOT_CHECKED, node->name);
+        findings_add(findings, FINDING_NODE_NOT_CHECKED, node->name, "is_silent",
+                     finding_flag(true));
     else if (!facts_selfcheck(node, "end"))
-        findings_add(findings, FINDING_NODE_CHECK_INCOMPLETE, node->name);
+        findings_add(findings, FINDING_NODE_NOT_CHECKED, node->name, "is_slow", finding_flag(true));
     add_if_failed(findings, node, "corosync-failed", "Corosync's settings");
     add_if_failed(findings, node, "users-failed", "its ACL users");
     add_if_failed(findings, node, "addresses-failed", "the subnets of its virtual IPs");
@@ -135,6 +136,11 @@ static bool report_peer(const struct facts_node *node, const struct facts_node *
     return true;
 }
 
+static bool is_rejected_by(const struct facts_node *node, const struct facts_node *peer)
+{
+    return str_starts(facts_selfcheck(node, text_format("peer.%s", peer->name)), "auth-failed ");
+}
+
 /*
  * Reports only the first peer that fails, because the cause is usually the same for all. The
  * primary comes first, because it decides whether the node may be restarted.
@@ -147,6 +153,9 @@ static void check_peers(const struct facts *facts, const struct facts_node *node
     if (!is_in_service(node) || (primary && report_peer(node, primary, findings)))
         return;
     for_each_node (peer, facts) {
+        /* A peer whose login the primary rejects too has the wrong password, and says so itself. */
+        if (primary && is_rejected_by(peer, primary) && is_rejected_by(node, peer))
+            continue;
         if (report_peer(node, peer, findings))
             return;
     }
@@ -203,7 +212,7 @@ void rules_evaluate_save(const struct facts *facts, const struct facts_node *nod
         [SAVE_TOO_SLOW] = FINDING_SAVE_TOO_SLOW,
         [SAVE_UNMEASURED] = FINDING_SAVE_UNMEASURED,
         [SAVE_FAILS] = FINDING_SAVE_WOULD_FAIL,
-        [SAVE_UNKNOWN] = FINDING_SAVE_DURATION_UNKNOWN,
+        [SAVE_UNKNOWN] = FINDING_SAVE_UNMEASURED,
     };
     struct save_fit fit = save_fit_evaluate(node, facts->config.stop_timeout_ms);
     struct finding *finding;
@@ -216,7 +225,10 @@ void rules_evaluate_save(const struct facts *facts, const struct facts_node *nod
     finding_set(finding, "timeout", text_format("%g s", (double)fit.timeout_ms / 1000));
     finding_set(finding, "seconds", format_integer(save_fit_suggested_timeout_s(&fit)));
     finding_set(finding, facts->config.has_stop_op ? "has_op" : "lacks_op", finding_flag(true));
-    finding_set(finding, fit.timeout_ms < 0 ? "bad_timeout" : "no_size", finding_flag(true));
+    if (fit.verdict == SAVE_UNMEASURED)
+        finding_set(finding, "lacks_sample", finding_flag(true));
+    else
+        finding_set(finding, fit.timeout_ms < 0 ? "bad_timeout" : "no_size", finding_flag(true));
 }
 
 static void check_save(const struct facts *facts, const struct facts_node *node,

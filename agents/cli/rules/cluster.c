@@ -231,6 +231,7 @@ void rule_voters(const struct facts *facts, struct findings *findings)
         bool is_voter = node->in_cib && !node->has_redis && !node->is_proxy;
 
         if (is_voter && !node->online && !awaits_fencing(facts, node))
-            findings_add(findings, FINDING_VOTER_OFFLINE, node->name);
+            findings_add(findings, FINDING_NODE_OFFLINE, node->name, "is_voter", finding_flag(true),
+                         "successors", NULL);
     }
 }

@@ -135,6 +135,8 @@ static bool can_take_over(const struct facts *facts, const struct facts_node *no
 
     if (node->redis.comparison.has_rejected_writes || node->redis.gate.state == GATE_FAILED)
         return false;
+    if (facts_selfcheck(node, "storage"))
+        return false;
     return node != facts_primary(facts) && facts_is_replicating(node) && is_eligible;
 }
 
@@ -196,6 +198,12 @@ void add_standby(struct findings *findings, enum finding_id id, const struct fac
 {
     bool is_transient = !node->has_permanent_standby && !*node->standby_failure;
 
+    /* Pacemaker lists a node as in standby while only its Corosync has joined. */
+    if (node->is_joining && is_transient) {
+        findings_add(findings, FINDING_NODE_WITHOUT_PACEMAKER, node->name, "is_joining",
+                     finding_flag(true));
+        return;
+    }
     findings_add(findings, id, node->name, "is_permanent",
                  finding_flag(node->has_permanent_standby), "standby_failure",
                  node->standby_failure, "is_transient", finding_flag(is_transient));

@@ -318,9 +318,7 @@ static void report_read_port(const struct facts *facts, const struct assessment 
     if (!latest || !has_settled_replica(facts))
         return;
     finding = add_endpoint_finding(findings, FINDING_ENDPOINT_PORT_CLOSED, result->endpoint);
-    /* Replicas are reached without the gate. */
-    finding_set(finding, "gate_port", "", "was_accepted",
-                finding_flag(latest->error == ECONNRESET));
+    finding_set(finding, "was_accepted", finding_flag(latest->error == ECONNRESET));
     add_probe_result(finding, facts, &result->failed_reads);
 }
 

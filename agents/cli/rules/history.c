@@ -109,7 +109,8 @@ static void report_promotion(const struct facts *facts, const struct report_prom
                 format_role_change(last));
     finding_set(finding, "time", format_time(last->when_s, facts->now_s), "cause",
                 format_cause(last));
-    finding_set(finding, "journal_since", journal_time(began_s));
+    if (is_failover(last) && !last->oom_limit)
+        finding_set(finding, "journal_since", journal_time(began_s));
     finding_set(finding, "backup", backup, "is_resolved", finding_flag(is_resolved));
     if (last->downtime_ms)
         finding_set(finding, "downtime", format_downtime(last));

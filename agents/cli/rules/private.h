@@ -41,7 +41,7 @@ rule_fn rule_local_view;
 rule_fn rule_stopped_on_purpose, rule_blocked_election, rule_no_primary;
 rule_fn rule_writes, rule_primary_reachable;
 rule_fn rule_endpoints, rule_read_only_ip, rule_foreign_addresses, rule_vrrp;
-rule_fn rule_reachability, rule_recent_promotion;
+rule_fn rule_packet_loss, rule_reachability, rule_recent_promotion;
 rule_fn check_address_subnets;
 
 /* Adds to a finding about a failed save since when the node's RDB file has been out of date. */
@@ -84,7 +84,7 @@ struct finding *find_placement_constraints(const struct findings *findings);
 /* ---- servers.c ---- */
 
 node_rule_fn rule_server_absent, rule_replication, rule_lag, rule_server_degraded;
-node_rule_fn rule_acl, rule_config_drift;
+node_rule_fn rule_storage, rule_not_set_up, rule_acl, rule_config_drift;
 
 /* ---- memory.c ---- */
 
@@ -126,6 +126,11 @@ node_rule_fn rule_durability, rule_replica_gate, check_gate_ports;
 
 /* Returns true if there is a primary, and synchronous mode is requested and not refused. */
 bool has_synchronous_primary(const struct facts *facts);
+
+/* ---- check_cluster.c ---- */
+
+/* Returns for how many days a primary has observed the network, or 0 if too few to advise on. */
+int64_t observed_days(const struct facts *facts);
 
 /* ---- check_heartbeats.c ---- */
 

@@ -3,6 +3,7 @@
  * Reports the nodes that are alive, but that the others cannot connect to, or the reverse.
  */
 #include "agents/cli/rules/private.h"
+#include <sys/param.h>
 
 struct finding *report_path(const struct facts_node *node, struct findings *findings)
 {
@@ -12,12 +13,41 @@ struct finding *report_path(const struct facts_node *node, struct findings *find
 
     if (finding)
         return finding;
-    finding = findings_add(findings, id, node->name, "host", path->host, "blocked_port",
-                           format_integer(path->port));
-    finding_set(finding, "is_inbound", finding_flag(path->is_inbound), "is_outbound",
-                finding_flag(path->is_outbound));
-    finding_set(finding, "is_unfit", finding_flag(path->unfit));
+    finding = findings_add(findings, id, node->name, "blocked_port", format_integer(path->port));
+    finding_set(finding, "is_unfit", finding_flag(path->unfit), "is_inbound",
+                finding_flag(path->is_inbound));
+    /* If all nodes have the fault, further details would only make their findings differ. */
+    if (path->unfit || !path->is_inbound)
+        finding_set(finding, "is_outbound", finding_flag(path->is_outbound));
+    if (path->unfit)
+        finding_set(finding, "host", path->host);
     return finding;
+}
+
+static size_t count_suspicions(const struct facts *facts, const struct facts_node *suspect)
+{
+    size_t count = 0;
+
+    for_each_node (node, facts)
+        count += str_eq(node->redis.peer.loss_suspect, suspect->name);
+    return count;
+}
+
+/* Each node that misses heartbeats suspects one node. Those with the most suspicions are named. */
+void rule_packet_loss(const struct facts *facts, struct findings *findings)
+{
+    uint32_t percent = 0;
+    size_t most = 0;
+
+    for_each_node (node, facts) {
+        percent = MAX(percent, node->redis.peer.loss_percent);
+        most = MAX(most, count_suspicions(facts, node));
+    }
+    for_each_node (node, facts) {
+        if (most && count_suspicions(facts, node) == most)
+            findings_add(findings, FINDING_PACKET_LOSS, node->name, "percent",
+                         format_integer(percent));
+    }
 }
 
 void rule_reachability(const struct facts *facts, struct findings *findings)

@@ -7,36 +7,23 @@
 #include "agents/cli/rules/private.h"
 
 static rule_fn *const cluster_rules[] = {
-    rule_local_view,
-    rule_stopped_on_purpose,
-    rule_blocked_election,
-    rule_upstream,
-    rule_management,
-    rule_stalled_ring,
-    rule_fencing,
-    rule_constraints,
-    rule_voters,
-    rule_reachability,
-    rule_writes,
-    rule_primary_gate,
-    rule_synchronous,
-    rule_haproxy_available,
-    rule_haproxy_routing,
-    rule_endpoints,
-    rule_primary_reachable,
-    rule_read_only_ip,
-    rule_foreign_addresses,
+    rule_local_view,   rule_stopped_on_purpose, rule_blocked_election,  rule_upstream,
+    rule_management,   rule_stalled_ring,       rule_fencing,           rule_constraints,
+    rule_voters,       rule_packet_loss,        rule_reachability,      rule_writes,
+    rule_primary_gate, rule_synchronous,        rule_haproxy_available, rule_haproxy_routing,
+    rule_endpoints,    rule_primary_reachable,  rule_read_only_ip,      rule_foreign_addresses,
     rule_vrrp,
 };
 
 static node_rule_fn *const node_rules[] = {
-    rule_server_absent, rule_replication,  rule_lag,          rule_server_degraded,
-    rule_acl,           rule_config_drift, rule_differences,  rule_haproxy,
-    rule_sentinel,      rule_durability,   rule_replica_gate, rule_out_of_memory,
+    rule_server_absent, rule_replication,   rule_lag,     rule_server_degraded, rule_acl,
+    rule_config_drift,  rule_differences,   rule_haproxy, rule_sentinel,        rule_durability,
+    rule_replica_gate,  rule_out_of_memory, rule_storage, rule_not_set_up,
 };
 
-static node_rule_fn *const proxy_rules[] = {rule_proxy_absent, rule_proxy_heartbeats, rule_haproxy,
-                                            rule_sentinel};
+static node_rule_fn *const proxy_rules[] = {rule_proxy_absent, rule_proxy_heartbeats,
+                                            rule_haproxy,      rule_sentinel,
+                                            rule_storage,      rule_not_set_up};
 
 /* These depend on whether anything else was found. */
 static rule_fn *const final_rules[] = {rule_no_primary, rule_recent_promotion};
@@ -112,5 +99,6 @@ void rules_evaluate(const struct facts *facts, struct findings *findings)
         final_rules[i](facts, findings);
     if (facts->config.is_known)
         run_checks(facts, findings);
+    findings_link_causes(findings);
     findings_sort(findings);
 }

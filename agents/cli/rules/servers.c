@@ -18,17 +18,6 @@ static bool is_stopped(const struct facts_node *node)
     return node->redis.presence == REPORT_SILENT || node->redis.status == PROTOCOL_STATUS_DOWN;
 }
 
-/* Returns true if another finding says that writes wait for the server of this node. */
-static bool is_needed_for_writes(const struct facts_node *node, const struct findings *findings)
-{
-    for_each_finding (finding, findings) {
-        if (finding->id == FINDING_SYNCHRONOUS_REPLICAS_MISSING ||
-            finding->id == FINDING_WRITES_REJECTED_NOREPLICAS)
-            return true;
-    }
-    return node->redis.awaited;
-}
-
 static struct finding *add_port_in_use(const struct facts_node *node, struct findings *findings)
 {
     struct finding *finding =
@@ -43,8 +32,6 @@ static struct finding *add_port_in_use(const struct facts_node *node, struct fin
     finding_set(finding, "is_uncounted", finding_flag(!is_counted));
     if (is_counted)
         finding_set(finding, "key_count", format_keys(keys));
-    if (is_needed_for_writes(node, findings))
-        finding_escalate(finding, SERVICE_DOWN);
     return finding;
 }
 
@@ -74,12 +61,16 @@ static void explain_stopped_server(const struct facts *facts, const struct facts
     bool is_simulated = !*placement->endpoint && str_eq(placement->node, node->name);
 
     if (node->is_leaving)
-        findings_add(findings, FINDING_NODE_STOPPING, node->name);
-    else if (node->is_joining || (is_simulated && placement->is_scheduled))
-        findings_add(findings, FINDING_NODE_STARTING, node->name, "is_member",
-                     finding_flag(!node->is_joining));
+        findings_add(findings, FINDING_NODE_WITHOUT_PACEMAKER, node->name, "is_leaving",
+                     finding_flag(true));
+    else if (node->is_joining)
+        findings_add(findings, FINDING_NODE_WITHOUT_PACEMAKER, node->name, "is_joining",
+                     finding_flag(true));
+    else if (is_simulated && placement->is_scheduled)
+        findings_add(findings, FINDING_NODE_STARTING, node->name);
     else if (node->in_cib && !node->online)
-        findings_add(findings, FINDING_NODE_WITHOUT_PACEMAKER, node->name);
+        findings_add(findings, FINDING_NODE_WITHOUT_PACEMAKER, node->name, "is_stopped",
+                     finding_flag(true));
     else if (is_simulated && *placement->constraints)
         return; /* rule_constraints() reports that. */
     else if (*node->redis_failure.reason)
@@ -131,6 +122,60 @@ void rule_server_absent(const struct facts *facts, const struct facts_node *node
         add_maintenance_lock(facts, findings);
 }
 
+/* ---- The node cannot run its services ---- */
+
+void rule_storage(const struct facts *facts, const struct facts_node *node,
+                  struct findings *findings)
+{
+    const char *reasons[] = {node->redis_failure.reason, node->sentinel.failure.reason,
+                             node->haproxy.failure.reason};
+    const char *tested = facts_selfcheck(node, "storage");
+
+    if (!facts_are_current(facts) || !node->online)
+        return;
+    if (tested)
+        findings_add(findings, FINDING_STORAGE_FAILED, node->name, "reason", shell_quoted(tested));
+    for (size_t i = 0; i < ARRAY_SIZE(reasons); i++) {
+        if (finding_reason_is(reasons[i], FINDING_STORAGE_FAILED))
+            add_from_reason(findings, FINDING_STORAGE_FAILED, node->name, reasons[i]);
+    }
+}
+
+static bool has_working_haproxy(const struct facts *facts, const struct facts_node *node)
+{
+    return str_eq(node->haproxy.status, "up");
+}
+
+static bool is_not_set_up(const struct facts *facts, const struct facts_failure *failure)
+{
+    /* A backend that every HAProxy lacks is rather a mistake in the parameter. */
+    if (degraded_id(failure) == FINDING_NODE_NOT_SET_UP)
+        return *list_nodes(facts, has_working_haproxy);
+    return failure->is_not_installed || finding_reason_is(failure->reason, FINDING_NODE_NOT_SET_UP);
+}
+
+void rule_not_set_up(const struct facts *facts, const struct facts_node *node,
+                     struct findings *findings)
+{
+    /* A missing file or program says more than a file with the distribution's contents. */
+    const struct facts_failure *failures[] = {&node->sentinel.failure, &node->redis_failure,
+                                              &node->haproxy.failure};
+
+    if (!facts_are_current(facts) || !facts_is_available(node))
+        return;
+    for (size_t i = 0; i < ARRAY_SIZE(failures); i++) {
+        struct finding *finding;
+
+        if (!is_not_set_up(facts, failures[i]))
+            continue;
+        finding =
+            add_from_reason(findings, FINDING_NODE_NOT_SET_UP, node->name, failures[i]->reason);
+        if (str_eq(node->haproxy.status, "degraded"))
+            finding_set(finding, "token", format_integer((int64_t)facts->now_s));
+        return;
+    }
+}
+
 /* ---- The server is running, but does not replicate ---- */
 
 static bool is_replication_failure(enum finding_id id)
@@ -163,6 +208,15 @@ static void report_progress(const struct facts_node *node, struct findings *find
         finding_set(finding, "progress", format_bytes((int64_t)progress->done));
 }
 
+static bool are_all_replicas_rejected(const struct facts *facts)
+{
+    size_t count = 0;
+
+    for_each_node (node, facts)
+        count += degraded_id(&node->redis_failure) == FINDING_REPLICA_AUTH_FAILED;
+    return count == facts_count_replicas(facts);
+}
+
 static void explain_replica(const struct facts *facts, const struct facts_node *node,
                             const struct facts_node *primary, struct findings *findings)
 {
@@ -172,12 +226,15 @@ static void explain_replica(const struct facts *facts, const struct facts_node *
     bool has_no_link = status == PROTOCOL_STATUS_DISCONNECTED && !is_recent(facts, node);
 
     if (id == FINDING_RDB_VERSION_UNSUPPORTED || id == FINDING_REPLICA_AUTH_FAILED) {
-        add_from_reason(findings, id, node->name, reason);
+        finding_set(add_from_reason(findings, id, node->name, reason), "is_common",
+                    finding_flag(are_all_replicas_rejected(facts)));
     } else if (has_no_link && *primary->redis.host) {
         finding_set(add_from_reason(findings, FINDING_REPLICA_LINK_DOWN, node->name, reason),
-                    "address", text_format("%s:%d", primary->redis.host, primary->redis.port));
+                    "address", text_format("%s:%d", primary->redis.host, primary->redis.port),
+                    "peer", primary->name);
     } else if (*reason) {
-        add_from_reason(findings, FINDING_FULL_SYNC_FAILED, node->name, reason);
+        finding_set(add_from_reason(findings, FINDING_FULL_SYNC_FAILED, node->name, reason), "peer",
+                    primary->name);
     } else if (facts_is_incompatible(&node->redis, &primary->redis)) {
         return; /* The findings below would say that no action is needed. */
     } else if (status == PROTOCOL_STATUS_LOADING || status == PROTOCOL_STATUS_SYNCING) {
@@ -187,8 +244,8 @@ static void explain_replica(const struct facts *facts, const struct facts_node *
         bool has_reason =
             !is_transient && node->redis_failure.is_degraded && id == FINDING_ID_COUNT;
 
-        findings_add(findings, FINDING_REPLICA_DETACHED, node->name, "is_recent",
-                     finding_flag(is_transient), "reason",
+        findings_add(findings, FINDING_REPLICA_DETACHED, node->name, "peer", primary->name,
+                     "is_recent", finding_flag(is_transient), "reason",
                      has_reason ? node->redis_failure.reason : NULL);
     }
 }
@@ -261,7 +318,8 @@ void rule_lag(const struct facts *facts, const struct facts_node *node, struct f
     if (!facts_are_current(facts) || !facts_active_primary(facts) || !facts_is_replicating(node))
         return;
     if (lag_s >= LASTING_LAG_S)
-        findings_add(findings, FINDING_REPLICA_LAGGING, node->name, "bytes",
+        findings_add(findings, FINDING_REPLICA_LAGGING, node->name, "peer",
+                     facts_primary(facts)->name, "bytes",
                      format_bytes(facts_lag_bytes(facts, node)), "age",
                      format_age((uint64_t)lag_s));
 }

@@ -260,8 +260,9 @@ static void report_sentinel_down(const struct facts *facts, const struct facts_n
     if (!facts->sentinel.disabled)
         add_from_failure(findings, FINDING_SENTINEL_DOWN, node->name, facts->sentinel.id,
                          &node->sentinel.failure);
-    else if (!findings_find(findings, FINDING_SENTINEL_DISABLED, NULL))
-        findings_add(findings, FINDING_SENTINEL_DISABLED, NULL);
+    else
+        findings_add(findings, FINDING_SENTINEL_DOWN, node->name, "is_stopped", finding_flag(true),
+                     "reason", "an operator has disabled it");
 }
 
 static void check_sentinel_status(const struct facts *facts, const struct facts_node *node,
@@ -281,7 +282,9 @@ static void check_sentinel_status(const struct facts *facts, const struct facts_
     finding = add_from_failure(findings, FINDING_SENTINEL_DEGRADED, node->name, facts->sentinel.id,
                                &failure);
     finding_set(finding, "status", is_ok ? NULL : sentinel->status);
-    finding_set(finding, "primary_down", finding_flag(sees_primary_down));
+    if (sees_primary_down)
+        finding_set(finding, "primary_down", finding_flag(true), "peer",
+                    facts_primary(facts)->name);
     finding_set(finding, "no_quorum", finding_flag(has_status(sentinel, "no-quorum")));
     finding_set(finding, "is_unresponsive", finding_flag(has_status(sentinel, "unreachable")));
 }

@@ -166,12 +166,13 @@ void rule_synchronous(const struct facts *facts, struct findings *findings)
         break;
     case SYNCHRONOUS_TURNING_ON:
         if (!report_own_backends(facts, findings))
-            findings_add(findings, FINDING_SYNCHRONOUS_TURNING_ON, NULL, "nodes",
+            findings_add(findings, FINDING_SYNCHRONOUS_PENDING, NULL, "is_wanted",
+                         finding_flag(true), "nodes",
                          list_nodes(facts, facts_node_is_asynchronous));
         break;
     case SYNCHRONOUS_TURNING_OFF:
-        findings_add(findings, FINDING_SYNCHRONOUS_TURNING_OFF, NULL, "nodes",
-                     list_nodes(facts, facts_node_is_synchronous));
+        findings_add(findings, FINDING_SYNCHRONOUS_PENDING, NULL, "is_unwanted", finding_flag(true),
+                     "nodes", list_nodes(facts, facts_node_is_synchronous));
         break;
     case SYNCHRONOUS_REFUSED:
         if (!report_own_backends(facts, findings) ||

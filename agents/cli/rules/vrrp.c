@@ -24,9 +24,9 @@ void rule_vrrp(const struct facts *facts, struct findings *findings)
         return;
     for_each_endpoint (endpoint, facts) {
         if (*endpoint->vrrp.duplicate_nodes)
-            findings_add(findings, FINDING_VRRP_DUPLICATE, NULL, "ip", endpoint->ip, "nodes",
+            findings_add(findings, FINDING_VRRP_BLOCKED, NULL, "ip", endpoint->ip, "holders",
                          endpoint->vrrp.duplicate_nodes);
-        if (*endpoint->vrrp.blocked_nodes)
+        else if (*endpoint->vrrp.blocked_nodes)
             findings_add(findings, FINDING_VRRP_BLOCKED, NULL, "ip", endpoint->ip, "nodes",
                          endpoint->vrrp.blocked_nodes);
         report_unready(facts, endpoint, findings);

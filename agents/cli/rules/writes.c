@@ -6,6 +6,7 @@
  * does and the test write does not contradict it.
  */
 #include "agents/cli/rules/private.h"
+#include <sys/param.h>
 
 static bool is_save_failure(enum finding_id id)
 {
@@ -31,12 +32,17 @@ void describe_failed_save(const struct facts *facts, const struct facts_node *no
     finding_set(finding, "stops_writes", finding_flag(finding->state == SERVICE_DOWN));
 }
 
-static struct finding *report_rejection(const struct facts_node *primary, enum finding_id id,
+static struct finding *report_rejection(const struct facts *facts, enum finding_id id,
                                         const char *reason, struct findings *findings)
 {
+    const struct facts_node *primary = facts_primary(facts);
     struct finding *finding = add_from_reason(findings, id, primary->name, reason);
+    int64_t replicas = (int64_t)facts_count_replicas(facts);
 
-    finding_set(finding, "is_certain", finding_flag(true));
+    finding_set(set_redis_cli(finding, primary), "is_certain", finding_flag(true));
+    if ((int64_t)facts_count_linked(facts) == replicas)
+        finding_set(finding, "has_all_replicas", finding_flag(true), "remaining",
+                    format_integer(MAX(replicas - 1, 0)));
     finding_escalate(finding, SERVICE_DOWN);
     return finding;
 }
@@ -48,8 +54,8 @@ static void report_failed_save(const struct facts *facts, const struct facts_nod
     const struct facts_failure *monitor = &primary->redis_failure;
     enum finding_id id = degraded_id(monitor);
     struct finding *finding = is_save_failure(id)
-                                  ? report_rejection(primary, id, monitor->reason, findings)
-                                  : report_rejection(primary, FINDING_SAVE_FAILED, "", findings);
+                                  ? report_rejection(facts, id, monitor->reason, findings)
+                                  : report_rejection(facts, FINDING_SAVE_FAILED, "", findings);
 
     describe_failed_save(facts, primary, finding);
 }
@@ -62,6 +68,8 @@ static void report_pause(const struct facts *facts, const struct facts_node *pri
 
     if (is_dated)
         finding_set(finding, "time", format_time(primary->redis.since_s, facts->now_s));
+    if (primary_is_writable(facts))
+        finding_set(set_redis_cli(finding, primary), "is_foreign", finding_flag(true));
     finding_set(finding, "is_recent", finding_flag(!is_dated || is_recent(facts, primary)));
 }
 
@@ -70,7 +78,7 @@ static bool report_exhaustion(const struct facts *facts, const struct facts_node
                               struct findings *findings)
 {
     if (facts->write == WRITE_OOM)
-        report_rejection(primary, FINDING_WRITES_REJECTED_OOM, facts->write_error, findings);
+        report_rejection(facts, FINDING_WRITES_REJECTED_OOM, facts->write_error, findings);
     else if (facts->write == WRITE_MISCONF)
         report_failed_save(facts, primary, findings);
     else
@@ -84,7 +92,6 @@ static void explain_pause(const struct facts *facts, const struct facts_node *pr
 {
     const struct facts_failure *monitor = &primary->redis_failure;
     enum finding_id id = degraded_id(monitor);
-    bool lacks_replicas = facts_count_linked(facts) < facts_count_replicas(facts);
 
     if (is_recent(facts, primary)) {
         report_pause(facts, primary, findings);
@@ -93,16 +100,13 @@ static void explain_pause(const struct facts *facts, const struct facts_node *pr
     if (primary->redis.is_interim)
         findings_add(findings, FINDING_INTERIM_PRIMARY, primary->name);
     else if (facts->write == WRITE_NOREPLICAS)
-        report_rejection(primary, FINDING_WRITES_REJECTED_NOREPLICAS, "", findings);
+        report_rejection(facts, FINDING_WRITES_REJECTED_NOREPLICAS, "", findings);
     else if (is_write_failure(id))
-        report_rejection(primary, id, monitor->reason, findings);
+        report_rejection(facts, id, monitor->reason, findings);
     else if (is_save_failure(id) && facts->write == WRITE_NOT_TESTED)
         report_failed_save(facts, primary, findings);
     else if (monitor->is_degraded && !is_save_failure(id))
-        report_rejection(primary, FINDING_WRITES_REJECTED, monitor->reason, findings);
-    else if (lacks_replicas && facts->write != WRITE_BLOCKED)
-        findings_add(findings, FINDING_WRITES_REJECTED_NOREPLICAS, primary->name, "is_likely",
-                     finding_flag(true));
+        report_rejection(facts, FINDING_WRITES_REJECTED, monitor->reason, findings);
     else
         report_pause(facts, primary, findings);
 }
@@ -119,20 +123,20 @@ static void verify_writes(const struct facts *facts, const struct facts_node *pr
         report_pause(facts, primary, findings);
         break;
     case WRITE_NOREPLICAS:
-        report_rejection(primary, FINDING_WRITES_REJECTED_NOREPLICAS, "", findings);
+        report_rejection(facts, FINDING_WRITES_REJECTED_NOREPLICAS, "", findings);
         break;
     case WRITE_READONLY:
     case WRITE_REJECTED:
-        report_rejection(primary, FINDING_WRITES_REJECTED, facts->write_error, findings);
+        report_rejection(facts, FINDING_WRITES_REJECTED, facts->write_error, findings);
         break;
     case WRITE_ACCEPTED:
         /* Close to the limit, our empty write may pass while those of real clients do not. */
         if (id == FINDING_WRITES_REJECTED_OOM && facts->is_near_maxmemory)
-            report_rejection(primary, id, monitor->reason, findings);
+            report_rejection(facts, id, monitor->reason, findings);
         break;
     default:
         if (is_write_failure(id))
-            report_rejection(primary, id, monitor->reason, findings);
+            report_rejection(facts, id, monitor->reason, findings);
         break;
     }
 }

@@ -175,8 +175,8 @@ int cli_require_ring(void)
 
     while (is_ring_stalled(&resources)) {
         if (!deadline_sleep(deadline, POLL_MS))
-            return cli_refuse("Corosync is stalled, probably because a node does not respond. "
-                              "Nothing was changed.\nRun `redis-ha status`, and try again when "
+            return cli_refuse("Corosync is stalled. Nothing was changed.\nRun `redis-ha status`, "
+                              "and try again when "
                               "Corosync has formed a new membership.");
     }
     return CLI_DONE;

@@ -74,6 +74,11 @@ struct finding_type {
     const char *headline;     /* The whole first line. If it is empty, `brief` is used. */
     const char *reason;       /* The exit reason, for a finding that an agent or daemon raises. */
     const char *tag;          /* The arguments that the reason's tag carries, space-separated. */
+    /*
+     * The IDs of the symptoms that this finding explains, separated by spaces. The first list
+     * applies to symptoms that concern the same node, and the second to those of any node.
+     */
+    const char *explains, *explains_anywhere;
     struct finding_step steps[FINDING_STEPS_MAX];
     const char *explanation; /* For the reference. It has no placeholders. */
     const char *section;     /* If set, a section of the reference begins with this entry. */

@@ -76,10 +76,58 @@ struct finding *findings_find(const struct findings *findings, enum finding_id i
     return NULL;
 }
 
+static bool lists_id(const char *ids, enum finding_id id)
+{
+    cleanup_strlist struct strlist words = {0};
+
+    if (ids)
+        strlist_split(ids, &words);
+    return strlist_contains(&words, finding_table[id].id);
+}
+
+/* A finding concerns its node and the peer that it names. One without a node concerns them all. */
+static bool concerns(const struct finding *finding, const char *node)
+{
+    const char *own = finding_arg(finding, "node");
+
+    return !*own || !*node || str_eq(own, node) || str_eq(finding_arg(finding, "peer"), node);
+}
+
+static bool explains(const struct finding *cause, const struct finding *symptom)
+{
+    const struct finding_type *type = &finding_table[cause->id];
+
+    if (lists_id(type->explains_anywhere, symptom->id))
+        return true;
+    return lists_id(type->explains, symptom->id) && concerns(symptom, finding_arg(cause, "node"));
+}
+
+/* The table has no circles, which a unit test verifies, so the recursion ends. */
+static void link_symptom(struct findings *findings, struct finding *symptom, struct finding *effect)
+{
+    for_each_finding (cause, findings) {
+        if (!explains(cause, effect))
+            continue;
+        finding_escalate(cause, symptom->state);
+        /* The first cause that has no cause itself is kept. */
+        if (!symptom->cause || symptom->cause == effect)
+            symptom->cause = cause;
+        link_symptom(findings, symptom, cause);
+    }
+}
+
+void findings_link_causes(struct findings *findings)
+{
+    for_each_finding (symptom, findings)
+        link_symptom(findings, symptom, symptom);
+}
+
 static bool precedes(const struct finding *a, const struct finding *b)
 {
     if (a->state != b->state)
         return service_state_is_worse(a->state, b->state);
+    if (!a->cause != !b->cause)
+        return !a->cause;
     return a->id < b->id;
 }
 

@@ -13,6 +13,7 @@ struct finding {
     /* This starts as the state in the table. A rule raises it if the finding causes an outage. */
     enum service_state state;
     struct strlist args; /* NAME=VALUE. "node" is always set, and empty for the whole cluster. */
+    const struct finding *cause; /* The finding that explains this one, or NULL. It has no cause. */
     struct finding *next;
 };
 
@@ -24,8 +25,8 @@ struct findings {
     struct strlist passed;  /* NODE=TITLE for each check that found nothing. NODE may be empty. */
 };
 
-#define for_each_finding(finding, findings)                                                        \
-    for (struct finding *finding = (findings)->first; finding; finding = finding->next)
+#define for_each_finding(each, findings)                                                           \
+    for (struct finding *each = (findings)->first; each; each = each->next)
 
 /*
  * Appends a finding, which the list owns. The first variable argument is the name of the node, or
@@ -40,7 +41,16 @@ struct finding *findings_append(struct findings *findings, enum finding_id id,
 struct finding *findings_find(const struct findings *findings, enum finding_id id,
                               const char *node);
 
-/* Orders the findings worst first: by their state, and then by their position in the table. */
+/*
+ * Links each symptom to a finding that the table lists as its cause, and raises the state of every
+ * such finding to that of the symptom.
+ */
+void findings_link_causes(struct findings *findings);
+
+/*
+ * Orders the findings worst first: by their state, and then by their position in the table. Among
+ * those of one state, the symptoms come last.
+ */
 void findings_sort(struct findings *findings);
 
 /* Removes the findings that only `check` shows. This does not change the state. */

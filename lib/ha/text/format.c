@@ -172,7 +172,7 @@ const char *format_cause(const struct report_promotion *promotion)
         [REDIS_CAUSE_MOVED] = "planned switchover",
         [REDIS_CAUSE_CRASHED] = "Redis on %s crashed",
         [REDIS_CAUSE_HUNG] = "Redis on %s stopped responding",
-        [REDIS_CAUSE_LOST] = "%s lost power or its network connection",
+        [REDIS_CAUSE_LOST] = "the cluster lost contact with %s",
         [REDIS_CAUSE_FORCED] = "forced by an operator",
         [REDIS_CAUSE_STAYED] = "the primary resumed after the other nodes had declared it failed",
         [REDIS_CAUSE_FULL] = "%s could not save its data, or had reached maxmemory",

@@ -37,7 +37,7 @@ int cli_check(const struct cli_args *args)
         return cli_refuse(
             "this command requires root, because it reads passwords and configuration files.");
     gather_for_rules(args->resource, PACEMAKER_MS, &gathered);
-    if (!gathered.cluster)
+    if (!gathered.cluster && gathered.facts[0]->watch != FACTS_RESPONDED)
         return cli_refuse("%s. Run `redis-ha status`, or use another node.",
                           facts_pacemaker_problem(gathered.facts[0]));
     if (gathered.count > 1)
@@ -46,14 +46,17 @@ int cli_check(const struct cli_args *args)
     if (!*gathered.facts[0]->resource)
         return cli_refuse("this cluster has no such ocf:redis-ha:redis resource.");
 
-    add_check_facts(gathered.cluster, gathered.facts[0]);
+    /* Without Pacemaker or Corosync, what redis-watch knows may still name the cause. */
+    if (gathered.cluster && !facts_ring_is_stalled(gathered.facts[0]))
+        add_check_facts(gathered.cluster, gathered.facts[0]);
     view.facts = gathered.facts[0];
     rules_evaluate(view.facts, &findings);
     if (strlist_lookup(&args->options, "json")) {
         print_json(stdout, &view);
         putchar('\n');
     } else {
-        print_check(stdout, &view, strlist_lookup(&args->options, "all"));
+        view.shows_all = strlist_lookup(&args->options, "all");
+        print_check(stdout, &view);
     }
     return has_problems(&findings) ? CLI_NOT_DONE : CLI_DONE;
 }

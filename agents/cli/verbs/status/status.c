@@ -50,11 +50,12 @@ static void evaluate(struct facts *facts, int64_t wait_ms, struct findings *find
 {
     size_t known = count_problems(facts, findings), problems;
 
+    /* These cost no time, and may have the cause of an outage and what its remedy needs. */
+    gather_stored_selfchecks(facts);
+    problems = count_problems(facts, findings);
     if (service_state_is_worse(findings_state(findings), SERVICE_DEGRADED) ||
         facts_ring_is_stalled(facts))
         return;
-    gather_stored_selfchecks(facts);
-    problems = count_problems(facts, findings);
     if (!problems && facts_lack_selfcheck(facts)) {
         gather_recent_selfchecks(facts, SELFCHECK_INTERVAL_MS, wait_ms);
         problems = count_problems(facts, findings);
@@ -72,7 +73,8 @@ static void status_open(struct status *status, const char *resource, enum remedy
     gather_for_rules(resource, PACEMAKER_MS, &status->gathered);
     for (size_t i = 0; i < status->gathered.count; i++) {
         evaluate(status->gathered.facts[i], wait_ms, &status->findings[i]);
-        status->views[i] = (struct view){status->gathered.facts[i], &status->findings[i], tool};
+        status->views[i] = (struct view){
+            .facts = status->gathered.facts[i], .findings = &status->findings[i], .tool = tool};
         if (service_state_is_worse(findings_state(&status->findings[i]), status_state(status)))
             status->worst = i;
     }
@@ -102,17 +104,20 @@ static void print_overview(const struct status *status)
     printf("\n  For details, run: redis-ha --resource %s\n", shell_quoted(worst));
 }
 
-static void print_as_text(const struct status *status, bool shows_all)
+static void print_as_text(struct status *status, bool shows_all)
 {
-    if (status->gathered.count > 1) {
-        print_overview(status);
-    } else {
+    bool is_single = status->gathered.count == 1;
+
+    if (is_single)
         print_headline(stdout, &status->views[0], "");
-        if (!shows_all)
-            print_details(stdout, &status->views[0]);
+    else
+        print_overview(status);
+    for (size_t i = 0; (is_single || shows_all) && i < status->gathered.count; i++) {
+        status->views[i].shows_all = shows_all;
+        print_details(stdout, &status->views[i]);
+        if (shows_all)
+            print_all_facts(stdout, status->views[i].facts);
     }
-    for (size_t i = 0; shows_all && i < status->gathered.count; i++)
-        print_all_facts(stdout, status->views[i].facts);
 }
 
 static void print_as_json(const struct status *status)

@@ -1,0 +1,138 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Reduces the findings to one for each cause. Symptoms are folded into the finding that explains
+ * them, and findings that differ only in their node are merged. JSON and metrics do neither.
+ */
+#include "agents/cli/render/render.h"
+
+#include <ctype.h>
+#include <string.h>
+
+#define EACH_OF "each of " /* This keeps a sentence about one node grammatical for several. */
+
+/* Returns a copy of the finding that names another node. The caller clears its arguments. */
+static struct finding with_node(const struct finding *finding, const char *node)
+{
+    struct finding copy = {.id = finding->id, .state = finding->state};
+
+    for (size_t i = 0; i < finding->args.count; i++)
+        strlist_add(&copy.args, xstrdup(finding->args.item[i]));
+    finding_set(&copy, "node", node);
+    return copy;
+}
+
+static const char *all_texts_without_node(const struct finding *finding, enum remedy_tool tool)
+{
+    struct finding copy = with_node(finding, "NODE");
+    const char *texts =
+        text_format("%s\n%s", finding_description(&copy), finding_remedy(&copy, tool));
+
+    strlist_clear(&copy.args);
+    return texts;
+}
+
+static bool are_equal(const struct finding *a, const struct finding *b, enum remedy_tool tool)
+{
+    if (a->id != b->id)
+        return false;
+    return str_eq(all_texts_without_node(a, tool), all_texts_without_node(b, tool));
+}
+
+/* An outage that offers another way out stays visible, in case its cause cannot be removed. */
+static bool is_folded(const struct finding *finding)
+{
+    if (!finding->cause)
+        return false;
+    if (finding_table[finding->id].state != SERVICE_DOWN)
+        return true;
+    for_each_step (step, finding) {
+        if (step->label == LABEL_ALTERNATIVE)
+            return false;
+    }
+    return true;
+}
+
+static bool has_member(const struct group *group, const struct finding *finding)
+{
+    for (size_t i = 0; i < group->count; i++) {
+        if (group->members[i] == finding)
+            return true;
+    }
+    return false;
+}
+
+static void add_once(struct strlist *list, const char *text)
+{
+    if (*text && !strlist_contains(list, text))
+        strlist_add(list, xstrdup(text));
+}
+
+static const char *join(const struct strlist *list, const char *separator, const char *last)
+{
+    return text_own(strlist_join((const char *const *)list->item, separator, last));
+}
+
+bool group_of(const struct view *view, const struct finding *finding, struct group *group)
+{
+    cleanup_strlist struct strlist nodes = {0}, symptoms = {0};
+
+    *group = (struct group){{finding}, 1, finding_arg(finding, "node"), ""};
+    if (view->shows_all)
+        return true;
+    if (is_folded(finding))
+        return false;
+    group->count = 0;
+    for_each_finding (other, view->findings) {
+        if (is_folded(other) || !are_equal(finding, other, view->tool))
+            continue;
+        if (!group->count && other != finding)
+            return false;
+        if (group->count < ARRAY_SIZE(group->members))
+            group->members[group->count++] = other;
+        add_once(&nodes, finding_arg(other, "node"));
+    }
+    for_each_finding (other, view->findings) {
+        if (is_folded(other) && has_member(group, other->cause))
+            add_once(&symptoms, finding_table[other->id].id);
+    }
+    group->nodes = join(&nodes, ", ", " and ");
+    group->symptoms = join(&symptoms, ", ", " and ");
+    return true;
+}
+
+/* Drops EACH_OF after "on", where it is not needed, and capitalizes it at a sentence's start. */
+static const char *polish(char *text)
+{
+    for (char *found = text; (found = strstr(found, EACH_OF)); found++) {
+        size_t before = (size_t)(found - text);
+
+        if (before == 0 || (before >= 2 && str_starts(found - 2, ". ")))
+            *found = (char)toupper(*found);
+        else if (before >= 3 && !strncasecmp(found - 3, "on ", 3))
+            memmove(found, found + strlen(EACH_OF), strlen(found + strlen(EACH_OF)) + 1);
+    }
+    return text_own(text);
+}
+
+const char *group_text(const struct group *group, const char *template)
+{
+    struct finding copy;
+    const char *text;
+
+    if (str_eq(group->nodes, finding_arg(group->members[0], "node")))
+        return fill_text(group->members[0], template);
+    copy = with_node(group->members[0], text_format(EACH_OF "%s", group->nodes));
+    text = polish(xstrdup(fill_text(&copy, template)));
+    strlist_clear(&copy.args);
+    return text;
+}
+
+const char *group_commands(const struct group *group, const struct finding_step *step,
+                           enum remedy_tool tool)
+{
+    cleanup_strlist struct strlist commands = {0};
+
+    for (size_t i = 0; i < group->count; i++)
+        add_once(&commands, step_commands(group->members[i], step, tool));
+    return join(&commands, "\n", "\n");
+}
