@@ -302,6 +302,15 @@ int dir_make(const char *path, mode_t mode)
     return S_ISDIR(st.st_mode) ? 0 : -ENOTDIR;
 }
 
+int dir_test_storage(const char *path)
+{
+    cleanup_close int fd = open(path, O_TMPFILE | O_WRONLY | O_CLOEXEC, 0600);
+
+    if (fd >= 0 && write(fd, "", 1) == 1)
+        return 0;
+    return errno == EIO || errno == EROFS || errno == ENOSPC ? -errno : 0;
+}
+
 int64_t file_age_ms(const char *path)
 {
     struct timespec now;

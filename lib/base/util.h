@@ -129,6 +129,12 @@ int file_remove(const char *path);
  * changed. Returns 0 or a negative errno value.
  */
 int dir_make(const char *path, mode_t mode);
+
+/*
+ * Writes a byte to a nameless file in the directory, without waiting for the disk. Returns -EIO,
+ * -EROFS or -ENOSPC if the file system fails in that way, and otherwise 0.
+ */
+int dir_test_storage(const char *path);
 /*
  * Returns the wall-clock milliseconds since a file was last written or renamed, or INT64_MAX if it
  * does not exist.

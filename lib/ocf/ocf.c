@@ -200,11 +200,28 @@ static enum ocf_exit create_directories(const struct ocf_context *context)
         bool is_denied = rc == -EACCES || rc == -EPERM;
 
         if (rc)
-            return ocf_fail(is_denied ? OCF_ERR_PERM : OCF_ERR_GENERIC,
-                            "cannot create %s: %s; agents must run as root", paths[i],
-                            strerror(-rc));
+            return ocf_fail(is_denied ? OCF_ERR_PERM : OCF_ERR_GENERIC, "cannot create %s: %s%s",
+                            paths[i], strerror(-rc), is_denied ? "; agents must run as root" : "");
     }
     return OCF_SUCCESS;
+}
+
+/*
+ * A failing file system shows as whichever step wrote first. Pacemaker uses the last exit reason,
+ * so this one replaces that of the step.
+ */
+static void blame_failing_storage(const struct ocf_context *context)
+{
+    const char *const paths[] = {state_root, context->state_dir, run_root, context->run_dir};
+
+    for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
+        int rc = dir_test_storage(paths[i]);
+
+        if (rc) {
+            (void)ocf_fail(OCF_ERR_GENERIC, OCF_STORAGE_REASON, paths[i], strerror(-rc));
+            return;
+        }
+    }
 }
 
 static enum ocf_exit prepare_action(const struct ocf_context *context, bool must_be_valid,
@@ -313,6 +330,8 @@ static enum ocf_exit run_action(const struct ocf_agent *agent, const struct ocf_
     sync_cluster_context(context, &node);
     if (!code)
         code = action->run(context, params);
+    if (code == OCF_ERR_GENERIC && str_eq(context->action, "start"))
+        blame_failing_storage(context);
     if (problem && is_recurring_monitor)
         return report_degraded(problem, code);
     return code;

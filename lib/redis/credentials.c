@@ -41,7 +41,7 @@ void credentials_clear(struct credentials *credentials)
 
 static int check_owner(int fd, const char *path, char **problem)
 {
-    cleanup_free char *remedy = NULL;
+    const char *remedy;
     struct stat st;
 
     if (fstat(fd, &st) < 0)
@@ -50,10 +50,9 @@ static int check_owner(int fd, const char *path, char **problem)
         return 0;
 
     /* In another user's directory, the path may be a link by the time root runs the commands. */
-    remedy = path_is_root_controlled(path) ? xasprintf("chown root %s; chmod 600 %s", path, path)
-                                           : xstrdup("write a new file in /etc/redis-ha");
-    *problem = xasprintf("auth_file: %s is owned by uid %u with mode %04o; expected root and 0600 "
-                         "(%s)",
+    remedy =
+        path_is_root_controlled(path) ? "use chown and chmod" : "write a new file in /etc/redis-ha";
+    *problem = xasprintf("auth_file: %s has uid %u and mode %04o; expected root and 0600 (%s)",
                          path, (unsigned)st.st_uid, (unsigned)(st.st_mode & 07777), remedy);
     return -EPERM;
 }
@@ -85,11 +84,10 @@ static int parse_lines(const char *text, const char *path, struct credentials *o
 {
     for (int number = 1; *text; number++) {
         if (parse_line(text, out)) {
-            *problem = xasprintf("auth_file: %s line %d is not valid; expected one of "
-                                 "username, password, replication_username, replication_password, "
-                                 "sentinel_username, sentinel_password, monitor_password, "
-                                 "followed by a value",
-                                 path, number);
+            *problem =
+                xasprintf("auth_file: %s line %d is not valid; expected a key such as username "
+                          "or password, and a value",
+                          path, number);
             return -EINVAL;
         }
         text += strcspn(text, "\n");

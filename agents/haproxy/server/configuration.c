@@ -215,7 +215,7 @@ static char *alert_text(const char *line)
         text += strlen("config : ");
     length = strcspn(text, "\r\n");
     shown = strcspn(text, "\r\n'\"<`");
-    return xasprintf("%.*s%s", (int)shown, text, shown < length ? "... (see haproxy -c)" : "");
+    return xasprintf("%.*s%s", (int)shown, text, shown < length ? "(see haproxy -c)" : "");
 }
 
 char *haproxy_alert(const char *output, pid_t pid)

@@ -225,6 +225,7 @@ static enum ocf_exit report_failed_start(const struct haproxy_server *server, of
     cleanup_free char *output = server_log_since(server->log_path, log_offset);
     cleanup_free char *alert = haproxy_alert(output, 0);
     const char *place = alert ? strchr(alert, '[') : NULL;
+    cleanup_free char *conflict = NULL;
 
     /*
      * A virtual IP starts after HAProxy, or on another node. HAProxy's alert has the form "Binding
@@ -235,8 +236,13 @@ static enum ocf_exit report_failed_start(const struct haproxy_server *server, of
             OCF_ERR_GENERIC,
             "config: %.*s: add `transparent`: the bind address is not assigned to this node",
             (int)strcspn(place + 1, "]"), place + 1);
+    if (place && strstr(alert, strerror(EADDRINUSE)) && strrchr(alert, ':'))
+        conflict = haproxy_port_owner(server, atoi(strrchr(alert, ':') + 1));
+    if (conflict)
+        return ocf_fail(OCF_ERR_GENERIC, "%s (%.*s)", conflict, (int)strcspn(place + 1, "]"),
+                        place + 1);
     return ocf_fail(OCF_ERR_GENERIC, "HAProxy %s: %s%s",
-                    rc == -ESRCH ? "exited during startup" : "does not respond after startup",
+                    rc == -ESRCH ? "exited" : "does not respond after startup",
                     alert ? alert : server->log_path, alert ? "" : server_audit_hint());
 }
 

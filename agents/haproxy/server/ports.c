@@ -131,6 +131,17 @@ static char *describe_conflict(const struct haproxy_server *server, struct liste
                      (int)owner.pid, owner.exe, stop_command);
 }
 
+char *haproxy_port_owner(const struct haproxy_server *server, int port)
+{
+    cleanup_listeners struct listeners all = {0};
+
+    (void)listeners_read(&all);
+    for (size_t i = 0; i < all.count; i++)
+        if (all.listener[i].port == port)
+            return describe_conflict(server, &all.listener[i]);
+    return NULL;
+}
+
 static bool contains_listener(const struct listeners *listeners, const struct listener *listener)
 {
     for (size_t i = 0; i < listeners->count; i++)

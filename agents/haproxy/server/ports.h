@@ -43,4 +43,7 @@ struct haproxy_processes haproxy_list_processes(const struct haproxy_server *ser
  */
 int haproxy_check_vips(const struct haproxy_server *server, char **unreachable, char **stale_bind);
 
+/* Returns an exit reason that names who listens on the port, or NULL. The caller frees it. */
+char *haproxy_port_owner(const struct haproxy_server *server, int port);
+
 #endif

@@ -286,11 +286,14 @@ char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backe
     *is_pending = false;
     if (closed)
         return xasprintf("%zu of %zu listeners do not accept connections", closed, listeners);
-    if (!found)
-        return xasprintf(
-            "backend: \"%s\" is not in the running configuration; expected the name of "
-            "a backend or listen section",
-            backend);
+    if (!found) {
+        cleanup_free char *detail =
+            xasprintf("backend: \"%s\" is not in the running configuration; expected a backend or "
+                      "listen section",
+                      backend);
+
+        return finding_reason(FINDING_NODE_NOT_SET_UP, "detail", detail);
+    }
     *is_pending = pending && !usable;
     if (usable || pending)
         return NULL;

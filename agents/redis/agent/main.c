@@ -124,8 +124,8 @@ static enum ocf_exit redis_start(const struct ocf_context *context, const void *
         return rc;
     error = redis_save_endpoint(&server);
     if (error)
-        return ocf_fail(OCF_ERR_GENERIC, "cannot save the server's address in %s: %s",
-                        context->run_dir, strerror(-error));
+        return ocf_fail(OCF_ERR_GENERIC, "%s in %s or %s", strerror(-error), context->run_dir,
+                        context->state_dir);
 
     probe_server(&server, server.response_timeout_ms, &view);
     rc = ensure_running(&server, &view);

@@ -245,6 +245,9 @@ static enum ocf_exit check_started(const struct redis_server *server, const stru
 
         return ocf_fail(OCF_ERR_ARGS, "%s%s", is_tagged ? "" : "config: ", missing);
     }
+    if (!rc && server->auth_file && view->problem && strstr(view->problem, "WRONGPASS"))
+        return ocf_fail(OCF_ERR_GENERIC, "auth_file: WRONGPASS: the login in %s does not match %s",
+                        server->auth_file, server->config);
     return ocf_fail(OCF_ERR_GENERIC, "the server started but is unusable%s: %s",
                     rc ? " and cannot be stopped" : "",
                     view->problem ? view->problem : "timed out waiting for a response");

@@ -759,6 +759,24 @@ static void report_fence_devices(const struct nodes *nodes, const char *here,
     }
 }
 
+/* A lack of space for the data has findings of its own. */
+static void report_storage(const struct redis_server *server)
+{
+    const char *dir = RHA_STATE_DIR;
+    int rc = dir_test_storage(dir);
+
+    if (!rc && server->conf) {
+        cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+
+        dir = redis_conf_data_dir(server->conf);
+        rc = dir_test_storage(dir);
+        if (rc == -ENOSPC)
+            return;
+    }
+    if (rc)
+        print_fact("storage", "%s: %s", dir, strerror(-rc));
+}
+
 static void report_redis(struct dump *dump, bool is_background)
 {
     const struct redis_server *server = &dump->server;
@@ -781,6 +799,7 @@ static void report_redis(struct dump *dump, bool is_background)
     report_gate_ports(&report, PEER_MS);
     report_fence_devices(&nodes, dump->context.node, deadline_in(TOOL_MS));
     report_addresses(deadline_in(TOOL_MS));
+    report_storage(server);
     /* These come last, because they run several programs and can only lead to a warning. */
     report_program(SOFTWARE_REDIS, server->binary, &server->privileges);
     report_programs(report.haproxy);

@@ -85,7 +85,7 @@ static enum ocf_exit validate_all(const struct sentinel_server *server,
     if (rc)
         return rc;
     if (redis->problem)
-        return ocf_fail(ocf_exit_from_errno(redis->error), "auth_file: %s", redis->problem);
+        return ocf_fail(ocf_exit_from_errno(redis->error), "%s", redis->problem);
     return sentinel_read_config(server, redis, config);
 }
 

@@ -168,10 +168,10 @@ static enum ocf_exit report_failed_launch(const struct sentinel_server *server, 
     const char *last = run_last_line(&(struct run_result){.output = output}); /* Splits the text. */
 
     if (rc == -ESRCH && position)
-        return ocf_fail(OCF_ERR_ARGS, "Sentinel exited during startup: %s: %s (log: %s)", position,
-                        last, server->log_path);
+        return ocf_fail(OCF_ERR_ARGS, "%s (Sentinel's configuration, %s; log: %s)", last, position,
+                        server->log_path);
     if (rc == -ESRCH)
-        return ocf_fail(OCF_ERR_GENERIC, "Sentinel exited during startup: %s%s (log: %s)",
+        return ocf_fail(OCF_ERR_GENERIC, "Sentinel exited: %s%s (log: %s)",
                         *last ? last : "no output", *last ? "" : server_audit_hint(),
                         server->log_path);
     (void)proc_terminate(&server->process, SIGTERM, KILL_MS / 2, deadline_in(KILL_MS));

@@ -95,8 +95,8 @@ static bool is_replaceable(const struct sentinel_server *server, const struct pr
 static enum ocf_exit report_query_failure(int port, const char *problem)
 {
     return ocf_fail(OCF_ERR_GENERIC,
-                    "port %d is in use by a Sentinel that cannot be queried; stop it, or set its "
-                    "sentinel_password in auth_file: %s",
+                    "port %d is in use; stop that Sentinel, or set its sentinel_password in "
+                    "auth_file: %s",
                     port, problem);
 }
 
@@ -115,9 +115,7 @@ enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
     if (rc)
         return report_query_failure(port, strerror(-rc));
     if (!is_replaceable(server, &id))
-        return ocf_fail(OCF_ERR_GENERIC,
-                        "port %d is in use by PID %d (%s), which is not this resource's Sentinel; "
-                        "expected a free port",
+        return ocf_fail(OCF_ERR_GENERIC, "port %d is in use by PID %d (%s); expected a free port",
                         port, (int)id.pid, id.exe);
     is_ours = id.pid == server->process.pid;
     if (is_ours && *server->self.id) /* It runs with the configuration that we generated. */

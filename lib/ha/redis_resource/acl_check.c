@@ -115,8 +115,9 @@ static char *check_replica_auth(const struct redis_endpoint *endpoint, struct de
     } else {
         return NULL;
     }
-    return xasprintf("masterauth must match %s, or replicas cannot authenticate: %s",
-                     endpoint->username ? "the password of masteruser" : "requirepass", error);
+    return xasprintf("masterauth must match %s, or replicas cannot authenticate: %.*s",
+                     endpoint->username ? "the password of masteruser" : "requirepass",
+                     (int)strcspn(error, " "), error);
 }
 
 char *redis_missing_replication_permission(const struct redis_server *server,

@@ -17,6 +17,7 @@
 
 #define QUOTATION           ">>> '"
 #define PANIC               "Guru Meditation: "
+#define NOT_LOADED          " failed to load: "
 #define RECENT_S            70 /* A replica retries a full sync every 30 seconds. */
 #define TAIL_BYTES          16384
 #define BUFFER_LIMIT_MIN_MB 64
@@ -272,6 +273,10 @@ char *redis_log_exit_reason(char *log, const char *config, const struct privileg
         file = redis_conf_file_of(config, privileges, parsed.line_number, parsed.line);
         return xasprintf("%s line %d: %s", file, parsed.line_number, parsed.last);
     }
+    /* Redis names the file twice in this message, which would push the error out of a reason. */
+    if (str_starts(parsed.previous_warning, "Module ") &&
+        strstr(parsed.previous_warning, NOT_LOADED))
+        return xasprintf("module%s", strstr(parsed.previous_warning, NOT_LOADED));
     if (parsed.previous_warning && is_bare_exit_message(parsed.last))
         return xasprintf("%s; %s", parsed.previous_warning, parsed.last);
     return xstrdup(parsed.last);

@@ -5,6 +5,7 @@
  */
 #include "lib/ha/redis_resource/server.h"
 #include "lib/corosync/votes.h"
+#include "lib/ha/findings/findings.h"
 
 #include "lib/ha/redis_resource/state_files.h"
 #include "lib/ha/resource/address.h"
@@ -313,8 +314,7 @@ static enum ocf_exit validate_paths(const struct redis_server *server, const cha
                         fifo);
     if (needs_data_dir(server) && server_user_access(user, dir, W_OK | X_OK) == -EACCES)
         return ocf_fail(OCF_ERR_ARGS,
-                        "config: dir: user %s cannot write to \"%s\"; expected a data "
-                        "directory that belongs to that user",
+                        "config: dir: user %s cannot write to \"%s\"; expected it to own that",
                         user, dir);
     return OCF_SUCCESS;
 }
@@ -356,24 +356,43 @@ static enum ocf_exit validate_files(const struct redis_server *server)
 }
 
 /*
- * Checks that protected mode does not lock out the replicas. In protected mode, Redis rejects
- * remote connections as long as the default user has no password, even if other users have one.
+ * In protected mode, Redis rejects remote connections as long as the default user has no password,
+ * even if other users have one.
  */
+static bool is_protected(const struct redis_conf *conf)
+{
+    return !redis_conf_equals(conf, "protected-mode", "no") && redis_conf_is_passwordless(conf);
+}
+
+/* A distribution's redis.conf has both obstacles, and the operator should learn of them at once. */
+static enum ocf_exit validate_not_local_only(const struct redis_server *server)
+{
+    cleanup_free char *detail = NULL, *reason = NULL;
+
+    if (redis_conf_bind(server->conf, server->address) != REDIS_BIND_MISSING ||
+        !is_protected(server->conf))
+        return OCF_SUCCESS;
+    detail = xasprintf("config: `bind` lacks this node's address, and protected mode needs a "
+                       "password (%s)",
+                       server->config);
+    reason = finding_reason(FINDING_NODE_NOT_SET_UP, "detail", detail);
+    return ocf_fail(OCF_ERR_ARGS, "%s", reason);
+}
+
 static enum ocf_exit validate_protected_mode(const struct redis_server *server)
 {
     const char *aclfile = redis_conf_value(server->conf, "aclfile");
 
-    if (redis_conf_equals(server->conf, "protected-mode", "no") ||
-        !redis_conf_is_passwordless(server->conf))
+    if (!is_protected(server->conf))
         return OCF_SUCCESS;
     if (aclfile)
         return ocf_fail(OCF_ERR_ARGS,
-                        "config: replicas would be rejected; set protected-mode no, or `user "
-                        "default` with a password in %s (requirepass is ignored with an aclfile)",
+                        "config: replicas would be rejected; give `user default` a password "
+                        "in the aclfile %s",
                         aclfile);
     return ocf_fail(OCF_ERR_ARGS,
-                    "config: no password is set, so protected mode rejects replicas; set "
-                    "requirepass and masterauth, or protected-mode no, in %s",
+                    "config: no password, so replicas are rejected; set requirepass and "
+                    "masterauth, or protected-mode no, in %s",
                     server->config);
 }
 
@@ -385,9 +404,7 @@ static enum ocf_exit validate_bind(const struct redis_server *server)
     case REDIS_BIND_COVERED:
         break;
     case REDIS_BIND_MISSING:
-        return ocf_fail(OCF_ERR_ARGS,
-                        "config: %s has `bind %s`; expected it to include %s (or *), the address "
-                        "that replicas connect to",
+        return ocf_fail(OCF_ERR_ARGS, "config: %s has `bind %s`; expected it to include %s or *",
                         server->config, bind, server->address);
     case REDIS_BIND_UNKNOWN:
         return ocf_fail(OCF_ERR_GENERIC,
@@ -433,6 +450,9 @@ static enum ocf_exit validate_for_replicas(const struct redis_server *server)
         return ocf_fail(OCF_ERR_ARGS,
                         "port: 0 in %s; expected a TCP port, which replication requires",
                         server->config);
+    rc = validate_not_local_only(server);
+    if (rc)
+        return rc;
     rc = validate_bind(server);
     if (rc)
         return rc;
