@@ -20,7 +20,7 @@ def inject_fault(proxy, spawn, until, request):
     def port_in_use():
         other = socket.create_server(("127.0.0.1", proxy.port))
         request.addfinalizer(other.close)
-        return [f"127.0.0.1:{proxy.port}", "Address already in use"]
+        return [f"port {proxy.port} is in use by PID {os.getpid()} ", f"{proxy.file}:"]
 
     def bad_file():
         proxy.write("listen broken\n    bogus keyword\n")

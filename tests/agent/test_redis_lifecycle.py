@@ -193,7 +193,7 @@ def test_new_server_that_denies_access_is_stopped_again(redis, directory):
     (directory / "auth").write_text("password wrong\n")
     (directory / "auth").chmod(0o600)
     result = one.must("start", ocf.ERR_GENERIC)
-    assert "started but is unusable" in result.reason[:128] and "WRONGPASS" in result.reason[:128]
+    assert result.reason.startswith(f"auth_file: WRONGPASS: the login in {directory / 'auth'} does not match")
     assert not one.is_open() and one.pid is None
 
 

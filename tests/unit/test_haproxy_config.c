@@ -14,7 +14,7 @@
 #include <cmocka.h>
 
 #define ALERT "[NOTICE]   (7) : haproxy version is 2.6.12\n[ALERT]    (7) : config : "
-#define MORE  "... (see haproxy -c)"
+#define MORE  "(see haproxy -c)"
 
 static void alerts_omit_configuration_values(void **state)
 {

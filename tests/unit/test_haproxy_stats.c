@@ -55,9 +55,8 @@ static const struct sample samples[] = {
      .service_problem = "[haproxy-no-server] no usable server in redis: 0 of 0"},
     {OPEN "2,,,a,UP,,L7OK,redis,,,\n", .backend = "front",
      .service_problem =
-         "backend: \"front\" is not in the running configuration; expected the name of a "
-         "backend or "
-         "listen section"},
+         "[node-not-set-up] backend: \"front\" is not in the running configuration; expected a "
+         "backend or listen section"},
     {OPEN "0,,,FRONTEND,STOP,,,old,,,\n2,,,a,UP,,INI,redis,,,\n3,,,sock,OPEN,,,front,,,\n",
      .service_problem = "1 of 2 listeners do not accept connections"},
 };

@@ -69,7 +69,7 @@ def test_clients_do_not_notice_a_firewall_reload_on_an_idle_node(cluster):
             assert cluster.via_vip("SET", "key", "value") == "OK"
             time.sleep(0.5)
         finding = wait_finding(cluster, "n2", "node-unreachable", on=BROKEN, state="degraded")
-        assert f"Inbound: no other node can connect to its port {REDIS}" in finding["text"]
+        assert f"port {REDIS} fail. Inbound: no other node can connect" in finding["text"]
         assert "Outbound" not in finding["text"]
         wait_finding(cluster, "n2", "vrrp-blocked")
         assert cluster.via_vip("SET", "key", "value") == "OK"

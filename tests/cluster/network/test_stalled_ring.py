@@ -105,7 +105,7 @@ def test_silent_primary_is_replaced_before_corosync_notices(stalling, report_fig
         verdict = observer.finish()
     assert verdict.lost_confirmed == []
     assert counter(stalling, here, "failovers") == failovers + 1
-    assert f"{old} lost power or its network" in output_of(stalling, here, "redis-ha history")
+    assert f"lost contact with {old}" in output_of(stalling, here, "redis-ha history")
     for text in ("have stopped", "entering an interim ring", "leaving the interim ring", "have resumed"):
         assert stalling.log_lines(here, WATCH_LOG, text)
     report_figure(f"frozen primary, token {TOKEN_S} s: {verdict.longest_gap('plain'):.2f} s without writes")
@@ -131,8 +131,9 @@ def test_changes_are_refused_while_a_replica_is_silent(stalling):
     with frozen(stalling, lost):
         for name in (primary, other):
             wait_finding(stalling, name, "node-silent", on=lost, state="degraded")
-        for verb in (f"switchover {other}", "restart", f"force-promote {other}", "restore /tmp/x.rdb", "check"):
+        for verb in (f"switchover {other}", "restart", f"force-promote {other}", "restore /tmp/x.rdb"):
             assert "Not done: Corosync is stalled" in output_of(stalling, primary, f"redis-ha {verb} 2>&1")
+        assert finding_ids(stalling, primary, "check")[0] == "node-silent"
         assert set(finding_ids(stalling, primary)) <= {"node-silent", "recent-failover"}
     stalling.settle()
     assert stalling.wait_healthy() == primary

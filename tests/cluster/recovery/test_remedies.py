@@ -407,9 +407,9 @@ def test_the_awaited_node_is_shutting_down(filled):
     power_on(filled, "n1")
     filled.settle()
     with filled.node("n1").popen(["systemctl", "stop", "pacemaker"]):
-        status = wait_for_screen(filled, "n2", "node-stopping", "shutting down on n1")
+        status = wait_for_screen(filled, "n2", "node-without-pacemaker", "shutting down on n1")
     filled.node("n2").run("pcs resource clear redis-clone")
-    run_as_printed(filled, remedy(status, ACTION, "node-stopping"), "n1")
+    run_as_printed(filled, remedy(status, ACTION, "node-without-pacemaker"), "n1")
     assert_serves(filled, KEYS + 100)
     filled.pcs("resource", "delete", "slow", "--force")
 

@@ -12,6 +12,7 @@ from cluster.helpers.heartbeats import others
 from cluster.helpers.load import connect
 from cluster.helpers.setup_cluster import output_of
 from cluster.helpers.setup_steps import DOCUMENTED_VIP
+from cluster.helpers.status_screen import wait_for_screen
 from cluster.helpers.vrrp import RUN_DIR, address_stays, idle_subscriber, log_count, wait_moved
 from documents import commands
 
@@ -195,7 +196,7 @@ def test_two_holders_are_reported(vrrp):
         wait_finding(vrrp, "n1", "vrrp-blocked")
     vrrp.wait(lambda: "backup" in vrrp.attributes("floating-ip-status").values(), 30, "advertisements arrive again")
     with firewall(vrrp, vrrp.names, f"iif != lo ip daddr {vrrp.address} drop; {VRRP}"):
-        wait_finding(vrrp, "n1", "vrrp-duplicate")
+        wait_for_screen(vrrp, "n1", "vrrp-blocked", "is on more than one node")
     vrrp.pcs("node", "unstandby", "n3")
 
 
