@@ -17,7 +17,9 @@
 
 #define CONSTRAINTS_MAX 256
 #define CONSTRAINTS     "/cib/configuration/constraints/"
-#define OUR_IDS         "//resources//primitive[@provider='redis-ha']/ancestor-or-self::*/@id"
+/* These resources are what a virtual IP depends on. */
+#define OUR_IDS                                                                                    \
+    "//resources//primitive[@provider='redis-ha' and @type!='vrrp']/ancestor-or-self::*/@id"
 /* Takes a list of IDs, separated by spaces. */
 #define UNRELATED_CONSTRAINTS                                                                      \
     "*[self::rsc_location or "                                                                     \

@@ -90,6 +90,7 @@ struct facts_endpoint {
     char locked_to[NODE_NAME_SIZE]; /* The node for which shutdown-lock reserves it. */
     char failed_action[32], failed_node[NODE_NAME_SIZE]; /* Its last failure. */
     char failure_reason[FACTS_TEXT_SIZE];
+    char rival_mac[18];   /* The hardware address that it has here, if that is not its node's. */
     bool lacks_interface; /* IPaddr2 found no matching interface. */
 
     /* These are set if it is an IPaddr2 or vrrp with the same parameters on all nodes. */
@@ -134,6 +135,7 @@ enum facts_write {
     WRITE_MISCONF,
     WRITE_NOREPLICAS,
     WRITE_READONLY,
+    WRITE_DENIED,   /* The applications' user has lost a permission that redis.conf gives it. */
     WRITE_REJECTED, /* For any other reason. */
 };
 
@@ -171,6 +173,7 @@ struct facts {
     enum facts_source watch, pacemaker;
     char tool_failure[FACTS_TEXT_SIZE];      /* Which of Pacemaker's tools has failed, and how. */
     bool lacks_persistence;                  /* The local redis.conf disables persistence. */
+    bool permits_applications;               /* It lets the user `default` write everything. */
     char haproxy_check[2 * FACTS_TEXT_SIZE]; /* The local HAProxy's failed check. */
 
     struct report report;      /* Empty unless redis-watch responded. */

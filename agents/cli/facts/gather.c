@@ -15,6 +15,7 @@
 #include "lib/pacemaker/cib.h"
 #include "lib/process/run.h"
 #include <errno.h>
+#include <net/if.h>
 #include <signal.h>
 #include <string.h>
 #include <sys/time.h>
@@ -32,6 +33,7 @@
 #define COROSYNC_CONF     "/etc/corosync/corosync.conf"
 #define COROSYNC_PID      "/run/corosync.pid"
 #define COROSYNC_CONF_MAX (1024 * 1024)
+#define ARP_TABLE_MAX     (1024 * 1024)
 
 struct query {
     const char *resource; /* NULL selects all resources. */
@@ -256,6 +258,33 @@ static void update_vrrp_holder(const struct facts *facts, struct facts_endpoint 
         *endpoint->node = '\0';
 }
 
+/* Returns "HARDWARE-ADDRESS DEVICE" from the text of /proc/net/arp, or NULL. */
+static const char *find_neighbor(const char *table, const char *ip)
+{
+    const char *line = strstr(table, text_format("\n%s ", ip));
+    char address[18], device[IF_NAMESIZE];
+
+    /* The flag 0x2 marks a complete entry. */
+    if (!line || sscanf(line, "%*s %*s 0x2 %17s %*s %15s", address, device) != 2)
+        return NULL;
+    return text_format("%s %s", address, device);
+}
+
+/* On one link, a virtual IP has the hardware address of the node that holds it. */
+static void find_rival(const struct facts *facts, struct facts_endpoint *endpoint)
+{
+    const struct facts_node *holder = facts_find(facts, endpoint->node);
+    cleanup_free char *table = NULL;
+    const char *virtual, *own;
+
+    if (!holder || file_read("/proc/net/arp", ARP_TABLE_MAX, &table) < 0)
+        return;
+    virtual = find_neighbor(table, endpoint->ip);
+    own = find_neighbor(table, holder->redis.host);
+    if (virtual && own && !str_eq(virtual, own) && str_eq(strchr(virtual, ' '), strchr(own, ' ')))
+        snprintf(endpoint->rival_mac, sizeof(endpoint->rival_mac), "%.17s", virtual);
+}
+
 static void add_local_facts(struct facts *facts)
 {
     const char *haproxy_dir = text_format(HAPROXY_RUN_DIRS "%s", facts->haproxy.id);
@@ -270,8 +299,10 @@ static void add_local_facts(struct facts *facts)
         add_nodes_from_corosync_conf(facts, conf);
     if (!*facts->here)
         add_local_name(facts);
-    for_each_endpoint (endpoint, facts)
+    for_each_endpoint (endpoint, facts) {
         update_vrrp_holder(facts, endpoint);
+        find_rival(facts, endpoint);
+    }
 }
 
 /* ---- Corosync ---- */

@@ -7,11 +7,13 @@
 
 #include "lib/ha/redis_resource/server.h"
 #include "lib/ha/resource/helper.h"
+#include "lib/redis/conf_password.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <sys/param.h>
 
 #define CONNECT_MS 250
+#define TEST_KEY   "redis-ha:write-check"
 #define WRITE_MS   300
 /* The second attempt outlasts the pause of a switchover, and a slow command of another client. */
 #define RETRY_WRITE_MS 1000
@@ -89,6 +91,38 @@ static bool is_near_maxmemory(struct redis_client *client)
            info.memory_limit - MAX(MEMORY_MARGIN, info.memory_limit / 100);
 }
 
+/* Returns true if redis.conf lets the applications' user write everything, as `setup` does. */
+static bool permits_applications(const struct redis_conf *conf)
+{
+    cleanup_strlist struct strlist rules = {0}, restrictions = {0};
+    const char *rule;
+
+    strlist_split(CLIENT_RESTRICTIONS, &restrictions);
+    for (size_t i = 1; conf && (rule = redis_conf_argument(conf, "user", i)); i++) {
+        if (*rule == '-' && !strlist_contains(&restrictions, rule))
+            return false;
+        if (strchr("+~", *rule) || str_eq(rule, "on"))
+            strlist_add(&rules, xstrdup(rule));
+    }
+    return strlist_contains(&rules, "on") && strlist_contains(&rules, "~*") &&
+           strlist_contains(&rules, "+@all");
+}
+
+/* Our own user may write where theirs may not. Redis 6 cannot tell, and replies with an error. */
+static bool denies_applications(struct facts *facts, struct redis_client *client)
+{
+    cleanup_strlist struct strlist reply = {0};
+
+    if (!facts->permits_applications ||
+        redis_command_args(client, deadline_in(WRITE_MS), &reply, "ACL", "DRYRUN", "default", "SET",
+                           TEST_KEY, "") < 0)
+        return false;
+    if (!reply.count || str_eq(reply.item[0], "OK"))
+        return false;
+    COPY_TEXT(facts->write_error, text_format("user `default`: %s.", reply.item[0]));
+    return true;
+}
+
 /*
  * Performs a test write on the primary. SETRANGE with an empty value changes nothing, but is
  * rejected or paused like any other write.
@@ -105,14 +139,15 @@ static enum facts_write attempt_write(struct facts *facts, const struct redis_en
         return WRITE_MAXCLIENTS;
     if (rc < 0)
         return rc == -ECONNRESET ? WRITE_INTERRUPTED : WRITE_NOT_TESTED;
-    rc = redis_command_args(client, deadline_in(timeout_ms), NULL, "SETRANGE",
-                            "redis-ha:write-check", "0", "");
+    rc = redis_command_args(client, deadline_in(timeout_ms), NULL, "SETRANGE", TEST_KEY, "0", "");
     if (rc == -EREMOTEIO) {
         COPY_TEXT(facts->write_error, redis_client_error_text(client));
         result = classify_error(facts->write_error);
     } else if (rc < 0) {
         return rc == -ETIMEDOUT ? WRITE_BLOCKED : WRITE_INTERRUPTED;
     }
+    if (result == WRITE_ACCEPTED && denies_applications(facts, client))
+        return WRITE_DENIED;
     if (result == WRITE_ACCEPTED)
         facts->is_near_maxmemory = is_near_maxmemory(client);
     return result;
@@ -163,6 +198,7 @@ void gather_test_write(struct facts *facts)
         return;
     redis_server_open(&server, &context, &params);
     facts->lacks_persistence = server.conf && !redis_conf_is_persistent(server.conf);
+    facts->permits_applications = permits_applications(server.conf);
     endpoint = server.endpoint;
     if (!str_eq(primary->name, facts->report.node)) {
         if (!is_confirmed_by_its_node(&facts->report, primary))

@@ -114,8 +114,45 @@ static bool is_misplaced_without_cause(const struct facts_endpoint *endpoint, co
     return endpoint->with_primary && !str_eq(endpoint->node, primary);
 }
 
-/* Looks for a missing promotion, then a missing server, then a misplaced endpoint. */
-static bool find_goal(const struct facts *facts, struct simulate_goal *goal)
+static bool is_missing_without_cause(const struct facts_clone *resource,
+                                     const struct facts_service *service)
+{
+    if (resource->disabled || resource->unmanaged)
+        return false;
+    return service->is_missing && !*service->failure.reason;
+}
+
+/* Looks for an instance of HAProxy, Sentinel or keepalived that does not run, and has not failed.
+ */
+static bool find_missing_service(const struct cluster_status *cluster, const struct facts *facts,
+                                 struct simulate_goal *goal)
+{
+    for_each_node (node, facts) {
+        *goal = (struct simulate_goal){.node = node->name};
+        if (!facts_is_available(node))
+            continue;
+        if (is_missing_without_cause(&facts->haproxy, &node->haproxy))
+            goal->resource = facts->haproxy.id;
+        else if (is_missing_without_cause(&facts->sentinel, &node->sentinel))
+            goal->resource = facts->sentinel.id;
+        if (goal->resource)
+            return true;
+    }
+    for_each_endpoint (endpoint, facts) {
+        const char *node = endpoint->vrrp.unready_node;
+
+        *goal = (struct simulate_goal){
+            .resource = endpoint->id, .node = node, .keeps_dependencies = true};
+        if (*node && !endpoint->disabled && !*endpoint->failed_node &&
+            !pacemaker_is_active_on(cluster, endpoint->id, node))
+            return true;
+    }
+    return false;
+}
+
+/* Looks for a missing promotion, a missing server, a misplaced endpoint and a missing service. */
+static bool find_goal(const struct cluster_status *cluster, const struct facts *facts,
+                      struct simulate_goal *goal)
 {
     const struct facts_node *primary = facts_primary(facts);
     bool has_report = facts->watch == FACTS_RESPONDED;
@@ -142,7 +179,7 @@ static bool find_goal(const struct facts *facts, struct simulate_goal *goal)
             return true;
         }
     }
-    return false;
+    return primary && find_missing_service(cluster, facts, goal);
 }
 
 /* Returns false in states in which the scheduler would do nothing, whatever the constraints. */
@@ -158,7 +195,7 @@ void pacemaker_explain_placement(const struct cluster_status *cluster, struct de
 {
     struct simulate_goal goal;
 
-    if (is_scheduler_in_charge(facts) && find_goal(facts, &goal))
+    if (is_scheduler_in_charge(facts) && find_goal(cluster, facts, &goal))
         facts->placement = simulate(cluster, facts, &goal, deadline);
 }
 

@@ -38,10 +38,10 @@ static bool are_equal(const struct finding *a, const struct finding *b, enum rem
     return str_eq(all_texts_without_node(a, tool), all_texts_without_node(b, tool));
 }
 
-/* An outage that offers another way out stays visible, in case its cause cannot be removed. */
+/* A symptom stays visible if it has the command for a repair, or another way out of an outage. */
 static bool is_folded(const struct finding *finding)
 {
-    if (!finding->cause)
+    if (!finding->cause || *finding_arg(finding, "has_command"))
         return false;
     if (finding_table[finding->id].state != SERVICE_DOWN)
         return true;

@@ -191,7 +191,8 @@ static struct finding *add_endpoint_finding(struct findings *findings, enum find
                                             const struct facts_endpoint *endpoint)
 {
     return findings_add(findings, id, endpoint->node, "endpoint", endpoint->id, "ip", endpoint->ip,
-                        "address", *endpoint->ip ? endpoint->ip : endpoint->id);
+                        "address", *endpoint->ip ? endpoint->ip : endpoint->id, "rival_mac",
+                        endpoint->rival_mac);
 }
 
 static struct finding *report_misplaced(const struct facts_endpoint *endpoint, bool is_moving,

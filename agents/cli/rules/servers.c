@@ -440,8 +440,15 @@ void rule_server_degraded(const struct facts *facts, const struct facts_node *no
     enum finding_id id = degraded_id(monitor);
     bool has_role = node == facts_active_primary(facts) || facts_is_replicating(node);
 
-    if (!monitor->is_degraded || !is_settled(facts, node) || has_outage_finding(findings, node))
+    if (has_outage_finding(findings, node))
         return;
+    if (!monitor->is_degraded || !is_settled(facts, node)) {
+        /* After a change of roles, the monitor takes a while to repeat what INFO shows. */
+        if (has_role && str_eq(node->redis.info.rdb_last_bgsave_status, "err"))
+            describe_failed_save(facts, node,
+                                 add_from_reason(findings, FINDING_SAVE_FAILED, node->name, ""));
+        return;
+    }
     switch (id) {
     case FINDING_ACL_PERMISSION_MISSING:
     case FINDING_CONFIG_DRIFT:

@@ -6,6 +6,7 @@
  * does and the test write does not contradict it.
  */
 #include "agents/cli/rules/private.h"
+#include "lib/redis/conf_password.h"
 #include <sys/param.h>
 
 static bool is_save_failure(enum finding_id id)
@@ -124,6 +125,10 @@ static void verify_writes(const struct facts *facts, const struct facts_node *pr
         break;
     case WRITE_NOREPLICAS:
         report_rejection(facts, FINDING_WRITES_REJECTED_NOREPLICAS, "", findings);
+        break;
+    case WRITE_DENIED:
+        finding_set(report_rejection(facts, FINDING_WRITES_REJECTED, facts->write_error, findings),
+                    "is_denied", finding_flag(true), "rules", "~* +@all " CLIENT_RESTRICTIONS);
         break;
     case WRITE_READONLY:
     case WRITE_REJECTED:

@@ -246,6 +246,12 @@ static bool is_check_pending(const struct haproxy_row *row)
     return str_eq(status, "UP") && (str_eq(check, "INI") || str_eq(check, "UNK"));
 }
 
+/* While clients are turned away, others come and go, so the count hovers just below the limit. */
+static bool is_used_up(int connections, int limit)
+{
+    return connections >= limit - limit / 200;
+}
+
 int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat)
 {
     int limit = info_number(info, "\nMaxconn: ");
@@ -254,10 +260,11 @@ int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat)
         int own = atoi(row->field[HAPROXY_LIMIT]);
         bool is_limited = own && (haproxy_row_is_frontend(row) || haproxy_row_is_server(row));
 
-        if (is_limited && atoi(row->field[HAPROXY_SESSIONS]) >= own)
+        if (is_limited && is_used_up(atoi(row->field[HAPROXY_SESSIONS]), own))
             return own;
     }
-    return info_number(info, "\nCurrConns: ") >= limit - limit / SPARE_DIVISOR ? limit : 0;
+    return is_used_up(info_number(info, "\nCurrConns: "), limit - limit / SPARE_DIVISOR) ? limit
+                                                                                         : 0;
 }
 
 char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backend,

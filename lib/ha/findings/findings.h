@@ -57,7 +57,7 @@ struct finding_step {
     const char *unless; /* If set, the step applies only if this argument is empty. */
 };
 
-#define FINDING_STEPS_MAX 9
+#define FINDING_STEPS_MAX 10
 
 /* The first line of `status` when nothing worse than a missing replica was found. */
 #define FINDING_HEADLINE_WRITABLE                                                                  \

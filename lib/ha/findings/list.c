@@ -118,8 +118,10 @@ static void link_symptom(struct findings *findings, struct finding *symptom, str
 
 void findings_link_causes(struct findings *findings)
 {
-    for_each_finding (symptom, findings)
+    for_each_finding (symptom, findings) {
         link_symptom(findings, symptom, symptom);
+        finding_set(symptom, "is_unexplained", finding_flag(!symptom->cause));
+    }
 }
 
 static bool precedes(const struct finding *a, const struct finding *b)

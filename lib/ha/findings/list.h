@@ -43,7 +43,7 @@ struct finding *findings_find(const struct findings *findings, enum finding_id i
 
 /*
  * Links each symptom to a finding that the table lists as its cause, and raises the state of every
- * such finding to that of the symptom.
+ * such finding to that of the symptom. The others get the argument "is_unexplained".
  */
 void findings_link_causes(struct findings *findings);
 

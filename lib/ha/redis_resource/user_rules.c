@@ -228,7 +228,7 @@ const char *user_rules_compare(const char *replica, const char *primary, bool pr
         return includes(&wanted.passwords, &actual.passwords) ? "lacks a password"
                                                               : "has a different password";
     if (!covers(&actual, &wanted))
-        return "lacks permissions";
+        return covers(&wanted, &actual) ? "lacks permissions" : "has other permissions";
 
     *is_harmful = false;
     if (actual.is_enabled != wanted.is_enabled)

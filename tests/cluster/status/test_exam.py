@@ -29,6 +29,18 @@ table inet loss {
   chain out { type filter hook output priority 0; oifname eth0 numgen random mod 100 < 10 drop; }
 }
 """
+DROP_LARGE_PACKETS = """
+table inet mtu { chain in { type filter hook input priority 0; iifname eth0 tcp sport 6379 meta length > 1400 drop; }; }
+"""
+ANNOUNCE = """
+import socket, sys, time
+ip, mac = socket.inet_aton(sys.argv[1]), bytes.fromhex(sys.argv[2].replace(":", ""))
+arp = socket.socket(socket.AF_PACKET, socket.SOCK_RAW)
+arp.bind(("eth0", 0))
+for _ in range(1000):
+    arp.send(b"\\xff" * 6 + mac + bytes.fromhex("08060001080006040001") + mac + ip + bytes(6) + ip)
+    time.sleep(0.2)
+"""
 SHUT_DOWN_DISK = "import fcntl, os, sys; fcntl.ioctl(os.open(sys.argv[1], os.O_RDONLY), 0x8004587D, b'\\2\\0\\0\\0')"
 
 
@@ -236,6 +248,35 @@ def test_firewall_blocks_one_replica(exam):
     exam.expect_repaired()
 
 
+def test_another_machine_has_the_virtual_ip(exam):
+    cluster, client = exam.cluster, exam.cluster.lab.client
+    observer = next(node for node in cluster.lab.nodes if node.name != cluster.vip_node())
+    mac = client.output("ip -brief link show eth0").split()[2]
+    client.run(f"ip address add {cluster.address}/32 dev eth0")
+    with client.popen(["python3", "-c", ANNOUNCE, cluster.address, mac]) as announcer:
+        try:
+            exam.expect(
+                "endpoint-unreachable",
+                f"Another machine answers for {cluster.address}",
+                mac,
+                seen_on=observer,
+                readings=1,
+            )
+        finally:
+            announcer.terminate()
+    client.run(f"ip address delete {cluster.address}/32 dev eth0")
+    exam.expect_repaired()
+
+
+def test_large_packets_are_dropped(exam):
+    exam.faulty.run("nft -f -", input=DROP_LARGE_PACKETS)
+    exam.cluster.via_vip("SET", "large", "x" * 20000)
+    exam.expect("replica-lagging", exam.faulty.name, "The cause is not known", "MTU", is_alone=False, readings=1)
+    exam.faulty.run("nft delete table inet mtu")
+    exam.cluster.via_vip("DEL", "large")
+    exam.expect_repaired()
+
+
 def test_disks_are_dead(pytestconfig):
     with new_lab(pytestconfig, "exam", token=TOKEN, data_disks=True) as lab:
         exam = Exam(ProfileCluster(lab, "fast"))
@@ -275,13 +316,23 @@ def test_data_file_is_damaged(exam):
         ("pcs resource disable haproxy-clone", "haproxy-disabled"),
         ("pcs resource disable sentinel-clone", "sentinel-down"),
         ("pcs resource ban redis-clone {faulty}", "placement-constrained"),
+        ("pcs resource ban haproxy-clone {faulty}", "placement-constrained"),
+        ("pcs resource ban floating-ip-clone {faulty}", "placement-constrained"),
     ],
-    ids=["maintenance", "standby", "redis", "haproxy", "sentinel", "ban"],
+    ids=["maintenance", "standby", "redis", "haproxy", "sentinel", "ban", "haproxy-ban", "vrrp-ban"],
 )
 def test_command_was_not_undone(exam, command, finding):
     exam.witness.run(command.format(faulty=exam.faulty.name))
     exam.expect(finding)
     exam.follow_to_repair()
+
+
+def test_virtual_ip_depends_on_a_stopped_resource(exam):
+    exam.witness.run("pcs resource create app ocf:pacemaker:Dummy --disabled")
+    exam.witness.run("pcs constraint colocation add floating-ip-clone with app INFINITY")
+    exam.expect("dependency-stopped", "depend on app")
+    exam.follow(label=ALTERNATIVE)
+    exam.expect_repaired()
 
 
 def test_pacemaker_was_stopped(exam):
@@ -295,14 +346,16 @@ def test_pacemaker_was_stopped(exam):
     [
         ("CLIENT PAUSE 600000 WRITE", "primary-paused"),
         ("CONFIG SET min-replicas-to-write 3", "writes-rejected-noreplicas"),
+        ("ACL SETUSER default -@write", "writes-rejected"),
     ],
-    ids=["pause", "min-replicas"],
+    ids=["pause", "min-replicas", "acl"],
 )
 def test_administrator_has_stopped_writes(exam, command, finding):
     exam.cluster.discard_after_test()
     exam.cluster.redis(exam.primary.name, *command.split())
-    exam.expect(finding, f"on {exam.primary.name}:", "redis-cli")
+    exam.expect(finding, f"on {exam.primary.name}", "redis-cli")
     exam.follow_to_repair(on=exam.primary)
+    assert exam.cluster.via_vip("SET", "key", "value") == "OK"
 
 
 @pytest.mark.profiles("durable")
