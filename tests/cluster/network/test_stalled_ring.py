@@ -160,7 +160,8 @@ def test_pause_in_maintenance_mode_does_not_depose_the_primary(stalling):
     with stalling.maintenance():
         wait_finding(stalling, here, "node-down-after-ineffective", "check")
         with frozen(stalling, primary):
-            assert "stalled" in output_of(stalling, here, "redis-ha check 2>&1")  # This outlasts node_down_after.
+            wait_finding(stalling, here, "node-silent", "check")
+            time.sleep(2.5)  # This outlasts node_down_after.
         stalling.wait(lambda: stalling.via_vip("SET", "resumed", "1") == "OK", 40, "the primary accepts writes again")
     assert stalling.wait_healthy() == primary
 

@@ -6,6 +6,7 @@ import re
 
 import pytest
 
+from cluster.helpers.findings import finding_ids, report
 from cluster.helpers.setup_cluster import DATA, STOP_TIMEOUT, tutorial_cluster
 from documents import commands
 
@@ -32,8 +33,8 @@ def tutorial(shared_cluster):
 
 def warned_nodes(tutorial):
     """Returns the nodes for which `check` reports that a save may not fit in the stop timeout."""
-    blocks = re.findall(r"^(n\d) (.*?)(?=^\S)", tutorial.check(), re.M | re.S)
-    return [name for name, text in blocks if re.search(r"\[save-(too-slow|unmeasured|duration-unknown)]", text)]
+    findings = report(tutorial, "n1", "check")["findings"]
+    return sorted(finding["node"] for finding in findings if finding["id"] in ("save-too-slow", "save-unmeasured"))
 
 
 def save(tutorial, name):
@@ -141,4 +142,4 @@ def test_the_documented_restart_keeps_a_dataset_that_is_only_in_memory(tutorial)
     tutorial.wait_healthy()
     assert not set(tutorial.run_ids().values()) & set(servers.values())
     assert [tutorial.count(name, "unsaved") for name in tutorial.names] == [KEYS] * 3
-    assert tutorial.check().count("[persistence-disabled]") == 3
+    assert finding_ids(tutorial, "n1", "check").count("persistence-disabled") == 3

@@ -59,7 +59,7 @@ def test_a_faulty_renewal_is_refused_and_a_corrected_one_is_loaded(encrypted, au
     assert (workers(encrypted), subjects(encrypted)) == (before, served)
     assert encrypted.via_vip("SET", "written", fault) == "OK"
     rejection = f"refused for Redis and HAProxy: TLS: {TLS_DIR}/redis.crt fails as a"
-    assert output_of(encrypted, "n1", "redis-ha check").count(rejection) == len(NODES)
+    assert output_of(encrypted, "n1", "redis-ha check --all").count(rejection) == len(NODES)
     assert "Clients can write" in output_of(encrypted, "n1", "redis-ha")
     restart = encrypted.node("n1").run("redis-ha restart", check=False, timeout=120)
     assert restart.returncode != 0 and "[certificate-rejected]" in restart.stderr

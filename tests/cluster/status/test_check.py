@@ -6,7 +6,7 @@ tests/unit/test_cli_findings.c covers what a lab cannot produce: clock skew, mix
 """
 
 import re
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, replace
 
 import pytest
 
@@ -75,10 +75,16 @@ class Finding:
 
 
 def parse_findings(output):
-    """Parses the three columns of the output: node, severity and text. Commands are indented further."""
+    """Parses the three columns of the output: node, severity and text. Commands are indented further.
+
+    Several nodes have a line of their own above their finding, which is returned once for each.
+    """
     findings, node = [], None
     for line in output.splitlines()[:-1]:
         assert len(line) <= 80 and line.isascii(), line
+        if re.fullmatch(r"(n\d(, | and ))+n\d", line):
+            node = line
+            continue
         node = line[:6].strip() or node
         severity, text = line[6:15].strip(), line[15:]
         if severity:
@@ -89,7 +95,12 @@ def parse_findings(output):
             findings[-1].alternatives.append(text.strip())
         else:
             findings[-1].actions.append(text.strip())
-    return [finding for finding in findings if finding.severity in ("note", "WARNING", "ERROR")]
+    return [
+        replace(finding, node=name)
+        for finding in findings
+        for name in re.split(", | and ", finding.node)
+        if finding.severity in ("note", "WARNING", "ERROR")
+    ]
 
 
 class Checker:
@@ -203,7 +214,7 @@ def test_server_that_cannot_start_is_explained_and_repaired(checker):
     checker.run("n1", "pcs node unstandby n3")
     (finding,) = checker.wait_for("redis-failed", "Redis is not running on n3: config:")
     assert finding.node == "n3"
-    assert [finding.remedy for finding in checker.find("node-not-checked")] == ["ssh n3 redis-ha check"]
+    assert "Related: node-not-checked" in finding.text
 
     for finding_id in ("start-would-fail", "redis-failed"):
         (finding,) = checker.find(finding_id, on="n3")
@@ -232,7 +243,9 @@ def test_two_nodes_without_fencing_are_found(pytestconfig):
 
 def test_haproxy_without_health_checks_is_found(cluster):
     def count_findings():
-        return cluster.node("n1").run(Checker.command, check=False).stdout.count("[haproxy-routes-to-replicas]")
+        return (
+            cluster.node("n1").run(f"{Checker.command} --all", check=False).stdout.count("[haproxy-routes-to-replicas]")
+        )
 
     config = own_backends_config(cluster.lab, cluster.address).replace(
         f":{cluster.redis_port} check", f":{cluster.redis_port}"
