@@ -130,7 +130,7 @@ static void downtime_is_never_presented_as_more_exact_than_it_is(void **unused)
     assert_string_equal(format_downtime(&promotion), "-");
 }
 
-/* `restore` forces a promotion too, so the text must not name `force-promote`. */
+/* `take-over` forces a promotion too, so the text must not name `force-promote`. */
 static void a_cause_fits_every_promotion_that_has_it(void **unused)
 {
     struct report_promotion promotion = {.from = "n1", .cause = REDIS_CAUSE_FORCED};

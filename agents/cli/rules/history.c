@@ -5,6 +5,7 @@
 #include "agents/cli/rules/private.h"
 
 #include "lib/ha/redis_resource/set_aside.h"
+#include <sys/param.h>
 #include <time.h>
 
 #define RECENT_S 3600
@@ -105,8 +106,8 @@ static void report_promotion(const struct facts *facts, const struct report_prom
     struct finding *finding = findings_add(findings, FINDING_RECENT_FAILOVER, last->from);
 
     finding_set(finding, is_failover(last) ? "is_failover" : "is_other", finding_flag(true));
-    finding_set(finding, "ago", format_age(facts->now_s - last->when_s), "change",
-                format_role_change(last));
+    finding_set(finding, "ago", format_age(facts->now_s - MIN(last->when_s, facts->now_s)),
+                "change", format_role_change(last));
     finding_set(finding, "time", format_time(last->when_s, facts->now_s), "cause",
                 format_cause(last));
     if (is_failover(last) && !last->oom_limit)
@@ -128,7 +129,8 @@ static bool has_more_keys_than_primary(const struct facts *facts, const struct f
 static void report_empty_database(const struct facts *facts, const struct report_promotion *last,
                                   struct findings *findings)
 {
-    bool was_chosen = last->cause == REDIS_CAUSE_FORCED || last->cause == REDIS_CAUSE_MOVED;
+    bool was_chosen =
+        last->is_restore || last->cause == REDIS_CAUSE_FORCED || last->cause == REDIS_CAUSE_MOVED;
     const char *holders = list_nodes(facts, has_more_keys_than_primary);
 
     findings_add(findings, FINDING_DATABASE_EMPTIED, NULL, "time",
@@ -175,6 +177,8 @@ void rule_recent_promotion(const struct facts *facts, struct findings *findings)
         return;
     if (promotion_emptied_database(last))
         report_empty_database(facts, last, findings);
+    if (last->is_restore)
+        return;
     if (is_failover(last) || has_known_loss(last) || promotion_was_slow(last))
         report_promotion(facts, last, findings);
 }

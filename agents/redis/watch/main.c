@@ -39,6 +39,7 @@
 #include "agents/redis/watch/server/witness.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/ha/resource/state_file.h"
 #include "lib/ha/routing/proxy_watch.h"
 #include "lib/process/proc.h"
 #include <errno.h>
@@ -187,8 +188,23 @@ static void on_wake_timer(void *watch)
     watch_signal_event(watch, PROTOCOL_EVENT_WAKE);
 }
 
+/* The file is removed, because it applies to only one start of the server. */
+static void read_restore_file(struct watch *watch)
+{
+    cleanup_strlist struct strlist pairs = {0};
+    const char *paused;
+    int64_t paused_ms;
+
+    state_file_read_pairs(watch->context.run_dir, RESTORE_FILE, &pairs);
+    paused = strlist_lookup(&pairs, RESTORE_PAUSED_FIELD);
+    if (paused && parse_int64(paused, 0, clock_ms(), &paused_ms) == 0)
+        history_expect_restore(&watch->history, (uint64_t)paused_ms);
+    (void)state_file_write(watch->context.run_dir, RESTORE_FILE, NULL);
+}
+
 static void open_server_modules(struct watch *watch)
 {
+    read_restore_file(watch);
     watch->commands = commands_open(watch);
     watch->attributes = attributes_open(watch);
     watch->failure_reporter = failure_reporter_open(watch);

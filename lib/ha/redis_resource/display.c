@@ -84,6 +84,7 @@ static const struct field promotion_fields[] = {
     SPARSE("keys", promotion.keys),
     SPARSE("until", promotion.until_s),
     SPARSE("oom-limit", promotion.oom_limit),
+    SPARSE("restore", promotion.is_restore),
     {0},
 };
 

@@ -77,7 +77,19 @@ struct promotion_details {
     uint64_t keys;        /* Number of keys at the start */
     uint64_t until_s;     /* The data had all writes up to this time */
     uint64_t oom_limit;   /* The memory of a previous primary that the kernel killed, or 0 */
+    /*
+     * The promotion is part of `redis-ha restore`, and its cause is REDIS_CAUSE_STARTED. Release
+     * 3.0.0 would count a new cause as a failover, and the other nodes would adopt its total.
+     */
+    bool is_restore;
 };
+
+/*
+ * `redis-ha restore` leaves this file in the run directory for the next redis-watch. The field has
+ * the clock_ms() at which writes were paused, or 0 if there was no primary.
+ */
+#define RESTORE_FILE         "restore"
+#define RESTORE_PAUSED_FIELD "paused"
 
 /* How far a server has come with a load or a full sync, in bytes. 0 means unknown. */
 struct load_progress {

@@ -202,6 +202,7 @@ static const struct field promotion_fields[] = {
     FIELD("until", struct report_promotion, until_s),
     FIELD("last", struct report_promotion, last_s),
     FIELD("oom-limit", struct report_promotion, oom_limit, .omits_zero = true),
+    FIELD("restore", struct report_promotion, is_restore, .omits_zero = true),
     {0},
 };
 

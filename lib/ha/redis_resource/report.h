@@ -173,6 +173,7 @@ struct report_promotion {
     enum redis_proof proof; /* With REDIS_PROOF_GIVEN, `lost` counts only acknowledged writes. */
     uint32_t downtime_ms;   /* Write downtime, or 0 if unknown. */
     bool is_unobserved;     /* The start of the outage was not seen, so that is an upper bound. */
+    bool is_restore;        /* See struct promotion_details. */
     int64_t lost;           /* Bytes of writes that the new primary lacks, or -1 if unknown. */
     uint64_t keys;          /* Keys on the new primary when it was promoted. */
     uint64_t keys_before;   /* Keys on the previous primary when it was last seen. */

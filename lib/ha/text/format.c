@@ -143,6 +143,8 @@ const char *format_downtime(const struct report_promotion *promotion)
 {
     if (!promotion->downtime_ms)
         return "-";
+    if (promotion->is_restore && !promotion->is_unobserved)
+        return format_duration(promotion->downtime_ms);
     /* An old entry of the history may have this cause without the flag. */
     if (promotion->is_unobserved || promotion->cause == REDIS_CAUSE_STARTED)
         return text_format("up to %s", format_duration(promotion->downtime_ms));
@@ -185,6 +187,8 @@ const char *format_cause(const struct report_promotion *promotion)
     };
     const char *previous = *promotion->from ? promotion->from : "the previous primary";
 
+    if (promotion->is_restore)
+        return "restore from a backup";
     if (promotion_was_slow(promotion))
         return text_format("Pacemaker demoted %s", previous);
     if (promotion->oom_limit && promotion->cause == REDIS_CAUSE_CRASHED)

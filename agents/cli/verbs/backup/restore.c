@@ -320,6 +320,7 @@ static const char *back_up_primary(struct restore *run, struct write_pause **pau
     const char *name = run->primary->name, *problem;
 
     printf("Pausing writes on %s to back up the current dataset.\n", name);
+    run->paused_ms = clock_ms();
     *pause = write_pause_open(&endpoint, false);
     if (!*pause || dump_query_info(&endpoint, &before))
         return text_format("%s does not respond, or refuses to pause writes", name);
@@ -397,8 +398,11 @@ static void advise_promoting_another_node(const struct restore *run)
 static void roll_back_to_previous(struct restore *run, struct write_pause **pause)
 {
     bool accepted_writes = run->was_promoted;
-    const char *problem = restore_stop_servers(run);
+    const char *problem;
 
+    if (accepted_writes)
+        run->paused_ms = clock_ms();
+    problem = restore_stop_servers(run);
     stop_pausing(run, pause);
     run->was_promoted = false;
     if (!problem)

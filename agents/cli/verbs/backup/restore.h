@@ -31,6 +31,7 @@ struct restore {
     struct dataset previous; /* The backup of the primary; its path is NULL if there is none. */
     const char *staging_dir; /* It holds the private copy and is removed at the end. */
     const char *kept_dir;    /* It holds the previous dataset, and remains. */
+    int64_t paused_ms;       /* The clock_ms() since which clients cannot write, or 0 if unknown. */
     bool was_promotion_requested;
     bool was_promoted;
     bool may_lack_writes; /* The primary may have accepted writes that `previous` lacks. */

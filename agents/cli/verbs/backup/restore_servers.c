@@ -10,8 +10,10 @@
 
 #include "agents/cli/support/progress.h"
 #include "lib/ha/redis_resource/set_aside.h"
+#include "lib/ha/resource/state_file.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
+#include <inttypes.h>
 #include <signal.h>
 #include <string.h>
 #include <time.h>
@@ -371,13 +373,16 @@ static const char *wait_for_replicas(struct start *start)
 const char *restore_start_servers(struct restore *run, const struct dataset *dataset)
 {
     struct start start = {.run = run, .here = run->facts->here};
-    const char *problem;
+    const char *run_dir = run->dump.context.run_dir, *problem;
 
     run->was_promoted = false;
+    /* Only the history depends on this file, so a failure does not stop the restore. */
+    (void)state_file_write(run_dir, RESTORE_FILE,
+                           text_format(RESTORE_PAUSED_FIELD "=%" PRId64 "\n", run->paused_ms));
     problem = load_local(&start, dataset);
-    if (problem)
-        return problem;
-    problem = promote_local(&start);
+    if (!problem)
+        problem = promote_local(&start);
+    (void)state_file_write(run_dir, RESTORE_FILE, NULL);
     if (problem)
         return problem;
     run->was_promoted = true;

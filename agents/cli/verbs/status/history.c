@@ -66,13 +66,21 @@ static void print_oom_kills(const struct report *report)
         puts("Add memory, or reduce the dataset. `redis-ha check` shows whether a save fits.");
 }
 
+static const char *cause_keyword(const struct report_promotion *promotion)
+{
+    if (promotion->is_restore)
+        return "restore";
+    if (promotion->cause == REDIS_CAUSE_FIRST && *promotion->from)
+        return NULL;
+    return redis_cause_names[promotion->cause];
+}
+
 static void print_promotions_json(const struct report *report)
 {
     print_json_text(stdout, "{\"resource\": ", report->resource);
     fputs(", \"promotions\": [", stdout);
     for (size_t i = report->promotion_count; i-- > 0;) {
         const struct report_promotion *promotion = &report->promotions[i];
-        bool knows_cause = promotion->cause != REDIS_CAUSE_FIRST || !*promotion->from;
 
         print_json_text(stdout, "{\"when\": ", format_utc(promotion->when_s));
         print_json_text(stdout, ", \"from\": ", promotion->from);
@@ -80,8 +88,7 @@ static void print_promotions_json(const struct report *report)
         print_json_number(stdout, ", \"writes_off_ms\": ",
                           promotion->downtime_ms ? (int64_t)promotion->downtime_ms : -1);
         print_json_number(stdout, ", \"lost_bytes\": ", promotion->lost);
-        print_json_text(stdout,
-                        ", \"why\": ", knows_cause ? redis_cause_names[promotion->cause] : NULL);
+        print_json_text(stdout, ", \"why\": ", cause_keyword(promotion));
         print_json_number(
             stdout, ", \"oom_limit\": ", promotion->oom_limit ? (int64_t)promotion->oom_limit : -1);
         printf(", \"proven\": %s", proofs[promotion->proof].json);

@@ -263,6 +263,8 @@ static int64_t lost_bytes(const struct history *history, const struct protocol_r
 {
     uint64_t lost = history_lost_bytes(history, record, index);
 
+    if (history->record.epochs[index].promotion.is_restore)
+        return -1;
     if (record->timelines[index].proof == REDIS_PROOF_GIVEN)
         return 0;
     if (index && history->record.epochs[index].promotion.cause == REDIS_CAUSE_TAKEOVER)
@@ -287,9 +289,11 @@ static void add_promotion(const struct watch *watch, size_t index, struct report
               promotion->from);
     promotion->when_s = entry->promotion.unix_s;
     promotion->cause = entry->promotion.cause;
-    promotion->proof = timeline->proof;
+    /* A restore discards acknowledged writes on purpose, so there is nothing to prove. */
+    promotion->proof = entry->promotion.is_restore ? REDIS_PROOF_NOT_NEEDED : timeline->proof;
     promotion->downtime_ms = entry->promotion.downtime_ms;
     promotion->is_unobserved = entry->promotion.is_unobserved;
+    promotion->is_restore = entry->promotion.is_restore;
     promotion->lost = lost_bytes(&watch->history, &watch->protocol->record, index);
     promotion->keys = entry->promotion.keys;
     promotion->until_s = entry->promotion.until_s;

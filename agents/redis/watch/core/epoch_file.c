@@ -109,10 +109,12 @@ static const struct field upstream_fields[] = {
     {0},
 };
 
-/* This line follows a timeline whose downtime is an upper bound, or was caused by an OOM kill. */
+/* This line follows a timeline whose downtime is an upper bound, or is due to an OOM kill or a
+ * restore. */
 static const struct field outage_fields[] = {
     FIELD("unobserved", struct history_epoch, promotion.is_unobserved),
     FIELD("oom-limit", struct history_epoch, promotion.oom_limit, .omits_zero = true),
+    FIELD("restore", struct history_epoch, promotion.is_restore, .omits_zero = true),
     {0},
 };
 
@@ -175,6 +177,7 @@ char *epoch_file_write(const struct epoch_file *file)
     print_values(out, "stored", stored_fields, &(struct stored_line){.position = record->stored});
     for (size_t i = 0; i < record->timeline_count; i++) {
         const struct timeline_line line = {record->timelines[i], file->history.epochs[i]};
+        const struct promotion_details *promotion = &line.history.promotion;
 
         print_values(out, "timeline", timeline_fields, &line);
         if (line.timeline.servers.count)
@@ -183,7 +186,7 @@ char *epoch_file_write(const struct epoch_file *file)
             fields_print(out, "upstream", upstream_fields, &line.timeline);
         if (line.timeline.resumption.epoch)
             fields_print(out, "resumption", resumption_fields, &line.timeline.resumption);
-        if (line.history.promotion.is_unobserved || line.history.promotion.oom_limit)
+        if (promotion->is_unobserved || promotion->oom_limit || promotion->is_restore)
             fields_print(out, "outage", outage_fields, &line.history);
     }
     for (size_t i = 0; i < record->holder_count; i++)

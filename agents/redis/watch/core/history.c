@@ -531,6 +531,9 @@ uint64_t history_lost_bytes(const struct history *h, const struct protocol_recor
     /* A server that was started from an AOF counts from 0, so its offset cannot be compared. */
     if (!index || !timeline->begin || timeline->upstream)
         return 0;
+    /* A backup may come from another cluster. */
+    if (h->record.epochs[index].promotion.is_restore)
+        return 0;
     previous = &record->timelines[index - 1];
     last = &h->record.epochs[index - 1].last_offset;
     if (bypasses_previous_timeline(record, index))
@@ -561,7 +564,10 @@ static void merge_last_offset(struct history *h, uint64_t epoch,
     h->needs_write = true;
 }
 
-/* The downtime becomes known after the promotion. A full heartbeat may have lacked all details. */
+/*
+ * The downtime becomes known after the promotion. A full heartbeat may have lacked all details, and
+ * a node with release 3.0.0 does not pass on that the promotion was a restore.
+ */
 static void merge_promotion(struct history *h, const struct promotion_details *reported)
 {
     struct history_epoch *known = find_epoch(&h->record, reported->epoch);
@@ -572,6 +578,8 @@ static void merge_promotion(struct history *h, const struct promotion_details *r
         known->promotion = *reported;
     else if (reported->downtime_ms && !known->promotion.downtime_ms)
         known->promotion.downtime_ms = reported->downtime_ms;
+    else if (reported->is_restore && !known->promotion.is_restore)
+        known->promotion.is_restore = true;
     else
         return;
     h->needs_write = true;
@@ -724,12 +732,20 @@ static void track_primary_failure(struct history *h, const struct protocol *p)
     h->primary_handed_over = has_primary_handed_over(h, p);
 }
 
+void history_expect_restore(struct history *h, uint64_t paused_ms)
+{
+    h->is_restoring = true;
+    h->outage_start_ms = paused_ms;
+}
+
 /* Returns the cause to record if the local server were promoted now. */
 static enum redis_cause promotion_cause(const struct history *h, const struct protocol *p)
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
     const struct protocol_member *previous = protocol_find_member(p, newest->primary);
 
+    if (h->is_restoring)
+        return REDIS_CAUSE_STARTED;
     if (p->outgoing.forced)
         return REDIS_CAUSE_FORCED;
     if (newest->upstream)
@@ -847,6 +863,7 @@ static void publish(struct history *h, const struct protocol *p, uint64_t recove
     if (p->role.state <= PROTOCOL_CLAIMING)
         h->next = (struct promotion_details){.cause = promotion_cause(h, p),
                                              .is_unobserved = is_unobserved,
+                                             .is_restore = h->is_restoring,
                                              .keys = display.keys,
                                              .until_s = recovery_point_s,
                                              .oom_limit = find_oom_limit(h, p),
@@ -862,6 +879,8 @@ void history_update(struct history *h, const struct protocol *p)
     if (!p->file.loaded)
         return;
     track_timelines(h, p);
+    if (writable || protocol_is_primary(p))
+        h->is_restoring = false;
     count_promotions(h, &p->record);
     merge_member_reports(h, p);
     track_local_epoch(h, p);

@@ -68,6 +68,8 @@ struct history {
     uint64_t counted_until_ms;  /* The end of the last outage that this watch has counted, or 0. */
     uint32_t gate_wait_ms;      /* Set by the caller, as in struct display_record. */
     bool awaits_vip;            /* Set by the caller while the VIP has yet to move to this node. */
+    bool is_restoring;  /* The local server was started by a restore, and no promotion has followed.
+                         */
     bool has_lost_link; /* Set by the caller if this process of the server had a primary before. */
 
     /* How the previous primary lost its role. These persist until the election ends. */
@@ -99,6 +101,12 @@ struct history {
 
 /* Updates the history. This must be called after each event, before the effects are applied. */
 void history_update(struct history *history, const struct protocol *protocol);
+
+/*
+ * Attributes the next local promotion to a restore that paused writes at `paused_ms`, which is 0 if
+ * there was no primary. This must precede the first update.
+ */
+void history_expect_restore(struct history *history, uint64_t paused_ms);
 
 /*
  * Stores the display record that came with a state message of `node`, unless a later one has
