@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """`redis-ha backup` and `redis-ha restore` as docs/how-to/backup.md describes them, while clients write."""
 
+import json
 import re
 import shutil
 import time
@@ -8,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 
 import pytest
 
+from cluster.helpers.findings import finding_ids
 from cluster.helpers.labs import undeployed_cluster
 from cluster.helpers.operator_session import normalized_tokens
 from cluster.helpers.setup_cluster import output_of
@@ -109,6 +111,11 @@ def restore(cluster, name, path, timeout=TIMEOUT, **options):
     return cluster.node(name).run(command, input="restore\n", timeout=timeout, check=False, **options)
 
 
+def count_changes(cluster):
+    metrics = cluster.node("n2").output("redis-ha metrics")
+    return re.findall(r"^redis_ha_(?:failovers|switchovers)_total\S* (\d+)", metrics, re.M)
+
+
 def state_values(cluster):
     return [cluster.redis(node.name, "GET", "state") for node in cluster.lab.nodes]
 
@@ -169,6 +176,7 @@ def test_restore_while_clients_write(unfenced, large_dataset, make_backup, repor
         assert (verdict.lost_acknowledged, verdict.two_at_once) == ([], [])
         gap = verdict.longest_gap("plain")
 
+        changes = count_changes(unfenced)
         with unfenced.observer() as observer:
             observer.wait_writes_after(0, 30)
             result = restore(unfenced, "n1", path)
@@ -185,9 +193,14 @@ def test_restore_while_clients_write(unfenced, large_dataset, make_backup, repor
         assert state_values(unfenced) == ["good"] * 3
         assert int(unfenced.via_vip_retrying("DBSIZE")) >= size
         assert unfenced.configuration() == before
+        assert count_changes(unfenced) == changes
+        for name in ("n1", "n3"):
+            last = json.loads(unfenced.node(name).output("redis-ha history --json"))["promotions"][0]
+            assert last["why"] == "restore" and finding_ids(unfenced, name) == []
+        assert "up to" not in unfenced.node("n3").output("redis-ha history").splitlines()[1]
         report_figure(
             f"{size} MB, {kind}: write downtime {gap:.2f} s during the backup,"
-            f" and {verdict.longest_gap('plain'):.1f} s during the restore"
+            f" and {verdict.longest_gap('plain'):.1f} s during the restore ({last['writes_off_ms']} ms in the history)"
         )
     kept = unfenced.node("n1").output("ls /var/lib/redis/before-restore*").split()
     assert "/var/lib/redis/before-restore-2:" in kept
@@ -207,7 +220,7 @@ def test_status_reports_a_restore_in_progress(cluster, make_backup):
     assert result.returncode == 0
     # The sample also shows the confirmation that the operator has typed.
     assert documented_tokens("Restore a backup") - set(normalized_tokens(result.stdout)) == {"restore"}
-    assert "forced by an operator" in cluster.node("n2").output("redis-ha history").splitlines()[1]
+    assert "restore from a backup" in cluster.node("n2").output("redis-ha history").splitlines()[1]
     cluster.wait_healthy()
 
 
