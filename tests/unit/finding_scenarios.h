@@ -258,6 +258,11 @@ static void report(struct facts_node *node, const char *lines)
         abort();
 }
 
+static void set_clock(struct facts_node *node, int min_s, int max_s)
+{
+    report(node, text_format("clock-ahead-min=%d\nclock-ahead-max=%d", min_s, max_s));
+}
+
 static void report_everywhere(const char *lines)
 {
     for_each_node (node, &facts)
@@ -279,7 +284,8 @@ static void add_check_facts(void)
         "config=/etc/redis/redis.conf\ncli=redis-cli\nport=6379\nstart=\nrestart=\n"
         "shared=\npermission=\nmin-replicas=0\nsaves=1\nsave.needed=1\nsave.bytes=1000000000\n"
         "overcommit=1\nmemory=8000000000\ndata=1000000000\nlimit=3000000000\nconfig-modified=1\n"
-        "disk=9000000000 50000000000 /var/lib/redis\nclock-off=0\npriority=100\n"
+        "disk=9000000000 50000000000 /var/lib/redis\nclock-ahead-min=0\nclock-ahead-max=0\n"
+        "priority=100\n"
         "ring-change=6600 3000\nvirtual=1\nsame.version=7.0.15\nsame.redis-ha=3.0.0\n"
         "same.maxmemory=0\npeer.n1=open 192.0.2.11 6379\npeer.n2=open 192.0.2.12 6379\nend=\n");
 }
@@ -986,6 +992,8 @@ static void report_reason(const char *name, char *reason)
       add_promotion(REDIS_CAUSE_STARTED, 1990, 168000, NOW_S - 160)) \
     X(backup_has_lost_writes, OK, "recent-failover backup=01:45:00 is_resolved=", \
       add_promotion(REDIS_CAUSE_STARTED, 1990, 168000, NOW_S - 160); facts.backup_s = NOW_S - 100) \
+    X(restore_is_no_failover, OK, "", add_promotion(REDIS_CAUSE_STARTED, 1990, 168000, 0); \
+      facts.report.promotions[facts.report.promotion_count - 1].is_restore = true) \
     X(lost_node_has_the_writes, DEGRADED, "node-offline | recent-failover holder=n1 is_resolved=", \
       add_promotion(REDIS_CAUSE_LOST, 1990, 168000, 0); power_off(n1); n1->redis.epoch = 6)
 
@@ -1125,7 +1133,16 @@ static void report_reason(const char *name, char *reason)
       report(n3, "outdated.redis.redis=\noutdated.haproxy.haproxy=/usr/sbin/haproxy")) \
     X(update_is_not_known, OK, "node-check-failed node=n3", \
       report(n3, "outdated.redis.redis=cannot read")) \
-    X(clock_is_off, OK, "clock-skew seconds=90", report(n3, "clock-off=90")) \
+    X(clock_ahead, OK, "clock-skew node=n3 seconds=90 is_ahead=yes effect=early is_tie=", \
+      set_clock(n3, 90, 91)) \
+    X(clock_behind, OK, "clock-skew node=n3 seconds=90 is_behind=yes effect=late", \
+      set_clock(n3, -91, -90)) \
+    X(local_clock_ahead, OK, "clock-skew node=n1 is_ahead=yes", \
+      set_clock(n2, -3600, -3600); set_clock(n3, -3604, -3600)) \
+    X(primary_clock_behind, OK, "clock-skew node=n2 is_behind=yes effect=early", set_clock(n2, -9, -9)) \
+    X(clocks_tie, OK, "clock-skew node=n1 reference=n2 is_tie=yes | clock-skew node=n3", \
+      set_clock(n2, 60, 60); set_clock(n3, 120, 120)) \
+    X(slow_reply_is_no_skew, OK, "", set_clock(n3, -4, 0)) \
     X(old_certificate, OK, "certificate-expiring date=1970-01-01", \
       report(n3, "certificate-end=1000 /r.crt")) \
     X(bad_certificate, DEGRADED, "certificate-rejected", report(n3, "certificate-unfit=mismatch")) \

@@ -213,19 +213,36 @@ static void a_change_is_refused_only_for_what_it_worsens(void **unused)
         {running_settings, {.restarted = "n2"}, CHANGE_REVERTS},
         {user_only_on_replica, {.restarted = "n3"}, CHANGE_REVERTS},
         {user_only_on_replica, {.copies_settings = true}, CHANGE_IGNORES},
+        {clock_ahead, {.promoted = "n3"}, CHANGE_WORSENS},
+        {clock_behind, {.promoted = "n3"}, CHANGE_WORSENS},
+        {clock_ahead, {.promoted = "n1"}, CHANGE_WARNS},
+        {clock_ahead, {.restarted = CHANGE_ANY_NODE, .promoted = CHANGE_ANY_NODE}, CHANGE_WARNS},
+        {local_clock_ahead, {.promoted = "n3"}, CHANGE_WARNS},
+        {local_clock_ahead, {.restarted = "n3"}, CHANGE_WORSENS},
+        {primary_clock_behind, {.promoted = "n3"}, CHANGE_WORSENS},
+        {primary_clock_behind, {.restarted = "n2", .promoted = CHANGE_ANY_NODE}, CHANGE_WORSENS},
+        {primary_clock_behind, {.restarted = "n3"}, CHANGE_WARNS},
+        {old_certificate, {.promoted = "n3"}, CHANGE_WORSENS},
+        {acl_rule_missing, {.promoted = "n3"}, CHANGE_WORSENS},
+        {overcommit, {.promoted = "n3"}, CHANGE_WARNS},
+        {overcommit, {.promoted = "n1"}, CHANGE_IGNORES},
+        {run_directory_full, {.restarted = "n3"}, CHANGE_WORSENS},
+        {replay_denied, {.restarted = "n3"}, CHANGE_WORSENS},
+        {replica_awaits_disk, {.restarted = "n3"}, CHANGE_WORSENS},
         {node_not_listed, {.restarted = CHANGE_ANY_NODE, .promoted = "n3"}, CHANGE_WARNS},
         {awaited_node_offline, {.restarted = CHANGE_ANY_NODE, .promoted = "n1"}, CHANGE_IGNORES},
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         evaluate(cases[i].prepare);
-        if (change_effect_on(&cases[i].change, &facts, findings.first) != cases[i].effect)
+        if (change_effect_on(&cases[i].change, &facts, &findings, findings.first) !=
+            cases[i].effect)
             fail_msg("case %zu: %s", i, finding_table[findings.first->id].id);
     }
     for_each_scenario (scenario) {
         evaluate(scenario->prepare);
         for_each_finding (finding, &findings)
-            assert_int_not_equal(change_effect_on(&(struct change){0}, &facts, finding),
+            assert_int_not_equal(change_effect_on(&(struct change){0}, &facts, &findings, finding),
                                  CHANGE_WORSENS);
     }
 }

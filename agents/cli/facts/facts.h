@@ -188,6 +188,7 @@ struct facts {
 
     /* The following come from Pacemaker. */
     char version[REPORT_NAME_SIZE], cluster_name[REPORT_NAME_SIZE];
+    char dc[NODE_NAME_SIZE];
     bool has_dc, quorate, maintenance_mode, fencing_disabled;
     bool has_fencing_property;     /* fencing-enabled is set, and overrides stonith-enabled. */
     bool managed, disabled;        /* The state of the Redis resource. */

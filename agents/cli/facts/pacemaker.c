@@ -700,6 +700,7 @@ static void read_summary(const struct cluster_status *cluster, struct facts *fac
 {
     COPY_XPATH(facts->version, cluster, STATUS "/summary/current_dc/@version");
     COPY_XPATH(facts->cluster_name, cluster, PROPERTY "[@name='cluster-name']/@value");
+    COPY_XPATH(facts->dc, cluster, STATUS "/summary/current_dc/@name");
     facts->has_dc = cluster_status_has(cluster, STATUS "/summary/current_dc[@present='true']");
     facts->quorate = cluster_status_has(cluster, STATUS "/summary/current_dc[@with_quorum='true']");
     facts->maintenance_mode =

@@ -66,19 +66,19 @@ void gather_stored_selfchecks(struct facts *facts)
 
 /* ---- The request to the group ---- */
 
-/* Adds the node's clock skew. The node read its clock at some time between `started` and now. */
+/*
+ * Adds the bounds of how far the node's clock is ahead of the local one. The node read its clock at
+ * some time between `started` and now.
+ */
 static void add_clock_skew(time_t started, struct strlist *values)
 {
-    int64_t remote_s, now_s = time(NULL), skew_s = 0;
     const char *clock = strlist_lookup(values, "clock");
+    int64_t remote_s;
 
     if (!clock || parse_int64(clock, 0, INT64_MAX, &remote_s) < 0)
         return;
-    if (remote_s < started)
-        skew_s = started - remote_s;
-    else if (remote_s > now_s)
-        skew_s = remote_s - now_s;
-    strlist_assign(values, xasprintf("clock-off=%" PRId64, skew_s));
+    strlist_assign(values, xasprintf("clock-ahead-min=%" PRId64, remote_s - time(NULL)));
+    strlist_assign(values, xasprintf("clock-ahead-max=%" PRId64, remote_s - started));
 }
 
 static bool awaits_reply(const struct collector *collector)

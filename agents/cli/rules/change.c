@@ -7,6 +7,8 @@
 
 #include <string.h>
 
+#define LOCK_SKEW_MAX_S 30 /* The maintenance lock is renewed 40 s before it expires. */
+
 static bool includes(const char *selection, const char *node)
 {
     return selection && (str_eq(selection, CHANGE_ANY_NODE) || str_eq(selection, node));
@@ -45,12 +47,66 @@ static bool deletes_a_user(const struct change *change, const struct facts *fact
     return false;
 }
 
+/*
+ * Keys expire by the primary's clock, so the role must neither move to a skewed clock nor away from
+ * one. A restart also needs the maintenance lock, whose expiry is set by the local clock and tested
+ * by that of the DC.
+ */
+static bool depends_on_clock(const struct change *change, const struct facts *facts,
+                             const struct facts_node *node, int64_t skew_s)
+{
+    bool keeps_lock = str_eq(node->name, facts->here) || str_eq(node->name, facts->dc);
+    const struct facts_node *primary = facts_primary(facts);
+
+    if (change->restarted && keeps_lock && skew_s > LOCK_SKEW_MAX_S)
+        return true;
+    if (!change->promoted || !node->has_redis)
+        return false;
+    if (node == primary || str_eq(change->promoted, node->name))
+        return true;
+    if (!str_eq(change->promoted, CHANGE_ANY_NODE))
+        return false;
+    /* A switchover can choose another replica, if there is one. An election cannot. */
+    return !primary || (facts_is_replicating(node) && facts_count_linked(facts) == 1);
+}
+
+/* Returns true if the change moves the role from a node without this finding to one with it. */
+static bool reaches_primary(const struct change *change, const struct facts *facts,
+                            const struct findings *findings, const struct finding *finding)
+{
+    const struct facts_node *primary = facts_primary(facts);
+
+    return primary && str_eq(change->promoted, finding_arg(finding, "node")) &&
+           !findings_find(findings, finding->id, primary->name);
+}
+
+/* Returns true if a primary with this finding would fail its clients, or break a guarantee. */
+static bool impairs_primary(const struct facts *facts, const struct facts_node *node,
+                            const struct finding *finding)
+{
+    switch (finding->id) {
+    case FINDING_SAVE_DISK_FULL:
+    case FINDING_SAVE_DENIED:
+    case FINDING_SAVE_FAILED:
+    case FINDING_MEMORY_LOW:
+    case FINDING_MAXCLIENTS_REACHED:
+    case FINDING_SERVER_NOT_DURABLE:
+    case FINDING_ACL_PERMISSION_MISSING:
+        return true;
+    case FINDING_CERTIFICATE_EXPIRING:
+        return strtoull(facts_selfcheck(node, "certificate-end"), NULL, 10) <= facts->now_s;
+    default:
+        return false;
+    }
+}
+
 static bool would_worsen(const struct change *change, const struct facts *facts,
-                         const struct finding *finding)
+                         const struct findings *findings, const struct finding *finding)
 {
     const struct facts_node *node = facts_find(facts, finding_arg(finding, "node"));
     const struct facts_node *peer = facts_find(facts, finding_arg(finding, "peer"));
     bool is_restarted = node && node->runs && includes(change->restarted, node->name);
+    bool loses_link = is_restarted && facts_is_replicating(node) && peer == facts_primary(facts);
 
     switch (finding->id) {
     case FINDING_SAVE_TOO_SLOW:
@@ -61,24 +117,32 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
         return node &&
                (includes(change->restarted, node->name) || includes(change->promoted, node->name));
     case FINDING_START_WOULD_FAIL:
+    case FINDING_AOF_REPLAY_DENIED:
+    case FINDING_RUN_DIRECTORY_FULL:
         /* The command may be what makes the start work. */
         return is_restarted && !change->runs_command;
     case FINDING_CERTIFICATE_REJECTED:
     case FINDING_CONFIG_NOT_SAVED:
+    case FINDING_DISK_STALLED: /* The stop would time out, and the node be fenced. */
         return is_restarted;
     case FINDING_USERS_NOT_SAVED:
         return is_restarted && deletes_a_user(change, facts, node);
     case FINDING_PEER_AUTH_FAILED:
         /* The link outlives the password that it was opened with, but not a restart. */
-        return is_restarted && facts_is_replicating(node) && peer == facts_primary(facts);
+        return loses_link;
     case FINDING_PEER_UNREACHABLE:
-        return node && cannot_reach(node, change->promoted);
+        return loses_link || (node && cannot_reach(node, change->promoted));
     case FINDING_GATE_UNREACHABLE:
         return peer && str_eq(change->promoted, peer->name);
     case FINDING_COMMAND_REJECTED:
         return node && str_eq(change->promoted, node->name);
+    case FINDING_CLOCK_SKEW:
+        return node && depends_on_clock(change, facts, node,
+                                        strtoll(finding_arg(finding, "seconds"), NULL, 10));
     default:
-        return false;
+        /* A restore restarts the server and replaces its dataset, which may end the problem. */
+        return node && !is_restarted && reaches_primary(change, facts, findings, finding) &&
+               impairs_primary(facts, node, finding);
     }
 }
 
@@ -87,22 +151,40 @@ static bool is_difference(const struct finding *finding)
     return finding->id != FINDING_REPLICA_MODULE_MISSING && *finding_arg(finding, "differences");
 }
 
+/* Returns true if the operator should know about a finding that does not degrade the cluster. */
+static bool deserves_warning(const struct change *change, const struct facts *facts,
+                             const struct findings *findings, const struct finding *finding)
+{
+    switch (finding->id) {
+    case FINDING_SETTING_REWRITTEN:
+    case FINDING_NODE_CHECK_FAILED:
+    case FINDING_SYNC_BUFFER_TOO_SMALL:
+        return change->restarted;
+    case FINDING_CLOCK_SKEW:
+        return change->restarted || change->promoted;
+    case FINDING_SAVE_TOO_SLOW: /* This matters only at a stop, in either role. */
+        return false;
+    default:
+        /* A switchover lists the differences itself. */
+        return finding_severity(finding) != SEVERITY_NOTE && !is_difference(finding) &&
+               reaches_primary(change, facts, findings, finding);
+    }
+}
+
 enum change_effect change_effect_on(const struct change *change, const struct facts *facts,
-                                    const struct finding *finding)
+                                    const struct findings *findings, const struct finding *finding)
 {
     /* The promotion is the remedy for this one. */
     if (finding->id == FINDING_TAKEOVER_PENDING && change->promoted)
         return CHANGE_IGNORES;
-    if (would_worsen(change, facts, finding))
+    if (would_worsen(change, facts, findings, finding))
         return CHANGE_WORSENS;
     if (is_difference(finding) && change->copies_settings)
         return CHANGE_IGNORES;
     /* A new redis.conf causes differences too, so only the loss of a whole user is refused. */
     if (is_difference(finding) && change->restarted)
         return CHANGE_REVERTS;
-    if (finding->id == FINDING_SETTING_REWRITTEN && change->restarted)
-        return CHANGE_WARNS;
-    if (finding->id == FINDING_NODE_CHECK_FAILED && change->restarted)
+    if (deserves_warning(change, facts, findings, finding))
         return CHANGE_WARNS;
     /* The lock belongs to the verb itself, or is reported when the verb tries to take it. */
     if (finding->id == FINDING_MAINTENANCE_LOCK_HELD)

@@ -25,8 +25,9 @@ enum change_effect {
     CHANGE_WORSENS, /* The change would turn it into a loss of data or of service. */
 };
 
+/* `finding` is one of `findings`. */
 enum change_effect change_effect_on(const struct change *change, const struct facts *facts,
-                                    const struct finding *finding);
+                                    const struct findings *findings, const struct finding *finding);
 
 /* Returns the first finding that keeps Pacemaker from promoting `node`, or NULL. */
 const struct finding *change_find_blocker(const struct findings *findings, const char *node);

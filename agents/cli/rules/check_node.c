@@ -15,6 +15,7 @@
 
 #define CERTIFICATE_WARNING_S (14 * 86400)
 #define CLOCK_SKEW_MAX_S      2
+#define CLOCK_BOUND_MAX_S     (INT64_MAX / 2) /* The difference of two bounds cannot overflow. */
 #define RUN_FREE_MIN          4000000
 #define DISK_FREE_DIVISOR     20 /* A twentieth of the file system should be free. */
 
@@ -413,13 +414,68 @@ static void check_own_backends(const struct facts *facts, const struct facts_nod
                      node->own_backend_haproxy, "backend", node->own_backend);
 }
 
+static bool read_clock_bound(const struct facts_node *node, const char *name, int64_t *seconds)
+{
+    const char *text = facts_selfcheck(node, name);
+
+    return text && parse_int64(text, -CLOCK_BOUND_MAX_S, CLOCK_BOUND_MAX_S, seconds) == 0;
+}
+
+/* Returns how many seconds the clock of `node` is certainly ahead of that of `other`, or 0. */
+static int64_t clock_lead_s(const struct facts_node *node, const struct facts_node *other)
+{
+    int64_t earliest_s, latest_s;
+
+    if (!read_clock_bound(node, "clock-ahead-min", &earliest_s) ||
+        !read_clock_bound(other, "clock-ahead-max", &latest_s))
+        return 0;
+    return MAX(earliest_s - latest_s, 0);
+}
+
+static int64_t clock_skew_s(const struct facts_node *a, const struct facts_node *b)
+{
+    return MAX(clock_lead_s(a, b), clock_lead_s(b, a));
+}
+
+/* Returns the number of nodes, including this one, whose clocks are known to agree with its own. */
+static size_t count_agreeing_clocks(const struct facts *facts, const struct facts_node *node)
+{
+    size_t count = 0;
+
+    if (!node || !facts_selfcheck(node, "clock-ahead-min"))
+        return 0;
+    for_each_node (other, facts)
+        count += facts_selfcheck(other, "clock-ahead-min") &&
+                 clock_skew_s(node, other) <= CLOCK_SKEW_MAX_S;
+    return count;
+}
+
+/*
+ * Compares the node's clock with the one that most nodes agree with, or in a tie with the
+ * primary's. The result is thus the same on whichever node the command runs.
+ */
 static void check_clock(const struct facts *facts, const struct facts_node *node,
                         struct findings *findings)
 {
-    int64_t skew_s = facts_selfcheck_number(node, "clock-off");
+    const struct facts_node *reference = facts_primary(facts);
+    bool is_ahead, is_early;
+    struct finding *finding;
 
-    if (skew_s > CLOCK_SKEW_MAX_S)
-        findings_add(findings, FINDING_CLOCK_SKEW, node->name, "seconds", format_integer(skew_s));
+    for_each_node (other, facts) {
+        if (count_agreeing_clocks(facts, other) > count_agreeing_clocks(facts, reference))
+            reference = other;
+    }
+    if (!reference || clock_skew_s(node, reference) <= CLOCK_SKEW_MAX_S)
+        return;
+    is_ahead = clock_lead_s(node, reference) > 0;
+    is_early = node == facts_primary(facts) ? !is_ahead : is_ahead;
+    finding = findings_add(findings, FINDING_CLOCK_SKEW, node->name, "reference", reference->name,
+                           "seconds", format_integer(clock_skew_s(node, reference)));
+    finding_set(finding, is_ahead ? "is_ahead" : "is_behind", finding_flag(true));
+    if (node->has_redis)
+        finding_set(finding, "effect", is_early ? "early" : "late");
+    if (count_agreeing_clocks(facts, node) == count_agreeing_clocks(facts, reference))
+        finding_set(finding, "is_tie", finding_flag(true));
 }
 
 static void check_renewed_certificates(const struct facts *facts, const struct facts_node *node,
@@ -476,7 +532,7 @@ const struct node_check node_checks[] = {
     {"HAProxy has reported no servers of its own", check_own_backends, NULL},
     {"HAProxy holds new connections during a failover", check_holding, "not-holding"},
     {"no program needs a restart after an update", check_updates, "same.redis-ha"},
-    {"the clock is synchronized", check_clock, "clock-off"},
+    {"the clock is synchronized", check_clock, "clock-ahead-min"},
     {"no new certificate was rejected", check_renewed_certificates, "certificate-unfit"},
     {"the certificate is valid for two more weeks", check_certificate_expiry, "certificate-end"},
     {0},
@@ -492,7 +548,7 @@ const struct node_check proxy_checks[] = {
     {"HAProxy has reported no servers of its own", check_own_backends, NULL},
     {"HAProxy holds new connections during a failover", check_holding, "not-holding"},
     {"no program needs a restart after an update", check_updates, "same.redis-ha"},
-    {"the clock is synchronized", check_clock, "clock-off"},
+    {"the clock is synchronized", check_clock, "clock-ahead-min"},
     {"no new certificate was rejected", check_renewed_certificates, "certificate-unfit"},
     {0},
 };

@@ -5,8 +5,13 @@ n1 is the primary at the start of each test. n2 and n3 have the same replica-pri
 default target while both are caught up.
 """
 
+import base64
 import re
+import subprocess
 from contextlib import contextmanager
+from pathlib import Path
+
+from cluster.helpers.findings import report
 
 LAG_IN_MB = r"replication lag \d+ MB"
 
@@ -99,3 +104,39 @@ def test_replica_that_cannot_connect_to_the_new_primary_is_reported(backup_clust
         backup_cluster.redis("n2", "CONFIG", "SET", "masterauth", backup_cluster.admin_password)
     assert "  n2: not replicating\n" in result
     assert re.search(r"^  n1: (caught up, )?replication lag \d+ B$", result, re.M)
+
+
+@contextmanager
+def skewed(node, seconds, directory):
+    """Shifts the clock of every program that starts on the node, such as `redis-ha` and the self-check."""
+    built, library = directory / "library.so", "/usr/lib/skewed_time.so"
+    source = Path(__file__).with_name("skewed_time.c")
+    subprocess.run(["cc", "-shared", "-fPIC", f"-DSKEW_S={seconds}", "-o", built, source], check=True, timeout=120)
+    node.run(f"base64 -d >{library}", input=base64.encodebytes(built.read_bytes()).decode())
+    node.write("/etc/ld.so.preload", f"{library}\n", 0o644)
+    try:
+        yield
+    finally:
+        node.run(["rm", "/etc/ld.so.preload", library])
+
+
+def test_the_role_moves_to_or_from_a_skewed_clock_only_by_force(backup_cluster, tmp_path):
+    def refusal(*arguments):
+        result = backup_cluster.command(*arguments)
+        assert result.returncode == 1 and "[clock-skew]" in result.stderr, result
+        return result.stderr
+
+    with skewed(backup_cluster.node("n1"), -3600, tmp_path):
+        assert re.search(r"The clock of n1 is \d+ s behind .* too early", refusal("n3", "switchover"))
+        refusal("n3", "restart")
+    with skewed(backup_cluster.node("n2"), 3600, tmp_path):
+        for name in ("n1", "n2"):
+            findings = report(backup_cluster, name, "check")["findings"]
+            assert [finding["node"] for finding in findings if finding["id"] == "clock-skew"] == ["n2"]
+            assert "instead, run:\nredis-ha switchover n3" in refusal(name, "switchover", "n2")
+        refusal("n2", "restore", backup_cluster.make_backup("n2"))
+        assert "Switchover target: n3 " in switchover(backup_cluster, "--dry-run")
+        assert backup_cluster.promoted() == "n1"
+
+        result = switchover(backup_cluster, "n2", "--force")
+        assert "n2 is now the primary" in result and "was lost" not in result

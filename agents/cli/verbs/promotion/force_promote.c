@@ -185,7 +185,7 @@ static void show_losses(const struct promotion *promotion)
                format_keys(best->keys), force_promote_command(facts, best->name));
     if (target->priority == 0)
         printf("Note: %s has replica-priority 0, and will accept writes nevertheless. Move the "
-               "role\naway afterwards with redis-ha switchover, which loses nothing.\n",
+               "role\naway afterwards with redis-ha switchover.\n",
                target->name);
     putchar('\n');
     fflush(stdout);
@@ -326,7 +326,7 @@ static int force(struct facts *facts, const char *name, const struct strlist *op
     if (require_no_unwatched_server(facts))
         return CLI_NOT_DONE;
     /* This verb is the last resort, so nothing is a reason to refuse it. */
-    (void)preflight_allows(facts->resource, &(struct change){0}, PREFLIGHT_FORCED);
+    (void)preflight_allows(facts->resource, &(struct change){.promoted = name}, PREFLIGHT_FORCED);
     find_losses(&promotion);
     show_losses(&promotion);
     if (confirm_losses(&promotion, options))

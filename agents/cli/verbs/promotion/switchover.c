@@ -39,7 +39,10 @@ struct switchover {
     /* The lag before the switchover, indexed like report->nodes. Valid for connected replicas. */
     struct replica_lag lags[REDIS_NODES_MAX];
     struct target_check checks[REDIS_NODES_MAX]; /* Indexed in the same way. */
+    bool is_unfit[REDIS_NODES_MAX]; /* It lacks writes, or its promotion worsens a finding. */
     enum target_risk accepted_risk;
+    unsigned preflight_flags;
+    bool is_verified; /* Nothing is known or left unchecked that could cost data on the target. */
     const char *differences; /* How the target differs from the primary, or "". */
 };
 
@@ -86,12 +89,23 @@ static const struct target_check *check_of(const struct switchover *run,
     return &run->checks[node - run->report->nodes];
 }
 
-static void check_targets(struct switchover *run)
+static void check_targets(struct switchover *run, const struct preflight *preflight)
 {
     for_each_node (node, run->report) {
-        if (is_eligible(node))
-            run->checks[node - run->report->nodes] = target_check(run->report, node);
+        size_t index = (size_t)(node - run->report->nodes);
+
+        if (!is_eligible(node))
+            continue;
+        run->checks[index] = target_check(run->report, node);
+        run->is_unfit[index] =
+            run->checks[index].risk == TARGET_INCOMPLETE ||
+            preflight_objects(preflight, &(struct change){.promoted = node->name});
     }
+}
+
+static bool is_unfit(const struct switchover *run, const struct report_node *node)
+{
+    return run->is_unfit[node - run->report->nodes];
 }
 
 /* Prefers a safe target, and then ranks as a failover does: by data, priority and name. */
@@ -100,6 +114,8 @@ static bool is_better_target(const struct switchover *run, const struct report_n
 {
     int64_t lag_a = lag_rank(lag_of(run, a)), lag_b = lag_rank(lag_of(run, b));
 
+    if (is_unfit(run, a) != is_unfit(run, b))
+        return !is_unfit(run, a);
     if (check_of(run, a)->risk != check_of(run, b)->risk)
         return check_of(run, a)->risk < check_of(run, b)->risk;
     if (!check_of(run, a)->unknown != !check_of(run, b)->unknown)
@@ -145,7 +161,7 @@ static int refuse_target(const struct switchover *run, const struct report_node 
                           node->path.port, node->name);
     if (node->since_s)
         since = text_format(" (since %s)", format_time(node->since_s, (uint64_t)time(NULL)));
-    if (best)
+    if (best && !is_unfit(run, best))
         alternative =
             text_format("\nTo promote %s instead (%s), run:\nredis-ha switchover %s", best->name,
                         lag_describe(lag_of(run, best)), shell_quoted(best->name));
@@ -154,10 +170,24 @@ static int refuse_target(const struct switchover *run, const struct report_node 
                       node->name, run->report->primary, since, alternative);
 }
 
+static int refuse_unfit(const struct switchover *run, const struct report_node *node)
+{
+    const struct report_node *best = find_best_target(run);
+    const char *alternative = "";
+
+    if (!is_unfit(run, best))
+        alternative = text_format("To promote %s instead, run:\nredis-ha switchover %s\n",
+                                  best->name, shell_quoted(best->name));
+    return cli_refuse("promoting %s would make the problem above worse.\n%s"
+                      "To accept the problem, run:\nredis-ha switchover %s --force",
+                      node->name, alternative, shell_quoted(node->name));
+}
+
 /* Selects the node `name`, or the best replica if that is NULL. Returns an exit code. */
 static int choose_target(struct switchover *run, const char *name)
 {
     const struct report *report = run->report;
+    cleanup_preflight struct preflight preflight = {0};
     const struct report_node *target;
 
     if (report->state != REPORT_HAS_PRIMARY || !*report->primary)
@@ -169,7 +199,8 @@ static int choose_target(struct switchover *run, const char *name)
     if (name && !report_find(report, name))
         return cli_refuse("%s does not run Redis.", name);
 
-    check_targets(run);
+    preflight_open(&preflight, report->resource, &(struct change){.promoted = CHANGE_ANY_NODE});
+    check_targets(run, &preflight);
     measure_lags(run);
     target = name ? report_find(report, name) : find_best_target(run);
     if (!target)
@@ -179,6 +210,12 @@ static int choose_target(struct switchover *run, const char *name)
         return refuse_target(run, target);
     if (target_accept(check_of(run, target), target->name, run->accepted_risk))
         return CLI_NOT_DONE;
+    fflush(stdout);
+    if (!preflight_decide(&preflight, &(struct change){.promoted = target->name},
+                          run->preflight_flags))
+        return refuse_unfit(run, target);
+    run->is_verified =
+        !check_of(run, target)->unknown && preflight_vouches_for(&preflight, target->name);
     run->from = text_format("%s", report->primary);
     run->to = text_format("%s", target->name);
     run->target_since_s = target->since_s;
@@ -212,8 +249,9 @@ static void print_plan(const struct switchover *run)
         if (str_eq(node->name, run->from) || str_eq(node->name, run->to))
             continue;
         if (is_connected_replica(node))
-            printf("  %s: %s%s%s\n", node->name, lag_describe(lag_of(run, node)),
+            printf("  %s: %s%s%s%s\n", node->name, lag_describe(lag_of(run, node)),
                    check_of(run, node)->risk == TARGET_SAFE ? "" : ", differs from the primary",
+                   is_unfit(run, node) ? ", not fit to be the primary (see redis-ha check)" : "",
                    node->priority == 0 ? ", replica-priority 0" : "");
         else
             printf("  %s: %s\n", node->name, describe_non_replica(node));
@@ -379,13 +417,18 @@ static int verify_and_report(struct switchover *run)
     rc = confirm_and_list_replicas(run);
     if (rc)
         return rc;
-    if (!str_is_empty(run->differences))
-        printf("Done. Write downtime was %s, and no write was lost.\n"
-               "Warning: %s does not run with the configuration of %s: %s.\n"
-               "If users or settings differ, copy those of %s with:\nredis-ha sync --from %s\n",
-               downtime, run->to, run->from, run->differences, run->from, shell_quoted(run->from));
-    else
+    if (run->is_verified && !*run->differences)
         printf("Done. Write downtime was %s, and nothing was lost.\n", downtime);
+    else
+        printf("Done. Write downtime was %s, and %s has received every write.\n", downtime,
+               run->to);
+    if (!run->is_verified)
+        printf("Warning: it is not confirmed that %s keeps all keys. See redis-ha check.\n",
+               run->to);
+    if (*run->differences)
+        printf("Warning: %s does not run with the configuration of %s: %s.\n"
+               "If users or settings differ, copy those of %s with:\nredis-ha sync --from %s\n",
+               run->to, run->from, run->differences, run->from, shell_quoted(run->from));
     return CLI_DONE;
 }
 
@@ -494,6 +537,8 @@ int cli_switch_to_best_replica(struct maintenance_lock *lock, bool is_forced, bo
     struct report *report = &lock->report;
     struct switchover run = {.report = report,
                              .lock = lock,
+                             .preflight_flags =
+                                 PREFLIGHT_REPEATED | (is_forced ? PREFLIGHT_FORCED : 0),
                              .accepted_risk = is_forced ? TARGET_TOO_SMALL : TARGET_DIFFERS};
     int rc = choose_target(&run, NULL);
 
@@ -515,16 +560,13 @@ int cli_switchover(const struct cli_args *args)
 
     if (!cli_query_report(args->resource, &report) || cli_require_active(&report))
         return CLI_NOT_DONE;
-    if (is_forced)
+    if (is_forced) {
         run.accepted_risk = TARGET_TOO_SMALL;
+        run.preflight_flags = PREFLIGHT_FORCED;
+    }
     rc = choose_target(&run, args->operand);
     if (rc)
         return rc;
-    if (!preflight_allows(args->resource, &(struct change){.promoted = run.to},
-                          is_forced ? PREFLIGHT_FORCED : 0))
-        return cli_refuse("promoting %s would make the problem above worse.\n"
-                          "To accept that, run:\nredis-ha switchover %s --force",
-                          run.to, shell_quoted(run.to));
     print_plan(&run);
     if (!strlist_lookup(&args->options, "dry-run"))
         return switch_over(&run);

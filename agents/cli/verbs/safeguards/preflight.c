@@ -34,39 +34,76 @@ static void print_with_remedy(const struct finding *finding)
     }
 }
 
-static void evaluate(const struct change *change, struct facts *facts, struct findings *findings)
+void preflight_open(struct preflight *preflight, const char *resource, const struct change *change)
 {
+    struct facts *facts;
+
+    fflush(stdout);
+    gather_for_rules(resource, PACEMAKER_MS, &preflight->gathered);
+    facts = preflight->gathered.facts[0];
     /* A change that can worsen nothing does not wait for a node that may be hung. */
     if (geteuid() == 0 && (change->restarted || change->promoted))
         gather_selfchecks(facts);
     else
         gather_stored_selfchecks(facts);
-    rules_evaluate(facts, findings);
+    rules_evaluate(facts, &preflight->findings);
     /* A server that could not be asked is not assumed to be able to save. */
     for_each_node (node, facts) {
         if (save_fit_applies(node) && !facts_selfcheck(node, "end"))
-            rules_evaluate_save(facts, node, findings);
+            rules_evaluate_save(facts, node, &preflight->findings);
     }
 }
 
-bool preflight_allows(const char *resource, const struct change *change, unsigned flags)
+void preflight_close(struct preflight *preflight)
 {
-    cleanup_gathered struct gathered gathered = {0};
-    cleanup_findings struct findings findings = {0};
+    findings_clear(&preflight->findings);
+    gathered_clear(&preflight->gathered);
+}
+
+static enum change_effect effect_on(const struct preflight *preflight, const struct change *change,
+                                    const struct finding *finding)
+{
+    return change_effect_on(change, preflight->gathered.facts[0], &preflight->findings, finding);
+}
+
+bool preflight_objects(const struct preflight *preflight, const struct change *change)
+{
+    for_each_finding (finding, &preflight->findings) {
+        if (effect_on(preflight, change, finding) == CHANGE_WORSENS)
+            return true;
+    }
+    return false;
+}
+
+static bool is_checked(const struct facts_node *node)
+{
+    return node && facts_selfcheck(node, "end") && facts_selfcheck(node, "clock-ahead-min");
+}
+
+bool preflight_vouches_for(const struct preflight *preflight, const char *node)
+{
+    const struct facts *facts = preflight->gathered.facts[0];
+
+    if (!facts->config.is_known || !is_checked(facts_primary(facts)) ||
+        !is_checked(facts_find(facts, node)))
+        return false;
+    if (findings_find(&preflight->findings, FINDING_REPLICA_EVICTS, node))
+        return false;
+    return !preflight_objects(preflight, &(struct change){.promoted = node});
+}
+
+bool preflight_decide(const struct preflight *preflight, const struct change *change,
+                      unsigned flags)
+{
     bool is_allowed = true;
 
-    if ((flags & PREFLIGHT_FORCED) && (flags & PREFLIGHT_REPEATED))
-        return true;
-    fflush(stdout);
-    gather_for_rules(resource, PACEMAKER_MS, &gathered);
-    if (!gathered.cluster && change->restarted && !(flags & PREFLIGHT_FORCED)) {
+    if (!preflight->gathered.cluster && change->restarted && !(flags & PREFLIGHT_FORCED)) {
         fprintf(stderr, "The stop timeout is not known: %s.\n",
-                facts_pacemaker_problem(gathered.facts[0]));
+                facts_pacemaker_problem(preflight->gathered.facts[0]));
         return false;
     }
-    evaluate(change, gathered.facts[0], &findings);
-    for_each_finding (finding, &findings) {
-        enum change_effect effect = change_effect_on(change, gathered.facts[0], finding);
+    for_each_finding (finding, &preflight->findings) {
+        enum change_effect effect = effect_on(preflight, change, finding);
 
         if (effect == CHANGE_WORSENS && !(flags & PREFLIGHT_FORCED)) {
             print_with_remedy(finding);
@@ -79,6 +116,16 @@ bool preflight_allows(const char *resource, const struct change *change, unsigne
         }
     }
     return is_allowed;
+}
+
+bool preflight_allows(const char *resource, const struct change *change, unsigned flags)
+{
+    cleanup_preflight struct preflight preflight = {0};
+
+    if ((flags & PREFLIGHT_FORCED) && (flags & PREFLIGHT_REPEATED))
+        return true;
+    preflight_open(&preflight, resource, change);
+    return preflight_decide(&preflight, change, flags);
 }
 
 const char *preflight_explain_blocked_promotion(const char *resource, const char *node)

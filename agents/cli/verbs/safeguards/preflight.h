@@ -20,6 +20,28 @@ enum preflight_flags {
  */
 bool preflight_allows(const char *resource, const struct change *change, unsigned flags);
 
+/* The same in separate steps, for a verb that chooses the node to promote. */
+struct preflight {
+    struct gathered gathered;
+    struct findings findings;
+};
+
+/* Runs the rules of `check`, as far as `change` needs them. The caller closes the preflight. */
+void preflight_open(struct preflight *preflight, const char *resource, const struct change *change);
+void preflight_close(struct preflight *preflight);
+#define cleanup_preflight __attribute__((cleanup(preflight_close)))
+
+/* Returns true if the change would worsen a finding. This prints nothing. */
+bool preflight_objects(const struct preflight *preflight, const struct change *change);
+/* Prints and returns what preflight_allows() does. */
+bool preflight_decide(const struct preflight *preflight, const struct change *change,
+                      unsigned flags);
+/*
+ * Returns true if the data is known to stay as it is when `node` replaces the primary: both were
+ * checked, the change worsens nothing, and the replica keeps an exact copy.
+ */
+bool preflight_vouches_for(const struct preflight *preflight, const char *node);
+
 /* Describes what is known to keep Pacemaker from promoting `node`. Returns NULL if nothing is. */
 const char *preflight_explain_blocked_promotion(const char *resource, const char *node);
 

@@ -298,6 +298,8 @@ static int confirm_loss(struct site *site)
     if (!best)
         return refuse_unchanged("a server is loading its data, or all are down, syncing, or have "
                                 "just rejected a command; see redis-ha status");
+    (void)preflight_allows(site->resource, &(struct change){.promoted = CHANGE_ANY_NODE},
+                           PREFLIGHT_FORCED);
     printf("Best data: %s on %s\n", format_keys(best->keys), best->name);
     if (best->dataset.epoch < site->report.standby.replacing_epoch)
         puts("Warning:   That may be the dataset from before redis-ha follow.");
