@@ -457,7 +457,8 @@ dist_bashcompletion_DATA = agents/cli/completion/redis-ha
 firewallddir = $(prefix)/lib/firewalld/services
 dist_firewalld_DATA = agents/cli/firewalld/redis-ha.xml agents/cli/firewalld/redis-ha-clients.xml
 unitdir = $(prefix)/lib/systemd/system
-dist_unit_DATA = agents/cli/systemd/redis-ha-backup.service agents/cli/systemd/redis-ha-backup.timer
+dist_unit_DATA = agents/cli/systemd/redis-ha-backup.service agents/cli/systemd/redis-ha-backup.timer \
+	agents/cli/systemd/redis-ha-metrics.service agents/cli/systemd/redis-ha-metrics.timer
 pacemakerunitdir = $(unitdir)/pacemaker.service.d
 dist_pacemakerunit_DATA = lib/ha/resource/pacemaker.service.d/redis-ha-agents.conf
 

@@ -391,7 +391,9 @@ const struct verb verb_table[] = {
         .run = cli_metrics,
         .summary = "Print the state of the cluster for Prometheus",
         .description = "Prints the state of all Redis resources in the Prometheus text format. "
-                       "Collect the metrics on every node, because any one node may be down.",
+                       "Collect the metrics on every node, because any one node may be down. "
+                       "If an outage may just have begun, the command waits for 3 s and checks "
+                       "again, so that a fast failover raises no alert.",
         .options =
             {{.name = "output",
               .value = "FILE",

@@ -2,29 +2,42 @@
 # cluster its own job. The annotation `finding` has an ID that `redis-ha findings ID` explains.
 # `runbook_url` names the copy that is installed on every node. If you publish the documentation,
 # replace its beginning here.
+# Only the severity `critical` is meant to page somebody.
 groups:
   - name: redis-ha
+    interval: 5s
     rules:
-      # The state as each node reports it. A file that is older than three minutes is ignored.
+      # When each node wrote its report, on the clock of Prometheus if the node's own is known.
+      - record: redis_ha:report_time
+        expr: |
+          max by (job, instance) (node_textfile_mtime_seconds{file=~".*redis-ha.prom"})
+            + on (job, instance) (timestamp(node_time_seconds) - node_time_seconds)
+          or max by (job, instance) (node_textfile_mtime_seconds{file=~".*redis-ha.prom"})
+      # The state as each node reports it. A report that is older than three minutes is ignored.
       - record: redis_ha:node_state
-        expr: redis_ha_state and on (job, instance) time() - node_textfile_mtime_seconds{file=~".*redis-ha.prom"} < 180
-      # The state of the cluster is the newest report of a node that could determine it. It is 3
-      # (unknown) if no node could, although the resource was seen within the last day.
+        expr: redis_ha_state and on (job, instance) time() - redis_ha:report_time < 180
+      # The time of each such report, if the node could determine the state.
+      - record: redis_ha:verdict_time
+        expr: (redis_ha:node_state{resource!=""} < 3) * 0 + on (job, instance) group_left () redis_ha:report_time
+      # The state of the cluster is the worst of the latest round of those reports, so that nodes
+      # which disagree do not end and raise an alert in turn. It is 3 (unknown) if there is none,
+      # although the resource was seen within the last day.
       - record: redis_ha:state
         expr: |
-          max by (job, resource) (
-            redis_ha:node_state{resource!=""} and topk by (job, resource) (1,
-              (redis_ha:node_state < bool 3) * on (job, instance) group_left () node_textfile_mtime_seconds{file=~".*redis-ha.prom"}))
+          max by (job, resource) (redis_ha:node_state and
+            redis_ha:verdict_time > on (job, resource) group_left () max by (job, resource) (redis_ha:verdict_time) - 15)
           or on (job) 3 * group by (job, resource) (last_over_time(redis_ha_state{resource!=""}[1d]))
+      # This does not wait, because `redis-ha metrics` reports an outage only after 3 s. The texts
+      # are those of the newest report. They are no labels, so they can change while the alert fires.
       - alert: RedisHADown
         expr: redis_ha:state == 2
         labels:
           severity: critical
         annotations: &texts
           runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#clients-cannot-write
-          summary: '{{ $labels.resource }}: {{ with printf `redis_ha_says{job="%s",resource=~"|%s"} and on (job, instance, resource) redis_ha:node_state == %v` $labels.job $labels.resource $value | query }}{{ . | first | label "says" }}{{ else }}no node reports metrics.{{ end }}'
-          description: '{{ with printf `redis_ha_says{job="%s",resource=~"|%s"} and on (job, instance, resource) redis_ha:node_state == %v` $labels.job $labels.resource $value | query }}{{ . | first | label "do_now" }}{{ else }}redis-ha{{ end }}'
-          finding: '{{ with printf `redis_ha_says{job="%s",resource=~"|%s"} and on (job, instance, resource) redis_ha:node_state == %v` $labels.job $labels.resource $value | query }}{{ . | first | label "finding" }}{{ else }}unknown{{ end }}'
+          summary: '{{ $labels.resource }}: {{ with printf `topk(1, redis_ha_says{job="%s",resource=~"|%s"} * on (job, instance) group_left () redis_ha:report_time and on (job, instance, resource) redis_ha:node_state == %v)` $labels.job $labels.resource $value | query }}{{ . | first | label "says" }}{{ with . | first | label "cause" }} {{ . }}{{ end }}{{ else }}no node reports metrics.{{ end }}'
+          description: '{{ with printf `topk(1, redis_ha_says{job="%s",resource=~"|%s"} * on (job, instance) group_left () redis_ha:report_time and on (job, instance, resource) redis_ha:node_state == %v)` $labels.job $labels.resource $value | query }}{{ . | first | label "do_now" }}{{ else }}redis-ha{{ end }}'
+          finding: '{{ with printf `topk(1, redis_ha_says{job="%s",resource=~"|%s"} * on (job, instance) group_left () redis_ha:report_time and on (job, instance, resource) redis_ha:node_state == %v)` $labels.job $labels.resource $value | query }}{{ . | first | label "finding" }}{{ else }}unknown{{ end }}'
       - alert: RedisHADegraded
         expr: max by (job, resource) (redis_ha:node_state == 1) and redis_ha:state < 2
         for: 5m
@@ -84,9 +97,10 @@ groups:
           runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#a-standby-is-behind
           summary: '{{ $labels.resource }}: no server of this standby keeps up with its upstream.'
           description: redis-ha
+      # The loss of a majority of the nodes, or of all, looks like this. One failed scrape is tolerated.
       - alert: RedisHAStateUnknown
         expr: redis_ha:state == 3
-        for: 2m
+        for: 10s
         labels:
           severity: critical
         annotations:
@@ -107,8 +121,7 @@ groups:
       - alert: RedisHAMetricsStale
         expr: |
           time() - max by (job, instance) (
-            node_textfile_mtime_seconds{file=~".*redis-ha.prom"}
-            or last_over_time(node_textfile_mtime_seconds{file=~".*redis-ha.prom"}[7d]) and on (job, instance) up == 0) > 180
+            redis_ha:report_time or last_over_time(redis_ha:report_time[7d]) and on (job, instance) up == 0) > 180
         labels:
           severity: warning
         annotations:
@@ -162,7 +175,7 @@ groups:
           severity: critical
         annotations:
           runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-lost
-          summary: '{{ $labels.resource }}: writes that synchronous mode had acknowledged may have been lost within the last hour.'
+          summary: '{{ $labels.resource }}: a server was promoted within the last hour although it may lack acknowledged writes.'
           description: 'redis-ha history'
       - alert: RedisHACertificateExpiring
         expr: min by (job, resource) (redis_ha_certificate_end_time_seconds) - time() < 14 * 86400

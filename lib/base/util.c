@@ -226,7 +226,7 @@ static int sync_parent_directory(const char *path)
     return 0;
 }
 
-static int write_and_sync(int fd, const char *text, mode_t mode)
+static int write_contents(int fd, const char *text, mode_t mode, bool syncs)
 {
     size_t length = strlen(text);
     ssize_t written = write(fd, text, length);
@@ -235,12 +235,12 @@ static int write_and_sync(int fd, const char *text, mode_t mode)
         return -errno;
     if ((size_t)written != length)
         return -ENOSPC;
-    if (fchmod(fd, mode) < 0 || fsync(fd) < 0)
+    if (fchmod(fd, mode) < 0 || (syncs && fsync(fd) < 0))
         return -errno;
     return 0;
 }
 
-static int file_replace(const char *path, const char *text, mode_t mode)
+static int replace_through_temporary(const char *path, const char *text, mode_t mode, bool syncs)
 {
     cleanup_free char *temporary = xasprintf("%s.XXXXXX", path);
     cleanup_close int fd = mkostemp(temporary, O_CLOEXEC);
@@ -248,7 +248,7 @@ static int file_replace(const char *path, const char *text, mode_t mode)
 
     if (fd < 0)
         return -errno;
-    rc = write_and_sync(fd, text, mode);
+    rc = write_contents(fd, text, mode, syncs);
     if (!rc && rename(temporary, path) < 0)
         rc = -errno;
     if (rc)
@@ -256,7 +256,7 @@ static int file_replace(const char *path, const char *text, mode_t mode)
     return rc;
 }
 
-int file_write_atomic(const char *path, const char *text, mode_t mode)
+static int file_replace(const char *path, const char *text, mode_t mode, bool syncs)
 {
     sigset_t all, previous;
     int rc;
@@ -264,11 +264,21 @@ int file_write_atomic(const char *path, const char *text, mode_t mode)
     /* Signals are blocked so that a fatal one cannot leave the temporary file behind. */
     sigfillset(&all);
     sigprocmask(SIG_BLOCK, &all, &previous);
-    rc = file_replace(path, text, mode);
+    rc = replace_through_temporary(path, text, mode, syncs);
     sigprocmask(SIG_SETMASK, &previous, NULL);
-    if (rc)
+    if (rc || !syncs)
         return rc;
     return sync_parent_directory(path);
+}
+
+int file_write_atomic(const char *path, const char *text, mode_t mode)
+{
+    return file_replace(path, text, mode, true);
+}
+
+int file_write_unsynced(const char *path, const char *text, mode_t mode)
+{
+    return file_replace(path, text, mode, false);
 }
 
 int file_remove(const char *path)

@@ -213,7 +213,7 @@ static double unanswered(const struct gate_status *gate)
 
 static double is_primary(const struct facts *facts, const struct facts_node *node)
 {
-    return node == facts_primary(facts);
+    return if_known(facts_are_current(facts), node == facts_primary(facts));
 }
 
 static double is_linked(const struct facts *facts, const struct facts_node *node)
@@ -308,6 +308,7 @@ static void print_alert_texts(FILE *out, const char *name, const struct view *vi
         return;
     fprintf(out, "%s{resource=\"%s\"", name, view->facts->resource);
     print_json_text(out, ",says=", status_headline(view));
+    print_json_text(out, ",cause=", fill_text(worst, finding_table[worst->id].text));
     print_json_text(out, ",do_now=", first_action(worst, view->tool));
     print_json_text(out, ",finding=", finding_table[worst->id].id);
     fputs("} 1\n", out);
@@ -394,7 +395,7 @@ static const struct metric {
     {"redis_ha_finding", "A finding of redis-ha status. redis-ha findings ID explains it.",
      .print = print_findings},
     {"redis_ha_says",
-     "The first line of redis-ha status, the action to take, and the finding's ID.",
+     "The first line of redis-ha status, the cause, the action to take, and the finding's ID.",
      .print = print_alert_texts},
 };
 

@@ -17,7 +17,7 @@
 #include <stdio.h>
 
 #define SELFCHECK_MS 4000 /* The time limit for redis-selfcheck. */
-/* This leaves a minute for collecting the metrics within the five minutes that are promised. */
+/* This leaves time for collecting the metrics within the five minutes that are promised. */
 #define SELFCHECK_INTERVAL_MS 210000
 #define SELFCHECK_EXPIRY_MS   300000
 

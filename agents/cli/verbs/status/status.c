@@ -15,6 +15,7 @@
 /* A problem that a self-check has found is tested again unless the result is this recent. */
 #define CONFIRMED_MS  2000
 #define SELFCHECKS_MS 1000 /* An operator is not kept waiting for longer than this. */
+#define FAILOVER_S    3    /* A fast failover has ended after this time. */
 
 /* The evaluated state of all selected resources. The arrays are indexed like `gathered.facts`. */
 struct status {
@@ -204,10 +205,40 @@ static int write_metrics(const char *path, const char *text)
 
     if (directory < 0)
         return CLI_NOT_DONE;
-    rc = file_write_atomic(text_format("/proc/self/fd/%d/%s", directory, name), text, 0644);
+    rc = file_write_unsynced(text_format("/proc/self/fd/%d/%s", directory, name), text, 0644);
     if (rc < 0)
         return cli_refuse("cannot write %s: %s", path, strerror(-rc));
     return CLI_DONE;
+}
+
+/* Returns true if a resource may be in a failover that is about to end. */
+static bool may_be_in_failover(const struct status *status)
+{
+    for (size_t i = 0; i < status->gathered.count; i++) {
+        const struct facts *facts = status->gathered.facts[i];
+        uint64_t since_s = status->findings[i].down_since_s;
+        bool has_lasted = since_s && facts->now_s > since_s + FAILOVER_S;
+
+        if (facts->watch == FACTS_RESPONDED && !has_lasted &&
+            service_state_is_worse(findings_state(&status->findings[i]), SERVICE_DEGRADED))
+            return true;
+    }
+    return false;
+}
+
+/*
+ * A sample stands until the next run, and raises an alert. So slow nodes get the time to confirm a
+ * problem, and an outage that may just have begun is reported only if a second sample shows it too.
+ */
+static void open_confirmed_status(struct status *status, enum remedy_tool tool)
+{
+    status_open(status, NULL, tool, GATHER_SELFCHECKS_MS);
+    if (!may_be_in_failover(status))
+        return;
+    status_close(status);
+    *status = (struct status){0};
+    (void)deadline_sleep(deadline_in(INT64_MAX), FAILOVER_S * INT64_C(1000));
+    status_open(status, NULL, tool, GATHER_SELFCHECKS_MS);
 }
 
 int cli_metrics(const struct cli_args *args)
@@ -220,8 +251,7 @@ int cli_metrics(const struct cli_args *args)
 
     if (!out)
         abort();
-    /* An unconfirmed problem would raise an alert, so slow nodes are waited for. */
-    status_open(&status, NULL, select_remedy_tool(&args->options), GATHER_SELFCHECKS_MS);
+    open_confirmed_status(&status, select_remedy_tool(&args->options));
     print_metrics(out, status.views, status.gathered.count);
     if (fclose(out))
         abort();
