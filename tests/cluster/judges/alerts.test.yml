@@ -98,7 +98,7 @@ tests:
           - exp_labels: {severity: critical, job: redis, resource: redis}
             exp_annotations:
               runbook_url: file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#writes-were-lost
-              summary: 'redis: writes that synchronous mode had acknowledged may have been lost within the last hour.'
+              summary: 'redis: a server was promoted within the last hour although it may lack acknowledged writes.'
               description: redis-ha history
       - eval_time: 1m
         alertname: RedisHADown
@@ -362,3 +362,49 @@ tests:
               runbook_url: *memory
               summary: 'redis: Redis on n2 cannot save its data.'
               description: redis-ha
+  # The cause changes, and n3 is the first to report that. n4 sees no outage, and always reports last.
+  # The clock of n2 is an hour ahead, and that of n3 an hour behind.
+  - interval: 1m
+    input_series:
+      - series: 'node_textfile_mtime_seconds{file="redis-ha.prom",job="redis",instance="n2"}'
+        values: 3592+60x3
+      - series: 'node_time_seconds{job="redis",instance="n2"}'
+        values: 3600+60x3
+      - series: 'node_textfile_mtime_seconds{file="redis-ha.prom",job="redis",instance="n3"}'
+        values: -3605+60x3
+      - series: 'node_time_seconds{job="redis",instance="n3"}'
+        values: -3600+60x3
+      - series: 'node_textfile_mtime_seconds{file="redis-ha.prom",job="redis",instance="n4"}'
+        values: 0+60x3
+      - series: 'redis_ha_state{resource="redis",job="redis",instance="n2"}'
+        values: 0 2 2 0
+      - series: 'redis_ha_state{resource="redis",job="redis",instance="n3"}'
+        values: 0 2 2 0
+      - series: 'redis_ha_state{resource="redis",job="redis",instance="n4"}'
+        values: 0x3
+      - series: 'redis_ha_says{resource="redis",says="No primary.",cause="n1 is being fenced.",do_now="Wait.",finding="fencing-pending",job="redis",instance="n2"}'
+        values: _ 1 1 stale
+      - series: 'redis_ha_says{resource="redis",says="No primary.",cause="n1 is being fenced.",do_now="Wait.",finding="fencing-pending",job="redis",instance="n3"}'
+        values: _ 1 stale
+      - series: 'redis_ha_says{resource="redis",says="No primary.",cause="Fencing has failed.",do_now="Confirm it.",finding="fencing-failed",job="redis",instance="n3"}'
+        values: _ _ 1 stale
+    alert_rule_test:
+      - eval_time: 1m
+        alertname: RedisHADown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: redis, resource: redis}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#clients-cannot-write', summary: 'redis: No primary. n1 is being fenced.', description: Wait., finding: fencing-pending}
+      - eval_time: 2m
+        alertname: RedisHADown
+        exp_alerts:
+          - exp_labels: {severity: critical, job: redis, resource: redis}
+            exp_annotations: {runbook_url: 'file:///usr/share/doc/redis-ha-agents/docs/runbooks/alerts.md#clients-cannot-write', summary: 'redis: No primary. Fencing has failed.', description: Confirm it., finding: fencing-failed}
+      - eval_time: 3m
+        alertname: RedisHADown
+      - eval_time: 3m
+        alertname: RedisHAMetricsStale
+    promql_expr_test:
+      # The value is the time since which the alert has been active.
+      - expr: max(ALERTS_FOR_STATE{alertname="RedisHADown"})
+        eval_time: 2m
+        exp_samples: [{labels: '{}', value: 60}]

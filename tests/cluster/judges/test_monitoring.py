@@ -1,24 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """Tests the files in crm-examples/monitoring with promtool and with a real Prometheus.
 
-redis-ha.prom -> node exporter -> Prometheus, with the example configuration and rules -> alert
+timer -> redis-ha.prom -> node exporter -> Prometheus, with the example configuration and rules -> alert
 """
 
 import json
 import re
-import shutil
 import subprocess
-from contextlib import ExitStack, contextmanager
-from urllib.error import URLError
-from urllib.request import urlopen
 
 import pytest
 
+from cluster.helpers.labs import new_lab
+from cluster.helpers.prometheus import MONITORING, monitored, panel_query
+from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
 from documents import TOP
-from ports import unused_port
-from waits import until
-
-MONITORING = TOP / "crm-examples/monitoring"
 
 
 def test_alert_rules_pass_their_unit_tests():
@@ -48,6 +43,28 @@ def test_dashboard_shows_the_name_of_the_current_primary():
     assert [(target["legendFormat"], target["instant"]) for target in panel["targets"]] == [("{{node}}", True)]
 
 
+def test_dashboard_ignores_the_old_report_of_a_lost_primary(tmp_path):
+    """The exporter of n1 still serves its last file, and its clock is an hour ahead."""
+    reports = {"n1": (3600, 3600, "n1"), "n2": (0, 55, "n2")}
+    series = {}
+    for instance, (clock, written, primary) in reports.items():
+        labels = f'job="redis",instance="{instance}"'
+        series[f"node_time_seconds{{{labels}}}"] = clock + 60
+        series[f'node_textfile_mtime_seconds{{{labels},file="redis-ha.prom"}}'] = written
+        series[f'redis_ha_state{{{labels},resource="redis"}}'] = 0
+        for node in reports:
+            series[f'redis_ha_primary{{{labels},resource="redis",node="{node}"}}'] = int(node == primary)
+    test = {
+        "interval": "1m",
+        "input_series": [{"series": name, "values": f"_ {value}"} for name, value in series.items()],
+        "promql_expr_test": [
+            {"expr": panel_query("Primary"), "eval_time": "1m", "exp_samples": [{"labels": '{node="n2"}', "value": 1}]}
+        ],
+    }
+    (tmp_path / "test.yml").write_text(json.dumps({"rule_files": [str(MONITORING / "alerts.yml")], "tests": [test]}))
+    subprocess.run(["promtool", "test", "rules", tmp_path / "test.yml"], check=True)
+
+
 def test_dashboard_keeps_two_clusters_with_the_same_resource_name_apart(tmp_path):
     """Each cluster has its own job. No query may return anything about the other cluster."""
     dashboard = json.loads((MONITORING / "grafana.json").read_text())
@@ -68,51 +85,32 @@ def test_dashboard_keeps_two_clusters_with_the_same_resource_name_apart(tmp_path
     assert "job" in [variable["name"] for variable in dashboard["templating"]["list"]]
 
 
-@contextmanager
-def running(*argv):
-    process = subprocess.Popen(argv, stderr=subprocess.DEVNULL)
-    try:
-        yield
-    finally:
-        process.terminate()
-        process.wait(30)
+def test_a_failover_pages_nobody_and_an_outage_does(pytestconfig, tmp_path):
+    with new_lab(pytestconfig, "monitoring", token=TOKEN, systemd=True) as lab:
+        cluster = ProfileCluster(lab, "fast")
+        old = cluster.wait_healthy()
+        with monitored(cluster, tmp_path) as prometheus:
+            assert prometheus.primaries() == [old]
+            witness, _ = cluster.replicas()
+            cluster.node(old).power_off()
+            # One sample is taken during the failover.
+            cluster.node(witness).run("sleep 0.5; systemctl start redis-ha-metrics.service")
+            new = cluster.wait_promoted_elsewhere(old)
+            cluster.wait(lambda: prometheus.primaries() == [new], 60, "the dashboard names the new primary")
+            cluster.wait(lambda: prometheus.alert("RedisHAFailover"), 60, "the failover is counted")
+            assert prometheus.pages() == []
 
+            def reports(finding):
+                alert = prometheus.alert("RedisHADown")
+                return alert and alert["annotations"]["finding"] == finding and alert
 
-def alerts(port):
-    """Returns the summaries of the alerts that are firing."""
-    try:
-        with urlopen(f"http://localhost:{port}/api/v1/alerts", timeout=10) as response:
-            found = json.load(response)["data"]["alerts"]
-    except URLError:  # Prometheus is still starting.
-        return []
-    return [alert["annotations"]["summary"] for alert in found if alert["state"] == "firing"]
-
-
-def test_example_configuration_raises_an_alert(tmp_path):
-    exporter, web = unused_port(), unused_port()
-    config = (MONITORING / "prometheus.yml").read_text().replace("15s", "1s")
-    config, count = re.subn(r"targets: .*", f"targets: [localhost:{exporter}]", config)
-    assert count == 1
-    (tmp_path / "prometheus.yml").write_text(config)
-    shutil.copy(MONITORING / "alerts.yml", tmp_path)
-    (tmp_path / "redis-ha.prom").write_text(
-        'redis_ha_state{resource="redis"} 2\n'
-        'redis_ha_says{resource="redis",says="No primary.",do_now="Start n1."} 1\n'
-    )
-    with ExitStack() as stack:
-        stack.enter_context(
-            running(
-                "prometheus-node-exporter",
-                f"--collector.textfile.directory={tmp_path}",
-                f"--web.listen-address=localhost:{exporter}",
-            )
-        )
-        stack.enter_context(
-            running(
-                "prometheus",
-                f"--config.file={tmp_path}/prometheus.yml",
-                f"--storage.tsdb.path={tmp_path}/data",
-                f"--web.listen-address=localhost:{web}",
-            )
-        )
-        until(lambda: alerts(web) == ["redis: No primary."], "the alert fires with the text of redis-ha")
+            cluster.node(old).power_on()
+            cluster.wait_healthy()
+            for name in cluster.names:
+                cluster.redis(name, "CONFIG", "SET", "min-replicas-to-write", 5)
+            first = cluster.wait(lambda: reports("writes-rejected-noreplicas"), 90, "the outage raises its alert")
+            assert "min-replicas-to-write" in first["annotations"]["summary"]
+            cluster.pcs("resource", "disable", "redis-clone")
+            second = cluster.wait(lambda: reports("redis-disabled"), 90, "the alert has the new cause")
+            assert second["activeAt"] == first["activeAt"] and prometheus.pages() == ["RedisHADown"]
+            assert cluster.node(new).output("journalctl --quiet --unit redis-ha-metrics.service") == ""

@@ -45,13 +45,12 @@ def completions(node, line):
 
 def verify_metrics_export(node, primary):
     """Follows the monitoring guide. The lab has no systemd timers, so the unit's commands are run directly."""
-    copy_units, enable_timer, plugin = commands("docs/how-to/monitoring.md", "Export the status")
-    node.run(copy_units)
+    enable_timer, plugin = commands("docs/how-to/monitoring.md", "Export the status")
     timer = enable_timer.removeprefix("systemctl enable --now ")
     assert node.run(["systemd-analyze", "verify", timer]).stderr == ""
-    unit = node.read(f"/etc/systemd/system/{timer.replace('.timer', '.service')}")
+    unit = node.read(f"/usr/lib/systemd/system/{timer.replace('.timer', '.service')}")
     for command in re.findall("^ExecStart(?:Pre)?=(.*)", unit, re.M):
-        node.run(command)
+        node.run(command, env=dict(re.findall(r"^Environment=(\w+)=(.*)", unit, re.M)))
     metrics = node.output("cat /var/lib/prometheus/node-exporter/*.prom")
     assert 'redis_ha_state{resource="redis"} 0' in metrics
     assert f'redis_ha_primary{{resource="redis",node="{primary}"}} 1' in metrics
