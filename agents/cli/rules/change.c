@@ -106,7 +106,6 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
     const struct facts_node *node = facts_find(facts, finding_arg(finding, "node"));
     const struct facts_node *peer = facts_find(facts, finding_arg(finding, "peer"));
     bool is_restarted = node && node->runs && includes(change->restarted, node->name);
-    bool loses_link = is_restarted && facts_is_replicating(node) && peer == facts_primary(facts);
 
     switch (finding->id) {
     case FINDING_SAVE_TOO_SLOW:
@@ -129,9 +128,9 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
         return is_restarted && deletes_a_user(change, facts, node);
     case FINDING_PEER_AUTH_FAILED:
         /* The link outlives the password that it was opened with, but not a restart. */
-        return loses_link;
+        return is_restarted && facts_is_replicating(node) && peer == facts_primary(facts);
     case FINDING_PEER_UNREACHABLE:
-        return loses_link || (node && cannot_reach(node, change->promoted));
+        return node && cannot_reach(node, change->promoted);
     case FINDING_GATE_UNREACHABLE:
         return peer && str_eq(change->promoted, peer->name);
     case FINDING_COMMAND_REJECTED:
@@ -162,7 +161,10 @@ static bool deserves_warning(const struct change *change, const struct facts *fa
         return change->restarted;
     case FINDING_CLOCK_SKEW:
         return change->restarted || change->promoted;
-    case FINDING_SAVE_TOO_SLOW: /* This matters only at a stop, in either role. */
+    case FINDING_SAVE_TOO_SLOW:
+    case FINDING_UPDATE_NEEDS_RESTART:
+    case FINDING_VERSION_MISMATCH:
+        /* These do not depend on the role. */
         return false;
     default:
         /* A switchover lists the differences itself. */
