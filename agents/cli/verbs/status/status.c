@@ -12,10 +12,8 @@
 #define PACEMAKER_MS   3000
 #define REFRESH_MS     2000
 #define SETTLE_POLL_MS 500
-/* A problem that a self-check has found is tested again unless the result is this recent. */
-#define CONFIRMED_MS  2000
-#define SELFCHECKS_MS 1000 /* An operator is not kept waiting for longer than this. */
-#define FAILOVER_S    3    /* A fast failover has ended after this time. */
+#define SELFCHECKS_MS  1000 /* An operator is not kept waiting for longer than this. */
+#define FAILOVER_S     3    /* A fast failover has ended after this time. */
 
 /* The evaluated state of all selected resources. The arrays are indexed like `gathered.facts`. */
 struct status {
@@ -62,7 +60,11 @@ static void evaluate(struct facts *facts, int64_t wait_ms, struct findings *find
         problems = count_problems(facts, findings);
     }
     if (problems > known) {
-        gather_recent_selfchecks(facts, CONFIRMED_MS, wait_ms);
+        /*
+         * A result counts as recent for twice the wait. For `metrics` that is the period of its
+         * timer, so the timers of all nodes together cause one self-check in each period.
+         */
+        gather_recent_selfchecks(facts, 2 * (int)wait_ms, wait_ms);
         (void)count_problems(facts, findings);
     }
 }
