@@ -27,6 +27,7 @@ static char *format_record(const struct protocol_record *record)
     for (size_t i = 0; i < record->timeline_count; i++) {
         file.history.epochs[i].promotion.cause = REDIS_CAUSE_RECONFIGURED;
         file.history.epochs[i].promotion.is_unobserved = true;
+        file.history.epochs[i].promotion.is_restore = true;
         memset(file.names.promotions[i].primary, 'n', NODE_SHORT_NAME_SIZE - 1);
         memset(file.names.promotions[i].from, 'n', NODE_SHORT_NAME_SIZE - 1);
     }
