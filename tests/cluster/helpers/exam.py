@@ -4,11 +4,19 @@
 import re
 
 from cluster.helpers.findings import report
+from cluster.helpers.setup_cluster import CONF
 from cluster.helpers.status_screen import ACTION, finding_ids, read_screen, remedy, unwrapped
+from cluster.helpers.users import ADMIN_AUTH
 
 SCREEN_LINES = 30
 CUT_REASON = re.compile(r"(?<!; see) \.\.\.( |$)")  # Only the name of a log may be missing.
 READINGS = 3  # So many screens in a row must agree.
+
+
+def use_another_password(node):
+    """Changes the cluster's password in all files of one node, as a typo or a second run of `setup` would."""
+    node.run(["sed", "-i", "s/^password .*/password typo/", ADMIN_AUTH])
+    node.run(["sed", "-i", "-E", r"s/^(user redis-ha on .*)#\w+/\1>typo/; s/^masterauth .*/masterauth typo/", CONF])
 
 
 def first_block(screen):

@@ -8,7 +8,9 @@ import re
 
 import pytest
 
+from cluster.helpers.exam import use_another_password
 from cluster.helpers.operator_session import matches_sample
+from cluster.helpers.users import ADMIN_AUTH
 from documents import commands, sample_output
 
 GUIDE, HEADING = "docs/how-to/rolling-restart.md", "Restart all servers"
@@ -87,10 +89,12 @@ def test_restart_repairs_a_replica_with_a_wrong_password(cluster):
     def suggests_restart():
         return f"redis-ha restart {replica}" in node.run(["redis-ha"], check=False).stdout
 
-    node.write(CONF, f"{conf}\nmasterauth mistaken\n", 0o640, "root:redis")
+    auth = node.read(ADMIN_AUTH)
+    use_another_password(node)
     cluster.kill_redis(replica)
     cluster.wait(suggests_restart, 60, "redis-ha suggests a restart")
     node.write(CONF, conf, 0o640, "root:redis")
+    node.write(ADMIN_AUTH, auth, 0o600)
     assert restart(cluster, replica, replica).returncode == 0
     cluster.wait_healthy()
     cluster.cleanup()

@@ -10,7 +10,7 @@ from pathlib import Path
 
 import pytest
 
-from cluster.helpers.exam import Exam
+from cluster.helpers.exam import Exam, use_another_password
 from cluster.helpers.example import READS, REDIS, SENTINEL
 from cluster.helpers.faults import block_replication
 from cluster.helpers.findings import finding_ids, report
@@ -70,12 +70,6 @@ def use_distribution_file(node, path):
 
 def occupy(node, port):
     return node.output(f"setsid socat TCP-LISTEN:{port},reuseaddr,fork /dev/null >/dev/null 2>&1 & echo $!")
-
-
-def use_another_password(cluster, node):
-    """Changes the cluster's password in all files of one node, as a typo or a second run of `setup` would."""
-    node.run(["sed", "-i", "s/^password .*/password typo/", ADMIN_AUTH])
-    node.run(["sed", "-i", "-E", r"s/^(user redis-ha on .*)#\w+/\1>typo/; s/^masterauth .*/masterauth typo/", CONF])
 
 
 # A step of the installation was forgotten.
@@ -149,7 +143,7 @@ def test_new_cluster_has_nothing_to_repeat_or_to_guess(exam):
 
 @pytest.mark.profiles("fast", "durable")
 def test_one_node_has_another_password(exam):
-    use_another_password(exam.cluster, exam.faulty)
+    use_another_password(exam.faulty)
     exam.cluster.signal(exam.faulty.name, "redis-server", "TERM")
     exam.expect("replica-auth-failed", f"The password of {exam.faulty.name} differs")
     assert exam.witness.run("redis-ha check", check=False).stdout.count("ERROR") == 1
