@@ -282,7 +282,7 @@ class Services:
                 return self.reload()
             if verb in ("start", "stop"):
                 getattr(self, verb)(name)
-            elif verb in ("enable", "disable", "mask"):
+            elif verb in ("enable", "disable", "mask", "unmask"):
                 getattr(units, verb)(name)
                 self.reload()
             elif verb == "is-enabled":

@@ -141,6 +141,11 @@ def mask(name):
         path.symlink_to(os.devnull)
 
 
+def unmask(name):
+    if is_masked(name):
+        (UNIT_DIRS[0] / f"{name}.service").unlink()
+
+
 def enable(name, root="/"):
     """Enables a unit, so that it starts at the next boot."""
     unit = load(name)

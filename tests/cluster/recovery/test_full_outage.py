@@ -42,7 +42,7 @@ def boot_and_read(cluster, order):
 def test_a_server_that_systemd_starts_at_boot_accepts_no_writes(cluster, observed):
     """Configuration management has enabled its unit again. The observer's clients write throughout."""
     old = cluster.wait_healthy()
-    cluster.node(old).run(["systemctl", "enable", "redis-server"])
+    cluster.node(old).run("systemctl unmask redis-server && systemctl enable redis-server")
     try:
         cluster.node(old).power_off()
         cluster.wait_promoted_elsewhere(old)

@@ -224,7 +224,7 @@ def test_servers_started_by_systemd_do_not_overwrite_newer_data(cluster, conf):
     the data of that moment, and would save them over later writes."""
     conf("port 6400")
     for node in cluster.lab.nodes:
-        node.run("systemctl start redis-server")
+        node.run("systemctl unmask redis-server && systemctl start redis-server")
     cluster.via_vip_retrying("SET", "written", "later")
     cluster.wait_replicated()
     restart(cluster)

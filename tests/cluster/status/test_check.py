@@ -31,7 +31,7 @@ INITIAL_FINDINGS = ("overcommit-disabled", "promote-failure-restarts")
 
 # The nodes, the command that causes a fault there, the ID of the finding, and a part of its text.
 FAULTS = (
-    ("n3", "systemctl enable redis-server", "systemd-unit-enabled", "redis-server"),
+    ("n3", "systemctl unmask redis-server && systemctl enable redis-server", "systemd-unit-enabled", "redis-server"),
     ("n2", f"chmod 644 {AUTH}", "start-would-fail", "n2 reports: 'auth_file:"),
     ("n3", f"echo 'bind 127.0.0.1' >>{CONF}", "start-would-fail", "n3 reports: 'config:"),
     ("n1", f"echo 'dbfilename other.rdb' >>{CONF}", "config-drift", "dbfilename"),
