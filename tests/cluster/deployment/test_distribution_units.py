@@ -15,6 +15,17 @@ def start_units(node, *units):
     node.run(f"systemctl daemon-reload && systemctl enable --now {' '.join(units)}")
 
 
+def overlooking_units(lab, profile):
+    """Deploys a cluster whose install.sh does not see any unit, like that of release 3.0.0."""
+    stub = "/usr/local/sbin/systemctl"
+    for node in lab.nodes:
+        node.write(stub, '#!/bin/sh\ngrep -q install.sh /proc/$PPID/cmdline || exec /usr/bin/systemctl "$@"\n', 0o755)
+    cluster = ProfileCluster(lab, profile)
+    for node in lab.nodes:
+        node.run(["rm", stub])
+    return cluster
+
+
 def follow(cluster, finding):
     node = cluster.node(finding["node"])
     print(node.run("redis-ha", check=False).stdout)
@@ -33,7 +44,7 @@ def test_cluster_starts_without_the_node_whose_units_are_running(pytestconfig):
     with new_lab(pytestconfig, "units", systemd=True) as lab:
         n1 = lab.node("n1")
         start_units(n1, "redis-server", "redis-sentinel", "haproxy")
-        cluster = ProfileCluster(lab, "fast")
+        cluster = overlooking_units(lab, "fast")
         for name in cluster.names:
             wait_finding(cluster, name, "port-in-use", on="n1", state="degraded")
             assert "redis-server" in first_finding(cluster, name)["remedy_pcs"]
@@ -86,7 +97,7 @@ def test_unreachable_servers_on_all_nodes_are_named_and_their_keys_kept(pytestco
         n2.run(BY_HAND.format("--bind '*' --protected-mode yes"))
         n3.run(BY_HAND.format("--bind '*' --requirepass another"))
         lab.wait(lambda: n1.output("redis-cli SET precious 1") == "OK", 30, "the unit's server has a key")
-        cluster = ProfileCluster(lab, "durable")
+        cluster = overlooking_units(lab, "durable")
 
         for name in ("n3", "n2", "n1"):
             finding = wait_finding(cluster, "n3", "port-in-use", on=name)

@@ -23,7 +23,7 @@ def test_two_servers_and_a_voter_fail_over_although_fencing_fails(pytestconfig, 
     """The cluster is configured with crmsh."""
     with new_lab(pytestconfig, "fast-voter") as lab:
         setup = run_setup(lab, SETUP.replace(">redis.sh", "--voter n3 --crmsh >redis.crm"))
-        assert "frozen node" in setup.output
+        assert "setup.md#before-production" in setup.output
 
         def redis(*args):
             return lab.client.run(
