@@ -13,7 +13,7 @@ ARFLAGS = cq
 # must not load Pacemaker's, which would add 5 ms to each action. tests/agent/test_conformance.py
 # checks this.
 AM_CPPFLAGS = -D_GNU_SOURCE -DRHA_LIBEXEC_DIR='"$(residentdir)"' \
-	-DRHA_DATA_DIR='"$(pkgdatadir)"' \
+	-DRHA_DATA_DIR='"$(pkgdatadir)"' -DRHA_DOC_DIR='"$(docdir)"' \
 	$(QB_CFLAGS) $(CMAP_CFLAGS) $(CPG_CFLAGS) $(QUORUM_CFLAGS) $(VOTEQUORUM_CFLAGS) \
 	$(PACEMAKER_CFLAGS) $(SCHEDULER_CFLAGS) $(XML_CFLAGS) $(HIREDIS_CFLAGS) $(OPENSSL_CFLAGS) $(EVENT_CFLAGS) \
 	$(SECCOMP_CFLAGS) \

@@ -13,6 +13,7 @@ import source
 
 ROLE = source.TOP / "crm-examples/ansible/roles/redis_ha"
 TUTORIAL, INSTALL = "docs/tutorial.md", "1. Install the cluster stack and Redis"
+NODES = "docs/how-to/nodes.md"
 
 
 def text(path):
@@ -113,9 +114,8 @@ def tutorial(facts):
         TUTORIAL, arguments(TUTORIAL, INSTALL, tab, "dnf config-manager"), names(facts, "Repositories")
     )
     if tab == "apt":
-        yield from differences(
-            TUTORIAL, arguments(TUTORIAL, INSTALL, tab, "systemctl disable"), {*facts["Units of the server"], "haproxy"}
-        )
+        (command,) = (each for each in documents.inline(NODES) if each.startswith("systemctl disable --now "))
+        yield from differences(NODES, set(command.split()[3:]), {*facts["Units of the server"], "haproxy"})
     for heading in ("5. Write a key", "8. Verify the result"):
         yield from differences(
             TUTORIAL,

@@ -67,6 +67,7 @@ OWN_FLAGS = [
     '-DRHA_STATE_DIR="/var/lib/redis-ha"',
     '-DRHA_LIBEXEC_DIR="/usr/libexec/redis-ha"',
     '-DRHA_DATA_DIR="/usr/share/redis-ha-agents"',
+    '-DRHA_DOC_DIR="/usr/share/doc/redis-ha-agents"',
     f"-I{source.TOP}",
 ]
 

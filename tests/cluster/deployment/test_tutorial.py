@@ -16,10 +16,12 @@ from cluster.helpers.package import install
 from cluster.helpers.setup_steps import run_setup
 from cluster.helpers.tutorial import (
     COMMAND_TIMEOUT,
+    SERVER_UNITS,
     apply_debian_defaults,
     install_cluster_stack,
     on_all_nodes,
     run_documented,
+    service_states,
 )
 from documents import commands, inline_command, sample_output
 
@@ -44,7 +46,10 @@ def create_cluster(lab):
 def configure_redis(lab):
     """Runs `redis-ha setup`, and then the steps that it prints."""
     (command,) = commands("docs/tutorial.md", "4. Configure Redis")
-    return run_setup(lab, command)
+    run_setup(lab, command)
+    for node in lab.nodes:
+        assert service_states(node, "is-enabled", SERVER_UNITS) == {"masked"}
+        assert service_states(node, "is-active", SERVER_UNITS) == {"inactive"}
 
 
 def wait_ok(lab):

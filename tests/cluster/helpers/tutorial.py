@@ -9,8 +9,8 @@ from lab.corosync import first_cib
 from lab.units import load
 
 PASSWORD = "of-hacluster"
-PROMPT_INPUT = {"passwd hacluster": 2 * f"{PASSWORD}\n", "pcs host auth -u hacluster n1 n2 n3": f"{PASSWORD}\n"}
-SERVICES = ("corosync", "pacemaker", "redis-server", "redis-sentinel", "haproxy")
+PROMPT_INPUT = {"passwd": 2 * f"{PASSWORD}\n", "pcs host auth": f"{PASSWORD}\n"}
+CLUSTER_UNITS, SERVER_UNITS = ("corosync", "pacemaker"), ("redis-server", "redis-sentinel", "haproxy")
 CIB = "/var/lib/pacemaker/cib/cib.xml"
 COMMAND_TIMEOUT = 120.0
 # The default corosync.conf of Debian's package.
@@ -39,7 +39,7 @@ def on_all_nodes(lab, function):
         list(pool.map(function, lab.nodes))
 
 
-def apply_debian_defaults(node):
+def apply_debian_defaults(node, units=SERVER_UNITS):
     """Enables and starts all services, and keeps apt from downloading upgrades.
 
     As in every lab, the initial CIB has a short dc-deadtime. Here pacemaker.service installs that CIB, because
@@ -59,23 +59,24 @@ def apply_debian_defaults(node):
             flags=re.M,
         ),
     )
-    node.run(["systemctl", "enable", "--now", *SERVICES])
-    assert node.run(["systemctl", "is-active", *SERVICES]).stdout.split() == ["active"] * len(SERVICES)
+    node.run(["systemctl", "enable", "--now", *CLUSTER_UNITS, *units])
+    assert service_states(node, "is-active", (*CLUSTER_UNITS, *units)) == {"active"}
 
 
 def run_documented(node, command):
     """Runs a documented command, answers its prompts, and requires it to succeed."""
-    return node.run(command, input=PROMPT_INPUT.get(command), timeout=COMMAND_TIMEOUT)
+    answer = next((text for start, text in PROMPT_INPUT.items() if command.startswith(start)), None)
+    return node.run(command, input=answer, timeout=COMMAND_TIMEOUT)
 
 
-def service_states(node, verb):
-    return set(node.run(["systemctl", verb, *SERVICES], check=False).stdout.split())
+def service_states(node, verb, units):
+    return set(node.run(["systemctl", verb, *units], check=False).stdout.split())
 
 
 def install_cluster_stack(node):
     for command in commands("docs/tutorial.md", "1. Install the cluster stack and Redis"):
         run_documented(node, command)
-    assert service_states(node, "is-enabled") == {"disabled"}
-    assert service_states(node, "is-active") == {"inactive"}
+    assert service_states(node, "is-enabled", CLUSTER_UNITS) == {"disabled"}
+    assert service_states(node, "is-active", CLUSTER_UNITS) == {"inactive"}
     assert node.run(["test", "-e", "/etc/corosync/corosync.conf"], check=False).returncode == 1
     assert node.output(["systemctl", "is-active", "pcsd"]) == "active"

@@ -21,7 +21,7 @@ from cluster.helpers.tutorial import (
     run_documented,
 )
 from cluster.helpers.users import ADMIN_CLI, admin_password
-from documents import commands
+from documents import commands, inline_command
 
 CONF = "/etc/redis/redis.conf"
 
@@ -45,6 +45,7 @@ class ExtendedCluster:
     def _add_node(self, node):
         # run_setup() installed these on every machine of the lab, but a new node would not have them.
         node.run(f"rm -r /etc/redis-ha {CONF} /etc/haproxy/haproxy.cfg /etc/sysctl.d/redis-ha.conf")
+        node.run(inline_command("docs/how-to/nodes.md", "systemctl disable --now redis-server redis-sentinel haproxy"))
         prepare_node(self.n1, node)
         self.n1.run(["pcs", "stonith", "update", "fence-lab", "pcmk_host_list=n1 n2 n3 n4"])
         exchange_nodes(self.lab.nodes[:3], new=(node.name, node))

@@ -329,7 +329,9 @@ static void add_sections(const struct plan *plan, struct strlist *variables)
     template_add_flag(variables, "is_opt_in", plan->has.opt_in);
     template_add_flag(variables, "is_second", plan->second);
     template_add_flag(variables, "creates_user", plan->binary && !plan->has.redis);
-    template_add_flag(variables, "installs_auth", !plan->second && !plan->has.redis);
+    template_add_flag(variables, "is_first", !plan->second && !plan->has.redis);
+    template_add_flag(variables, "replaces_haproxy_unit",
+                      plan_adds_haproxy(plan) && !plan->has.other_services);
     template_add_flag(variables, "installs_redis_conf", plan->second || !plan->has.redis);
 }
 
@@ -343,6 +345,8 @@ static void add_nodes(const struct plan *plan, struct strlist *variables)
             template_add(variables, "proxy", shell_quoted(node->name));
             continue;
         }
+        if (plan->is_voter[i] || plan->has.ban[i])
+            template_add(variables, "optional_server", shell_quoted(node->name));
         if (plan_count_proxies(plan))
             template_add(variables, "not_proxy", shell_quoted(node->name));
         else if (plan->is_voter[i] || plan->has.ban[i])
@@ -443,6 +447,24 @@ static void add_parameters(const struct plan *plan, struct strlist *variables)
         template_add(variables, "program", shell_quoted(plan->sentinel_binary));
     template_add(variables, "redis_parameters", redis);
     template_add(variables, "sentinel_parameters", sentinel);
+}
+
+/* Adds what install.sh verifies on a node, and the attribute with which it reports success. */
+static void add_installation(const struct plan *plan, struct strlist *variables)
+{
+    const char *const *programs = products[plan->product].programs;
+    const char *server = plan->binary ? plan->binary : programs[PROGRAM_SERVER];
+    const char *sentinel =
+        plan->sentinel_binary ? plan->sentinel_binary : programs[PROGRAM_SENTINEL];
+    const char *resource = plan->has.redis ? plan->haproxy.primitive : plan->redis.primitive;
+
+    template_add(variables, "documentation", PLAN_DOCUMENTATION);
+    if (!plan->has.redis)
+        template_add(variables, "required_on_server", shell_quoted(server));
+    if (adds_sentinel(plan))
+        template_add(variables, "required_on_server", shell_quoted(sentinel));
+    if (plan->tracks_installation)
+        template_add(variables, "installation", text_format("%s-installed", resource));
 }
 
 /* A second Redis shares the memory with the first, and only the operator can divide that. */
@@ -580,6 +602,7 @@ const char *plan_render(const struct plan *plan, const char *template,
     add_instance(plan, &variables);
     add_extension(plan, &variables);
     add_parameters(plan, &variables);
+    add_installation(plan, &variables);
     add_memory(plan, &variables);
     add_coexistence(plan, &variables);
     add_fast_failover(plan, &variables);

@@ -27,6 +27,8 @@
 #define PLAN_DOWN_AFTER "1000"
 /* The certificates are installed here. The templates name this directory too. */
 #define PLAN_TLS_DIR "/etc/redis-tls"
+/* The package installs the documentation here. */
+#define PLAN_DOCUMENTATION RHA_DOC_DIR "/docs"
 
 struct plan_address {
     const char *ip;            /* NULL if this virtual IP was not requested. */
@@ -85,6 +87,7 @@ struct plan {
     bool wants_synchronous;   /* Redis gets synchronous=true. */
     bool wants_tls;           /* The operator has given --tls. */
     bool uses_crmsh;          /* The output is for crmsh instead of pcs. */
+    bool tracks_installation; /* The scripts name the nodes on which install.sh has not run. */
     enum product_id product;  /* It gives its name to the user and the directories. */
     const char *second; /* The name of an additional Redis resource, or NULL for the first one. */
     int second_port;

@@ -21,6 +21,11 @@ size_t plan_count_proxies(const struct plan *plan)
     return count;
 }
 
+bool plan_is_on_proxy(const struct plan *plan)
+{
+    return plan->nodes.local < plan->nodes.count && plan->is_proxy[plan->nodes.local];
+}
+
 static const char *node_obstacle(const struct plan *plan, size_t index)
 {
     const char *name = plan->nodes.node[index].name;
@@ -55,9 +60,17 @@ static const char *voting_proxies(const struct plan *plan)
     return names;
 }
 
+/* Returns false for a run that is to replace the haproxy.cfg of an existing cluster. */
+static bool examines_server(const struct plan *plan)
+{
+    bool adds_to_servers = plan->second || plan->wants_sentinel || plan->wants_synchronous;
+
+    return adds_to_servers || !plan->has.redis || !plan->requests_haproxy;
+}
+
 const char *plan_proxy_obstacle(const struct plan *plan)
 {
-    size_t proxy_count = plan_count_proxies(plan), local = plan->nodes.local;
+    size_t proxy_count = plan_count_proxies(plan);
 
     for (size_t i = 0; i < plan->nodes.count; i++) {
         if (node_obstacle(plan, i))
@@ -81,7 +94,7 @@ const char *plan_proxy_obstacle(const struct plan *plan)
                            "`quorum_votes: 0` to the node section of %s. Then run "
                            "`corosync-cfgtool -R` on one node, and repeat this command",
                            voting_proxies(plan));
-    if (local < plan->nodes.count && plan->is_proxy[local])
+    if (plan_is_on_proxy(plan) && examines_server(plan))
         return "this is a proxy node, and setup examines the installed Redis. Run this command on "
                "a server";
     return NULL;

@@ -13,6 +13,8 @@
 
 /* Returns the number of proxy nodes. All other nodes have a vote. */
 size_t plan_count_proxies(const struct plan *plan);
+/* Returns true if setup is running on a proxy node. */
+bool plan_is_on_proxy(const struct plan *plan);
 /* Returns why the proxy nodes, or the nodes without a vote, would not work, or NULL. */
 const char *plan_proxy_obstacle(const struct plan *plan);
 /* Returns why --load-balancer would not work, or NULL. */

@@ -584,73 +584,32 @@ static void print_replacement_steps(const struct plan *plan, const char *lost_li
     print_step(step, text_format("Restart HAProxy on this node, which disconnects its clients: "
                                  "crm_resource --restart -r %s -N \"$(crm_node -n)\"",
                                  shell_quoted(plan->haproxy.clone)));
-    print_step(step, "Repeat `redis-ha setup --haproxy` and these steps on each other node.");
+    print_step(
+        step, "Repeat `redis-ha setup --haproxy` and these steps on each other node with HAProxy.");
 }
 
-static void print_node_down_after_note(const struct plan *plan)
+/* Prints what keeps this cluster from failing over as quickly as the documentation says. */
+static void print_fast_failover_note(const struct plan *plan)
 {
-    if (plan_sets_node_down_after(plan))
-        fputs(
-            "With node_down_after=" PLAN_NODE_DOWN_AFTER
-            ", the failover does not wait for Corosync either. What you give up:\n"
-            "- A pause of the primary's node or network of more than 0.7 s can cause a failover.\n"
-            "Allow UDP between the nodes on the port number of Redis. To turn this off, set it to "
-            "0.\n",
-            stderr);
-    else if (!plan->has.node_down_after)
+    bool has_vip = !plan->wants_load_balancer && !plan_extends_haproxy(plan);
+
+    if (!plan_sets_node_down_after(plan) && !plan->has.node_down_after)
         fprintf(stderr,
                 "The failover still waits for Corosync to detect the loss. node_down_after stays "
                 "off, because\n%s.\n",
                 plan_node_down_after_obstacle(plan));
-}
-
-static void print_fast_failover_note(const struct plan *plan)
-{
-    bool has_vip = !plan->wants_load_balancer && !plan_extends_haproxy(plan);
-    const char *scope = plan->wants_synchronous
-                            ? ", but only for clients that bypass the gate."
-                            : ". Writes confirmed with WAIT 1 are\n"
-                              "  safe with up to three servers; with more, WAIT for half of them.";
-
-    fprintf(
-        stderr,
-        "With --fast-failover, a lost node is still fenced, but the failover does not wait for "
-        "that.\nWhat you give up:\n"
-        "- A frozen node, such as a paused virtual machine, that resumes before it is fenced may "
-        "briefly\n  serve stale reads and acknowledge writes that are lost%s\n"
-        "%sTo turn this off, set requires=fencing on the same resources.\n",
-        scope,
-        has_vip ? "- Until it is fenced, a node may keep the virtual IP although another has taken "
-                  "it over.\n"
-                : "");
-    print_node_down_after_note(plan);
     if (plan->has.quorum_freezes && has_vip)
         fputs("With no-quorum-policy=freeze, a partitioned node keeps the virtual IP until it is "
               "fenced.\nPrefer no-quorum-policy=demote if your other services allow it.\n",
               stderr);
-    if (plan_sets_load_threshold(plan))
-        fputs("The configuration also sets the cluster property load-threshold=1000%.\n", stderr);
-    else if (has_vip)
+    if (!plan_sets_load_threshold(plan) && has_vip)
         fputs("On a busy node, the virtual IP still waits for fencing, unless the cluster property"
               "\nload-threshold is 1000%. It affects all resources, so setup has not changed it.\n",
               stderr);
 }
 
-static void print_startup_wait_note(void)
-{
-    fputs("With startup_wait=" PLAN_STARTUP_WAIT
-          ", a majority of the servers resumes that many seconds after an outage of all,\n"
-          "without the writes that only the absent ones have. To wait for them instead, set it to "
-          "0.\n",
-          stderr);
-}
-
 static void print_vrrp_note(const struct plan *plan)
 {
-    fprintf(stderr,
-            "With --vrrp, every %s needs keepalived, and firewalls must pass IP protocol 112 "
-            "between them.\n",
-            plan_count_proxies(plan) ? "proxy" : "node");
     if (plan->has_fence_race)
         fputs("With two nodes, both sides of a network partition hold the virtual IP until one is "
               "fenced.\n",
@@ -659,18 +618,6 @@ static void print_vrrp_note(const struct plan *plan)
         fputs("With two servers, both sides of a network partition hold the virtual IP until "
               "Corosync's timeout.\n",
               stderr);
-}
-
-static void print_synchronous_note(const struct plan *plan)
-{
-    fprintf(stderr,
-            "With --synchronous, HAProxy sends writes through redis-gate. Firewalls must allow TCP "
-            "port %d\nbetween the nodes. What you give up:\n"
-            "- Replies wait for a replica, which adds latency and lowers throughput.\n"
-            "- Unless a majority of the servers are replicating, clients cannot write.\n"
-            "Clients that connect directly to Redis or through Sentinel bypass the gate, and can "
-            "still lose\nwrites. To turn this off, set synchronous=false.\n",
-            plan->gate_port);
 }
 
 static void print_fence_race_note(const struct plan *plan)
@@ -698,25 +645,6 @@ static void print_fence_race_note(const struct plan *plan)
                 delay_s);
 }
 
-static void print_profile_note(const struct plan *plan)
-{
-    const struct plan_profile *profile = &plan->profile;
-
-    fprintf(stderr, "--profile %s includes --haproxy%s%s%s%s.\n", profile->name,
-            profile->sentinel ? " --sentinel" : "",
-            profile->fast_failover ? " --fast-failover" : "", profile->vrrp ? " --vrrp" : "",
-            profile->synchronous ? " --synchronous" : "");
-    if (!profile->fsync_always)
-        return;
-    if (plan->has.redis)
-        fputs("It also needs `appendonly yes` and `appendfsync always` on every running server. "
-              "Verify that\nwith CONFIG GET, because setup has read only this node's default "
-              "redis.conf.\n",
-              stderr);
-    else
-        fputs("It also sets `appendonly yes` and `appendfsync always`.\n", stderr);
-}
-
 static void print_extension_note(const struct plan *plan)
 {
     int port = plan->second_port;
@@ -734,13 +662,7 @@ static void print_layout_notes(const struct plan *plan)
 {
     if (plan_extends_haproxy(plan))
         print_extension_note(plan);
-    if (!plan_adds_haproxy(plan))
-        return;
-    if (plan_count_proxies(plan))
-        fputs("The proxy nodes need HAProxy, and the other nodes need Redis. Firewalls must allow "
-              "TCP and UDP\nbetween all nodes on the port number of Redis.\n",
-              stderr);
-    if (plan->wants_load_balancer)
+    if (plan_adds_haproxy(plan) && plan->wants_load_balancer)
         fprintf(stderr,
                 "Let the load balancer forward to ports 6380 (writes) and 6381 (reads) of every "
                 "%s, and check\nGET /ready on port 6382 every second.\n",
@@ -810,18 +732,6 @@ static bool is_firewalld_running(void)
     return run_program(argv, deadline_in(SYSTEMCTL_MS), &result) == 0 && result.exit_code == 0;
 }
 
-/* If this node has no firewalld, another one may, so a new Redis gets the command as a note. */
-static void print_firewall_step(const struct plan *plan, int *step)
-{
-    const char *text =
-        text_format("On every node with firewalld, run: %s", firewalld_command(plan));
-
-    if (is_firewalld_running())
-        print_step(step, text);
-    else if (!plan->has.redis)
-        fprintf(stderr, "%s\n", text);
-}
-
 static void print_memory_note(const struct plan *plan)
 {
     char host[HOST_NAME_MAX + 1] = "";
@@ -839,6 +749,14 @@ static void print_memory_note(const struct plan *plan)
                 host);
 }
 
+static void print_nodes(const struct nodes *nodes)
+{
+    fputs("\nCorosync nodes:", stderr);
+    for (size_t i = 0; i < nodes->count; i++)
+        fprintf(stderr, "%s %s %s", i ? "," : "", nodes->node[i].name, nodes->node[i].address);
+    fputc('\n', stderr);
+}
+
 static void print_notes(const struct plan *plan)
 {
     print_memory_note(plan);
@@ -852,43 +770,39 @@ static void print_notes(const struct plan *plan)
               "scheduled backups fail.\n",
               stderr);
     print_layout_notes(plan);
-    if (plan->profile.name)
-        print_profile_note(plan);
+    if (plan->profile.fsync_always && plan->has.redis)
+        fputs(
+            "The profile needs `appendonly yes` and `appendfsync always` on every running server. "
+            "Verify that\nwith CONFIG GET, because setup has read only this node's default "
+            "redis.conf.\n",
+            stderr);
     if (plan->wants_fast_failover)
         print_fast_failover_note(plan);
     if (plan->wants_vrrp)
         print_vrrp_note(plan);
-    if (plan_sets_startup_wait(plan))
-        print_startup_wait_note();
-    if (plan->wants_synchronous)
-        print_synchronous_note(plan);
     if (can_split(&plan->nodes))
         fputs("Two nodes need fencing. Without it, a network partition can cause split-brain: both "
               "nodes\naccept writes, and the writes of one are lost.\n",
               stderr);
     if (plan->has_fence_race)
         print_fence_race_note(plan);
+    fputs("Before production, read which ports to open and what your options give up:\n"
+          "  " PLAN_DOCUMENTATION "/how-to/setup.md#before-production\n",
+          stderr);
 }
 
-/* The steps come last, so that they stay on the screen. */
-static void print_instructions(const struct plan *plan, const char *lost_lines)
+static void print_steps(const struct plan *plan, const char *lost_lines)
 {
     const char *file = output_file_name(plan);
     int step = 0;
-
-    if (plan_is_needed(plan))
-        print_notes(plan);
-    fputs("Corosync nodes:", stderr);
-    for (size_t i = 0; i < plan->nodes.count; i++)
-        fprintf(stderr, "%s %s %s", i ? "," : "", plan->nodes.node[i].name,
-                plan->nodes.node[i].address);
-    fputc('\n', stderr);
 
     if (plan_replaces_haproxy_config(plan))
         print_replacement_steps(plan, lost_lines, &step);
     if (!plan_is_needed(plan))
         return;
-    print_firewall_step(plan, &step);
+    if (is_firewalld_running())
+        print_step(&step,
+                   text_format("On every node with firewalld, run: %s", firewalld_command(plan)));
     if (needs_files(plan))
         print_step(&step, "Copy the directory ./" OUTPUT_DIR " to /root on every node, and run "
                           "there: sh " OUTPUT_DIR "/install.sh");
@@ -928,6 +842,7 @@ int cli_setup(const struct cli_args *args)
     if (setup_passwords_choose(&plan, strlist_lookup(&args->options, "client-auth"), OUTPUT_DIR,
                                &passwords))
         return CLI_NOT_DONE;
+    plan.tracks_installation = needs_files(&plan);
     has_files = needs_files(&plan) || plan_replaces_haproxy_config(&plan);
     if (!plan_is_needed(&plan) && !has_files)
         return cli_refuse("nothing to add; the cluster already has everything that was requested.");
@@ -939,7 +854,10 @@ int cli_setup(const struct cli_args *args)
     fputs(configuration ? configuration : "", stdout);
     if (fflush(stdout) || ferror(stdout))
         return cli_refuse("cannot write to standard output: %s", strerror(errno));
-    print_instructions(&plan, lost_lines);
+    print_steps(&plan, lost_lines);
+    print_nodes(&plan.nodes);
+    if (plan_is_needed(&plan))
+        print_notes(&plan);
     setup_warn_of_old_programs(&plan);
     if (!plan.has.redis && !passwords.client)
         fputs(

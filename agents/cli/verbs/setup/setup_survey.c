@@ -423,7 +423,8 @@ static int survey_haproxy(struct plan *plan, const struct cluster_status *cib)
 
     plan->haproxy_config = pacemaker_param(cib, id, "config");
     plan->haproxy_backend = pacemaker_param(cib, id, "backend");
-    if (plan_count_proxies(plan)) /* A file on this server is not the one that they use. */
+    /* A file on a server is not the one that the proxy nodes use. */
+    if (plan_count_proxies(plan) && !plan_is_on_proxy(plan))
         return CLI_DONE;
     rc = read_haproxy_files(plan_haproxy_config(plan), &text, &plan->has_config_directory);
     if (rc == -ENOENT) /* HAProxy does not run on this node. */

@@ -1,0 +1,111 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The generated install.sh disables the distribution's units, and harms nothing else that a node runs."""
+
+import pytest
+
+from cluster.helpers.labs import new_lab
+from cluster.helpers.setup_steps import DOCUMENTED_VIP, SETUP_DIR
+
+CONF = "/etc/redis/redis.conf"
+UNITS = "redis-server redis-sentinel haproxy keepalived"
+STATE = f"systemctl is-enabled {UNITS}; systemctl is-active {UNITS}; md5sum {CONF} /etc/haproxy/*.cfg; ls /etc/redis-ha"
+RESET = f"""systemctl stop {UNITS}; systemctl unmask {UNITS}; systemctl reset-failed; set -e
+rm -rf /etc/redis /etc/haproxy /etc/keepalived /etc/redis-ha /var/lib/redis/* {SETUP_DIR}
+tar -C /etc -xf /var/etc.tar; mkdir {SETUP_DIR}; systemctl enable --now {UNITS}"""
+
+
+@pytest.fixture(scope="module")
+def lab(pytestconfig):
+    with new_lab(pytestconfig, "install", systemd=True) as result:
+        result.node("n1").run("tar -C /etc -cf /var/etc.tar redis haproxy keepalived")
+        yield result
+
+
+@pytest.fixture
+def node(lab):
+    """n1 as Debian's packages leave it."""
+    lab.node("n1").run(RESET)
+    return lab.node("n1")
+
+
+def generate(node):
+    return node.run(f"cd {SETUP_DIR} && redis-ha setup --address {DOCUMENTED_VIP} --profile fast >redis.sh").stderr
+
+
+def install(node, check=True):
+    return node.run(f"sh {SETUP_DIR}/files/install.sh", check=check, timeout=120)
+
+
+def states(node, verb):
+    return node.run(f"systemctl {verb} {UNITS}", check=False).stdout.split()
+
+
+def test_units_are_masked_and_the_remaining_nodes_are_named(node):
+    output = generate(node)
+    assert output.startswith("1. ") and output.endswith("#before-production\n") and output.count("\n") <= 10
+    assert "## Before production" in node.read(output.split()[-1].partition("#")[0])
+    result = install(node)
+    assert (states(node, "is-enabled"), states(node, "is-active")) == (["masked"] * 4, ["inactive"] * 4)
+    assert "Warning" not in result.stderr and result.stderr.endswith("Not yet run on n2.\nNot yet run on n3.\n")
+    assert "Warning" not in install(node).stderr
+    script = node.run(f"sh {SETUP_DIR}/redis.sh", check=False, timeout=120)  # It ends at the first DEVICE.
+    assert [name for name in ("n1", "n2", "n3") if f"not completed on {name} " in script.stderr] == ["n2", "n3"]
+
+
+@pytest.mark.parametrize(
+    "fault, reason, repair",
+    [
+        ("redis-cli -n 3 SET key value", "has keys", ""),
+        ("redis-cli CONFIG SET requirepass secret", "cannot be determined", ""),
+        ("redis-cli CONFIG SET port 7000", "cannot be determined", ""),
+        ("echo '# A web site' >>/etc/haproxy/haproxy.cfg", "haproxy.service uses an edited", ""),
+        ("mv /usr/sbin/redis-ha /var", "n1 lacks redis-ha", "mv /var/redis-ha /usr/sbin"),
+        ("mv /usr/sbin/keepalived /var", "n1 lacks keepalived", "mv /var/keepalived /usr/sbin"),
+    ],
+)
+def test_a_refusal_changes_nothing(node, fault, reason, repair):
+    generate(node)
+    node.run(fault)
+    before, result = node.output(STATE, check=False), install(node, check=False)
+    node.run(repair or "true")
+    assert (result.returncode, result.stderr.count("\n")) == (1, 1) and reason in result.stderr, result
+    assert node.output(STATE, check=False) == before
+
+
+def test_the_data_of_a_stopped_server_is_named(node):
+    generate(node)
+    node.run("redis-cli SET key value && systemctl stop redis-server")
+    assert "Warning: /var/lib/redis/dump.rdb may have keys" in install(node).stderr
+
+
+def test_replaced_settings_are_named_without_their_values(node):
+    settings = {
+        "loadmodule": "/opt/secret.so",
+        "include": "/dev/null",
+        "dir": "/var/tmp",
+        "notify-keyspace-events": "Ex",
+        "user": "app on >secret",
+        "databases": "32",
+        "rename-command": "KEYS secret",
+        "requirepass": "secret",
+    }
+    node.run(f"echo 'maxmemory 3GB' >>{CONF}")  # setup keeps this one.
+    generate(node)
+    node.run(f"cat >>{CONF}", input="".join(f"  {name.title()} {value}\n" for name, value in settings.items()))
+    old, result = node.read(CONF), install(node)
+    assert f"{CONF}~ were not kept: {', '.join(settings)}.\n" in result.stderr and "secret" not in result.stderr
+    install(node)
+    assert node.read(f"{CONF}~") == old
+
+
+def test_units_of_other_services_are_left_alone(node):
+    node.run(
+        "systemctl stop redis-sentinel && echo 'sentinel monitor other 192.0.2.99 6379 2' >>/etc/redis/sentinel.conf"
+    )
+    node.run("systemctl start redis-sentinel && echo 'global_defs {}' >/etc/keepalived/keepalived.conf")
+    node.run("pcs resource create web ocf:pacemaker:Dummy --disabled")
+    generate(node)
+    node.run("pcs resource delete web --force")
+    install(node)
+    assert states(node, "is-enabled") == ["masked", "enabled", "enabled", "enabled"]
+    assert states(node, "is-active")[:3] == ["inactive", "active", "active"]
