@@ -9,9 +9,11 @@ import pytest
 from cluster.helpers.example import REDIS, Example, with_fencing
 from cluster.helpers.harness import Cluster
 from cluster.helpers.labs import new_lab
+from cluster.helpers.package import install
+from cluster.helpers.setup_steps import run_setup
+from cluster.helpers.tutorial import SERVER_UNITS, apply_debian_defaults, on_all_nodes, run_documented
 
 README, GUIDE = "crm-examples/five-nodes/README.md", "docs/how-to/proxy-nodes.md"
-COROSYNC_CONF = "/etc/corosync/corosync.conf"
 SETUP = "redis-ha setup --address {}/24 --profile fast --proxy n4 --proxy n5"
 
 
@@ -76,25 +78,60 @@ def assert_refused(node, options, reason):
     assert reason in result.stderr and node.output("ls -A /tmp/try") == ""
 
 
-def test_setup_accepts_proxies_once_they_have_no_vote(pytestconfig):
-    with new_lab(pytestconfig, "proxy-votes", nodes=5) as lab:
-        first = lab.node("n1")
-        (reload,) = documents.commands(GUIDE, "Take the votes from the proxies")
-        assert_refused(first, "", f"`quorum_votes: 0` to the node section of n4, n5. Then run `{reload}`")
+def verify_refusals(lab):
+    first = lab.node("n1")
+    assert try_setup(first).returncode == 0
+    assert_refused(lab.node("n4"), "", "on a server")
+    assert_refused(first, "--proxy n9", "no node named n9")
+    assert_refused(first, "--proxy n3", "three other nodes")
+    assert_refused(first, "--voter n4", "must not vote")
+    assert_refused(first, "--no-haproxy", "--no-haproxy")
+    assert_refused(first, "--load-balancer", "--address")
 
-        for node in lab.nodes:
-            node.run(["sed", "-i", "/name: n[45]$/a quorum_votes: 0", COROSYNC_CONF])
-        first.run(reload)
+
+def test_the_guide_takes_five_new_machines_to_a_cluster(pytestconfig, package, report_figure):
+    """The machines start as Debian's packages leave them. A command counts once for each node that runs it."""
+    with new_lab(pytestconfig, "proxy-guide", proxies=2, bare=True, install_dir=None) as lab:
+        first, by_hand = lab.node("n1"), ["Build the package."]
+
+        def localized(command):
+            command = re.sub(r"192\.0\.2\.1([1-5])\b", lambda found: lab.node(f"n{found[1]}").address, command)
+            return command.replace("p1", "n4").replace("p2", "n5")
+
+        def run(node, block):
+            for command in block:
+                by_hand.append(command)
+                run_documented(node, localized(command))
+
+        def prepare(node):
+            apply_debian_defaults(node, ("pcsd", "haproxy") if node.is_proxy else ("pcsd", *SERVER_UNITS[:2]))
+            node.write("/etc/hosts", f"127.0.0.1 localhost\n127.0.1.1 {node.name}\n")
+            by_hand.append("Copy the package.")
+            update, install_packages, *rest = on_proxies if node.is_proxy else on_servers
+            run(node, [update])
+            by_hand.append(install_packages)
+            install(node, package, install_packages.replace("fence-agents", ""))  # The lab has its own agent.
+            run(node, rest)
+
+        on_servers, on_proxies = (block for title, _, block in documents.blocks(GUIDE) if title == "Prepare the nodes")
+        on_all_nodes(lab, prepare)
+        run(first, documents.commands(GUIDE, "Create the cluster"))
+        lab.wait_online()
+        votes = documents.commands(GUIDE, "Take the votes from the proxies")
+        assert_refused(first, "", f"`quorum_votes: 0` to the node section of n4, n5. Then run `{votes[-1]}`")
+        run(first, votes)
         lab.wait(
             lambda: all(re.search(r"^Quorum: +2\b", node.output("corosync-quorumtool -s"), re.M) for node in lab.nodes),
             30,
             "two servers are a quorum",
         )
+        verify_refusals(lab)
 
-        assert try_setup(first).returncode == 0
-        assert_refused(lab.node("n4"), "", "on a server")
-        assert_refused(first, "--proxy n9", "no node named n9")
-        assert_refused(first, "--proxy n3", "three other nodes")
-        assert_refused(first, "--voter n4", "must not vote")
-        assert_refused(first, "--no-haproxy", "--no-haproxy")
-        assert_refused(first, "--load-balancer", "--address")
+        (setup,) = documents.commands(GUIDE, "Generate the configuration")
+        steps = re.findall(r"^\d\. .*", run_setup(lab, localized(setup)).output, re.M)
+        by_hand += [setup, *["Copy ./files."] * (len(lab.nodes) - 1), "redis-ha"]
+        by_hand += [step for step in steps for _ in (lab.nodes if "every node" in step else [first])]
+        lab.wait(lambda: all(node.run("redis-ha") for node in lab.nodes), 90, "every node reports OK")
+        assert "0 errors" in first.run("redis-ha check", check=False).stdout
+        report_figure(f"three servers and two proxies: {len(by_hand)} commands or edits by hand")
+        assert len(by_hand) <= 45
