@@ -170,6 +170,7 @@ def test_custom_names_a_group_and_replicas_that_never_connected(lab, tmp_path):
 
 def test_virtual_ip_of_an_unmanaged_haproxy_is_not_colocated(lab, tmp_path):
     """No constraint ties the virtual IP to the primary, as in https://github.com/redhat-openstack/astapor/pull/545."""
+    login = f'    tcp-check send "AUTH {PASSWORD}\\r\\n"'
     lines = "\n".join(
         f"    server {node.name} {node.address}:{REDIS} check inter 200ms" " on-marked-down shutdown-sessions"
         for node in lab.nodes
@@ -177,8 +178,7 @@ def test_virtual_ip_of_an_unmanaged_haproxy_is_not_colocated(lab, tmp_path):
     for node in lab.nodes:
         node.write(
             "/etc/haproxy/haproxy.cfg",
-            HAPROXY_CFG
-            + HAPROXY_REDIS.format(password=PASSWORD, servers=lines).replace("${CLIENTS_PORT}", str(WRITES)),
+            HAPROXY_CFG + HAPROXY_REDIS.format(login=login, servers=lines).replace("${CLIENTS_PORT}", str(WRITES)),
         )
         node.run("mkdir -p /run/haproxy && systemctl start haproxy")
     deploy_old_agent(lab, OLD_RESOURCES)

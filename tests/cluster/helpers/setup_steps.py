@@ -23,18 +23,19 @@ class SetupResult:
     files: dict  # The text of each generated file, by name
 
 
-def run_setup(lab, command, has_fence_device=True, reuses_result=False):
+def run_setup(lab, command, has_fence_device=True, reuses_result=False, nodes=None):
     """Runs a setup command on n1 with a free address of the lab, and carries out the printed steps.
 
-    Tests that only need the cluster set `reuses_result`; see pcs_scripts.py.
+    Tests that only need the cluster set `reuses_result`; see pcs_scripts.py. `nodes` are those of the cluster,
+    if the lab has others.
     """
-    first = lab.node("n1")
+    first, nodes = lab.node("n1"), nodes or lab.nodes
     first.run(["mkdir", SETUP_DIR])
     address, output = _run_with_lab_addresses(first, command)
     *firewall, install, load, remove = STEP_COMMAND.findall(output)
     for step in firewall:
         _run_on_all(lab, step)
-    files = _install(lab, first, install)
+    files = _install(nodes, first, install)
     name = load.split()[-1]
     if "DEVICE" in output:
         assert reuses_result or (
@@ -50,7 +51,7 @@ def run_setup(lab, command, has_fence_device=True, reuses_result=False):
         first.run(f"cd {SETUP_DIR} && {load}", timeout=TIMEOUT)
     password = "".join(re.findall(r"^password (.*)$", first.read("/etc/redis-ha/auth"), re.M))
     secrets = first.output("sed -n 's/^[a-z_]*password //p' /etc/redis-ha/*auth")
-    for node in lab.nodes:
+    for node in nodes:
         node.run(f"cd {SETUP_DIR} && {remove} && ! grep -rFf - .", input=secrets)
     return SetupResult(address, password, output, files)
 
@@ -63,7 +64,7 @@ def extend_setup(lab, command):
     _, output = _run_with_lab_addresses(first, command)
     for command in STEP_COMMAND.findall(output):
         if "install.sh" in command:
-            _install(lab, first, command)
+            _install(lab.nodes, first, command)
         elif command.startswith("firewall-cmd"):
             _run_on_all(lab, command)
         else:
@@ -113,11 +114,11 @@ def _run_with_lab_addresses(first, command):
     return given[1] if given else address, first.run(f"cd {SETUP_DIR} && {command}").stderr
 
 
-def _install(lab, first, command):
+def _install(nodes, first, command):
     files = {
         name: first.read(f"{SETUP_DIR}/files/{name}") for name in first.output(["ls", f"{SETUP_DIR}/files"]).split()
     }
-    for node in lab.nodes:
+    for node in nodes:
         for name, text in files.items():
             node.write(f"{SETUP_DIR}/files/{name}", text, 0o600)
         node.run(f"cd {SETUP_DIR} && {command}")

@@ -2,28 +2,26 @@
 """A typical Redis installation without Pacemaker, as the starting point for migration tests.
 
 Redis uses `slaveof` and an AOF, Sentinel has its own port and master name, and HAProxy checks for
-role:master. Debian's units start all of them, and the virtual IP is assigned manually.
+role:master. Debian's units start all of them, and nothing has a password.
 
-     virtual IP, assigned manually
-            |
-     HAProxy   HAProxy   HAProxy      two files, one by /etc/default/haproxy
+          virtual IP, assigned manually
+               |
+          HAProxy   HAProxy           on hosts of their own; two files, one by /etc/default/haproxy
      Sentinel  Sentinel  Sentinel     16379, name `cache`, quorum 2, down-after 10 s
      Redis     Redis     Redis        bind IP; slave-priority 100, 150, 200
-     primary   slaveof n1 slaveof n1
+     primary   slaveof   slaveof
 """
 
-from cluster.helpers.example import PRIORITIES, REDIS, WRITES
+from cluster.helpers.example import PRIORITIES, REDIS, WRITES, ConfigFiles
 from cluster.helpers.harness import Cluster
 from observer.resp import fields
 
 SENTINEL, MASTER = 16379, "cache"
-SERVICES = ("redis-server", "redis-sentinel", "haproxy")
+SERVER_UNITS = ("redis-server", "redis-sentinel")
 
 REDIS_CONF = """bind {address}
 port 6379
-protected-mode yes
-requirepass {password}
-masterauth {password}
+protected-mode no
 slave-priority {priority}
 dir /var/lib/redis
 appendonly yes
@@ -34,13 +32,13 @@ daemonize yes
 
 SENTINEL_CONF = """bind {address}
 port 16379
+protected-mode no
 daemonize yes
 pidfile /run/sentinel/redis-sentinel.pid
 logfile /var/log/redis/redis-sentinel.log
 dir /var/lib/redis
 sentinel announce-ip {address}
 sentinel monitor cache {primary} 6379 2
-sentinel auth-pass cache {password}
 sentinel down-after-milliseconds cache 10000
 sentinel failover-timeout cache 20000
 sentinel parallel-syncs cache 1
@@ -62,11 +60,12 @@ HAPROXY_DEFAULTS = """EXTRAOPTS="-f /etc/haproxy/conf.d"
 CLIENTS_PORT={writes}
 """
 
+HAPROXY_REDIS_FILE = "/etc/haproxy/conf.d/redis.cfg"
 HAPROXY_REDIS = """listen redis
     bind ":${{CLIENTS_PORT}}"
     option tcp-check
     tcp-check connect
-    tcp-check send "AUTH {password}\\r\\n"
+{login}
     tcp-check send PING\\r\\n
     tcp-check expect string +PONG
     tcp-check send INFO\\ replication\\r\\n
@@ -78,41 +77,37 @@ HAPROXY_REDIS = """listen redis
 
 
 class Standalone(Cluster):
-    """The standalone installation on the nodes of a lab."""
+    """The standalone installation on some nodes of a lab."""
 
     master_name = MASTER
 
-    def deploy_standalone(self, primary="n1"):
-        for node in self.lab.nodes:
-            self._write(node, primary)
-            node.run(["mkdir", "-p", "/run/haproxy"])  # On a real machine, tmpfiles.d does this.
-            node.run(["systemctl", "enable", "--now", *SERVICES])
-        self.add_vip("n1")
-        self.wait(lambda: self.is_healthy(primary), 60, "the standalone installation is healthy")
+    def __init__(self, lab, directory, servers, proxies):
+        super().__init__(lab, ConfigFiles(directory, lab.node("n1").address.removesuffix("1") + "50", ""))
+        self.servers, self.proxies = servers, proxies
 
-    def _write(self, node, primary):
-        values = {
-            "address": node.address,
-            "primary": self.node(primary).address,
-            "writes": WRITES,
-            "password": self.example.password,
-            "priority": PRIORITIES[node.name],
-            "servers": "\n".join(
-                f"    server {n.name} {n.address}:{REDIS} check inter 200ms fall 2 rise 1" for n in self.lab.nodes
-            ),
-        }
-        replicaof = "" if node.name == primary else f"slaveof {values['primary']} {REDIS}\n"
-        node.write("/etc/redis/redis.conf", REDIS_CONF.format(**values) + replicaof, 0o640, "redis:redis")
-        node.write("/etc/redis/sentinel.conf", SENTINEL_CONF.format(**values), 0o640, "redis:redis")
-        node.write("/etc/haproxy/haproxy.cfg", HAPROXY_CFG.format(**values), 0o600)
-        node.write("/etc/haproxy/conf.d/redis.cfg", HAPROXY_REDIS.format(**values), 0o600)
-        node.write("/etc/default/haproxy", HAPROXY_DEFAULTS.format(**values))
+    def deploy_standalone(self):
+        """The first server is the primary, and the first proxy has the virtual IP."""
+        primary = self.servers[0]
+        for node, priority in zip(self.servers, PRIORITIES.values()):
+            values = {"address": node.address, "primary": primary.address, "priority": priority}
+            replicaof = "" if node is primary else f"slaveof {primary.address} {REDIS}\n"
+            node.write("/etc/redis/redis.conf", REDIS_CONF.format(**values) + replicaof, 0o640, "redis:redis")
+            node.write("/etc/redis/sentinel.conf", SENTINEL_CONF.format(**values), 0o640, "redis:redis")
+            node.run(f"systemctl unmask {' '.join(SERVER_UNITS)} && systemctl enable --now {' '.join(SERVER_UNITS)}")
+        lines = "\n".join(
+            f"    server {node.name} {node.address}:{REDIS} check inter 200ms fall 2 rise 1" for node in self.servers
+        )
+        for node in self.proxies:
+            node.write("/etc/haproxy/haproxy.cfg", HAPROXY_CFG, 0o600)
+            node.write(HAPROXY_REDIS_FILE, HAPROXY_REDIS.format(login="", servers=lines), 0o600)
+            node.write("/etc/default/haproxy", HAPROXY_DEFAULTS.format(writes=WRITES))
+            node.run(["mkdir", "-p", "/run/haproxy"])  # On a real machine, tmpfiles.d does this.
+            node.run("systemctl unmask haproxy && systemctl enable --now haproxy")
+        self.proxies[0].run(["ip", "address", "add", f"{self.example.vip}/24", "dev", "eth0"])
+        self.wait(lambda: self.is_healthy(primary.name), 60, "the standalone installation is healthy")
 
     def sentinel(self, node, *args):
         return self.sentinel_command(node, "SENTINEL", *args)
-
-    def add_vip(self, name):
-        self.node(name).run(["ip", "address", "add", f"{self.example.vip}/24", "dev", "eth0"])
 
     def accepts_write_via(self, name):
         """Returns true if a write through the HAProxy on a node succeeds."""
@@ -125,8 +120,8 @@ class Standalone(Cluster):
         """Returns true if the primary accepts writes and has two replicas, and all Sentinels know
         that.
         """
-        others = [node.name for node in self.lab.nodes if node.name != primary]
-        masters = [self.sentinel_master(node.name) for node in self.lab.nodes]
+        others = [node.name for node in self.servers if node.name != primary]
+        masters = [self.sentinel_master(node.name) for node in self.servers]
         return (
             self.info(primary)["role"] == "master"
             and all(self.is_linked(name, primary) for name in others)
@@ -141,7 +136,7 @@ class Standalone(Cluster):
     def identities(self):
         """Returns the PIDs and IDs of all servers, which must not change during a migration."""
         found = {}
-        for node in self.lab.nodes:
+        for node in self.servers:
             sentinel = fields(self.sentinel_command(node.name, "INFO", "server"))
             found[node.name] = {
                 "redis": (self.pid(node.name), self.run_id(node.name)),

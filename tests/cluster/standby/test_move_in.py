@@ -33,6 +33,8 @@ both_profiles = pytest.mark.profiles("fast", "durable")
 
 def run_section(cluster, heading, answer=""):
     lines = "\n".join([f"set -e; export REDISCLI_AUTH='{OLD_PASSWORD}'", *commands(RUNBOOK, heading)])
+    lines = re.sub("redis-ha follow .*", rf"\g<0> --auth-file {AUTH_FILE}", lines)
+    lines = re.sub("systemctl .*", "", lines)  # This old server has no Sentinels.
     return run(
         cluster,
         lines.replace("198.51.100.11", cluster.lab.client.address).replace("192.0.2.10", cluster.address),
