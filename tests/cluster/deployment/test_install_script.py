@@ -109,3 +109,14 @@ def test_units_of_other_services_are_left_alone(node):
     install(node)
     assert states(node, "is-enabled") == ["masked", "enabled", "enabled", "enabled"]
     assert states(node, "is-active")[:3] == ["inactive", "active", "active"]
+
+
+def test_only_a_voter_may_lack_redis(node):
+    node.run("systemctl stop redis-server redis-sentinel && mv /usr/bin/redis-server /var")
+    try:
+        generate(node)
+        assert "n1 lacks redis-server" in install(node, check=False).stderr
+        node.run(f"cd {SETUP_DIR} && redis-ha setup --voter n1 >redis.sh")
+        install(node)
+    finally:
+        node.run("mv /var/redis-server /usr/bin")
