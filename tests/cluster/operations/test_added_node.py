@@ -70,7 +70,7 @@ class ExtendedCluster:
         assert int(re.search(r"connected_slaves:(\d)", self.redis(host, "INFO", "replication", port=port))[1]) >= 1
         self.wait_replicas(3)
         # No haproxy.cfg has been edited for a new node, port or address.
-        assert self.redis(self.vip, "CONFIG", "GET", "port", port=WRITES).split() == ["port", str(port)]
+        assert f"tcp_port:{port}" in self.redis(self.vip, "INFO", "server", port=WRITES).split()
         assert self.run_id(self.vip, WRITES) == self.run_id(host, port)
 
     def run_id(self, host, port):
