@@ -40,7 +40,7 @@ def test_invalid_redis_conf_on_the_last_primary(unfenced):
     cluster.pcs("resource", "disable", "redis-clone", "--wait=60")
     cluster.node("n1").write(CONF, f"{config}\nmaxmemry 1gb\n", 0o640, "root:redis")
     cluster.pcs("resource", "enable", "redis-clone")
-    output = wait_for_status(cluster, "n3", "waiting for n1,", "s left.", "Finding redis-failed", "redis.conf line")
+    output = wait_for_status(cluster, "n3", "Redis has failed on n1.", "redis.conf line", "startup_wait ends")
     cluster.node("n1").write(CONF, config, 0o640, "root:redis")
     run_suggested(cluster, output, "pcs resource cleanup")
     cluster.wait_healthy()

@@ -123,7 +123,7 @@ def test_server_of_the_distribution_is_running(pytestconfig):
         exam = Exam(cluster)
         with services_stopped(exam.faulty):
             unit = named("redis-server")
-            exam.faulty.run(f"cp -p {CONF} {SAVED} && rm -f /etc/systemd/system/{unit}.service")
+            exam.faulty.run(f"cp -p {CONF} {SAVED} && systemctl unmask {unit}")
             use_distribution_file(exam.faulty, CONF)
             exam.faulty.run(f"systemctl daemon-reload && systemctl start {unit} && cp -p {SAVED} {CONF}")
         exam.expect("port-in-use", unit)
