@@ -45,7 +45,7 @@ static void print_group(FILE *out, const struct view *view, const struct group *
     print_row(&block, severities[finding_severity(finding)],
               text_format("%s [%s]", group_text(group, type->text), type->id));
     for_each_step (step, finding) {
-        const char *text = group_text(group, step->text);
+        const char *text = group_step_text(group, step);
 
         if (step->label != LABEL_ACTION && step->label != LABEL_CAUSE)
             text = text_format("%s: %s", finding_label_names[step->label], text);

@@ -21,11 +21,12 @@ static struct finding with_node(const struct finding *finding, const char *node)
     return copy;
 }
 
-static const char *all_texts_without_node(const struct finding *finding, enum remedy_tool tool)
+/* Further causes are left out, because they have details such as times, which always differ. */
+static const char *texts_without_node(const struct finding *finding, enum remedy_tool tool)
 {
     struct finding copy = with_node(finding, "NODE");
-    const char *texts =
-        text_format("%s\n%s", finding_description(&copy), finding_remedy(&copy, tool));
+    const char *texts = text_format("%s\n%s", fill_text(&copy, finding_table[copy.id].text),
+                                    finding_remedy(&copy, tool));
 
     strlist_clear(&copy.args);
     return texts;
@@ -35,7 +36,7 @@ static bool are_equal(const struct finding *a, const struct finding *b, enum rem
 {
     if (a->id != b->id)
         return false;
-    return str_eq(all_texts_without_node(a, tool), all_texts_without_node(b, tool));
+    return str_eq(texts_without_node(a, tool), texts_without_node(b, tool));
 }
 
 /* A symptom stays visible if it has the command for a repair, or another way out of an outage. */
@@ -125,6 +126,13 @@ const char *group_text(const struct group *group, const char *template)
     text = polish(xstrdup(fill_text(&copy, template)));
     strlist_clear(&copy.args);
     return text;
+}
+
+const char *group_step_text(const struct group *group, const struct finding_step *step)
+{
+    if (step->label == LABEL_CAUSE)
+        return fill_text(group->members[0], step->text);
+    return group_text(group, step->text);
 }
 
 const char *group_commands(const struct group *group, const struct finding_step *step,

@@ -70,6 +70,9 @@ bool group_of(const struct view *view, const struct finding *finding, struct gro
 /* Does what fill_text() does, and names all nodes of the group. */
 const char *group_text(const struct group *group, const char *template);
 
+/* Does the same for a step, except that a further cause is that of the first member alone. */
+const char *group_step_text(const struct group *group, const struct finding_step *step);
+
 /* Does what step_commands() does for all members. Equal commands appear once. */
 const char *group_commands(const struct group *group, const struct finding_step *step,
                            enum remedy_tool tool);

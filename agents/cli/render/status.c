@@ -163,7 +163,7 @@ static const char *step_text(const struct group *group, const struct finding_ste
 {
     if (!step->text && step->run && *group->nodes)
         return text_format("Run on %s:", group->nodes);
-    return group_text(group, step->text);
+    return group_step_text(group, step);
 }
 
 static void print_group(FILE *out, const struct group *group, enum remedy_tool tool)
