@@ -477,7 +477,7 @@ def test_a_damaged_file_with_the_newest_data_is_not_given_up_unasked(filled):
     filled.node("n1").run(DAMAGE["RDB"])  # Redis does not start there before the others are back.
     power_on(filled, "n2", "n3")
     cause = "Redis is not running on n1, because it cannot load its data from /var/lib/redis/"
-    wait_for_screen(filled, "n2", None, "waiting for n1,", "s left.", cause)
+    wait_for_screen(filled, "n2", None, "the data on n1 is damaged", "startup_wait ends", cause)
     move_aside_as_advised(filled, "dump.rdb")
     force_as_advised(
         filled, ALTERNATIVE, "n2", KEYS, "data-files-missing", "manual intervention required.", "files on n1"
