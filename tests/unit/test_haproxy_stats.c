@@ -58,7 +58,7 @@ static const struct sample samples[] = {
          "[node-not-set-up] backend: \"front\" is not in the running configuration; expected a "
          "backend or listen section"},
     {OPEN "0,,,FRONTEND,STOP,,,old,,,\n2,,,a,UP,,INI,redis,,,\n3,,,sock,OPEN,,,front,,,\n",
-     .service_problem = "1 of 2 listeners do not accept connections"},
+     .service_problem = "the frontend old is STOP, and accepts no connections"},
 };
 
 static void service_problems_are_detected(void **state)
@@ -193,7 +193,7 @@ static void state_of_a_real_haproxy_is_read(void **state)
     wait_for(has_problem("redis", "0 of 4")); /* The server `down` needs one check. */
     assert_null(current_problem(NULL));
     run_command("disable frontend front");
-    assert_true(has_problem("redis", "listeners"));
+    assert_true(has_problem("redis", "is PAUSED"));
     server_kill(pid);
 }
 

@@ -192,6 +192,7 @@ struct facts {
     bool has_dc, quorate, maintenance_mode, fencing_disabled;
     bool has_fencing_property;     /* fencing-enabled is set, and overrides stonith-enabled. */
     bool managed, disabled;        /* The state of the Redis resource. */
+    int64_t clone_max;             /* The most servers that Pacemaker runs. */
     bool is_starting;              /* The start of one of its servers is in progress. */
     bool requires_quorum;          /* Its failover does not wait for fencing. */
     char upstream[HOST_PORT_SIZE]; /* The parameter, or empty. */

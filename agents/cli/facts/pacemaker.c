@@ -287,6 +287,7 @@ static void find_expected_servers(const struct reader *reader)
     struct facts *facts = reader->facts;
     int64_t vacancies = clone_max(reader->cluster, facts->clone);
 
+    facts->clone_max = vacancies;
     for_each_node (node, facts)
         vacancies -= node->has_redis;
     for_each_node (node, facts) {

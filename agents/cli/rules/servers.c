@@ -54,6 +54,18 @@ static void report_failed_server(const struct facts *facts, const struct facts_n
         finding_escalate(finding, SERVICE_DOWN);
 }
 
+/* Returns the number of servers if clone-max keeps one of them stopped, or NULL. */
+static const char *needed_clone_max(const struct facts *facts)
+{
+    int64_t running = 0;
+
+    for_each_node (node, facts)
+        running += node->runs;
+    if (!facts->clone_max || running < facts->clone_max)
+        return NULL;
+    return format_integer((int64_t)facts_count_replicas(facts) + 1);
+}
+
 static void explain_stopped_server(const struct facts *facts, const struct facts_node *node,
                                    struct findings *findings)
 {
@@ -80,7 +92,8 @@ static void explain_stopped_server(const struct facts *facts, const struct facts
     else if (facts_lacks_watch(node) && !awaits_promotion(facts))
         findings_add(findings, FINDING_WATCH_MISSING, node->name);
     else if (!awaits_promotion(facts))
-        findings_add(findings, FINDING_REDIS_STOPPED, node->name);
+        findings_add(findings, FINDING_REDIS_STOPPED, node->name, "servers",
+                     needed_clone_max(facts));
 }
 
 static void report_offline(const struct facts *facts, const struct facts_node *node,

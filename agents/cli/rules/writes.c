@@ -182,7 +182,9 @@ void rule_writes(const struct facts *facts, struct findings *findings)
         return;
     }
     if (primary->redis.is_busy) {
-        findings_add(findings, FINDING_PRIMARY_BUSY, primary->name);
+        finding_set(
+            set_redis_cli(findings_add(findings, FINDING_PRIMARY_BUSY, primary->name), primary),
+            "runs_script", finding_flag(str_starts(facts->write_error, "BUSY ")));
         return;
     }
     if (facts->write == WRITE_MAXCLIENTS)

@@ -21,6 +21,7 @@
 #include <poll.h>
 #include <signal.h>
 #include <string.h>
+#include <sys/statvfs.h>
 #include <sys/wait.h>
 
 #define RECHECK_MS    200 /* A server that has completed a slow command responds in this time. */
@@ -147,6 +148,14 @@ static bool has_failed_save(const struct redis_server *server, struct redis_view
     return !str_is_empty(redis_field(&reply, "save"));
 }
 
+/* `df` then shows free space, unless it is asked for inodes. */
+static bool lacks_inodes(const char *dir)
+{
+    struct statvfs disk;
+
+    return statvfs(dir, &disk) == 0 && disk.f_files && !disk.f_favail;
+}
+
 /*
  * Returns an exit reason if the server cannot save, or NULL. If it rejects writes for that reason,
  * it also rejects PING. It does not give the cause, so the data directory is examined. The caller
@@ -168,7 +177,8 @@ static char *find_save_error(const struct redis_server *server, struct redis_vie
         return finding_reason(FINDING_SAVE_FAILED, "rejects", rejects);
     rc = last_save_check_directory(server->context, &place, view->info.memory_used);
     if (rc == -ENOSPC)
-        return finding_reason(FINDING_SAVE_DISK_FULL, "rejects", rejects, "dir", dir);
+        return finding_reason(FINDING_SAVE_DISK_FULL, "rejects", rejects, "dir", dir,
+                              "lacks_inodes", lacks_inodes(dir) ? "1" : NULL);
     if (rc)
         return finding_reason(FINDING_SAVE_DENIED, "rejects", rejects, "user",
                               server_user(server->params->user, server->binary), "dir", dir,

@@ -214,7 +214,8 @@ static enum ocf_exit report_startup_exit(const struct redis_server *server, off_
     if (advice)
         return ocf_fail(OCF_ERR_GENERIC, "%s", advice);
     return ocf_fail(OCF_ERR_GENERIC, "the server exited: %s%s%s%s%s",
-                    redis_sandbox_hint(server, cause), cause ? cause : "no output",
+                    redis_sandbox_hint(server, cause),
+                    cause ? cause : "no output, so the cause is not known",
                     cause ? "" : server_audit_hint(), log ? "; see " : "", log ? log : "");
 }
 

@@ -128,6 +128,8 @@ static const struct {
     {"rival", "if another resource has a priority", NULL},
     {"rival_mac", "if another machine answers for the address", "otherwise"},
     {"rule", "if the missing rules are known", "if the missing rules are not known"},
+    {"runs_script", "if it replies BUSY", "otherwise"},
+    {"servers", "if clone-max is too low", "otherwise"},
     {"standby_failure", "if a failure has caused the standby", NULL},
     {"successors", "if another replica can be promoted", NULL},
     {"token", "if HAProxy runs there, but is degraded", NULL},

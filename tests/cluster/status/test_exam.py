@@ -310,10 +310,11 @@ def test_data_file_is_damaged(exam):
         ("pcs resource disable haproxy-clone", "haproxy-disabled"),
         ("pcs resource disable sentinel-clone", "sentinel-down"),
         ("pcs resource ban redis-clone {faulty}", "placement-constrained"),
+        ("pcs resource meta redis-clone clone-max=2", "redis-stopped"),
         ("pcs resource ban haproxy-clone {faulty}", "placement-constrained"),
         ("pcs resource ban floating-ip-clone {faulty}", "placement-constrained"),
     ],
-    ids=["maintenance", "standby", "redis", "haproxy", "sentinel", "ban", "haproxy-ban", "vrrp-ban"],
+    ids=["maintenance", "standby", "redis", "haproxy", "sentinel", "ban", "clone-max", "haproxy-ban", "vrrp-ban"],
 )
 def test_command_was_not_undone(exam, command, finding):
     exam.witness.run(command.format(faulty=exam.faulty.name))
@@ -327,6 +328,23 @@ def test_virtual_ip_depends_on_a_stopped_resource(exam):
     exam.expect("dependency-stopped", "depend on app")
     exam.follow(label=ALTERNATIVE)
     exam.expect_repaired()
+
+
+def test_frontend_was_disabled(exam):
+    exam.cluster.discard_after_test()
+    exam.cluster.haproxy_command(exam.faulty.name, "disable frontend write-port")
+    exam.expect("haproxy-degraded", "the frontend write-port is PAUSED")
+    exam.follow_to_repair()
+
+
+def test_script_never_ends(exam):
+    script = ["redis-cli", "-h", exam.cluster.address, "EVAL", "while true do end", "0"]
+    with exam.cluster.lab.client.popen(script, env={"REDISCLI_AUTH": exam.cluster.password}) as client:
+        try:
+            exam.expect("primary-busy", "replies BUSY")
+            exam.follow_to_repair(on=exam.primary)
+        finally:
+            client.terminate()
 
 
 def test_pacemaker_was_stopped(exam):
