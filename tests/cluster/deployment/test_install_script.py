@@ -12,6 +12,9 @@ STATE = f"systemctl is-enabled {UNITS}; systemctl is-active {UNITS}; md5sum {CON
 RESET = f"""systemctl stop {UNITS}; systemctl unmask {UNITS}; systemctl reset-failed; set -e
 rm -rf /etc/redis /etc/haproxy /etc/keepalived /etc/redis-ha /var/lib/redis/* {SETUP_DIR}
 tar -C /etc -xf /var/etc.tar; mkdir {SETUP_DIR}; systemctl enable --now {UNITS}"""
+AWAIT_WORKER = "timeout 10 sh -c 'until redis-cli INFO | grep -q ^blocked_clients:1; do sleep 0.1; done'"
+SERVE_FROM_ANOTHER_FILE = """printf 'frontend web\\n  bind :8080\\n' >/etc/haproxy/web
+echo 'EXTRAOPTS="-f /etc/haproxy/web"' >>/etc/default/haproxy; systemctl restart haproxy"""
 
 
 @pytest.fixture(scope="module")
@@ -59,6 +62,8 @@ def test_units_are_masked_and_the_remaining_nodes_are_named(node):
         ("redis-cli CONFIG SET requirepass secret", "cannot be determined", ""),
         ("redis-cli CONFIG SET port 7000", "cannot be determined", ""),
         ("echo '# A web site' >>/etc/haproxy/haproxy.cfg", "haproxy.service uses an edited", ""),
+        (f"setsid redis-cli BLPOP jobs 60 >/dev/null 2>&1 & {AWAIT_WORKER}", "has clients", ""),
+        (SERVE_FROM_ANOTHER_FILE, "listens for clients", "sed -i '$d' /etc/default/haproxy"),
         ("mv /usr/sbin/redis-ha /var", "n1 lacks redis-ha", "mv /var/redis-ha /usr/sbin"),
         ("mv /usr/sbin/keepalived /var", "n1 lacks keepalived", "mv /var/keepalived /usr/sbin"),
     ],
@@ -70,6 +75,14 @@ def test_a_refusal_changes_nothing(node, fault, reason, repair):
     node.run(repair or "true")
     assert (result.returncode, result.stderr.count("\n")) == (1, 1) and reason in result.stderr, result
     assert node.output(STATE, check=False) == before
+
+
+def test_a_changed_password_is_kept_and_named(node):
+    generate(node)
+    install(node)
+    node.run("echo password rotated >/etc/redis-ha/auth")
+    assert "/etc/redis-ha/auth had another password" in install(node).stderr
+    assert node.output("stat -c %a /etc/redis-ha/auth~; cat /etc/redis-ha/auth~") == "600\npassword rotated"
 
 
 def test_the_data_of_a_stopped_server_is_named(node):
