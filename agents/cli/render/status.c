@@ -11,7 +11,7 @@
 #define MARGIN      2
 
 #define SCREEN_LINES   30
-#define OMISSION_LINES 3 /* The list of the findings that did not fit may need this many. */
+#define OMISSION_LINES 2 /* The list of the findings that did not fit may need this many. */
 
 /* Returns "No primary since 02:47:31 (25 min)", or as much of that as is known. */
 static const char *describe_outage(const struct facts *facts)
@@ -166,7 +166,15 @@ static const char *step_text(const struct group *group, const struct finding_ste
     return group_step_text(group, step);
 }
 
-static void print_group(FILE *out, const struct group *group, enum remedy_tool tool)
+/* These steps remain if the screen is short of room. */
+static bool is_essential(const struct finding_type *type, const struct finding_step *step)
+{
+    return step->label == LABEL_ACTION ||
+           (step->label == LABEL_ALTERNATIVE && type->state == SERVICE_DOWN);
+}
+
+static void print_group(FILE *out, const struct group *group, enum remedy_tool tool,
+                        bool is_condensed)
 {
     const struct finding_type *type = &finding_table[group->members[0]->id];
     enum finding_label last_label = LABEL_CAUSE;
@@ -175,7 +183,7 @@ static void print_group(FILE *out, const struct group *group, enum remedy_tool t
     print_labelled(out, "Finding", type->id, "");
     print_labelled(out, finding_label_names[LABEL_CAUSE], group_text(group, type->text), "");
     for_each_step (step, group->members[0]) {
-        if (step->label == LABEL_LOST)
+        if (step->label == LABEL_LOST || (is_condensed && !is_essential(type, step)))
             continue;
         print_labelled(out, step->label == last_label ? "" : finding_label_names[step->label],
                        step_text(group, step), group_commands(group, step, tool));
@@ -217,33 +225,40 @@ static int count_lines(const char *text)
     return count;
 }
 
-/* Prints the first finding, and further ones while they fit. The others are only listed. */
-static void print_findings(FILE *out, const struct view *view, int lines_left)
+static void print_findings(FILE *out, const struct view *view)
+{
+    struct group group;
+
+    for_each_finding (finding, view->findings) {
+        if (group_of(view, finding, &group))
+            print_group(out, &group, view->tool, false);
+    }
+}
+
+/* Prints the first finding in full, and the essentials of those that fit. It lists the others. */
+static void print_condensed_findings(FILE *out, const struct view *view, int lines_left)
 {
     const char *omitted = "";
     struct group group;
 
     for_each_finding (finding, view->findings) {
-        bool is_required = finding == view->findings->first || view->shows_all;
+        bool is_first = finding == view->findings->first;
         struct draft draft;
         const char *text;
 
         if (!group_of(view, finding, &group))
             continue;
-        print_group(draft_open(&draft), &group, view->tool);
+        print_group(draft_open(&draft), &group, view->tool, !is_first);
         text = draft_close(&draft);
-        lines_left -= count_lines(text);
-        if (is_required || lines_left >= (finding->next ? OMISSION_LINES : 0))
+        if (is_first || count_lines(text) + OMISSION_LINES <= lines_left) {
             fputs(text, out);
-        else
-            omitted =
-                text_format("%s%s%s%s%s", omitted, *omitted ? "; " : "",
-                            finding_table[finding->id].id, *group.nodes ? " on " : "", group.nodes);
+            lines_left -= count_lines(text);
+        } else {
+            omitted = text_format("%s%s%s%s; ", omitted, finding_table[finding->id].id,
+                                  *group.nodes ? " on " : "", group.nodes);
+        }
     }
-    if (!*omitted)
-        return;
-    fputc('\n', out);
-    print_labelled(out, "Also", text_format("%s (see --all)", omitted), "");
+    print_labelled(out, "More", text_format("%sfor details, run `redis-ha --all`", omitted), "");
 }
 
 /* ---- The summary of a healthy cluster ---- */
@@ -367,19 +382,22 @@ static void print_summary(FILE *out, const struct view *view)
 
 void print_details(FILE *out, const struct view *view)
 {
-    const char *headline, *nodes, *summary;
+    const char *headline, *nodes, *rest;
     struct draft draft;
+    int lines_left;
 
     print_headline(draft_open(&draft), view, "");
     headline = draft_close(&draft);
     print_nodes(draft_open(&draft), view);
     nodes = draft_close(&draft);
-    print_summary(draft_open(&draft), view);
-    summary = draft_close(&draft);
+    print_findings(draft_open(&draft), view);
+    print_summary(draft.out, view);
+    rest = draft_close(&draft);
 
+    lines_left = SCREEN_LINES - count_lines(headline) - count_lines(nodes);
     fputs(nodes, out);
-    print_findings(out, view,
-                   SCREEN_LINES - count_lines(headline) - count_lines(nodes) -
-                       count_lines(summary));
-    fputs(summary, out);
+    if (view->shows_all || count_lines(rest) <= lines_left)
+        fputs(rest, out);
+    else
+        print_condensed_findings(out, view, lines_left);
 }

@@ -54,7 +54,7 @@ class Exam:
             for _ in range(readings - 1):
                 assert finding_ids(self._read(node))[:1] == [finding]
             others = set(finding_ids(self.screen)[1:]) - {"recent-failover"}
-            assert not is_alone or not (others or "\n  Also " in self.screen)
+            assert not is_alone or not (others or "\n  More " in self.screen)
             assert not CUT_REASON.search(unwrapped(first_block(self.screen)))
         finally:
             print(f"root@{node.name}:~# redis-ha\n{self.screen}")
