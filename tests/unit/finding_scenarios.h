@@ -625,10 +625,12 @@ static void report_reason(const char *name, char *reason)
       snprintf(n3->redis_failure.reason, FACTS_TEXT_SIZE, OCF_STORAGE_REASON, "/var", "I/O error")) \
     X(dead_disk_under_a_server, DEGRADED, "storage-failed node=n3", \
       report(n3, "storage=/var/lib/redis: Input/output error")) \
-    X(lossy_primary, UNKNOWN, "packet-loss node=n2 percent=12 | primary-unreachable", \
+    X(lossy_primary, UNKNOWN, "packet-loss node=n2 percent=12 | primary-unreachable | endpoint-unconfirmed", \
       lose_packets(n1, "n2", 9); lose_packets(n2, "n2", 12); lose_packets(n3, "n2", 8); \
       facts.reaches_primary = false) \
-    X(lossy_link, DEGRADED, "packet-loss node=n1 | packet-loss node=n3", \
+    X(loss_elsewhere_explains_no_closed_port, DEGRADED, "endpoint-port-closed | packet-loss node=n3", \
+      lose_packets(n1, "n3", 9); lose_packets(n2, "n3", 8); fail_second_port(6379, 6380, ETIMEDOUT)) \
+    X(lossy_link, UNKNOWN, "packet-loss node=n1 | packet-loss node=n3 | endpoint-unconfirmed lacks_results=yes", \
       lose_packets(n1, "n3", 9); lose_packets(n3, "n1", 8)) \
     /* Replicas. */ \
     X(replica_offline, DEGRADED, "node-offline node=n3 successors=n1", power_off(n3)) \

@@ -108,18 +108,49 @@ static bool permits_applications(const struct redis_conf *conf)
            strlist_contains(&rules, "+@all");
 }
 
-/* Our own user may write where theirs may not. Redis 6 cannot tell, and replies with an error. */
+/* Returns true if the server has no user that applications could have instead of `default`. */
+static bool has_only_our_users(struct redis_client *client)
+{
+    cleanup_strlist struct strlist users = {0};
+
+    if (redis_command_args(client, deadline_in(WRITE_MS), &users, "ACL", "USERS") < 0)
+        return false;
+    for (size_t i = 0; i < users.count; i++) {
+        const char *user = users.item[i];
+
+        if (!str_eq(user, "default") && !str_eq(user, ADMIN_USER) && !str_eq(user, MONITOR_USER))
+            return false;
+    }
+    return true;
+}
+
+/*
+ * Returns why the user `default` cannot write at all, or NULL. That it may not write our key says
+ * nothing about those of the applications. Redis 6 has no ACL DRYRUN, and replies with an error.
+ */
+static const char *find_denial(struct redis_client *client)
+{
+    cleanup_strlist struct strlist user = {0}, verdict = {0};
+    struct deadline deadline = deadline_in(WRITE_MS);
+
+    if (redis_command_args(client, deadline, &user, "ACL", "GETUSER", "default") == 0 &&
+        strlist_contains(&user, "off"))
+        return "the user `default` is off.";
+    if (redis_command_args(client, deadline, &verdict, "ACL", "DRYRUN", "default", "SET", TEST_KEY,
+                           "") == 0 &&
+        verdict.count && strstr(verdict.item[0], " command"))
+        return "the user `default` may not run SET.";
+    return NULL;
+}
+
+/* Our own user may write where theirs may not. */
 static bool denies_applications(struct facts *facts, struct redis_client *client)
 {
-    cleanup_strlist struct strlist reply = {0};
+    const char *denial = facts->permits_applications ? find_denial(client) : NULL;
 
-    if (!facts->permits_applications ||
-        redis_command_args(client, deadline_in(WRITE_MS), &reply, "ACL", "DRYRUN", "default", "SET",
-                           TEST_KEY, "") < 0)
+    if (!denial || !has_only_our_users(client))
         return false;
-    if (!reply.count || str_eq(reply.item[0], "OK"))
-        return false;
-    COPY_TEXT(facts->write_error, text_format("user `default`: %s.", reply.item[0]));
+    COPY_TEXT(facts->write_error, denial);
     return true;
 }
 

@@ -167,6 +167,16 @@ static bool may_serve_writes(const struct facts *facts, const struct assessment 
     return false;
 }
 
+/* A failing probe takes longest, so packet loss delays just its result beyond the round's end. */
+static bool may_lack_results(const struct facts *facts, const struct facts_endpoint *endpoint)
+{
+    for_each_node (node, facts) {
+        if (node->redis.peer.loss_percent)
+            return *endpoint->ip;
+    }
+    return false;
+}
+
 static struct assessment assess(const struct facts *facts, const struct facts_endpoint *endpoint)
 {
     struct assessment result = {.endpoint = endpoint, .is_placed = is_placed(facts, endpoint)};
@@ -179,7 +189,8 @@ static struct assessment assess(const struct facts *facts, const struct facts_en
     else if (result.failed.count > 1 || result.is_unbound || find_blocked_hop(facts, endpoint))
         result.reachability = UNREACHABLE;
     else if (result.is_placed)
-        result.reachability = result.failed.count ? UNCONFIRMED : REACHABLE;
+        result.reachability =
+            result.failed.count || may_lack_results(facts, endpoint) ? UNCONFIRMED : REACHABLE;
     else
         result.reachability = endpoint->is_settled ? UNREACHABLE : UNCONFIRMED;
     return result;
@@ -344,7 +355,8 @@ static void report_endpoint(const struct facts *facts, const struct assessment *
         }
     } else if (result->reachability == UNCONFIRMED && !is_any_reachable) {
         finding = add_endpoint_finding(findings, FINDING_ENDPOINT_UNCONFIRMED, result->endpoint);
-        finding_set(finding, "is_moving", finding_flag(!result->failed.count));
+        finding_set(finding, "is_moving", finding_flag(!result->failed.count && !result->is_placed),
+                    "lacks_results", finding_flag(!result->failed.count && result->is_placed));
     } else {
         return;
     }

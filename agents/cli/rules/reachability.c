@@ -33,6 +33,15 @@ static size_t count_suspicions(const struct facts *facts, const struct facts_nod
     return count;
 }
 
+static bool serves_all(const struct facts *facts, const struct facts_node *node)
+{
+    for_each_endpoint (endpoint, facts) {
+        if (str_eq(endpoint->node, node->name))
+            return true;
+    }
+    return node == facts_primary(facts);
+}
+
 /* Each node that misses heartbeats suspects one node. Those with the most suspicions are named. */
 void rule_packet_loss(const struct facts *facts, struct findings *findings)
 {
@@ -46,7 +55,8 @@ void rule_packet_loss(const struct facts *facts, struct findings *findings)
     for_each_node (node, facts) {
         if (most && count_suspicions(facts, node) == most)
             findings_add(findings, FINDING_PACKET_LOSS, node->name, "percent",
-                         format_integer(percent));
+                         format_integer(percent), "serves_all",
+                         finding_flag(serves_all(facts, node)));
     }
 }
 

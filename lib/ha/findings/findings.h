@@ -76,7 +76,8 @@ struct finding_type {
     const char *tag;          /* The arguments that the reason's tag carries, space-separated. */
     /*
      * The IDs of the symptoms that this finding explains, separated by spaces. The first list
-     * applies to symptoms that concern the same node, and the second to those of any node.
+     * applies to symptoms that concern the same node, and the second to those of any node. A rule
+     * sets the argument "serves_all" if the node is one that all others depend on.
      */
     const char *explains, *explains_anywhere;
     struct finding_step steps[FINDING_STEPS_MAX];

@@ -99,7 +99,9 @@ static bool explains(const struct finding *cause, const struct finding *symptom)
 
     if (lists_id(type->explains_anywhere, symptom->id))
         return true;
-    return lists_id(type->explains, symptom->id) && concerns(symptom, finding_arg(cause, "node"));
+    if (!lists_id(type->explains, symptom->id))
+        return false;
+    return *finding_arg(cause, "serves_all") || concerns(symptom, finding_arg(cause, "node"));
 }
 
 /* The table has no circles, which a unit test verifies, so the recursion ends. */

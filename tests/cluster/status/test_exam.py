@@ -359,8 +359,9 @@ def test_pacemaker_was_stopped(exam):
         ("CLIENT PAUSE 600000 WRITE", "primary-paused"),
         ("CONFIG SET min-replicas-to-write 3", "writes-rejected-noreplicas"),
         ("ACL SETUSER default -@write", "writes-rejected"),
+        ("ACL SETUSER default off", "writes-rejected"),
     ],
-    ids=["pause", "min-replicas", "acl"],
+    ids=["pause", "min-replicas", "acl", "acl-off"],
 )
 def test_administrator_has_stopped_writes(exam, command, finding):
     exam.cluster.discard_after_test()
@@ -368,6 +369,13 @@ def test_administrator_has_stopped_writes(exam, command, finding):
     exam.expect(finding, f"on {exam.primary.name}", "redis-cli")
     exam.follow_to_repair(on=exam.primary)
     assert exam.cluster.via_vip("SET", "key", "value") == "OK"
+
+
+def test_applications_confined_to_their_keys_are_no_outage(exam):
+    exam.cluster.discard_after_test()
+    for name in exam.cluster.names:
+        exam.cluster.redis(name, "ACL", "SETUSER", "default", "resetkeys", "~probe:*")
+    assert report(exam.cluster, exam.witness.name)["state"] != "down"
 
 
 @pytest.mark.profiles("durable")
