@@ -73,6 +73,11 @@ static const char *join(const struct strlist *list, const char *separator, const
     return text_own(strlist_join((const char *const *)list->item, separator, last));
 }
 
+static int compare_names(const void *a, const void *b)
+{
+    return strverscmp(*(char *const *)a, *(char *const *)b);
+}
+
 bool group_of(const struct view *view, const struct finding *finding, struct group *group)
 {
     cleanup_strlist struct strlist nodes = {0}, symptoms = {0};
@@ -96,6 +101,8 @@ bool group_of(const struct view *view, const struct finding *finding, struct gro
         if (is_folded(other) && has_member(group, other->cause))
             add_once(&symptoms, finding_table[other->id].id);
     }
+    if (nodes.count)
+        qsort(nodes.item, nodes.count, sizeof(*nodes.item), compare_names);
     group->nodes = join(&nodes, ", ", " and ");
     group->symptoms = join(&symptoms, ", ", " and ");
     return true;

@@ -150,8 +150,6 @@ def test_data_directory_is_not_writable_on_any_node(unfenced, stops_writes, stat
             30,
             f"the save on {name} has failed",
         )
-    # A primary that rejects writes has a finding of its own.
-    groups = (primary, " and ".join(replicas)) if state == "DOWN" else ("n1, n2 and n3",)
     output = wait_for_status(
         cluster,
         "n1",
@@ -159,8 +157,8 @@ def test_data_directory_is_not_writable_on_any_node(unfenced, stops_writes, stat
         "Finding save-denied",
         "No save has succeeded since",
         "user redis cannot write to /var/lib/redis",
-        *(f"send BGSAVE to Redis on {names}" for names in groups),
-        *(f"The data directory on {names} is not writable" for names in groups),
+        "send BGSAVE to Redis on n1, n2 and n3",
+        "The data directory on n1, n2 and n3 is not writable",
     )
     assert "free space" not in " ".join(output.split())
     for node in cluster.lab.nodes:

@@ -2,6 +2,7 @@
 """Real faults and mistakes. The first finding names the cause, the status fits one screen, and its action repairs it.
 
 Where no command can repair a fault, the test does by hand what the text asks for, and then runs the printed commands.
+A skewed clock is in operations/test_switchover_report.py, and the history of a restore in backup/test_backup.py.
 """
 
 import re
