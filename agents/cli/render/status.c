@@ -10,8 +10,8 @@
 #define STATE_WIDTH 10
 #define MARGIN      2
 
-#define SCREEN_LINES   30
-#define OMISSION_LINES 2 /* The list of the findings that did not fit may need this many. */
+#define SCREEN_LINES  30
+#define OMITTED_WIDTH 45 /* The list of the findings that did not fit has this many columns. */
 
 /* Returns "No primary since 02:47:31 (25 min)", or as much of that as is known. */
 static const char *describe_outage(const struct facts *facts)
@@ -239,26 +239,31 @@ static void print_findings(FILE *out, const struct view *view)
 static void print_condensed_findings(FILE *out, const struct view *view, int lines_left)
 {
     const char *omitted = "";
+    size_t omitted_count = 0;
     struct group group;
 
     for_each_finding (finding, view->findings) {
         bool is_first = finding == view->findings->first;
+        bool is_in_headline = finding->id == FINDING_RECENT_FAILOVER && !is_first;
         struct draft draft;
         const char *text;
 
-        if (!group_of(view, finding, &group))
+        if (is_in_headline || !group_of(view, finding, &group))
             continue;
         print_group(draft_open(&draft), &group, view->tool, !is_first);
         text = draft_close(&draft);
-        if (is_first || count_lines(text) + OMISSION_LINES <= lines_left) {
+        /* The last line is needed for the list. */
+        if (is_first || count_lines(text) < lines_left) {
             fputs(text, out);
             lines_left -= count_lines(text);
-        } else {
-            omitted = text_format("%s%s%s%s; ", omitted, finding_table[finding->id].id,
-                                  *group.nodes ? " on " : "", group.nodes);
+            continue;
         }
+        omitted = text_format("%s%s; ", omitted, finding_table[finding->id].id);
+        omitted_count++;
     }
-    print_labelled(out, "More", text_format("%sfor details, run `redis-ha --all`", omitted), "");
+    if (strlen(omitted) > OMITTED_WIDTH)
+        omitted = text_format("%zu other findings; ", omitted_count);
+    print_labelled(out, "More", text_format("%ssee `redis-ha --all`", omitted), "");
 }
 
 /* ---- The summary of a healthy cluster ---- */
