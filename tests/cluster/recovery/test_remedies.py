@@ -671,7 +671,6 @@ def test_the_interim_primary_waits_for_a_replica_with_a_wrong_setting(interim):
     write_without_n2(interim)
     lab.node("n1").power_off()
     lab.clear()
-    check, restart = remedy(await_interim_primary(interim, "redis-ha restart n2"), ACTION, "replica-link-down")
-    assert "n2" in lab.node("n3").run(check, check=False).stdout
-    run_as_printed(lab, [restart], "n3")
+    screen = await_interim_primary(interim, "The password of n2 differs", "redis-ha restart n2")
+    run_as_printed(lab, remedy(screen, ACTION, "replica-auth-failed"), "n3")
     assert_last_write_is_served(interim)
