@@ -12,6 +12,7 @@ EXIT_CODES = {"OK": 0, "DEGRADED": 1, "DOWN": 2, "UNKNOWN": 3}
 STATUS_GUIDE, TROUBLESHOOTING = "docs/how-to/status.md", "docs/troubleshooting.md"
 # The parts of the output that vary between runs, and their placeholders.
 VARIABLE_PARTS = (
+    (r"Cluster \S+, profile \w+: \w+", "Cluster NAME, profile PROFILE: SERVER"),
     (r"([A-Z][a-z]{2} +\d+ )?\b(?<!\.)\d\d:\d\d(:\d\d)?\b", "TIME"),
     (r"\bn\d\b", "NODE"),
     (r"\d([\d.:]|,\d)*( ([kMG]?B|s|min|h)\b)?", "#"),

@@ -183,14 +183,9 @@ def test_disconnected_replica_and_outdated_sentinel(cluster, operator):
     primary = cluster.wait_healthy()
     blocked, connected = cluster.replicas()
     cluster.node(blocked).drop(cluster.redis_port)
-    operator.wait_for_sample(
-        connected,
-        "A replica is not replicating",
-        f"write to {primary},",
-        f"> {blocked} ",
-        f"no replication link to {primary} at {cluster.host_of(primary)}",
-        f"only {connected} can take over",
-    )
+    operator.wait_for_sample(connected, "A replica is not replicating", f"write to {primary},", f"> {blocked} ")
+    details = f"no replication link to {primary} at {cluster.host_of(primary)}", f"only {connected} can take over"
+    assert contains_all(operator.run(connected, "--all").stdout, details)
     operator.wait_for_sample(blocked, "A replica is not replicating", f"write to {primary},")
     refused = operator.run(connected, "switchover", blocked)
     assert refused.returncode == 1 and f"redis-ha switchover {connected}" in refused.stderr, refused
