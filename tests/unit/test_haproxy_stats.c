@@ -58,7 +58,7 @@ static const struct sample samples[] = {
          "[node-not-set-up] backend: \"front\" is not in the running configuration; expected a "
          "backend or listen section"},
     {OPEN "0,,,FRONTEND,STOP,,,old,,,\n2,,,a,UP,,INI,redis,,,\n3,,,sock,OPEN,,,front,,,\n",
-     .service_problem = "the frontend old is STOP, and accepts no connections"},
+     .service_problem = "the frontend old is STOP: 1 of 2 listeners do not accept connections"},
 };
 
 static void service_problems_are_detected(void **state)

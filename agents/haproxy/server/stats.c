@@ -270,14 +270,17 @@ int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat)
 char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backend,
                               bool *is_pending)
 {
-    const struct haproxy_row *closed = NULL;
-    size_t servers = 0, usable = 0, pending = 0;
+    const struct haproxy_row *last_closed = NULL;
+    size_t listeners = 0, closed = 0, servers = 0, usable = 0, pending = 0;
     bool found = !backend;
 
     for_each_row (row, stat) {
         if (haproxy_row_is_frontend(row)) {
-            if (!str_eq(row->field[HAPROXY_STATUS], "OPEN"))
-                closed = row;
+            listeners++;
+            if (!str_eq(row->field[HAPROXY_STATUS], "OPEN")) {
+                closed++;
+                last_closed = row;
+            }
             continue;
         }
         if (backend && !str_eq(row->field[HAPROXY_PROXY], backend))
@@ -292,9 +295,10 @@ char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backe
             usable += is_usable(row);
     }
     *is_pending = false;
-    if (closed)
-        return xasprintf("the frontend %s is %s, and accepts no connections",
-                         closed->field[HAPROXY_PROXY], closed->field[HAPROXY_STATUS]);
+    if (last_closed)
+        return xasprintf("the frontend %s is %s: %zu of %zu listeners do not accept connections",
+                         last_closed->field[HAPROXY_PROXY], last_closed->field[HAPROXY_STATUS],
+                         closed, listeners);
     if (!found) {
         cleanup_free char *detail =
             xasprintf("backend: \"%s\" is not in the running configuration; expected a backend or "
