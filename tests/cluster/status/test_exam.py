@@ -320,6 +320,8 @@ def test_data_file_is_damaged(exam):
 def test_command_was_not_undone(exam, command, finding):
     exam.witness.run(command.format(faulty=exam.faulty.name))
     exam.expect(finding)
+    if finding == "redis-stopped":  # Pacemaker chooses which server stops, and its node has no redis-watch.
+        exam.expect(finding, seen_on=exam.faulty)
     exam.follow_to_repair()
 
 
