@@ -183,7 +183,8 @@ def test_disconnected_replica_and_outdated_sentinel(cluster, operator):
     primary = cluster.wait_healthy()
     blocked, connected = cluster.replicas()
     cluster.node(blocked).drop(cluster.redis_port)
-    operator.wait_for_sample(connected, "A replica is not replicating", f"write to {primary},", f"> {blocked} ")
+    texts = f"write to {primary},", f"> {blocked} ", "replica-link-down"
+    operator.wait_for_sample(connected, "A replica is not replicating", *texts)
     details = f"no replication link to {primary} at {cluster.host_of(primary)}", f"only {connected} can take over"
     assert contains_all(operator.run(connected, "--all").stdout, details)
     operator.wait_for_sample(blocked, "A replica is not replicating", f"write to {primary},")
