@@ -22,6 +22,15 @@ static bool cannot_reach(const struct facts_node *node, const char *peer)
     return result && (str_starts(result, "silent ") || str_starts(result, "closed "));
 }
 
+/* Returns true if the node has no link to the primary and cannot open one, so it has none to lose.
+ */
+static bool is_cut_off(const struct facts *facts, const struct facts_node *node)
+{
+    const struct facts_node *primary = facts_primary(facts);
+
+    return primary && !facts_is_replicating(node) && cannot_reach(node, primary->name);
+}
+
 /* Returns true if a server that the change leaves running has this unsaved user too. */
 static bool survives(const struct change *change, const struct facts *facts, const char *user)
 {
@@ -130,7 +139,7 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
         /* The link outlives the password that it was opened with, but not a restart. */
         return is_restarted && facts_is_replicating(node) && peer == facts_primary(facts);
     case FINDING_PEER_UNREACHABLE:
-        return node && cannot_reach(node, change->promoted);
+        return node && cannot_reach(node, change->promoted) && !is_cut_off(facts, node);
     case FINDING_GATE_UNREACHABLE:
         return peer && str_eq(change->promoted, peer->name);
     case FINDING_COMMAND_REJECTED:
