@@ -24,7 +24,7 @@ static bool cannot_reach(const struct facts_node *node, const char *peer)
 
 /* Returns true if the node has no link to the primary and cannot open one, so it has none to lose.
  */
-static bool is_cut_off(const struct facts *facts, const struct facts_node *node)
+static bool is_isolated(const struct facts *facts, const struct facts_node *node)
 {
     const struct facts_node *primary = facts_primary(facts);
 
@@ -139,7 +139,7 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
         /* The link outlives the password that it was opened with, but not a restart. */
         return is_restarted && facts_is_replicating(node) && peer == facts_primary(facts);
     case FINDING_PEER_UNREACHABLE:
-        return node && cannot_reach(node, change->promoted) && !is_cut_off(facts, node);
+        return node && cannot_reach(node, change->promoted) && !is_isolated(facts, node);
     case FINDING_GATE_UNREACHABLE:
         return peer && str_eq(change->promoted, peer->name);
     case FINDING_COMMAND_REJECTED:
