@@ -642,6 +642,8 @@ static void report_reason(const char *name, char *reason)
       facts.reaches_primary = false) \
     X(loss_elsewhere_explains_no_closed_port, DEGRADED, "endpoint-port-closed | packet-loss node=n3", \
       lose_packets(n1, "n3", 9); lose_packets(n2, "n3", 8); fail_second_port(6379, 6380, ETIMEDOUT)) \
+    X(loss_leaves_no_usable_replica, DEGRADED, "packet-loss node=n3 | endpoint-port-closed", \
+      lose_packets(n1, "n3", 9); lose_packets(n2, "n3", 8); fail_second_port(6380, 6383, ECONNRESET)) \
     X(lossy_link, UNKNOWN, "packet-loss node=n1 | packet-loss node=n3 | endpoint-unconfirmed lacks_results=yes", \
       lose_packets(n1, "n3", 9); lose_packets(n3, "n1", 8)) \
     /* Replicas. */ \

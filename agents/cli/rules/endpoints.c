@@ -326,11 +326,14 @@ static void report_read_port(const struct facts *facts, const struct assessment 
 {
     const struct report_endpoint_probe *latest = result->failed_reads.latest;
     struct finding *finding;
+    const char *was_accepted;
 
     if (!latest || !has_settled_replica(facts))
         return;
+    /* HAProxy accepts a client and closes it if none of the replicas is usable. */
+    was_accepted = finding_flag(latest->error == ECONNRESET);
     finding = add_endpoint_finding(findings, FINDING_ENDPOINT_PORT_CLOSED, result->endpoint);
-    finding_set(finding, "was_accepted", finding_flag(latest->error == ECONNRESET));
+    finding_set(finding, "was_accepted", was_accepted, "depends_on_all", was_accepted);
     add_probe_result(finding, facts, &result->failed_reads);
 }
 

@@ -77,7 +77,8 @@ struct finding_type {
     /*
      * The IDs of the symptoms that this finding explains, separated by spaces. The first list
      * applies to symptoms that concern the same node, and the second to those of any node. A rule
-     * sets the argument "serves_all" if the node is one that all others depend on.
+     * sets the argument "serves_all" if the node is one that all others depend on, and a symptom's
+     * "depends_on_all" if a fault of any node can cause it.
      */
     const char *explains, *explains_anywhere;
     struct finding_step steps[FINDING_STEPS_MAX];

@@ -101,7 +101,9 @@ static bool explains(const struct finding *cause, const struct finding *symptom)
         return true;
     if (!lists_id(type->explains, symptom->id))
         return false;
-    return *finding_arg(cause, "serves_all") || concerns(symptom, finding_arg(cause, "node"));
+    if (*finding_arg(cause, "serves_all") || *finding_arg(symptom, "depends_on_all"))
+        return true;
+    return concerns(symptom, finding_arg(cause, "node"));
 }
 
 /* The table has no circles, which a unit test verifies, so the recursion ends. */
