@@ -179,6 +179,11 @@ static void on_batch_done(void *data, int rc)
     start_batch(probes);
 }
 
+static bool has_cib_changed(const struct endpoint_probes *probes)
+{
+    return cib_change_stamp() != probes->endpoints.cib_stamp;
+}
+
 /* Probes the endpoints of the batch, or sends the results if there are none left. */
 static void start_batch(struct endpoint_probes *probes)
 {
@@ -188,6 +193,9 @@ static void start_batch(struct endpoint_probes *probes)
     if (!batch->count) {
         local_vips_update(&probes->local_vips); /* The results show which ports lead to Redis. */
         send_results(probes);
+        /* A switchover begins with a round, and its target must know a new virtual IP. */
+        if (has_cib_changed(probes))
+            loop_timer_start(probes->discovery_timer, 0);
         return;
     }
     for (size_t i = 0; i < batch->count; i++) {
@@ -285,7 +293,7 @@ static bool may_endpoints_have_changed(const struct endpoint_probes *probes)
     /* A foreign address becomes a client endpoint when the operator adds it to redis.conf. */
     if (probes->discovery.vips.foreign.count)
         return true;
-    return cib_change_stamp() != probes->endpoints.cib_stamp;
+    return has_cib_changed(probes);
 }
 
 /*
