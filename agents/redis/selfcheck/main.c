@@ -359,8 +359,8 @@ static bool has_include(char *config)
     return false;
 }
 
-/* Returns when redis.conf last changed, or -1 if that is unknown, as it is with included files. */
-static int64_t config_changed_s(const struct redis_server *server)
+/* Returns the time since redis.conf changed, or -1 if that is unknown, as with included files. */
+static int64_t config_age_ms(const struct redis_server *server)
 {
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *text = NULL;
@@ -370,19 +370,19 @@ static int64_t config_changed_s(const struct redis_server *server)
         return -1;
     if (file_read(server->config, CONFIG_FILE_MAX, &text) < 0 || has_include(text))
         return -1;
-    return file.st_ctime;
+    return file_age_ms(server->config);
 }
 
 /* Returns false only if redis.conf is certainly as it was when the server started. */
 static bool may_config_be_modified(const struct redis_server *server)
 {
-    int64_t changed_s = config_changed_s(server);
+    int64_t age_ms = config_age_ms(server);
     struct proc_id process;
 
-    if (changed_s < 0 || server_recorded(server->context, &process) != PROC_ALIVE)
+    if (age_ms < 0 || server_recorded(server->context, &process) != PROC_ALIVE)
         return true;
-    /* Both times are in whole seconds, hence the margin. */
-    return changed_s + 1 >= (int64_t)time(NULL) - (int64_t)proc_age_ms(&process) / 1000;
+    /* Some file systems keep whole seconds, hence the margin. */
+    return age_ms <= (int64_t)proc_age_ms(&process) + 1000;
 }
 
 static void report_drift(const struct redis_server *server, struct redis_client *client,
