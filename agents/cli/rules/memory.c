@@ -16,9 +16,9 @@ int64_t rules_maxmemory(int64_t memory)
     return redis_usable_memory(memory) * 2 / 5 / MB * MB;
 }
 
-const char *rules_maxmemory_for(int64_t dataset_bytes)
+const char *rules_maxmemory_for(uint64_t dataset_bytes)
 {
-    return text_format("%" PRId64 "mb", (dataset_bytes + dataset_bytes / 4) / MB + 1);
+    return text_format("%" PRIu64 "mb", (dataset_bytes + dataset_bytes / 4) / MB + 1);
 }
 
 /* ---- Kills ---- */

@@ -26,6 +26,6 @@ const char *rules_backlog_size(int64_t maxmemory);
 /* Returns the maxmemory that suits a node with that much memory. Both are in bytes. */
 int64_t rules_maxmemory(int64_t memory);
 /* Returns a maxmemory that leaves a dataset some room to grow, such as "120mb". */
-const char *rules_maxmemory_for(int64_t dataset_bytes);
+const char *rules_maxmemory_for(uint64_t dataset_bytes);
 
 #endif

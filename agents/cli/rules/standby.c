@@ -36,7 +36,7 @@ void explain_upstream_link(const struct facts *facts, const struct facts_node *n
 
     if (upstream->exceeds_memory)
         findings_add(findings, FINDING_UPSTREAM_TOO_LARGE, node->name, "needed",
-                     upstream->memory ? rules_maxmemory_for((int64_t)upstream->memory) : NULL);
+                     upstream->memory ? rules_maxmemory_for(upstream->memory) : NULL);
     if (common_cause(facts) != FINDING_ID_COUNT)
         return;
     if (!has_link || (node->in_report && !upstream->has_lag))

@@ -59,7 +59,7 @@ int restore_check_memory(const struct restore *run)
         "the backup (%s in memory) exceeds maxmemory. Nothing was changed.\n"
         "Raise `maxmemory` to at least %s in redis.conf on the nodes that are listed "
         "above, and run\nthe restore again. To accept the consequences instead, add --force.",
-        format_bytes(memory_needed(run)), rules_maxmemory_for(memory_needed(run)));
+        format_bytes(memory_needed(run)), rules_maxmemory_for((uint64_t)memory_needed(run)));
 }
 
 void restore_report_memory(const struct restore *run)

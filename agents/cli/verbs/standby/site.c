@@ -128,7 +128,7 @@ int site_check_memory(const struct site *site)
                 "which as the primary "
                 "would evict keys or reject writes. Raise that limit to at least %s on all nodes",
                 site->tested.address, format_bytes((int64_t)site->tested.memory), node->name,
-                rules_maxmemory_for((int64_t)site->tested.memory));
+                rules_maxmemory_for(site->tested.memory));
     return CLI_DONE;
 }
 
