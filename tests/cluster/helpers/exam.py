@@ -42,22 +42,25 @@ class Exam:
         return self.screen
 
     def expect(self, finding, *texts, seen_on=None, is_alone=True, readings=READINGS):
-        """Waits until the first finding is this one and has the texts. It must then stay the first."""
-        node = seen_on or self.witness
+        """Waits until the first finding is this one and has the texts. It must then stay the first.
+
+        `seen_on` is the operator's node, or a function that chooses it for each reading.
+        """
+        choose = seen_on if callable(seen_on) else lambda: seen_on or self.witness
 
         def is_first():
-            block = first_block(self._read(node))
+            block = first_block(self._read(choose()))
             return finding_ids(block) == [finding] and all(text in unwrapped(block) for text in texts)
 
         try:
             self.cluster.wait(is_first, 90, f"the first finding is {finding}, with {texts}", every=1)
             for _ in range(readings - 1):
-                assert finding_ids(self._read(node))[:1] == [finding]
+                assert finding_ids(self._read(choose()))[:1] == [finding]
             others = set(finding_ids(self.screen)[1:]) - {"recent-failover"}
             assert not is_alone or not (others or "\n  More " in self.screen)
             assert not CUT_REASON.search(unwrapped(first_block(self.screen)))
         finally:
-            print(f"root@{node.name}:~# redis-ha\n{self.screen}")
+            print(f"root@{choose().name}:~# redis-ha\n{self.screen}")
 
     def follow(self, on=None, label=ACTION):
         """Runs the commands of the first finding as they are printed."""

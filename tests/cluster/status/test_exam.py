@@ -244,8 +244,13 @@ def test_firewall_blocks_one_replica(exam):
 
 
 def test_another_machine_has_the_virtual_ip(exam):
+    """The cluster may move the address, and its holder never resolves it."""
     cluster, client = exam.cluster, exam.cluster.lab.client
-    observer = next(node for node in cluster.lab.nodes if node.name != cluster.vip_node())
+
+    def observer():
+        holder = cluster.vip_node()
+        return next(node for node in cluster.lab.nodes if node.name != holder)
+
     mac = client.output("ip -brief link show eth0").split()[2]
     client.run(f"ip address add {cluster.address}/32 dev eth0")
     with client.popen(["python3", "-c", ANNOUNCE, cluster.address, mac]) as announcer:
