@@ -984,7 +984,11 @@ static void report_reason(const char *name, char *reason)
       "database-emptied no_persistence= | recent-failover 'lost_keys=2,001 keys'", \
       add_promotion(REDIS_CAUSE_STARTED, 0, -1, 0)) \
     X(emptied_but_replica_has_keys, DEGRADED, \
-      "database-emptied holders=n3 is_accident= | recent-failover", \
+      "replica-link-down | database-emptied holders=n3 is_accident= | recent-failover", \
+      add_promotion(REDIS_CAUSE_CRASHED, 0, -1, 0); n3->redis.keys = 100; \
+      n3->redis.status = PROTOCOL_STATUS_DISCONNECTED) \
+    X(emptied_and_replica_counted_later, DEGRADED, \
+      "database-emptied holders= is_accident=yes | recent-failover", \
       add_promotion(REDIS_CAUSE_CRASHED, 0, -1, 0); n3->redis.keys = 100) \
     X(rejected_writes, DEGRADED, "replica-rejected-writes node=n3 successors=n1", \
       n3->redis.comparison.has_rejected_writes = true) \

@@ -122,8 +122,11 @@ static void report_promotion(const struct facts *facts, const struct report_prom
         describe_loss(finding, facts, last);
 }
 
+/* A connected replica has the primary's keys, but they may have been counted a moment later. */
 static bool has_more_keys_than_primary(const struct facts *facts, const struct facts_node *node)
 {
+    if (facts_is_replicating(node))
+        return false;
     return report_has_dataset(&node->redis) && node->redis.keys > facts_primary(facts)->redis.keys;
 }
 
