@@ -48,6 +48,14 @@ def wait_offset_persisted(cluster, name, offset):
     )
 
 
+def wait_aof_persisted(cluster, names):
+    """While all servers run, replication pings after the last write are not recorded, so another write follows."""
+    offsets = {name: cluster.offset(name) for name in names}
+    cluster.via_vip_retrying("EVAL", "redis.call('SET', 'passing', 1) redis.call('DEL', 'passing') return 'OK'", 0)
+    for name, offset in offsets.items():
+        wait_offset_persisted(cluster, name, offset)
+
+
 def save_in_background(cluster, name):
     """Saves without blocking the server. A primary that is in SAVE when it loses its lease cannot pause, and is killed."""
 
@@ -68,7 +76,10 @@ def power_off_in_turn(cluster, nodes, save=True):
         for node in cluster.lab.nodes_on() if save else ():
             save_in_background(cluster, node.name)
         if not save and cluster.info(name, "persistence")["aof_enabled"] == "1":
-            wait_offset_persisted(cluster, name, cluster.offset(name))
+            if number == 0:
+                wait_aof_persisted(cluster, [name])
+            else:
+                wait_offset_persisted(cluster, name, cluster.offset(name))
         cluster.node(name).power_off()
     return "write 1"
 

@@ -4,7 +4,7 @@
 import pytest
 
 from cluster.helpers.backup_kit import BACKUPS, LONG
-from cluster.helpers.outages import wait_offset_persisted
+from cluster.helpers.outages import wait_aof_persisted
 from cluster.helpers.setup_cluster import CONF, DATA
 from cluster.helpers.site_outage import (
     aof_file,
@@ -95,8 +95,7 @@ def test_the_mode_is_turned_on_under_load_after_a_torn_tail(cluster, ledger):
     before = kept(cluster)
     turn_off(cluster)
     ledger.write(WRITES)
-    for name in cluster.names:
-        wait_offset_persisted(cluster, name, cluster.offset(name))
+    wait_aof_persisted(cluster, cluster.names)
     power_failure(cluster.lab)
     for node in cluster.lab.nodes:
         path = aof_file(node, "i")

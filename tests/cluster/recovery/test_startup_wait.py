@@ -16,7 +16,7 @@ from cluster.helpers.example import EPOCHS
 from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.layouts import Layout, write_confirmed
-from cluster.helpers.outages import NODES, grow_to, save, save_in_background, wait_offset_persisted
+from cluster.helpers.outages import NODES, grow_to, save, save_in_background, wait_aof_persisted
 from cluster.helpers.site_outage import rejoin
 
 WAITING = "newest-data-unavailable"
@@ -148,8 +148,7 @@ def test_the_last_primary_returns_with_a_newer_rdb_file(unfenced, primary):
 
 def test_the_last_primary_returns_with_an_aof(unfenced, persistence, primary):
     persistence("AOF")
-    for name in NODES:
-        wait_offset_persisted(unfenced, name, unfenced.offset(name))
+    wait_aof_persisted(unfenced, NODES)
     present = restart_without(unfenced.lab, primary)
     seconds_left(unfenced, present[0])
     resume(unfenced, primary)
