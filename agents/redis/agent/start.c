@@ -267,18 +267,22 @@ static bool has_responded(const struct redis_view *view)
     return redis_client_error(view->client) == REDIS_ERROR_OTHER;
 }
 
+/* A loading server responds only between chunks of data, so each timeout doubles the next one. */
 static enum ocf_exit wait_for_response(const struct redis_server *server, const struct proc_id *id,
                                        off_t log_end, struct deadline deadline,
                                        struct redis_view *view)
 {
+    int64_t timeout_ms = server->params->down_after_ms;
+
     do {
         redis_view_close(view);
-        redis_probe(server, deadline_min(deadline, deadline_in(server->params->down_after_ms)),
-                    view);
+        redis_probe(server, deadline_min(deadline, deadline_in(timeout_ms)), view);
         if (has_responded(view))
             break;
         if (proc_check(id) == PROC_GONE)
             return report_startup_exit(server, log_end);
+        if (redis_view_has_timed_out(view))
+            timeout_ms *= 2;
     } while (deadline_sleep(deadline, START_POLL_MS));
     return check_started(server, id, view, deadline);
 }
