@@ -266,7 +266,8 @@ def test_the_last_primary_returns_with_newer_data_in_memory(unfenced, primary):
 
 
 def restart_with_slow_load(cluster, name):
-    cluster.node(name).run(f"printf 'key-load-delay 10000\\nloading-process-events-interval-bytes 1024\\n' >>{CONF}")
+    """The server responds about every two seconds, which is longer than down_after."""
+    cluster.node(name).run(f"printf 'key-load-delay 10000\\nloading-process-events-interval-bytes 2048\\n' >>{CONF}")
     cluster.pcs("resource", "meta", "redis-clone", "is-managed=false", "target-role=Stopped")
     restart_without(cluster.lab)
     cluster.pcs("resource", "meta", "redis-clone", "is-managed=", "target-role=")

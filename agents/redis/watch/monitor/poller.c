@@ -156,6 +156,14 @@ static int64_t sample_busy_time(struct poller *poller, int64_t now)
     return poller->busy_ms < BUSY_GRACE_MS ? poller->busy_ms : BUSY_GRACE_MS;
 }
 
+/* After an outage, a server that has not responded yet may be loading the newest data. */
+static bool may_be_loading(const struct watch *watch)
+{
+    if (snapshots_server_was_loading(watch->snapshots))
+        return true;
+    return !watch->protocol->server.answered && protocol_follows_outage(watch->protocol);
+}
+
 /*
  * Reports to the protocol how long the server has not responded. A loading server responds only
  * between chunks of data, which can be seconds apart on a busy machine. Treating that as a hang
@@ -164,9 +172,7 @@ static int64_t sample_busy_time(struct poller *poller, int64_t now)
 static void report_unresponsive(struct poller *poller, int64_t now)
 {
     struct watch *watch = poller->watch;
-    int64_t grace_ms = snapshots_server_was_loading(watch->snapshots)
-                           ? LOADING_GRACE_MS
-                           : sample_busy_time(poller, now);
+    int64_t grace_ms = may_be_loading(watch) ? LOADING_GRACE_MS : sample_busy_time(poller, now);
     int64_t counted_ms = now - watch->local.last_response_ms - grace_ms;
 
     if (counted_ms >= POLL_INTERVAL_MS)

@@ -226,7 +226,6 @@ bool protocol_can_be_durable(const struct protocol *p, const struct quorum_serve
 void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *timeline);
 
 /* startup_wait.c limits the wait for absent servers after an outage of all. */
-bool protocol_follows_outage(const struct protocol *p);
 bool protocol_may_run_unwatched(const struct protocol_member *m);
 void protocol_reconcile_startup(struct protocol *p);
 void protocol_limit_wait(struct protocol *p, struct rank_input *input, struct rank_result *rank);

@@ -149,7 +149,6 @@ static bool is_loading(const struct protocol_member *m)
     return m->in_ring && !m->left && m->last.server == MEMBER_SERVER_LOADING;
 }
 
-/* Returns true if every server here has only what was on its disk. */
 bool protocol_follows_outage(const struct protocol *p)
 {
     return newest_epoch(p) && !find_member(p, m, is_live(m));

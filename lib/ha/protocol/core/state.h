@@ -630,6 +630,9 @@ uint32_t protocol_missing_node(const struct protocol *protocol);
 /* Returns the primary of the newest epoch, or NULL if there is none or that epoch has ended. */
 const struct protocol_member *protocol_writable_primary(const struct protocol *protocol);
 
+/* Returns true if every server in the ring has only what was on its disk. */
+bool protocol_follows_outage(const struct protocol *protocol);
+
 /* Returns the timeline of the last known promotion. Its epoch is 0 if there has been none. */
 const struct redis_timeline *protocol_newest_timeline(const struct protocol *protocol);
 
