@@ -177,7 +177,8 @@ def test_a_generated_password_is_changed_without_disturbing_clients(rotation):
     with rotation.undisturbed_clients(rotation.old):
         assert playbook.run() > 0
     assert rotation.old not in playbook.output
-    assert playbook.on_all("grep -c 'password has changed' /run/redis-ha/redis/redis/watch.log") == ["1\n"] * 3
+    # The daemons log in as the administrator, whose password stays.
+    assert playbook.on_all("grep -c 'password has changed' /run/redis-ha/redis/redis/watch.log") == ["0\n"] * 3
 
     rotation.remove_old()
     with rotation.undisturbed_clients(NEW):
