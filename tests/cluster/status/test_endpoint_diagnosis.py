@@ -106,7 +106,7 @@ def test_haproxy_has_reached_maxconn(cluster):
                 "n1",
                 OUTAGE,
                 "Finding haproxy-maxconn-reached",
-                f"HAProxy on {vip_node} accepts no new clients",
+                f"HAProxy on {vip_node} turns new clients away",
                 "`maxconn 20`",
             )
             assert "firewall" not in status
