@@ -136,7 +136,7 @@ def test_killed_save_moves_nothing_although_the_dataset_exceeds_the_disk(cluster
     cluster.redis(old, "CONFIG", "SET", "rdb-key-save-delay", "5000000", "save", "1 1")
     cluster.redis(old, "EVAL", "for i = 1, 20 do redis.call('SETRANGE', i, 1e6, 'x') end", "0")
     for _ in range(4):
-        kill = ["pkill", "-KILL", "--parent", str(cluster.pid(old))]
+        kill = ["pkill", "-KILL", "--runstates", "S", "--parent", str(cluster.pid(old))]  # Not a finished one
         cluster.wait(lambda: cluster.node(old).run(kill, check=False).returncode == 0, 30, "a save is killed")
         wait_finding(cluster, old, "save-failed", on=old)
     assert cluster.promoted() == old
