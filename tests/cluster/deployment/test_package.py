@@ -45,8 +45,19 @@ def packaged(pytestconfig, package):
         for node in cluster.lab.nodes:
             install(node, package)
         cluster.example.deploy("pcs")
-        cluster.wait_healthy()
+        wait_for_first_reloads(cluster)
         yield cluster
+
+
+def wait_for_first_reloads(cluster):
+    """A new HAProxy is reloaded for each server that it learns of, which replaces its worker."""
+
+    def has_finished(name):
+        knows_all = set(cluster.names) <= set(cluster.haproxy_command(name, "show servers state").split())
+        return knows_all and len(cluster.processes(name, "haproxy")) == 2
+
+    cluster.wait_healthy()
+    cluster.wait(lambda: all(map(has_finished, cluster.names)), 60, "every HAProxy knows all servers")
 
 
 def daemons_of(cluster):
@@ -210,7 +221,7 @@ class RollingUpgrade:
     @pytest.fixture(scope="class")
     def upgraded(self, releases):
         cluster, _, newer = releases
-        cluster.wait_healthy()
+        wait_for_first_reloads(cluster)
         cluster.via_vip_retrying("MSET", *(word for key in OLD_KEYS for word in (key, "value")))
         roll_out(cluster, newer)
 
@@ -223,15 +234,6 @@ class RollingUpgrade:
         roll_out(cluster, older, command)
 
 
-def has_finished_first_reloads(cluster):
-    """A new HAProxy is reloaded for each server that it learns of, which replaces its worker."""
-    return all(
-        set(cluster.names) <= set(cluster.haproxy_command(name, "show servers state").split())
-        and len(cluster.processes(name, "haproxy")) == 2
-        for name in cluster.names
-    )
-
-
 class TestFromThePreviousRelease(RollingUpgrade):
     """That release generates the configuration. The crashes may cost `fast` its unconfirmed writes."""
 
@@ -240,10 +242,7 @@ class TestFromThePreviousRelease(RollingUpgrade):
         with new_lab(pytestconfig, "previous", token=TOKEN, install_dir=None) as lab:
             for node in lab.nodes:
                 install(node, previous_package)
-            cluster = ProfileCluster(lab, request.param)
-            cluster.wait_healthy()
-            cluster.wait(lambda: has_finished_first_reloads(cluster), 60, "every HAProxy knows all servers")
-            yield cluster, previous_package, package
+            yield ProfileCluster(lab, request.param), previous_package, package
 
 
 @pytest.mark.parametrize("name", ["fast", "durable"])
