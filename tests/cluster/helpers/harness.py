@@ -483,7 +483,9 @@ class Cluster:
         """Moves the primary to a node with pcs, which removes its constraint afterwards. Returns the name."""
         if self.wait_healthy() != name:
             # A server that has just restarted gets its score a moment after it has connected.
-            self.wait(lambda: self.attributes("master-redis").get(name) != "-INFINITY", 30, f"{name} is eligible")
+            self.wait(
+                lambda: self.attributes("master-redis").get(name) not in (None, "-INFINITY"), 30, f"{name} is eligible"
+            )
             self.pcs("resource", "move", "redis-clone", name, "--promoted")
         self.wait(lambda: self.promoted() == name, 30, f"{name} is promoted")
         assert self.wait_healthy() == name
