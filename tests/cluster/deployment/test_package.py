@@ -51,13 +51,14 @@ def packaged(pytestconfig, package):
 
 def wait_for_first_reloads(cluster):
     """A new HAProxy is reloaded for each server that it learns of, which replaces its worker."""
+    names = {node.name for node in cluster.lab.nodes}
 
     def has_finished(name):
-        knows_all = set(cluster.names) <= set(cluster.haproxy_command(name, "show servers state").split())
+        knows_all = names <= set(cluster.haproxy_command(name, "show servers state").split())
         return knows_all and len(cluster.processes(name, "haproxy")) == 2
 
     cluster.wait_healthy()
-    cluster.wait(lambda: all(map(has_finished, cluster.names)), 60, "every HAProxy knows all servers")
+    cluster.wait(lambda: all(map(has_finished, names)), 60, "every HAProxy knows all servers")
 
 
 def daemons_of(cluster):
