@@ -63,7 +63,7 @@ def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, pr
         assert not proxies or cluster.node("n1").read(HAPROXY_CFG) == "global\n"
         front = cluster.fronts()[-1]
         extended = front.read(HAPROXY_CFG)
-        assert EDIT in extended and re.findall(r"^ +maxconn (\d+)", extended, re.M) == 2 * ["4096", "256"]
+        assert EDIT in extended and re.findall(r"^ +maxconn (\d+)", extended, re.M) == 2 * ["4096", "1024"]
         front.run(f"sh {SETUP_DIR}/files/install.sh")
         assert front.read(HAPROXY_CFG) == extended, "a second run has changed the file"
         front.write(
