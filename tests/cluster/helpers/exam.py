@@ -29,7 +29,7 @@ class Exam:
     """`faulty` is a replica for the test to break, and `witness` the other one, where the operator is."""
 
     def __init__(self, cluster, witness=None, faulty=None):
-        self.cluster, self.screen = cluster, ""
+        self.cluster, self.prompt, self.screen = cluster, "", ""
         if witness:
             self.witness, self.faulty = cluster.node(witness), cluster.node(faulty)
         else:
@@ -37,7 +37,7 @@ class Exam:
             self.witness, self.faulty = map(cluster.node, cluster.replicas())
 
     def _read(self, node):
-        self.screen = read_screen(node)
+        self.prompt, self.screen = f"root@{node.name}:~# redis-ha", read_screen(node)
         assert len(self.screen.splitlines()) <= SCREEN_LINES, self.screen
         return self.screen
 
@@ -60,7 +60,7 @@ class Exam:
             assert not is_alone or not (others or "\n  More " in self.screen)
             assert not CUT_REASON.search(unwrapped(first_block(self.screen)))
         finally:
-            print(f"root@{choose().name}:~# redis-ha\n{self.screen}")
+            print(f"{self.prompt}\n{self.screen}")
 
     def follow(self, on=None, label=ACTION):
         """Runs the commands of the first finding as they are printed."""
@@ -75,7 +75,7 @@ class Exam:
         try:
             self.cluster.wait(is_ok, 90, "the state is OK", every=1)
         finally:
-            print(f"root@{self.witness.name}:~# redis-ha\n{self.screen}")
+            print(f"{self.prompt}\n{self.screen}")
 
     def follow_to_repair(self, on=None):
         self.follow(on)
