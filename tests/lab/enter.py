@@ -45,7 +45,9 @@ def main(pid, *argv):
 
 def _exec(argv):
     signal.pthread_sigmask(signal.SIG_UNBLOCK, FORWARDED)
-    signal.signal(signal.SIGPIPE, signal.SIG_DFL)
+    # Python ignores SIGPIPE, and nohup SIGHUP. A program on a node inherits neither.
+    for number in (signal.SIGPIPE, signal.SIGHUP):
+        signal.signal(number, signal.SIG_DFL)
     try:
         os.chdir("/")
         os.execvp(argv[0], argv)
