@@ -52,6 +52,8 @@ def test_crm_mon_shows_a_disconnected_replica(cluster):
 
     cluster.lab.clear()
     cluster.wait_attributes("redis-status", {blocked: "replica", connected: "replica", primary: "primary"})
+    # The node counts as unreachable for another 10 s, and its HAProxy as degraded.
+    cluster.wait_attributes("haproxy-status", dict.fromkeys(NODES, "up"))
     cluster.cleanup()  # Pacemaker keeps the degraded result until it is cleaned up.
     cluster.settle()
     assert cluster.failures() == []
