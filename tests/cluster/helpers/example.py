@@ -25,6 +25,7 @@ GUIDE = "crm-examples/three-nodes/README.md"
 NODE_COPY = "/tmp/three-nodes"  # Copy of the example on the node that configures the cluster
 PRIORITIES = {"n1": 100, "n2": 150, "n3": 200}
 WRITES, READS, REDIS, SENTINEL = 6380, 6381, 6379, 26379
+AGENT = "/usr/lib/ocf/resource.d/redis-ha/redis"
 WATCH_LOG = "/run/redis-ha/redis/redis/watch.log"
 EPOCHS = "/var/lib/redis-ha/redis/redis/epochs"
 HAPROXY_LOG = "/run/redis-ha/haproxy/haproxy/watch.log"

@@ -13,8 +13,16 @@ import time
 
 import pytest
 
-from cluster.helpers.example import WATCH_LOG
+from cluster.helpers.example import AGENT, WATCH_LOG
 from cluster.helpers.passwords import NEW_PASSWORD, NODES, accepting, add_new_password, remove_old_password
+
+# Stops Pacemaker's controller before it learns the result of a demotion.
+STALLING_AGENT = """#!/bin/sh
+/tmp/redis "$@"
+code=$?
+[ "$1" = demote ] && kill -STOP {controld}
+exit $code
+"""
 
 
 def test_down_after_is_reloaded_without_a_restart(cluster):
@@ -70,19 +78,17 @@ def test_switchover_does_not_wait_for_a_stalled_pacemaker(cluster):
         primary = cluster.move_primary_to(cluster.replicas()[0])
     target = cluster.replicas()[0]
 
+    node = cluster.node(primary)
     [controld] = cluster.processes(primary, "pacemaker-controld")
-    # BLPOP returns at the demotion, which disconnects all clients.
-    script = f"redis-cli -h {cluster.node(primary).address} BLPOP nothing 0; kill -STOP {controld}"
-    trigger = cluster.node(primary).popen(["sh", "-c", script], env={"REDISCLI_AUTH": cluster.example.password})
-    cluster.wait(lambda: int(cluster.info(primary, "clients")["blocked_clients"]) > 0, 10, "the client is blocked")
+    node.write("/tmp/stalling-agent", STALLING_AGENT.format(controld=controld), 0o755)
+    node.run(f"cp {AGENT} /tmp/redis && mount --bind /tmp/stalling-agent {AGENT}")
     try:
         cluster.node(target).run(["redis-ha", "switchover", target])
         assert cluster.info(target)["role"] == "master"
         assert cluster.via_vip_retrying("SET", "written", "while Pacemaker is stalled") == "OK"
-        assert trigger.wait(10) == 0
         assert cluster.promoted() != target
     finally:
-        cluster.node(primary).run(["kill", "-CONT", str(controld)])
+        node.run(f"umount --lazy {AGENT}; kill -CONT {controld}")
     assert cluster.wait_healthy() == target
 
 

@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from cluster.helpers.example import AGENT
 from cluster.helpers.heartbeats import count_in_logs
 from cluster.helpers.setup_cluster import DATA, PROFILES
 from cluster.helpers.synchronous_kit import block_replication, replication_links
@@ -41,7 +42,6 @@ control.send_pipeline([("CONFIG", "SET", "{PERIOD}", 1), ("CONFIG", "SET", "hz",
 sys.stdin.read()
 """
 
-AGENT = "/usr/lib/ocf/resource.d/redis-ha/redis"
 DELAYING_AGENT = """#!/bin/sh
 if [ "$1" = demote ]; then
     touch /tmp/demotion-is-due
