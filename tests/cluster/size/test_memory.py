@@ -105,18 +105,26 @@ def test_a_crashed_primary_returns_when_there_is_room_for_its_sync(crowded, obse
     assert cluster.redis(old, "EXISTS", "data:0", f"data:{KEYS - 1}") == "2"
 
 
+def daemons_on(cluster, name):
+    pacemaker = [f"pacemaker-{part}" for part in ("based", "fenced", "execd", "attrd", "schedulerd", "controld")]
+    # A child that has only just been forked has its parent's name.
+    oldest = [cluster.node(name).output(["pgrep", "--oldest", "--full", f"^/.*/{program}"]) for program in pacemaker]
+    others = ("corosync", "pacemakerd", "haproxy", "haproxy-watch", "keepalived")
+    return oldest, {program: cluster.processes(name, program) for program in others}
+
+
 def test_a_server_is_killed_before_the_daemons_and_the_history_says_why(cluster, observed):
     cluster.discard_after_test()
     old = cluster.wait_healthy()
     node = cluster.node(old)
-    daemons = node.output("pgrep 'corosync|pacemaker|haproxy|keepalived'")
+    daemons = daemons_on(cluster, old)
     limit = node.memory_used() + 60
     node.limit_memory(limit)
     with suppress(OSError), connect(cluster, (node.address, cluster.redis_port)) as connection:
         connection.call("EVAL", "local t = {} for i = 1, 300 do t[i] = string.rep('x', 1e6) .. i end", 0)
     cluster.wait_promoted_elsewhere(old)
     cluster.wait_healthy()
-    assert (node.oom_kills(), node.output("pgrep 'corosync|pacemaker|haproxy|keepalived'")) == (1, daemons)
+    assert (node.oom_kills(), daemons_on(cluster, old)) == (1, daemons)
     shown = re.search(rf"killed Redis on {old} for lack of memory \(limit: (\d+) MB", show(cluster, "redis-ha history"))
     assert int(shown[1]) == pytest.approx((limit << 20) / 10**6, abs=1)
     wait_ok(cluster)
