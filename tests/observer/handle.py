@@ -6,6 +6,7 @@ import queue
 import subprocess
 import threading
 import time
+from contextlib import contextmanager
 from dataclasses import dataclass
 from itertools import dropwhile
 from pathlib import Path
@@ -141,6 +142,7 @@ class Observer(Program):
         self.patience = patience
         self.state = {}  # {server: latest state}
         self.verdict = None  # Set by finish()
+        self._resumptions = []  # (server, began, ended)
 
     def _on_event(self, event):
         super()._on_event(event)
@@ -195,6 +197,23 @@ class Observer(Program):
                 if not self._changed.wait(max(0.0, deadline - time.monotonic())):
                     raise ObserverError(f"the event did not occur within {within:g} s; servers: {self.state}")
 
+    @contextmanager
+    def resuming(self, server):
+        """Brackets the time in which an unfenced primary resumes from a freeze of its whole node.
+
+        Its Redis may run before its redis-watch, and accept a write. See docs/concepts/guarantees.md. Within the
+        block, this server therefore does not count in `two_at_once`. Its confirmed writes count as always.
+        """
+        began = time.monotonic()
+        yield
+        self._resumptions.append((server, began, time.monotonic()))
+
+    def _is_resumption(self, overlap):
+        return any(
+            server in overlap["servers"] and began <= overlap["from"] and overlap["to"] <= ended
+            for server, began, ended in self._resumptions
+        )
+
     def finish(self):
         """Stops writing, reads every acknowledged write back, and returns the Verdict."""
         report = self._request("finish")
@@ -207,7 +226,7 @@ class Observer(Program):
             confirmed=sum(w["confirmed"] for w in writers.values()),
             lost_acknowledged=[f"{name} {n}" for name, m in missing.items() for n in m["acknowledged"]],
             lost_confirmed=[n for m in missing.values() for n in m["confirmed"]],
-            two_at_once=report["two_at_once"],
+            two_at_once=[overlap for overlap in report["two_at_once"] if not self._is_resumption(overlap)],
             reads=report["reads"],
             oldest_read_s=report["oldest_read_s"],
             times=report["times"],

@@ -20,7 +20,8 @@ class SplitBrainDetector:
 
     def __init__(self, emit):
         self.emit = emit
-        self.overlaps = {}  # {sorted pair of servers: [from, to]}
+        self._overlaps = []  # [{"servers": sorted pair, "from": time, "to": time}]
+        self._ongoing = {}  # {sorted pair: its overlap, until one of the two periods ends}
         self._since = {}  # {server: reply time of the first write in its current period}
         self._suspects = {}  # {server: {other server: reply time of a write that it accepted meanwhile}}
         self._lock = threading.Lock()
@@ -43,17 +44,19 @@ class SplitBrainDetector:
         with self._lock:
             self._since.pop(server, None)
             self._suspects.pop(server, None)
+            self._ongoing = {pair: overlap for pair, overlap in self._ongoing.items() if server not in pair}
 
     def _overlap(self, server, other, start, end):
         pair = tuple(sorted((server, other)))
-        if pair not in self.overlaps:
-            self.overlaps[pair] = [start, end]
+        if pair not in self._ongoing:
+            self._ongoing[pair] = {"servers": pair, "from": start}
+            self._overlaps.append(self._ongoing[pair])
             self.emit(event="two-at-once", servers=pair, t=end)
-        self.overlaps[pair][1] = end
+        self._ongoing[pair]["to"] = end
 
     def report(self):
         with self._lock:
-            return [{"servers": pair, "from": start, "to": end} for pair, (start, end) in self.overlaps.items()]
+            return [dict(overlap) for overlap in self._overlaps]
 
 
 class Poller(threading.Thread):

@@ -113,6 +113,25 @@ def test_split_brain_is_detected(pair):
         assert observer.finish().two_at_once[0]["servers"] == ["a", "b"]
 
 
+def split_briefly(observer, a, b):
+    began = time.monotonic()
+    call(b, "REPLICAOF", "NO", "ONE")
+    split = observer.wait_event(10, lambda e: e["event"] == "two-at-once" and e["t"] > began)
+    call(b, "REPLICAOF", *a)
+    observer.wait_event(10, lambda e: e.get("server") == "b" and e["state"] != "primary" and e["t"] > split["t"])
+
+
+def test_only_the_overlap_during_a_resumption_is_excused(pair):
+    a, b = pair
+    with observer_of(a, b) as observer:
+        observer.wait_writes_after(0, 10)
+        with observer.resuming("b"):
+            split_briefly(observer, a, b)
+        resumed = time.monotonic()
+        split_briefly(observer, a, b)
+        assert [overlap["from"] > resumed for overlap in observer.finish().two_at_once] == [True]
+
+
 def test_write_without_a_replica_is_not_counted_as_confirmed(tmp_path):
     with redis(tmp_path) as address, Observer(LocalMachine, address, {}, patience=PATIENCE) as observer:
         observer.wait_event(10, lambda e: e["event"] == "writes" and not e["up"] and "WAIT" in e["why"])

@@ -6,6 +6,7 @@ import time
 import pytest
 
 from cluster.helpers.example import REDIS
+from cluster.helpers.heartbeats import thaw_deposed
 from cluster.helpers.passive_clients import PassiveClients
 
 pytestmark = pytest.mark.profiles("standard")
@@ -40,8 +41,10 @@ def test_a_frozen_primary_steps_down_when_it_resumes(unfenced, observed, report_
     unfenced.node(old).freeze()
     new = wait_successor(unfenced, old)
     unfenced.node(new).run(MAINTENANCE.format("true"))
-    unfenced.node(old).thaw()
-    report_figure(f"a deposed primary was a replica {wait_stepped_down(unfenced, old, new):.1f} s after a freeze")
+    began = time.monotonic()
+    thaw_deposed(unfenced, observed, old)
+    report_figure(f"a deposed primary was a replica {time.monotonic() - began:.1f} s after a freeze")
+    unfenced.wait(lambda: unfenced.is_linked(old, new), 30, f"{old} replicates from {new}")
     unfenced.wait(lambda: not clients.still_connected(), 10, "its clients are disconnected")
     unfenced.lab.wait_online()
     unfenced.node(new).run(MAINTENANCE.format("false"))

@@ -3,10 +3,12 @@
 
 import time
 from contextlib import ExitStack, contextmanager
+from functools import partial
 
 import pytest
 
 from cluster.helpers.broken_links import fenced_nodes, keeps_writing
+from cluster.helpers.heartbeats import thaw_deposed
 from cluster.helpers.load import disks_stalled, downtime, fail_counts, full_syncs, slow_fsync
 from cluster.helpers.setup_cluster import DATA
 from cluster.helpers.topologies import wait_ok
@@ -127,7 +129,8 @@ def test_a_node_whose_disk_never_returns_is_fenced(cluster, observed):
 )
 def test_being_deposed_is_no_failure(unfenced, observed, report_figure, fault, seconds, times):
     node = unfenced.node(unfenced.promoted())
-    begin, end = (node.freeze, node.thaw) if fault == "pause" else (node.cut, unfenced.lab.heal)
+    thaw = partial(thaw_deposed, unfenced, observed, node.name)
+    begin, end = (node.freeze, thaw) if fault == "pause" else (node.cut, unfenced.lab.heal)
     for _ in range(times):
         if unfenced.promoted() != node.name:
             node.run(["redis-ha", "switchover", node.name])
