@@ -138,7 +138,11 @@ def test_without_replicas_the_status_is_down_and_its_command_resumes_writes(gate
     with in_standby(gated, first), in_standby(gated, second):
         finding = wait_finding(gated, primary, "synchronous-replicas-missing", state="down")
         gated.settle()
-        assert finding_ids(gated, primary)[0] == finding["id"]
+        assert [(one["id"], one["caused_by"]) for one in report(gated, primary)["findings"]] == [
+            ("node-standby", None),
+            ("node-standby", None),
+            (finding["id"], "node-standby"),
+        ]
         assert {tool: remedy_commands(finding, "Alternative", tool) for tool in TURN_OFF} == TURN_OFF
         gated.node(primary).run(*TURN_OFF["pcs"])
         assert gated.via_vip_retrying("SET", "resumed", "1") == "OK"
