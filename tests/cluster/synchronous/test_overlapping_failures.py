@@ -73,7 +73,8 @@ def test_the_return_of_a_forced_server_discards_no_later_write(cluster):
     cluster.pcs("node", "unstandby", forced, "--wait")
     wait_finding(cluster, forced, "newest-data-unavailable")
     result = force_promote(cluster, forced, check=False)
-    assert result.returncode == 2 and "synchronous mode lacks replicas" in result.stdout, result
+    assert result.returncode == 2 and f"cannot write to {forced}: each of" in result.stdout, result
+    assert "is in standby" in result.stdout and wait_finding(cluster, forced, "synchronous-replicas-missing")
     cluster.pcs("node", "standby", forced, "--wait")
     cluster.node(forced).run(f"crm_attribute --node {forced} --name redis-epoch --delete")
     cluster.pcs("node", "unstandby", primary, other, "--wait")
