@@ -843,7 +843,14 @@ static void report_reason(const char *name, char *reason)
       set_all_haproxies("down"); strcpy(n3->haproxy.failure.reason, "bind")) \
     X(haproxies_disabled, DOWN, "haproxy-disabled", \
       set_all_haproxies("down"); facts.haproxy.disabled = true) \
-    X(haproxies_lag_behind, DOWN, "haproxy-unavailable", set_all_haproxies("degraded"); \
+    X(haproxies_lag_behind, UNKNOWN, "haproxy-unavailable", set_all_haproxies("degraded"); \
+      add_promotion(REDIS_CAUSE_MOVED, 1, 0, 0); promotion->when_s = NOW_S) \
+    X(haproxies_lag_and_probes_fail, DOWN, "endpoint-unreachable | haproxy-unavailable", \
+      set_all_haproxies("degraded"); fail_two_probes(); \
+      add_promotion(REDIS_CAUSE_MOVED, 1, 0, 0); promotion->when_s = NOW_S) \
+    X(both_proxies_lost_in_a_failover, DOWN, \
+      "haproxy-unavailable has_no_host=yes | proxy-offline node=p1 | proxy-offline node=p2", \
+      add_proxies(); power_off(p1); power_off(p2); \
       add_promotion(REDIS_CAUSE_MOVED, 1, 0, 0); promotion->when_s = NOW_S) \
     X(health_check_times_out, DOWN, \
       "haproxy-check-failed no_connection=yes | haproxy-no-server | haproxy-no-server", \

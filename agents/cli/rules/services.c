@@ -187,17 +187,23 @@ static struct finding *explain_no_haproxy(const struct facts *facts, struct find
 
 void rule_haproxy_available(const struct facts *facts, struct findings *findings)
 {
-    struct finding *cause;
+    bool has_no_host = have_all_hosts_left(facts);
+    /* The status attributes are dampened, so HAProxy may be serving a new primary already. */
+    bool may_serve = has_just_changed(facts) && !has_no_host;
+    struct finding *finding;
 
     if (!primary_is_writable(facts) || !is_no_haproxy_up(facts))
         return;
-    cause = explain_no_haproxy(facts, findings);
-    if (cause)
-        finding_escalate(cause, SERVICE_DOWN);
-    else
-        findings_add(findings, FINDING_HAPROXY_UNAVAILABLE, NULL, "is_recent",
-                     finding_flag(has_just_changed(facts)), "has_no_host",
-                     finding_flag(have_all_hosts_left(facts)));
+    finding = explain_no_haproxy(facts, findings);
+    if (finding) {
+        finding_escalate(finding, SERVICE_DOWN);
+        return;
+    }
+    finding = findings_add(findings, FINDING_HAPROXY_UNAVAILABLE, NULL, "is_recent",
+                           finding_flag(has_just_changed(facts)), "has_no_host",
+                           finding_flag(has_no_host));
+    if (!may_serve)
+        finding_escalate(finding, SERVICE_DOWN);
 }
 
 /*

@@ -187,8 +187,14 @@ def test_the_cluster_is_stopped(filled):
         status = wait_for_screen(filled, name, "cluster-stopped", "systemctl start corosync pacemaker")
         run_as_printed(filled, remedy(status, ACTION, "cluster-stopped"), name)
     assert_serves(filled, KEYS)
+
+    def is_ok():
+        state = findings.report(filled, "n1", "status")["state"]
+        assert state != "down", "clients can write"
+        return state == "ok"
+
     # The alternative is the status on n1, which follows HAProxy's start only once the nodes agree on it.
-    filled.wait(lambda: findings.report(filled, "n1", "status")["state"] == "ok", 30, "the state is OK")
+    filled.wait(is_ok, 30, "the state is OK")
     run_with_fake_ssh(filled.lab, "n3", *remedy(status, ALTERNATIVE))
 
 
