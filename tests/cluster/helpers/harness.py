@@ -304,10 +304,17 @@ class Cluster:
         return sorted(pid for pid, parent in parents.items() if not (runs_tools and parent in parents))
 
     def server_processes(self):
+        """Returns {(node, program): PIDs}, which a restart or a reload changes.
+
+        Of HAProxy, these are the master and its newest worker. Those from before a reload exit in their own time.
+        """
+
+        def lasting(node, program):
+            pids = self.processes(node, program)
+            return pids[:1] + pids[1:][-1:] if program == "haproxy" else pids
+
         return {
-            (node.name, program): self.processes(node.name, program)
-            for node in self.lab.nodes_on()
-            for program in SERVERS
+            (node.name, program): lasting(node.name, program) for node in self.lab.nodes_on() for program in SERVERS
         }
 
     # Health
