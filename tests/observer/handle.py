@@ -14,6 +14,7 @@ from pathlib import Path
 OBSERVE, VISIT, OLD_AND_NEW = (Path(__file__).with_name(name) for name in ("observe", "visit", "old_and_new"))
 CROWD, POLL_READY = (Path(__file__).with_name(name) for name in ("crowd", "poll_ready"))
 REPORT_TIMEOUT = 120.0  # `finish` reads all writes back, which takes a while.
+RESUMPTION_S = 0.5  # All processes of a node have run within this time after a freeze.
 
 
 class ObserverError(Exception):
@@ -199,14 +200,14 @@ class Observer(Program):
 
     @contextmanager
     def resuming(self, server):
-        """Brackets the time in which an unfenced primary resumes from a freeze of its whole node.
+        """Brackets the call that resumes an unfenced primary from a freeze of its whole node.
 
-        Its Redis may run before its redis-watch, and accept a write. See docs/concepts/guarantees.md. Within the
-        block, this server therefore does not count in `two_at_once`. Its confirmed writes count as always.
+        Its Redis may run before its redis-watch, and accept a write. See docs/concepts/guarantees.md. An overlap
+        that ends within RESUMPTION_S is therefore not in `two_at_once`. Confirmed writes count as always.
         """
         began = time.monotonic()
         yield
-        self._resumptions.append((server, began, time.monotonic()))
+        self._resumptions.append((server, began, time.monotonic() + RESUMPTION_S))
 
     def _is_resumption(self, overlap):
         return any(

@@ -15,6 +15,7 @@ import pytest
 sys.path.insert(0, str(Path(__file__).resolve().parents[1]))
 
 from observer import Observer, ObserverError  # noqa: E402 - sys.path must be set first
+from observer.handle import RESUMPTION_S  # noqa: E402
 from observer.resp import Connection  # noqa: E402
 from ports import unused_port  # noqa: E402
 from waits import PATIENCE, until  # noqa: E402
@@ -113,22 +114,25 @@ def test_split_brain_is_detected(pair):
         assert observer.finish().two_at_once[0]["servers"] == ["a", "b"]
 
 
-def split_briefly(observer, a, b):
+def split(observer, b):
+    """Makes b a second primary, and returns the time at which the observer has noticed."""
     began = time.monotonic()
     call(b, "REPLICAOF", "NO", "ONE")
-    split = observer.wait_event(10, lambda e: e["event"] == "two-at-once" and e["t"] > began)
-    call(b, "REPLICAOF", *a)
-    observer.wait_event(10, lambda e: e.get("server") == "b" and e["state"] != "primary" and e["t"] > split["t"])
+    return observer.wait_event(10, lambda e: e["event"] == "two-at-once" and e["t"] > began)["t"]
 
 
-def test_only_the_overlap_during_a_resumption_is_excused(pair):
+def test_only_a_brief_overlap_during_a_resumption_is_excused(pair):
     a, b = pair
     with observer_of(a, b) as observer:
         observer.wait_writes_after(0, 10)
         with observer.resuming("b"):
-            split_briefly(observer, a, b)
+            noticed = split(observer, b)
+            call(b, "REPLICAOF", *a)
+            observer.wait_event(10, lambda e: e.get("server") == "b" and e["state"] != "primary" and e["t"] > noticed)
         resumed = time.monotonic()
-        split_briefly(observer, a, b)
+        with observer.resuming("b"):
+            split(observer, b)
+        time.sleep(4 * RESUMPTION_S)  # This overlap outlasts the excuse.
         assert [overlap["from"] > resumed for overlap in observer.finish().two_at_once] == [True]
 
 

@@ -112,7 +112,7 @@ def thaw_deposed(cluster, observer, name):
     """Resumes a primary that was replaced while its node was frozen, and waits until it is a replica."""
     with observer.resuming(name):
         cluster.node(name).thaw()
-        cluster.wait(lambda: cluster.info(name)["role"] == "slave", 20, f"{name} is a replica", every=0.05)
+    cluster.wait(lambda: cluster.info(name)["role"] == "slave", 20, f"{name} is a replica", every=0.05)
 
 
 @contextmanager

@@ -73,4 +73,4 @@ def test_a_server_with_older_data_accepts_no_writes(cluster, role):
         verdict = observer.finish()
     assert verdict.lost_confirmed == []
     # The server accepts writes until redis-watch on its node has found it.
-    assert all(moment["to"] - moment["from"] < 1 for moment in verdict.two_at_once)
+    assert all(overlap["to"] - verdict.two_at_once[0]["from"] < 1 for overlap in verdict.two_at_once)
