@@ -84,6 +84,7 @@ def test_a_node_is_replaced_under_its_name(machines, has_same_address):
         machines.apply()
         machines.member().run(["redis-ha", "switchover", name], timeout=180)
     assert machines.node_ids()[name] > max(ids.values())
+    assert machines.hosts[name].read("/etc/sysctl.d/redis-ha-memory.conf") == "vm.overcommit_memory=1\n"
     assert machines.run() == 0
     del machines.variables["redis_ha_replaced_nodes"]
 

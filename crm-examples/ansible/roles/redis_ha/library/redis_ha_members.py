@@ -31,6 +31,7 @@ NODE = "    node {{\n        name: {name}\n        nodeid: {id}\n        ring0_a
 NO_VOTE = "        quorum_votes: 0\n"
 PATH = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
 SECRET = re.compile(r"(passw(or)?d|secret|token|community|(secret|api)[_-]?key)$", re.I)
+SYSCTL_FILES = ("/etc/sysctl.d/redis-ha.conf", "/etc/sysctl.d/redis-ha-memory.conf")
 TRUE = ("true", "yes", "y", "on", "1")
 TIMEOUT_S, STOP_TIMEOUT_S, FULL_SYNC_TIMEOUT_S = 180, 1800, 3600
 MAX_BIND_ADDRESSES, MAX_COUNTED_SERVERS = 16, 9
@@ -398,7 +399,7 @@ def shared_files(keys, cib):
     return [
         "/etc/redis-ha",
         "/etc/redis-tls",
-        "/etc/sysctl.d/redis-ha.conf",
+        *SYSCTL_FILES,
         "/etc/corosync/authkey",
         *haproxy_configs(keys, cib),
         *named,
@@ -572,7 +573,7 @@ def prepare(archive, redis, address, source_address, node_list):
     tar("--exclude", COROSYNC_CONF[1:])
     if redis and (addresses := with_bind_address(config["bind"], address, source_address)) != config["bind"]:
         run("redis-ha", "append-config", "--file", config["path"], " ".join(["bind", *addresses]))
-    run("sysctl", "-q", "-p", "/etc/sysctl.d/redis-ha.conf", check=False)  # `redis-ha check` reports a failure.
+    run("sysctl", "-q", "-p", *SYSCTL_FILES, check=False)  # `redis-ha check` reports a failure.
     os.sync()
 
 
