@@ -21,7 +21,7 @@ static void check_line(char *line)
     char *into = strstr(line, " >>"), *end = str_starts(line, "runuser ") ? strstr(line, du) : NULL;
     bool quoted = false;
 
-    if (str_eq(line, "echo vm.overcommit_memory=1 >/etc/sysctl.d/redis.conf") ||
+    if (str_eq(line, "echo vm.overcommit_memory=1 >/etc/sysctl.d/redis-ha-memory.conf") ||
         str_eq(line, "echo net.ipv4.tcp_tw_reuse=1 >/etc/sysctl.d/redis-ha.conf"))
         return; /* These commands have no argument. */
     for (char *c = line; *c; c++) {
