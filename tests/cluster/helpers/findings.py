@@ -11,7 +11,7 @@ import json
 def report(cluster, name, verb="status", *options):
     """Returns the JSON that the verb prints, or an empty report if it refused to run."""
     output = cluster.node(name).run(["redis-ha", verb, "--json", *options], check=False, timeout=60).stdout
-    return json.loads(output) if output else {"state": "unknown", "findings": []}
+    return json.loads(output) if output else {"state": "unknown", "says": "nothing", "findings": []}
 
 
 def finding_ids(cluster, name, verb="status", *options):
