@@ -206,7 +206,7 @@ static char *alert_text(const char *line)
     size_t length, shown;
 
     if (key_mismatch)
-        return xasprintf("%.*s", (int)strcspn(key_mismatch, "\r\n"), key_mismatch);
+        return xasprintf("%.*s", (int)strcspn(key_mismatch, "\r\n\"<`"), key_mismatch);
     text = text ? text + strlen(") : ") : line;
     if (str_starts(text, "config : "))
         text += strlen("config : ");
