@@ -70,7 +70,8 @@ static const char *const column_names[HAPROXY_COLUMNS] = {
 
 /*
  * Unquotes the next CSV field in place and returns it, or NULL at the end of the line. A quoted
- * field may contain commas, and a doubled quote stands for one.
+ * field may contain commas, and a doubled quote stands for one. Carriage returns are dropped,
+ * because fields become parts of commands.
  */
 static char *csv_field(char **rest)
 {
@@ -84,7 +85,7 @@ static char *csv_field(char **rest)
             *to++ = *from++;
         else if (*from == '"')
             quoted = !quoted;
-        else
+        else if (*from != '\r')
             *to++ = *from;
     }
     *rest = *from == ',' ? from + 1 : NULL;
