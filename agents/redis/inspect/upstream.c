@@ -117,7 +117,7 @@ static void describe(const struct server *upstream, struct upstream_status *stat
     status->is_primary = info->role == REDIS_ROLE_PRIMARY;
     status->lacks_history = status->is_primary && !info->aof_enabled && info->replid2_offset <= 0;
     status->needs_password = !upstream->has_no_password;
-    status->server_port = info->port;
+    status->server_port = info->port > 0 && info->port <= UINT16_MAX ? info->port : 0;
     status->ping_period_s =
         MIN(MAX(setting_of(upstream, "repl-ping-replica-period"), 0), UINT16_MAX);
     (void)sscanf(info->run_id, "%16" SCNx64, &status->run);
