@@ -738,6 +738,17 @@ static void check_no_wait_for_failed_server(struct sim *sim, const struct sim_fa
     }
 }
 
+/*
+ * Returns true if a constraint ties the role to the faulty node while it cannot serve: its disk is
+ * still full, or its replication stream is still stalled.
+ */
+static bool is_tied_to_fault(const struct sim *sim, const struct sim_fault *fault)
+{
+    bool outlasts_restart = fault->kind == FAULT_FULL || fault->lag;
+
+    return outlasts_restart && fault->phase != FAULT_ENDED && sim->moved_to == fault->node;
+}
+
 /* Checks that writes resume soon after a single failure that a replica and a quorum survive. */
 void check_available(struct sim *sim)
 {
@@ -768,7 +779,7 @@ void check_available(struct sim *sim)
     check_clients_served(sim, fault);
     if (sim->now > fault->at + fault->length && sim->now < fault->at + fault->length + time_limit)
         return; /* The end of a partition is a disruption of its own. */
-    if (!is_survivable)
+    if (!is_survivable || is_tied_to_fault(sim, fault))
         return;
     int able = 0;
     for (int i = 0; i < sim_servers(sim); i++)

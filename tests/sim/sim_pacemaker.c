@@ -306,6 +306,7 @@ void pacemaker_query_reply(struct sim *sim, const struct sim_event *event)
         if (sim->moved_to < 0 && may_add_constraint(sim) && sim_chance(sim, 20)) {
             sim->planned_moves++;
             sim->moved_to = (int)sim_below(sim, (uint64_t)sim_servers(sim));
+            sim_trace(sim, sim->moved_to, "is preferred by a constraint");
             pacemaker_kick(sim, sim->moved_to);
         } else if (!sim->banned && may_add_constraint(sim) && sim_chance(sim, 20)) {
             sim_trace(sim, event->node, "is banned from the role");
