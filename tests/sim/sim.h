@@ -504,6 +504,7 @@ struct sim {
     /* Bit b of entry a is set if packets from a to b are lost. */
     unsigned ring_drops[SIM_NODES], redis_drops[SIM_NODES], datagram_drops[SIM_NODES];
     unsigned outcasts;      /* The ends of broken links that corosync keeps excluding */
+    unsigned excluded;      /* Those that have had a ring of their own so far */
     unsigned small_packets; /* The nodes from and to which no large write gets through */
     unsigned small_input;   /* Those that do not even receive one, so that replication goes on */
     unsigned datagram_loss; /* Percentage of datagrams that are lost, and of those that are late */

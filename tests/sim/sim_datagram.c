@@ -107,10 +107,7 @@ static bool disables_primary(const struct sim *sim, const struct sim_fault *faul
 {
     if (fault->kind == FAULT_LARGE_PACKETS || sim->node[fault->node].disk_stalls_until)
         return sim->vip.uses_gate && fault->node == sim->faulted_primary;
-    for (int i = 0; i < SIM_NODES * 2; i++)
-        if (sim->ring[i].id && sim->ring[i].outcast >> sim->faulted_primary & 1)
-            return true;
-    return false;
+    return sim->excluded >> sim->faulted_primary & 1;
 }
 
 /* Checks that the daemon on `node`, which has just entered an interim ring, had a reason to. */

@@ -235,6 +235,7 @@ static bool keeps_looping(struct sim *sim, struct sim_ring *ring)
         return false;
     ring->outcast = 1U << outcast;
     ring->members &= ~ring->outcast;
+    sim->excluded |= ring->outcast;
     ring->broken_at = sim->now - sim->token;
     own = ring_of(sim, outcast);
     if (own && own->members == ring->outcast)
