@@ -517,6 +517,7 @@ struct sim {
     int stream_count, promotion_count;
     uint32_t write_count;
     int planned_moves, powered_off, last_primary;
+    uint64_t promoted_at;      /* When `last_primary` was promoted */
     int faults_begun;          /* Number of faults that have begun */
     uint64_t last_fault_at;    /* When the last one began */
     bool was_healthy;          /* The cluster was healthy at that time */

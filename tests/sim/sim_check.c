@@ -634,6 +634,7 @@ void check_promotion(struct sim *sim, int node)
     check_planned(sim, node);
     check_moves_once(sim);
     sim->last_primary = node;
+    sim->promoted_at = sim->now;
     check_data(sim, node);
 }
 
@@ -739,14 +740,15 @@ static void check_no_wait_for_failed_server(struct sim *sim, const struct sim_fa
 }
 
 /*
- * Returns true if a constraint ties the role to the faulty node while it cannot serve: its disk is
- * still full, or its replication stream is still stalled.
+ * Returns true if a constraint has brought the role to the faulty node while it cannot serve: its
+ * disk is still full, or its replication stream is still stalled.
  */
 static bool is_tied_to_fault(const struct sim *sim, const struct sim_fault *fault)
 {
-    bool outlasts_restart = fault->kind == FAULT_FULL || fault->lag;
+    bool cannot_serve = (fault->kind == FAULT_FULL || fault->lag) && fault->phase != FAULT_ENDED;
+    bool was_promoted = sim->last_primary == fault->node && sim->promoted_at > fault->at;
 
-    return outlasts_restart && fault->phase != FAULT_ENDED && sim->moved_to == fault->node;
+    return cannot_serve && was_promoted && sim->moved_to == fault->node;
 }
 
 /* Checks that writes resume soon after a single failure that a replica and a quorum survive. */
