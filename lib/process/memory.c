@@ -89,6 +89,8 @@ int64_t memory_available(void)
     if (kilobytes < 0)
         return -1;
     memory_find_group(getpid(), &group);
+    if (!group.hierarchy)
+        return available;
     list_directories(&group, &directories);
     for (size_t i = 0; i < directories.count; i++) {
         int64_t limit = read_number(directories.item[i], group.hierarchy->limit_file, "");
@@ -105,6 +107,8 @@ int64_t memory_group_limit(const struct memory_group *group)
     cleanup_strlist struct strlist directories = {0};
     int64_t smallest = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
 
+    if (!group->hierarchy)
+        return smallest;
     list_directories(group, &directories);
     for (size_t i = 0; i < directories.count; i++) {
         int64_t limit = read_number(directories.item[i], group->hierarchy->limit_file, "");

@@ -109,8 +109,11 @@ static char *replace_lines(const char *text, const struct selector *selector, co
 
     split_lines(text, &before);
     last = find_last(&before, selector);
-    if (last == before.count)
-        return xasprintf("%s%s%s\n", text, *before.item[last - 1] ? "\n" : "", new_lines);
+    if (last == before.count) {
+        bool lacks_newline = *text && text[strlen(text) - 1] != '\n';
+
+        return xasprintf("%s%s%s\n", text, lacks_newline ? "\n" : "", new_lines);
+    }
     for (size_t i = 0; i < before.count; i++) {
         if (!is_selected(selector, before.item[i]))
             strlist_add(&after, xstrdup(before.item[i]));

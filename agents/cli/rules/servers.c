@@ -308,13 +308,15 @@ void rule_replication(const struct facts *facts, const struct facts_node *node,
                      facts_server_version(&primary->redis));
     if (facts_is_replicating(node))
         return;
-    if (node->redis.is_hung)
+    if (node->redis.is_hung) {
         findings_add(findings, FINDING_REPLICA_UNRESPONSIVE, node->name);
-    else if (primary->redis.awaits_disk && primary->redis.is_busy)
+        return;
+    }
+    if (primary->redis.awaits_disk && primary->redis.is_busy)
         return; /* The link has timed out, and will resume from the backlog. */
-    else if (awaits_killed_sync(facts, node))
+    if (awaits_killed_sync(facts, node))
         return; /* rule_out_of_memory() reports that. */
-    else if (degraded_id(&primary->redis_failure) == FINDING_FULL_SYNC_ABORTED)
+    if (degraded_id(&primary->redis_failure) == FINDING_FULL_SYNC_ABORTED)
         add_from_reason(findings, FINDING_FULL_SYNC_ABORTED, primary->name,
                         primary->redis_failure.reason);
     else

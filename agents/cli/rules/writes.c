@@ -128,7 +128,7 @@ static void verify_writes(const struct facts *facts, const struct facts_node *pr
         break;
     case WRITE_DENIED:
         finding_set(report_rejection(facts, FINDING_WRITES_REJECTED, facts->write_error, findings),
-                    "is_denied", finding_flag(true), "rules", "on +@all " CLIENT_RESTRICTIONS);
+                    "is_denied", finding_flag(true), "rules", ("on +@all " CLIENT_RESTRICTIONS));
         break;
     case WRITE_READONLY:
     case WRITE_REJECTED:

@@ -554,7 +554,7 @@ int cli_switch_to_best_replica(struct maintenance_lock *lock, bool is_forced, bo
 int cli_switchover(const struct cli_args *args)
 {
     struct report report;
-    struct switchover run = {.report = &report, .is_verbose = true};
+    struct switchover run = {.report = &report, .is_verbose = true, .differences = ""};
     bool is_forced = strlist_lookup(&args->options, "force");
     int rc;
 
