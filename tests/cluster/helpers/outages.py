@@ -34,12 +34,13 @@ def assert_serves(cluster, keys):
 
 
 def persisted_offset(cluster, name):
-    """Returns the offset up to which the node's epoch file records that the data is on disk.
+    """Returns the offset up to which the node's epoch file records that the server's present stream is on disk.
 
-    One of the file's two copies may belong to an earlier epoch, whose offsets can be higher.
+    That is -1 while both copies in the file describe an earlier stream, whose offsets can be higher.
     """
-    records = cluster.node(name).output(["grep", "-a", "^stored ", EPOCHS]).splitlines()
-    return max([int(number) for number in line.split()[1:3]] for line in records)[1]
+    replid = cluster.info(name)["master_replid"]
+    records = [line.split() for line in cluster.node(name).output(["grep", "-a", "^stored ", EPOCHS]).splitlines()]
+    return max((int(record[2]) for record in records if record[5] == replid), default=-1)
 
 
 def wait_offset_persisted(cluster, name, offset):
