@@ -103,6 +103,20 @@ def test_an_unsuitable_upstream_gets_one_error(cluster, old, tmp_path):
         assert_refused(cluster, other.address, "database 20")
 
 
+def test_one_closed_connection_does_not_make_an_upstream_unusable(cluster, old):
+    """A cluster closes its clients at each change of role, and once more 10 s after it has handed over."""
+    host = cluster.lab.client
+    first_request = f"tcp dport {old.port} tcp flags & psh == psh limit rate 1/day burst 1 packets"
+    rule = f"{first_request} counter reject with tcp reset"
+    host.run(["nft", f"table inet once {{ chain input {{ type filter hook input priority 0; {rule}; }}; }}"])
+    try:
+        follow(cluster, old.address)
+        assert "counter packets 1 " in host.output("nft list table inet once")
+    finally:
+        host.run("nft delete table inet once")
+    run(cluster, TAKE_OVER)
+
+
 def test_a_newer_upstream_is_never_copied(cluster, old, tmp_path, pytestconfig):
     if not (servers := pytestconfig.getoption("--server")):
         pytest.skip("needs a newer --server")

@@ -99,7 +99,7 @@ static bool have_all_tested(const struct report *report, const char *id)
     return report_find(report, report->node);
 }
 
-int site_test(struct site *site, const char *address, const char *auth_file)
+static int run_test(struct site *site, const char *address, const char *auth_file)
 {
     const char *id = text_format("%" PRId64, clock_ms()), *problem;
     const char *request =
@@ -117,6 +117,22 @@ int site_test(struct site *site, const char *address, const char *auth_file)
     } while (!problem && deadline_left_ms(deadline) > 0);
     return refuse_unchanged("%s could not be tested: %s", address,
                             problem ? problem : "not all nodes have replied");
+}
+
+/*
+ * A cluster closes its clients at each change of role, and when the pause of a handover ends. One
+ * failed test thus says nothing about the upstream.
+ */
+int site_test(struct site *site, const char *address, const char *auth_file)
+{
+    int rc = run_test(site, address, auth_file);
+
+    if (rc)
+        return rc;
+    for_each_node (node, &site->report)
+        if (site_runs(node) && node->tested.state == UPSTREAM_UNUSABLE)
+            return run_test(site, address, auth_file);
+    return CLI_DONE;
 }
 
 int site_check_memory(const struct site *site)
