@@ -104,6 +104,23 @@ static void old_workers_are_examined_when_the_time_for_last_replies_is_over(void
     assert_int_equal(sweeps, 2);
 }
 
+/* The mode begins with an election, and counts as applied before that has ended. */
+static void old_workers_are_examined_once_if_a_gate_appears_without_a_primary(void **state)
+{
+    route->state = ROUTE_NONE;
+    servers = WRITES("6379", "MAINT");
+    assert_int_equal(writer_apply(&writer), 0);
+    assert_int_equal(sweeps, 0);
+    route->gate_port = 16379;
+    servers = WRITES("16379", "MAINT");
+    assert_int_equal(writer_apply(&writer), 0);
+    assert_true(writer.resource[0].is_gated);
+    assert_int_equal(sweeps, 1);
+    route->serial++;
+    assert_int_equal(writer_apply(&writer), 0);
+    assert_int_equal(sweeps, 1);
+}
+
 static void a_bypass_that_appears_in_synchronous_mode_is_ended(void **state)
 {
     route->gate_port = 16379;
@@ -132,6 +149,8 @@ int main(void)
         cmocka_unit_test_setup(a_slow_reload_delays_the_receipt_but_not_the_commands, setup),
         cmocka_unit_test_setup(old_workers_are_examined_after_a_change_or_a_reload, setup),
         cmocka_unit_test_setup(old_workers_are_examined_when_the_time_for_last_replies_is_over,
+                               setup),
+        cmocka_unit_test_setup(old_workers_are_examined_once_if_a_gate_appears_without_a_primary,
                                setup),
         cmocka_unit_test_setup(a_bypass_that_appears_in_synchronous_mode_is_ended, setup),
         cmocka_unit_test_setup(a_bypass_that_predates_the_gate_is_only_reported, setup),

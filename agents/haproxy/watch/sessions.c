@@ -134,14 +134,17 @@ static int reset_peer(pid_t worker, const char *host, int port)
  */
 static int reset_worker(pid_t worker, const struct route *route, const char *finishing)
 {
-    int rc = route->gate_port ? reset_peer(worker, route->server->host, route->server->port) : 0;
+    const struct route_server *primary = route_primary(route);
+    int rc = 0;
 
-    for (const struct route_server *s = route->server + 1; s < route->server + route->count; s++) {
-        if (!s->is_stale || str_eq(s->node, finishing))
-            continue;
-        if (!rc)
+    for (size_t i = 0; !rc && i < route->count; i++) {
+        const struct route_server *s = &route->server[i];
+        bool may_be_primary = !primary || s == primary;
+        bool is_stale = !may_be_primary && s->is_stale && !str_eq(s->node, finishing);
+
+        if (is_stale || (may_be_primary && route->gate_port))
             rc = reset_peer(worker, s->host, s->port);
-        if (!rc && route->gate_port)
+        if (!rc && is_stale && route->gate_port)
             rc = reset_peer(worker, s->host, route->gate_port);
     }
     return rc;

@@ -171,6 +171,7 @@ static int complete(struct pass *pass, size_t index)
     bool has_finished = resource->has_spared_clients && !*resource->finishing;
     bool may_have_old_clients =
         has_changed || has_finished || resource->swept_worker != pass->server.worker;
+    bool has_new_gate = route->gate_port && !resource->applied.gate_port;
     int rc = 0;
 
     resource->predates_gate = own && (resource->predates_gate || !route->gate_port);
@@ -178,7 +179,7 @@ static int complete(struct pass *pass, size_t index)
         end_bypass(pass, route, own);
         return -EPERM;
     }
-    if (routes_writes && route_primary(route) && may_have_old_clients)
+    if (routes_writes && (route_primary(route) ? may_have_old_clients : has_new_gate))
         rc = sessions_reset_old_workers(&pass->server, route, resource->finishing);
     if (rc)
         return rc;
