@@ -40,7 +40,7 @@ static void on_promotion_result(void *data, uint64_t query_number, const char *o
         obstacle = "early_promotion is false";
     log_obstacle(early, obstacle);
     if (!obstacle)
-        log_notice("Pacemaker is about to promote this server; promoting it early");
+        log_notice("Pacemaker would promote this server; promoting it early if it is elected");
     event.query_id = query_number;
     event.promotes = !obstacle;
     watch_event(early->watch, &event);
