@@ -427,6 +427,18 @@ static void a_cause_on_one_node_does_not_hide_a_fault_of_another(void **unused)
     assert_null(findings_find(&findings, FINDING_REDIS_FAILED, "n1")->cause);
 }
 
+static void a_standby_explains_only_the_missing_quorum_of_another_sentinel(void **unused)
+{
+    evaluate(replica_in_standby);
+    strcpy(n1->sentinel.status, "no-quorum");
+    evaluate_again();
+    assert_ptr_equal(findings_find(&findings, FINDING_SENTINEL_DEGRADED, "n1")->cause,
+                     findings_find(&findings, FINDING_NODE_STANDBY, "n3"));
+    strcpy(n1->sentinel.status, "sdown");
+    evaluate_again();
+    assert_null(findings_find(&findings, FINDING_SENTINEL_DEGRADED, "n1")->cause);
+}
+
 static void sync_both_replicas(void)
 {
     n1->redis.status = n3->redis.status = PROTOCOL_STATUS_SYNCING;
@@ -709,6 +721,7 @@ int main(void)
         cmocka_unit_test(the_status_fits_one_screen_and_begins_with_a_cause),
         cmocka_unit_test(one_cause_on_two_nodes_is_one_finding),
         cmocka_unit_test(a_cause_on_one_node_does_not_hide_a_fault_of_another),
+        cmocka_unit_test(a_standby_explains_only_the_missing_quorum_of_another_sentinel),
         cmocka_unit_test(the_reference_shows_each_form_of_a_template),
         cmocka_unit_test(every_placeholder_is_filled_and_both_remedies_exist),
         cmocka_unit_test(a_tag_survives_truncation_of_its_text),

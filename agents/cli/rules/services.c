@@ -275,6 +275,7 @@ static void check_sentinel_status(const struct facts *facts, const struct facts_
     /* TILT ends by itself after a node has stalled, and the Sentinel names the same primary. */
     bool is_ok = !*sentinel->status || has_status(sentinel, "ok") || has_status(sentinel, "tilt");
     bool sees_primary_down = has_status(sentinel, "sdown") || has_status(sentinel, "odown");
+    const char *no_quorum = finding_flag(has_status(sentinel, "no-quorum"));
     struct facts_failure failure = {0};
     struct finding *finding;
 
@@ -288,7 +289,7 @@ static void check_sentinel_status(const struct facts *facts, const struct facts_
     if (sees_primary_down)
         finding_set(finding, "primary_down", finding_flag(true), "peer",
                     facts_primary(facts)->name);
-    finding_set(finding, "no_quorum", finding_flag(has_status(sentinel, "no-quorum")));
+    finding_set(finding, "no_quorum", no_quorum, "depends_on_all", no_quorum);
     finding_set(finding, "is_unresponsive", finding_flag(has_status(sentinel, "unreachable")));
 }
 

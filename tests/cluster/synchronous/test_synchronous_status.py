@@ -137,11 +137,13 @@ def test_without_replicas_the_status_is_down_and_its_command_resumes_writes(gate
     first, second = others(gated, primary)
     with in_standby(gated, first), in_standby(gated, second):
         finding = wait_finding(gated, primary, "synchronous-replicas-missing", state="down")
+        wait_finding(gated, primary, "sentinel-degraded")
         gated.settle()
         assert [(one["id"], one["caused_by"]) for one in report(gated, primary)["findings"]] == [
             ("node-standby", None),
             ("node-standby", None),
             (finding["id"], "node-standby"),
+            ("sentinel-degraded", "node-standby"),
         ]
         assert {tool: remedy_commands(finding, "Alternative", tool) for tool in TURN_OFF} == TURN_OFF
         gated.node(primary).run(*TURN_OFF["pcs"])
