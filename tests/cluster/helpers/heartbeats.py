@@ -84,11 +84,10 @@ def stays_primary(cluster, report_figure, what):
 
 
 @contextmanager
-def port_closed(cluster, names, hooks=("input", "output")):
+def port_closed(cluster, names, hooks=("input", "output"), ports=(REDIS,)):
     """Drops the heartbeats in the firewall of these nodes, in the directions of the given netfilter hooks."""
-    chains = "".join(
-        f"chain {hook} {{ type filter hook {hook} priority 0; udp dport {REDIS} drop; }}\n" for hook in hooks
-    )
+    rules = "".join(f"udp dport {port} drop; " for port in ports)
+    chains = "".join(f"chain {hook} {{ type filter hook {hook} priority 0; {rules}}}\n" for hook in hooks)
     for name in names:
         cluster.node(name).run(["nft", "-f", "-"], input=f"table inet heartbeats {{\n{chains}}}\n")
     try:

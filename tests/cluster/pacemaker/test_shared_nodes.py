@@ -10,6 +10,8 @@ from collections import Counter
 
 import pytest
 
+from cluster.helpers.example import REDIS
+from cluster.helpers.heartbeats import port_closed
 from cluster.helpers.labs import new_lab
 from cluster.helpers.sentinels import as_agent
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
@@ -111,8 +113,10 @@ def lease_survives_crash(cluster, node):
 
 @pytest.mark.release
 def test_one_redis_watch_per_node_renews_the_lease_for_all(cluster, primary_node):
-    assert lease_survives_crash(cluster, primary_node)
-    wait_sole_sender(cluster, primary_node)
+    """Ticks are frequent, and shared, only while the leases depend on them, so the heartbeats are dropped."""
+    with port_closed(cluster, [primary_node], ports=(REDIS, PORT)):
+        assert lease_survives_crash(cluster, primary_node)
+        wait_sole_sender(cluster, primary_node)
     assert cluster.wait_healthy() == primary_node
     assert cluster.roles("second-clone")[primary_node] == "Promoted"
 
