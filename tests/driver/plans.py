@@ -262,7 +262,8 @@ PART_NAMES = [*PARTS, "cluster"]  # The last stands for all SUBJECTS.
 def arrange(plans, names):
     """Returns the plans of the named parts. Those of the cluster suite come last, with two labs."""
     names = {*names, *(SUBJECTS if "cluster" in names else ())}
-    paired = [*SUBJECTS, "judges", "platforms"]
+    # The tests of a second site have two labs of their own.
+    paired = [name for name in (*SUBJECTS, "judges", "platforms") if name != "standby"]
     return [
         *(plan for name, plan in plans.items() if name in names and name not in paired),
         TwoAtATime(plans[name] for name in paired if name in names),
