@@ -427,16 +427,23 @@ static void a_cause_on_one_node_does_not_hide_a_fault_of_another(void **unused)
     assert_null(findings_find(&findings, FINDING_REDIS_FAILED, "n1")->cause);
 }
 
-static void a_standby_explains_only_the_missing_quorum_of_another_sentinel(void **unused)
+static const struct finding *cause_of_sentinel_status(const char *status)
+{
+    strcpy(n2->sentinel.status, status);
+    evaluate_again();
+    return findings_find(&findings, FINDING_SENTINEL_DEGRADED, "n2")->cause;
+}
+
+static void only_a_majority_in_standby_explains_a_sentinel_without_quorum(void **unused)
 {
     evaluate(replica_in_standby);
-    strcpy(n1->sentinel.status, "no-quorum");
-    evaluate_again();
-    assert_ptr_equal(findings_find(&findings, FINDING_SENTINEL_DEGRADED, "n1")->cause,
-                     findings_find(&findings, FINDING_NODE_STANDBY, "n3"));
-    strcpy(n1->sentinel.status, "sdown");
-    evaluate_again();
-    assert_null(findings_find(&findings, FINDING_SENTINEL_DEGRADED, "n1")->cause);
+    *n3->sentinel.status = '\0';
+    assert_null(cause_of_sentinel_status("no-quorum"));
+    stop_redis(n1);
+    n1->standby = true;
+    *n1->sentinel.status = '\0';
+    assert_int_equal(cause_of_sentinel_status("no-quorum")->id, FINDING_NODE_STANDBY);
+    assert_null(cause_of_sentinel_status("sdown"));
 }
 
 static void sync_both_replicas(void)
@@ -721,7 +728,7 @@ int main(void)
         cmocka_unit_test(the_status_fits_one_screen_and_begins_with_a_cause),
         cmocka_unit_test(one_cause_on_two_nodes_is_one_finding),
         cmocka_unit_test(a_cause_on_one_node_does_not_hide_a_fault_of_another),
-        cmocka_unit_test(a_standby_explains_only_the_missing_quorum_of_another_sentinel),
+        cmocka_unit_test(only_a_majority_in_standby_explains_a_sentinel_without_quorum),
         cmocka_unit_test(the_reference_shows_each_form_of_a_template),
         cmocka_unit_test(every_placeholder_is_filled_and_both_remedies_exist),
         cmocka_unit_test(a_tag_survives_truncation_of_its_text),

@@ -268,6 +268,20 @@ static void report_sentinel_down(const struct facts *facts, const struct facts_n
                      "reason", "an operator has disabled it");
 }
 
+/* Returns true if the Sentinels that run are no majority. One that has stopped has no status. */
+static bool do_too_few_sentinels_run(const struct facts *facts)
+{
+    size_t running = 0, stopped = 0;
+
+    for_each_node (node, facts) {
+        if (*node->sentinel.status)
+            running++;
+        else if (node->has_redis)
+            stopped++;
+    }
+    return running <= stopped;
+}
+
 static void check_sentinel_status(const struct facts *facts, const struct facts_node *node,
                                   struct findings *findings)
 {
@@ -275,7 +289,7 @@ static void check_sentinel_status(const struct facts *facts, const struct facts_
     /* TILT ends by itself after a node has stalled, and the Sentinel names the same primary. */
     bool is_ok = !*sentinel->status || has_status(sentinel, "ok") || has_status(sentinel, "tilt");
     bool sees_primary_down = has_status(sentinel, "sdown") || has_status(sentinel, "odown");
-    const char *no_quorum = finding_flag(has_status(sentinel, "no-quorum"));
+    bool lacks_quorum = has_status(sentinel, "no-quorum");
     struct facts_failure failure = {0};
     struct finding *finding;
 
@@ -289,7 +303,8 @@ static void check_sentinel_status(const struct facts *facts, const struct facts_
     if (sees_primary_down)
         finding_set(finding, "primary_down", finding_flag(true), "peer",
                     facts_primary(facts)->name);
-    finding_set(finding, "no_quorum", no_quorum, "depends_on_all", no_quorum);
+    finding_set(finding, "no_quorum", finding_flag(lacks_quorum), "depends_on_all",
+                finding_flag(lacks_quorum && do_too_few_sentinels_run(facts)));
     finding_set(finding, "is_unresponsive", finding_flag(has_status(sentinel, "unreachable")));
 }
 
