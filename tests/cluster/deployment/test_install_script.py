@@ -111,6 +111,17 @@ def test_replaced_settings_are_named_without_their_values(node):
     assert node.read(f"{CONF}~") == old
 
 
+@pytest.mark.parametrize("name", ["redis.conf", "sentinel.conf"])
+def test_a_link_of_the_redis_user_is_not_followed(node, name):
+    """The access time shows whether the file was read, because it is older than the modification time."""
+    secret = "/etc/only-for-root"
+    generate(node)
+    node.write(secret, "bind of-root\n", 0o600)
+    node.run(f"touch -a -d @0 {secret} && runuser -u redis -- ln -sfT {secret} /etc/redis/{name}")
+    install(node)
+    assert node.output(f"stat -c %X {secret}") == "0"
+
+
 def test_units_of_other_services_are_left_alone(node):
     node.run(
         "systemctl stop redis-sentinel && echo 'sentinel monitor other 192.0.2.99 6379 2' >>/etc/redis/sentinel.conf"
