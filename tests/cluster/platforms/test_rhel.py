@@ -68,8 +68,9 @@ def test_setup_crash_backup_and_restore(pytestconfig, repositories, layout):
 
         cluster.redis("n1", "CONFIG", "SET", "save", "")
         remedy = remedy_commands(wait_finding(lab, "n1", "persistence-disabled", "check", on="n1"))
-        assert remedy[0].startswith("valkey-cli ")
-        first.run(" && ".join(remedy), env={"REDISCLI_AUTH": cluster.password})
+        assert " valkey-cli --user redis-ha CONFIG SET " in remedy[0]
+        first.run(" && ".join(remedy))
+        assert cluster.redis("n1", "CONFIG", "GET", "save").endswith("60 10000")
         assert first.read("/etc/valkey/valkey.conf").endswith("save 60 10000\n")
 
 
