@@ -31,8 +31,8 @@ int sessions_disconnect(const struct haproxy_server *server, const struct strlis
 
 /*
  * Resets the connections that contradict a route in all workers except `server->worker`. Those from
- * before a reload take no commands. If a route has a gate but no primary, that includes all readers.
- * `finishing` is as in plan.h. Returns 0 or -errno.
+ * before a reload take no commands. If a route has a gate but no primary, that includes all
+ * readers. `finishing` is as in plan.h. Returns 0 or -errno.
  */
 int sessions_reset_old_workers(const struct haproxy_server *server, const struct route *route,
                                const char *finishing);
