@@ -554,12 +554,16 @@ class Cluster:
         )
         return self.node(name).output(["python3", "-c", script])
 
+    def server_states(self, name, backend):
+        """Returns HAProxy's `srv_op_state` on a node, by the name of each server of a backend."""
+        rows = (line.split() for line in self.haproxy_command(name, f"show servers state {backend}").splitlines()[2:])
+        return {row[3]: int(row[5]) for row in rows if row}
+
     def usable_servers(self, name, backend):
         """Returns the servers of a backend to which HAProxy on a node sends new connections."""
-        rows = (line.split() for line in self.haproxy_command(name, f"show servers state {backend}").splitlines()[2:])
-        return {
-            row[3] for row in rows if row and row[5] not in ("0", "3")
-        }  # Stopped, which includes disabled, or stopping
+        stopped, stopping = 0, 3  # A disabled server counts as stopped.
+        states = self.server_states(name, backend)
+        return {server for server, state in states.items() if state not in (stopped, stopping)}
 
     def visits(self, writes=None, reads=None, **numbers):
         """Returns a group of HAProxy clients that is not started yet. They use the virtual IP by

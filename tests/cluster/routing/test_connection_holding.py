@@ -70,8 +70,7 @@ def shared_cluster(pytestconfig):
     """A new HAProxy is reloaded until it has all servers, and a reload closes the connections that it holds."""
 
     def has_all_servers(name):
-        rows = [line.split() for line in deployed.haproxy_command(name, "show servers state writes").splitlines()[2:]]
-        return {row[3] for row in rows if row} == set(deployed.names)
+        return set(deployed.server_states(name, "writes")) == set(deployed.names)
 
     with cluster_from_setup(pytestconfig, "holding") as deployed:
         deployed.wait(lambda: all(map(has_all_servers, deployed.names)), 30, "every HAProxy has all servers")
