@@ -51,18 +51,9 @@ class Timeline:
             self.killed = self.killed or when
             self.promoted = (node, when)
             return [(when, node, "promoted")]
-        if state == "replica" and self.promoted:
-            return [
-                (
-                    when,
-                    node,
-                    (
-                        f"replicates from {self.promoted[0]}"
-                        if node != self.old
-                        else f"restarted as a replica of {self.promoted[0]}"
-                    ),
-                )
-            ]
+        # The other replica is not shown, because it can change its primary between two polls.
+        if state == "replica" and self.promoted and node == self.old:
+            return [(when, node, f"restarted as a replica of {self.promoted[0]}")]
         return []
 
     def _write_entries(self, event):
