@@ -835,6 +835,9 @@ static void report_reason(const char *name, char *reason)
           finding_reason(FINDING_HAPROXY_NO_SERVER, "backend", "w", "count", "3"))) \
     X(haproxy_uses_replicas, DEGRADED, "haproxy-routes-to-replicas backend=w", degrade( \
           &n3->haproxy.failure, finding_reason(FINDING_HAPROXY_ROUTES_TO_REPLICAS, "backend", "w"))) \
+    X(haproxy_binds_old_address, DEGRADED, "haproxy-bind-stale port=6379 address=192.0.2.9", \
+      degrade(&n3->haproxy.failure, \
+              finding_reason(FINDING_HAPROXY_BIND_STALE, "port", "6379", "address", "192.0.2.9"))) \
     X(haproxy_file_invalid, DEGRADED, "haproxy-degraded interval=15", \
       degrade(&n3->haproxy.failure, xstrdup("haproxy.cfg:10"))) \
     X(one_haproxy_fails, DEGRADED, "haproxy-down node=n3 reason=bind", \

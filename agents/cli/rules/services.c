@@ -250,7 +250,9 @@ void rule_haproxy(const struct facts *facts, const struct facts_node *node,
     /* The first is over if the status is up again, and the second has a rule of its own. */
     if (id == FINDING_HAPROXY_NO_SERVER || id == FINDING_HAPROXY_ROUTES_TO_REPLICAS)
         return;
-    if (haproxy->failure.is_degraded || !is_up)
+    if (id == FINDING_HAPROXY_BIND_STALE)
+        add_haproxy_failure(facts, node, id, findings);
+    else if (haproxy->failure.is_degraded || !is_up)
         finding_set(add_haproxy_failure(facts, node, FINDING_HAPROXY_DEGRADED, findings), "status",
                     is_up ? NULL : haproxy->status);
 }

@@ -8,6 +8,7 @@
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/configuration.h"
 #include "agents/haproxy/server/stats.h"
+#include "lib/ha/findings/findings.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
 #include <dirent.h>
@@ -238,11 +239,13 @@ int haproxy_check_vips(const struct haproxy_server *server, char **unreachable, 
     for (size_t i = 0; i < vips.count && !*unreachable; i++)
         if (!has_listener_for(&ours, vips.item[i]))
             *unreachable = xstrdup(vips.item[i]);
-    for (size_t i = 0; i < ours.count && !*stale_bind; i++)
-        if (is_stale_listener(&ours.listener[i], &vips, deadline))
-            *stale_bind = xasprintf("Connections to %s port %d are refused: %s still binds %s; "
-                                    "correct one of the addresses, then change reload_token",
-                                    vips.item[0], ours.listener[i].port, server->params->config,
-                                    ours.listener[i].address);
+    for (size_t i = 0; i < ours.count && !*stale_bind; i++) {
+        const struct listener *listener = &ours.listener[i];
+        cleanup_free char *port = xasprintf("%d", listener->port);
+
+        if (is_stale_listener(listener, &vips, deadline))
+            *stale_bind = finding_reason(FINDING_HAPROXY_BIND_STALE, "port", port, "address",
+                                         listener->address);
+    }
     return 0;
 }

@@ -14,7 +14,6 @@ import pytest
 from cluster.helpers.endpoint_probes import DROP_ADDRESS, wait_all_probes_succeeded, wait_status_contains
 from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.faults import block_replication
-from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.setup_cluster import CONF
 from cluster.helpers.users import ADMIN
 
@@ -190,31 +189,6 @@ def test_disabled_haproxy_is_reported(cluster):
     )
     cluster.pcs("resource", "enable", "haproxy-clone")
     wait_status_contains(cluster, "n1", "OK Clients can write")
-
-
-def test_stale_bind_address_in_haproxy_cfg_is_reported(cluster):
-    """This happens after `pcs resource update floating-ip ip=...`. The new address refuses connections on that port."""
-
-    def load(text):
-        for node in cluster.lab.nodes:
-            node.write(HAPROXY_CFG, text, 0o644, "root:root")
-        cluster.pcs("resource", "update", "haproxy", f"reload_token={time.time()}")
-
-    primary = cluster.wait_healthy()
-    stale = cluster.example.vip.removesuffix("100") + "99"
-    config = cluster.node(primary).read(HAPROXY_CFG)
-    load(config.replace("frontend write-port\n", f"frontend write-port\n    bind {stale}:6390 transparent\n"))
-    try:
-        wait_status_contains(
-            cluster,
-            primary,
-            "DEGRADED Clients can write",
-            "Finding haproxy-degraded",
-            f"port 6390 are refused: {HAPROXY_CFG} still binds {stale};",
-        )
-    finally:
-        load(config)
-    wait_status_contains(cluster, primary, "OK Clients can write")
 
 
 def test_isolated_primary_is_replaced(cluster, observed, report_figure):
