@@ -31,8 +31,9 @@ def node(lab):
     return lab.node("n1")
 
 
-def generate(node):
-    return node.run(f"cd {SETUP_DIR} && redis-ha setup --address {DOCUMENTED_VIP} --profile fast >redis.sh").stderr
+def generate(node, address=None):
+    address = address or f"{node.address}00/24"
+    return node.run(f"cd {SETUP_DIR} && redis-ha setup --address {address} --profile fast >redis.sh").stderr
 
 
 def install(node, check=True):
@@ -41,6 +42,12 @@ def install(node, check=True):
 
 def states(node, verb):
     return node.run(f"systemctl {verb} {UNITS}", check=False).stdout.split()
+
+
+def test_an_address_that_was_copied_from_the_documentation_gets_a_warning(node):
+    *_, warning, advice = generate(node, DOCUMENTED_VIP).splitlines()
+    assert warning.startswith("Warning: No interface of this node is in the subnet of 192.0.2.10,")
+    assert "nodes' network" in advice
 
 
 def test_units_are_masked_and_the_remaining_nodes_are_named(node):

@@ -81,6 +81,7 @@ def test_status_and_operations(vrrp):
     ids=["again", "default", "no-haproxy", "second", "no-keepalived"],
 )
 def test_setup_refuses(vrrp, command, refusal):
+    command = command.replace(DOCUMENTED_VIP, f"{vrrp.address}/24")
     result = vrrp.node("n1").run(f"cd /tmp && {command}", check=False)
     assert result.returncode and refusal in " ".join(result.stderr.split())
 
@@ -248,9 +249,9 @@ def test_change_to_ipaddr2_and_back(vrrp):
     vrrp.discard_after_test()
     for heading, uses_vrrp in (("Change from VRRP to IPaddr2", False), ("Change from IPaddr2 to VRRP", True)):
         delete, setup, load = commands(GUIDE, heading)
+        setup = setup.replace(DOCUMENTED_VIP, f"{vrrp.address}/24")
         if uses_vrrp:
             assert heading in " ".join(vrrp.node("n1").run(f"cd /tmp && {setup}", check=False).stderr.split())
-        setup = setup.replace(DOCUMENTED_VIP, f"{vrrp.address}/24")
         vrrp.node("n1").run(f"cd /tmp && {delete} && {setup} && {load}", timeout=180)
         vrrp.wait_healthy()
         assert vrrp.uses_vrrp() == uses_vrrp and len(vrrp.vip_holders()) == 1

@@ -42,9 +42,11 @@ static int read_nodes(struct nodes *nodes)
 
     if (!rc && cib_name_nodes(nodes, deadline_in(CLI_PACEMAKER_MS)))
         return cli_refuse("the names of the nodes cannot be determined: %s", tool_failure());
+    if (rc == -ENOTCONN)
+        return cli_refuse(
+            "Corosync is not running on this node. Create or start the cluster first.");
     if (rc)
-        return cli_refuse("the nodes of the cluster cannot be determined: %s",
-                          rc == -ENOTCONN ? "Corosync is not running on this node" : strerror(-rc));
+        return cli_refuse("the nodes of the cluster cannot be determined: %s", strerror(-rc));
     nodes_resolve(nodes);
     return CLI_DONE;
 }
@@ -779,6 +781,20 @@ static void print_notes(const struct plan *plan)
           stderr);
 }
 
+/* This is no error, because the operator may add the parameter `nic` to the script. */
+static void warn_of_foreign_subnet(const struct plan *plan, const char *ip)
+{
+    bool may_hold_it = !plan_count_proxies(plan) || plan_is_on_proxy(plan);
+    char neighbor[INET6_ADDRSTRLEN];
+
+    if (ip && may_hold_it && !address_find_in_subnet(ip, (const char *const[]){NULL}, neighbor))
+        fprintf(
+            stderr,
+            "Warning: No interface of this node is in the subnet of %s, so that virtual IP may\n"
+            "not start. Run setup again with an unused address in the nodes' network.\n",
+            ip);
+}
+
 static void print_steps(const struct plan *plan, const char *lost_lines)
 {
     const char *file = output_file_name(plan);
@@ -849,6 +865,8 @@ int cli_setup(const struct cli_args *args)
     if (plan_is_needed(&plan))
         print_notes(&plan);
     setup_warn_of_old_programs(&plan);
+    warn_of_foreign_subnet(&plan, plan.vip.ip);
+    warn_of_foreign_subnet(&plan, plan.readers.ip);
     if (!plan.has.redis && !passwords.client)
         fputs(
             "Warning: Applications need no password, and protected mode is off. Anyone who reaches "

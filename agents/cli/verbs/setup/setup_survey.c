@@ -189,6 +189,18 @@ static int validate_second_ids(const struct plan *plan, const struct cluster_sta
     return CLI_DONE;
 }
 
+/* The script never changes an existing address, so another one would be ignored. */
+static int validate_address(const struct plan *plan, const struct cluster_status *cib)
+{
+    const char *existing = plan->has.vip ? pacemaker_param(cib, plan->vip_id, "ip") : NULL;
+
+    if (!plan->vip.ip || !existing || cluster_status_has(cib, RESOURCE_WITH_IP, plan->vip.ip))
+        return CLI_DONE;
+    return cli_refuse("--address: the cluster already has the virtual IP %s. To replace it, see "
+                      "\"Change the address\" in the documentation.",
+                      existing);
+}
+
 static int survey_readers(struct plan *plan, const struct cluster_status *cib)
 {
     const char *ip = plan->readers.ip;
@@ -462,7 +474,7 @@ int setup_survey_cluster(struct plan *plan)
         survey_second_redis(plan, cib);
     else
         survey_first_redis(plan, cib);
-    if (validate_second_ids(plan, cib))
+    if (validate_second_ids(plan, cib) || validate_address(plan, cib))
         return CLI_NOT_DONE;
     survey_program(plan, cib);
     survey_requires(plan, cib);

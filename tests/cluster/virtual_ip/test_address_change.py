@@ -1,0 +1,42 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""An operator replaces the virtual IP, with VRRP and with IPaddr2."""
+
+import pytest
+
+from cluster.helpers.endpoint_probes import wait_status_contains
+from cluster.helpers.setup_cluster import output_of
+from documents import commands
+
+GUIDE, HEADING = "docs/how-to/virtual-ip.md", "Change the address"
+
+pytestmark = pytest.mark.profiles("fast", "standard")
+
+
+def test_setup_does_not_ignore_another_address(cluster):
+    result = cluster.node("n1").run("cd /tmp && redis-ha setup --address 192.0.2.20/24", check=False)
+    assert (result.returncode, result.stdout) == (1, "")
+    assert f"already has the virtual IP {cluster.address}." in result.stderr
+    assert HEADING in " ".join(result.stderr.split())
+
+
+def test_a_forgotten_haproxy_cfg_is_reported_until_the_change_is_complete(cluster):
+    old, new = cluster.address, cluster.address.removesuffix("100") + "99"
+    edit, update, reload = (
+        command.replace("192.0.2.10", old).replace("192.0.2.20", new) for command in commands(GUIDE, HEADING)
+    )
+    cluster.wait_healthy()
+    cluster.discard_after_test()
+
+    cluster.node("n1").run(update, timeout=90)
+    wait_status_contains(
+        cluster, "n1", "DEGRADED Some clients cannot connect", f"port 6379 to {old},", "Finding haproxy-bind-stale"
+    )
+
+    for node in cluster.lab.nodes:
+        node.run(edit)
+    cluster.node("n1").run(reload, timeout=90)
+    wait_status_contains(cluster, "n1", "OK Clients can write", f"Clients connect to {new},")
+    password = {"REDISCLI_AUTH": cluster.example.password}
+    assert cluster.lab.client.output(["redis-cli", "-h", new, "SET", "key", "value"], env=password) == "OK"
+    assert cluster.vip_holders() == []
+    assert "0 errors" in output_of(cluster, "n1", "redis-ha check")
