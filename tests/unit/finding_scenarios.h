@@ -844,6 +844,10 @@ static void report_reason(const char *name, char *reason)
       n3->haproxy = (struct facts_service){.status = "down", .failure.reason = "bind"}) \
     X(all_haproxies_fail, DOWN, "haproxy-down node=n3 | haproxy-down | haproxy-down", \
       set_all_haproxies("down"); strcpy(n3->haproxy.failure.reason, "bind")) \
+    X(all_haproxies_fail_in_a_start, DOWN, "haproxy-down reason=bind | haproxy-down | haproxy-down", \
+      set_all_haproxies("down"); \
+      for_each_node (node, &facts) strcpy(node->haproxy.failure.reason, "bind"); \
+      add_promotion(REDIS_CAUSE_MOVED, 1, 0, 0); promotion->when_s = NOW_S) \
     X(haproxies_disabled, DOWN, "haproxy-disabled", \
       set_all_haproxies("down"); facts.haproxy.disabled = true) \
     X(haproxies_lag_behind, UNKNOWN, "haproxy-unavailable", set_all_haproxies("degraded"); \

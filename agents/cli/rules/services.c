@@ -161,6 +161,21 @@ static struct finding *explain_host(const struct facts *facts, const struct fact
     return report_haproxy_outage(facts, node, findings);
 }
 
+/* Unlike a status attribute, a failure does not lag behind a promotion. */
+static bool have_all_hosts_failed(const struct facts *facts)
+{
+    for_each_node (node, facts) {
+        const struct facts_service *haproxy = &node->haproxy;
+        bool has_failed = *haproxy->failure.reason && !haproxy->failure.is_degraded;
+
+        if (haproxy->is_excluded || facts_is_lost(node))
+            continue;
+        if (!has_failed || !has_status(haproxy, "down"))
+            return false;
+    }
+    return true;
+}
+
 /*
  * Explains why no HAProxy is available, or returns NULL. The local HAProxy comes first, because the
  * most is known about it.
@@ -174,7 +189,7 @@ static struct finding *explain_no_haproxy(const struct facts *facts, struct find
         return report_haproxy_down(facts, local, findings);
     if (facts->haproxy.unmanaged)
         return report_unmanaged(facts, facts->haproxy.clone, findings);
-    if (has_just_changed(facts))
+    if (has_just_changed(facts) && !have_all_hosts_failed(facts))
         return NULL;
     if (local)
         finding = explain_host(facts, local, findings);
