@@ -1,6 +1,8 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The generated install.sh disables the distribution's units, and harms nothing else that a node runs."""
 
+import subprocess
+
 import pytest
 
 from cluster.helpers.labs import new_lab
@@ -118,15 +120,31 @@ def test_replaced_settings_are_named_without_their_values(node):
     assert node.read(f"{CONF}~") == old
 
 
-@pytest.mark.parametrize("name", ["redis.conf", "sentinel.conf"])
-def test_a_link_of_the_redis_user_is_not_followed(node, name):
+@pytest.mark.parametrize("name, owner", [("redis.conf", "redis"), ("sentinel.conf", "redis"), ("redis.conf", "root")])
+def test_a_link_of_the_redis_user_is_not_followed(node, name, owner):
     """The access time shows whether the file was read, because it is older than the modification time."""
     secret = "/etc/only-for-root"
     generate(node)
     node.write(secret, "bind of-root\n", 0o600)
+    node.run(f"chown {owner}:redis /etc/redis && chmod 2770 /etc/redis")
     node.run(f"touch -a -d @0 {secret} && runuser -u redis -- ln -sfT {secret} /etc/redis/{name}")
     install(node)
     assert node.output(f"stat -c %X {secret}") == "0"
+
+
+def test_the_redis_user_gets_neither_the_terminal_nor_the_environment_of_root(node):
+    """That user could type commands into the terminal. A pipe in place of a file holds the reader for inspection."""
+    generate(node)
+    node.run("systemctl stop redis-sentinel && rm /etc/redis/sentinel.conf && mkfifo -m 666 /etc/redis/sentinel.conf")
+    node.run(["touch", "/var/lib/redis/\033[2J\\033[2J.rdb"])
+    in_terminal = ["script", "--quiet", "--command", f"sh {SETUP_DIR}/files/install.sh", "/dev/null"]
+    with node.popen(in_terminal, env={"REDISCLI_AUTH": "of-root"}, stdout=subprocess.PIPE, text=True) as process:
+        reader = node.lab.wait(lambda: node.output("pgrep -u redis -x cat"), 30, "the pipe is being read")
+        terminal, environment = node.output(f"ps -o tty= -p {reader}"), node.read(f"/proc/{reader}/environ")
+        descriptors = node.output(f"readlink /proc/{reader}/fd/*")
+        output = process.communicate(timeout=120)[0]
+    assert terminal == "?" and "/dev/pts" not in descriptors and "of-root" not in environment
+    assert "Warning: /var/lib/redis/??2J?033?2J.rdb may have keys" in output
 
 
 def test_units_of_other_services_are_left_alone(node):
