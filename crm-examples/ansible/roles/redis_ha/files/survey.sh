@@ -19,10 +19,15 @@ is_installed() { # PACKAGE
     esac
 }
 
+# The Redis user can replace its files with a link or a pipe. Those read as empty, and count as edited.
+print_file() { # FILE
+    timeout 10 dd if="$1" iflag=nofollow,nonblock status=none 2>/dev/null
+}
+
 is_as_packaged() { # FILE
     case $FORMAT in
-    deb) dpkg-query -W -f '${Conffiles}\n' | grep -qF " $1 $(md5sum <"$1" | cut -c-32)" ;;
-    rpm) rpm --query --file --dump "$1" | grep -q "^$1 .* $(sha256sum <"$1" | cut -c-64) " ;;
+    deb) dpkg-query -W -f '${Conffiles}\n' | grep -qF " $1 $(print_file "$1" | md5sum | cut -c-32)" ;;
+    rpm) rpm --query --file --dump "$1" | grep -q "^$1 .* $(print_file "$1" | sha256sum | cut -c-64) " ;;
     esac
 }
 
@@ -33,7 +38,7 @@ is_customized() {
 
 # Succeeds if the file is neither a package's nor one that `redis-ha setup` generated.
 is_foreign() {
-    is_customized "$1" && ! grep -Eq '^# Install this file (unchanged )?on every ' "$1"
+    is_customized "$1" && ! print_file "$1" | grep -Eq '^# Install this file (unchanged )?on every '
 }
 
 # Prints an attribute of all matching elements of the CIB, separated by spaces.
@@ -112,7 +117,7 @@ untrusted_program() {
 has_data() {
     for file in /var/lib/"$server"/*.rdb /var/lib/"$server"/appendonly*; do
         [ -e "$file" ] || continue
-        runuser -u "$server" -- "${program%server}check-rdb" "$file" 2>&1 |
+        setsid -w timeout 10 runuser -u "$server" -- "${program%server}check-rdb" "$file" </dev/null 2>&1 |
             grep -A 9 'RDB looks OK' | grep -q ' 0 keys read' || return 0
     done
     return 1
