@@ -380,7 +380,7 @@ def test_exit_reason_never_suggests_chown_of_an_untrusted_path(redis, directory)
 
 def test_documented_commands_use_the_directories_of_redis_only_as_that_user():
     untrusted = re.compile(r"/(etc|var/lib|var/log|run)/(redis|valkey)(?![\w-])|\$config\b|-C /etc .*\bredis/")
-    safe = re.compile(r"(ssh \S+ )?runuser -u redis -- [^<>]*$|redis-ha |pcs |\w+=\S+$")
+    safe = re.compile(r"(ssh \S+|setsid -w) runuser -u redis -- [^<>]*$|redis-ha |pcs |\w+=\S+$")
     unsafe = []
     for document in documents.paths():
         for *_, commands in documents.blocks(document):

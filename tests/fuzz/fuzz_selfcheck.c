@@ -18,7 +18,7 @@ static void reject(const char *line)
 static void check_line(char *line)
 {
     static const char du[] = " | sort -h | tail";
-    char *into = strstr(line, " >>"), *end = str_starts(line, "runuser ") ? strstr(line, du) : NULL;
+    char *into = strstr(line, " >>"), *end = str_starts(line, "setsid ") ? strstr(line, du) : NULL;
     bool quoted = false;
 
     if (str_eq(line, "echo vm.overcommit_memory=1 >/etc/sysctl.d/redis-ha-memory.conf") ||
