@@ -19,24 +19,32 @@ def test_setup_does_not_ignore_another_address(cluster):
     assert HEADING in " ".join(result.stderr.split())
 
 
-def test_a_forgotten_haproxy_cfg_is_reported_until_the_change_is_complete(cluster):
-    old, new = cluster.address, cluster.address.removesuffix("100") + "99"
-    edit, update, reload = (
-        command.replace("192.0.2.10", old).replace("192.0.2.20", new) for command in commands(GUIDE, HEADING)
-    )
-    cluster.wait_healthy()
-    cluster.discard_after_test()
+def documented_change(old, new):
+    """Returns the commands that edit haproxy.cfg, update the resource, and reload HAProxy."""
+    return [command.replace("192.0.2.10", old).replace("192.0.2.20", new) for command in commands(GUIDE, HEADING)]
 
-    cluster.node("n1").run(update, timeout=90)
+
+def test_a_forgotten_haproxy_cfg_is_reported_and_the_documented_change_works(cluster):
+    old, new = cluster.address, cluster.address.removesuffix("100") + "99"
+    first, password = cluster.node("n1"), {"REDISCLI_AUTH": cluster.example.password}
+    cluster.wait_healthy()
+
+    edit, update, reload = documented_change(old, new)
+    first.run(update, timeout=90)
     wait_status_contains(
         cluster, "n1", "DEGRADED Some clients cannot connect", f"port 6379 to {old},", "Finding haproxy-bind-stale"
     )
-
     for node in cluster.lab.nodes:
         node.run(edit)
-    cluster.node("n1").run(reload, timeout=90)
+    first.run(reload, timeout=90)
     wait_status_contains(cluster, "n1", "OK Clients can write", f"Clients connect to {new},")
-    password = {"REDISCLI_AUTH": cluster.example.password}
     assert cluster.lab.client.output(["redis-cli", "-h", new, "SET", "key", "value"], env=password) == "OK"
     assert cluster.vip_holders() == []
+
+    edit, update, reload = documented_change(new, old)
+    for node in cluster.lab.nodes:
+        node.run(edit)
+    first.run(f"{update} && {reload}", timeout=90)
+    wait_status_contains(cluster, "n1", "OK Clients can write", f"Clients connect to {old},")
+    assert cluster.via_vip_retrying("GET", "key") == "value"
     assert "0 errors" in output_of(cluster, "n1", "redis-ha check")
