@@ -12,6 +12,11 @@ static bool has_status(const struct facts_service *service, const char *status)
     return str_eq(service->status, status);
 }
 
+static bool has_failed(const struct facts_service *service)
+{
+    return *service->failure.reason && !service->failure.is_degraded;
+}
+
 /*
  * Returns true if the service should be reported as down. A failure that Pacemaker has not
  * recovered from counts at once. Anything else may be transient.
@@ -19,13 +24,12 @@ static bool has_status(const struct facts_service *service, const char *status)
 static bool is_down(const struct facts *facts, const struct facts_node *node,
                     const struct facts_service *service)
 {
-    bool has_failed = *service->failure.reason && !service->failure.is_degraded;
     bool is_stopped = service->is_missing || has_status(service, "down");
 
     if (!facts_is_available(node))
         return false;
     /* The attribute of a Sentinel is deleted when it is stopped after a failure. */
-    if (has_failed && (is_stopped || !*service->status))
+    if (has_failed(service) && (is_stopped || !*service->status))
         return true;
     /* On a proxy node, nothing waits for a local server, but the whole cluster may be starting. */
     if (node->is_proxy && service == &node->haproxy)
@@ -165,12 +169,9 @@ static struct finding *explain_host(const struct facts *facts, const struct fact
 static bool have_all_hosts_failed(const struct facts *facts)
 {
     for_each_node (node, facts) {
-        const struct facts_service *haproxy = &node->haproxy;
-        bool has_failed = *haproxy->failure.reason && !haproxy->failure.is_degraded;
-
-        if (haproxy->is_excluded || facts_is_lost(node))
+        if (node->haproxy.is_excluded || facts_is_lost(node))
             continue;
-        if (!has_failed || !has_status(haproxy, "down"))
+        if (!has_failed(&node->haproxy) || !has_status(&node->haproxy, "down"))
             return false;
     }
     return true;
