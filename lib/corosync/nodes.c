@@ -97,6 +97,16 @@ bool address_is_numeric(const char *address)
     return inet_pton(AF_INET, address, &number) == 1 || inet_pton(AF_INET6, address, &number) == 1;
 }
 
+char *address_canonical(const char *address)
+{
+    char text[INET6_ADDRSTRLEN];
+    struct in6_addr number;
+
+    if (inet_pton(AF_INET6, address, &number) != 1)
+        return xstrdup(address);
+    return xstrdup(inet_ntop(AF_INET6, &number, text, sizeof(text)));
+}
+
 bool address_is_name_of(const char *address, const char *node)
 {
     size_t length = strlen(node);

@@ -42,6 +42,11 @@ struct nodes {
 int nodes_read(struct nodes *nodes);
 /* Returns true for a numeric IPv4 or IPv6 address. */
 bool address_is_numeric(const char *address);
+/*
+ * Returns an IPv6 address as inet_ntop(3) spells it, so that it can be compared as text with the
+ * addresses of sockets. Any other text is returned unchanged. The caller frees the result.
+ */
+char *address_canonical(const char *address);
 /* Returns true if `address` is the node's name, with or without a domain. */
 bool address_is_name_of(const char *address, const char *node);
 /*

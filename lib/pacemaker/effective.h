@@ -21,7 +21,7 @@
  * VALUE stands for `name` and `value`, and for what Pacemaker makes of the value: `keyword` in
  * lower case, `boolean` ("true" or "false") if it is one, and `number` for the durations (in
  * milliseconds) and scores that evaluator_values.c lists. The fencing properties have their
- * stonith-* names in every version.
+ * stonith-* names in every version. The value of `ip` is spelled as by address_canonical().
  *
  * `managed` disregards the maintenance of single nodes. The actions are the enabled operations, and
  * always include `stop`. `own` is true if the primitive itself contains the operation. An action is

@@ -4,6 +4,7 @@
  */
 #include "lib/pacemaker/evaluator.h"
 
+#include "lib/corosync/nodes.h"
 #include <string.h>
 
 /* ---- Elements ---- */
@@ -125,9 +126,10 @@ GHashTable *values_of_meta(const struct evaluator *evaluator, pcmk_resource_t *r
 
 xmlNode *value_add(xmlNode *parent, const char *kind, const char *name, const char *value)
 {
-    cleanup_free char *keyword = g_ascii_strdown(value, -1);
+    cleanup_free char *text = str_eq(name, "ip") ? address_canonical(value) : xstrdup(value);
+    cleanup_free char *keyword = g_ascii_strdown(text, -1);
     xmlNode *element =
-        element_add(parent, kind, "name", name, "value", value, "keyword", keyword, NULL);
+        element_add(parent, kind, "name", name, "value", text, "keyword", keyword, NULL);
     int boolean;
 
     if (crm_str_to_boolean(value, &boolean) > 0)

@@ -279,6 +279,20 @@ static void agents_see_indirect_values(void **unused)
     assert_int_equal(gate_count_possible_servers("redis", 3, SOON), 2);
 }
 
+static void an_ipv6_address_has_one_spelling(void **unused)
+{
+    static const struct example example = {
+        .others = OTHER(PARAMS(PAIR("ip", "2001:DB8:0::0010"))),
+        .constraints = "<rsc_colocation rsc='other' with-rsc='redis-clone' score='INFINITY'/>",
+    };
+    cleanup_strlist struct strlist addresses = {0};
+
+    write_cib(&example);
+    assert_int_equal(cib_addresses_of("redis", false, SOON, &addresses), 0);
+    assert_int_equal(addresses.count, 1);
+    assert_string_equal(addresses.item[0], "2001:db8::10");
+}
+
 static void fencing_is_relied_on_only_where_it_is_certain(void **unused)
 {
     static const struct example cases[] = {
@@ -320,6 +334,7 @@ int main(void)
     static const struct CMUnitTest others[] = {
         cmocka_unit_test(check_sees_indirect_values),
         cmocka_unit_test(agents_see_indirect_values),
+        cmocka_unit_test(an_ipv6_address_has_one_spelling),
         cmocka_unit_test(fencing_is_relied_on_only_where_it_is_certain),
         cmocka_unit_test(what_cannot_be_determined_is_unknown),
     };

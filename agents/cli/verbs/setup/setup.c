@@ -70,7 +70,7 @@ static int parse_address(const struct plan *plan, const struct cli_args *args, c
     if (!value)
         return CLI_DONE;
     slash = strchr(value, '/');
-    address->ip = text_format("%.*s", (int)strcspn(value, "/"), value);
+    address->ip = text_own(address_canonical(text_format("%.*s", (int)strcspn(value, "/"), value)));
     address->prefix_length = slash ? slash + 1 : NULL;
     if (!is_valid_address(address))
         return cli_refuse("--%s: expected an unused address, such as 192.0.2.10/24.", option);
