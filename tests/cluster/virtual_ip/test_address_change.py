@@ -19,6 +19,22 @@ def test_setup_does_not_ignore_another_address(cluster):
     assert HEADING in " ".join(result.stderr.split())
 
 
+def test_setup_refuses_the_address_of_another_resource(cluster):
+    first, unrelated = cluster.node("n1"), cluster.address.removesuffix("100") + "98"
+
+    def refusal(options):
+        result = first.run(f"cd /tmp && redis-ha setup {options}", check=False)
+        assert (result.returncode, result.stdout) == (1, "")
+        return result.stderr
+
+    assert f"another resource uses {cluster.address};" in refusal(f"--second cache:6390 --address {cluster.address}")
+    first.run(f"pcs resource create unrelated ocf:heartbeat:IPaddr2 ip={unrelated} --disabled")
+    try:
+        assert f"already has the virtual IP {cluster.address}." in refusal(f"--address {unrelated}")
+    finally:
+        first.run("pcs resource delete unrelated")
+
+
 def documented_change(old, new):
     """Returns the commands that edit haproxy.cfg, update the resource, and reload HAProxy."""
     return [command.replace("192.0.2.10", old).replace("192.0.2.20", new) for command in commands(GUIDE, HEADING)]

@@ -169,6 +169,7 @@ static void survey_second_redis(struct plan *plan, const struct cluster_status *
     plan->redis = new_ids(plan->second);
     plan->has.sentinel = find_resource(cib, "sentinel", monitors_it, &plan->sentinel);
     plan->vip_id = text_format("%s-ip", plan->second);
+    plan->has.vip = plan->has.redis && pacemaker_param(cib, plan->vip_id, "ip");
     survey_front(plan, cib);
 }
 
@@ -189,16 +190,30 @@ static int validate_second_ids(const struct plan *plan, const struct cluster_sta
     return CLI_DONE;
 }
 
+/* Returns true if this Redis is served at the address. The first one may have several addresses. */
+static bool has_address(const struct plan *plan, const struct cluster_status *cib, const char *ip)
+{
+    if (cluster_status_has(cib, RESOURCE_WITH_IP "[@id='%s']", ip, plan->vip_id))
+        return true;
+    return !plan->second && cluster_status_has(cib, RESOURCE_WITH_IP "[@id = " OUR_VIP_ID "]", ip,
+                                               "haproxy", "haproxy");
+}
+
 /* The script never changes an existing address, so another one would be ignored. */
 static int validate_address(const struct plan *plan, const struct cluster_status *cib)
 {
     const char *existing = plan->has.vip ? pacemaker_param(cib, plan->vip_id, "ip") : NULL;
+    const char *ip = plan->vip.ip;
 
-    if (!plan->vip.ip || !existing || cluster_status_has(cib, RESOURCE_WITH_IP, plan->vip.ip))
+    if (!ip || has_address(plan, cib, ip))
         return CLI_DONE;
-    return cli_refuse("--address: the cluster already has the virtual IP %s. To replace it, see "
-                      "\"Change the address\" in the documentation.",
-                      existing);
+    if (existing)
+        return cli_refuse("--address: the cluster already has the virtual IP %s. To replace it, "
+                          "see \"Change the address\" in the documentation.",
+                          existing);
+    if (cluster_status_has(cib, RESOURCE_WITH_IP, ip))
+        return cli_refuse("--address: another resource uses %s; expected an unused address.", ip);
+    return CLI_DONE;
 }
 
 static int survey_readers(struct plan *plan, const struct cluster_status *cib)
