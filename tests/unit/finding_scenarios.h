@@ -848,6 +848,10 @@ static void report_reason(const char *name, char *reason)
       set_all_haproxies("down"); \
       for_each_node (node, &facts) strcpy(node->haproxy.failure.reason, "bind"); \
       add_promotion(REDIS_CAUSE_MOVED, 1, 0, 0); promotion->when_s = NOW_S) \
+    X(haproxies_fail_beside_a_standby, DOWN, "haproxy-down reason=bind | node-standby | haproxy-down", \
+      set_all_haproxies("down"); stop_redis(n3); n3->standby = true; \
+      strcpy(n1->haproxy.failure.reason, "bind"); strcpy(n2->haproxy.failure.reason, "bind"); \
+      add_promotion(REDIS_CAUSE_MOVED, 1, 0, 0); promotion->when_s = NOW_S) \
     X(haproxies_disabled, DOWN, "haproxy-disabled", \
       set_all_haproxies("down"); facts.haproxy.disabled = true) \
     X(haproxies_lag_behind, UNKNOWN, "haproxy-unavailable", set_all_haproxies("degraded"); \

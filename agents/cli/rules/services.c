@@ -169,7 +169,7 @@ static struct finding *explain_host(const struct facts *facts, const struct fact
 static bool have_all_hosts_failed(const struct facts *facts)
 {
     for_each_node (node, facts) {
-        if (node->haproxy.is_excluded || facts_is_lost(node))
+        if (node->haproxy.is_excluded || facts_is_lost(node) || !facts_is_available(node))
             continue;
         if (!has_failed(&node->haproxy) || !has_status(&node->haproxy, "down"))
             return false;
