@@ -48,7 +48,7 @@ def test_a_forgotten_haproxy_cfg_is_reported_and_the_documented_change_works(clu
     edit, update, reload = documented_change(old, new)
     first.run(update, timeout=90)
     wait_status_contains(
-        cluster, "n1", "DEGRADED Some clients cannot connect", f"port 6379 to {old},", "Finding haproxy-bind-stale"
+        cluster, "n1", "DEGRADED Clients may be refused", f"port 6379 to {old},", "Finding haproxy-bind-stale"
     )
     for node in cluster.lab.nodes:
         node.run(edit)
