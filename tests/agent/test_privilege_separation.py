@@ -378,15 +378,24 @@ def test_exit_reason_never_suggests_chown_of_an_untrusted_path(redis, directory)
         assert not re.search("chown|chmod", one.agent("start").reason)
 
 
+DETACHED = " </dev/null 2>/dev/null"
+
+
+def test_no_documented_command_or_remedy_gives_the_terminal_of_root_to_another_user():
+    safe = re.compile(rf"runuser --pty |ssh \S+ runuser |setsid -w runuser [^|]*{DETACHED} \|")
+    lines = [line for path in documents.paths() for line in (documents.TOP / path).read_text().splitlines()]
+    assert [line for line in lines if "runuser -" in safe.sub("", line)] == []
+
+
 def test_documented_commands_use_the_directories_of_redis_only_as_that_user():
     untrusted = re.compile(r"/(etc|var/lib|var/log|run)/(redis|valkey)(?![\w-])|\$config\b|-C /etc .*\bredis/")
-    safe = re.compile(r"(ssh \S+|setsid -w) runuser -u redis -- [^<>]*$|redis-ha |pcs |\w+=\S+$")
+    safe = re.compile(r"(ssh \S+ |setsid -w )?runuser (--pty )?-u redis -- [^<>]*$|redis-ha |pcs |\w+=\S+$")
     unsafe = []
     for document in documents.paths():
         for *_, commands in documents.blocks(document):
             for command in commands:
                 unquoted = re.sub(r"'[^']*'", "''", command)  # Quoted text is data, such as a line for redis.conf.
-                parts = [part.strip() for part in re.split(r"\||;|&&|\(\) \{", unquoted)]
+                parts = [part.strip() for part in re.split(r"\||;|&&|\(\) \{", unquoted.replace(DETACHED, ""))]
                 unsafe += [
                     f"{document}: {command}" for part in parts if untrusted.search(part) and not safe.match(part)
                 ]

@@ -17,8 +17,8 @@ static void reject(const char *line)
 /* Outside single quotes, only the shell syntax that the table itself contains may appear. */
 static void check_line(char *line)
 {
-    static const char du[] = " | sort -h | tail";
-    char *into = strstr(line, " >>"), *end = str_starts(line, "setsid ") ? strstr(line, du) : NULL;
+    static const char du[] = " | sort -h | tail | cat -v";
+    char *into = strstr(line, " >>"), *end = str_starts(line, "du ") ? strstr(line, du) : NULL;
     bool quoted = false;
 
     if (str_eq(line, "echo vm.overcommit_memory=1 >/etc/sysctl.d/redis-ha-memory.conf") ||
