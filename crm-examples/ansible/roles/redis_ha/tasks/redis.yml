@@ -5,9 +5,10 @@
   ansible.builtin.shell:
     cmd: |
       user=$(id -un {{ redis_ha_node.user | quote }} || echo nobody)
-      directory=$(runuser -u "$user" -- mktemp -d -p /tmp) || exit
+      directory=$(mktemp -d -p /tmp) || exit
       trap 'rm -r "$directory"' EXIT
-      timeout 30 runuser -u "$user" -- {{ redis_ha_node.program | quote }} - \
+      chown "$user" "$directory"
+      setsid -w timeout 30 runuser -u "$user" -- {{ redis_ha_node.program | quote }} - \
         --port 0 --unixsocket "$directory/socket" --dir /proc --appendonly yes
       test -S "$directory/socket"
     stdin: "{{ redis_ha_settings | reject('match', ignored) | join(newline) }}"
