@@ -48,16 +48,25 @@ def upgrade(cluster, name, systems):
     cluster.wait(lambda: name in cluster.roles(), 90, f"Redis runs on {name} again")
 
 
+def wait_primary(cluster):
+    """Returns the primary's node. After a crash, Pacemaker shows the former one until its next monitor."""
+
+    def primary():
+        name = cluster.promoted()
+        return name and cluster.info(name, "replication")["role"] == "master" and name
+
+    return cluster.wait(primary, 90, "there is a primary")
+
+
 def test_rolling_upgrade_from_debian_12_to_13(next_debian, old_cluster):
     cluster = old_cluster
     primary = cluster.wait_healthy()
     with cluster.observer() as observer:
         for name in [*cluster.replicas(), primary]:
-            if name == cluster.promoted():
+            if name == wait_primary(cluster):
                 cluster.node(name).run(["redis-ha", "switchover"])
             upgrade(cluster, name, next_debian)
-            cluster.wait(cluster.promoted, 90, "there is a primary")
-            cluster.kill_redis(cluster.promoted())
+            cluster.kill_redis(wait_primary(cluster))
             observer.wait_writes_after(time.monotonic(), 120)
         cluster.wait_healthy()
         verdict = observer.finish()
