@@ -64,6 +64,7 @@ def test_rolling_upgrade_from_debian_12_to_13(next_debian, old_cluster):
     with cluster.observer() as observer:
         for name in [*cluster.replicas(), primary]:
             if name == wait_primary(cluster):
+                cluster.wait_healthy()  # Every server can sync from this one, which has the old version.
                 cluster.node(name).run(["redis-ha", "switchover"])
             upgrade(cluster, name, next_debian)
             cluster.kill_redis(wait_primary(cluster))
