@@ -378,11 +378,8 @@ def test_exit_reason_never_suggests_chown_of_an_untrusted_path(redis, directory)
         assert not re.search("chown|chmod", one.agent("start").reason)
 
 
-DETACHED = " </dev/null 2>/dev/null"
-
-
 def test_no_documented_command_or_remedy_gives_the_terminal_of_root_to_another_user():
-    safe = re.compile(rf"runuser --pty |ssh \S+ runuser |setsid -w runuser [^|]*{DETACHED} \|")
+    safe = re.compile(r"runuser --pty .* </dev/null$|ssh \S+ runuser |setsid -w runuser [^|]* </dev/null 2>/dev/null \|")
     lines = [line for path in documents.paths() for line in (documents.TOP / path).read_text().splitlines()]
     assert [line for line in lines if "runuser -" in safe.sub("", line)] == []
 
@@ -395,7 +392,8 @@ def test_documented_commands_use_the_directories_of_redis_only_as_that_user():
         for *_, commands in documents.blocks(document):
             for command in commands:
                 unquoted = re.sub(r"'[^']*'", "''", command)  # Quoted text is data, such as a line for redis.conf.
-                parts = [part.strip() for part in re.split(r"\||;|&&|\(\) \{", unquoted.replace(DETACHED, ""))]
+                unquoted = re.sub(r" (<|2>)/dev/null\b", "", unquoted)
+                parts = [part.strip() for part in re.split(r"\||;|&&|\(\) \{", unquoted)]
                 unsafe += [
                     f"{document}: {command}" for part in parts if untrusted.search(part) and not safe.match(part)
                 ]

@@ -14,11 +14,18 @@ static void reject(const char *line)
     abort();
 }
 
+/* Returns where the fixed end of one of the table's commands begins, or NULL. */
+static const char *find_fixed_end(const char *line)
+{
+    if (str_starts(line, "du "))
+        return strstr(line, " | sort -h | tail | cat -v");
+    return str_starts(line, "runuser ") ? strstr(line, " </dev/null") : NULL;
+}
+
 /* Outside single quotes, only the shell syntax that the table itself contains may appear. */
 static void check_line(char *line)
 {
-    static const char du[] = " | sort -h | tail | cat -v";
-    char *into = strstr(line, " >>"), *end = str_starts(line, "du ") ? strstr(line, du) : NULL;
+    const char *into = strstr(line, " >>"), *end = find_fixed_end(line);
     bool quoted = false;
 
     if (str_eq(line, "echo vm.overcommit_memory=1 >/etc/sysctl.d/redis-ha-memory.conf") ||
