@@ -441,6 +441,15 @@ static void test_load_balancer_replaces_the_vip(void **state)
     assert_contains(render("redis.conf"), "bind * -::*\n");
 }
 
+static void a_bind_line_may_spell_its_address_differently(void **state)
+{
+    const char *text = "listen writes\n    bind :::6380\n    bind FD00::0100:6379 transparent\n";
+
+    assert_true(haproxy_file_binds(text, "fd00::100", 6379));
+    assert_false(haproxy_file_binds(text, "fd00::100", 637));
+    assert_false(haproxy_file_binds(text, "fd00::100", 6380));
+}
+
 static void test_load_balancer_excludes_virtual_ips(void **state)
 {
     plan.wants_load_balancer = plan.lacks_readiness = true;
@@ -895,6 +904,7 @@ int main(void)
         TEST(test_haproxy_has_its_own_files_beside_other_services),
         TEST(test_blocking_defaults_are_overridden),
         TEST(test_constraints_are_named_after_a_renamed_vip),
+        TEST(a_bind_line_may_spell_its_address_differently),
         TEST(test_template_sections),
         TEST(test_template_errors),
         TEST(the_backlog_is_sized_for_the_memory),

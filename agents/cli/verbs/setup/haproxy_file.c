@@ -5,6 +5,7 @@
  */
 #include "agents/cli/verbs/setup/haproxy_file.h"
 
+#include "lib/corosync/nodes.h"
 #include "lib/ha/text/format.h"
 #include <fnmatch.h>
 #include <string.h>
@@ -70,12 +71,31 @@ bool haproxy_file_has_readiness(const char *text)
     return find_line(&lines, "defaults[ \t]*:readiness*");
 }
 
+/* Returns ADDRESS:PORT of a bind line, with the address in its canonical form, or else NULL. */
+static const char *bound_endpoint(const char *line)
+{
+    const char *endpoint, *colon, *address;
+
+    if (!str_starts(line, "bind "))
+        return NULL;
+    line += strlen("bind ");
+    endpoint = text_format("%.*s", (int)strcspn(line, BLANKS), line);
+    colon = strrchr(endpoint, ':');
+    if (!colon)
+        return NULL;
+    address = text_format("%.*s", (int)(colon - endpoint), endpoint);
+    return text_format("%s%s", text_own(address_canonical(address)), colon);
+}
+
 bool haproxy_file_binds(const char *text, const char *ip, int port)
 {
     cleanup_strlist struct strlist lines = split_directives(text);
 
-    return find_line(&lines, text_format("bind %s:%d", ip, port)) ||
-           find_line(&lines, text_format("bind %s:%d[ \t]*", ip, port));
+    for (size_t i = 0; i < lines.count; i++) {
+        if (str_eq(bound_endpoint(lines.item[i]), text_format("%s:%d", ip, port)))
+            return true;
+    }
+    return false;
 }
 
 /* ---- Merging ---- */

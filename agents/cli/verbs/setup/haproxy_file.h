@@ -14,7 +14,7 @@ bool haproxy_file_has_generated_backends(const char *text);
 /* Returns true if the configuration declares the generated backend behind /ready. */
 bool haproxy_file_has_readiness(const char *text);
 
-/* Returns true if a `bind` line has exactly this numeric address and this port. */
+/* Returns true if a `bind` line has this port and any spelling of the canonical address `ip`. */
 bool haproxy_file_binds(const char *text, const char *ip, int port);
 
 /*
