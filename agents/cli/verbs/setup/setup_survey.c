@@ -35,19 +35,27 @@
 /* A resource of one of our agents. The argument is the agent's name. */
 #define OUR_RESOURCE CONFIGURATION "//primitive[@provider='redis-ha' and @type='%s']"
 
+/* The Redis resource whose ID is the argument. */
+#define THIS_REDIS CONFIGURATION "//primitive[@provider='redis-ha' and @type='redis' and @id='%s']"
+
 /* A colocation with such a resource, or with the clone or group that contains it. */
-#define OUR_COLOCATION "//rsc_colocation[@with-rsc = " OUR_RESOURCE "/ancestor-or-self::*/@id]"
+#define COLOCATION_WITH(resource)                                                                  \
+    "//rsc_colocation[@with-rsc = " resource "/ancestor-or-self::*/@id]"
+#define WITH_HAPROXY                                                                               \
+    COLOCATION_WITH(CONFIGURATION "//primitive[@provider='redis-ha' and @type='haproxy']")
 
 #define IS_VIP "[starts-with(@type, 'IPaddr') or (@provider='redis-ha' and @type='vrrp')]"
 
-/* The ID of a virtual IP that is colocated with a resource of either of two agents. */
-#define OUR_VIP_ID                                                                                 \
-    CONFIGURATION "//primitive" IS_VIP "[ancestor-or-self::*/@id = (" OUR_COLOCATION               \
-                  " | " OUR_COLOCATION ")/@rsc]/@id"
+/* The ID of a virtual IP that is colocated with `resource` or with HAProxy. */
+#define VIP_ID_WITH(resource)                                                                      \
+    CONFIGURATION "//primitive" IS_VIP "[ancestor-or-self::*/@id = (" WITH_HAPROXY                 \
+                  " | " COLOCATION_WITH(resource) ")/@rsc]/@id"
+#define OUR_VIP_ID   VIP_ID_WITH(OUR_RESOURCE)
+#define FIRST_VIP_ID VIP_ID_WITH(THIS_REDIS)
 
 /* These two recognize constraints by the IDs that the templates give them. */
-#define VIP_COLOCATION OUR_COLOCATION "[@id = concat(@rsc, '-place')]"
-#define READERS_VIP_ID "//rsc_location[@id = concat(@rsc, '-on-servers')]/@rsc"
+#define VIP_COLOCATION(resource) COLOCATION_WITH(resource) "[@id = concat(@rsc, '-place')]"
+#define READERS_VIP_ID           "//rsc_location[@id = concat(@rsc, '-on-servers')]/@rsc"
 
 /* A resource that manages the IP address in the argument. */
 #define RESOURCE_WITH_IP CONFIGURATION "//primitive[param[@name='ip' and @value='%s']]"
@@ -118,19 +126,20 @@ static void survey_settings(struct plan *plan, const struct cluster_status *cib)
     plan->has.quorum_freezes = cluster_status_has(cib, QUORUM_POLICY, "freeze");
     plan->has.load_threshold = cluster_status_has(cib, LOAD_THRESHOLD);
     plan->has.opt_in = cluster_status_has(cib, OPT_IN_CLUSTER);
-    plan->has.other_services = cluster_status_has(cib, OTHER_SERVICE, "redis", "haproxy");
+    plan->has.other_services = cluster_status_has(cib, OTHER_SERVICE, "redis");
     plan->has.custom_properties = cluster_status_has(cib, CUSTOM_PROPERTY);
     plan->has.blocking_defaults = cluster_status_has(cib, BLOCKING_DEFAULT);
 }
 
 static void survey_first_redis(struct plan *plan, const struct cluster_status *cib)
 {
-    const char *vip_id = text_own(cluster_status_text(cib, OUR_VIP_ID, "redis", "haproxy"));
+    const char *redis = plan->redis.primitive;
+    const char *vip_id = text_own(cluster_status_text(cib, FIRST_VIP_ID, redis));
 
     plan->has.sentinel = find_resource(cib, "sentinel", "", &plan->sentinel);
     plan->has.vip = vip_id != NULL;
     plan->has.vrrp = vip_id && cluster_status_has(cib, OUR_RESOURCE "[@id='%s']", "vrrp", vip_id);
-    plan->has.vip_on_primary = cluster_status_has(cib, VIP_COLOCATION, "redis");
+    plan->has.vip_on_primary = cluster_status_has(cib, VIP_COLOCATION(THIS_REDIS), redis);
     plan->vip_id = vip_id ? vip_id : unused_id(cib, "floating-ip");
 }
 
@@ -138,14 +147,14 @@ static void survey_first_redis(struct plan *plan, const struct cluster_status *c
 static void survey_front(struct plan *plan, const struct cluster_status *cib)
 {
     const char *haproxy = plan->haproxy.primitive;
-    const char *vip_id = text_own(cluster_status_text(cib, OUR_VIP_ID, "haproxy", "haproxy"));
+    const char *vip_id = text_own(cluster_status_text(cib, OUR_VIP_ID, "haproxy"));
     const char *ip = vip_id ? pacemaker_param(cib, vip_id, "ip") : NULL;
     const char *token = text_format("added-%s", plan->second);
     bool is_fast = cluster_status_has(
         cib, CONFIGURATION "//primitive[@id='%s'][self::*" CIB_REQUIRES_QUORUM "]", haproxy);
     bool has_slow_vip =
         vip_id && !cluster_status_has(cib, OUR_RESOURCE "[@id='%s']", "vrrp", vip_id);
-    bool has_vip_on_primary = cluster_status_has(cib, VIP_COLOCATION, "redis");
+    bool has_vip_on_primary = cluster_status_has(cib, VIP_COLOCATION(OUR_RESOURCE), "redis");
 
     if (str_eq(token, pacemaker_param(cib, haproxy, "reload_token")))
         token = text_format("%s-again", token);
@@ -193,10 +202,10 @@ static int validate_second_ids(const struct plan *plan, const struct cluster_sta
 /* Returns true if this Redis is served at the address. The first one may have several addresses. */
 static bool has_address(const struct plan *plan, const struct cluster_status *cib, const char *ip)
 {
-    if (cluster_status_has(cib, RESOURCE_WITH_IP "[@id='%s']", ip, plan->vip_id))
-        return true;
-    return !plan->second && cluster_status_has(cib, RESOURCE_WITH_IP "[@id = " OUR_VIP_ID "]", ip,
-                                               "haproxy", "haproxy");
+    if (plan->second)
+        return cluster_status_has(cib, RESOURCE_WITH_IP "[@id='%s']", ip, plan->vip_id);
+    return cluster_status_has(cib, RESOURCE_WITH_IP "[@id = " FIRST_VIP_ID "]", ip,
+                              plan->redis.primitive);
 }
 
 /* The script never changes an existing address, so another one would be ignored. */
