@@ -87,17 +87,14 @@ def test_each_instance_keeps_its_own_address(pytestconfig):
         first, own = cluster.node("n1"), cluster.address.removesuffix("100") + "98"
         second = "--second cache:6390 --address"
 
-        def script(options):
-            return first.output(f"cd $(mktemp -d) && redis-ha setup {options}")
-
         extend_setup(lab, f"redis-ha setup {second} {own}/24 >cache.sh")
-        assert script(f"{second} {own}/24") == ""
+        assert "nothing to add" in refusal(cluster, f"{second} {own}/24")
         assert f"already has the virtual IP {own}." in refusal(cluster, f"{second} {cluster.address}/24")
 
         first.run("pcs resource delete floating-ip", timeout=90)
         assert f"another resource uses {own};" in refusal(cluster, f"--address {own}/24 --haproxy")
-        replacement = script(f"--address {cluster.address}/24 --fast-failover --vrrp")
-        assert f"ip={cluster.address}" in replacement and "cache-ip" not in replacement
+        script = first.output(f"cd $(mktemp -d) && redis-ha setup --address {cluster.address} --fast-failover --vrrp")
+        assert f"ip={cluster.address}" in script and "cache-ip" not in script
 
 
 def test_proxies_behind_a_load_balancer_serve_both_instances(pytestconfig):
