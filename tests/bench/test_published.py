@@ -48,7 +48,7 @@ def test_the_readme_has_the_measured_medians():
 def test_the_readme_has_the_measured_idle_cost():
     measured = published.table(published.PAGE, "Idle cost")["CPU, % of a core"]
     shown = published.table("README.md", "How it compares")[IDLE]
-    expected = [[], [measured["fast"]], [measured["durable"]], [measured["Peer"]], []]
+    expected = [[measured[system]] for system in published.TITLES]
     assert [figures(cell) for cell in shown.values()] == expected
 
 
