@@ -50,12 +50,7 @@ def upgrade(cluster, name, systems):
 
 def wait_primary(cluster):
     """Returns the primary's node. After a crash, Pacemaker shows the former one until its next monitor."""
-
-    def primary():
-        name = cluster.promoted()
-        return name and cluster.info(name, "replication")["role"] == "master" and name
-
-    return cluster.wait(primary, 90, "there is a primary")
+    return cluster.wait_promoted_elsewhere(None, 90)
 
 
 def test_rolling_upgrade_from_debian_12_to_13(next_debian, old_cluster):
