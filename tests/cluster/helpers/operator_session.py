@@ -22,6 +22,7 @@ VARIABLE_PARTS = (
 
 def normalized_tokens(text):
     """Splits output into words, with placeholders for times, node names and numbers."""
+    text = " ".join(text.split())  # A line may break inside a variable part, such as a size.
     for pattern, placeholder in VARIABLE_PARTS:
         text = re.sub(pattern, placeholder, text)
     return text.split()
