@@ -380,7 +380,9 @@ def test_exit_reason_never_suggests_chown_of_an_untrusted_path(redis, directory)
 
 def test_no_documented_command_or_remedy_gives_the_terminal_of_root_to_another_user():
     safe = re.compile(
-        r"runuser --pty .* </dev/null$|ssh \S+ runuser |setsid -w runuser [^|]* </dev/null 2>/dev/null \|"
+        r"runuser --pty (?:(?!runuser -).)* </dev/null$"
+        r"|ssh \S+ runuser "
+        r"|setsid -w runuser [^|]* </dev/null 2>/dev/null \|"
     )
     lines = [line for path in documents.paths() for line in (documents.TOP / path).read_text().splitlines()]
     assert [line for line in lines if "runuser -" in safe.sub("", line)] == []
