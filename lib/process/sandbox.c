@@ -208,7 +208,7 @@ int sandbox_open(struct sandbox *sandbox)
 {
     int rc = 0;
 
-    *sandbox = (struct sandbox)SANDBOX_CLOSED;
+    *sandbox = SANDBOX_CLOSED;
     if (sandbox_has_seccomp())
         rc = make_filter(sandbox);
     if (!rc && sandbox_has_landlock())

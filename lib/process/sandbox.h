@@ -37,10 +37,7 @@ bool sandbox_has_landlock(void);
  */
 int sandbox_open(struct sandbox *sandbox);
 void sandbox_close(struct sandbox *sandbox);
-#define SANDBOX_CLOSED                                                                             \
-    {                                                                                              \
-        .ruleset = -1                                                                              \
-    }
+#define SANDBOX_CLOSED  ((struct sandbox){.ruleset = -1})
 #define cleanup_sandbox __attribute__((cleanup(sandbox_close)))
 
 /*

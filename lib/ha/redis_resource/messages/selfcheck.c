@@ -27,8 +27,13 @@ const struct field selfcheck_fields[] = {
     {0},
 };
 
+/* Versions of clang-format disagree about the colons of _Generic. */
+// clang-format off
+#define UNKNOWN_VALUE(type) _Generic((type)0, int64_t: -1, default: 0)
+// clang-format on
+
 static const struct selfcheck unknown = {
-#define FACT(type, member, ...) .member = _Generic((type)0, int64_t : -1, default : 0),
+#define FACT(type, member, ...) .member = UNKNOWN_VALUE(type),
 #include "lib/ha/redis_resource/messages/selfcheck.def"
 #undef FACT
 };
