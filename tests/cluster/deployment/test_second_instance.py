@@ -9,7 +9,7 @@ from cluster.helpers.harness import HAPROXY_CFG, HEALTHY_WITHIN
 from cluster.helpers.labs import new_lab
 from cluster.helpers.proxies import ProxyCluster
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
-from cluster.helpers.setup_steps import SETUP_DIR, extend_setup, run_setup
+from cluster.helpers.setup_steps import SETUP_DIR, extend_setup, run_setup, setup_refusal
 
 GUIDE = "docs/how-to/setup.md"
 EDIT = "# The operator's own line\n"
@@ -23,20 +23,14 @@ def cache(cluster, port, *args):
     )
 
 
-def refusal(cluster, options):
-    result = cluster.node("n1").run(f"cd $(mktemp -d) && ! redis-ha setup {options} && ls -A")
-    assert (result.stdout, result.stderr.count("\n")) == ("", 1), result.stderr
-    return result.stderr
-
-
 @pytest.mark.parametrize("proxies, option", [(0, ""), (2, "--crmsh")], ids=["three-nodes-pcs", "proxies-crmsh"])
 def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, proxies, option):
     with new_lab(pytestconfig, "second", proxies=proxies, token=TOKEN) as lab:
         cluster = (ProxyCluster if proxies else ProfileCluster)(lab, "durable")
-        primary = cluster.wait_healthy()
-        assert "port 6379, which is reserved for redis" in refusal(cluster, "--second cache:6377 --profile fast")
-        assert "port 6382" in refusal(cluster, "--second cache:6382 --profile fast")
-        assert "has one" in refusal(cluster, "--second cache:6390 --profile fast --load-balancer")
+        first, primary = cluster.node("n1"), cluster.wait_healthy()
+        assert "port 6379, which is reserved for redis" in setup_refusal(first, "--second cache:6377 --profile fast")
+        assert "port 6382" in setup_refusal(first, "--second cache:6382 --profile fast")
+        assert "has one" in setup_refusal(first, "--second cache:6390 --profile fast --load-balancer")
         for node in cluster.fronts():
             node.write(HAPROXY_CFG, node.read(HAPROXY_CFG) + EDIT, 0o644)
         if proxies:  # A server may have an HAProxy that is not the cluster's.
@@ -71,7 +65,7 @@ def test_a_cache_is_added_without_closing_a_client_of_the_queue(pytestconfig, pr
         )
         assert "share the global maxconn" in front.run(f"sh {SETUP_DIR}/files/install.sh").stderr
         front.write(HAPROXY_CFG, extended, 0o644)
-        assert "reserved for cache" in refusal(cluster, "--second third:6392 --profile fast")
+        assert "reserved for cache" in setup_refusal(first, "--second third:6392 --profile fast")
         for resource in ("redis", "cache"):
             cluster.wait(
                 lambda: cluster.node("n1").output(f"redis-ha --resource {resource}"),
@@ -88,11 +82,11 @@ def test_each_instance_keeps_its_own_address(pytestconfig):
         second = "--second cache:6390 --address"
 
         extend_setup(lab, f"redis-ha setup {second} {own}/24 >cache.sh")
-        assert "nothing to add" in refusal(cluster, f"{second} {own}/24")
-        assert f"already has the virtual IP {own}." in refusal(cluster, f"{second} {cluster.address}/24")
+        assert "nothing to add" in setup_refusal(first, f"{second} {own}/24")
+        assert f"already has the virtual IP {own}." in setup_refusal(first, f"{second} {cluster.address}/24")
 
         first.run("pcs resource delete floating-ip", timeout=90)
-        assert f"another resource uses {own};" in refusal(cluster, f"--address {own}/24 --haproxy")
+        assert f"another resource uses {own};" in setup_refusal(first, f"--address {own}/24 --haproxy")
         script = first.output(f"cd $(mktemp -d) && redis-ha setup --address {cluster.address} --fast-failover --vrrp")
         assert f"ip={cluster.address}" in script and "cache-ip" not in script
 

@@ -17,7 +17,7 @@ import pytest
 from cluster.helpers.example import REDIS, WRITES
 from cluster.helpers.labs import new_lab, server_pids
 from cluster.helpers.setup_cluster import GUIDE, WITHOUT_HAPROXY, WITH_HAPROXY, role_at_read_only_vip, status
-from cluster.helpers.setup_steps import DOCUMENTED_VIP, SETUP_DIR, extend_setup, read_only_vip, run_setup
+from cluster.helpers.setup_steps import DOCUMENTED_VIP, SETUP_DIR, extend_setup, read_only_vip, run_setup, setup_refusal
 from documents import TOP, commands
 from observer import Observer
 
@@ -129,12 +129,6 @@ def test_read_only_vip_prefers_a_replica_and_falls_back_to_the_primary(pytestcon
     (smallest,), (command,) = commands(GUIDE, WITHOUT_HAPROXY), commands(GUIDE, "With a read-only virtual IP")
     with new_lab(pytestconfig, "readers") as lab:
         first = lab.node("n1")
-
-        def refusal(options):
-            result = first.run(f"cd {SETUP_DIR} && redis-ha setup {options}", check=False)
-            assert (result.returncode, result.stdout, result.stderr.count("\n")) == (1, "", 1), result
-            return result.stderr
-
         created = run_setup(lab, smallest if crmsh else command)
         if crmsh:
             extend_setup(lab, command.replace(" setup ", " setup --crmsh "))
@@ -147,9 +141,9 @@ def test_read_only_vip_prefers_a_replica_and_falls_back_to_the_primary(pytestcon
         lab.wait(lambda: role_at_read_only_vip(lab, created.password) == "slave", 60, "reads go to a replica again")
         assert lab.wait(lambda: status(lab)["primary"], 90, "redis-ha reports OK") == primary
         assert "readers-ip" not in first.run("redis-ha check", check=False).stdout
-        assert "nothing to add" in refusal(f"--readers {read_only_vip(first)}/24")
-        assert "another resource uses" in refusal(f"--readers {created.address}/24")
-        assert "port 6381" in refusal("--haproxy --readers 192.0.2.20/24")
+        assert "nothing to add" in setup_refusal(first, f"--readers {read_only_vip(first)}/24")
+        assert "another resource uses" in setup_refusal(first, f"--readers {created.address}/24")
+        assert "port 6381" in setup_refusal(first, "--haproxy --readers 192.0.2.20/24")
 
 
 OTHER_SERVICES = """

@@ -103,6 +103,13 @@ def _without_fencing(node, text):
     return DEVICES.sub("", text)
 
 
+def setup_refusal(node, options):
+    """Returns the only line that `redis-ha setup` prints. It must fail, and write no file."""
+    result = node.run(f"cd $(mktemp -d) && redis-ha setup {options}; status=$?; ls -A; exit $status", check=False)
+    assert (result.returncode, result.stdout, result.stderr.count("\n")) == (1, "", 1), result
+    return result.stderr
+
+
 def _run_with_lab_addresses(first, command):
     """Runs a command with the documented addresses replaced. Returns the virtual IP and standard
     error.

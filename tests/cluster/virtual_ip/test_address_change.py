@@ -5,6 +5,7 @@ import pytest
 
 from cluster.helpers.endpoint_probes import wait_status_contains
 from cluster.helpers.setup_cluster import output_of
+from cluster.helpers.setup_steps import setup_refusal
 from documents import commands
 
 GUIDE, HEADING = "docs/how-to/virtual-ip.md", "Change the address"
@@ -13,24 +14,18 @@ pytestmark = pytest.mark.profiles("fast", "standard")
 
 
 def test_setup_does_not_ignore_another_address(cluster):
-    result = cluster.node("n1").run("cd /tmp && redis-ha setup --address 192.0.2.20/24", check=False)
-    assert (result.returncode, result.stdout) == (1, "")
-    assert f"already has the virtual IP {cluster.address}." in result.stderr
-    assert HEADING in " ".join(result.stderr.split())
+    error = setup_refusal(cluster.node("n1"), "--address 192.0.2.20/24")
+    assert f"already has the virtual IP {cluster.address}." in error and HEADING in error
 
 
 def test_setup_refuses_the_address_of_another_resource(cluster):
     first, unrelated = cluster.node("n1"), cluster.address.removesuffix("100") + "98"
 
-    def refusal(options):
-        result = first.run(f"cd /tmp && redis-ha setup {options}", check=False)
-        assert (result.returncode, result.stdout) == (1, "")
-        return result.stderr
-
-    assert f"another resource uses {cluster.address};" in refusal(f"--second cache:6390 --address {cluster.address}")
+    error = setup_refusal(first, f"--second cache:6390 --address {cluster.address}")
+    assert f"another resource uses {cluster.address};" in error
     first.run(f"pcs resource create unrelated ocf:heartbeat:IPaddr2 ip={unrelated} --disabled")
     try:
-        assert f"already has the virtual IP {cluster.address}." in refusal(f"--address {unrelated}")
+        assert f"already has the virtual IP {cluster.address}." in setup_refusal(first, f"--address {unrelated}")
     finally:
         first.run("pcs resource delete unrelated")
 
