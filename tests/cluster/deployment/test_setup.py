@@ -142,6 +142,7 @@ def test_read_only_vip_prefers_a_replica_and_falls_back_to_the_primary(pytestcon
         assert lab.wait(lambda: status(lab)["primary"], 90, "redis-ha reports OK") == primary
         assert "readers-ip" not in first.run("redis-ha check", check=False).stdout
         assert "nothing to add" in setup_refusal(first, f"--readers {read_only_vip(first)}/24")
+        assert "has the prefix length 24" in setup_refusal(first, f"--readers {read_only_vip(first)}/25")
         assert "another resource uses" in setup_refusal(first, f"--readers {created.address}/24")
         assert "port 6381" in setup_refusal(first, "--haproxy --readers 192.0.2.20/24")
 

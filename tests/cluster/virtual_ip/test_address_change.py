@@ -18,6 +18,13 @@ def test_setup_does_not_ignore_another_address(cluster):
     assert f"already has the virtual IP {cluster.address}." in error and HEADING in error
 
 
+def test_setup_does_not_ignore_another_prefix_length(cluster):
+    first = cluster.node("n1")
+    assert "has the prefix length 24" in setup_refusal(first, f"--address {cluster.address}/16")
+    for address in (cluster.address, f"{cluster.address}/24"):
+        assert "nothing to add" in setup_refusal(first, f"--address {address}")
+
+
 def test_setup_refuses_the_address_of_another_resource(cluster):
     first, unrelated = cluster.node("n1"), cluster.address.removesuffix("100") + "98"
 

@@ -208,14 +208,35 @@ static bool has_address(const struct plan *plan, const struct cluster_status *ci
                               plan->redis.primitive);
 }
 
+/*
+ * The script never changes the prefix length of an existing address, so another one would be
+ * ignored. Nothing is compared unless the resource has its length as a number.
+ */
+static int validate_prefix_length(const struct cluster_status *cib, const char *option,
+                                  const struct plan_address *address)
+{
+    const char *id = text_own(cluster_status_text(cib, RESOURCE_WITH_IP "/@id", address->ip));
+    const char *netmask = id ? pacemaker_param(cib, id, "cidr_netmask") : NULL;
+    int64_t existing, given;
+
+    if (!netmask || !address->prefix_length || parse_int64(netmask, 1, 128, &existing) ||
+        parse_int64(address->prefix_length, 1, 128, &given) || given == existing)
+        return CLI_DONE;
+    return cli_refuse("--%s: the virtual IP %s has the prefix length %s. To change that, set "
+                      "cidr_netmask of the resource %s.",
+                      option, address->ip, netmask, id);
+}
+
 /* The script never changes an existing address, so another one would be ignored. */
 static int validate_address(const struct plan *plan, const struct cluster_status *cib)
 {
     const char *existing = plan->has.vip ? pacemaker_param(cib, plan->vip_id, "ip") : NULL;
     const char *ip = plan->vip.ip;
 
-    if (!ip || has_address(plan, cib, ip))
+    if (!ip)
         return CLI_DONE;
+    if (has_address(plan, cib, ip))
+        return validate_prefix_length(cib, "address", &plan->vip);
     if (existing)
         return cli_refuse("--address: the cluster already has the virtual IP %s. To replace it, "
                           "see \"Change the address\" in the documentation.",
@@ -232,7 +253,9 @@ static int survey_readers(struct plan *plan, const struct cluster_status *cib)
 
     plan->readers_id = unused_id(cib, id);
     plan->has.readers = cluster_status_has(cib, RESOURCE_WITH_IP "[@id = " READERS_VIP_ID "]", ip);
-    if (!plan->has.readers && cluster_status_has(cib, RESOURCE_WITH_IP, ip))
+    if (plan->has.readers)
+        return validate_prefix_length(cib, "readers", &plan->readers);
+    if (cluster_status_has(cib, RESOURCE_WITH_IP, ip))
         return cli_refuse("--readers: another resource uses %s; expected an unused address.", ip);
     return CLI_DONE;
 }
