@@ -20,9 +20,21 @@ def test_setup_does_not_ignore_another_address(cluster):
 
 def test_setup_does_not_ignore_another_prefix_length(cluster):
     first = cluster.node("n1")
-    assert "has the prefix length 24" in setup_refusal(first, f"--address {cluster.address}/16")
-    for address in (cluster.address, f"{cluster.address}/24"):
-        assert "nothing to add" in setup_refusal(first, f"--address {address}")
+    # The CIB first lists an unrelated resource with the same address. It is a Dummy, whose probe does no harm.
+    unrelated = f"""<primitive id="unrelated" class="ocf" provider="pacemaker" type="Dummy">
+        <instance_attributes id="unrelated-parameters">
+            <nvpair id="unrelated-ip" name="ip" value="{cluster.address}"/>
+            <nvpair id="unrelated-length" name="cidr_netmask" value="16"/>
+        </instance_attributes>
+    </primitive>"""
+    resources = first.output("cibadmin --query --scope resources").replace("<resources>", f"<resources>{unrelated}")
+    first.run("cibadmin --replace --scope resources --xml-pipe", input=resources)
+    try:
+        assert "has the prefix length 24; expected /24" in setup_refusal(first, f"--address {cluster.address}/16")
+        for address in (cluster.address, f"{cluster.address}/24"):
+            assert "nothing to add" in setup_refusal(first, f"--address {address}")
+    finally:
+        first.run("pcs resource delete unrelated")
 
 
 def test_setup_refuses_the_address_of_another_resource(cluster):

@@ -199,32 +199,35 @@ static int validate_second_ids(const struct plan *plan, const struct cluster_sta
     return CLI_DONE;
 }
 
-/* Returns true if this Redis is served at the address. The first one may have several addresses. */
-static bool has_address(const struct plan *plan, const struct cluster_status *cib, const char *ip)
+/*
+ * Returns the ID of the resource that serves this Redis at the address, or NULL. The first Redis
+ * may have several addresses.
+ */
+static const char *find_vip(const struct plan *plan, const struct cluster_status *cib,
+                            const char *ip)
 {
     if (plan->second)
-        return cluster_status_has(cib, RESOURCE_WITH_IP "[@id='%s']", ip, plan->vip_id);
-    return cluster_status_has(cib, RESOURCE_WITH_IP "[@id = " FIRST_VIP_ID "]", ip,
-                              plan->redis.primitive);
+        return text_own(
+            cluster_status_text(cib, RESOURCE_WITH_IP "[@id='%s']/@id", ip, plan->vip_id));
+    return text_own(cluster_status_text(cib, RESOURCE_WITH_IP "[@id = " FIRST_VIP_ID "]/@id", ip,
+                                        plan->redis.primitive));
 }
 
 /*
  * The script never changes the prefix length of an existing address, so another one would be
  * ignored. Nothing is compared unless the resource has its length as a number.
  */
-static int validate_prefix_length(const struct cluster_status *cib, const char *option,
-                                  const struct plan_address *address)
+static int validate_prefix_length(const struct cluster_status *cib, const char *id,
+                                  const char *option, const struct plan_address *address)
 {
-    const char *id = text_own(cluster_status_text(cib, RESOURCE_WITH_IP "/@id", address->ip));
-    const char *netmask = id ? pacemaker_param(cib, id, "cidr_netmask") : NULL;
+    const char *netmask = pacemaker_param(cib, id, "cidr_netmask");
     int64_t existing, given;
 
     if (!netmask || !address->prefix_length || parse_int64(netmask, 1, 128, &existing) ||
         parse_int64(address->prefix_length, 1, 128, &given) || given == existing)
         return CLI_DONE;
-    return cli_refuse("--%s: the virtual IP %s has the prefix length %s. To change that, set "
-                      "cidr_netmask of the resource %s.",
-                      option, address->ip, netmask, id);
+    return cli_refuse("--%s: the virtual IP %s has the prefix length %s; expected /%s or none.",
+                      option, address->ip, netmask, netmask);
 }
 
 /* The script never changes an existing address, so another one would be ignored. */
@@ -235,8 +238,11 @@ static int validate_address(const struct plan *plan, const struct cluster_status
 
     if (!ip)
         return CLI_DONE;
-    if (has_address(plan, cib, ip))
-        return validate_prefix_length(cib, "address", &plan->vip);
+
+    const char *id = find_vip(plan, cib, ip);
+
+    if (id)
+        return validate_prefix_length(cib, id, "address", &plan->vip);
     if (existing)
         return cli_refuse("--address: the cluster already has the virtual IP %s. To replace it, "
                           "see \"Change the address\" in the documentation.",
@@ -250,11 +256,13 @@ static int survey_readers(struct plan *plan, const struct cluster_status *cib)
 {
     const char *ip = plan->readers.ip;
     const char *id = plan->second ? text_format("%s-readers-ip", plan->second) : "readers-ip";
+    const char *existing =
+        text_own(cluster_status_text(cib, RESOURCE_WITH_IP "[@id = " READERS_VIP_ID "]/@id", ip));
 
     plan->readers_id = unused_id(cib, id);
-    plan->has.readers = cluster_status_has(cib, RESOURCE_WITH_IP "[@id = " READERS_VIP_ID "]", ip);
-    if (plan->has.readers)
-        return validate_prefix_length(cib, "readers", &plan->readers);
+    plan->has.readers = existing != NULL;
+    if (existing)
+        return validate_prefix_length(cib, existing, "readers", &plan->readers);
     if (cluster_status_has(cib, RESOURCE_WITH_IP, ip))
         return cli_refuse("--readers: another resource uses %s; expected an unused address.", ip);
     return CLI_DONE;
