@@ -49,7 +49,7 @@ AC_DEFUN([RHA_ADD_IF_CC], [RHA_IF_CC([$2], [AS_VAR_APPEND([$1], [" $2"])])])
 # interfere with each other. SIM_CFLAGS and SIM_LDFLAGS are for the simulation, which runs for
 # minutes and has no untrusted input, so it gets link-time optimization instead of hardening.
 # _FORTIFY_SOURCE causes a warning without optimization, and is omitted in that case.
-# The language is C23 if the compiler knows that name. Those of Debian 12 and RHEL 9 do not.
+# The compilers of Debian 12 and RHEL 9 do not know the C standard of 2023.
 AC_DEFUN([RHA_COMPILER_FLAGS],
     [RHA_IF_CC([-std=gnu23], [rha_standard=gnu23], [rha_standard=gnu11])
      RHA_CFLAGS="-std=$rha_standard -pthread -Wall -Wextra -Wno-unused-parameter"
