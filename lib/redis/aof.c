@@ -1,41 +1,64 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * A manifest has one line per file: `file NAME seq NUMBER type b|i|h`. The types are base,
- * incremental, and history (about to be deleted). An incremental file has commands as RESP arrays,
- * and annotations, which are lines that begin with `#`.
+ * A manifest has one line per file: `file NAME seq NUMBER type b|i|h`, and further such pairs. The
+ * types are base, incremental, and history (about to be deleted). A name is quoted as in
+ * redis.conf. An incremental file has commands as RESP arrays, and annotations, which are lines
+ * that begin with
+ * `#`.
  */
 #include "lib/redis/aof.h"
 
 #include "lib/base/util.h"
 #include <ctype.h>
-#include <inttypes.h>
+#include <hiredis/sds.h>
 #include <string.h>
+#include <strings.h>
 
-#define MANIFEST_MAX 65536
+/* With `aof-disable-auto-gc`, each rewrite adds two lines for good. */
+#define MANIFEST_MAX (16 * 1024 * 1024)
+
+/* Returns the value that follows `key` among the tokens of a line, or "". */
+static const char *find_value(const sds *tokens, int count, const char *key)
+{
+    for (int i = 0; i + 1 < count; i += 2)
+        if (strcasecmp(tokens[i], key) == 0)
+            return tokens[i + 1];
+    return "";
+}
+
+/* Adds the file of one line, unless the server does not load it. */
+static void add_file(struct aof_manifest *manifest, const char *directory, const char *line)
+{
+    int count = 0;
+    sds *tokens = sdssplitargs(line, &count);
+    const char *name = find_value(tokens, count, "file");
+    uint64_t number = strtoull(find_value(tokens, count, "seq"), NULL, 10);
+    char type = *find_value(tokens, count, "type");
+    bool is_loaded = type == 'b' || type == 'i';
+
+    if (is_loaded && number && *name && !strchr(name, '/')) {
+        if (type == 'b')
+            manifest->base = number;
+        manifest->last = number;
+        strlist_add(&manifest->paths, xasprintf("%s/%s", directory, name));
+    }
+    sdsfreesplitres(tokens, count);
+}
 
 struct aof_manifest aof_manifest_read(const char *path)
 {
     const char *slash = strrchr(path, '/');
     struct aof_manifest manifest = {0};
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = NULL, *directory = NULL;
     char *line, *rest;
 
     if (!slash || file_read(path, MANIFEST_MAX, &text) < 0)
         return manifest;
+    directory = xasprintf("%.*s", (int)(slash - path), path);
     rest = text;
-    while ((line = strsep(&rest, "\n"))) {
-        char file[256], type;
-        uint64_t number;
-
-        if (sscanf(line, "file %255s seq %" SCNu64 " type %c", file, &number, &type) != 3)
-            continue;
-        if (type == 'h' || strchr(file, '/'))
-            continue;
-        if (type == 'b')
-            manifest.base = number;
-        manifest.last = number;
-        strlist_add(&manifest.paths, xasprintf("%.*s/%s", (int)(slash - path), path, file));
-    }
+    while ((line = strsep(&rest, "\n")))
+        if (*line != '#')
+            add_file(&manifest, directory, line);
     return manifest;
 }
 

@@ -57,8 +57,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     (void)redis_stored_in_aof(&server, &settings);
     extent = redis_stored_extent(&server, &settings);
     accepted("manifest", extent.size > 0);
-    /* A manifest has at most 65536 bytes, and each of its lines has at least ten. */
-    if (extent.size > 65536 / 10 * (7 + 2 * size))
+    /* Each line of a manifest has at least ten bytes. */
+    if (extent.size > size / 10 * (7 + 2 * size))
         abort();
 
     size_t complete = aof_complete_length((const char *)data, size);

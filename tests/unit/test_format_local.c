@@ -51,7 +51,7 @@ static const struct piece gate_sample[] = {
     BOOLEAN("\naof-abandoned=", orders.has_abandoned_aof),
     VALUE("\nrequired=1012", orders.required, 1012),
     VALUE("\non-disk=1014", orders.on_disk, 1014),
-    VALUE("\nmanifest=/a.manifest", manifest, "/a.manifest"),
+    VALUE("\nmanifest=/a\t.manifest", manifest, "/a\t.manifest"),
     VALUE("\nkey=f400000000000000000000000000000000000000000000000000000000000000", key[0], 0xf4),
     VALUE("\nreplica1=192.0.2.12", replica.host, "192.0.2.12"),
     VALUE(" 1013", replica.port, 1013),

@@ -12,6 +12,7 @@
 #include "lib/ha/redis_resource/data/aof_check.h"
 #include "lib/ha/redis_resource/data/data_settings.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
+#include "lib/redis/aof.h"
 #include "scratch.h"
 #include <errno.h>
 #include <glob.h>
@@ -75,6 +76,43 @@ static bool check(int base, const char *last, bool was_damaged)
     is_intact = aof_check(&server, &settings, &first, was_damaged);
     redis_conf_free(&server.conf);
     return is_intact;
+}
+
+/* Asserts that a manifest with this text names one file, which is base number 3. */
+static void assert_manifest_names(const char *text, const char *name)
+{
+    cleanup_free char *path = scratch_path("manifest"), *expected = scratch_path(name);
+    struct aof_manifest manifest;
+
+    put("manifest", text);
+    manifest = aof_manifest_read(path);
+    assert_int_equal(manifest.paths.count, 1);
+    assert_string_equal(manifest.paths.item[0], expected);
+    assert_int_equal(manifest.base, 3);
+    aof_manifest_clear(&manifest);
+}
+
+static void manifest_is_read_as_the_server_reads_it(void **state)
+{
+    assert_manifest_names("file \"donn\\xc3\\xa9es.aof\" seq 3 type b\n", "données.aof");
+    assert_manifest_names("file \"a seq 9 type i\" seq 3 type b\n", "a seq 9 type i");
+    assert_manifest_names("file \"\\\"it's\\\"\\t\" seq 3 type b\n", "\"it's\"\t");
+    assert_manifest_names("# file x seq 1 type i\n TYPE b checksum 1 seq 3 file a\r\n", "a");
+    assert_manifest_names("file \"..\\x2fx\" seq 1 type i\nfile \"x seq 2 type i\n"
+                          "file a seq 3 type b\n",
+                          "a");
+}
+
+static void manifest_may_have_a_long_history(void **state)
+{
+    cleanup_strlist struct strlist lines = {0};
+    cleanup_free char *text = NULL;
+
+    strlist_append(&lines, "file a seq 3 type b", NULL);
+    for (int i = 1; i < 5000; i++)
+        strlist_add(&lines, xasprintf("file appendonly.aof.%d.incr.aof seq %d type h", i, i));
+    text = strlist_join((const char *const *)lines.item, "\n", "\n");
+    assert_manifest_names(text, "a");
 }
 
 static void complete_aof_is_left_alone(void **state)
@@ -151,6 +189,8 @@ static void deleted_file_is_not_written(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test_setup(manifest_is_read_as_the_server_reads_it, scratch_empty),
+        cmocka_unit_test_setup(manifest_may_have_a_long_history, scratch_empty),
         cmocka_unit_test_setup(complete_aof_is_left_alone, scratch_empty),
         cmocka_unit_test_setup(unreadable_tail_is_saved_and_removed, scratch_empty),
         cmocka_unit_test_setup(short_aof_is_set_aside, scratch_empty),

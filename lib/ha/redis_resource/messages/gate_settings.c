@@ -18,7 +18,7 @@ const struct field gate_setting_fields[] = {
     FIELD("aof-abandoned", struct gate_settings, has_abandoned_aof),
     FIELD("required", struct gate_settings, required),
     FIELD("on-disk", struct gate_settings, on_disk),
-    FIELD("manifest", struct gate_settings, manifest),
+    FIELD("manifest", struct gate_settings, manifest, .is_verbatim = true),
     FIELD("key", struct gate_settings, key, .omits_zero = true),
     REPLICA(0),
     REPLICA(1),
