@@ -632,8 +632,8 @@ static void report_changed_users(const struct redis_server *server, const struct
 /* Tests redis.conf with a scratch server, because only redis-server knows all directives. */
 static void report_scratch_start(const struct dump *dump, bool is_background)
 {
-    cleanup_secrets struct strlist users = {0};
-    struct scratch_result result = scratch_test_config(dump, &users);
+    cleanup_scratch_config struct scratch_config config = {0};
+    struct scratch_result result = scratch_test_config(dump, &config);
 
     if (result.outcome == SCRATCH_NOT_VERIFIED)
         report_start_unverified(result.reason);
@@ -641,8 +641,8 @@ static void report_scratch_start(const struct dump *dump, bool is_background)
         SELFCHECK_PRINT(start_problem, result.outcome == SCRATCH_FAILED ? result.reason : "");
     if (result.outcome == SCRATCH_LOADED)
         report_aof_replay(dump);
-    if (users.count && !is_background)
-        report_changed_users(&dump->server, &users);
+    if (config.users.count && !is_background)
+        report_changed_users(&dump->server, &config.users);
 }
 
 static void report_start(struct dump *dump, bool is_background)

@@ -32,8 +32,8 @@ struct scratch {
     struct scratch_result result;
     bool is_decided;
     bool tests_config; /* The server has no data. The question is whether the agent could use it. */
-    bool replays_sample;   /* Such a server loads SCRATCH_AOF. */
-    struct strlist *users; /* Otherwise this gets its ACL users. */
+    bool replays_sample;           /* Such a server loads SCRATCH_AOF. */
+    struct scratch_config *config; /* Otherwise this gets its users and settings. */
 };
 
 static struct scratch_result not_verified(const char *reason)
@@ -130,10 +130,12 @@ static void build_command(const struct scratch *scratch, const char *directory,
     else
         strlist_append(argv, "--replicaof", "no", "one", NULL);
     strlist_add_pair(argv, "--appendonly", scratch->replays_sample ? "yes" : "no");
-    strlist_append(argv, "--appendfilename", SCRATCH_AOF, "--save", "", "--pidfile", "", NULL);
+    strlist_append(argv, "--appendfilename", SCRATCH_AOF, "--pidfile", "", NULL);
     strlist_append(argv, "--daemonize", "no", "--supervised", "no", NULL);
     strlist_append(argv, "--logfile", "", "--syslog-enabled", "no", NULL);
-    strlist_append(argv, "--maxmemory-policy", "noeviction", NULL);
+    /* A server without keys neither saves nor evicts, and is to show what the files say. */
+    if (!scratch->config)
+        strlist_append(argv, "--save", "", "--maxmemory-policy", "noeviction", NULL);
     /* If memory runs out after all, the kernel must kill this server and not the real one. */
     strlist_append(argv, "--oom-score-adj", "absolute", NULL);
     strlist_append(argv, "--oom-score-adj-values", "1000", "1000", "1000", NULL);
@@ -148,6 +150,14 @@ static void build_command(const struct scratch *scratch, const char *directory,
     strlist_add_pair(argv, "--aclfile", aclfile); /* It may be relative to the real directory. */
 }
 
+static void query(const struct scratch *scratch, const char *const *command, struct strlist *reply)
+{
+    const char *problem;
+
+    if (dump_command(&scratch->endpoint, command, reply, &problem))
+        strlist_wipe(reply);
+}
+
 /*
  * Checks that the scratch server accepts the required commands. The agent's `start` fails if the
  * server rejects a command that a change of its role needs.
@@ -156,12 +166,12 @@ static struct scratch_result test_commands(const struct scratch *scratch)
 {
     struct redis_server server = scratch->dump->server;
     struct deadline deadline = deadline_in(COMMANDS_MS);
-    const char *missing, *problem;
+    const char *missing;
 
     server.endpoint = scratch->endpoint;
-    if (dump_command(&server.endpoint, (const char *const[]){"ACL", "LIST", NULL}, scratch->users,
-                     &problem))
-        strlist_wipe(scratch->users);
+    query(scratch, (const char *const[]){"INFO", NULL}, &scratch->config->info);
+    query(scratch, (const char *const[]){"ACL", "LIST", NULL}, &scratch->config->users);
+    query(scratch, (const char *const[]){"CONFIG", "GET", "*", NULL}, &scratch->config->settings);
     missing = text_own(redis_missing_permission(&server, deadline));
     if (!missing)
         missing = text_own(redis_missing_replication_permission(&server, deadline));
@@ -245,6 +255,11 @@ static struct scratch_result run_server(struct scratch *scratch, const char *dir
     if (!scratch->tests_config)
         scratch->progress = progress_begin("Loading the file in a scratch server");
     rc = run_program_as(&options, (const char *const *)argv.item, &run);
+    if (scratch->config) {
+        scratch->config->has_started = scratch->is_decided;
+        scratch->config->command = argv;
+        argv = (struct strlist){0};
+    }
     if (scratch->is_decided)
         return scratch->result;
     if (!rc && run.exit_code == 128 + SIGKILL)
@@ -350,10 +365,18 @@ static struct scratch_result run_in_temporary_directory(struct scratch *scratch)
     return result;
 }
 
-struct scratch_result scratch_test_config(const struct dump *dump, struct strlist *users)
+void scratch_config_clear(struct scratch_config *config)
+{
+    strlist_clear(&config->command);
+    strlist_clear(&config->info);
+    strlist_wipe(&config->users);
+    strlist_wipe(&config->settings);
+}
+
+struct scratch_result scratch_test_config(const struct dump *dump, struct scratch_config *config)
 {
     return run_in_temporary_directory(
-        &(struct scratch){.dump = dump, .tests_config = true, .users = users});
+        &(struct scratch){.dump = dump, .tests_config = true, .config = config});
 }
 
 struct scratch_result scratch_test_replay(const struct dump *dump)

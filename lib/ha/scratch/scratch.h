@@ -30,12 +30,24 @@ struct scratch_result {
 struct scratch_result scratch_load(const struct dump *dump, const char *directory,
                                    const struct rdb_summary *summary);
 
+/* What Redis has made of its files. A list is empty if the scratch server did not show it. */
+struct scratch_config {
+    bool has_started;        /* Redis has accepted the files, even if the agent would not. */
+    struct strlist command;  /* The command line, whose options override the files. */
+    struct strlist info;     /* The reply to INFO. */
+    struct strlist users;    /* The reply to ACL LIST. */
+    struct strlist settings; /* The reply to CONFIG GET, as names and values in turn. */
+};
+
+void scratch_config_clear(struct scratch_config *config);
+#define cleanup_scratch_config __attribute__((cleanup(scratch_config_clear)))
+
 /*
  * Starts a scratch server in an empty temporary directory, to see whether Redis accepts redis.conf,
  * the credentials and the commands that the agent and replicas need. Takes two seconds at most, and
- * prints nothing. If it does, the lines of its ACL LIST are appended to *users, if permitted.
+ * prints nothing. It fills *config, which must be zeroed, and which the caller clears.
  */
-struct scratch_result scratch_test_config(const struct dump *dump, struct strlist *users);
+struct scratch_result scratch_test_config(const struct dump *dump, struct scratch_config *config);
 
 /*
  * Works likewise, but has the server load an append-only file with a transaction of ordinary
