@@ -659,6 +659,13 @@ static void report_reason(const char *name, char *reason)
     X(replica_has_damaged_file, DEGRADED, "data-files-damaged node=n3 user=redis path=/data/dump.rdb", \
       stop_redis(n3); strcpy(n3->redis_failure.reason, \
           "[data-files-damaged user=redis path=/data/dump.rdb] Redis log: RDB CRC error")) \
+    X(state_file_damaged, DEGRADED, "state-file-unusable node=n3 file=epochs needs_full_sync=", \
+      stop_redis(n3); strcpy(n3->redis_failure.reason, \
+          "[state-file-unusable file=epochs] /var/lib/redis-ha/redis/redis/epochs is damaged")) \
+    X(state_file_damaged_while_running, DEGRADED, "state-file-unusable needs_full_sync=yes", \
+      degrade(&n3->redis_failure, xstrdup("[state-file-unusable file=rejected-writes] damaged"))) \
+    X(state_file_elsewhere, DEGRADED, "state-file-unusable file=", \
+      degrade(&n3->redis_failure, xstrdup("[state-file-unusable file=../x] damaged"))) \
     X(unit_uses_port, DEGRADED, "port-in-use node=n3 unit=redis-server pid=", \
       stop_redis(n3); report(n3, "unit.redis-server=unmanaged"); strcpy(n3->redis_failure.reason, \
           "[port-in-use owner=redis-server keys=0 dir=] process 7 on port 6379 runs /bin/x")) \
@@ -755,7 +762,7 @@ static void report_reason(const char *name, char *reason)
       "synchronous-replicas-missing | replica-not-counted | redis-stopped | synchronous-unknown", \
       enable_gates(); n2->redis.gate.age_ms = 9000; n1->redis.vote = REPORT_VOTE_JOINING; stop_redis(n3)) \
     X(synchronous_failover, OK, "recent-failover is_proven=yes", \
-      enable_gates(); add_promotion(REDIS_CAUSE_CRASHED, 2001, 0, 0); set_proof(REDIS_PROOF_GIVEN)) \
+      enable_gates(); add_promotion(REDIS_CAUSE_CRASHED, 2001, -1, 0); set_proof(REDIS_PROOF_GIVEN)) \
     X(unproven_failover, OK, "promotion-unproven | recent-failover is_loss_unknown=yes", \
       enable_gates(); add_promotion(REDIS_CAUSE_CRASHED, 2001, -1, 0); \
       set_proof(REDIS_PROOF_MISSING)) \

@@ -314,6 +314,8 @@ static void add_probe_result(struct finding *finding, const struct facts *facts,
 static bool has_settled_replica(const struct facts *facts)
 {
     for_each_node (node, facts) {
+        if (node->redis.comparison.has_rejected_writes) /* It gets no readers. */
+            continue;
         if (facts_is_replicating(node) && is_settled(facts, node))
             return true;
     }

@@ -34,6 +34,19 @@ static struct finding *add_port_in_use(const struct facts_node *node, struct fin
     return finding;
 }
 
+static struct finding *add_state_file(const struct facts_node *node, struct findings *findings)
+{
+    struct finding *finding = add_from_reason(findings, FINDING_STATE_FILE_UNUSABLE, node->name,
+                                              node->redis_failure.reason);
+
+    /* The remedy must not leave the state directory. */
+    if (strchr(finding_arg(finding, "file"), '/'))
+        finding_set(finding, "file", "");
+    finding_set(finding, "needs_full_sync",
+                finding_flag(str_eq(finding_arg(finding, "file"), "rejected-writes")));
+    return finding;
+}
+
 static void report_failed_server(const struct facts *facts, const struct facts_node *node,
                                  struct findings *findings)
 {
@@ -47,6 +60,8 @@ static void report_failed_server(const struct facts *facts, const struct facts_n
         return;
     if (finding_reason_is(reason, FINDING_PORT_IN_USE))
         finding = add_port_in_use(node, findings);
+    else if (finding_reason_is(reason, FINDING_STATE_FILE_UNUSABLE))
+        finding = add_state_file(node, findings);
     else
         finding = add_from_reason(findings, id, node->name, reason);
     if (awaits_promotion(facts) && facts->watch != FACTS_RESPONDED)
@@ -453,6 +468,11 @@ void rule_server_degraded(const struct facts *facts, const struct facts_node *no
     enum finding_id id = degraded_id(monitor);
     bool has_role = node == facts_active_primary(facts) || facts_is_replicating(node);
 
+    /* This does not depend on the role, and may be why redis-watch is not running. */
+    if (id == FINDING_STATE_FILE_UNUSABLE) {
+        add_state_file(node, findings);
+        return;
+    }
     if (has_outage_finding(findings, node))
         return;
     if (!monitor->is_degraded || !is_settled(facts, node)) {

@@ -37,7 +37,7 @@ static bool is_set_by_watch(const char *name)
 {
     return matches(name, "lua-time-limit", "busy-reply-threshold", "crash-memcheck-enabled",
                    "replica-lazy-flush", "replica-ignore-disk-write-errors", "repl-backlog-ttl",
-                   "replica-priority", "min-replicas-*");
+                   "replica-priority", "min-replicas-*", "replica-announced");
 }
 
 bool setting_is_compared(const char *name, const struct running_config *primary)
