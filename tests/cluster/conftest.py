@@ -43,6 +43,7 @@ from lab import Lab, LabError  # noqa: E402
 collect_ignore = [] if 'VERSION_ID="12"' in Path("/etc/os-release").read_text() else ["deployment/test_upgrade.py"]
 
 PREVIOUS_RELEASE = "c2d8915e"  # The commit of release 3.0.0
+STORED_RELEASE = "3597a704"  # The commit of release 3.1.0, which wrote tests/stored/3.1.0
 
 FIGURES = pytest.StashKey()
 READ_AGES = pytest.StashKey()  # (age of the stalest read in seconds, name) of each observed test
@@ -57,6 +58,7 @@ def pytest_addoption(parser):
     )
     parser.addoption("--package", type=Path, help="prebuilt package to test (default: build one in a fresh clone)")
     parser.addoption("--previous-package", type=Path, help="package of the previous release (default: build it)")
+    parser.addoption("--stored-release", type=Path, help="DESTDIR of release 3.1.0 (default: build it)")
     parser.addoption("--next-package", type=Path, help="package of a simulated future release (default: build it)")
     parser.addoption("--events", type=int, default=3, help="number of events in tests with random faults (default: 3)")
     parser.addoption("--seed", type=int, default=1, help="seed of the power failures of the site (default: 1)")
@@ -167,6 +169,22 @@ def previous_package(pytestconfig):
 
     (result,) = cached("package", PREVIOUS_RELEASE, make).iterdir()
     return result
+
+
+@pytest.fixture(scope="session")
+def stored_release(pytestconfig):
+    """The installed files of release 3.1.0."""
+    if prebuilt := pytestconfig.getoption("--stored-release"):
+        return prebuilt.resolve()
+
+    def make(directory):
+        with tempfile.TemporaryDirectory(prefix="redis-ha-release-") as tree:
+            command = f"git archive {STORED_RELEASE} | tar --extract --directory {tree}"
+            subprocess.run(command, shell=True, cwd=TESTS.parent, check=True)
+            subprocess.run(["tests/prepare", "install", "plain"], cwd=tree, check=True, timeout=1800)
+            shutil.copytree(Path(tree, "build/root"), directory, symlinks=True, dirs_exist_ok=True)
+
+    return cached("release", STORED_RELEASE, make)
 
 
 @pytest.fixture(scope="class")

@@ -72,6 +72,7 @@ unit_tests = \
 	%D%/test_sentinel_view \
 	%D%/test_sockets \
 	%D%/test_state_file \
+	%D%/test_stored \
 	%D%/test_strlist \
 	%D%/test_transition \
 	%D%/test_unprivileged \

@@ -1,0 +1,129 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""The agents start from the files that nodes of release 3.1.0 have left. See tests/stored/README.md.
+
+The files name the standard paths and ports, so each node gets namespaces of its own.
+"""
+
+import os
+import re
+import shutil
+import stat
+import subprocess
+from pathlib import Path
+
+import pytest
+
+import ocf
+from redis_kit import CIB, LONG_DOWN_AFTER, fake_cluster_environment
+from valkey import SERVER
+
+pytestmark = [pytest.mark.gate, pytest.mark.skipif(SERVER != "redis", reason="the samples have the paths of Redis")]
+
+SAMPLES = ocf.TOP / "tests/stored/3.1.0"
+KEYS = {f"key{number}": str(number) for number in range(1, 151)}
+BOOT = """set -e
+mount -t tmpfs -o mode=755 none /run
+for top in etc var; do
+    mkdir -p /run/disk/$top/upper /run/disk/$top/work
+    mount -t overlay -o lowerdir=/$top,upperdir=/run/disk/$top/upper,workdir=/run/disk/$top/work none /$top
+done
+for path in /etc/redis-ha /var/lib/redis /var/lib/redis-ha /var/backups /var/log/redis; do
+    mkdir -p $path
+    mount -t tmpfs none $path
+done
+ip link set lo up
+touch "$1"
+exec sleep infinity
+"""
+
+
+class Node:
+    """A machine that has just booted with the disk of a sample. `keeper` is the PID that holds its namespaces."""
+
+    def __init__(self, keeper, sample):
+        self.root, namespaces = Path(f"/proc/{keeper}/root"), f"/proc/{keeper}/ns"
+        self.inside = ["nsenter", f"--mount={namespaces}/mnt", f"--net={namespaces}/net"]
+        self.inside += [f"--pid={namespaces}/pid_for_children", "--"]
+        for line in (sample / "attributes").read_text().splitlines():
+            mode, owner, modified_ns, name = line.split()
+            self._install(sample / name, self.root / name, int(mode, 8), owner, int(modified_ns))
+
+    @staticmethod
+    def _install(source, target, mode, owner, modified_ns):
+        if stat.S_ISSOCK(mode):
+            return
+        if stat.S_ISDIR(mode):
+            target.mkdir(exist_ok=True)
+        else:
+            shutil.copyfile(source, target)
+        shutil.chown(target, *owner.split(":"))
+        target.chmod(stat.S_IMODE(mode))
+        os.utime(target, ns=(modified_ns, modified_ns))
+
+    def agent(self, name, **params):
+        agent = ocf.Agent(name, name, {"address": "127.0.0.1", **params})
+        agent.inside = self.inside
+        return agent
+
+    def secret(self, file, key="password"):
+        return re.search(f"^{key} (.*)", (self.root / "etc/redis-ha" / file).read_text(), re.M)[1]
+
+    def call(self, *arguments, password=None):
+        environment = {"PATH": os.environ["PATH"], **({"REDISCLI_AUTH": password} if password else {})}
+        command = [*self.inside, "redis-cli", *arguments]
+        return subprocess.run(command, env=environment, capture_output=True, text=True, timeout=60).stdout.split()
+
+
+@pytest.fixture
+def boot(spawn, until, directory):
+    def make(sample):
+        ready = directory / "booted"
+        namespaces = ("--mount", "--net", "--pid", "--mount-proc", "--kill-child")
+        keeper = spawn("unshare", *namespaces, "sh", "-c", BOOT, "sh", ready)
+        until(ready.exists, "the node has booted")
+        return Node(keeper.pid, SAMPLES / sample)
+
+    return make
+
+
+@pytest.mark.parametrize(
+    "sample, found",
+    [
+        ("fast/n1", "files=unclean from-aof=0"),
+        ("fast/n2", "files=clean from-aof=0"),
+        ("durable/n1", "files=unclean from-aof=1 watermark-offset=8907 watermark-loaded=1"),
+        ("durable/n2", "files=clean from-aof=1 watermark-offset=8893 watermark-loaded=1"),
+    ],
+)
+def test_redis_has_its_keys_and_logins(boot, directory, until, sample, found):
+    node = boot(sample)
+    agent = node.agent("redis", down_after=LONG_DOWN_AFTER, synchronous=sample.startswith("durable"))
+    (directory / "cib.xml").write_text(CIB.format(resource="redis", address=""))
+    agent.extra = fake_cluster_environment(directory, directory / "attributes")
+    agent.extra.update(
+        CIB_file=str(directory / "cib.xml"), OCF_RESKEY_CRM_meta_clone="0", OCF_RESKEY_CRM_meta_promoted_max="1"
+    )
+    agent.must("start")
+    password = node.secret("auth")
+    until(lambda: node.call("PING", password=password) == ["PONG"], "the server has loaded its data")
+
+    assert set(found.split()) <= set((node.root / "run/redis-ha/redis/redis/startup").read_text().split())
+    assert node.call("MGET", *KEYS, password=password) == list(KEYS.values())
+    assert node.call("--user", "redis-ha", "ACL", "WHOAMI", password=node.secret("admin-auth")) == ["redis-ha"]
+    monitor_password = node.secret("auth", "monitor_password")
+    assert node.call("--user", "redis-ha-monitor", "PING", password=monitor_password) == ["PONG"]
+    assert node.call("PING")[0] == "NOAUTH"
+    assert agent.must("monitor", interval=0, level=10).reason is None
+    agent.must("stop")
+
+
+def test_sentinel_keeps_its_identity(boot):
+    node = boot("fast/n1")
+    identity = node.root / "var/lib/redis-ha/sentinel/sentinel/identity"
+    identifier, password, key, _, *peer_keys = identity.read_text().split()
+    node.agent("sentinel").must("start")
+
+    assert node.call("-p", "26379", "--user", "redis-ha", "SENTINEL", "MYID", password=password) == [identifier]
+    for peer_key in peer_keys:
+        assert node.call("-p", "26379", "AUTH", "redis-ha-sentinels", peer_key.lstrip(">")) == ["OK"]
+    assert identity.read_text().split()[:3] == [identifier, password, key]
