@@ -230,6 +230,10 @@ const struct verb verb_table[] = {
             "Changes the password of the applications without a restart. Every step reads the new "
             "password from standard input, or asks for it on a terminal. Run each step as root on "
             "every node, including those that only vote, before you begin the next.\n"
+            "The input is only the password, the line `password PASSWORD` as in an auth file, or "
+            "the line `requirepass \"PASSWORD\"` with the quoting of redis.conf. Input that could "
+            "mean several passwords is refused, and needs the last form. It must be UTF-8, have at "
+            "most 64 KiB, and end within 30 s. The password has at most 512 bytes.\n"
             "`add` makes this node accept the password in addition to the current one.\n"
             "`use` makes its replication, agents, helper daemons, Sentinel and HAProxy log in with "
             "the password. Afterwards, give it to your clients.\n"
@@ -352,9 +356,10 @@ const struct verb verb_table[] = {
         .options =
             {{.name = "auth-file",
               .value = "FILE",
-              .help = "Log in with the `password` and `username` lines of FILE, and not with the "
-                      "password of this cluster's applications. Every node that runs a server "
-                      "needs that file, with mode 0600."},
+              .help = "Log in with the password in FILE, and not with that of this cluster's "
+                      "applications. FILE has a form that `redis-ha password` reads, and may have "
+                      "the line `username NAME`. Every node that runs a server needs that file, "
+                      "with mode 0600."},
              {.name = "yes", .help = "Do not ask for confirmation."},
              RESOURCE_OPTION},
         .exit_codes = {"The cluster is a standby.", "Nothing was changed.",
@@ -494,10 +499,10 @@ const struct verb verb_table[] = {
                          "runs of `setup` keep using TLS."},
                 {.name = "client-auth",
                  .value = "FILE",
-                 .help = "In a new cluster, let applications keep the password in FILE, which has "
-                         "the line `password PASSWORD`, or only the password. With the word `none` "
-                         "instead of a file, they need no password, and anyone who reaches the "
-                         "ports can read and change all data."},
+                 .help = "In a new cluster, let applications keep the password in FILE, which may "
+                         "be a pipe, and has a form that `redis-ha password` reads. With the word "
+                         "`none` instead of a file, they need no password, and anyone who reaches "
+                         "the ports can read and change all data."},
                 {.name = "binary",
                  .value = "PATH",
                  .help = "Run this `redis-server` or `valkey-server` instead of the "

@@ -39,6 +39,15 @@ void credentials_clear(struct credentials *credentials)
         secret_free(steal_pointer(credentials_field(credentials, i)));
 }
 
+char **credentials_find(struct credentials *credentials, const char *key)
+{
+    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+        if (str_eq(keys[i].key, key))
+            return credentials_field(credentials, i);
+    }
+    return NULL;
+}
+
 static int check_owner(int fd, const char *path, char **problem)
 {
     const char *remedy;
@@ -60,24 +69,19 @@ static int check_owner(int fd, const char *path, char **problem)
 /* Parses one line. Returns 0, or -EINVAL if the key is unknown or has no value. */
 static int parse_line(const char *line, struct credentials *out)
 {
-    size_t indent = strspn(line, " \t"), key_length = strcspn(line + indent, " \t\r\n"),
-           value_length;
-    const char *key = line + indent, *value = key + key_length;
+    const char *start = line + strspn(line, " \t"), *key_end = start + strcspn(start, " \t\r\n");
+    const char *value = key_end + strspn(key_end, " \t");
+    size_t value_length = strcspn(value, "\r\n");
+    cleanup_secret char *key = xasprintf("%.*s", (int)(key_end - start), start);
+    char **field = credentials_find(out, key);
 
-    value += strspn(value, " \t");
-    value_length = strcspn(value, "\r\n");
-    if (!key_length || *key == '#')
+    if (!*key || *key == '#')
         return 0;
-    if (value_length == 0)
+    if (!field || !value_length)
         return -EINVAL;
-    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-        if (strlen(keys[i].key) == key_length && !strncmp(keys[i].key, key, key_length)) {
-            secret_free(*credentials_field(out, i));
-            *credentials_field(out, i) = strndup(value, value_length);
-            return *credentials_field(out, i) ? 0 : -ENOMEM;
-        }
-    }
-    return -EINVAL;
+    secret_free(*field);
+    *field = xasprintf("%.*s", (int)value_length, value);
+    return 0;
 }
 
 static int parse_lines(const char *text, const char *path, struct credentials *out, char **problem)
@@ -96,31 +100,47 @@ static int parse_lines(const char *text, const char *path, struct credentials *o
     return 0;
 }
 
-int credentials_read(const char *path, struct credentials *out, char **problem)
+static int report_unreadable(const char *path, int rc, char **problem)
+{
+    *problem = xasprintf("auth_file: cannot read %s: %s", path, strerror(-rc));
+    return rc;
+}
+
+int credentials_open(const char *path, char **problem)
 {
     /*
      * Otherwise the Redis user could plant a link that gives its server another resource's
      * password.
      */
-    cleanup_close int fd = untrusted_open_file(path);
-    cleanup_free char *fd_path = xasprintf("/proc/self/fd/%d", fd);
-    cleanup_secret char *text = NULL;
-    int rc = fd < 0 ? fd : 0;
+    int fd = untrusted_open_file(path), rc = fd;
 
-    memset(out, 0, sizeof(*out));
     *problem = NULL;
-    if (rc == -EINVAL)
+    if (fd == -EINVAL)
         *problem = xasprintf(
             "auth_file: %s is not a regular file; expected a file owned by root with mode 0600",
             path);
-    if (!rc)
+    if (fd >= 0)
         rc = check_owner(fd, path, problem);
-    if (!rc)
-        rc = file_read(fd_path, TEXT_MAX, &text);
-    if (!rc)
-        rc = parse_lines(text, path, out, problem);
-    if (rc && !*problem)
-        *problem = xasprintf("auth_file: cannot read %s: %s", path, strerror(-rc));
+    if (rc >= 0)
+        return fd;
+    cleanup_closep(&fd);
+    return *problem ? rc : report_unreadable(path, rc, problem);
+}
+
+int credentials_read(const char *path, struct credentials *out, char **problem)
+{
+    cleanup_close int fd = credentials_open(path, problem);
+    cleanup_free char *fd_path = xasprintf("/proc/self/fd/%d", fd);
+    cleanup_secret char *text = NULL;
+    int rc;
+
+    memset(out, 0, sizeof(*out));
+    if (fd < 0)
+        return fd;
+    rc = file_read(fd_path, TEXT_MAX, &text);
+    if (rc)
+        return report_unreadable(path, rc, problem);
+    rc = parse_lines(text, path, out, problem);
     if (rc)
         credentials_clear(out);
     return rc;
@@ -163,17 +183,9 @@ char *credentials_with_monitor_password(const char *text, const char *password)
     return strlist_join((const char *const *)lines.item, "", "");
 }
 
-const char *credentials_check_password(const char *password, size_t length)
+bool credentials_can_store(const char *value)
 {
-    if (!length || length > PASSWORD_MAX)
-        return "expected a password of 1 to 512 bytes";
-    for (size_t i = 0; i < length; i++) {
-        if ((unsigned char)password[i] < ' ' || password[i] == '\x7f')
-            return "the password has a control character; expected one line of text";
-    }
-    if (password[0] == ' ' || password[length - 1] == ' ')
-        return "the password begins or ends with a space, which an auth file cannot represent";
-    return NULL;
+    return *value && !strspn(value, " \t") && !strpbrk(value, "\r\n");
 }
 
 static void set_if_absent(char **field, const char *value)

@@ -2,12 +2,13 @@
 /*
  * Reads the file named by the auth_file parameter, which keeps passwords out of the CIB. Each line
  * has the form `KEY VALUE`, and the value extends to the end of the line. Blank lines and lines
- * that start with '#' are ignored.
+ * that start with '#' are ignored. Running clusters and HAProxy depend on this format, so it has
+ * no quoting. password_input.h reads what a user gives to a command.
  */
 #ifndef RHA_LIB_REDIS_CREDENTIALS_H
 #define RHA_LIB_REDIS_CREDENTIALS_H
 
-#include <stddef.h>
+#include <stdbool.h>
 
 /*
  * In a cluster from `redis-ha setup`, applications are the user `default`. The cluster and the
@@ -18,8 +19,6 @@
 #define AUTH_DIRECTORY   "/etc/redis-ha"
 #define CLIENT_AUTH_FILE AUTH_DIRECTORY "/auth" /* It also has the password of MONITOR_USER. */
 #define ADMIN_AUTH_FILE  AUTH_DIRECTORY "/admin-auth"
-
-#define PASSWORD_MAX 512 /* In bytes, for a password that we write. */
 
 struct credentials { /* Fields that are not set are NULL. */
     char *username, *password;
@@ -38,6 +37,14 @@ int credentials_read(const char *path, struct credentials *out, char **problem);
 void credentials_clear(struct credentials *credentials);
 
 /*
+ * Opens a file with the checks of credentials_read(). Returns a descriptor that the caller closes,
+ * or fails like that function.
+ */
+int credentials_open(const char *path, char **problem);
+/* Returns the field for a key of an auth_file, or NULL if there is no such key. */
+char **credentials_find(struct credentials *credentials, const char *key);
+
+/*
  * Returns the text of an auth_file with another value in its lines `password` and
  * `replication_password`. The caller frees it with secret_free().
  */
@@ -46,8 +53,8 @@ char *credentials_with_password(const char *text, const char *password);
 /* Works likewise for the line `monitor_password`, which is added if it is missing. */
 char *credentials_with_monitor_password(const char *text, const char *password);
 
-/* Returns NULL if an auth_file can have these bytes as a password, and otherwise why not. */
-const char *credentials_check_password(const char *password, size_t length);
+/* Returns true if credentials_read() returns this value for a line that was written with it. */
+bool credentials_can_store(const char *value);
 
 struct redis_conf;
 /* Fills in credentials that the auth_file omits from redis.conf. `conf` may be NULL. */

@@ -104,6 +104,12 @@ def test_usage_error_is_one_line(arguments, code, message):
         ("add", "secret\nport 1\n", "control character"),
         ("add", "secret\0x", "control character"),
         ("use", "secret \n", "space"),
+        ("add", 'password "secret"\n', "quotes"),
+        ("add", "password=secret\n", "another syntax"),
+        ("add", "secret\N{NO-BREAK SPACE}\n", "no-break space"),
+        ("add", 'requirepass " secret"\n', "cannot store"),
+        ("add", "username other\npassword secret\n", "another user"),
+        ("add", "secret" * 20000, "larger than 64 KiB"),
     ],
     ids=lambda text: repr(text[:16]),
 )

@@ -9,6 +9,7 @@
 #include "agents/cli/verbs/node/password.h"
 
 #include "agents/cli/render/render.h"
+#include "agents/cli/support/given_password.h"
 #include "lib/base/untrusted.h"
 #include "lib/redis/conf_password.h"
 #include <errno.h>
@@ -245,24 +246,10 @@ static const struct step {
 
 static const char *read_password(struct password_run *run)
 {
-    const size_t size = PASSWORD_MAX + 3;
-    char *text = run->given = xcalloc(size, 1);
-    size_t length;
+    const char *user = run->owner == OWNER_ADMIN ? ADMIN_USER : "default";
+    const char *problem = given_password_read(STANDARD_INPUT, user, &run->given);
 
-    if (isatty(STDIN_FILENO)) {
-        char *typed = getpass("Password: ");
-
-        if (!typed)
-            return "the password cannot be read from the terminal";
-        snprintf(text, size, "%s", typed);
-        explicit_bzero(typed, strlen(typed));
-        length = strlen(text);
-    } else {
-        length = fread(text, 1, size - 1, stdin);
-    }
-    if (length && text[length - 1] == '\n')
-        text[--length] = '\0';
-    return credentials_check_password(text, length);
+    return problem ? text_format("standard input: %s", problem) : NULL;
 }
 
 /* The lock lasts until the process exits. */

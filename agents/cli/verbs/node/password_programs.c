@@ -328,7 +328,13 @@ static bool haproxy_reads_auth_file(const struct password_run *run)
 
 const char *password_check_haproxy(const struct password_run *run)
 {
-    if (haproxy_reads_auth_file(run) || !haproxy_config_has(run, "AUTH"))
+    bool reads_auth_file = haproxy_reads_auth_file(run);
+
+    if (reads_auth_file && strchr(" \t", run->given[strlen(run->given) - 1]))
+        return text_format("the health checks in %s would be locked out, because HAProxy drops a "
+                           "space or a tab at the end of the password",
+                           run->node.haproxy_params.config);
+    if (reads_auth_file || !haproxy_config_has(run, "AUTH"))
         return NULL;
     return text_format("the health checks in %s would be locked out; expected them to use "
                        "`set-var " HAPROXY_VARIABLE " str(password),map(" CLIENT_AUTH_FILE ")`",
@@ -338,12 +344,13 @@ const char *password_check_haproxy(const struct password_run *run)
 /* HAProxy shows a dot for each byte that is not printable ASCII. */
 static bool haproxy_shows(const char *socket, const char *password)
 {
-    cleanup_secret char *expected = xasprintf("value=<%s>\n", password), *reply = NULL;
+    cleanup_secret char *shown = xstrdup(password), *expected = NULL, *reply = NULL;
 
-    for (char *c = expected; *c; c++) {
-        if ((unsigned char)*c > '~')
+    for (char *c = shown; *c; c++) {
+        if ((unsigned char)*c < ' ' || (unsigned char)*c > '~')
             *c = '.';
     }
+    expected = xasprintf("value=<%s>\n", shown);
     if (haproxy_request(socket, "get var " HAPROXY_VARIABLE, deadline_in(PASSWORD_REPLY_MS),
                         &reply))
         return false;

@@ -5,12 +5,12 @@
 #include "agents/cli/verbs/setup/setup_passwords.h"
 
 #include "agents/cli/support/cli.h"
+#include "agents/cli/support/given_password.h"
 #include "lib/redis/credentials.h"
 #include <errno.h>
 #include <string.h>
 
 #define GENERATED_SIZE 33 /* This includes the terminating NUL. */
-#define FILE_MAX       65536
 
 /* Sets *password if an earlier run has left one. Returns an exit code. */
 static int read_existing(const char *directory, const char *installed, char **password)
@@ -39,42 +39,11 @@ static int generate_if_missing(char **password)
     return rc ? cli_refuse("a password cannot be generated: %s", strerror(-rc)) : CLI_DONE;
 }
 
-/* Returns the value of the first line with this key, up to the end of the text, or NULL. */
-static const char *find_value(const char *text, const char *key)
-{
-    for (const char *line = text; line; line = strchr(line, '\n')) {
-        line += strspn(line, "\n \t");
-        if (str_starts(line, key) && strspn(line + strlen(key), " \t"))
-            return line + strlen(key) + strspn(line + strlen(key), " \t");
-    }
-    return NULL;
-}
-
 static int read_client_password(const char *path, char **password)
 {
-    cleanup_secret char *text = NULL;
-    int rc = file_read(path, FILE_MAX, &text);
-    const char *value, *problem;
-    size_t length;
+    const char *problem = given_password_read(path, "default", password);
 
-    /* The value is not repeated, since it could be the password itself. */
-    if (rc)
-        return cli_refuse("--client-auth: the file cannot be read: %s; expected a file with the "
-                          "password, or none.",
-                          strerror(-rc));
-    if (find_value(text, "username"))
-        return cli_refuse("--client-auth: %s has a user name; expected only the password of the "
-                          "default user.",
-                          path);
-    value = find_value(text, "password");
-    length = strcspn(value ? value : text, "\r\n");
-    if (!value && text[length + strspn(text + length, "\r\n")])
-        return cli_refuse("--client-auth: %s has several lines; expected a line `password "
-                          "PASSWORD`, or only the password.",
-                          path);
-    *password = xasprintf("%.*s", (int)length, value ? value : text);
-    problem = credentials_check_password(*password, length);
-    return problem ? cli_refuse("--client-auth: %s: %s.", path, problem) : CLI_DONE;
+    return problem ? cli_refuse("--client-auth: %s.", problem) : CLI_DONE;
 }
 
 static int choose_client_password(const char *client_auth, const char *directory, char **password)

@@ -10,8 +10,10 @@
 #include "lib/ha/redis_resource/data/set_aside.h"
 #include "lib/ha/redis_resource/running/probe.h"
 #include "lib/ha/text/progress.h"
+#include "lib/redis/password_input.h"
 #include <inttypes.h>
 #include <string.h>
+#include <sys/stat.h>
 
 #define NO_SERVER REDIS_DETACHED_HOST ":3" /* Ports 1 and 2 mark a sealed server. */
 #define POLL_MS   200
@@ -58,6 +60,26 @@ static bool is_own_server(const struct site *site)
     return false;
 }
 
+/*
+ * The servers take a valid auth file literally, and the upstream decides whether that was meant.
+ * Returns a line that says what is doubtful about this node's file, or an empty string.
+ */
+static const char *describe_doubt(const struct follow *run)
+{
+    __attribute__((cleanup(credentials_clear))) struct credentials given = {0};
+    cleanup_free char *problem = NULL;
+
+    if (!run->auth_file)
+        return "";
+    if (!run->site.login.credentials.replication_password)
+        return text_format("\nNote: %s has no password. A line that begins with # is a comment, "
+                           "unless you put `password` before it.",
+                           run->auth_file);
+    if (password_input_read_protected(run->auth_file, &given, &problem))
+        return "";
+    return text_format("\nNote: %s.", problem);
+}
+
 static int check_results(const struct follow *run)
 {
     const struct site *site = &run->site;
@@ -66,8 +88,10 @@ static int check_results(const struct follow *run)
         const struct upstream_status *tested = &node->tested;
 
         if (site_runs(node) && tested->state == UPSTREAM_UNUSABLE)
-            return refuse_unchanged("%s cannot replicate from %s%s: %s", node->name, run->address,
-                                    site->dump.server.uses_tls ? " with TLS" : "", tested->problem);
+            return cli_refuse("%s cannot replicate from %s%s: %s. Nothing was changed.%s",
+                              node->name, run->address,
+                              site->dump.server.uses_tls ? " with TLS" : "", tested->problem,
+                              tested->has_responded ? "" : describe_doubt(run));
     }
     if (site->tested.state == UPSTREAM_RETIRED)
         return refuse_unchanged("%s no longer accepts writes or replicas", run->address);
@@ -346,6 +370,13 @@ static int run_follow(struct follow *run, const struct cli_args *args)
     return run->site.tested.state == UPSTREAM_OWN_STANDBY ? hand_over(run) : replace_dataset(run);
 }
 
+static bool is_stream(const char *path)
+{
+    struct stat status;
+
+    return stat(path, &status) == 0 && !S_ISREG(status.st_mode) && !S_ISDIR(status.st_mode);
+}
+
 int cli_follow(const struct cli_args *args)
 {
     struct follow run = {.address = args->operand,
@@ -360,6 +391,10 @@ int cli_follow(const struct cli_args *args)
         return cli_refuse(
             "--auth-file %s: expected the full path of a file on every server's node.",
             run.auth_file);
+    if (run.auth_file && is_stream(run.auth_file))
+        return cli_refuse("--auth-file %s is a pipe or a device; expected a file on every server's "
+                          "node, because each reads it for as long as it follows.",
+                          run.auth_file);
     rc = run_follow(&run, args);
     site_close(&run.site);
     return rc;

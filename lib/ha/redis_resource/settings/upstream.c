@@ -5,6 +5,7 @@
 #include "lib/ha/redis_resource/settings/upstream.h"
 
 #include "lib/ha/redis_resource/settings/server.h"
+#include "lib/redis/password_input.h"
 #include <string.h>
 
 #define SPARSE(name, member, ...)                                                                  \
@@ -46,6 +47,16 @@ const struct field upstream_status_fields[] = {
     {0},
 };
 
+/* A valid auth file means what it always has, even where the reader for input would have doubts. */
+static bool read_login(const char *path, struct upstream_login *login)
+{
+    cleanup_free char *problem = NULL;
+
+    if (credentials_read(path, &login->credentials, &problem) == 0)
+        return true;
+    return password_input_read_protected(path, &login->credentials, &login->problem);
+}
+
 bool upstream_login_open(struct upstream_login *login, const struct redis_server *server,
                          const char *address, const char *auth_file)
 {
@@ -64,7 +75,7 @@ bool upstream_login_open(struct upstream_login *login, const struct redis_server
             .password = xstrdup(server->credentials.password),
             .replication_username = xstrdup(server->credentials.replication_username),
             .replication_password = xstrdup(server->credentials.replication_password)};
-    else if (credentials_read(auth_file, credentials, &login->problem))
+    else if (!read_login(auth_file, login))
         return false;
     if (!credentials->replication_password) {
         str_replace(&credentials->replication_username, credentials->username);
