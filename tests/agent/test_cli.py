@@ -99,9 +99,9 @@ def test_usage_error_is_one_line(arguments, code, message):
     "step, text, reason",
     [
         ("secret", "", "expected the step"),
-        ("add", "\n", "1 to 512 bytes"),
+        ("add", "\n", "no password"),
         ("add", "secret" * 100, "1 to 512 bytes"),
-        ("add", "secret\nport 1\n", "control character"),
+        ("add", "secret\nport 1\n", "one of several"),
         ("add", "secret\0x", "control character"),
         ("use", "secret \n", "space"),
         ("add", 'password "secret"\n', "quotes"),
