@@ -81,6 +81,7 @@ def test_check_mode_on_bare_machines(hosts):
     [
         ("--limit", {"options": "--limit n1"}),
         ("must be one of", {"redis_ha_profile": "quick"}),
+        ("redis_ha_password is not a string", {"redis_ha_password": 1234}),
         ("the user app has no password", {"redis_ha_settings": ["user app on"]}),
         ("the user app has no password", {"redis_ha_settings": ["user other on nopass", "USER app on ~* +@all"]}),
         ("must not contain dir,", {"redis_ha_settings": ["hz 10\n DIR\t/tmp"]}),

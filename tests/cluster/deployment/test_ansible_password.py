@@ -11,8 +11,8 @@ from cluster.helpers.playbook import PASSWORD, SECRET, Playbook
 from cluster.helpers.users import ADMIN_CLI
 from observer.handle import Visits
 
-# Contains the characters that are special to the shell, redis.conf and HAProxy.
-NEW = SECRET + r"""-2 &$HOME 'it' \x41 %[x];#,)+ "é"""
+# Contains the characters that are special to the shell, redis.conf and HAProxy, and resembles an auth file.
+NEW = f"password {SECRET}" + r"""-2 &$HOME 'it' \x41 %[x];#,)+ "é"""
 USE = "Use the new password for replication, Sentinel, HAProxy and the helper daemons"
 RETIRE = "Remove the passwords that the inventory no longer has"
 
@@ -159,7 +159,7 @@ class TestInterruptedChange:
         playbook.interrupt(RETIRE)
         # The run has reached only one replica, which then lacks a password that the primary still accepts.
         reached, other = sorted({"n1", "n2", "n3"} - {rotation.status()["primary"]})
-        rotation.lab.node(reached).run("redis-ha password finish", input=NEW)
+        rotation.lab.node(reached).run("redis-ha password finish", input=f"password {NEW}")
         rotation.kill_and_await_restart(other)
         expected = [("replica-users-differ", reached)]
         rotation.lab.wait(lambda: rotation.problems() == expected, 120, "only the users differ")

@@ -2,6 +2,7 @@
 """Runs one step of `redis-ha password` for each of the inventory's passwords that it concerns.
 
 Unlike a command task with no_log, a module can hide the passwords and still show why a step failed.
+The passwords come from the filter redis_ha_password_input.
 """
 
 import json
@@ -13,14 +14,24 @@ from ansible.module_utils.basic import AnsibleModule
 WAIT_S, RETRY_S = 120, 3
 
 
+def for_installed_release(module: AnsibleModule, password: str) -> bytes:
+    """The check precedes an upgrade of the package, and release 3.1.0 would take the whole line for the password."""
+    if "requirepass" in module.run_command(["redis-ha", "password", "--help"])[1]:
+        return password.encode()
+    return bytes.fromhex(password.split('"')[1].replace("\\x", ""))
+
+
 def run_step(module, password):
     """Returns the JSON result. A step that changes something waits for a server that is starting or failing over."""
     step = module.params["step"]
     deadline = time.monotonic() + (0 if step == "check" else WAIT_S)
+    data = for_installed_release(module, password)
     has_changed = False
     while True:
         code, output, error = module.run_command(
-            ["redis-ha", "password", step, "--json", "--resource", module.params["resource"]], data=password
+            ["redis-ha", "password", step, "--json", "--resource", module.params["resource"]],
+            data=data,
+            binary_data=True,
         )
         has_changed |= code == 2
         if code == 0:

@@ -23,24 +23,22 @@
   delegate_to: "{{ redis_ha_setup_host }}"
   check_mode: false
   block:
-    # Setup reuses the password that it finds in files/auth.
     - name: Prepare a temporary directory
       ansible.builtin.shell:
         cmd: |
           set -e
           umask 077
           rm -rf {{ redis_ha_work_dir }}
-          mkdir -p {{ redis_ha_work_dir }}/files
-          cat >{{ redis_ha_work_dir ~ '/files/auth' if redis_ha_password else '/dev/null' }}
-        stdin: password {{ redis_ha_password }}
-      no_log: true
+          mkdir -p {{ redis_ha_work_dir }}
       changed_when: false
 
     - name: Run redis-ha setup
       ansible.builtin.command:
         cmd: redis-ha setup --if-needed {{ redis_ha_setup_options }}
         chdir: "{{ redis_ha_work_dir }}"
+        stdin: "{{ redis_ha_password | redis_ha_password_input }}"
       register: redis_ha_setup
+      no_log: true
       changed_when: false
       failed_when: false
 

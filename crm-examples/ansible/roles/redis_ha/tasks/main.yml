@@ -8,6 +8,9 @@
          or not (redis_ha_nodes | selectattr('missing_packages') | list or redis_ha_package is changed) }}
     redis_ha_has_cluster: "{{ not ansible_check_mode or redis_ha_states == ['running'] }}"
   block:
+    - name: Check the variables
+      ansible.builtin.import_tasks: variables.yml
+
     # The other nodes take care of it, whether or not it is still in the inventory.
     - name: Leave out a node that is being removed
       ansible.builtin.meta: end_host

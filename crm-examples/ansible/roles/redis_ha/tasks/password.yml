@@ -12,8 +12,8 @@
     step: add
     <<: &node
       resource: "{{ redis_ha_resource }}"
-      password: "{{ redis_ha_password }}"
-      old_password: "{{ redis_ha_old_password }}"
+      password: "{{ redis_ha_password | redis_ha_password_input }}"
+      old_password: "{{ redis_ha_old_password | redis_ha_password_input }}"
       config: "{{ redis_ha_node.config }}"
       checksum_file: "{{ redis_ha_checksum_file }}"
   when: redis_ha_has_two_passwords

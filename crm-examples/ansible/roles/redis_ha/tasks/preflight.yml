@@ -114,13 +114,6 @@
       {{ redis_ha_directives | intersect(later) | difference(repeatable) }}
   when: overridden != []
 
-- name: Refuse a password that the files cannot represent
-  ansible.builtin.fail:
-    msg: A password must not begin or end with a space, or contain a control character.
-  vars:
-    invalid: '^\s|\s$|[\x00-\x1f\x7f]'
-  when: "[redis_ha_password, redis_ha_old_password] | select('search', invalid) | list != []"
-
 - name: Require the new password during a change
   ansible.builtin.fail:
     msg: redis_ha_password is empty; expected the new password, until the old one has been removed.
@@ -130,8 +123,8 @@
   redis_ha_password:
     step: check
     resource: "{{ redis_ha_resource }}"
-    password: "{{ redis_ha_password }}"
-    old_password: "{{ redis_ha_old_password }}"
+    password: "{{ redis_ha_password | redis_ha_password_input }}"
+    old_password: "{{ redis_ha_old_password | redis_ha_password_input }}"
   register: redis_ha_password_plan
   when: redis_ha_password != '' and redis_ha_node.info != {}
 
@@ -145,7 +138,6 @@
 - name: Require valid settings for the backups
   when: redis_ha_backup_schedule != ''
   block:
-    # YAML takes 3:00 for the number 180, which systemd rejects.
     - name: Test the schedule of the backups
       ansible.builtin.command:
         argv: [systemd-analyze, calendar, --, "{{ redis_ha_backup_schedule }}"]

@@ -61,6 +61,7 @@ redis_ha_setup_options: >-
   {{ '--vrrp' if redis_ha_vrrp | bool else '' }}
   {{ '--synchronous' if redis_ha_synchronous | bool else '' }}
   {{ '--binary ' ~ redis_ha_binary | quote if redis_ha_binary and not redis_ha_resource else '' }}
+  {{ '--client-auth /dev/stdin' if redis_ha_password and not redis_ha_resource else '' }}
   {{ '--tls /etc/redis-tls' if redis_ha_tls_dir and not redis_ha_resource and not ansible_check_mode else '' }}
   {% for name in redis_ha_voters %} --voter {{ name | quote }}{% endfor %}
   {% for node in redis_ha_nodes | rejectattr('votes') %} --proxy {{ node.name | quote }}{% endfor %}
