@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-"""Runs the role's check of its variables on inventories as people type them. These tests need no lab."""
+"""Runs the role's checks of its variables on inventories as people type them. These tests need no lab."""
 
 import os
 import re
+import runpy
 import subprocess
 
 import pytest
@@ -84,3 +85,25 @@ def test_a_value_that_may_not_be_as_typed_is_refused(results, line):
 def test_a_password_is_passed_on_as_typed(results, line, password):
     assert results[line].startswith("requirepass ")
     assert bytes.fromhex("".join(re.findall(r"\\x(..)", results[line]))).decode() == password
+
+
+DURABLE = ["appendonly yes", "appendfsync always"]
+
+
+@pytest.mark.parametrize(
+    "installed, wanted, lost",
+    [
+        (DURABLE, [], DURABLE),
+        (DURABLE, ["appendonly yes"], ["appendfsync always"]),
+        (DURABLE, [*DURABLE, 'hz 10\n AppendFsync "no"'], ["appendfsync always"]),
+        (DURABLE, [*DURABLE, "no-appendfsync-on-rewrite yes"], ["no-appendfsync-on-rewrite no"]),
+        ([], ["appendonly no"], ["appendonly yes"]),
+        (DURABLE, ["appendfsync 'Always'", "appendonly yes", "# appendonly no"], []),
+        ([], ["maxmemory 1gb"], []),
+        (["appendfsync everysec"], ["appendfsync everysec"], []),
+        (["appendfsync everysec"], DURABLE, []),
+    ],
+)
+def test_settings_that_take_durability_away_are_found(installed, wanted, lost):
+    plugin = runpy.run_path(TOP / "crm-examples/ansible/roles/redis_ha/filter_plugins/durability.py")
+    assert plugin["redis_ha_lost_durability"](wanted, installed) == lost

@@ -196,6 +196,7 @@ cat <<END
   "group": "$(server_group)",
   "config": "$config",
   "has_secret_settings": $(grep -qsiE "$SECRET_PATTERN" "$SETTINGS_FILE" && echo true || echo false),
+  "is_synchronous": $(redis_parameter synchronous | grep -qixE 'true|yes|y|on|1' && echo true || echo false),
   "has_agents": $(command -v redis-ha >/dev/null && echo true || echo false),
   "info": $(node_info),
   "password_stages": "$(cib_values "//nodes//nvpair[@name='$resource-password']" value)",

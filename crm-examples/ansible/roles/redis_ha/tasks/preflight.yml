@@ -114,6 +114,10 @@
       {{ redis_ha_directives | intersect(later) | difference(repeatable) }}
   when: overridden != []
 
+- name: Check the settings against synchronous mode
+  ansible.builtin.include_tasks: durability.yml
+  when: redis_ha_is_server and redis_ha_node.is_synchronous
+
 - name: Require the new password during a change
   ansible.builtin.fail:
     msg: redis_ha_password is empty; expected the new password, until the old one has been removed.
