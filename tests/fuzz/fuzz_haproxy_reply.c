@@ -5,8 +5,8 @@
  */
 #include "fuzz.h"
 
+#include "agents/haproxy/server/sessions.h"
 #include "agents/haproxy/watch/own_backends.h"
-#include "agents/haproxy/watch/sessions.h"
 #include "lib/base/util.h"
 
 static const struct route sample = {.resource = "redis",

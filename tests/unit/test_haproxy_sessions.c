@@ -2,7 +2,7 @@
 /*
  * Tests whose connections haproxy-watch resets.
  */
-#include "agents/haproxy/watch/sessions.h"
+#include "agents/haproxy/server/sessions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>

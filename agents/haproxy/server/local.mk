@@ -10,6 +10,7 @@ agents_libagents_a_SOURCES += \
 	%D%/ports.c %D%/ports.h \
 	%D%/proxy.c %D%/proxy.h \
 	%D%/server.c %D%/server.h \
+	%D%/sessions.c %D%/sessions.h \
 	%D%/stats.c %D%/stats.h \
 	%D%/status.c %D%/status.h
 

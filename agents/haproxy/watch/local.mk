@@ -5,7 +5,6 @@ agents_libagents_a_SOURCES += \
 	%D%/plan.c %D%/plan.h \
 	%D%/readiness.c %D%/readiness.h \
 	%D%/receiver.c %D%/receiver.h \
-	%D%/sessions.c %D%/sessions.h \
 	%D%/writer.c %D%/writer.h
 
 resident_PROGRAMS += agents/haproxy/haproxy-watch

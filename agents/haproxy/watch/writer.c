@@ -5,9 +5,9 @@
  */
 #include "agents/haproxy/watch/writer.h"
 
+#include "agents/haproxy/server/sessions.h"
 #include "agents/haproxy/watch/diagnostics.h"
 #include "agents/haproxy/watch/own_backends.h"
-#include "agents/haproxy/watch/sessions.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <inttypes.h>

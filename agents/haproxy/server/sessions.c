@@ -2,7 +2,7 @@
 /*
  * Connections are reset through a duplicate of HAProxy's own descriptor (lib/process/sockets.h).
  */
-#include "agents/haproxy/watch/sessions.h"
+#include "agents/haproxy/server/sessions.h"
 
 #include "agents/haproxy/server/ports.h"
 #include "agents/haproxy/server/stats.h"

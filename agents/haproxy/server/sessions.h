@@ -2,8 +2,8 @@
 /*
  * Closes established connections. Only the cluster does that; a failed health check does not.
  */
-#ifndef RHA_HAPROXY_WATCH_SESSIONS_H
-#define RHA_HAPROXY_WATCH_SESSIONS_H
+#ifndef RHA_HAPROXY_SERVER_SESSIONS_H
+#define RHA_HAPROXY_SERVER_SESSIONS_H
 
 #include "agents/haproxy/server/server.h"
 #include "lib/ha/routing/route.h"
@@ -32,7 +32,7 @@ int sessions_disconnect(const struct haproxy_server *server, const struct strlis
 /*
  * Resets the connections that contradict a route in all workers except `server->worker`. Those from
  * before a reload take no commands. If a route has a gate but no primary, that includes all
- * readers. `finishing` is as in plan.h. Returns 0 or -errno.
+ * readers. `finishing` is as in watch/plan.h. Returns 0 or -errno.
  */
 int sessions_reset_old_workers(const struct haproxy_server *server, const struct route *route,
                                const char *finishing);
