@@ -36,6 +36,8 @@ static const struct piece route_sample[] = {
     VALUE(" host=2001:db8::12", server[1].host, "2001:db8::12"),
     VALUE(" port=1004", server[1].port, 1004),
     BOOLEAN(" stale=", server[1].is_stale),
+    VALUE(" incomplete=1", server[1].is_incomplete, true),
+    OR("", server[1].is_incomplete, false),
     FIXED("\ngate"),
     VALUE(" port=1005", gate_port, 1005),
     FIXED("\n"),

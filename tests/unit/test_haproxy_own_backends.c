@@ -45,6 +45,33 @@ static void a_backend_that_checks_the_role_is_switched(void **state)
                    MARK_DOWN("w/n1") "disconnect w/n1;");
 }
 
+static void check_incomplete(bool is_incomplete, const char *servers, const char *commands)
+{
+    struct route route = sample_route();
+    cleanup_free struct backends *generated = sample_backends("", NULL);
+    cleanup_haproxy_stat struct haproxy_stat stat = {0};
+    cleanup_plan struct plan plan = {0};
+
+    route.server[1].is_incomplete = is_incomplete;
+    assert_int_equal(haproxy_stat_read(servers, &stat), 0);
+    own_backends_plan_incomplete(&plan, &stat, generated, &route);
+    assert_plan(&plan, commands);
+}
+
+static void an_incomplete_replica_stays_down_until_it_is_repaired(void **state)
+{
+    const char *suspended = HEAD ROW("r", "n1", "192.0.2.11", "DOWN", "") N3("r", "UP");
+
+    check_incomplete(false, HEAD N1("r", "UP") N2("r", "DOWN") N3("r", "UP"), "");
+    check_incomplete(true, HEAD N1("r", "UP") N2("r", "DOWN") N3("r", "UP"),
+                     "disable health r/n1;" MARK_DOWN("r/n1") "disconnect r/n1;");
+    check_incomplete(true, suspended, "");
+    check_incomplete(false, suspended, "enable health r/n1;");
+    /* This may be a server that never had a check, which nothing would bring back. */
+    check_incomplete(true, HEAD ROW("r", "n1", "192.0.2.11", "no check", ""),
+                     "enable health r/n1;");
+}
+
 static void a_read_backend_is_not_changed(void **state)
 {
     check_commands(HEAD N1("replicas", "DOWN") N2("replicas", "UP") N3("replicas", "UP"),
@@ -195,6 +222,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_backend_that_checks_the_role_is_switched),
+        cmocka_unit_test(an_incomplete_replica_stays_down_until_it_is_repaired),
         cmocka_unit_test(a_read_backend_is_not_changed),
         cmocka_unit_test(a_generated_backend_is_not_changed),
         cmocka_unit_test(backends_are_planned_independently),

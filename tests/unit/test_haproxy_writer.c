@@ -121,6 +121,17 @@ static void old_workers_are_examined_once_if_a_gate_appears_without_a_primary(vo
     assert_int_equal(sweeps, 1);
 }
 
+static void old_workers_of_a_standby_are_examined_too(void **state)
+{
+    route->state = ROUTE_NONE;
+    route->is_standby = true;
+    servers = HEAD;
+    assert_int_equal(writer_apply(&writer), 0);
+    route->server[1].is_stale = true;
+    assert_int_equal(writer_apply(&writer), 0);
+    assert_int_equal(sweeps, 2);
+}
+
 static void a_bypass_that_appears_in_synchronous_mode_is_ended(void **state)
 {
     route->gate_port = 16379;
@@ -152,6 +163,7 @@ int main(void)
                                setup),
         cmocka_unit_test_setup(old_workers_are_examined_once_if_a_gate_appears_without_a_primary,
                                setup),
+        cmocka_unit_test_setup(old_workers_of_a_standby_are_examined_too, setup),
         cmocka_unit_test_setup(a_bypass_that_appears_in_synchronous_mode_is_ended, setup),
         cmocka_unit_test_setup(a_bypass_that_predates_the_gate_is_only_reported, setup),
     };

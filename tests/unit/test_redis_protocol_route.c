@@ -320,6 +320,34 @@ static void a_loading_replica_is_stale_at_once(void **state)
     assert_true(is_stale(3));
 }
 
+static void a_replica_that_has_rejected_writes_is_stale_until_its_full_sync(void **state)
+{
+    start_bound(SELF);
+    report_replica(true, false);
+    peer[3].vote.has_rejected_writes = true;
+    report_replica(true, false);
+    assert_true(is_stale(3));
+    pass(5000, ALL);
+    report_replica(true, false);
+    assert_true(is_stale(3));
+    peer[3].vote.has_rejected_writes = false;
+    report_replica(true, false);
+    assert_false(is_stale(3));
+}
+
+/* Any other server of a standby may serve what it has loaded. */
+static void a_standby_server_that_has_loaded_too_little_is_stale(void **state)
+{
+    start_bound(SELF);
+    peer[3].upstream = 1;
+    peer[3].live = false;
+    report_replica(false, false);
+    assert_false(is_stale(3));
+    peer[3].files_missing = true;
+    report_replica(false, false);
+    assert_true(is_stale(3));
+}
+
 static void a_replica_outside_the_ring_is_stale_at_once(void **state)
 {
     start_as_primary();
@@ -459,6 +487,8 @@ int main(void)
         cmocka_unit_test(a_restarted_daemon_gives_a_stale_replica_no_readers),
         cmocka_unit_test(a_returning_node_gets_readers_only_once_it_replicates),
         cmocka_unit_test(a_loading_replica_is_stale_at_once),
+        cmocka_unit_test(a_replica_that_has_rejected_writes_is_stale_until_its_full_sync),
+        cmocka_unit_test(a_standby_server_that_has_loaded_too_little_is_stale),
         cmocka_unit_test(a_replica_outside_the_ring_is_stale_at_once),
         cmocka_unit_test(a_proxy_node_ends_no_epoch_by_itself),
         cmocka_unit_test(a_proxy_node_forgets_an_epoch_that_no_member_knows),

@@ -139,7 +139,7 @@ static int reset_worker(pid_t worker, const struct route *route, const char *fin
 
     for (size_t i = 0; !rc && i < route->count; i++) {
         const struct route_server *s = &route->server[i];
-        bool may_be_primary = !primary || s == primary;
+        bool may_be_primary = primary ? s == primary : !route->is_standby;
         bool is_stale = !may_be_primary && s->is_stale && !str_eq(s->node, finishing);
 
         if (is_stale || (may_be_primary && route->gate_port))
@@ -150,18 +150,43 @@ static int reset_worker(pid_t worker, const struct route *route, const char *fin
     return rc;
 }
 
+/* Lists the workers from before `server->worker`, and returns their number. */
+static size_t list_old_workers(const struct haproxy_server *server,
+                               pid_t workers[HAPROXY_WORKERS_MAX])
+{
+    struct proc_id master;
+    size_t count = 0, old = 0;
+
+    if (server_recorded(server->context, &master) == PROC_ALIVE)
+        count = proc_children(master.pid, workers, HAPROXY_WORKERS_MAX);
+    /* The children are in the order of their age, and a newer one may have appeared meanwhile. */
+    while (old < count && workers[old] != server->worker)
+        old++;
+    return old;
+}
+
 int sessions_reset_old_workers(const struct haproxy_server *server, const struct route *route,
                                const char *finishing)
 {
     pid_t workers[HAPROXY_WORKERS_MAX];
-    struct proc_id master;
-    size_t count = 0;
+    size_t count = list_old_workers(server, workers);
     int rc = 0;
 
-    if (server_recorded(server->context, &master) == PROC_ALIVE)
-        count = proc_children(master.pid, workers, ARRAY_SIZE(workers));
-    /* The children are in the order of their age, and a newer one may have appeared meanwhile. */
-    for (size_t i = 0; !rc && i < count && workers[i] != server->worker; i++)
+    for (size_t i = 0; !rc && i < count; i++)
         rc = reset_worker(workers[i], route, finishing);
+    return rc;
+}
+
+int sessions_reset_incomplete(const struct haproxy_server *server, const struct route *route)
+{
+    int rc = 0;
+
+    for (const struct route_server *s = route->server; s < route->server + route->count; s++) {
+        pid_t workers[HAPROXY_WORKERS_MAX];
+        size_t count = s->is_incomplete ? list_old_workers(server, workers) : 0;
+
+        for (size_t i = 0; !rc && i < count; i++)
+            rc = reset_peer(workers[i], s->host, s->port);
+    }
     return rc;
 }

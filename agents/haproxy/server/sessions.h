@@ -31,10 +31,16 @@ int sessions_disconnect(const struct haproxy_server *server, const struct strlis
 
 /*
  * Resets the connections that contradict a route in all workers except `server->worker`. Those from
- * before a reload take no commands. If a route has a gate but no primary, that includes all
+ * before a reload take no commands. If a route has a gate and awaits a primary, that includes all
  * readers. `finishing` is as in watch/plan.h. Returns 0 or -errno.
  */
 int sessions_reset_old_workers(const struct haproxy_server *server, const struct route *route,
                                const char *finishing);
+
+/*
+ * Resets the connections of those workers to replicas with incomplete data. That is right for any
+ * backend, and whether or not there is a primary. Returns 0 or -errno.
+ */
+int sessions_reset_incomplete(const struct haproxy_server *server, const struct route *route);
 
 #endif

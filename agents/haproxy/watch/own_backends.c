@@ -38,6 +38,20 @@ static bool uses_addresses(const struct haproxy_stat *stat, const struct backend
     return false;
 }
 
+/* Returns the server of the route that an own server leads to, or NULL. */
+static const struct route_server *identify_own(const struct haproxy_stat *stat,
+                                               const struct haproxy_row *row,
+                                               const struct backends *generated,
+                                               const struct route *route)
+{
+    const struct route_server *server = is_own_server(row, generated) ? identify(row, route) : NULL;
+
+    if (!server || uses_addresses(stat, generated, route, row->field[HAPROXY_PROXY]))
+        return server;
+    /* Beside a backend with our addresses, one with only our names belongs to another Redis. */
+    return uses_addresses(stat, generated, route, NULL) ? NULL : server;
+}
+
 /* Returns false if an operator has put the server into maintenance or drain mode. */
 static bool is_in_service(const struct haproxy_row *row)
 {
@@ -107,23 +121,57 @@ void own_backends_plan(struct plan *plan, const struct haproxy_stat *stat,
                        const struct backends *generated, const struct route *route,
                        const char *previous)
 {
-    /* Beside a backend with our addresses, one with only our names belongs to another Redis. */
-    bool has_addresses = uses_addresses(stat, generated, route, NULL);
-
     for_each_row (row, stat) {
-        const struct route_server *server =
-            is_own_server(row, generated) ? identify(row, route) : NULL;
+        const struct route_server *server = identify_own(stat, row, generated, route);
         bool is_switched =
             server && is_in_service(row) &&
             selects_primary(summarize(stat, row, route, previous, haproxy_row_is_up));
 
-        if (!server ||
-            (has_addresses && !uses_addresses(stat, generated, route, row->field[HAPROXY_PROXY])))
+        if (!server)
             continue;
         if (server == route_primary(route) && is_switched)
             plan_primary(plan, row);
         else if (server != route_primary(route) && str_eq(server->node, previous))
             plan_previous(plan, row, is_switched);
+    }
+}
+
+/* ---- Incomplete replicas ---- */
+
+static void plan_incomplete(struct plan *plan, const struct haproxy_row *row)
+{
+    cleanup_free char *name = haproxy_row_name(row);
+    bool is_checked = *row->field[HAPROXY_CHECK];
+    bool has_clients = atoi(row->field[HAPROXY_SESSIONS]) > 0;
+
+    if (is_checked)
+        strlist_add(&plan->disable,
+                    xasprintf("disable health %s;set server %s health down;", name, name));
+    /* A check that was in progress has marked it up again. The next pass starts over. */
+    if (!is_checked && haproxy_row_is_up(row))
+        strlist_add(&plan->enable, xasprintf("enable health %s;", name));
+    if (is_checked || (has_clients && !haproxy_row_is_up(row)))
+        strlist_add(&plan->to_disconnect, steal_pointer(&name));
+}
+
+static void plan_complete(struct plan *plan, const struct haproxy_row *row)
+{
+    cleanup_free char *name = haproxy_row_name(row);
+
+    if (haproxy_row_has_status(row, "DOWN") && !*row->field[HAPROXY_CHECK])
+        strlist_add(&plan->enable, xasprintf("enable health %s;", name));
+}
+
+void own_backends_plan_incomplete(struct plan *plan, const struct haproxy_stat *stat,
+                                  const struct backends *generated, const struct route *route)
+{
+    for_each_row (row, stat) {
+        const struct route_server *server = identify_own(stat, row, generated, route);
+
+        if (server && server->is_incomplete)
+            plan_incomplete(plan, row);
+        else if (server)
+            plan_complete(plan, row);
     }
 }
 

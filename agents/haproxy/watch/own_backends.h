@@ -21,6 +21,15 @@ void own_backends_plan(struct plan *plan, const struct haproxy_stat *stat,
                        const struct backends *generated, const struct route *route,
                        const char *previous);
 
+/*
+ * Adds the changes that keep clients away from a replica with incomplete data, which would pass any
+ * check: its check is suspended, and it is marked down. Any other server that is down without a
+ * check has that check resumed. HAProxy ignores that for a server that has none, so this plan may
+ * never become empty.
+ */
+void own_backends_plan_incomplete(struct plan *plan, const struct haproxy_stat *stat,
+                                  const struct backends *generated, const struct route *route);
+
 /* Each of these is the name of a backend, which points into the statistics, or NULL. */
 struct own_backends {
     const char *any;    /* It has a server that may lead to the resource (bypass.h). */

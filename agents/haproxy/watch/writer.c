@@ -110,6 +110,17 @@ static void plan_resource(const struct pass *pass, size_t index, struct plan *pl
     memcpy(resource->primary, primary->node, sizeof(resource->primary));
 }
 
+/* Makes the changes to the user's own backends that are not read back. Returns 0 or -errno. */
+static int update_own_backends(struct pass *pass)
+{
+    const struct route_table *routes = &pass->writer->routes;
+    cleanup_plan struct plan plan = {0};
+
+    for (size_t i = 0; i < routes->count; i++)
+        own_backends_plan_incomplete(&plan, &pass->stat, pass->backends, &routes->route[i]);
+    return execute(pass, &plan);
+}
+
 /* Returns 0 once HAProxy matches the routes, -EAGAIN if it has not followed yet, or -errno. */
 static int converge(struct pass *pass)
 {
@@ -123,7 +134,10 @@ static int converge(struct pass *pass)
         for (size_t i = 0; i < pass->writer->routes.count; i++)
             plan_resource(pass, i, &plan);
         evicts = readiness_plan(&pass->writer->readiness, &plan, &pass->stat, pass->backends);
-        rc = execute(pass, &plan);
+        /* This comes first, so that a replica that is promoted has its check again. */
+        rc = round ? 0 : update_own_backends(pass);
+        if (!rc)
+            rc = execute(pass, &plan);
         if (rc)
             return rc;
         pass->writer->readiness.has_evicted |= evicts;
@@ -172,6 +186,7 @@ static int complete(struct pass *pass, size_t index)
     bool may_have_old_clients =
         has_changed || has_finished || resource->swept_worker != pass->server.worker;
     bool has_new_gate = route->gate_port && !resource->applied.gate_port;
+    bool knows_roles = route_primary(route) || route->is_standby;
     int rc = 0;
 
     resource->predates_gate = own && (resource->predates_gate || !route->gate_port);
@@ -179,8 +194,10 @@ static int complete(struct pass *pass, size_t index)
         end_bypass(pass, route, own);
         return -EPERM;
     }
-    if (routes_writes && (route_primary(route) ? may_have_old_clients : has_new_gate))
+    if (routes_writes && (knows_roles ? may_have_old_clients : has_new_gate))
         rc = sessions_reset_old_workers(&pass->server, route, resource->finishing);
+    if (!rc && may_have_old_clients)
+        rc = sessions_reset_incomplete(&pass->server, route);
     if (rc)
         return rc;
     if (route->state != resource->applied.state ||

@@ -38,11 +38,17 @@ static const struct field header_fields[] = {
     {0},
 };
 
-static const struct field server_fields[] = {
-    FIELD("node", struct route_server, node, .is_required = true),
-    FIELD("host", struct route_server, host, .is_required = true),
-    FIELD("port", struct route_server, port, .is_required = true, .max = UINT16_MAX),
-    FIELD("stale", struct route_server, is_stale),
+#define SERVER_FIELDS                                                                              \
+    FIELD("node", struct route_server, node, .is_required = true),                                 \
+        FIELD("host", struct route_server, host, .is_required = true),                             \
+        FIELD("port", struct route_server, port, .is_required = true, .max = UINT16_MAX),          \
+        FIELD("stale", struct route_server, is_stale)
+
+static const struct field primary_fields[] = {SERVER_FIELDS, {0}};
+
+static const struct field replica_fields[] = {
+    SERVER_FIELDS,
+    FIELD("incomplete", struct route_server, is_incomplete, .omits_zero = true),
     {0},
 };
 
@@ -88,8 +94,12 @@ char *route_write(const struct route *route)
     FILE *out = xopen_memstream(&text, &size);
 
     fields_print(out, header, header_fields, route);
-    for (const struct route_server *s = route->server; s < route->server + route->count; s++)
-        fields_print(out, s == route_primary(route) ? "primary" : "replica", server_fields, s);
+    for (const struct route_server *s = route->server; s < route->server + route->count; s++) {
+        if (s == route_primary(route))
+            fields_print(out, "primary", primary_fields, s);
+        else
+            fields_print(out, "replica", replica_fields, s);
+    }
     if (route->gate_port)
         fields_print(out, "gate", gate_fields, route);
     xclose_memstream(out);
@@ -114,7 +124,7 @@ static int parse_server(const char *line, struct route *route)
 
     if (route->count == ROUTE_SERVERS_MAX || is_primary != (server == route_primary(route)))
         return -EBADMSG;
-    if (fields_parse(line, server_fields, server) || !server->port)
+    if (fields_parse(line, is_primary ? primary_fields : replica_fields, server) || !server->port)
         return -EBADMSG;
     if (is_primary)
         server->is_stale = false;

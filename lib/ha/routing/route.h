@@ -47,7 +47,8 @@ struct route_server {
     char node[NODE_NAME_SIZE];
     char host[HOST_SIZE]; /* IP address or host name. */
     int port;
-    bool is_stale; /* It must not serve reads as a replica. */
+    bool is_stale;      /* It must not serve reads as a replica. */
+    bool is_incomplete; /* It is stale because its data has gaps, which no health check can see. */
 };
 
 /* The fields from `serial` to `gate_port` are those of struct redis_route. */

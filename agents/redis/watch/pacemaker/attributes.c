@@ -113,9 +113,22 @@ static bool awaits_first_status(const struct attributes *attributes)
     return p->now_ms < started_ms + PROTOCOL_FIRST_SCORE_MS;
 }
 
+/*
+ * Constraints send readers to a "replica". One that has rejected writes needs a full sync first, so
+ * it has the status of a server that is waiting for one.
+ */
+static enum protocol_status published_status(const struct watch *watch)
+{
+    enum protocol_status status = watch->history.current.status;
+
+    if (status == PROTOCOL_STATUS_REPLICA && watch->protocol->server.snapshot.has_rejected_writes)
+        return PROTOCOL_STATUS_SYNCING;
+    return status;
+}
+
 void attributes_update_status(struct attributes *attributes)
 {
-    const char *status = report_status_names[attributes->watch->history.current.status];
+    const char *status = report_status_names[published_status(attributes->watch)];
 
     mark_failover(attributes);
     if (status == attributes->status || awaits_first_status(attributes))

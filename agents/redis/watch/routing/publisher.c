@@ -7,6 +7,7 @@
 
 #include "agents/redis/watch/clients/endpoint_probes.h"
 #include "agents/redis/watch/core/node_map.h"
+#include "agents/redis/watch/routing/direct_readers.h"
 #include "lib/base/clock.h"
 #include "lib/ha/routing/relay.h"
 #include "lib/ha/routing/route.h"
@@ -18,6 +19,7 @@
 
 struct route_publisher {
     struct watch *watch;
+    struct direct_readers *direct_readers;
     char *message;                      /* The current route, or NULL. */
     int64_t local_due_ms, group_due_ms; /* When it is next sent to each kind of receiver. */
     uint64_t open_epoch;                /* The last epoch in which the route was open. */
@@ -36,6 +38,7 @@ static void add_server(const struct watch *watch, const struct protocol_member *
     snprintf(server->node, sizeof(server->node), "%s", node_map_name(watch->node_map, m->id));
     server->is_stale = protocol_is_stale(p, m) ||
                        (m->id == protocol_newest_timeline(p)->primary && !route->is_standby);
+    server->is_incomplete = protocol_has_incomplete_data(m);
     route->count++;
 }
 
@@ -99,6 +102,7 @@ void route_publisher_update(struct route_publisher *publisher)
     char *message = protocol_route(watch->protocol, &route) ? format_route(watch, &route) : NULL;
     int64_t now_ms = clock_ms();
 
+    direct_readers_update(publisher->direct_readers);
     if (!str_eq(message, publisher->message))
         publisher->local_due_ms = publisher->group_due_ms = 0;
     free(publisher->message);
@@ -131,6 +135,7 @@ struct route_publisher *route_publisher_open(struct watch *watch)
     struct route_publisher *publisher = xcalloc(1, sizeof(*publisher));
 
     publisher->watch = watch;
+    publisher->direct_readers = direct_readers_open(watch);
     helper_group_on_change(watch->helper_group, on_group_changed, publisher);
     return publisher;
 }

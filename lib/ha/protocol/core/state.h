@@ -780,7 +780,10 @@ void protocol_gate_orders(const struct protocol *protocol, struct protocol_gate_
  */
 bool protocol_route(const struct protocol *protocol, struct redis_route *route);
 
-/* Returns true if the server of `m` is gone or too far behind, so that its readers must leave. */
+/* Returns true if the server of `m` has rejected writes, or has loaded less than its files had. */
+bool protocol_has_incomplete_data(const struct protocol_member *m);
+
+/* Returns true if that server is gone, too far behind or incomplete. Its readers must leave. */
 bool protocol_is_stale(const struct protocol *protocol, const struct protocol_member *m);
 
 /* Returns true if the local server is hung, and the agent may kill it. */

@@ -33,6 +33,8 @@ static bool is_being_assessed(const struct protocol *p)
 
     if (protocol_runs_on_proxy(p) || !protocol_is_stale(p, self))
         return false;
+    if (protocol_has_incomplete_data(self))
+        return false;
     if (p->server.state == MEMBER_SERVER_UNKNOWN)
         return true;
     return p->server.answered && p->server.snapshot.link == MEMBER_LINK_UP;
@@ -155,12 +157,20 @@ static bool is_up_to_date(const struct protocol *p, const struct protocol_member
     return m->last.upstream ? is_current_in_standby(p, m) : m->last.current;
 }
 
+bool protocol_has_incomplete_data(const struct protocol_member *m)
+{
+    /* A server that has replicated since its start no longer depends on what it has loaded. */
+    return m->last.vote.has_rejected_writes || (m->last.files_missing && !m->last.live);
+}
+
 /*
- * Returns true if the server has exited, is loading, has only what its files had, or has been
- * replaced as the primary. Its data can be of any age, so it gets no time to catch up.
+ * Returns true if the server has exited, is loading, has only what its files had, has gaps in its
+ * data, or has been replaced as the primary. It gets no time to catch up.
  */
 static bool lacks_recent_data(const struct protocol *p, const struct protocol_member *m)
 {
+    if (protocol_has_incomplete_data(m))
+        return true;
     if (m->last.role == MEMBER_ROLE_PRIMARY && m->id != protocol_newest_timeline(p)->primary)
         return true;
     /* Pacemaker has stopped a crashed server before its new daemon could report it. */
