@@ -27,6 +27,18 @@ listen {name}
     bind 127.0.0.1:{port}
     server one 127.0.0.1:{server} {check}
 """
+# The usual way to put HAProxy in front of Redis. The check of a replica fails only when `inter` has passed.
+CLASSIC = """
+listen redis
+    bind 127.0.0.1:{port}
+    option tcp-check
+    tcp-check send PING\\r\\n
+    tcp-check expect string +PONG
+    tcp-check send info\\ replication\\r\\n
+    tcp-check expect string role:master
+    tcp-check send QUIT\\r\\n
+    tcp-check expect string +OK
+{servers}"""
 # `inter` is also the timeout of a check, so the short intervals apply only while a server is not known to be up.
 CHECKED = "check inter 5s fastinter 100ms downinter 100ms"
 # In a cluster, the monitor is degraded without haproxy-watch. This one only answers pings, so that every update of
@@ -79,6 +91,11 @@ class Proxy:
         """Lays a directory over one of the system's, for the agent and its children."""
         mount = f'mount -t overlay -o "lowerdir=$0:{path}" overlay {path} && exec "$@"'
         self.agent.inside = ["unshare", "--mount", "sh", "-c", mount, directory]
+
+    def reload(self):
+        """Requests a reload with a new token, which later actions keep. Returns the result."""
+        self.agent.params["reload_token"] = int(self.agent.params.get("reload_token", 0)) + 1
+        return self.agent.must("reload-agent")
 
     def connect(self, port=None):
         return socket.create_connection(("127.0.0.1", port or self.port), timeout=30)

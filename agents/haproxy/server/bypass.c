@@ -58,25 +58,25 @@ static char *resolve(const struct route *route, const char *address)
     return xasprintf("%s:%d", numeric, port);
 }
 
-/* Returns the position of the address in a line that begins with `keyword`, or 0 if it has none. */
-static size_t address_position(const char *keyword)
+const char *bypass_server_address(const struct strlist *line)
 {
-    if (str_eq(keyword, "dispatch"))
-        return 1;
-    if (str_eq(keyword, "server"))
-        return 2;
-    return str_eq(keyword, "server-template") ? 3 : 0;
+    size_t position = 0;
+
+    if (str_eq(line->item[0], "dispatch"))
+        position = 1;
+    else if (str_eq(line->item[0], "server"))
+        position = 2;
+    else if (str_eq(line->item[0], "server-template"))
+        position = 3;
+    return position && position < line->count ? line->item[position] : NULL;
 }
 
 static bool line_may_bypass(const struct route *route, bool serves, const struct strlist *line)
 {
-    size_t at = address_position(line->item[0]);
-    cleanup_free char *address = NULL;
+    const char *configured = bypass_server_address(line);
+    cleanup_free char *address = configured ? resolve(route, configured) : NULL;
 
-    if (!at || line->count <= at)
-        return false;
-    address = resolve(route, line->item[at]);
-    return bypass_is_possible(route, serves, line->item[1], address);
+    return address && bypass_is_possible(route, serves, line->item[1], address);
 }
 
 static const char *find_bypass(const struct route *route, bool serves,

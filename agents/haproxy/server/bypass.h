@@ -15,6 +15,9 @@
 const struct route_server *bypass_identify(const struct route *route, const char *name,
                                            const char *address);
 
+/* Returns the address in a line that defines a server, or NULL for any other line. */
+const char *bypass_server_address(const struct strlist *line);
+
 /*
  * Returns true if a server of the user's may lead to the resource. An HAProxy that `serves` the
  * resource with a generated backend is judged by the port alone, since a node has several

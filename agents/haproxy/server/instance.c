@@ -10,6 +10,7 @@ static const struct field instance_fields[] = {
     FIELD("token", struct haproxy_instance, token, .is_verbatim = true),
     FIELD("reload-error", struct haproxy_instance, reload_error),
     FIELD("checksum", struct haproxy_instance, checksum),
+    FIELD("services", struct haproxy_instance, services),
     FIELD("unbound-vip", struct haproxy_instance, unbound_vip),
     FIELD("outage-since-ms", struct haproxy_instance, outage_since_ms, .omits_zero = true),
     FIELD("stop-until-ms", struct haproxy_instance, stop_until_ms, .omits_zero = true),

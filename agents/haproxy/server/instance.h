@@ -14,6 +14,7 @@ struct haproxy_instance {
     char *token;
     char *reload_error;      /* Why the last reload failed. */
     char *checksum;          /* The checksum of the configuration that HAProxy has loaded. */
+    char *services;          /* What that configuration serves (services.h). */
     char *unbound_vip;       /* A virtual IP on which HAProxy does not listen. */
     int64_t outage_since_ms; /* The monotonic time since which it cannot serve clients. */
     int64_t stop_until_ms;   /* The monotonic time by which a stop that has begun will be over. */

@@ -11,6 +11,7 @@
 #include "agents/haproxy/server/configuration.h"
 #include "agents/haproxy/server/instance.h"
 #include "agents/haproxy/server/ports.h"
+#include "agents/haproxy/server/reload_guard.h"
 #include "agents/haproxy/server/stats.h"
 #include "lib/base/log.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
@@ -278,10 +279,12 @@ static void record_frontends(const struct haproxy_server *server)
 /* Records that HAProxy has loaded the configuration with this checksum. */
 static void record_loaded(const struct haproxy_server *server, const char *checksum, bool is_start)
 {
+    cleanup_free char *services = reload_guard_describe(server);
     struct haproxy_instance instance;
     struct state_edit edit = haproxy_instance_edit(server->context->run_dir, &instance);
 
     str_replace(&instance.checksum, checksum);
+    str_replace(&instance.services, services);
     if (is_start)
         str_replace(&instance.reload_error, NULL);
     (void)state_edit_commit(&edit);
@@ -412,7 +415,7 @@ static int replace_worker(struct haproxy_server *server, char **problem)
     return rc;
 }
 
-int haproxy_reload(struct haproxy_server *server, char **problem)
+static int reload_with_lock(struct haproxy_server *server, char **problem)
 {
     cleanup_free char *checksum = haproxy_config_checksum(server->params);
     cleanup_close int lock = backends_lock(server->context->run_dir, server->context->deadline);
@@ -426,4 +429,10 @@ int haproxy_reload(struct haproxy_server *server, char **problem)
                              (int)server->process.pid, strerror(-rc), server->log_path);
     }
     return rc;
+}
+
+int haproxy_reload(struct haproxy_server *server, char **problem)
+{
+    *problem = reload_guard_check(server);
+    return *problem ? -EINVAL : reload_with_lock(server, problem);
 }

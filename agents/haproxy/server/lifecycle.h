@@ -14,6 +14,8 @@
 enum ocf_exit haproxy_launch(struct haproxy_server *server);
 /*
  * Reloads the configuration, which the caller has validated, and waits until a new worker responds.
+ * One that would serve less than the running one is refused (reload_guard.h).
+ *
  * Returns 0, -ESRCH if HAProxy has exited, or another -errno if the previous configuration is still
  * running. On failure it sets *problem, which the caller frees.
  */

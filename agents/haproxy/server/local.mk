@@ -9,7 +9,9 @@ agents_libagents_a_SOURCES += \
 	%D%/params.c %D%/params.h \
 	%D%/ports.c %D%/ports.h \
 	%D%/proxy.c %D%/proxy.h \
+	%D%/reload_guard.c %D%/reload_guard.h \
 	%D%/server.c %D%/server.h \
+	%D%/services.c %D%/services.h \
 	%D%/sessions.c %D%/sessions.h \
 	%D%/stats.c %D%/stats.h \
 	%D%/status.c %D%/status.h

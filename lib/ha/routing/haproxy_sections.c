@@ -6,6 +6,7 @@
 
 #include "lib/base/util.h"
 #include "lib/ha/routing/haproxy_files.h"
+#include <string.h>
 
 static bool starts_section(const char *keyword)
 {
@@ -114,6 +115,38 @@ bool haproxy_section_holds_connections(const struct haproxy_section *section)
             if (strlist_contains(line, "lua.redis-ha-hold"))
                 return true;
     return false;
+}
+
+static enum haproxy_role expected_role(const struct strlist *line)
+{
+    bool is_negated = strlist_contains(line, "!");
+
+    if (!str_eq(line->item[1], "expect"))
+        return HAPROXY_ROLE_ANY;
+    for (size_t i = 2; i < line->count; i++) {
+        if (strstr(line->item[i], "role:master"))
+            return is_negated ? HAPROXY_ROLE_REPLICA : HAPROXY_ROLE_PRIMARY;
+        if (strstr(line->item[i], "role:slave"))
+            return is_negated ? HAPROXY_ROLE_PRIMARY : HAPROXY_ROLE_REPLICA;
+        if (strstr(line->item[i], "master_link_status:up") && !is_negated)
+            return HAPROXY_ROLE_REPLICA;
+    }
+    return HAPROXY_ROLE_ANY;
+}
+
+/* A section that has tcp-check rules of its own inherits none. */
+enum haproxy_role haproxy_section_checked_role(const struct haproxy_section *section)
+{
+    for (bool has_rules = false; section && !has_rules; section = section->defaults) {
+        for_each_line (line, section) {
+            if (!str_eq(line->item[0], "tcp-check"))
+                continue;
+            has_rules = true;
+            if (expected_role(line) != HAPROXY_ROLE_ANY)
+                return expected_role(line);
+        }
+    }
+    return HAPROXY_ROLE_ANY;
 }
 
 bool haproxy_section_has_server_option(const struct haproxy_section *section, const char *keyword)

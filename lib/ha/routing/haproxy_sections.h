@@ -34,6 +34,13 @@ void haproxy_sections_clear(struct haproxy_sections *sections);
 bool haproxy_section_is_backend(const struct haproxy_section *section);
 /* Returns true if the section or its defaults use the action of hold.lua. */
 bool haproxy_section_holds_connections(const struct haproxy_section *section);
+enum haproxy_role {
+    HAPROXY_ROLE_ANY,
+    HAPROXY_ROLE_PRIMARY,
+    HAPROXY_ROLE_REPLICA
+};
+/* Returns the role that the section's tcp-check expects in the output of Redis's INFO, if any. */
+enum haproxy_role haproxy_section_checked_role(const struct haproxy_section *section);
 /* Returns true if a server line of the section, or of its defaults, has the keyword. */
 bool haproxy_section_has_server_option(const struct haproxy_section *section, const char *keyword);
 /* Returns the token after the last `keyword` in the line, or NULL. */
