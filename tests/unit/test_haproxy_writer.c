@@ -41,6 +41,7 @@ static int setup(void **state)
     static const struct haproxy_params params = {.binary = "haproxy"};
     cleanup_free struct backends *backends = sample_backends("defaults w:primary-of:redis", NULL);
 
+    first_checks_clear(&writer.first_checks);
     memset(&writer, 0, sizeof(writer));
     writer.context = &context;
     writer.params = &params;

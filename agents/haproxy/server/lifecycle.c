@@ -9,22 +9,25 @@
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/bypass.h"
 #include "agents/haproxy/server/configuration.h"
+#include "agents/haproxy/server/first_checks.h"
 #include "agents/haproxy/server/instance.h"
 #include "agents/haproxy/server/ports.h"
 #include "agents/haproxy/server/reload_guard.h"
 #include "agents/haproxy/server/stats.h"
 #include "lib/base/log.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
+#include "lib/ha/routing/relay.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <pwd.h>
 #include <signal.h>
 #include <string.h>
 
-#define POLL_MS        20
-#define TERM_MS        1000 /* SIGTERM closes all sessions, so a healthy HAProxy exits sooner. */
-#define STOP_MARGIN_MS 2000 /* The part of a stop that is reserved for SIGTERM and SIGKILL. */
-#define RESIGNAL_MS    500
+#define POLL_MS         2    /* A new worker accepts clients before we have set its servers. */
+#define FIRST_CHECKS_MS 5000 /* A start or reload waits this long for their results. */
+#define TERM_MS         1000 /* SIGTERM closes all sessions, so a healthy HAProxy exits sooner. */
+#define STOP_MARGIN_MS  2000 /* The part of a stop that is reserved for SIGTERM and SIGKILL. */
+#define RESIGNAL_MS     500
 
 #define HOLD_SCRIPT RHA_DATA_DIR "/hold.lua"
 
@@ -157,7 +160,8 @@ static char *hold_directives(const struct haproxy_sections *sections,
 
 /*
  * Writes the `global` section that precedes the user's configuration. It raises the connection
- * limit of the stats sockets, because an exporter can exhaust the default of 10.
+ * limit of the stats sockets, because an exporter can exhaust the default of 10. It also starts the
+ * first health checks at once, which HAProxy would spread over their interval.
  */
 static int write_global_config(const struct haproxy_server *server, const char *hold)
 {
@@ -169,6 +173,7 @@ static int write_global_config(const struct haproxy_server *server, const char *
         xasprintf("global\n"
                   "    stats socket %s mode 600 level admin\n"
                   "    stats maxconn 100\n"
+                  "    max-spread-checks 1\n"
                   "    mworker-max-reloads %" PRId64 "\n%s.if feature(LUA)\n%s.endif\n",
                   server->socket, server->params->max_old_workers, ids, hold);
 
@@ -291,6 +296,18 @@ static void record_loaded(const struct haproxy_server *server, const char *check
     record_frontends(server);
 }
 
+/*
+ * Completes a start or reload. The caller must not hold the lock of backends.h, since a failover
+ * would have to wait.
+ */
+static void follow_new_worker(const struct haproxy_server *server, struct first_checks *checks)
+{
+    cleanup_free char *socket = xasprintf("%s/" RELAY_SOCKET_NAME, server->context->run_dir);
+
+    relay_send_to(socket, RELAY_WORKER_NEWS, strlen(RELAY_WORKER_NEWS));
+    first_checks_follow(checks, server, FIRST_CHECKS_MS);
+}
+
 static enum ocf_exit start_master(struct haproxy_server *server, const struct listeners *others)
 {
     cleanup_strlist struct strlist argv = {0};
@@ -325,6 +342,7 @@ enum ocf_exit haproxy_launch(struct haproxy_server *server)
 {
     cleanup_free char *foreign = NULL;
     cleanup_listeners struct listeners others = {0};
+    cleanup_first_checks struct first_checks checks = {0};
     enum ocf_exit outcome;
 
     if (kill_leftovers(server))
@@ -337,9 +355,12 @@ enum ocf_exit haproxy_launch(struct haproxy_server *server)
     /* Under SELinux, HAProxy may not replace the socket of one that an administrator started. */
     (void)file_remove(server->socket);
     (void)listeners_read(&others);
+    first_checks_expect(&checks, server, NULL);
     outcome = start_master(server, &others);
     if (outcome)
         (void)kill_leftovers(server);
+    else
+        follow_new_worker(server, &checks);
     return outcome;
 }
 
@@ -394,11 +415,13 @@ static int reload_and_wait(struct haproxy_server *server, pid_t old_worker, char
 }
 
 /* The caller must hold the lock of backends.h. */
-static int replace_worker(struct haproxy_server *server, char **problem)
+static int replace_worker(struct haproxy_server *server, struct first_checks *checks,
+                          char **problem)
 {
     cleanup_free char *loaded = state_file_read(server->context->run_dir, BACKENDS_FILE);
     cleanup_free char *reply = NULL;
-    int rc = haproxy_request(server->socket, "show info", server->context->deadline, &reply);
+    int rc =
+        haproxy_request(server->socket, "show info;show stat", server->context->deadline, &reply);
     pid_t old_worker = rc ? 0 : haproxy_worker_pid(reply);
 
     if (!rc && old_worker == server->process.pid) {
@@ -406,20 +429,24 @@ static int replace_worker(struct haproxy_server *server, char **problem)
             xstrdup("Cannot reload HAProxy because it runs without -W; restart the resource");
         return -ENOTSUP;
     }
+    first_checks_expect(checks, server, reply);
     if (!rc)
         rc = generate_files(server, problem);
     if (!rc)
         rc = reload_and_wait(server, old_worker, problem);
+    if (!rc) /* Clients are arriving, so the verdicts come before anything else. */
+        first_checks_follow(checks, server, 0);
     if (rc == -EINVAL) /* The previous configuration keeps running. */
         (void)state_file_write(server->context->run_dir, BACKENDS_FILE, loaded);
     return rc;
 }
 
-static int reload_with_lock(struct haproxy_server *server, char **problem)
+static int reload_with_lock(struct haproxy_server *server, struct first_checks *checks,
+                            char **problem)
 {
     cleanup_free char *checksum = haproxy_config_checksum(server->params);
     cleanup_close int lock = backends_lock(server->context->run_dir, server->context->deadline);
-    int rc = lock < 0 ? lock : replace_worker(server, problem);
+    int rc = lock < 0 ? lock : replace_worker(server, checks, problem);
 
     if (!rc) {
         record_loaded(server, checksum, false);
@@ -433,6 +460,14 @@ static int reload_with_lock(struct haproxy_server *server, char **problem)
 
 int haproxy_reload(struct haproxy_server *server, char **problem)
 {
+    cleanup_first_checks struct first_checks checks = {0};
+    int rc;
+
     *problem = reload_guard_check(server);
-    return *problem ? -EINVAL : reload_with_lock(server, problem);
+    if (*problem)
+        return -EINVAL;
+    rc = reload_with_lock(server, &checks, problem);
+    if (!rc)
+        follow_new_worker(server, &checks);
+    return rc;
 }

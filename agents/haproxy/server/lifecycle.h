@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Starts, reloads and stops HAProxy.
+ * Starts, reloads and stops HAProxy. If the user's own backends have Redis servers, a start or
+ * reload also waits for their first health checks, for 5 s at most (first_checks.h).
  */
 #ifndef RHA_HAPROXY_SERVER_LIFECYCLE_H
 #define RHA_HAPROXY_SERVER_LIFECYCLE_H

@@ -4,6 +4,7 @@ agents_libagents_a_SOURCES += \
 	%D%/bypass.c %D%/bypass.h \
 	%D%/certificates.c %D%/certificates.h \
 	%D%/configuration.c %D%/configuration.h \
+	%D%/first_checks.c %D%/first_checks.h \
 	%D%/instance.c %D%/instance.h \
 	%D%/lifecycle.c %D%/lifecycle.h \
 	%D%/params.c %D%/params.h \

@@ -178,9 +178,15 @@ static void handle_route(void *data, const void *bytes, size_t length)
         on_news(receiver);
 }
 
+static bool is_message(const void *bytes, size_t length, const char *text)
+{
+    return length == strlen(text) && memcmp(bytes, text, length) == 0;
+}
+
 static void on_relayed(void *receiver, const void *bytes, size_t length)
 {
-    if (length == strlen(RELAY_READINESS_NEWS) && memcmp(bytes, RELAY_READINESS_NEWS, length) == 0)
+    if (is_message(bytes, length, RELAY_READINESS_NEWS) ||
+        is_message(bytes, length, RELAY_WORKER_NEWS))
         on_news(receiver);
     else
         handle_route(receiver, bytes, length);

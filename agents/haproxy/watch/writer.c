@@ -229,6 +229,9 @@ int writer_apply(struct writer *writer)
         return rc ? rc : saved;
     for (size_t i = 0; !rc && i < writer->routes.count; i++)
         rc = complete(&pass, i);
+    /* This covers a slow check, and a reload without the agent. The next pass repeats a failure. */
+    if (!rc)
+        (void)first_checks_step(&writer->first_checks, &pass.server, &pass.stat, pass.backends);
     if (!rc && writer->is_settled)
         diagnostics_write(&pass.server, &pass.stat, pass.backends, &writer->was_mixed);
     return rc;

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The only code that changes the state of HAProxy's servers. One pass saves the routes for the next
- * reload, brings the running HAProxy into line with them, and reads the result back. It blocks, so
- * it runs on a worker thread.
+ * The only code that changes the state of HAProxy's servers, once they have been checked. One pass
+ * saves the routes for the next reload, brings the running HAProxy into line with them, and reads
+ * the result back. It blocks, so it runs on a worker thread.
  */
 #ifndef RHA_HAPROXY_WATCH_WRITER_H
 #define RHA_HAPROXY_WATCH_WRITER_H
 
+#include "agents/haproxy/server/first_checks.h"
 #include "agents/haproxy/server/server.h"
 #include "agents/haproxy/watch/readiness.h"
 #include "lib/ha/routing/route.h"
@@ -41,6 +42,7 @@ struct writer {
     bool needs_reload;                                    /* A backend lacks a server. */
     bool was_mixed;
     struct readiness readiness;
+    struct first_checks first_checks;
 };
 
 /* Runs one pass. Returns 0 if HAProxy was seen to match all routes, or else -errno. */

@@ -23,6 +23,8 @@ void relay_listen(struct loop *loop, const char *run_dir, relay_fn fn, void *dat
 
 /* This message tells haproxy-watch that a file on which its readiness depends has changed. */
 #define RELAY_READINESS_NEWS "readiness"
+/* This one tells it that HAProxy has a new worker. */
+#define RELAY_WORKER_NEWS "worker"
 
 /* Sends a message to every receiver on this node. It never blocks, and skips a dead or hung one. */
 void relay_send(const void *bytes, size_t length);
