@@ -11,8 +11,7 @@ from contextlib import ExitStack, contextmanager, suppress
 
 import pytest
 
-from haproxy_kit import CLASSIC, GLOBAL
-from test_haproxy_watch import Watch
+from haproxy_kit import CLASSIC, GLOBAL, Watch
 
 
 def ask(client, command):

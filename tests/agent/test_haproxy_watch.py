@@ -11,48 +11,7 @@ from contextlib import ExitStack
 import pytest
 
 import ocf
-from haproxy_kit import Proxy, echoes
-from redis_kit import TOOL_PATH
-
-CIB = """<cib crm_feature_set="3.16.2" validate-with="pacemaker-3.9" epoch="1" num_updates="0" admin_epoch="0">
-<configuration><crm_config><cluster_property_set id="all"><nvpair id="all-mode" name="maintenance-mode" value="{mode}"/>
-</cluster_property_set></crm_config><nodes/><resources>
-<primitive id="{haproxy}" class="ocf" provider="redis-ha" type="haproxy"/>
-</resources><constraints/></configuration><status/></cib>
-"""
-
-
-class Watch:
-    """A haproxy-watch process that the test starts for the agent's resource."""
-
-    def __init__(self, proxy, spawn, until, mode):
-        proxy.agent.must("start", reload_token="1")
-        self.proxy, self.until, directory = proxy, until, proxy.file.parent
-        (directory / "cib.xml").write_text(CIB.format(haproxy=proxy.agent.instance, mode=mode))
-        (proxy.agent.run_dir / "watch.params").write_text(f"config {proxy.file}\n")
-        self.log = directory / "watch.log"
-        with open(self.log, "w") as log:
-            self.process = spawn(
-                ocf.resident_path("haproxy/haproxy-watch"),
-                proxy.agent.instance,
-                "n1",
-                stderr=log,
-                env={**os.environ, "PATH": TOOL_PATH, "CIB_file": str(directory / "cib.xml")},
-            )
-        until((proxy.agent.run_dir / "watch.sock").exists, "it runs")
-
-    def has_logged(self, text):
-        return text in self.log.read_text()
-
-    def kill(self, pid, signal=signal.SIGKILL):
-        """Sends the signal and waits until HAProxy has been restarted."""
-        master = self.proxy.agent.recorded_pid()
-        os.kill(pid, signal)
-        try:
-            self.until(lambda: self.proxy.agent.recorded_pid() != master, "HAProxy has been restarted")
-        finally:  # pytest shows this if the test fails. The file is gone by then.
-            print(f"haproxy-watch, exit code {self.process.poll()}:\n{self.log.read_text()}")
-        assert not self.proxy.refuses() and not ocf.is_alive(master)
+from haproxy_kit import Proxy, Watch, echoes
 
 
 @pytest.fixture
