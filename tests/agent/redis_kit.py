@@ -19,6 +19,7 @@ from observer.resp import Connection, Refused, fields
 from valkey import SERVER, named
 
 REDIS = named("/usr/bin/redis-server")
+SERVERS = [REDIS, *filter(None, os.environ.get("RHA_OTHER_SERVERS", "").split(":"))]
 LONG_DOWN_AFTER = "60s"  # Keeps a loaded machine from being mistaken for a hung server.
 SLOW_LOADING = ("key-load-delay 10000", "loading-process-events-interval-bytes 1024")
 

@@ -4,7 +4,6 @@
 RHA_OTHER_SERVERS may name further executables, separated by colons.
 """
 
-import os
 import re
 from contextlib import closing, suppress
 
@@ -12,11 +11,10 @@ import pytest
 
 from documents import TOP
 from observer.resp import Connection, Refused
-from redis_kit import REDIS
+from redis_kit import SERVERS
 
 HEADER = (TOP / "lib/redis/conf_password.h").read_text()
 RESTRICTIONS = re.search(r'#define CLIENT_RESTRICTIONS "(.*)"', HEADER)[1].split()
-SERVERS = [REDIS, *filter(None, os.environ.get("RHA_OTHER_SERVERS", "").split(":"))]
 ADMIN = ("redis-ha", "secret-of-the-administrator")
 DATA_CATEGORIES = "keyspace read write set sortedset list hash string bitmap hyperloglog geo stream pubsub".split()
 

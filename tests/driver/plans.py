@@ -222,7 +222,7 @@ PARTS = {
             conda("redis-8"),
             conda("valkey-9"),
             with_environment(
-                pytest("permissions", "tests/agent/test_client_permissions.py"),
+                pytest("servers", "tests/agent/test_client_permissions.py", "tests/agent/test_aof_settings.py"),
                 f"RHA_OTHER_SERVERS={BUILD}/conda/redis-8/bin/redis-server:{BUILD}/conda/valkey-9/bin/valkey-server",
             ),
             pytest(

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 agents_libagents_a_SOURCES += \
+	%D%/aof_overrides.c %D%/aof_overrides.h \
 	%D%/backlog.c %D%/backlog.h \
 	%D%/certificates.c %D%/certificates.h \
 	%D%/comparison.c %D%/comparison.h \

@@ -6,6 +6,7 @@
 #include "agents/redis/watch/monitor/snapshot.h"
 
 #include "agents/redis/watch/core/node_map.h"
+#include "agents/redis/watch/monitor/aof_overrides.h"
 #include "agents/redis/watch/monitor/backlog.h"
 #include "agents/redis/watch/monitor/error_table.h"
 #include "agents/redis/watch/monitor/rejected_writes.h"
@@ -18,6 +19,7 @@
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/data_files.h"
 #include "lib/ha/redis_resource/running/probe.h"
+#include "lib/ha/redis_resource/settings/aof_settings.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <inttypes.h>
@@ -28,6 +30,7 @@
 
 struct snapshots {
     struct watch *watch;
+    struct aof_overrides *aof_overrides;
     struct backlog *backlog;
     struct error_table *error_table;
     struct rejected_writes *rejected_writes;
@@ -277,11 +280,9 @@ static void on_aof_reply(void *data, const struct redis_reply *reply)
 
     if (reply->rc)
         return;
-    snapshots->syncs_every_write =
-        (snapshots->watch->local.awaits_aof ||
-         str_eq(redis_field(reply->elements, "appendonly"), "yes")) &&
-        str_eq(redis_field(reply->elements, "appendfsync"), "always") &&
-        str_eq(redis_field(reply->elements, "no-appendfsync-on-rewrite"), "no");
+    snapshots->syncs_every_write = (snapshots->watch->local.awaits_aof ||
+                                    str_eq(redis_field(reply->elements, "appendonly"), "yes")) &&
+                                   aof_settings_are_met(reply->elements);
     directory = redis_field(reply->elements, "appenddirname");
     name = redis_field(reply->elements, "appendfilename");
     free(steal_pointer(&snapshots->temporary_aof));
@@ -371,6 +372,8 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     event.snapshot.other_primaries = count_other_primaries(snapshots);
     track_load_errors(snapshots, &info, &event.snapshot);
     rejected_writes_update(snapshots->rejected_writes, &info, &event.snapshot);
+    if (!aof_overrides_update(snapshots->aof_overrides, &info, &event.snapshot))
+        event.snapshot.syncs_every_write = false;
     watch_event(watch, &event);
     process_monitor_set_memory(watch->process_monitor, info.memory);
     error_table_update(snapshots->error_table, &info);
@@ -460,6 +463,7 @@ bool snapshots_request(struct snapshots *snapshots)
     if (clock_ms() >= snapshots->data_dir_due_ms)
         (void)commands_send(commands, on_dir_reply, snapshots, COMMAND("CONFIG", "GET", "dir"));
     (void)commands_send(commands, on_aof_reply, snapshots, COMMAND("CONFIG", "GET", "*append*"));
+    aof_overrides_query(snapshots->aof_overrides);
     if (watch->server.min_replicas)
         (void)commands_send(commands, on_min_replicas_reply, &watch->server,
                             COMMAND("CONFIG", "GET", "min-replicas-to-write"));
@@ -471,6 +475,7 @@ void snapshots_refresh(struct snapshots *snapshots)
 {
     snapshots->is_pending = false;
     snapshots->data_dir_due_ms = 0;
+    aof_overrides_reset(snapshots->aof_overrides);
     (void)snapshots_request(snapshots);
 }
 
@@ -489,6 +494,7 @@ struct snapshots *snapshots_open(struct watch *watch)
     struct snapshots *snapshots = xcalloc(1, sizeof(*snapshots));
 
     snapshots->watch = watch;
+    snapshots->aof_overrides = aof_overrides_open(watch);
     snapshots->backlog = backlog_open(watch);
     snapshots->error_table = error_table_open(watch, snapshots_refresh);
     snapshots->rejected_writes = rejected_writes_open(watch);

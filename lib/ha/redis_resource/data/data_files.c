@@ -17,13 +17,13 @@
 #include "lib/ha/redis_resource/data/stored.h"
 #include "lib/ha/redis_resource/running/probe.h"
 #include "lib/ha/redis_resource/settings/action_state.h"
+#include "lib/ha/redis_resource/settings/aof_settings.h"
 #include "lib/ha/redis_resource/settings/port.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include <inttypes.h>
 #include <string.h>
 
-#define AUTO_REWRITE   "auto-aof-rewrite-percentage"
-#define LOAD_TRUNCATED "aof-load-truncated"
+#define AUTO_REWRITE "auto-aof-rewrite-percentage"
 
 /* How recent each kind of file is, as defined in stored.h. A missing file has the time 0. */
 struct file_times {
@@ -390,6 +390,20 @@ static bool claim_shutdown_file(const struct redis_server *server, struct strlis
     return state_file_write_pairs(server->context->state_dir, REDIS_DATA_FILE, recorded) == 0;
 }
 
+/* Overrides the settings that endanger the AOF, and distrusts one that they may have left. */
+static void protect_aof(const struct redis_server *server, struct redis_stored *stored,
+                        struct strlist *options)
+{
+    bool may_have_gap = aof_gap_check(server, stored->watermark.epoch != 0);
+
+    aof_settings_override(server, stored->from_aof && stored->has_loaded_watermark, options);
+    if (!may_have_gap || !stored->from_aof)
+        return;
+    log_warning("the AOF may lack the writes that arrived during a full sync, so it does not "
+                "prove that this server has the newest data");
+    stored->has_loaded_watermark = false;
+}
+
 enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strlist *options)
 {
     cleanup_strlist struct strlist recorded = {0}, configured = {0};
@@ -422,9 +436,8 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
         strlist_append(options, "--appendonly", loads_aof ? "yes" : "no", NULL);
     if (stored.from_aof && protects_files(server))
         strlist_append(options, "--save", "", "--" AUTO_REWRITE, "0", NULL);
-    /* A damaged length would make the server take all that follows for a torn tail. */
-    if (stored.from_aof && stored.has_loaded_watermark)
-        strlist_append(options, "--" LOAD_TRUNCATED, "no", NULL);
+    if (protects_files(server) && (loads_aof || is_aof_enabled(&configured)))
+        protect_aof(server, &stored, options);
     redis_flag_set(server, REDIS_FLAG_OVERRIDES, needs_override || stored.from_aof);
     keep_database_count(&recorded, &configured, options);
     set_newest(&configured, loads_aof || stored.from_shutdown);
@@ -487,11 +500,17 @@ static bool apply_setting(const struct redis_server *server, const struct redis_
 static bool allow_new_files(const struct redis_server *server, const struct redis_view *view)
 {
     const char *percentage = redis_conf_value(server->conf, AUTO_REWRITE);
-    const char *loads_truncated = redis_conf_value(server->conf, LOAD_TRUNCATED);
     cleanup_free char *save_points = redis_conf_save_points(server->conf);
 
+    for_each_aof_setting (setting) {
+        const char *value = aof_setting_conflict(setting, server->conf);
+
+        if (setting->treatment != AOF_STRICT_LOAD || !value)
+            continue;
+        if (!apply_setting(server, view, setting->name, value))
+            return false;
+    }
     return apply_setting(server, view, "save", save_points) &&
-           apply_setting(server, view, LOAD_TRUNCATED, loads_truncated ? loads_truncated : "yes") &&
            apply_setting(server, view, AUTO_REWRITE, percentage ? percentage : "100");
 }
 

@@ -8,6 +8,7 @@
 #include "lib/ha/findings/findings.h"
 
 #include "lib/ha/protocol/protocol.h"
+#include "lib/ha/redis_resource/settings/aof_settings.h"
 #include "lib/ha/redis_resource/settings/port.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "lib/ha/resource/address.h"
@@ -471,6 +472,9 @@ enum ocf_exit redis_server_validate(const struct redis_server *server)
     if (rc)
         return rc;
     rc = redis_port_validate(server);
+    if (rc)
+        return rc;
+    rc = aof_settings_validate(server);
     if (rc)
         return rc;
     if (server->mode != REDIS_MODE_PLAIN &&

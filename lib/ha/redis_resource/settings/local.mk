@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 lib_librha_a_SOURCES += \
 	%D%/action_state.c %D%/action_state.h \
+	%D%/aof_settings.c %D%/aof_settings.h \
 	%D%/confinement.c %D%/confinement.h \
 	%D%/loader.c %D%/loader.h \
 	%D%/login.c %D%/login.h \
