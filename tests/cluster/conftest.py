@@ -15,6 +15,7 @@ import subprocess
 import sys
 import tempfile
 import time
+from contextlib import contextmanager
 from pathlib import Path
 
 import pytest
@@ -155,6 +156,15 @@ def package(pytestconfig):
     return result
 
 
+@contextmanager
+def source_of(commit):
+    """Yields a temporary directory with the files of a commit."""
+    with tempfile.TemporaryDirectory(prefix="redis-ha-release-") as tree:
+        command = f"git archive {commit} | tar --extract --directory {tree}"
+        subprocess.run(command, shell=True, cwd=TESTS.parent, check=True)
+        yield tree
+
+
 @pytest.fixture(scope="session")
 def previous_package(pytestconfig):
     """The package of the previous release."""
@@ -162,9 +172,7 @@ def previous_package(pytestconfig):
         return prebuilt.resolve()
 
     def make(directory):
-        with tempfile.TemporaryDirectory(prefix="redis-ha-release-") as tree:
-            command = f"git archive {PREVIOUS_RELEASE} | tar --extract --directory {tree}"
-            subprocess.run(command, shell=True, cwd=TESTS.parent, check=True)
+        with source_of(PREVIOUS_RELEASE) as tree:
             shutil.copy(build(tree), directory)
 
     (result,) = cached("package", PREVIOUS_RELEASE, make).iterdir()
@@ -178,9 +186,7 @@ def stored_release(pytestconfig):
         return prebuilt.resolve()
 
     def make(directory):
-        with tempfile.TemporaryDirectory(prefix="redis-ha-release-") as tree:
-            command = f"git archive {STORED_RELEASE} | tar --extract --directory {tree}"
-            subprocess.run(command, shell=True, cwd=TESTS.parent, check=True)
+        with source_of(STORED_RELEASE) as tree:
             subprocess.run(["tests/prepare", "install", "plain"], cwd=tree, check=True, timeout=1800)
             shutil.copytree(Path(tree, "build/root"), directory, symlinks=True, dirs_exist_ok=True)
 
