@@ -116,7 +116,7 @@ static void report_promotion(const struct facts *facts, const struct report_prom
     finding_set(finding, "backup", backup, "is_resolved", finding_flag(is_resolved));
     if (last->downtime_ms)
         finding_set(finding, "downtime", format_downtime(last));
-    if (last->proof == REDIS_PROOF_GIVEN)
+    if (promotion_is_proven_for_gate_only(last))
         finding_set(finding, "is_proven", finding_flag(true));
     else
         describe_loss(finding, facts, last);

@@ -136,8 +136,15 @@ bool promotion_emptied_database(const struct report_promotion *promotion)
     return !promotion->keys && promotion->keys_before && promotion->proof != REDIS_PROOF_GIVEN;
 }
 
+bool promotion_is_proven_for_gate_only(const struct report_promotion *promotion)
+{
+    return promotion->proof == REDIS_PROOF_GIVEN && promotion->lost < 0;
+}
+
 const char *format_loss(const struct report_promotion *promotion)
 {
+    if (promotion_is_proven_for_gate_only(promotion))
+        return "none via gate";
     if (promotion_emptied_database(promotion))
         return format_keys(promotion->keys_before);
     if (promotion->lost < 0)

@@ -60,10 +60,14 @@ bool promotion_emptied_database(const struct report_promotion *promotion);
 /* Returns true if Pacemaker demoted the primary, and the downtime was too long for a switchover. */
 bool promotion_was_slow(const struct report_promotion *promotion);
 
+/* Returns true if the writes that the gate acknowledged have survived, but others may be lost. */
+bool promotion_is_proven_for_gate_only(const struct report_promotion *promotion);
+
 /*
- * Formats how much a promotion lost: "nothing", "unknown", "at least 168 kB", or a number of keys
- * if the database was emptied. A size is a lower bound, because the previous primary may have
- * accepted writes that no other node knows about. Returns "-" if there was no previous primary.
+ * Formats how much a promotion lost: "nothing", "none via gate", "unknown", "at least 168 kB", or a
+ * number of keys if the database was emptied. A size is a lower bound, because the previous primary
+ * may have accepted writes that no other node knows about. Returns "-" if there was no previous
+ * primary.
  */
 const char *format_loss(const struct report_promotion *promotion);
 /*

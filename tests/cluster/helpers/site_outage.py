@@ -138,7 +138,7 @@ def assert_nothing_lost(cluster, ledger):
     wait_counted(cluster)
     ledger.verify()
     promotion = last_promotion(cluster)
-    assert (promotion["proven"], promotion["lost_bytes"]) == (True, 0), promotion
+    assert (promotion["proven"], promotion["lost_bytes"]) == (True, None), promotion
 
 
 def wait_ok(cluster):

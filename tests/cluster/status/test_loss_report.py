@@ -14,6 +14,8 @@ import pytest
 
 from cluster.helpers.faults import block_replication
 from cluster.helpers.status_screen import is_within, unwrapped, wait_for_screen
+from cluster.helpers.synchronous_kit import block_replication as block_stream
+from cluster.helpers.synchronous_kit import wait_counted
 
 pytestmark = pytest.mark.profiles("standard")
 
@@ -60,6 +62,33 @@ def test_lost_writes_are_within_the_reported_period(unfenced, fault, lag_s):
     if fault == POWER_FAILURE:
         unfenced.node(old).power_on()
         unfenced.lab.wait_online()
+
+
+@pytest.mark.release
+@pytest.mark.profiles("durable")
+def test_a_proven_failover_says_nothing_of_writes_that_bypassed_the_gate(cluster):
+    old = wait_counted(cluster)
+    cluster.via_vip("MSET", "through", "the gate", "direct", "before")
+    block_stream(cluster, old)
+    assert cluster.redis(old, "SET", "direct", "acknowledged") == "OK"
+    cluster.kill_redis(old)
+    new = cluster.wait_promoted_elsewhere(old)
+    cluster.node(old).run("nft delete table ip lag")
+    assert cluster.via_vip_retrying("MGET", "through", "direct").splitlines() == ["the gate", "before"]
+
+    status, change = report(cluster, new)
+    assert (change["proven"], change["lost_bytes"]) == (True, None)
+    assert "Lost No write that redis-gate acknowledged. Writes that bypassed it" in status
+    history = cluster.node(new).output("redis-ha history")
+    assert "none via gate" in history.splitlines()[1] and "Sentinel's clients, may be lost" in history
+    assert not re.search(r"^redis_ha_lost_bytes\S* 0$", cluster.node(new).output("redis-ha metrics"), re.M)
+
+    wait_counted(cluster)
+    with cluster.observer() as observer:
+        observer.wait_writes_after(0, 30)
+        assert "nothing was lost" in cluster.node(new).output("redis-ha switchover")
+    change = report(cluster, new)[1]
+    assert (change["proven"], change["lost_bytes"]) == (True, 0)
 
 
 @pytest.mark.release

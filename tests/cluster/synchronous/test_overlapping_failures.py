@@ -18,8 +18,8 @@ MONITORS_S = 12  # A monitor would have restarted a hung server by then.
 def assert_proven(cluster):
     wait_counted(cluster)
     assert cluster.via_vip("GET", "overlapping") == "acknowledged"
-    assert (last_promotion(cluster)["proven"], last_promotion(cluster)["lost_bytes"]) == (True, 0)
-    assert "no acknowledged write was lost" in cluster.node("n1").output("redis-ha history")
+    assert (last_promotion(cluster)["proven"], last_promotion(cluster)["lost_bytes"]) == (True, None)
+    assert "none via gate" in cluster.node("n1").output("redis-ha history")
     cluster.via_vip("DEL", "overlapping")
 
 
@@ -45,7 +45,7 @@ def test_the_election_waits_for_the_paused_replica_that_has_a_write(cluster):
     cluster.lab.heal()
     cluster.lab.wait_online(cluster.names)
     assert_proven(cluster)
-    assert "No acknowledged write was lost" in cluster.node(behind).output("redis-ha")
+    assert "No write that redis-gate acknowledged" in cluster.node(behind).output("redis-ha")
 
 
 def test_a_write_survives_the_crash_of_both_servers_that_have_it(cluster):

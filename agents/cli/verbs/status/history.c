@@ -11,12 +11,6 @@
 #define LOAD_MS 5000 /* A redis-watch that has just started needs the CIB first. */
 #define ROW     "%-12s  %-*s  %*s  %*s  %s\n"
 
-static const char *const proofs[] = {
-    [REDIS_PROOF_NOT_NEEDED] = "",
-    [REDIS_PROOF_GIVEN] = "; no acknowledged write was lost",
-    [REDIS_PROOF_MISSING] = "; acknowledged writes may be lost",
-};
-
 static void print_table(const struct report *report)
 {
     int width = (int)strlen("PRIMARY"), downtime_width = (int)strlen("DOWNTIME");
@@ -30,12 +24,27 @@ static void print_table(const struct report *report)
     printf(ROW, "TIME", width, "PRIMARY", downtime_width, "DOWNTIME", loss_width, "LOST", "CAUSE");
     for (size_t i = report->promotion_count; i-- > 0;) {
         const struct report_promotion *promotion = &report->promotions[i];
+        const char *warning =
+            promotion->proof == REDIS_PROOF_MISSING ? "; acknowledged writes may be lost" : "";
 
         /* Formatting the time relative to the next day puts a date in every row. */
         printf(ROW, format_time(promotion->when_s, promotion->when_s + DAY_S), width,
                format_role_change(promotion), downtime_width, format_downtime(promotion),
                loss_width, format_loss(promotion),
-               text_format("%s%s", format_cause(promotion), proofs[promotion->proof]));
+               text_format("%s%s", format_cause(promotion), warning));
+    }
+}
+
+static void print_limit_of_proofs(const struct report *report)
+{
+    for (size_t i = 0; i < report->promotion_count; i++) {
+        if (!promotion_is_proven_for_gate_only(&report->promotions[i]))
+            continue;
+        printf(
+            "\n\"%s\": every write that redis-gate acknowledged has survived. Writes to Redis's\n"
+            "own port, such as those of Sentinel's clients, may be lost.\n",
+            format_loss(&report->promotions[i]));
+        return;
     }
 }
 
@@ -118,6 +127,7 @@ int cli_history(const struct cli_args *args)
         return CLI_DONE;
     }
     print_table(&report);
+    print_limit_of_proofs(&report);
     print_oom_kills(&report);
     return CLI_DONE;
 }

@@ -255,25 +255,28 @@ static void add_proxy(const struct watch *watch, const struct protocol_member *m
 
 /*
  * Returns the bytes of writes that a promotion lost at least, or -1 if that is unknown. Only a
- * handover or the promotion quorum proves that nothing was lost: a primary that fails cannot report
- * its last writes.
+ * handover proves that nothing was lost: a primary that fails cannot report its last writes.
+ *
+ * The promotion quorum covers only what the gate has acknowledged. What is missing after a proven
+ * promotion was either never acknowledged, or sent to Redis's own port, and nobody knows which.
  */
 static int64_t lost_bytes(const struct history *history, const struct protocol_record *record,
                           size_t index)
 {
     uint64_t lost = history_lost_bytes(history, record, index);
+    enum redis_cause cause = history->record.epochs[index].promotion.cause;
 
     if (history->record.epochs[index].promotion.is_restore)
         return -1;
-    if (record->timelines[index].proof == REDIS_PROOF_GIVEN)
-        return 0;
-    if (index && history->record.epochs[index].promotion.cause == REDIS_CAUSE_TAKEOVER)
+    if (lost && record->timelines[index].proof == REDIS_PROOF_GIVEN)
+        return cause == REDIS_CAUSE_RECONFIGURED ? 0 : -1; /* That primary has kept its role. */
+    if (index && cause == REDIS_CAUSE_TAKEOVER)
         return record->timelines[index - 1].is_final ? 0 : -1;
     if (lost)
         return (int64_t)lost;
     if (record->timelines[index].proof == REDIS_PROOF_MISSING)
         return -1;
-    return report_is_handover(history->record.epochs[index].promotion.cause) ? 0 : -1;
+    return report_is_handover(cause) ? 0 : -1;
 }
 
 static void add_promotion(const struct watch *watch, size_t index, struct report *report)

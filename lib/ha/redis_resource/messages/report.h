@@ -171,7 +171,7 @@ struct report_promotion {
     char to[NODE_NAME_SIZE];
     char from[NODE_NAME_SIZE]; /* Empty if there was no previous primary. */
     enum redis_cause cause;
-    enum redis_proof proof; /* With REDIS_PROOF_GIVEN, `lost` counts only acknowledged writes. */
+    enum redis_proof proof; /* This covers only the writes that the gate has acknowledged. */
     uint32_t downtime_ms;   /* Write downtime, or 0 if unknown. */
     bool is_unobserved;     /* The start of the outage was not seen, so that is an upper bound. */
     bool is_restore;        /* See struct promotion_details. */
