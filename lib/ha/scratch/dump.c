@@ -13,6 +13,7 @@
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/param.h>
 #include <sys/sendfile.h>
 #include <sys/stat.h>
 #include <sys/statvfs.h>
@@ -136,6 +137,18 @@ static const char *find_checker(const struct dump *dump)
     return path ? path : product_of(dump->server.binary)->programs[PROGRAM_RDB_CHECKER];
 }
 
+/* The checker prints how far it has read, for the last time at the end of the RDB data. */
+static void parse_progress(const char *line, struct rdb_summary *summary)
+{
+    long long offset, database;
+    int count = sscanf(line, "[offset %lld] Selecting DB ID %lld", &offset, &database);
+
+    if (count >= 1)
+        summary->end = offset;
+    if (count == 2)
+        summary->last_database = MAX(summary->last_database, database);
+}
+
 /* Returns false if the checker's output has no key count. */
 static bool parse_summary(char *output, struct rdb_summary *summary)
 {
@@ -146,6 +159,7 @@ static bool parse_summary(char *output, struct rdb_summary *summary)
         char name[32];
         long long number;
 
+        parse_progress(line, summary);
         if (sscanf(line, "[offset %*d] AUX FIELD %31s = '%lld", name, &number) != 2 &&
             sscanf(line, "[info] %lld %31[a-z ]", &number, name) != 2)
             continue;
@@ -155,6 +169,8 @@ static bool parse_summary(char *output, struct rdb_summary *summary)
             summary->saved_s = number;
         } else if (str_eq(name, "used-mem")) {
             summary->memory = number;
+        } else if (str_eq(name, "aof-base")) {
+            summary->is_aof_base = number;
         } else if (str_eq(name, "expires")) {
             summary->volatile_keys = number;
         } else if (str_eq(name, "keys read")) {
@@ -202,6 +218,8 @@ static const char *run_checker(const struct dump *dump, int input, struct rdb_su
         return DUMP_INTERRUPTED;
     if (rc)
         return text_format("%s cannot be run: %s", argv[0], strerror(-rc));
+    if (result.exit_code && strstr(result.output, "Unexpected EOF"))
+        return text_format("%s refuses the file: it is truncated or damaged", argv[0]);
     if (result.exit_code || !parse_summary(result.output, summary))
         return text_format("%s refuses the file: it is damaged, or from a newer server version",
                            argv[0]);

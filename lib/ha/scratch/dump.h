@@ -31,6 +31,9 @@ struct rdb_summary {
     int64_t volatile_keys; /* The keys that have a TTL. */
     int64_t saved_s;       /* The Unix time of the snapshot; 0 if the file does not say. */
     int64_t size;          /* Bytes of the file. */
+    int64_t end;           /* Bytes up to the end of the RDB data. Redis ignores the others. */
+    int64_t last_database; /* The highest number of a database with keys. */
+    bool is_aof_base;      /* It says that it is the first file of an append-only file. */
     int64_t memory;        /* Bytes that the server used at that time; 0 if unknown. */
 };
 

@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 lib_librha_a_SOURCES += \
 	%D%/dump.c %D%/dump.h \
+	%D%/omission.c %D%/omission.h \
 	%D%/scratch.c %D%/scratch.h \
 	%D%/startable.c %D%/startable.h

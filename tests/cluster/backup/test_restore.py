@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """`redis-ha restore` verifies each step, keeps the previous data, and works while Redis is down."""
 
+import base64
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack
@@ -22,6 +23,16 @@ def make_file(backup_cluster, options, *command):
         redis-server --port 0 --unixsocket s --save '' {options} >/dev/null &
         until redis-cli -s s PING; do sleep 0.05; done
         redis-cli -s s {' '.join(command)}; redis-cli -s s SHUTDOWN SAVE; wait"""
+    )
+    return f"{BACKUPS}/dump.rdb"
+
+
+def make_unloadable_file(backup_cluster):
+    """Returns the path on n1 of a valid RDB file, whose only key has the type of a missing module."""
+    value = b"\x07\x01a\x81" + b"a-module" + b"\x00"
+    contents = b"REDIS0009\xfe\x00" + value + b"\xff" + bytes(8)
+    backup_cluster.node("n1").run(
+        f"mkdir -p {BACKUPS}; base64 -d >{BACKUPS}/dump.rdb", input=base64.b64encode(contents).decode()
     )
     return f"{BACKUPS}/dump.rdb"
 
@@ -169,13 +180,66 @@ def test_a_crash_before_the_replicas_have_synced_is_not_reported_as_success(back
     assert backup_cluster.states() == MODIFIED
 
 
-def test_a_file_that_does_not_load_is_refused_before_anything_stops(backup_cluster):
-    backup_cluster.set_state("modified")
-    path, servers = make_file(backup_cluster, "--databases 32", "-n 20 SET a b"), backup_cluster.server_processes()
-    result = backup_cluster.command("n1", "restore", path)
-    assert result.returncode == 1 and "databases" in result.stderr
+def assert_refused(backup_cluster, path, cause, *options):
+    servers = backup_cluster.server_processes()
+    result = backup_cluster.command("n1", "restore", path, *options)
+    assert result.returncode == 1 and cause in result.stderr
     assert backup_cluster.states() == MODIFIED and backup_cluster.server_processes() == servers
     assert not [name for name in backup_cluster.files("n1", DATA) if name != "dump.rdb"]
+
+
+def test_a_file_that_does_not_load_is_refused_before_anything_stops(backup_cluster):
+    backup_cluster.set_state("modified")
+    assert_refused(backup_cluster, make_unloadable_file(backup_cluster), "module")
+
+
+def test_keys_beyond_the_databases_of_any_node_are_refused(backup_cluster, little_memory):
+    backup_cluster.set_state("modified")
+    path = make_file(backup_cluster, "--databases 32", "-n 16 SET a b")
+    assert_refused(backup_cluster, path, "database 16, but redis.conf on n1 has `databases 16`")
+    with backup_cluster.configured_with("databases 17", ["n1", "n2"]):
+        assert_refused(backup_cluster, path, "on n3 has `databases 16`", "--force")
+
+
+BASE, INCREMENT = "appendonlydir/appendonly.aof.2.base.rdb", "appendonlydir/appendonly.aof.2.incr.aof"
+PARTS = {
+    "AOF of Redis 6": (f"cat {BASE} {INCREMENT} >file", "it is an append-only file"),
+    "base in place": (f"ln -s {BASE} file", f"lacks the writes in {BACKUPS}/{INCREMENT}"),
+    "base under another name": (f"cp {BASE} file", "without its manifest"),
+    "base without its increment": (f"ln -s {BASE} file; rm {INCREMENT}", "whose next part cannot be examined"),
+    "two files": ("cat dump.rdb dump.rdb >file", "several RDB files"),
+    "trailing byte": ("cp dump.rdb file; echo >>file", "the rest would be ignored"),
+    "truncated": ("head -c -1 dump.rdb >file", "truncated"),
+}
+
+
+def make_aof(backup_cluster):
+    """Leaves an RDB file on n1, and an AOF whose base lacks the last write."""
+    backup_cluster.set_state("modified")
+    backup_cluster.node("n1").run(
+        f"""set -e; mkdir -p {BACKUPS}; cd {BACKUPS}
+        redis-server --port 0 --unixsocket s --save '' --appendonly yes >/dev/null &
+        until redis-cli -e -s s SET state early; do sleep 0.05; done
+        redis-cli -s s BGREWRITEAOF
+        until redis-cli -s s INFO | grep -q aof_rewrite_in_progress:0; do sleep 0.05; done
+        redis-cli -s s SET state good; redis-cli -s s SHUTDOWN SAVE; wait"""
+    )
+
+
+@pytest.mark.parametrize("part", PARTS)
+def test_a_part_of_a_dataset_is_refused(backup_cluster, part):
+    make_aof(backup_cluster)
+    command, cause = PARTS[part]
+    backup_cluster.node("n1").run(f"cd {BACKUPS}; {command}")
+    assert_refused(backup_cluster, f"{BACKUPS}/file", cause)
+
+
+def test_unusual_files_with_a_whole_dataset_are_accepted(backup_cluster):
+    """redis-cli leaves the end mark of the transfer in what it writes to its standard output."""
+    make_aof(backup_cluster)
+    backup_cluster.node("n1").run(f"cd {BACKUPS}; truncate -s 0 {INCREMENT}; {ADMIN_CLI} --rdb - >piped")
+    for name in (BASE, "piped"):
+        assert "to continue" in backup_cluster.command("n1", "restore", f"{BACKUPS}/{name}", answer="").stdout
 
 
 @pytest.mark.parametrize("line", ["loadmodule /nonexistent.so", "no-such-directive yes"])
@@ -211,7 +275,7 @@ def test_a_module_with_a_relative_path_is_loaded_by_the_scratch_server(backup_cl
 
 def test_without_memory_the_file_is_not_verified_and_a_failure_is_rolled_back(backup_cluster, little_memory):
     backup_cluster.set_state("modified")
-    path = make_file(backup_cluster, "--databases 32", "-n 20 SET a b")
+    path = make_unloadable_file(backup_cluster)
     declined = backup_cluster.command("n1", "restore", path, answer="no\n")
     assert declined.returncode == 1 and "not verified" in declined.stdout
     assert "Loading the file" not in declined.stdout
@@ -462,7 +526,7 @@ def test_an_expired_request_moves_no_files(backup_cluster):
 
 def test_a_failure_while_redis_is_down_puts_the_files_back(backup_cluster, little_memory):
     backup_cluster.set_state("modified")
-    path = make_file(backup_cluster, "--databases 32", "-n 20 SET a b")
+    path = make_unloadable_file(backup_cluster)
     backup_cluster.pcs("resource", "disable", "redis-clone", "--wait=90", timeout=120)
     checksum = backup_cluster.node("n1").output(f"cksum {DATA}/dump.rdb")
     try:

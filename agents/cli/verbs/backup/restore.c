@@ -226,10 +226,33 @@ static void disable_resource(const struct restore *run)
 
 /* ---- Step 1: the file and the confirmation ---- */
 
+/* The scratch server may not run, and does not have the settings of the other nodes. */
+static const char *find_missing_databases(const struct restore *run)
+{
+    int64_t last = run->backup.summary.last_database;
+
+    for_each_node (node, run->facts) {
+        const char *setting = facts_selfcheck(node)->databases;
+        int64_t count;
+
+        if (!restore_includes(run, node) || !setting || parse_int64(setting, 1, INT32_MAX, &count))
+            continue;
+        if (count <= last)
+            return text_format("it has keys in database %lld, but redis.conf on %s has `databases "
+                               "%s`",
+                               (long long)last, node->name, setting);
+    }
+    return NULL;
+}
+
 static int prove_file_loads(struct restore *run)
 {
     const char *problem = restore_stage_backup(run);
 
+    if (!problem) {
+        gather_selfchecks(run->gathered.facts[0]);
+        problem = find_missing_databases(run);
+    }
     if (problem)
         return refuse_unchanged("%s cannot be restored: %s", run->source, problem);
     run->scratch = scratch_load(&run->dump, run->staging_dir, &run->backup.summary);

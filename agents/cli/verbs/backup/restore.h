@@ -41,7 +41,7 @@ struct restore {
 
 /*
  * Warns about each node whose maxmemory the verified backup exceeds, and then refuses to continue
- * without --force. Returns an exit code.
+ * without --force. The self-checks must have been gathered. Returns an exit code.
  */
 int restore_check_memory(const struct restore *run);
 /* Prints a warning if the restored server has evicted keys or rejects writes. */
@@ -49,7 +49,7 @@ void restore_report_memory(const struct restore *run);
 
 /* ---- restore_files.c ---- */
 
-/* Copies the source into the staging directory and verifies the copy. */
+/* Copies the source into the staging directory, and verifies that it is a whole dataset. */
 const char *restore_stage_backup(struct restore *run);
 /* Creates the directory for the previous dataset. */
 const char *restore_make_kept_dir(struct restore *run);

@@ -8,6 +8,7 @@
 #include "lib/base/untrusted.h"
 #include "lib/ha/redis_resource/data/data_settings.h"
 #include "lib/ha/redis_resource/data/set_aside.h"
+#include "lib/ha/scratch/omission.h"
 #include "lib/ha/text/progress.h"
 #include <errno.h>
 #include <fcntl.h>
@@ -117,6 +118,16 @@ static const char *copy_file(struct restore *run, int from, int to, int64_t size
     return fsync(to) < 0 ? describe_error(run->backup.path, errno) : NULL;
 }
 
+/* `original` is the operator's file, whose directory may have other parts of the dataset. */
+static const char *find_omission(const struct restore *run, int original, int copy)
+{
+    char path[PATH_MAX] = "";
+
+    if (readlink(text_format("/proc/self/fd/%d", original), path, sizeof(path) - 1) < 0)
+        return text_format("its directory cannot be determined: %s", strerror(errno));
+    return omission_find(copy, path, &run->backup.summary);
+}
+
 const char *restore_stage_backup(struct restore *run)
 {
     cleanup_close int from = untrusted_open_file(run->source);
@@ -138,7 +149,8 @@ const char *restore_stage_backup(struct restore *run)
     problem = copy_file(run, from, to, status.st_size);
     if (problem)
         return problem;
-    return verify_dataset(run, to, &run->backup);
+    problem = verify_dataset(run, to, &run->backup);
+    return problem ? problem : find_omission(run, from, to);
 }
 
 /* ---- The previous dataset ---- */

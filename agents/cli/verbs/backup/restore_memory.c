@@ -48,7 +48,6 @@ int restore_check_memory(const struct restore *run)
 {
     bool fits = true;
 
-    gather_selfchecks(run->gathered.facts[0]);
     for_each_node (node, run->facts) {
         if (restore_includes(run, node) && exceeds_limit(run, node))
             fits = false;
