@@ -12,6 +12,7 @@
 #include <netdb.h>
 #include <netinet/tcp.h>
 #include <poll.h>
+#include <regex.h>
 #include <signal.h>
 #include <stdarg.h>
 #include <string.h>
@@ -116,6 +117,18 @@ uint64_t str_hash(uint64_t hash, const char *text)
     for (; *text; text++)
         hash = (hash ^ (unsigned char)*text) * UINT64_C(0x100000001b3);
     return (hash ^ 0xff) * UINT64_C(0x100000001b3);
+}
+
+bool str_matches(const char *text, const char *pattern)
+{
+    regex_t compiled;
+    int rc;
+
+    if (regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB))
+        abort();
+    rc = regexec(&compiled, text, 0, NULL, 0);
+    regfree(&compiled);
+    return rc == 0;
 }
 
 void str_one_line(char *text)

@@ -90,6 +90,8 @@ static inline bool str_is_empty(const char *text)
 bool str_starts(const char *text, const char *prefix);
 /* Returns true if the NULL-terminated array `list` has a string that equals `text`. */
 bool str_is_one_of(const char *text, const char *const *list);
+/* Returns true if `pattern`, a valid extended regular expression, matches a part of `text`. */
+bool str_matches(const char *text, const char *pattern);
 /* Sanitizes untrusted text for output by replacing control characters with spaces, in place. */
 void str_one_line(char *text);
 /* Adds a string to a 64-bit FNV-1a hash, which detects changes but does not resist an attacker. */

@@ -96,7 +96,8 @@ static struct redis_stored start_from(const char *sample)
 {
     cleanup_strlist struct strlist options = {0};
 
-    put("data", sample);
+    if (sample)
+        put("data", sample);
     assert_int_equal(redis_data_prepare(&server, &options), OCF_SUCCESS);
     return redis_stored_load(&context);
 }
@@ -106,7 +107,7 @@ static void data_is_written(void **state)
     const struct redis_view view = {.state = REDIS_PRIMARY};
 
     make_dataset();
-    (void)start_from("");
+    (void)start_from(NULL);
     redis_data_record_shutdown(&server, &view, 0);
     assert_file("data", DATA_SETTINGS "newest=aof\nextent=2 3 7\ntwins=no\nended=saved");
     redis_conf_free(&server.conf);
@@ -159,6 +160,20 @@ static void rejected_writes(void **state)
     assert_memory_equal(&tracker.record, &tracker.saved, sizeof(tracker.saved));
 }
 
+static void damaged_record_of_rejected_writes_is_not_a_complete_dataset(void **state)
+{
+    static struct watch watch;
+    struct rejected_writes tracker = {.watch = &watch};
+
+    watch.context = context;
+    put("rejected-writes", "a1 12 ");
+    read_record(&watch, &tracker.record);
+    assert_int_not_equal(tracker.record.rejecting_run, 0);
+    assert_int_equal(tracker.record.complete_offset, 0);
+    assert_int_equal(write_record(&tracker), -EBADMSG);
+    assert_file("rejected-writes", "a1 12 ");
+}
+
 static void synchronous_mode(void **state)
 {
     struct gate_supervisor supervisor;
@@ -187,9 +202,15 @@ static void restart_progress(void **state)
     strlist_append(&written, "n1", "n2", NULL);
     assert_int_equal(restart_progress_write(path, "apt upgrade", &written), 0);
     assert_file("restart", "apt upgrade\nn1\nn2\n");
-    restart_progress_read(path, "apt upgrade", &nodes);
+    assert_int_equal(restart_progress_read(path, "apt upgrade", &nodes), 0);
     assert_int_equal(nodes.count, 2);
     assert_string_equal(nodes.item[1], "n2");
+    assert_int_equal(restart_progress_read(path, "another command", &nodes), 0);
+    put("restart", "apt upgrade\nn1\nn");
+    assert_int_equal(restart_progress_read(path, "apt upgrade", &nodes), -EBADMSG);
+    put("restart", "");
+    assert_int_equal(restart_progress_read(path, "apt upgrade", &nodes), -EBADMSG);
+    assert_int_equal(nodes.count, 2);
 }
 
 static void sentinel_files(void **state)
@@ -208,7 +229,7 @@ static void sentinel_files(void **state)
     assert_string_equal(sentinel.self.address, "192.0.2.1");
     assert_string_equal(sentinel.self.peer_keys, " >d4 >e5");
     assert_string_equal(sentinel.conf_path + strlen(context.state_dir), "/data/sentinel.conf");
-    put("identity", "");
+    assert_int_equal(state_file_write(context.state_dir, "identity", NULL), 0);
     assert_int_equal(sentinel_identity_write(&sentinel), 0);
     assert_file("identity", identity);
 }
@@ -240,6 +261,8 @@ int main(void)
         cmocka_unit_test_setup_teardown(data_is_read, set_up, tear_down),
         cmocka_unit_test_setup_teardown(user_settings, set_up, tear_down),
         cmocka_unit_test_setup_teardown(rejected_writes, set_up, tear_down),
+        cmocka_unit_test_setup_teardown(damaged_record_of_rejected_writes_is_not_a_complete_dataset,
+                                        set_up, tear_down),
         cmocka_unit_test_setup_teardown(synchronous_mode, set_up, tear_down),
         cmocka_unit_test_setup_teardown(set_aside, set_up, tear_down),
         cmocka_unit_test_setup_teardown(files_of_a_running_server_are_kept_once, set_up, tear_down),

@@ -6,6 +6,7 @@
 
 #include "config.h"
 #include "lib/base/util.h"
+#include <errno.h>
 #include <string.h>
 
 #define PROGRESS_MAX 65536
@@ -15,12 +16,18 @@ char *restart_progress_path(const char *resource)
     return xasprintf(RHA_STATE_DIR "/redis/%s/restart", resource);
 }
 
-void restart_progress_read(const char *path, const char *command, struct strlist *nodes)
+int restart_progress_read(const char *path, const char *command, struct strlist *nodes)
 {
     cleanup_free char *first_line = xasprintf("%s\n", command), *text = NULL;
+    int rc = file_read(path, PROGRESS_MAX, &text);
 
-    if (file_read(path, PROGRESS_MAX, &text) == 0 && str_starts(text, first_line))
+    if (rc)
+        return rc == -ENOENT ? 0 : rc;
+    if (!str_matches(text, "\n[^ \n]+\n$"))
+        return -EBADMSG;
+    if (str_starts(text, first_line))
         strlist_split(text + strlen(first_line), nodes);
+    return 0;
 }
 
 int restart_progress_write(const char *path, const char *command, const struct strlist *nodes)

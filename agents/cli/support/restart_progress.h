@@ -10,8 +10,11 @@
 /* Returns the path for a Redis resource. The caller frees it. */
 char *restart_progress_path(const char *resource);
 
-/* Appends the recorded nodes, unless the file is missing or belongs to another value of --run. */
-void restart_progress_read(const char *path, const char *command, struct strlist *nodes);
+/*
+ * Appends the recorded nodes, unless the file is missing or belongs to another value of --run.
+ * Returns 0, -EBADMSG if the file is damaged, or another -errno.
+ */
+int restart_progress_read(const char *path, const char *command, struct strlist *nodes);
 
 /* Replaces the file. Returns 0 or -errno. */
 int restart_progress_write(const char *path, const char *command, const struct strlist *nodes);

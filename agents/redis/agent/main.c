@@ -6,6 +6,7 @@
  */
 #include "agents/redis/agent/redis.h"
 
+#include "agents/redis/watch/core/state_check.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/data_files.h"
 #include "lib/ha/redis_resource/data/set_aside.h"
@@ -64,6 +65,9 @@ static enum ocf_exit check_server(struct redis_server *server)
     rc = redis_server_validate(server);
     if (rc)
         return rc;
+    problem = redis_find_unusable_state(server->context);
+    if (problem)
+        return ocf_fail(OCF_ERR_GENERIC, "%s", problem);
     return gate_validate(server);
 }
 

@@ -10,6 +10,7 @@
  */
 #include "agents/redis/agent/redis.h"
 
+#include "agents/redis/watch/core/state_check.h"
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/protocol/protocol.h"
@@ -311,8 +312,10 @@ struct restart_check {
 static void check_restart(void *data, int to_parent)
 {
     const struct restart_check *check = data;
-    cleanup_free char *reason = redis_data_changes(check->server, check->view);
+    cleanup_free char *reason = redis_find_unusable_state(check->server->context);
 
+    if (!reason)
+        reason = redis_data_changes(check->server, check->view);
     if (!reason)
         reason = redis_data_find_conflict(check->server, false);
     if (reason)

@@ -6,6 +6,7 @@
  */
 #include "agents/redis/agent/redis.h"
 
+#include "agents/redis/watch/core/state_check.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/data_files.h"
 #include "lib/ha/redis_resource/settings/action_state.h"
@@ -238,7 +239,12 @@ static enum ocf_exit restart_as_replica(const struct redis_server *server,
 
 static bool may_restart(const struct redis_server *server, const struct redis_view *view)
 {
+    cleanup_free char *unusable = NULL;
+
     if (!view->crashed || !redis_is_promoted(server))
+        return false;
+    unusable = redis_find_unusable_state(server->context);
+    if (unusable)
         return false;
     return server->context->identity_params_valid && redis_server_validate(server) == OCF_SUCCESS;
 }

@@ -69,10 +69,13 @@ static enum ocf_exit validate_strings(const struct sentinel_params *params)
 static enum ocf_exit validate_all(const struct sentinel_server *server,
                                   const struct sentinel_redis *redis, struct redis_conf **config)
 {
+    cleanup_free char *unusable = sentinel_find_unusable_state(server);
     enum ocf_exit rc = validate_strings(server->params);
 
     if (rc)
         return rc;
+    if (unusable)
+        return ocf_fail(OCF_ERR_GENERIC, "%s", unusable);
     /* Unlike OCF_ERR_CONFIGURED, this does not stop the Sentinels on other nodes. */
     if (server->is_redis_ambiguous)
         return ocf_fail(OCF_ERR_ARGS,
@@ -299,6 +302,7 @@ static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const v
 {
     cleanup_sentinel_server struct sentinel_server server = {0};
     cleanup_sentinel_redis struct sentinel_redis redis = {0};
+    cleanup_free char *unusable = NULL;
     enum proc_state state;
     enum ocf_exit rc;
 
@@ -310,8 +314,11 @@ static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const v
     if (state != PROC_ALIVE)
         return server_report_absence(context, state, &server.process, "Sentinel, PID",
                                      server.log_path);
-    if (context->is_probe && !*server.self.id)
+    unusable = sentinel_find_unusable_state(&server);
+    if (context->is_probe && (unusable || !*server.self.id))
         return OCF_SUCCESS;
+    if (unusable)
+        return ocf_fail(OCF_DEGRADED, "%s", unusable);
     server_log_trim(server.log_path);
     sentinel_redis_read(&server, &redis);
     /* If the identity file was lost, we cannot log in to the running Sentinel. */

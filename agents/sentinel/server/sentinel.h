@@ -87,6 +87,12 @@ void sentinel_server_close(struct sentinel_server *server);
 /* Saves server->self. Returns 0 or -errno. */
 int sentinel_identity_write(const struct sentinel_server *server);
 
+/*
+ * Returns the exit reason for a file in the state directory that exists but cannot be used, or
+ * NULL. Such a file is never replaced. The caller frees the reason.
+ */
+char *sentinel_find_unusable_state(const struct sentinel_server *server);
+
 /* Returns the deadline for one reply: SERVER_RESPONSE_MS, or the action's deadline if earlier. */
 struct deadline sentinel_deadline(const struct sentinel_server *server);
 /* Returns the local endpoint for SENTINEL_USER. Its strings belong to `server`. */

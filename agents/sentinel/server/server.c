@@ -24,6 +24,35 @@
 #define RESOURCE_FILE "redis"
 #define IDENTITY_FILE "identity"
 
+/* ---- checking the state files ---- */
+
+static bool is_identity(const char *text)
+{
+    return str_matches(text, "^[0-9a-f]{40} [0-9a-f]{40}( [0-9a-f]{40}( [^\n]*)?)?\n");
+}
+
+static bool is_resource_id(const char *text)
+{
+    return str_matches(text, "^[[:alpha:]_][[:alnum:]_.-]*$");
+}
+
+char *sentinel_find_unusable_state(const struct sentinel_server *server)
+{
+    const char *directory = server->context->state_dir, *name = IDENTITY_FILE;
+    int rc = state_file_check(directory, name, is_identity);
+    cleanup_free char *problem = NULL;
+
+    if (!rc) {
+        name = RESOURCE_FILE;
+        rc = state_file_check(directory, name, is_resource_id);
+    }
+    if (!rc)
+        return NULL;
+    problem = state_file_problem(rc);
+    return xasprintf("%s/%s %s; remove it, and the agent writes a new one", directory, name,
+                     problem);
+}
+
 /* ---- finding the Redis resource ---- */
 
 /*
@@ -44,7 +73,8 @@ static char *find_only_redis(struct sentinel_server *server)
     if (saved && (!ids.count || strlist_contains(&ids, saved)))
         return steal_pointer(&saved);
     server->is_redis_ambiguous = ids.count > 1;
-    if (ids.count == 1 && !context->is_probe)
+    if (ids.count == 1 && !context->is_probe &&
+        state_file_check(context->state_dir, RESOURCE_FILE, is_resource_id) == 0)
         (void)state_file_write(context->state_dir, RESOURCE_FILE, ids.item[0]);
     return xstrdup(ids.count ? ids.item[0] : "redis");
 }
@@ -86,8 +116,9 @@ int sentinel_identity_write(const struct sentinel_server *server)
     const struct sentinel_identity *self = &server->self;
     cleanup_free char *text = xasprintf("%s %s %s %s%s\n", self->id, self->secret, self->key,
                                         self->address, self->peer_keys);
+    int rc = state_file_check(server->context->state_dir, IDENTITY_FILE, is_identity);
 
-    return state_file_write(server->context->state_dir, IDENTITY_FILE, text);
+    return rc ? rc : state_file_write(server->context->state_dir, IDENTITY_FILE, text);
 }
 
 void sentinel_server_open(struct sentinel_server *server, const struct ocf_context *context,

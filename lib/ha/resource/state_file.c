@@ -15,6 +15,7 @@
 #include <sys/stat.h>
 
 #define STATE_FILE_MAX (4 * 1024 * 1024) /* The largest is the one with the generated backends. */
+#define SHORT_FILE_MAX 65536
 #define LOCK_MS        1000
 #define LOCK_POLL_MS   1
 
@@ -24,6 +25,30 @@ char *state_file_read(const char *directory, const char *name)
     char *text = NULL;
 
     return file_read(path, STATE_FILE_MAX, &text) == 0 ? text : NULL;
+}
+
+int state_file_check(const char *directory, const char *name, state_file_validator *is_valid)
+{
+    cleanup_free char *path = xasprintf("%s/%s", directory, name);
+    cleanup_free char *text = xcalloc(1, SHORT_FILE_MAX + 1);
+    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+    ssize_t length = fd < 0 ? -1 : pread(fd, text, SHORT_FILE_MAX, 0);
+
+    if (length < 0)
+        return errno == ENOENT || errno == ENOTDIR ? 0 : -errno;
+    /* A file system may fill what it has lost with zeros, at which other readers would stop. */
+    if (length == SHORT_FILE_MAX || strlen(text) != (size_t)length)
+        return -EBADMSG;
+    return is_valid(text) ? 0 : -EBADMSG;
+}
+
+char *state_file_problem(int error)
+{
+    if (error == -EBADMSG || error == -EFBIG)
+        return xstrdup("is damaged");
+    if (error == -EPROTONOSUPPORT)
+        return xstrdup("has the format of another release");
+    return xasprintf("cannot be read: %s", strerror(-error));
 }
 
 int state_file_write(const char *directory, const char *name, const char *text)
@@ -40,10 +65,10 @@ int state_file_write(const char *directory, const char *name, const char *text)
     return rc;
 }
 
-void state_file_read_pairs(const char *directory, const char *name, struct strlist *pairs)
+void state_pairs_parse(const char *text, struct strlist *pairs)
 {
-    cleanup_free char *text = state_file_read(directory, name);
-    char *rest = text, *line;
+    cleanup_free char *copy = xstrdup(text);
+    char *rest = copy, *line;
 
     while ((line = strsep(&rest, "\n"))) {
         if (*line)
@@ -51,10 +76,27 @@ void state_file_read_pairs(const char *directory, const char *name, struct strli
     }
 }
 
+void state_file_read_pairs(const char *directory, const char *name, struct strlist *pairs)
+{
+    cleanup_free char *text = state_file_read(directory, name);
+
+    if (text)
+        state_pairs_parse(text, pairs);
+}
+
 int state_file_write_pairs(const char *directory, const char *name, const struct strlist *pairs)
 {
-    cleanup_free char *text = strlist_join((const char *const *)pairs->item, "\n", "\n");
+    cleanup_strlist struct strlist lines = {0};
+    cleanup_free char *text = NULL;
 
+    for (size_t i = 0; i < pairs->count; i++) {
+        char *line = xstrdup(pairs->item[i]);
+
+        for (char *end = line; (end = strchr(end, '\n'));)
+            *end = ' ';
+        strlist_add(&lines, line);
+    }
+    text = strlist_join((const char *const *)lines.item, "\n", "\n");
     return state_file_write(directory, name, text);
 }
 

@@ -15,15 +15,29 @@
 char *state_file_read(const char *directory, const char *name);
 
 /*
+ * Checks a short persistent file. Returns 0 if it is missing, or if it is text that `is_valid`
+ * accepts. Returns -EBADMSG if it is not, and another -errno if it cannot be read.
+ */
+typedef bool state_file_validator(const char *text);
+int state_file_check(const char *directory, const char *name, state_file_validator *is_valid);
+
+/*
+ * Returns what to say after the path of a file that has failed with -errno `error`, such as "is
+ * damaged". -EPROTONOSUPPORT stands for another version of its format. The caller frees the text.
+ */
+char *state_file_problem(int error);
+
+/*
  * Replaces the file atomically, or removes it if `text` is NULL. A file that already has this text
  * is left untouched and keeps its modification time. Returns 0 or -errno. A failure is logged.
  */
 int state_file_write(const char *directory, const char *name, const char *text);
 
 /*
- * These read and write a file of KEY=VALUE lines. Reading adds to *pairs.
- * Writing returns 0 or -errno, which is logged.
+ * These read and write a file of KEY=VALUE lines. Parsing and reading add to *pairs.
+ * Writing turns a line break in a value into a space, and returns 0 or -errno, which is logged.
  */
+void state_pairs_parse(const char *text, struct strlist *pairs);
 void state_file_read_pairs(const char *directory, const char *name, struct strlist *pairs);
 int state_file_write_pairs(const char *directory, const char *name, const struct strlist *pairs);
 

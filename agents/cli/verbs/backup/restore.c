@@ -16,6 +16,8 @@
 #include "agents/cli/support/write_pause.h"
 #include "agents/cli/verbs/backup/dump_cluster.h"
 #include "agents/cli/verbs/safeguards/preflight.h"
+#include "agents/redis/watch/core/state_check.h"
+#include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/scratch/startable.h"
 #include "lib/pacemaker/cib.h"
@@ -566,6 +568,7 @@ static int run_restore(struct restore *run)
     const struct redis_server *server = &run->dump.server;
     const char *lock_path = text_format("%s/restore.lock", run->dump.context.state_dir);
     cleanup_close int lock_fd = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
+    const char *unusable;
     int rc;
 
     if (lock_fd < 0 || flock(lock_fd, LOCK_EX | LOCK_NB) < 0)
@@ -573,6 +576,11 @@ static int run_restore(struct restore *run)
                                     : cli_refuse("%s: %s", lock_path, strerror(errno));
     if (!server->conf || server->auth_problem)
         return refuse_unchanged("%s", server->conf ? server->auth_problem : server->conf_problem);
+    unusable = text_own(redis_find_unusable_state(&run->dump.context));
+    if (unusable) {
+        (void)finding_parse_reason(unusable, NULL, &unusable);
+        return refuse_unchanged("%s; see redis-ha status", unusable);
+    }
     rc = check_cluster(run, 0);
     if (rc)
         return rc;

@@ -8,6 +8,7 @@
  */
 #include "agents/redis/watch/core/epoch_file.h"
 
+#include "lib/base/dual_file.h"
 #include "lib/base/fields.h"
 #include <errno.h>
 #include <string.h>
@@ -368,4 +369,12 @@ int epoch_file_read(const char *text, struct epoch_file *file)
     }
     memset(file, 0, sizeof(*file));
     return -EBADMSG;
+}
+
+int epoch_file_load(const char *path, struct epoch_file *file)
+{
+    cleanup_free char *text = NULL;
+    int rc = dual_file_read(path, &text);
+
+    return rc ? rc : epoch_file_read(text, file);
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The text of the epoch file. The history shares the file with the protocol's record, so that a
- * failover needs no second sync. This module does no I/O.
+ * failover needs no second sync.
  */
 #ifndef RHA_REDIS_WATCH_CORE_EPOCH_FILE_H
 #define RHA_REDIS_WATCH_CORE_EPOCH_FILE_H
@@ -22,5 +22,8 @@ char *epoch_file_write(const struct epoch_file *file);
  * -EBADMSG if a line is malformed or the text is truncated. On failure, `*file` is empty.
  */
 int epoch_file_read(const char *text, struct epoch_file *file);
+
+/* Reads and parses the file at `path`. Returns 0, one of those errors, or another -errno. */
+int epoch_file_load(const char *path, struct epoch_file *file);
 
 #endif

@@ -8,4 +8,5 @@ agents_libagents_a_SOURCES += \
 	%D%/node_map.c %D%/node_map.h \
 	%D%/past_names.c %D%/past_names.h \
 	%D%/stall.c %D%/stall.h \
+	%D%/state_check.c %D%/state_check.h \
 	%D%/watch.h

@@ -11,10 +11,12 @@
 #include "agents/redis/watch/monitor/comparison.h"
 #include "agents/redis/watch/server/commands.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/settings/state_formats.h"
 #include <inttypes.h>
 #include <sys/param.h>
 
 #define STATE_FILE       "rejected-writes"
+#define UNKNOWN_RUN      1
 #define SAVE_INTERVAL_MS 5000 /* This limits the writes while the counter keeps rising. */
 #define RESYNC_PAUSE_MS  "1000"
 #define RELINK_MS        30000 /* This limits the full syncs if the primary never accepts PSYNC. */
@@ -50,15 +52,19 @@ static int write_record(void *data)
         xasprintf("%" PRIx64 " %" PRId64 " %" PRIx64 " %" PRIu64 " %" PRId64 " %" PRId64 "\n",
                   record->run, record->errors, record->rejecting_run, record->complete_offset,
                   record->backlog_start, record->backlog_size);
+    int rc = redis_state_check(&tracker->watch->context, STATE_FILE);
 
-    return state_file_write(tracker->watch->context.state_dir, STATE_FILE, text);
+    return rc ? rc : state_file_write(tracker->watch->context.state_dir, STATE_FILE, text);
 }
 
+/* An unusable file may have said that the dataset is incomplete. The agent reports it. */
 static void read_record(const struct watch *watch, struct record *record)
 {
     cleanup_free char *text = state_file_read(watch->context.state_dir, STATE_FILE);
 
-    if (text)
+    if (redis_state_check(&watch->context, STATE_FILE))
+        record->rejecting_run = UNKNOWN_RUN;
+    else if (text)
         (void)sscanf(text, "%" SCNx64 " %" SCNd64 " %" SCNx64 " %" SCNu64 " %" SCNd64 " %" SCNd64,
                      &record->run, &record->errors, &record->rejecting_run,
                      &record->complete_offset, &record->backlog_start, &record->backlog_size);

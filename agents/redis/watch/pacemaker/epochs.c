@@ -34,6 +34,7 @@ struct epoch_store {
     char *pending_text;               /* The contents that are being written. */
     struct protocol_record pending;   /* The record in those. */
     struct quorum_position watermark; /* What was read after that write. */
+    int replaced_error;               /* Why the file was unusable before that write, or 0. */
     struct worker *disk_worker;       /* fsync() can take arbitrarily long. */
     struct loop_timer *slow_write_timer;
 
@@ -70,8 +71,11 @@ static int read_watermark(const struct epoch_store *store, const struct protocol
 static int write_file(void *data)
 {
     struct epoch_store *store = data;
-    int rc = dual_file_write(store->path, store->pending_text, 0600);
+    struct epoch_file replaced;
+    int rc = epoch_file_load(store->path, &replaced);
 
+    store->replaced_error = rc == -ENOENT ? 0 : rc;
+    rc = dual_file_write(store->path, store->pending_text, 0600);
     return rc ? rc : read_watermark(store, &store->pending, &store->watermark);
 }
 
@@ -81,6 +85,12 @@ static void on_file_written(void *data, int rc)
 
     loop_timer_stop(store->slow_write_timer);
     free(steal_pointer(&store->pending_text));
+    /* The record in memory is complete, and without a write no server could be promoted. */
+    if (!rc && store->replaced_error) {
+        cleanup_free char *problem = state_file_problem(store->replaced_error);
+
+        log_error("%s %s; it was written again from memory", store->path, problem);
+    }
     if (rc)
         log_error("could not write %s: %s; this server cannot be promoted until that is fixed",
                   store->path, strerror(-rc));
@@ -112,19 +122,16 @@ void epoch_store_write(struct epoch_store *store)
 
 static int read_file(struct epoch_store *store)
 {
-    cleanup_free char *text = NULL;
     struct epoch_file file;
-    int rc = dual_file_read(store->path, &text);
+    int rc = epoch_file_load(store->path, &file);
 
     /* This is the first start on this node. A watermark would be that of another cluster. */
     if (rc == -ENOENT)
         return state_file_write(store->watch->context.state_dir, WATERMARK_FILE, NULL);
-    if (!rc)
-        rc = epoch_file_read(text, &file);
     if (rc) {
-        log_error("cannot use %s: %s; restore it, or remove it if this node's data may be "
-                  "discarded",
-                  store->path, strerror(-rc));
+        cleanup_free char *problem = state_file_problem(rc);
+
+        log_error("%s %s; see redis-ha status", store->path, problem);
         return rc;
     }
     store->initial_record.record = file.protocol;

@@ -20,6 +20,7 @@
 #include "lib/ha/redis_resource/settings/aof_settings.h"
 #include "lib/ha/redis_resource/settings/port.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
+#include "lib/ha/redis_resource/settings/state_formats.h"
 #include <inttypes.h>
 #include <string.h>
 
@@ -123,6 +124,8 @@ void redis_data_record(const struct redis_server *server, const struct redis_vie
 {
     cleanup_strlist struct strlist running = {0};
 
+    if (redis_state_check(server->context, REDIS_DATA_FILE))
+        return;
     state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &running);
     /* An adopted server has no record yet. */
     if (!running.count && server->conf)
@@ -130,7 +133,7 @@ void redis_data_record(const struct redis_server *server, const struct redis_vie
     if (!running.count || redis_data_awaits_aof(server))
         return;
     /* Once the server has finished loading, its files may change. */
-    if (view->state != REDIS_LOADING)
+    if (view->state != REDIS_LOADING || !strlist_lookup(&running, "ended"))
         strlist_assign(&running, xstrdup("ended=no"));
     if (server->conf && redis_data_query(server, view, &running))
         record_files(server, view, &running);
@@ -143,7 +146,7 @@ void redis_data_record_shutdown(const struct redis_server *server, const struct 
     cleanup_strlist struct strlist recorded = {0};
 
     /* Such a server may have replicated more than any file has. */
-    if (redis_data_awaits_aof(server))
+    if (redis_data_awaits_aof(server) || redis_state_check(server->context, REDIS_DATA_FILE))
         return;
     state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
     if (is_aof_enabled(&recorded)) {

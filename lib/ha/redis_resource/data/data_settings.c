@@ -30,6 +30,9 @@ static char *configured_value(const struct redis_server *server, const struct se
 
     if (str_eq(setting->key, "appendonly"))
         return xstrdup(redis_conf_equals(server->conf, "appendonly", "yes") ? "yes" : "no");
+    /* Redis refuses to start with such a value, which must not spoil the record. */
+    if (str_eq(setting->key, "databases") && value && !str_matches(value, "^[0-9]+$"))
+        return xstrdup(setting->fallback);
     if (!str_eq(setting->key, "dir"))
         return xstrdup(value ? value : setting->fallback);
     directory = realpath(redis_conf_data_dir(server->conf), NULL);

@@ -9,5 +9,6 @@ lib_librha_a_SOURCES += \
 	%D%/port.c %D%/port.h \
 	%D%/server.h \
 	%D%/state_files.c %D%/state_files.h \
+	%D%/state_formats.c %D%/state_formats.h \
 	%D%/tls_copies.c %D%/tls_copies.h \
 	%D%/upstream.c %D%/upstream.h

@@ -6,6 +6,7 @@
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "config.h"
 
+#include "lib/ha/redis_resource/settings/state_formats.h"
 #include "lib/ha/resource/process.h"
 #include <glob.h>
 #include <inttypes.h>
@@ -203,7 +204,9 @@ static int save_user_setting(const struct redis_server *server, const char *name
 {
     cleanup_free char *text = xasprintf("%d\n", value);
 
-    return server->conf ? state_file_write(server->context->state_dir, name, text) : 0;
+    if (!server->conf || redis_state_check(server->context, name))
+        return 0;
+    return state_file_write(server->context->state_dir, name, text);
 }
 
 int redis_save_endpoint(const struct redis_server *server)
