@@ -17,6 +17,7 @@
 
 #define QUOTATION           ">>> '"
 #define PANIC               "Guru Meditation: "
+#define UNLOADABLE          "The RDB file contains " /* Data of a module that is not loaded. */
 #define NOT_LOADED          " failed to load: "
 #define RECENT_S            70 /* A replica retries a full sync every 30 seconds. */
 #define TAIL_BYTES          16384
@@ -28,7 +29,7 @@ struct exit_log {
     char *last; /* The last message. */
     bool last_is_warning;
     char *previous_warning; /* The last warning before it, or NULL. */
-    char *panic;            /* The message that precedes a crash report, or NULL. */
+    char *panic;            /* What precedes a crash report or an RDB check, or NULL. */
     bool is_config_error;
     int line_number; /* The number of the rejected configuration line, or 0. */
     char *line;      /* The text of that line, or NULL. */
@@ -59,6 +60,8 @@ static void parse_line(struct exit_log *parsed, char *line)
         return;
     if (str_starts(message, PANIC))
         parsed->panic = message + strlen(PANIC);
+    else if (is_warning && strstr(message, UNLOADABLE))
+        parsed->panic = strstr(message, UNLOADABLE);
     else if (strstr(message, " is starting "))
         parsed->panic = NULL;
     if (str_starts(line, "*** FATAL")) {
