@@ -369,6 +369,67 @@ static const char *wait_for_replicas(struct start *start)
     }
 }
 
+/* ---- Synchronous mode ---- */
+
+/*
+ * Adds the servers that are yet to confirm writes to *pending. Returns true if one of them is
+ * writing its AOF. A server that its settings keep from confirming is not waited for.
+ */
+static bool poll_votes(const struct start *start, struct strlist *pending)
+{
+    bool is_progressing = false;
+
+    for_each_node (node, &start->run->lock.report) {
+        struct redis_endpoint endpoint = dump_endpoint(&start->run->dump, node);
+        bool is_local = str_eq(node->name, start->here), is_writing;
+        bool is_expected = node->vote != REPORT_VOTE_COUNTS && node->vote != REPORT_VOTE_NO_FSYNC;
+        struct redis_info info = {0};
+
+        if (!is_local && !(is_expected && strlist_contains(&start->run->replicas, node->name)))
+            continue;
+        is_writing = !dump_query_info(&endpoint, &info) && (info.aof_rewriting || info.rdb_saving);
+        if (is_expected || is_writing)
+            strlist_add(pending, xstrdup(node->name));
+        is_progressing |= is_writing;
+    }
+    return is_progressing;
+}
+
+/* All servers have the dataset by now, so nothing that happens here is a reason to roll back. */
+static void wait_for_votes(const struct start *start)
+{
+    struct restore *run = start->run;
+    struct progress progress = progress_begin("Waiting for the servers to confirm writes");
+    struct deadline limit = deadline_in(LONGEST_MS), deadline = deadline_in(IDLE_MS);
+
+    for (;;) {
+        cleanup_strlist struct strlist pending = {0};
+
+        if (report_query(run->facts->resource, REPORT_NOW, deadline, &run->lock.report))
+            strlist_add(&pending, xstrdup(start->here));
+        else if (poll_votes(start, &pending))
+            deadline = deadline_min(limit, deadline_in(IDLE_MS));
+        if (!pending.count)
+            return;
+        if (!lock_keep_alive(&run->lock) || !deadline_sleep(deadline, POLL_MS)) {
+            printf("Warning: writes are not confirmed by %s yet. See redis-ha status.\n",
+                   format_list(&pending));
+            return;
+        }
+        progress_update(&progress, -1, -1);
+    }
+}
+
+/* ---- All steps ---- */
+
+static const char *describe_writes(const struct report *report)
+{
+    if (!cli_accepts_writes(report))
+        return ", but rejects writes because of maxmemory";
+    return report->quorum_servers ? ". Writes wait until a majority has the dataset"
+                                  : " and accepts writes";
+}
+
 const char *restore_start_servers(struct restore *run, const struct dataset *dataset)
 {
     struct start start = {.run = run, .here = run->facts->here};
@@ -387,11 +448,11 @@ const char *restore_start_servers(struct restore *run, const struct dataset *dat
     run->was_promoted = true;
     /* Clients write from now on, and a lost SSH session is no reason to discard their writes. */
     (void)signal(SIGHUP, SIG_IGN);
-    printf("%s is primary%s.\n", start.here,
-           cli_accepts_writes(&run->lock.report) ? " and accepts writes"
-                                                 : ", but rejects writes because of maxmemory");
+    printf("%s is primary%s.\n", start.here, describe_writes(&run->lock.report));
     problem = start_replicas(&start);
-    if (problem)
-        return problem;
-    return wait_for_replicas(&start);
+    if (!problem)
+        problem = wait_for_replicas(&start);
+    if (!problem && run->lock.report.quorum_servers && run->replicas.count)
+        wait_for_votes(&start);
+    return problem;
 }
