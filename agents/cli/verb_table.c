@@ -527,8 +527,14 @@ const struct verb verb_table[] = {
             "several lines have the same setting, Redis uses the last one. Pass lines that contain "
             "a password on standard input.\n"
             "Use this instead of the shell's `>>`. The Redis user can replace redis.conf with a "
-            "link to any other file, and this command does not follow such a link.",
-        .options = {{.name = "file", .value = "FILE", .help = "Append to FILE instead."}},
+            "link to any other file, and this command does not follow such a link.\n"
+            "A scratch server first reads a copy with the new lines. If Redis would not start with "
+            "them, nothing is appended, so pass lines that depend on each other together. An ACL "
+            "user can have only one line: edit that one instead. This requires root.",
+        .options = {{.name = "file",
+                     .value = "FILE",
+                     .help =
+                         "Append to FILE instead, which may be an included file or an ACL file."}},
         .exit_codes = {"The lines were appended.", "Nothing was changed.",
                        "The write failed, and the file may end with an incomplete line."},
         .example = "redis-ha append-config 'maxmemory 4gb'",
