@@ -69,6 +69,8 @@ void gate_observe_write(struct sim *sim, uint32_t number)
 
     if (!gate_runs(sim, node) || !gate->barrier.has_session || gate->barrier.is_stalled)
         return;
+    if (sim->syncs_every_write)
+        sim->write[number].on_disk_at[node] = sim->node[node].server.aof_complete_at;
     gate->pending[gate->end++] = (uint16_t)number;
     sim_at(sim, draw_arrival(sim), EV_GATE_READ, node)->a = gate->end;
 }
@@ -114,14 +116,9 @@ static void acknowledge(struct sim *sim, const struct sim_gate *gate, uint32_t n
 {
     struct sim_write *write = &sim->write[number];
     unsigned holders = write->copies | 1U << write->server;
-    /*
-     * force-promote does not wait for an AOF. The status then says that the copies are in memory.
-     */
-    bool is_forced_in_memory =
-        sim->promotion[write->promotion].by_operator && !gate->barrier.orders.is_durable;
 
     for (int i = 0; i < sim_servers(sim); i++)
-        if (write->on_disk_at[i] > sim->now && !is_forced_in_memory)
+        if (write->on_disk_at[i] > sim->now)
             holders &= ~(1U << i);
     loss_record_acknowledgment(sim, MODE_GATE, number, holders, write->copied_at);
     sim->last_acknowledged = number + 1;
@@ -442,6 +439,7 @@ static void apply_orders(struct sim *sim, int node)
                                     .epoch = given->epoch,
                                     .replid = {(char)given->replid.byte[0]},
                                     .is_durable = given->is_durable,
+                                    .has_abandoned_aof = given->has_abandoned_aof,
                                     .required = given->required,
                                     .on_disk = (int64_t)given->on_disk};
     unsigned targets = 1U << node;

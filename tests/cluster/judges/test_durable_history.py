@@ -15,7 +15,7 @@ from cluster.helpers.findings import finding_ids, report, wait_finding
 from cluster.helpers.labs import new_lab
 from cluster.helpers.set_history import lost, operations_by_set, recording, recover, solve, wait_for_sets
 from cluster.helpers.setup_cluster import TOKEN, ProfileCluster
-from cluster.helpers.synchronous_kit import force_promote, lagging, wait_counted
+from cluster.helpers.synchronous_kit import force_promote, lagging, turn_off, turn_on, wait_counted
 
 SEED = 74
 LAG_S = 0.5
@@ -95,8 +95,10 @@ def test_overlapping_faults_lose_nothing(durable, tmp_path, pytestconfig, report
 def test_everysec_loses_writes_in_a_power_failure_and_says_so(durable, tmp_path, report_figure):
     """This control shows that the lab discards unsynced data."""
     path, primary = tmp_path / "history.edn", durable.promoted()
+    turn_off(durable)
     for name in durable.names:
         durable.redis(name, "CONFIG", "SET", "appendfsync", "everysec")
+    turn_on(durable)
     durable.wait(lambda: report(durable, "n1")["copies"] == "memory", 30, "the copies are in memory")
     assert "can lose acknowledged writes" in wait_finding(durable, "n1", "server-not-durable")["text"]
     with recording(durable, path, "--pipelined"):

@@ -37,7 +37,8 @@ def test_changed_setting_is_reported_until_the_remedy_has_run(cluster, where, se
     names = {"primary": [cluster.promoted()], "replica": cluster.replicas()[:1], "all": cluster.names}[where]
     for name in names:
         cluster.redis(name, "CONFIG", "SET", *setting.split())
-    found = [wait_finding(cluster, "n1", "server-not-durable", on=name, state="degraded") for name in names]
+    state = "down" if where == "all" else "degraded"
+    found = [wait_finding(cluster, "n1", "server-not-durable", on=name, state=state) for name in names]
     assert metric(cluster) == str(len(names))
     for finding in found:
         for command in remedy_commands(finding):

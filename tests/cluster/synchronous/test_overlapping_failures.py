@@ -7,11 +7,10 @@ import pytest
 
 from cluster.helpers.findings import finding_ids, remedy_commands, report, wait_finding
 from cluster.helpers.outages import power_cycle_all
-from cluster.helpers.synchronous_kit import force_promote, lagging, last_promotion, wait_counted
+from cluster.helpers.synchronous_kit import force_promote, lagging, last_promotion, turn_off, turn_on, wait_counted
 from cluster.helpers.users import ADMIN_CLI
 
 pytestmark = [pytest.mark.release, pytest.mark.profiles("durable")]
-WATERMARKS = "grep -ao 'aof-size=[0-9]*' /var/lib/redis-ha/redis/redis/watermark"
 MONITORS_S = 12  # A monitor would have restarted a hung server by then.
 
 
@@ -152,46 +151,51 @@ def test_a_replica_that_has_rejected_a_write_confirms_nothing(cluster):
     assert last_promotion(cluster)["proven"]
 
 
-def test_the_status_follows_the_fsync_policy_of_the_running_servers(cluster):
+def test_the_copies_are_in_memory_only_after_the_mode_was_off(cluster):
     wait_counted(cluster)
     assert report(cluster, "n1")["copies"] == "disk"
+    turn_off(cluster)
     for policy, copies in (("everysec", "memory"), ("always", "disk")):
         for name in cluster.names:
             cluster.redis(name, "CONFIG", "SET", "appendfsync", policy)
+        turn_on(cluster)
         cluster.wait(lambda: report(cluster, "n1")["copies"] == copies, 30, f"the copies are in {copies}")
         wait_counted(cluster)
     assert "promotion-unproven" not in finding_ids(cluster, "n1")
 
 
 @pytest.mark.parametrize("first", ["PING", "BGSAVE"])
-def test_an_aof_that_was_turned_off_and_on_proves_nothing(cluster, first):
+def test_an_aof_that_was_turned_off_and_on_moves_the_role(cluster, first):
     """During BGSAVE, the new AOF is only scheduled."""
     primary = wait_counted(cluster)
     cluster.discard_after_test()
+    cluster.via_vip("SET", "overlapping", "earlier")
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
     cluster.node(primary).run(
         ADMIN_CLI,
         input=f"{first}\nCONFIG SET appendonly no\nCONFIG SET appendonly yes\n",
     )
-    cluster.wait(lambda: str(2**63 - 1) in cluster.node(primary).output(WATERMARKS), 30, "the watermark records that")
-    cluster.via_vip("SET", "overlapping", "acknowledged")
-    for name in (*cluster.replicas(), primary):
-        cluster.signal(name, "redis-server")
+    cluster.wait_promoted_elsewhere(primary)
+    cluster.via_vip_retrying("SET", "overlapping", "acknowledged")
+    power_cycle_all(cluster, cluster.names)
     assert_another_server_is_proven(cluster, primary)
 
 
-def test_an_aof_that_was_turned_off_and_on_unnoticed_proves_nothing(cluster):
-    primary, replicas = wait_counted(cluster), cluster.replicas()
+def test_an_aof_that_was_turned_off_and_on_unnoticed_confirms_nothing(cluster):
+    primary = wait_counted(cluster)
     cluster.discard_after_test()
+    cluster.via_vip("SET", "overlapping", "acknowledged")
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
-    cluster.node(primary).run(
+    reply = cluster.node(primary).run(
         "pkill -STOP -x redis-watch && "
-        rf"printf 'CONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | {ADMIN_CLI} && "
-        f"timeout 10 redis-cli -e -h {cluster.address} SET overlapping acknowledged",
+        rf"printf 'CONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | {ADMIN_CLI} >/dev/null && "
+        f"echo sent && timeout 10 redis-cli -h {cluster.node(primary).address} -p 16379 SET unconfirmed 1",
         env={"REDISCLI_AUTH": cluster.password},
+        check=False,
     )
-    power_cycle_all(cluster, (*replicas, primary))
-    assert_another_server_is_proven(cluster, primary)
+    assert reply.stdout.split()[0] == "sent" and "OK" not in reply.stdout.split()
+    power_cycle_all(cluster, cluster.names)
+    assert_proven(cluster)
 
 
 def test_an_ordinary_rewrite_that_is_scheduled_keeps_the_proof(cluster):
