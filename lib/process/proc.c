@@ -330,6 +330,30 @@ bool proc_has_open_file(pid_t pid, const char *pattern)
     return false;
 }
 
+int proc_find_descriptor(pid_t pid, int fd, int guess)
+{
+    cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
+    cleanup_free char *name = xasprintf("%d", guess);
+    cleanup_closedir DIR *dir = opendir(directory);
+    struct stat own, other;
+
+    if (!dir || fstat(fd, &own) < 0)
+        return errno == ENOENT ? -ESRCH : -errno;
+    for (;;) {
+        const struct dirent *entry;
+        int rc = fstatat(dirfd(dir), name, &other, 0) < 0 ? -errno : 0;
+
+        if (!rc && other.st_dev == own.st_dev && other.st_ino == own.st_ino)
+            return (int)strtol(name, NULL, 10);
+        if (rc == -EACCES)
+            return rc;
+        entry = readdir(dir);
+        if (!entry)
+            return -ENOENT;
+        str_replace(&name, entry->d_name);
+    }
+}
+
 int proc_save(const char *path, const struct proc_id *id)
 {
     cleanup_free char *text = xasprintf("%d %" PRIu64 " %s\n", id->pid, id->start_ticks, id->exe);

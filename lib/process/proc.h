@@ -84,6 +84,12 @@ size_t proc_children(pid_t pid, pid_t *children, size_t capacity);
 bool proc_has_open_file(pid_t pid, const char *pattern);
 
 /*
+ * Returns a descriptor under which the process has the same file open as our own `fd`, -ENOENT if
+ * it has none, or another -errno if that cannot be seen. The search begins with `guess`.
+ */
+int proc_find_descriptor(pid_t pid, int fd, int guess);
+
+/*
  * These functions persist a process identity between actions, in the format "PID TICKS EXE" with a
  * newline. They return 0 or a negative errno value. proc_load() returns -ENOENT if the file does
  * not exist and -EINVAL if it is malformed.

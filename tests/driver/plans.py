@@ -222,7 +222,13 @@ PARTS = {
             conda("redis-8"),
             conda("valkey-9"),
             with_environment(
-                pytest("servers", "tests/agent/test_client_permissions.py", "tests/agent/test_aof_settings.py"),
+                pytest(
+                    "servers",
+                    *(
+                        f"tests/agent/test_{name}.py"
+                        for name in ("client_permissions", "aof_settings", "gate_watermarks")
+                    ),
+                ),
                 f"RHA_OTHER_SERVERS={BUILD}/conda/redis-8/bin/redis-server:{BUILD}/conda/valkey-9/bin/valkey-server",
             ),
             pytest(

@@ -486,7 +486,7 @@ void server_snapshot(const struct sim *sim, int node, struct info_snapshot *snap
     snapshot->aof = sim->persistence == SIM_AOF && !server->emptied;
     for (uint32_t i = 0; snapshot->aof && i < server->length; i++)
         snapshot->aof_size += stream->write[i] != SIM_PING;
-    snapshot->syncs_every_write = sim->syncs_every_write;
+    snapshot->syncs_every_write = snapshot->should_sync = sim->syncs_every_write;
     snapshot->saving = sim->now < MAX(server->aof_complete_at, server->rewrites_until);
     snapshot->rewrite = snapshot->saving ? PROTOCOL_REWRITE_ANY : PROTOCOL_REWRITE_NONE;
     snapshot->stored_s = server->had_files;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Tests the extent that a gate records when INFO and the files of the AOF disagree.
+ * Tests what a gate confirms when INFO and the files of the AOF disagree.
  */
 #include <setjmp.h>
 #include <stdarg.h>
@@ -12,8 +12,11 @@
 #include "agents/redis/gate/writer.h"
 #include "lib/ha/redis_resource/data/watermark.h"
 #include "scratch.h"
+#include <string.h>
 
-#define TAIL 30 /* The bytes that the server has truncated while loading. */
+#define BASE       "REDIS0010"
+#define WRITE      "*2\r\n$4\r\nINCR\r\n$1\r\nx\r\n"
+#define SIZE(text) ((int64_t)sizeof(BASE text) - 1)
 
 static const struct barrier_orders orders = {.epoch = 2, .replid = "a", .is_durable = true};
 static struct event_base *base;
@@ -21,17 +24,28 @@ static struct gate_writer *writer;
 static struct barrier_position position;
 static int fd;
 
+/* Replaces the contents of a file, and keeps its inode. */
+static void put(const char *name, const char *bytes, size_t length)
+{
+    cleanup_free char *path = scratch_path(name);
+    cleanup_fclose FILE *file = fopen(path, "w");
+
+    assert_int_equal(fwrite(bytes, 1, length, file), length);
+}
+
+#define PUT(name, text) put(name, text, sizeof(text) - 1)
+
 static int open_writer(void **state)
 {
-    cleanup_free char *aof = scratch_path("aof");
     struct gate_settings settings = {0};
 
     scratch_empty(state);
-    snprintf(settings.manifest, sizeof(settings.manifest), "%s/manifest", scratch_dir);
-    assert_int_equal(file_write_atomic(settings.manifest, "file aof seq 1 type b\n", 0600), 0);
-    assert_int_equal(file_write_atomic(aof, "", 0600), 0);
+    snprintf(settings.manifest, sizeof(settings.manifest), "%s/aof.manifest", scratch_dir);
+    PUT("aof.manifest", "file base seq 1 type b\nfile last seq 1 type i\n");
+    PUT("base", BASE);
+    PUT("last", WRITE);
     position = (struct barrier_position){
-        .is_primary = true, .has_aof = true, .replid = "a", .aof_base_size = 1};
+        .is_primary = true, .has_aof = true, .replid = "a", .aof_base_size = SIZE("")};
     base = event_base_new();
     fd = watermark_open(scratch_dir, true);
     writer = gate_writer_open(base, &orders, fd);
@@ -46,74 +60,87 @@ static int close_writer(void **state)
     return close(fd);
 }
 
-/* Writes a watermark, with these sizes in INFO and on the disk, and returns its extent. */
-static uint64_t extent_with_buffer(int64_t reported, int64_t buffered, off_t on_disk)
+/* Returns true if a new offset is confirmed with these sizes in INFO. */
+static bool confirms(int64_t written, int64_t buffered)
 {
-    cleanup_free char *aof = scratch_path("aof");
-
-    position.aof_written = reported;
-    position.offset = position.aof_size = reported + buffered;
-    assert_int_equal(truncate(aof, on_disk), 0);
+    position.offset++;
+    position.aof_written = written;
+    position.aof_size = written + buffered;
     gate_writer_request(writer, position.offset);
-    /* The first attempt only reads the manifest. */
+    /* The first attempt may only read the manifest. */
     for (int i = 0; i < 2 && gate_writer_is_busy(writer); i++) {
         gate_writer_on_position(writer, &position, i ? INT64_MAX : clock_us());
         assert_int_equal(gate_writer_update(writer), 0);
         assert_true(gate_writer_is_busy(writer));
         assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
     }
-    assert_int_equal(gate_writer_confirm(writer), position.offset);
-    return watermark_read(fd).aof_size;
+    assert_int_equal(watermark_read(fd).offset == (uint64_t)position.offset,
+                     gate_writer_confirm(writer) == position.offset);
+    return gate_writer_confirm(writer) == position.offset;
 }
 
-static uint64_t extent(int64_t reported, off_t on_disk)
+static void a_buffered_write_counts_once_it_is_in_the_file(void **state)
 {
-    return extent_with_buffer(reported, 0, on_disk);
+    assert_false(confirms(SIZE(WRITE), sizeof(WRITE) - 1));
+    PUT("last", WRITE WRITE WRITE);
+    assert_true(confirms(SIZE(WRITE), sizeof(WRITE) - 1));
+    assert_int_equal(watermark_read(fd).aof_size, SIZE(WRITE WRITE));
 }
 
-static void a_postponed_write_is_no_tail(void **state)
+static void the_first_base_file_is_added(void **state)
 {
-    assert_int_equal(extent_with_buffer(100, 20, 100), 120);
-    assert_int_equal(extent(200, 200), 200);
+    position.aof_base_size = 0;
+    assert_true(confirms(sizeof(WRITE) - 1, 0));
+    assert_int_equal(watermark_read(fd).aof_size, SIZE(WRITE));
 }
 
-static void the_tail_is_final_once_the_server_was_idle(void **state)
+static void a_missing_file_confirms_nothing(void **state)
 {
-    assert_int_equal(extent(100 + TAIL, 100), 100);
-    gate_writer_on_position(writer, &position, INT64_MAX);
-    assert_int_equal(extent(200 + TAIL, 190), 200);
+    static const char *const names[] = {"base", "last", "aof.manifest"};
+    cleanup_free char *away = scratch_path("away");
+
+    for (size_t i = 0; i < ARRAY_SIZE(names); i++) {
+        cleanup_free char *path = scratch_path(names[i]);
+
+        assert_true(confirms(SIZE(WRITE), 0));
+        assert_int_equal(rename(path, away), 0);
+        assert_false(confirms(SIZE(WRITE), 0));
+        assert_int_equal(gate_writer_confirm(writer), BARRIER_NO_OFFSET);
+        assert_int_equal(watermark_read(fd).aof_base, 1);
+        assert_int_equal(rename(away, path), 0);
+    }
 }
 
-static void a_truncated_tail_is_subtracted(void **state)
+static void later_writes_do_not_hide_that_the_files_are_short(void **state)
 {
-    assert_int_equal(extent(100 + TAIL, 100), 100);
-    assert_int_equal(extent(200 + TAIL, 200 + TAIL), 200);
-    assert_int_equal(extent(300 + TAIL, 350), 300);
+    assert_false(confirms(SIZE(WRITE "*2\r\n"), 0));
+    PUT("last", WRITE WRITE);
+    assert_false(confirms(SIZE(WRITE "*2\r\n"), 0));
 }
 
-static void later_writes_hide_the_tail_only_while_they_last(void **state)
+static void a_hole_confirms_nothing_until_a_rewrite(void **state)
 {
-    assert_in_range(extent(100 + TAIL, 150), 100, 150);
-    assert_in_range(extent(200 + TAIL, 210), 200, 210);
-    assert_int_equal(extent(300 + TAIL, 300), 300);
-    assert_int_equal(extent(400 + TAIL, 450), 400);
-}
+    char hole[2 * sizeof(WRITE)] = "";
 
-static void a_file_that_shrinks_later_lacks_the_extent(void **state)
-{
-    assert_int_equal(extent(100, 100), 100);
-    assert_int_equal(extent(200, 190), 200);
+    assert_true(confirms(SIZE(WRITE), 0));
+    strcpy(hole + strlen(WRITE), WRITE);
+    put("last", hole, 2 * strlen(WRITE));
+    assert_false(confirms(SIZE(WRITE WRITE), 0));
+    PUT("next", "");
+    PUT("aof.manifest", "file base seq 2 type b\nfile next seq 2 type i\n");
+    assert_true(confirms(SIZE(""), 0));
+    assert_int_equal(watermark_read(fd).aof_base, 2);
 }
 
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_writer, close_writer)
     const struct CMUnitTest tests[] = {
-        TEST(a_postponed_write_is_no_tail),
-        TEST(the_tail_is_final_once_the_server_was_idle),
-        TEST(a_truncated_tail_is_subtracted),
-        TEST(later_writes_hide_the_tail_only_while_they_last),
-        TEST(a_file_that_shrinks_later_lacks_the_extent),
+        TEST(a_buffered_write_counts_once_it_is_in_the_file),
+        TEST(the_first_base_file_is_added),
+        TEST(a_missing_file_confirms_nothing),
+        TEST(later_writes_do_not_hide_that_the_files_are_short),
+        TEST(a_hole_confirms_nothing_until_a_rewrite),
     };
 
     return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

@@ -83,6 +83,35 @@ static void gate_learns_of_a_first_rewrite(void **unused)
     assert_true(gate_knows_abandoned_aof());
 }
 
+static void server_without_the_settings_cannot_serve(void **unused)
+{
+    start_as_primary();
+    restart_in_durable_epoch();
+    snapshot.syncs_every_write = false;
+    inject_snapshot(1010);
+    assert_true(gate_knows_abandoned_aof());
+    assert_true(protocol_cannot_serve(&machine));
+}
+
+static void emptied_server_may_not_replace_its_files(void **unused)
+{
+    start_as_replica();
+    restart_in_durable_epoch();
+    snapshot.watermark = watermark;
+    inject_snapshot(1010);
+    assert_true(protocol_may_replace_files(&machine));
+    snapshot.has_rejected_writes = true;
+    inject_snapshot(1020);
+    assert_false(protocol_may_replace_files(&machine));
+    snapshot.has_rejected_writes = snapshot.aof = false;
+    snapshot.link = MEMBER_LINK_DOWN;
+    snapshot.empty = true;
+    snapshot.replid = (struct redis_replid){0};
+    snapshot.offset = 0;
+    inject_snapshot(1030);
+    assert_false(protocol_may_replace_files(&machine));
+}
+
 /* Returns the offset of the vote, after the gate has confirmed 95 while the epoch was ending. */
 static uint64_t vote_after_end_of_epoch(uint64_t unmarked)
 {
@@ -165,6 +194,8 @@ int main(void)
         cmocka_unit_test(witnessed_claim_gives_a_vote),
         cmocka_unit_test(claim_of_unknown_age_gives_no_vote),
         cmocka_unit_test(gate_learns_of_a_first_rewrite),
+        cmocka_unit_test(server_without_the_settings_cannot_serve),
+        cmocka_unit_test(emptied_server_may_not_replace_its_files),
         cmocka_unit_test(watermark_closes_the_vote_after_the_promise),
         cmocka_unit_test(watermark_does_not_cover_an_epoch_without_any),
         cmocka_unit_test(only_a_loaded_extent_gives_a_position),

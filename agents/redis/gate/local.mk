@@ -1,5 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 agents_libagents_a_SOURCES += \
+	%D%/aof_sync.c %D%/aof_sync.h \
 	%D%/channel.c %D%/channel.h \
 	%D%/poller.c %D%/poller.h \
 	%D%/query.c %D%/query.h \

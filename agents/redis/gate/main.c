@@ -217,7 +217,7 @@ static bool update(struct gate *gate)
     int rc = gate_writer_update(gate->writer);
 
     if (rc) {
-        log_error("cannot write the watermark file: %s", strerror(-rc));
+        log_error("cannot sync the AOF or write the watermark file: %s", strerror(-rc));
         return false;
     }
     barrier_on_watermark(&gate->barrier, gate_writer_confirm(gate->writer));

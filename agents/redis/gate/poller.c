@@ -96,7 +96,7 @@ static void on_local_result(void *data, int rc, const struct barrier_position *p
         log_notice("accepting clients again: the servers make progress");
     }
     if (poller->barrier->has_session && poller->barrier->orders.is_durable)
-        gate_writer_request(poller->writer, server->offset);
+        gate_writer_request_last_position(poller->writer);
     gate_relay_update(poller->relay);
 }
 
@@ -275,6 +275,7 @@ static void apply_orders(struct gate_poller *poller, const struct gate_settings 
         .ended = values->ended,
         .epoch = values->epoch,
         .is_durable = values->is_durable,
+        .has_abandoned_aof = values->has_abandoned_aof,
         .required = values->required,
         .on_disk = values->on_disk,
     };
@@ -335,10 +336,11 @@ void gate_poller_describe(const struct gate_poller *poller, struct gate_status *
 
     for (size_t i = 0; i < BARRIER_REPLICAS_MAX && !*server->query.problem; i++)
         server = &poller->replica[i];
-    status->awaits_disk = barrier_is_stalled_by_watermark(poller->barrier);
+    status->awaits_disk =
+        barrier_is_stalled_by_watermark(poller->barrier) && gate_writer_is_busy(poller->writer);
     if (status->awaits_disk)
         snprintf(status->problem, sizeof(status->problem),
-                 "the disk of its watermark file is stalled");
+                 "the disk of its watermark file or AOF is stalled");
     else if (*server->query.problem)
         snprintf(status->problem, sizeof(status->problem), "cannot query %s: %.98s", server->host,
                  server->query.problem);

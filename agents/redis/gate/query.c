@@ -64,7 +64,6 @@ static void handle_info(struct query *query, const char *text)
     position.offset = redis_info_offset(&info);
     position.has_aof = info.aof_enabled;
     position.is_rewriting = info.aof_rewriting || info.aof_rewrite_scheduled;
-    position.is_scheduled = info.aof_rewrite_scheduled;
     position.backlog_start = info.has_backlog ? info.backlog_start : INT64_MAX;
     position.aof_size = (int64_t)((uint64_t)info.aof_size + (uint64_t)info.aof_buffered);
     position.aof_written = info.aof_size;

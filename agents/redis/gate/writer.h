@@ -20,11 +20,13 @@ struct gate_writer *gate_writer_open(struct event_base *base, const struct barri
                                      int fd);
 void gate_writer_close(struct gate_writer *writer);
 
-/* Applies the settings about the AOF. If its manifest cannot be read, watermarks have no extent. */
+/* Applies the settings that say where the AOF and the server's process are. */
 void gate_writer_configure(struct gate_writer *writer, const struct gate_settings *settings);
 
 /* Asks for a watermark at `offset`, in the epoch of the orders. */
 void gate_writer_request(struct gate_writer *writer, int64_t offset);
+/* Likewise, at the offset of the local server's last reply. */
+void gate_writer_request_last_position(struct gate_writer *writer);
 
 /* Returns true if the local server must be queried. */
 bool gate_writer_needs_position(const struct gate_writer *writer);
@@ -32,7 +34,8 @@ bool gate_writer_needs_position(const struct gate_writer *writer);
 void gate_writer_on_position(struct gate_writer *writer, const struct barrier_position *position,
                              int64_t asked_us);
 
-/* Begins a write if one is due. Returns 0, or the -errno of a write that has ever failed. */
+/* Begins a write if one is due. Returns 0, or the -errno of a write or sync that has ever failed.
+ */
 int gate_writer_update(struct gate_writer *writer);
 
 /* Returns true while a query or a write is outstanding that may raise the confirmed offset. */

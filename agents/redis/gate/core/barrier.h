@@ -40,7 +40,6 @@ struct barrier_position {
     int64_t offset;
     bool has_aof;
     bool is_rewriting; /* A rewrite of the AOF is running or scheduled. */
-    bool is_scheduled; /* It waits for another child of the server. */
     int64_t backlog_start;
     int64_t aof_size;      /* The bytes of all files, once they have `offset`. */
     int64_t aof_written;   /* Likewise, but without what the server has only buffered. */
@@ -52,7 +51,7 @@ struct barrier_orders {
     uint64_t ended;
     uint64_t epoch; /* With 0, a session continues, but nothing is confirmed. */
     char replid[BARRIER_REPLID_SIZE];
-    bool is_durable;
+    bool is_durable, has_abandoned_aof;
     size_t required;
     int64_t on_disk;
 };

@@ -24,13 +24,16 @@ void recorder_request(struct recorder *recorder, int64_t offset)
 }
 
 /*
- * Returns true if the server's AOF has its offset. A primary's was complete at its promotion. The
- * first rewrite after a full sync looks like any other, but a full sync also begins a new backlog.
+ * Returns true if the server appends to an AOF that has all its data. For a primary, redis-watch
+ * knows that. The first rewrite after a full sync looks like any other, but a full sync also begins
+ * a new backlog.
  */
 static bool is_on_disk(const struct recorder *recorder, const struct barrier_position *position)
 {
     int64_t known_offset = MAX(offset_of(recorder, recorder->on_disk), recorder->orders->on_disk);
 
+    if (recorder->orders->has_abandoned_aof)
+        return false;
     if (position->is_primary || !position->is_rewriting)
         return true;
     return known_offset > 0 && position->backlog_start <= known_offset;

@@ -223,6 +223,7 @@ static void start(struct gate_supervisor *supervisor, const struct gate_task *ta
     }
     rate_limit_record(&supervisor->starts);
     supervisor->failed_polls = 0;
+    watermark_keep_unreadable(supervisor->context->state_dir);
     rc = launch(supervisor, task, &argv, log);
     if (rc == -ESRCH)
         give_up(supervisor, GATE_FAILED, "it exited at startup; see %s", log);

@@ -128,6 +128,7 @@ bool protocol_peer_claims(const struct protocol *p);
 /* server.c tracks the local Redis process. */
 void protocol_restore_server(struct protocol *p);
 void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapshot);
+bool protocol_lacks_aof(const struct protocol *p);
 void protocol_on_silence(struct protocol *p, uint64_t silent_ms);
 void protocol_set_hung(struct protocol *p, bool hung);
 void protocol_on_refusal(struct protocol *p);
@@ -222,7 +223,7 @@ void protocol_admit_runner_up(struct protocol *p, const struct rank_input *input
 bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof);
 bool protocol_leaves_data_behind(const struct protocol *p, enum redis_proof proof);
 bool protocol_wants_quorum(const struct protocol *p);
-bool protocol_can_be_durable(const struct protocol *p, const struct quorum_servers *servers);
+bool protocol_must_be_durable(const struct protocol *p, const struct quorum_servers *servers);
 void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *timeline);
 
 /* startup_wait.c limits the wait for absent servers after an outage of all. */

@@ -113,7 +113,7 @@ enum protocol_files {
 enum protocol_rewrite {
     PROTOCOL_REWRITE_NONE,
     PROTOCOL_REWRITE_ANY,
-    PROTOCOL_REWRITE_FIRST, /* The AOF must be taken as unusable until it ends */
+    PROTOCOL_REWRITE_FIRST, /* The files lack the data until it ends, or are waiting for one */
 };
 
 /* What a witness has found out about the port of another node's server. */
@@ -139,6 +139,7 @@ struct info_snapshot {
     bool has_child;         /* A background save or an AOF rewrite is running */
     bool saving;            /* A new data file is being written and is not yet in use */
     bool syncs_every_write; /* It has an AOF with `appendfsync always`, even during a rewrite */
+    bool should_sync;       /* Its redis.conf has those settings */
     uint64_t saved_s;       /* Completion time of the last RDB save */
     uint64_t aof_size;      /* Size of the AOF in bytes */
     /* The node's watermark before this process started, and whether it has loaded that extent */
@@ -213,7 +214,7 @@ struct protocol_gate_orders {
         epoch; /* The epoch to serve. If this is 0, so is the rest, and nothing is confirmed. */
     struct redis_replid replid;
     bool is_durable;
-    bool has_abandoned_aof; /* Only the rewrite that is in progress will have the latest writes */
+    bool has_abandoned_aof; /* The local AOF may lack writes, so this node confirms nothing */
     uint32_t required;      /* 0 on a replica, whose gate only writes watermarks */
     uint32_t replica[QUORUM_SERVERS_MAX]; /* The nodes that may confirm, or 0 */
     uint64_t on_disk;                     /* An offset at which the local AOF was complete, or 0 */

@@ -454,6 +454,9 @@ bool protocol_check_claim(const struct protocol *p, enum redis_proof *proof)
     /* A primary keeps its replication ID, which its gate must not take for the old epoch. */
     if (p->config.synchronous && protocol_is_primary(p) && p->gate.ended < newest_epoch(p))
         return false;
+    /* Only the gate's supervisor knows whether the first epoch is to be synchronous. */
+    if (p->config.synchronous && !newest_epoch(p) && !p->gate.is_known)
+        return false;
     if (local_member(p)->last.forced)
         return true;
     protocol_describe_vote(p, &own);
@@ -513,12 +516,30 @@ static bool lacks_fsync(const struct protocol *p, const struct protocol_member *
     return m->last.vote.lacks_fsync;
 }
 
-/* Returns true if the local server, and enough of `servers`, write everything to disk. */
-bool protocol_can_be_durable(const struct protocol *p, const struct quorum_servers *servers)
+static bool is_on_disk(const struct protocol *p, const struct protocol_member *m)
 {
-    size_t lacking = protocol_count_servers(p, servers, lacks_fsync);
+    return m->last.vote.is_on_disk;
+}
 
-    return p->server.is_on_disk && lacking + quorum_majority(servers) <= servers->count;
+/*
+ * Returns true if a new epoch of the local server would be durable. After a durable one, it always
+ * is, and waits for the disks if it must. Only a cluster that is being converted while it serves
+ * clients keeps its copies in memory until a majority has them on disk.
+ */
+bool protocol_must_be_durable(const struct protocol *p, const struct quorum_servers *servers)
+{
+    const struct redis_timeline *newest = protocol_newest_timeline(p);
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+    size_t majority = quorum_majority(servers);
+    bool is_first = !newest->epoch || newest->upstream;
+
+    if (newest->is_durable || (is_first && snapshot->should_sync))
+        return true;
+    if (!is_first && p->server.live)
+        return p->server.is_on_disk && protocol_count_servers(p, servers, is_on_disk) >= majority;
+    if (!snapshot->syncs_every_write && !snapshot->should_sync)
+        return false;
+    return protocol_count_servers(p, servers, lacks_fsync) + majority <= servers->count;
 }
 
 /*
@@ -538,5 +559,5 @@ void protocol_configure_epoch(const struct protocol *p, struct redis_timeline *t
         timeline->servers = protocol_known_servers(p);
         timeline->given_up = latest_epoch_of_others(p, local_member(p));
     }
-    timeline->is_durable = protocol_can_be_durable(p, &timeline->servers);
+    timeline->is_durable = protocol_must_be_durable(p, &timeline->servers);
 }

@@ -86,6 +86,34 @@ static bool is_on_disk(const struct protocol *p, const struct info_snapshot *sna
            redis_replid_equal(&snapshot->replid2, &previous->replid);
 }
 
+/*
+ * Returns true if the epoch is durable, and the local server cannot put a write on its disk. A
+ * rewrite of unknown kind is harmless once the gate has found the files complete in this epoch.
+ */
+bool protocol_lacks_aof(const struct protocol *p)
+{
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+    uint64_t marked_epoch = MAX(p->gate.watermark_epoch, p->file.watermark.epoch);
+
+    if (!p->config.synchronous || !protocol_newest_timeline(p)->is_durable)
+        return false;
+    if (!p->server.answered || snapshot->run == PROTOCOL_RUN_UNKNOWN || p->server.is_on_disk)
+        return false;
+    if (!snapshot->syncs_every_write || snapshot->rewrite != PROTOCOL_REWRITE_ANY)
+        return true;
+    return marked_epoch < newest_epoch(p);
+}
+
+/* Such a server counts like one whose disk is full, so that the role moves to a better one. */
+static void limit_capacity(struct protocol *p)
+{
+    if (!protocol_lacks_aof(p))
+        return;
+    p->server.snapshot.full = true;
+    p->server.snapshot.writes_anyway = false;
+    p->server.snapshot.memory_capacity = 0;
+}
+
 /* Records an INFO snapshot, and detects whether it comes from a new process. */
 void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapshot)
 {
@@ -112,6 +140,7 @@ void protocol_on_snapshot(struct protocol *p, const struct info_snapshot *snapsh
     p->server.silent = false;
     p->server.replies_busy = false;
     p->server.stalled_ms = 0;
+    limit_capacity(p);
     if (!protocol_cannot_serve(p))
         p->server.full_ms = 0;
     else if (!p->server.full_ms)

@@ -800,6 +800,12 @@ static inline bool protocol_cannot_serve(const struct protocol *protocol)
     return protocol->server.snapshot.full || protocol->gate.has_failed;
 }
 
+/*
+ * Returns true if the local server has all that its node has confirmed, so that new data files may
+ * be written from its memory. The next start takes any rewritten AOF for a complete one.
+ */
+bool protocol_may_replace_files(const struct protocol *p);
+
 /* Returns true if the protocol allows clients to write to the local server. */
 bool protocol_accepts_writes(const struct protocol *protocol);
 

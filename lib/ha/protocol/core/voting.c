@@ -64,6 +64,16 @@ static struct quorum_position real_position(const struct protocol *p)
     return (struct quorum_position){p->own.epoch, p->own.offset};
 }
 
+bool protocol_may_replace_files(const struct protocol *p)
+{
+    const struct info_snapshot *snapshot = &p->server.snapshot;
+    struct quorum_position position = real_position(p);
+
+    if (!position.epoch || quorum_is_before(position, snapshot->watermark))
+        return false;
+    return snapshot->link != MEMBER_LINK_SYNCING && !snapshot->has_rejected_writes;
+}
+
 static bool is_primary_of_an_epoch(const struct protocol *p)
 {
     return protocol_is_primary(p) && protocol_server_epoch(p);
@@ -303,7 +313,7 @@ void protocol_gate_orders(const struct protocol *p, struct protocol_gate_orders 
     orders->epoch = newest->epoch;
     orders->replid = newest->replid;
     orders->is_durable = newest->is_durable;
-    orders->has_abandoned_aof = p->server.snapshot.rewrite == PROTOCOL_REWRITE_FIRST;
+    orders->has_abandoned_aof = protocol_lacks_aof(p);
     if (p->server.answered && p->server.is_on_disk &&
         redis_replid_equal(&p->server.snapshot.replid, &newest->replid))
         orders->on_disk = p->server.snapshot.offset;

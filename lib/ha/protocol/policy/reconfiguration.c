@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * The mode, the servers and the fsync policy are part of an epoch. When one of them changes, the
- * primary ends its epoch, wins the election and continues in a new one.
+ * The mode, the servers and durability are part of an epoch. When one of them changes, the primary
+ * ends its epoch, wins the election and continues in a new one. Durability ends only with the mode.
  */
 #include "lib/ha/protocol/policy/policy.h"
 
@@ -46,20 +46,10 @@ static uint32_t next_change(const struct protocol *p)
     return 0;
 }
 
-static bool is_on_disk(const struct protocol *p, const struct protocol_member *m)
+static bool becomes_durable(const struct protocol *p)
 {
-    return m->last.vote.is_on_disk;
-}
-
-static bool has_durability_changed(const struct protocol *p)
-{
-    const struct quorum_servers *servers = newest_servers(p);
-    bool can_be_durable = protocol_can_be_durable(p, servers);
-
-    if (protocol_newest_timeline(p)->is_durable)
-        return !can_be_durable;
-    return can_be_durable &&
-           protocol_count_servers(p, servers, is_on_disk) >= quorum_majority(servers);
+    return !protocol_newest_timeline(p)->is_durable &&
+           protocol_must_be_durable(p, newest_servers(p));
 }
 
 /* Until a new epoch, the vote of such a replica would cover writes that it no longer confirms. */
@@ -120,8 +110,7 @@ void protocol_reconcile_configuration(struct protocol *p)
     bool may_change = protocol_count_servers(p, servers, has_committed) >= quorum_majority(servers);
     uint32_t change = may_change ? next_change(p) : 0;
 
-    if (!change && !has_durability_changed(p) &&
-        !protocol_count_servers(p, servers, has_dropped_out))
+    if (!change && !becomes_durable(p) && !protocol_count_servers(p, servers, has_dropped_out))
         return;
     if (protocol_count_servers(p, servers, has_joined) >= quorum_majority(servers))
         protocol_request_renewal(p, change);

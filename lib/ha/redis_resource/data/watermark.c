@@ -8,6 +8,7 @@
 #include "lib/ha/redis_resource/data/watermark.h"
 
 #include "lib/base/fields.h"
+#include "lib/base/log.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -34,11 +35,17 @@ static off_t slot_offset(uint64_t sequence)
     return (off_t)(1 + sequence % 2) * BLOCK_BYTES;
 }
 
-static bool is_complete(int fd)
+/* The file is empty if the node has lost power while it was created. */
+static off_t size_of(int fd)
 {
     struct stat status;
 
-    return fstat(fd, &status) == 0 && status.st_size >= FILE_BYTES;
+    return fstat(fd, &status) == 0 ? status.st_size : -1;
+}
+
+static bool is_complete(int fd)
+{
+    return size_of(fd) >= FILE_BYTES;
 }
 
 static int write_at(int fd, const void *bytes, size_t length, off_t offset)
@@ -62,34 +69,46 @@ int watermark_open(const char *state_dir, bool may_create)
         return -errno;
     if (is_complete(fd))
         return fd;
-    error = fsync(directory) ? errno : posix_fallocate(fd, 0, FILE_BYTES);
+    if (size_of(fd) != 0)
+        error = EBADMSG;
+    else
+        error = fsync(directory) ? errno : posix_fallocate(fd, 0, FILE_BYTES);
     if (error)
         close(fd);
     return error ? -error : fd;
 }
 
-static struct watermark parse_slot(char *text)
+/* Returns 0 if the slot is valid or unused, -EILSEQ if it is torn, or another -errno. */
+static int read_slot(int fd, uint64_t number, struct watermark *mark)
 {
-    struct watermark mark = {0};
-    char *fields;
-    uint64_t checksum = strtoull(text, &fields, 16);
+    char text[SLOT_BYTES + 1] = "", *fields;
+    uint64_t checksum;
 
+    if (pread(fd, text, SLOT_BYTES, slot_offset(number)) != SLOT_BYTES)
+        return -EIO;
+    if (memcmp(text, (char[SLOT_BYTES]){0}, SLOT_BYTES) == 0)
+        return 0;
+    checksum = strtoull(text, &fields, 16);
     fields[strcspn(fields, "\n")] = '\0';
-    if (*fields == ' ' && checksum == str_hash(STR_HASH_START, fields + 1))
-        (void)fields_parse(fields, watermark_fields, &mark);
-    return mark;
+    if (*fields != ' ' || checksum != str_hash(STR_HASH_START, fields + 1))
+        return -EILSEQ;
+    return fields_parse(fields, watermark_fields, mark) ? -EBADMSG : 0;
 }
 
 struct watermark watermark_read(int fd)
 {
-    struct watermark slot[2];
+    const struct watermark unreadable = {.is_unreadable = true};
+    struct watermark slot[2] = {0};
+    size_t torn = 0;
 
+    if (!is_complete(fd))
+        return size_of(fd) ? unreadable : (struct watermark){0};
     for (size_t i = 0; i < ARRAY_SIZE(slot); i++) {
-        char text[SLOT_BYTES + 1] = "";
+        int rc = read_slot(fd, i, &slot[i]);
 
-        if (pread(fd, text, SLOT_BYTES, slot_offset(i)) != SLOT_BYTES)
-            return (struct watermark){0};
-        slot[i] = parse_slot(text);
+        torn += rc == -EILSEQ;
+        if ((rc && rc != -EILSEQ) || torn == ARRAY_SIZE(slot))
+            return unreadable;
     }
     return slot[slot[1].sequence > slot[0].sequence];
 }
@@ -100,8 +119,17 @@ struct watermark watermark_load(const char *state_dir)
     cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC);
 
     if (fd < 0)
-        return (struct watermark){0};
+        return (struct watermark){.is_unreadable = errno == EIO};
     return watermark_read(fd);
+}
+
+void watermark_keep_unreadable(const char *state_dir)
+{
+    cleanup_free char *path = xasprintf("%s/" WATERMARK_FILE, state_dir);
+    cleanup_free char *kept = xasprintf("%s/" WATERMARK_UNREADABLE_FILE, state_dir);
+
+    if (watermark_load(state_dir).is_unreadable && rename(path, kept) == 0)
+        log_error("%s is damaged or from a later release, and was renamed to %s", path, kept);
 }
 
 int watermark_write(int fd, const struct watermark *mark)

@@ -14,7 +14,9 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-#define WATERMARK_FILE "watermark" /* This is in the state directory. */
+/* These are in the state directory. */
+#define WATERMARK_FILE            "watermark"
+#define WATERMARK_UNREADABLE_FILE "watermark.unreadable"
 
 /* All fields are 0 if there is no watermark. */
 struct watermark {
@@ -22,12 +24,20 @@ struct watermark {
     uint64_t epoch, offset;
     uint64_t aof_base; /* The sequence number of the AOF's base file, or 0 if it is unknown. */
     uint64_t aof_size; /* The bytes of all its files, up to the end of a command. */
+    /* The file is damaged or from a later release, so what the node has confirmed is unknown. */
+    bool is_unreadable;
 };
 
-/* Opens the file for writing. Returns a descriptor that the caller closes, or -errno. */
+/*
+ * Opens the file for writing. Returns a descriptor that the caller closes, -EBADMSG if the file has
+ * been truncated, or another -errno.
+ */
 int watermark_open(const char *state_dir, bool may_create);
 
-/* These return the last watermark that was written completely, or none after any error. */
+/* Renames an unreadable file, so that a gate can begin another. None may be running. */
+void watermark_keep_unreadable(const char *state_dir);
+
+/* These return the last watermark that was written completely. One half of the file may be torn. */
 struct watermark watermark_read(int fd);
 struct watermark watermark_load(const char *state_dir);
 

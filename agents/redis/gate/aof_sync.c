@@ -1,0 +1,178 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * INFO has the size of the AOF together with the offset, but only the manifest says to which files
+ * that size belongs. The two match if the manifest had the same base file before the query was sent
+ * and after its reply. Otherwise the server is asked again.
+ */
+#include "agents/redis/gate/aof_sync.h"
+
+#include "lib/base/log.h"
+#include "lib/base/util.h"
+#include "lib/process/proc.h"
+#include <errno.h>
+#include <fcntl.h>
+#include <libgen.h>
+#include <sys/param.h>
+
+#define BUFFER_WAIT_MS 200 /* After this, the server is asked again, in case it has exited. */
+#define PAUSE_MIN_US   20
+#define PAUSE_MAX_US   5000
+
+/* ---- The files ---- */
+
+static uint64_t extent_of(const struct aof_files *files, const struct barrier_position *position)
+{
+    return aof_files_extent(files, position->aof_size, position->aof_base_size);
+}
+
+/* Returns true if the files lack only what the server had buffered at its reply. */
+static bool awaits_buffer(const struct aof_files *files, const struct barrier_position *position)
+{
+    uint64_t size = files->last_start + files->last_size;
+
+    return size < extent_of(files, position) &&
+           size >= aof_files_extent(files, position->aof_written, position->aof_base_size);
+}
+
+/* Opens the files to which the reply refers. Returns 0, -EAGAIN, -EACCES or -ENODATA. */
+static int open_files(struct aof_sync *sync, const struct aof_sync_request *request,
+                      struct aof_files *files)
+{
+    int rc = aof_files_open(request->path, files);
+
+    if (rc == -EACCES)
+        return rc;
+    if (files->manifest.base != sync->base || !sync->base_since_us) {
+        sync->base = files->manifest.base;
+        sync->base_since_us = clock_us();
+    }
+    if (request->asked_us <= sync->base_since_us)
+        return -EAGAIN;
+    return rc ? -ENODATA : 0;
+}
+
+/* Likewise, but waits for the server's buffer. Under load, a newer reply would have one too. */
+static int await_files(struct aof_sync *sync, const struct aof_sync_request *request,
+                       struct aof_files *files)
+{
+    struct deadline deadline = deadline_in(BUFFER_WAIT_MS);
+
+    for (useconds_t pause_us = PAUSE_MIN_US;; pause_us = MIN(2 * pause_us, PAUSE_MAX_US)) {
+        int rc = open_files(sync, request, files);
+
+        if (rc || !awaits_buffer(files, &request->position))
+            return rc;
+        if (deadline_passed(deadline))
+            return -EAGAIN;
+        aof_files_close(files);
+        (void)usleep(pause_us);
+    }
+}
+
+/*
+ * Returns true if the server is seen not to append to the files. After `appendonly` has been
+ * switched off and on, they lack its writes until a rewrite ends, which INFO shows like any other.
+ */
+static bool is_abandoned(struct aof_sync *sync, const struct aof_sync_request *request,
+                         const struct aof_files *files)
+{
+    if (!request->position.is_rewriting || !request->server_pid)
+        return false;
+    sync->server_fd = proc_find_descriptor(request->server_pid, files->last_fd, sync->server_fd);
+    return sync->server_fd == -ENOENT || sync->server_fd == -ESRCH;
+}
+
+/* ---- The sync ---- */
+
+/* Returns 0 or -errno. A file that has vanished has been rewritten or deleted meanwhile. */
+static int sync_path(const char *path)
+{
+    cleanup_close int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
+
+    if (fd < 0)
+        return -ENODATA;
+    return fsync(fd) < 0 ? -errno : 0;
+}
+
+/* Redis syncs a former last file only in the background, and before 7.0.3 no directory. */
+static int sync_all(const char *path, const struct aof_files *files)
+{
+    const struct strlist *paths = &files->manifest.paths;
+    cleanup_free char *copy = xstrdup(path);
+    char *directory = dirname(copy);
+    int rc = 0;
+
+    for (size_t i = 0; i < paths->count && !rc; i++)
+        rc = sync_path(paths->item[i]);
+    if (!rc)
+        rc = sync_path(directory);
+    if (!rc && files->manifest.base)
+        rc = sync_path(dirname(directory));
+    return rc;
+}
+
+static bool has_same_files(const struct aof_files *a, const struct aof_files *b)
+{
+    if (a->last_fd < 0 || a->last_inode != b->last_inode)
+        return false;
+    return a->manifest.base == b->manifest.base && a->manifest.last == b->manifest.last;
+}
+
+/* Syncs the files up to `extent`, and takes them over if they are new. Returns 0 or -errno. */
+static int sync_files(struct aof_sync *sync, const char *path, struct aof_files *files,
+                      uint64_t extent)
+{
+    bool is_same = has_same_files(&sync->files, files);
+    int rc;
+
+    if (is_same && extent == sync->extent)
+        return 0;
+    if (sync->files.last_fd >= 0 && fdatasync(sync->files.last_fd) < 0)
+        return -errno;
+    rc = is_same ? 0 : sync_all(path, files);
+    if (rc)
+        return rc;
+    sync->extent = extent;
+    if (is_same)
+        return 0;
+    aof_files_close(&sync->files);
+    sync->files = *files;
+    *files = (struct aof_files)AOF_FILES_CLOSED;
+    return 0;
+}
+
+static int skip_unreadable(struct aof_sync *sync, const char *path)
+{
+    if (!sync->is_unreadable)
+        log_warning("may not read %s; after a crash, this server's AOF will have no position",
+                    path);
+    sync->is_unreadable = true;
+    return 0;
+}
+
+int aof_sync_run(struct aof_sync *sync, const struct aof_sync_request *request,
+                 const struct watermark *previous, struct watermark *mark)
+{
+    cleanup_aof_files struct aof_files files = AOF_FILES_CLOSED;
+    int rc = await_files(sync, request, &files);
+
+    /* Files that were readable before have been tampered with. */
+    if (rc == -EACCES)
+        return sync->files.last_fd < 0 ? skip_unreadable(sync, request->path) : -ENODATA;
+    if (rc)
+        return rc;
+    mark->aof_base = files.manifest.base;
+    mark->aof_size = extent_of(&files, &request->position);
+    /* A forced promotion can begin an epoch with files that lack the last watermark. */
+    if (previous->epoch != mark->epoch)
+        previous = mark;
+    if (!aof_files_are_complete(&files, mark->aof_size, previous) ||
+        is_abandoned(sync, request, &files))
+        return -ENODATA;
+    return sync_files(sync, request->path, &files, mark->aof_size);
+}
+
+void aof_sync_close(struct aof_sync *sync)
+{
+    aof_files_close(&sync->files);
+}

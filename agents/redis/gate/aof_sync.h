@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Makes sure that the AOF on disk has what the server has reported, before a watermark vouches for
+ * it. INFO alone does not show that: the files may have been deleted, and with I/O threads it has
+ * offsets that are not written yet.
+ */
+#ifndef RHA_REDIS_GATE_AOF_SYNC_H
+#define RHA_REDIS_GATE_AOF_SYNC_H
+
+#include "agents/redis/gate/core/barrier.h"
+#include "lib/ha/redis_resource/data/aof_files.h"
+#include <limits.h>
+#include <sys/types.h>
+
+struct aof_sync_request {
+    char path[PATH_MAX]; /* As in aof_files.h. */
+    pid_t server_pid;
+    struct barrier_position position; /* The server's reply, */
+    int64_t asked_us;                 /* and the time of its query. */
+};
+
+/* The fields are private. */
+struct aof_sync {
+    /* These were synced up to `extent`. They stay open, so that no error of the disk is missed. */
+    struct aof_files files;
+    uint64_t extent;
+    uint64_t base;
+    int64_t base_since_us; /* The manifest has had that base file since then; 0 if never read. */
+    int server_fd;         /* The server's descriptor of the last file, when it was last seen. */
+    bool is_unreadable;
+};
+
+#define AOF_SYNC_CLOSED                                                                            \
+    {                                                                                              \
+        .files = AOF_FILES_CLOSED                                                                  \
+    }
+
+/*
+ * Syncs the files up to the request's position, and sets the extent in *mark. `previous` is the
+ * last watermark. This blocks for as long as the disk takes. Returns 0, -EAGAIN if a later reply is
+ * needed, -ENODATA if the files lack the position, or the -errno of a sync.
+ *
+ * If the gate's user may not read the files, as with a server that runs as root, the result is 0
+ * without an extent. Only the server's own sync and the checks of redis-watch then count.
+ */
+int aof_sync_run(struct aof_sync *sync, const struct aof_sync_request *request,
+                 const struct watermark *previous, struct watermark *mark);
+void aof_sync_close(struct aof_sync *sync);
+
+#endif

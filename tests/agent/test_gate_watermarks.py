@@ -1,0 +1,186 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""A watermark vouches only for what is in the AOF's files and has been synced, whatever INFO says.
+
+RHA_OTHER_SERVERS may name further executables, separated by colons.
+"""
+
+import os
+import re
+import shlex
+import signal
+import socket
+import subprocess
+import threading
+from concurrent.futures import ThreadPoolExecutor
+from contextlib import closing, suppress
+from pathlib import Path
+
+import pytest
+
+from gate_kit import HOST, NOBODY
+from observer.resp import Connection, fields
+from ocf import resident_path
+from redis_kit import REDIS, SERVERS
+from waits import until
+
+OTHER_SERVERS = SERVERS[1:]
+WATERMARKS = 50
+WRITERS = 4
+
+
+class Node:
+    """A primary and its gate in a durable epoch. No replica is needed for its own watermarks."""
+
+    def __init__(self, spawn, port, directory, program, *options):
+        self.directory, self.port, self.gate_port = directory, port(), port()
+        self.aof, self.watermark, self.log = directory / "appendonlydir", directory / "watermark", directory / "synced"
+        self.watermark.write_bytes(bytes(3 * 4096))
+        self.log.write_text("0\n")
+        self.log.chmod(0o666)
+        library = directory / "recorded_fsync.so"
+        subprocess.run(
+            ["cc", "-shared", "-fPIC", "-o", library, Path(__file__).with_name("recorded_fsync.c")], check=True
+        )
+        environment = {
+            "LD_PRELOAD": str(library),
+            "SYNCED_LOG": str(self.log),
+            "ASAN_OPTIONS": "detect_leaks=0:verify_asan_link_order=0",
+        }
+        os.chown(directory, NOBODY, NOBODY)
+        settings = ["--port", self.port, "--bind", HOST, "--dir", directory, "--save", "", "--appendonly", "yes"]
+        # A server in a directory that only root may enter is started through a descriptor.
+        with open(program, "rb") as file:
+            self.server = spawn(
+                Path(program).name,
+                *settings,
+                *options,
+                executable=f"/proc/self/fd/{file.fileno()}",
+                pass_fds=[file.fileno()],
+                env=environment,
+                user=NOBODY,
+                group=NOBODY,
+            )
+        self._create_backlog()
+        self.gate_log = directory / "gate.log"
+        with open(self.watermark, "r+b") as file, open(self.gate_log, "w") as log:
+            arguments = directory / "gate.sock", NOBODY, NOBODY, self.gate_port, HOST
+            spawn(resident_path("redis/redis-gate"), *arguments, stdin=file, stderr=log, env=environment)
+        until(self._configure, "the gate has its settings")
+        until(self.mark, "there is a watermark")
+
+    def connect(self):
+        return closing(Connection((HOST, self.port), None, 30, 30))
+
+    def call(self, *command):
+        with self.connect() as connection:
+            return connection.call(*command)
+
+    def offset(self):
+        return int(fields(self.call("INFO"))["master_repl_offset"])
+
+    def _create_backlog(self):
+        """Without one, the offset does not move."""
+
+        def request_sync():
+            with suppress(OSError), socket.create_connection((HOST, self.port), timeout=30) as replica:
+                replica.sendall(b"PSYNC ? -1\r\n")
+                return replica.recv(100).strip().startswith(b"+FULLRESYNC")
+
+        until(request_sync, "the server has a backlog")
+        until(lambda: fields(self.call("INFO"))["rdb_bgsave_in_progress"] == "0", "its save has ended")
+
+    def _configure(self):
+        settings = {
+            "owner": NOBODY,
+            "server": f"{HOST} {self.port}",
+            "server-pid": self.server.pid,
+            "epoch": 1,
+            "replid": fields(self.call("INFO"))["master_replid"],
+            "durable": 1,
+            "required": 1,
+            "manifest": self.aof / "appendonly.aof.manifest",
+        }
+        body = "\n".join(shlex.quote(f"{name}={value}") for name, value in settings.items())
+        with suppress(OSError), socket.socket(socket.AF_UNIX) as control:
+            control.settimeout(30)
+            control.connect(str(self.directory / "gate.sock"))
+            control.sendall(f"{len(body)}\n{body}".encode())
+            return control.recv(2048)
+
+    def mark(self):
+        """Returns the sequence number, offset and extent of the last watermark, or None."""
+        found = re.findall(
+            rb"sequence=(\d+) epoch=1 offset=(\d+) aof-base=\d+ aof-size=(\d+)\n", self.watermark.read_bytes()
+        )
+        return max((tuple(map(int, values)) for values in found), default=None)
+
+    def request_watermarks(self, stop):
+        """Each reply that the gate holds makes it ask for one. It closes the client after some seconds."""
+        with suppress(OSError), socket.create_connection((HOST, self.gate_port), timeout=30) as client:
+            while not stop.wait(0.001):
+                client.sendall(b"PING\r\n")
+
+    def synced_extent(self):
+        (base,) = self.aof.glob("*.base.*")
+        return base.stat().st_size + max(map(int, self.log.read_text().split()))
+
+
+@pytest.fixture
+def start(spawn, port, directory):
+    return lambda *arguments: Node(spawn, port, directory, *arguments)
+
+
+def write_until(node, stop, number):
+    with node.connect() as connection:
+        while not stop.wait(0.001 * number):
+            connection.call("INCR", f"key{number}")
+
+
+@pytest.mark.parametrize(
+    "program, options",
+    [
+        pytest.param(REDIS, "--appendfsync no", marks=pytest.mark.gate, id="no-fsync"),
+        *(pytest.param(path, "--appendfsync always --io-threads 4", id=Path(path).name) for path in OTHER_SERVERS),
+    ],
+)
+def test_no_watermark_is_ahead_of_the_disk(start, program, options):
+    """With I/O threads, Redis 8.2 and later reply to INFO before they have written the AOF."""
+    node, stop, ahead = start(program, *options.split()), threading.Event(), []
+
+    def has_enough_watermarks():
+        sequence, _, extent = node.mark()
+        ahead.extend([sequence] if extent > node.synced_extent() else [])
+        return sequence > WATERMARKS or ahead
+
+    with ThreadPoolExecutor(WRITERS + 1) as pool:
+        clients = [pool.submit(write_until, node, stop, number) for number in range(WRITERS)]
+        clients.append(pool.submit(node.request_watermarks, stop))
+        try:
+            until(has_enough_watermarks, "the gate keeps writing watermarks")
+        finally:
+            stop.set()
+    assert ([client.result() for client in clients], ahead) == ([None] * len(clients), [])
+
+
+@pytest.mark.parametrize("first", ["PING", "BGSAVE"])
+def test_a_write_while_the_aof_was_off_gets_no_watermark(start, first):
+    """The gate never sees the AOF off, and the files have the size that INFO reports."""
+    node = start(REDIS, "--appendfsync", "always", "--rdb-key-save-delay", "600000000")
+    node.call("SET", "before", 1)
+    before = node.offset()
+    until(lambda: node.mark()[1] == before, "the watermark has the write")
+    commands = [
+        (first,),
+        ("CONFIG", "SET", "appendonly", "no"),
+        ("SET", "off", 1),
+        ("CONFIG", "SET", "appendonly", "yes"),
+    ]
+    with node.connect() as connection:
+        connection.send_pipeline(commands)
+        assert [connection.read() for _ in commands][1:] == ["OK"] * 3
+    until(lambda: "lacks writes" in node.gate_log.read_text() or node.mark()[1] > before, "the gate has decided")
+    assert node.mark()[1] == before
+    node.call("CONFIG", "SET", "rdb-key-save-delay", 0)
+    for child in Path(f"/proc/{node.server.pid}/task/{node.server.pid}/children").read_text().split():
+        os.kill(int(child), signal.SIGKILL)
+    until(lambda: node.mark()[1] == node.offset(), "the new AOF has a watermark")
