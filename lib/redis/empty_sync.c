@@ -7,6 +7,7 @@
 
 #include "lib/redis/wire.h"
 #include <errno.h>
+#include <fcntl.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <string.h>
@@ -81,21 +82,7 @@ static int wait_for_close(struct redis_wire *wire, struct deadline deadline)
     return count == -ECONNRESET ? 0 : (int)count;
 }
 
-static int converse(struct redis_wire *wire, struct deadline deadline)
-{
-    int rc = 0;
-
-    while (!rc) {
-        cleanup_strlist struct strlist command = {0};
-
-        rc = receive_command(wire, deadline, &command);
-        if (!rc)
-            rc = answer(wire->fd, &command);
-    }
-    return rc < 0 ? rc : wait_for_close(wire, deadline);
-}
-
-int redis_empty_sync_serve(int listener, struct deadline deadline)
+int redis_empty_sync_accept(int listener, struct deadline deadline)
 {
     int rc = fd_wait(listener, POLLIN, deadline);
     int fd = rc ? -1 : accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
@@ -104,7 +91,28 @@ int redis_empty_sync_serve(int listener, struct deadline deadline)
     if (fd < 0)
         return rc ? rc : -errno;
     redis_wire_adopt(&wire, fd);
-    rc = converse(&wire, deadline);
+    while (!rc) {
+        cleanup_strlist struct strlist command = {0};
+
+        rc = receive_command(&wire, deadline, &command);
+        if (!rc)
+            rc = answer(fd, &command);
+    }
+    if (rc > 0 && (rc = fcntl(fd, F_DUPFD_CLOEXEC, 0)) < 0)
+        rc = -errno;
+    redis_wire_close(&wire);
+    return rc;
+}
+
+int redis_empty_sync_serve(int listener, struct deadline deadline)
+{
+    int rc = redis_empty_sync_accept(listener, deadline);
+    struct redis_wire wire;
+
+    if (rc < 0)
+        return rc;
+    redis_wire_adopt(&wire, rc);
+    rc = wait_for_close(&wire, deadline);
     redis_wire_close(&wire);
     return rc;
 }

@@ -14,9 +14,12 @@
 int redis_empty_sync_listen(int *port);
 
 /*
- * Serves one replica without TLS, and blocks until it has closed the link. Returns 0, -ENODATA if
- * it asks for a full sync, -ETIMEDOUT, or another negative errno value.
+ * Lets one replica connect without TLS. Returns the link's descriptor, which the caller closes,
+ * -ENODATA if it asks for a full sync, -ETIMEDOUT, or another negative errno value.
  */
+int redis_empty_sync_accept(int listener, struct deadline deadline);
+
+/* Likewise, but ends the link, and blocks until the replica has closed it. Returns 0 then. */
 int redis_empty_sync_serve(int listener, struct deadline deadline);
 
 #endif

@@ -3,6 +3,7 @@
 data than necessary."""
 
 import os
+import shutil
 import socket
 import socketserver
 import threading
@@ -153,3 +154,40 @@ def test_frozen_server_is_killed_in_time(redis, until, down_after):
     one.must("stop", timeout_ms=10000, down_after=down_after)
     assert not ocf.is_alive(pid)
     assert one.monitor(ocf.NOT_RUNNING).reason is None
+
+
+@pytest.mark.parametrize(
+    "lost", [pytest.param("", marks=pytest.mark.gate, id="directory"), "*.base.*", "*.incr.aof", "*.manifest"]
+)
+def test_stop_saves_what_a_deleted_aof_had(redis, lost):
+    one = promoted(redis, "appendonly yes")
+    one.call("SET", "kept", "yes")
+    aof = one.directory / "appendonlydir"
+    if lost:
+        next(aof.glob(lost)).unlink()
+    else:
+        shutil.rmtree(aof)
+    for _ in range(2):
+        one.must("stop")
+        one.must("start")
+        assert one.call("GET", "kept") == "yes"
+
+
+@pytest.mark.parametrize("persistence", ["appendonly yes", "save 900 1"])
+@pytest.mark.parametrize("is_primary", [True, False], ids=["primary", "detached"])
+def test_stop_saves_the_data_of_a_deleted_directory(redis, persistence, is_primary):
+    one = redis(persistence)
+    data = one.directory / "data"
+    one.conf.append(f"dir {data}")
+    one.write()
+    data.mkdir()
+    shutil.chown(data, one.directory.owner())
+    one.must("start")
+    one.must("promote")
+    one.call("SET", "kept", "yes")
+    if not is_primary:
+        one.must("demote")
+    shutil.rmtree(data)
+    one.must("stop")
+    one.must("start")
+    assert one.call("GET", "kept") == "yes"

@@ -534,6 +534,14 @@ static void report_reason(const char *name, char *reason)
     X(startup_wait_has_no_candidate, DOWN, "newest-data-unavailable time_left=", \
       block_election(RANK_REASON_HOLDER_ABSENT); power_off(n2); \
       facts.report.startup_wait = STARTUP_WAIT_DISCONNECTED) \
+    X(aof_is_lost, DEGRADED, "files-lost node=n3", \
+      n3->redis.file_loss.since_s = 7; n3->redis.file_loss.file = LOST_FILE_AOF) \
+    X(aof_was_written_again, OK, "files-written-again node=n3", n3->redis.file_loss.since_s = 7; \
+      n3->redis.file_loss.file = LOST_FILE_AOF; n3->redis.file_loss.is_repaired = true) \
+    X(data_directory_is_deleted, DEGRADED, "data-directory-deleted node=n3", \
+      n3->redis.file_loss.since_s = 7; n3->redis.file_loss.file = LOST_FILE_DIRECTORY) \
+    X(primary_writes_its_first_aof, DOWN, "primary-not-on-disk node=n2", \
+      enable_gates(); facts.report.is_durable = true; n2->redis.lacks_aof = true) \
     X(aof_was_damaged, OK, "aof-damaged node=n2 directory=damaged-7", n2->redis.damaged = 7) \
     X(files_were_set_aside, OK, "files-set-aside node=n2 directory=before-epoch-7", \
       n2->redis.set_aside_epoch = 7) \

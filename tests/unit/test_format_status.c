@@ -24,6 +24,15 @@
     VALUE(" fork=6004", oom.fork_s, 6004), \
     VALUE(" sync=6005", oom.sync_s, 6005)
 
+#define LOST_LINE(loss) \
+    VALUE("\nlost since=6101", loss.since_s, 6101), \
+    VALUE(" file=aof", loss.file, LOST_FILE_AOF), \
+    OR(" file=rdb", loss.file, LOST_FILE_RDB), \
+    OR(" file=directory", loss.file, LOST_FILE_DIRECTORY), \
+    OR(" file=watermark", loss.file, LOST_FILE_WATERMARK), \
+    OR(" file=watermark-contents", loss.file, LOST_FILE_WATERMARK_CONTENTS), \
+    BOOLEAN(" repaired=", loss.is_repaired)
+
 #define STATUSES(prefix, name) \
     VALUE(prefix "primary", name, PROTOCOL_STATUS_PRIMARY), \
     OR(prefix "down", name, PROTOCOL_STATUS_DOWN), \
@@ -240,6 +249,7 @@ static const struct piece display_sample[] = {
     VALUE(" shared=2018", last_offset.shared_s, 2018),
     VALUE(" last=2019", last_offset.last_s, 2019),
     OOM_LINE(oom),
+    LOST_LINE(file_loss),
     FIXED("\ntotals"),
     VALUE(" epoch=2020", totals.epoch, 2020),
     VALUE(" failovers=2021", totals.failovers, 2021),
@@ -353,6 +363,7 @@ static const struct piece report_sample[] = {
     OR(" vote=no-fsync", nodes[0].vote, REPORT_VOTE_NO_FSYNC),
     OR(" vote=incomplete", nodes[0].vote, REPORT_VOTE_INCOMPLETE),
     VALUE(" no-fsync=1", nodes[0].lacks_fsync, true),
+    VALUE(" no-aof=1", nodes[0].lacks_aof, true),
     BOOLEAN(" hung=", nodes[0].is_hung),
     BOOLEAN(" awaited=", nodes[0].awaited),
     BOOLEAN(" interim=", nodes[0].is_interim),
@@ -380,6 +391,7 @@ static const struct piece report_sample[] = {
     NODE_NAME(" ", "loss-at", nodes[0].peer.loss_suspect, "n7"),
     INFO_LINE(nodes[0].info),
     OOM_LINE(nodes[0].oom),
+    LOST_LINE(nodes[0].file_loss),
     FIXED("\npath"),
     VALUE(" blocked=3022", nodes[0].path.blocked, 3022),
     VALUE(" unfit=3023", nodes[0].path.unfit, 3023),

@@ -16,6 +16,7 @@
 #include "scratch.h"
 #include <errno.h>
 #include <glob.h>
+#include <inttypes.h>
 
 #define BASE  "REDIS0010"
 #define WRITE "*2\r\n$4\r\nINCR\r\n$1\r\nx\r\n"
@@ -73,7 +74,7 @@ static bool check(int base, const char *last, bool was_damaged)
     put(LAST, last);
     assert_int_equal(redis_conf_read(config, NULL, &server.conf, &problem), 0);
     redis_data_configured(&server, &settings);
-    is_intact = aof_check(&server, &settings, &first, was_damaged);
+    is_intact = aof_check(&server, &settings, &first, was_damaged, false);
     redis_conf_free(&server.conf);
     return is_intact;
 }
@@ -145,7 +146,9 @@ static void garbage_below_the_extent_is_damage(void **state)
 
 static void aof_without_one_file_is_moved(void **state)
 {
+    put("dump.rdb", BASE);
     assert_false(check(2, NULL, false));
+    assert_file("dump.rdb", BASE);
     assert_file("damaged-1/appendonlydir/base", BASE);
     assert_file("appendonlydir", NULL);
 }
@@ -173,8 +176,49 @@ static void torn_write_leaves_the_previous_watermark(void **state)
     assert_int_equal(watermark_load(scratch_dir).epoch, 8);
     assert_int_equal(pwrite(fd, "9", 1, 4096 + 34), 1);
     assert_int_equal(watermark_end_epochs(fd, 7, &read), 0);
-    assert_memory_equal(&read, &first, sizeof(read));
+    assert_memory_equal(&read, &first, offsetof(struct watermark, is_unreadable));
     assert_int_equal(*watermark_map_ended(fd), 7);
+}
+
+/* Asserts that the file is not taken for an unused one, and is kept when a gate begins another. */
+static void assert_unreadable(void)
+{
+    cleanup_free char *kept = scratch_path(WATERMARK_UNREADABLE_FILE);
+
+    assert_true(watermark_load(scratch_dir).is_unreadable);
+    assert_int_equal(watermark_load(scratch_dir).epoch, 0);
+    watermark_keep_unreadable(scratch_dir);
+    assert_int_equal(access(kept, F_OK), 0);
+    assert_false(watermark_load(scratch_dir).is_unreadable);
+}
+
+static void two_torn_halves_are_unreadable(void **state)
+{
+    cleanup_close int fd = watermark_open(scratch_dir, true);
+
+    assert_int_equal(pwrite(fd, "torn", 4, 8192), 4);
+    assert_false(watermark_read(fd).is_unreadable);
+    assert_int_equal(pwrite(fd, "torn", 4, 4096), 4);
+    assert_unreadable();
+}
+
+static void truncated_file_is_unreadable(void **state)
+{
+    put(WATERMARK_FILE, "garbage");
+    assert_int_equal(watermark_open(scratch_dir, true), -EBADMSG);
+    assert_unreadable();
+}
+
+static void later_format_is_not_taken_for_a_torn_half(void **state)
+{
+    cleanup_close int fd = watermark_open(scratch_dir, true);
+    const char *fields = "sequence=2 position=8:200";
+    cleanup_free char *line =
+        xasprintf("%016" PRIx64 " %s\n", str_hash(STR_HASH_START, fields), fields);
+
+    assert_int_equal(watermark_write(fd, &first), 0);
+    assert_int_equal(pwrite(fd, line, strlen(line), 4096), strlen(line));
+    assert_unreadable();
 }
 
 static void deleted_file_is_not_written(void **state)
@@ -198,6 +242,9 @@ int main(void)
         cmocka_unit_test_setup(aof_without_one_file_is_moved, scratch_empty),
         cmocka_unit_test_setup(only_the_rewrite_of_an_intact_aof_has_the_extent, scratch_empty),
         cmocka_unit_test_setup(torn_write_leaves_the_previous_watermark, scratch_empty),
+        cmocka_unit_test_setup(two_torn_halves_are_unreadable, scratch_empty),
+        cmocka_unit_test_setup(truncated_file_is_unreadable, scratch_empty),
+        cmocka_unit_test_setup(later_format_is_not_taken_for_a_torn_half, scratch_empty),
         cmocka_unit_test_setup(deleted_file_is_not_written, scratch_empty),
     };
 

@@ -47,6 +47,8 @@ bool facts_gate_is_waiting(const struct facts *facts)
 
     if (!gate)
         return false;
+    if (facts_active_primary(facts)->redis.lacks_aof)
+        return true;
     return gate->state == GATE_STALLED || gate->linked < gate->required ||
            gate->oldest_held_us > LONG_HOLD_US;
 }
@@ -94,7 +96,8 @@ static bool any_node(const struct facts *facts,
 
 bool facts_want_durable(const struct facts *facts)
 {
-    return facts->wants_synchronous && any_node(facts, has_durable_config);
+    return facts->wants_synchronous &&
+           (facts->report.is_durable || any_node(facts, has_durable_config));
 }
 
 /* Returns the state of a resource that has synchronous=true. */

@@ -151,6 +151,21 @@ void rule_server_absent(const struct facts *facts, const struct facts_node *node
 
 /* ---- The node cannot run its services ---- */
 
+void rule_lost_files(const struct facts *facts, const struct facts_node *node,
+                     struct findings *findings)
+{
+    const struct file_loss *loss = &node->redis.file_loss;
+    enum finding_id id = loss->is_repaired ? FINDING_FILES_WRITTEN_AGAIN : FINDING_FILES_LOST;
+
+    if (!loss->since_s || node->redis.status == PROTOCOL_STATUS_DOWN)
+        return;
+    if (loss->file == LOST_FILE_DIRECTORY && !loss->is_repaired)
+        findings_add(findings, FINDING_DATA_DIRECTORY_DELETED, node->name);
+    else
+        findings_add(findings, id, node->name, "problem", lost_file_descriptions[loss->file],
+                     "time", format_time(loss->since_s, facts->now_s));
+}
+
 void rule_storage(const struct facts *facts, const struct facts_node *node,
                   struct findings *findings)
 {

@@ -60,7 +60,9 @@ void rule_primary_gate(const struct facts *facts, struct findings *findings)
     }
     if (gate->state == GATE_OFF || gate->state == GATE_REFUSED || facts_lack_haproxy(facts))
         return;
-    if (gate->state == GATE_FAILED)
+    if (primary->redis.lacks_aof)
+        findings_add(findings, FINDING_PRIMARY_NOT_ON_DISK, primary->name);
+    else if (gate->state == GATE_FAILED)
         finding_escalate(report_failed_gate(primary, findings), SERVICE_DOWN);
     else if (facts_active_gate(facts) && gate->linked < gate->required)
         report_missing_replicas(facts, gate->linked, gate->problem, findings);

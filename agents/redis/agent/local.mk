@@ -5,6 +5,7 @@ agents_libagents_a_SOURCES += \
 	%D%/monitor_result.c \
 	%D%/past_failure.c \
 	%D%/redis.h \
+	%D%/rescue.c \
 	%D%/role.c \
 	%D%/start.c \
 	%D%/status_without_watch.c \

@@ -57,6 +57,16 @@ void redis_set_replication_credentials(const struct redis_server *server, struct
  */
 enum ocf_exit redis_shutdown(const struct redis_server *server, struct redis_view *view);
 
+/* ---- rescue.c ---- */
+
+/*
+ * Saves the dataset of a connected server whose data directory has been deleted, as the RDB file of
+ * a new directory or else in the state directory. This ends redis-watch, and the server must be
+ * stopped afterwards. Returns 0 or -errno, and logs a failure.
+ */
+int redis_rescue_dataset(const struct redis_server *server, struct redis_view *view,
+                         struct deadline deadline);
+
 /* ---- crash_report.c ---- */
 
 /*

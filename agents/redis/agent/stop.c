@@ -7,6 +7,7 @@
 
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/aof_check.h"
+#include "lib/ha/redis_resource/data/data_files.h"
 #include <errno.h>
 #include <signal.h>
 
@@ -111,11 +112,48 @@ static bool is_durable(const struct redis_server *server, const struct redis_vie
     return has_final_position(&view->info);
 }
 
-static const char *shutdown_mode(const struct redis_server *server, const struct redis_view *view)
+/* Returns true if a failed full sync has left the server nothing to replace its files with. */
+static bool was_emptied(const struct redis_info *info)
 {
+    return info->offset > 1 && !info->aof_enabled && redis_info_has_no_data(info);
+}
+
+/* Returns the argument of SHUTDOWN, or NULL if the server's own settings are to decide. */
+static const char *choose_shutdown_mode(const struct redis_server *server, struct redis_view *view)
+{
+    if (view->is_rescued || was_emptied(&view->info))
+        return "NOSAVE";
+    view->has_incomplete_aof = redis_data_has_incomplete_aof(server, view);
+    if (view->has_incomplete_aof)
+        return view->saved_position ? "NOSAVE" : "SAVE";
     if (is_durable(server, view))
         return "NOSAVE";
     return needs_explicit_save(server, view) ? "SAVE" : NULL;
+}
+
+/* Returns true if the server has data that must be saved, and cannot save it itself. */
+static bool needs_rescue(const struct redis_server *server, const struct redis_view *view)
+{
+    if (view->info.loading || was_emptied(&view->info))
+        return false;
+    return (view->info.aof_enabled || needs_explicit_save(server, view)) &&
+           redis_data_dir_is_deleted(server, view);
+}
+
+/* Saves what SHUTDOWN would not. A save that is not needed gets three quarters of the time. */
+static void save_before_shutdown(const struct redis_server *server, struct redis_view *view,
+                                 struct deadline deadline)
+{
+    struct deadline limit = deadline_in(deadline_left_ms(deadline) * 3 / 4);
+
+    if (needs_rescue(server, view)) {
+        view->is_rescued = redis_rescue_dataset(server, view, deadline) == 0;
+    } else if (is_durable(server, view)) {
+        view->saved_position = save_position(server, view, limit);
+        if (!view->saved_position)
+            log_warning("BGSAVE has failed, timed out or given way to another node's recovery, so "
+                        "the server will load its AOF and need a full sync");
+    }
 }
 
 /*
@@ -133,7 +171,8 @@ static int send_shutdown(const struct redis_server *server, struct redis_view *v
     /* While its first AOF is only scheduled, Redis would exit without writing it. */
     if (view->info.aof_rewrite_scheduled && !str_eq(view->info.aof_rewrite_status, "err"))
         return 0;
-    rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN", shutdown_mode(server, view));
+    rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN",
+                            choose_shutdown_mode(server, view));
     if (rc == -ECONNRESET || rc == -EPROTO)
         return 0;
     if (rc != -EREMOTEIO)
@@ -158,13 +197,8 @@ static int shut_down_gracefully(const struct redis_server *server, struct redis_
     bool has_warned = false;
     int rc;
 
-    if (is_connected(server, view) && is_durable(server, view)) {
-        view->saved_position =
-            save_position(server, view, deadline_in(deadline_left_ms(deadline) * 3 / 4));
-        if (!view->saved_position)
-            log_warning("BGSAVE has failed, timed out or given way to another node's recovery, so "
-                        "the server will load its AOF and need a full sync");
-    }
+    if (is_connected(server, view))
+        save_before_shutdown(server, view, deadline);
     do {
         rc = is_connected(server, view) ? send_shutdown(server, view, deadline) : -ENOTCONN;
         if (rc == -EIO)

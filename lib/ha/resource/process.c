@@ -256,23 +256,28 @@ static bool has_trusted_parents(const char *path)
     return true;
 }
 
-void server_make_run_dir(const char *directory, const char *user)
+void server_make_dir(const char *directory, const char *user, mode_t mode)
 {
     const struct passwd *pw = user ? getpwnam(user) : NULL;
-    bool is_below_run = str_starts(directory, "/run/") || str_starts(directory, "/var/run/");
     int rc;
 
-    if (!is_below_run || strstr(directory, "/../"))
-        return;
     if (access(directory, F_OK) == 0 || !has_trusted_parents(directory))
         return;
-    rc = dir_make(directory, 0755);
+    rc = dir_make(directory, mode);
     if (!rc && pw && lchown(directory, pw->pw_uid, pw->pw_gid) < 0)
         rc = -errno;
     if (rc)
         log_warning("cannot create directory %s: %s", directory, strerror(-rc));
     else
         log_notice("created the missing directory %s", directory);
+}
+
+void server_make_run_dir(const char *directory, const char *user)
+{
+    bool is_below_run = str_starts(directory, "/run/") || str_starts(directory, "/var/run/");
+
+    if (is_below_run && !strstr(directory, "/../"))
+        server_make_dir(directory, user, 0755);
 }
 
 const char *server_audit_hint(void)

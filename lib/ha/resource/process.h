@@ -98,6 +98,9 @@ struct privileges server_privileges(const struct ocf_context *context, const cha
  */
 void server_make_run_dir(const char *directory, const char *user);
 
+/* Likewise for a directory anywhere, whose path no other user may have chosen. */
+void server_make_dir(const char *directory, const char *user, mode_t mode);
+
 /*
  * Returns the end of the exit reason of a program that has failed without a message. It points to
  * the audit log if SELinux is enforcing, which may have denied even the output, and is otherwise

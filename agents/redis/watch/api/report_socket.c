@@ -220,6 +220,8 @@ static void add_node(const struct watch *watch, const struct protocol_member *m,
         node->tested = display->tested;
         node->damaged = display->damaged;
         node->oom = display->oom;
+        node->file_loss = display->file_loss;
+        node->lacks_aof = state->newest.is_durable && state->full && !state->vote.is_on_disk;
         node->is_busy = state->is_busy;
         node->awaits_disk = m->last.awaits_disk;
         node->is_last_copy = display->diagnostics.is_last_copy;

@@ -33,7 +33,7 @@ struct local_server {
     struct proc_id process;         /* The pid is 0 if no process is known. */
     bool awaits_aof;                /* See redis_data_awaits_aof(). */
     struct redis_stored stored;     /* The data files that the agent found at startup. */
-    char aof_manifest[PATH_MAX];    /* Its path, or empty if the server has not named one. */
+    char aof_manifest[PATH_MAX];    /* As in aof_files.h, or empty if it is unknown. */
     struct redis_async *connection; /* NULL unless connected or connecting. */
     bool is_connected;              /* The connection is ready for commands. */
     int64_t last_response_ms;       /* The start of the period that counts as unresponsive. */

@@ -5,6 +5,7 @@ agents_libagents_a_SOURCES += \
 	%D%/certificates.c %D%/certificates.h \
 	%D%/comparison.c %D%/comparison.h \
 	%D%/error_table.c %D%/error_table.h \
+	%D%/files.c %D%/files.h \
 	%D%/poller.c %D%/poller.h \
 	%D%/rejected_writes.c %D%/rejected_writes.h \
 	%D%/saves.c %D%/saves.h \

@@ -9,6 +9,7 @@
 #include "agents/redis/watch/monitor/aof_overrides.h"
 #include "agents/redis/watch/monitor/backlog.h"
 #include "agents/redis/watch/monitor/error_table.h"
+#include "agents/redis/watch/monitor/files.h"
 #include "agents/redis/watch/monitor/rejected_writes.h"
 #include "agents/redis/watch/monitor/saves.h"
 #include "agents/redis/watch/server/commands.h"
@@ -17,6 +18,7 @@
 #include "agents/redis/watch/server/upstream.h"
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/data/aof_files.h"
 #include "lib/ha/redis_resource/data/data_files.h"
 #include "lib/ha/redis_resource/running/probe.h"
 #include "lib/ha/redis_resource/settings/aof_settings.h"
@@ -33,6 +35,7 @@ struct snapshots {
     struct aof_overrides *aof_overrides;
     struct backlog *backlog;
     struct error_table *error_table;
+    struct file_monitor *file_monitor;
     struct rejected_writes *rejected_writes;
     struct saves *saves;
     struct loop_timer *backlog_timer;
@@ -168,6 +171,7 @@ static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
         .saving = is_save_incomplete(info),
         .rewrite = rewrite_state(snapshots, info),
         .syncs_every_write = snapshots->syncs_every_write,
+        .should_sync = redis_conf_syncs_every_write(watch->server.conf),
         .is_backlog_full = info->has_backlog && info->backlog_length >= info->backlog_size,
         .saved_s = (uint64_t)info->rdb_saved_s,
         .aof_size = (uint64_t)info->aof_size,
@@ -286,10 +290,14 @@ static void on_aof_reply(void *data, const struct redis_reply *reply)
     directory = redis_field(reply->elements, "appenddirname");
     name = redis_field(reply->elements, "appendfilename");
     free(steal_pointer(&snapshots->temporary_aof));
-    if (!snapshots->syncs_every_write || !data_dir || !directory || !name)
+    if (str_is_empty(data_dir) || !name)
         return;
-    snprintf(snapshots->watch->local.aof_manifest, PATH_MAX, "%s/%s/%s.manifest", data_dir,
-             directory, name);
+    if (!directory) { /* Redis 6 has a single file. */
+        snprintf(snapshots->watch->local.aof_manifest, PATH_MAX, "%s/%s", data_dir, name);
+        return;
+    }
+    snprintf(snapshots->watch->local.aof_manifest, PATH_MAX, "%s/%s/%s" AOF_MANIFEST_SUFFIX,
+             data_dir, directory, name);
     snapshots->temporary_aof = xasprintf("%s/%s/" REDIS_TEMPORARY_AOF, data_dir, directory, name);
 }
 
@@ -374,7 +382,9 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     rejected_writes_update(snapshots->rejected_writes, &info, &event.snapshot);
     if (!aof_overrides_update(snapshots->aof_overrides, &info, &event.snapshot))
         event.snapshot.syncs_every_write = false;
+    file_monitor_on_info(snapshots->file_monitor, &info, snapshots->data_dir, &event.snapshot);
     watch_event(watch, &event);
+    file_monitor_repair(snapshots->file_monitor);
     process_monitor_set_memory(watch->process_monitor, info.memory);
     error_table_update(snapshots->error_table, &info);
 }
@@ -497,6 +507,7 @@ struct snapshots *snapshots_open(struct watch *watch)
     snapshots->aof_overrides = aof_overrides_open(watch);
     snapshots->backlog = backlog_open(watch);
     snapshots->error_table = error_table_open(watch, snapshots_refresh);
+    snapshots->file_monitor = file_monitor_open(watch);
     snapshots->rejected_writes = rejected_writes_open(watch);
     snapshots->saves = saves_open(watch);
     snapshots->backlog_timer = loop_timer_new(watch->loop, on_backlog_timer, snapshots);

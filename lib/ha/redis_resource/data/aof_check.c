@@ -7,21 +7,23 @@
 #include "lib/ha/redis_resource/data/aof_check.h"
 
 #include "lib/base/log.h"
+#include "lib/ha/redis_resource/data/aof_files.h"
 #include "lib/ha/redis_resource/data/set_aside.h"
 #include "lib/ha/redis_resource/data/stored.h"
 #include "lib/ha/redis_resource/settings/action_state.h"
-#include "lib/redis/aof.h"
+#include "lib/redis/info.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <sys/param.h>
 #include <sys/stat.h>
 
 /* The file to which the server appends. */
 struct last_file {
+    struct aof_files files;
     const char *path;
-    uint64_t start; /* The bytes of all earlier files. */
     char *bytes;
     size_t size;
 };
@@ -36,28 +38,22 @@ struct watermark aof_check_watermark(const struct redis_server *server)
 /* ---- Reading ---- */
 
 /* Maps the last file. Returns 0 or -errno, which is -ENOENT if any file is missing. */
-static int last_file_open(const struct aof_manifest *manifest, struct last_file *last)
+static int last_file_open(const char *manifest, struct last_file *last)
 {
-    cleanup_close int fd = -1;
-    struct stat status = {0};
+    const struct strlist *paths = &last->files.manifest.paths;
+    int rc = aof_files_open(manifest, &last->files);
     void *bytes;
 
-    if (manifest->paths.count < 2) /* A running server has a base and an incremental file. */
-        return -ENOENT;
-    for (size_t i = 0; i < manifest->paths.count; i++) {
-        last->start += (uint64_t)status.st_size;
-        last->path = manifest->paths.item[i];
-        if (stat(last->path, &status) < 0)
-            return -errno;
-    }
-    if (!status.st_size)
+    if (rc)
+        return rc;
+    last->path = paths->item[paths->count - 1];
+    if (!last->files.last_size)
         return 0;
-    fd = open(last->path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
-    bytes = fd < 0 ? MAP_FAILED : mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+    bytes = mmap(NULL, last->files.last_size, PROT_READ, MAP_PRIVATE, last->files.last_fd, 0);
     if (bytes == MAP_FAILED)
         return -errno;
     last->bytes = bytes;
-    last->size = (size_t)status.st_size;
+    last->size = last->files.last_size;
     return 0;
 }
 
@@ -65,6 +61,7 @@ static void last_file_close(struct last_file *last)
 {
     if (last->bytes)
         (void)munmap(last->bytes, last->size);
+    aof_files_close(&last->files);
 }
 
 #define cleanup_last_file __attribute__((cleanup(last_file_close)))
@@ -72,13 +69,9 @@ static void last_file_close(struct last_file *last)
 /* Returns true if a line ends at `extent`, and then sets *known to that place in the last file. */
 static bool reaches(const struct last_file *last, uint64_t extent, size_t *known)
 {
-    uint64_t end = extent - last->start;
-
-    if (extent <= last->start)
-        return true;
-    if (end > last->size || end < 2 || memcmp(last->bytes + end - 2, "\r\n", 2) != 0)
+    if (!aof_files_reach(&last->files, extent))
         return false;
-    *known = (size_t)end;
+    *known = extent - MIN(extent, last->files.last_start);
     return true;
 }
 
@@ -146,20 +139,6 @@ static int keep_damaged(const struct redis_server *server, const struct strlist 
     return replace_by_copy(last, length);
 }
 
-/* Moves all files aside, so that the server starts empty. Returns 0 or -errno. */
-static int move_unloadable(const struct redis_server *server, const char *name)
-{
-    cleanup_free char *directory = NULL;
-    int rc = set_aside_make_directory(server, name, &directory);
-
-    if (!rc)
-        rc = set_aside_files(server, directory);
-    if (!rc)
-        log_error("the AOF cannot be loaded; check the disk. Its files were moved to %s",
-                  directory);
-    return rc;
-}
-
 /* Returns true if the AOF's directory is there, so that a file which it lacks has been lost. */
 static bool has_directory(const char *manifest_path)
 {
@@ -171,27 +150,28 @@ static bool has_directory(const char *manifest_path)
 }
 
 bool aof_check(const struct redis_server *server, const struct strlist *settings,
-               const struct watermark *mark, bool was_damaged)
+               const struct watermark *mark, bool was_damaged, bool has_final_rdb)
 {
     bool is_unloadable = redis_flag_is_set(server, REDIS_FLAG_UNLOADABLE), is_intact = false;
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *name = xasprintf(SET_ASIDE_DAMAGED_NAME, mark->sequence);
     cleanup_free char *path = redis_stored_manifest(settings);
-    cleanup_aof_manifest struct aof_manifest manifest = aof_manifest_read(path);
-    cleanup_last_file struct last_file last = {0};
-    int rc = is_unloadable ? -ENOENT : last_file_open(&manifest, &last);
+    cleanup_last_file struct last_file last = {.files = AOF_FILES_CLOSED};
+    int rc = is_unloadable ? -ENOENT : last_file_open(path, &last);
     size_t length = 0;
 
     if (rc == -ENOENT) {
-        rc = has_directory(path) ? move_unloadable(server, name) : 0;
+        rc = has_directory(path) ? set_aside_aof(server, name) : 0;
     } else if (!rc) {
-        if (manifest.base == mark->aof_base)
+        if (last.files.manifest.base == mark->aof_base)
             is_intact = reaches(&last, mark->aof_size, &length);
         else
-            is_intact = manifest.base > mark->aof_base && !was_damaged;
+            is_intact = last.files.manifest.base > mark->aof_base && !was_damaged;
         if (length < last.size)
             length += aof_complete_length(last.bytes + length, last.size - length);
-        if (!is_intact && !was_damaged)
+        if (!is_intact && has_final_rdb)
+            rc = set_aside_aof(server, name);
+        else if (!is_intact && !was_damaged)
             rc = keep_damaged(server, settings, name, &last, length);
         else if (length < last.size)
             rc = cut_tail(&last, length, strlist_lookup(settings, "dir"));
@@ -201,14 +181,30 @@ bool aof_check(const struct redis_server *server, const struct strlist *settings
     return is_intact;
 }
 
+int aof_check_running(const char *path, const struct redis_info *info, const struct watermark *mark,
+                      uint64_t *base)
+{
+    cleanup_aof_files struct aof_files files = AOF_FILES_CLOSED;
+    int rc = aof_files_open(path, &files);
+    uint64_t extent = aof_files_extent(&files, info->aof_size, info->aof_base_size);
+
+    *base = files.manifest.base;
+    /* The size of the single file of Redis 6 says nothing until its first rewrite has ended. */
+    if (rc || !mark || (!*base && (info->aof_rewriting || info->aof_rewrite_scheduled)))
+        return rc;
+    /* Until the server has replicated, its start has said whether it has the watermark. */
+    if (!aof_files_are_complete(&files, extent, info->has_backlog ? mark : &(struct watermark){0}))
+        return -ENODATA;
+    return 0;
+}
+
 bool aof_check_is_malformed(const struct redis_server *server, const struct strlist *settings)
 {
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_free char *path = redis_stored_manifest(settings);
-    cleanup_aof_manifest struct aof_manifest manifest = aof_manifest_read(path);
-    cleanup_last_file struct last_file last = {0};
+    cleanup_last_file struct last_file last = {.files = AOF_FILES_CLOSED};
 
-    if (last_file_open(&manifest, &last) < 0 || !last.size)
+    if (last_file_open(path, &last) < 0 || !last.size)
         return false;
     return aof_complete_length(last.bytes, last.size) < last.size;
 }

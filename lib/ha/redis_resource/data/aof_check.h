@@ -13,16 +13,30 @@
 #include "lib/ha/redis_resource/data/watermark.h"
 #include "lib/ha/redis_resource/settings/server.h"
 
+struct redis_info;
+
 /* Returns the watermark if the mode is on and it has an extent, and otherwise all zeros. */
 struct watermark aof_check_watermark(const struct redis_server *server);
 
 /*
  * Returns true if the AOF has the extent of `mark`. Otherwise its files are set aside, and whatever
  * can be loaded of them stays. `was_damaged` says that an earlier start has not loaded that extent,
- * so that a rewrite since then does not have it either.
+ * so that a rewrite since then does not have it either. With `has_final_rdb`, the RDB file has all
+ * data, so nothing stays of a damaged AOF. That file is never moved.
  */
 bool aof_check(const struct redis_server *server, const struct strlist *settings,
-               const struct watermark *mark, bool was_damaged);
+               const struct watermark *mark, bool was_damaged, bool has_final_rdb);
+
+/*
+ * Compares the AOF at `path` (aof_files.h) with the reply of a running server, and sets *base to
+ * the number of its base file. Returns 0, -ENOENT if a file is missing, -ENODATA if they lack
+ * writes, or another -errno. The result is wrong if a rewrite has ended since the reply.
+ *
+ * If `mark` is NULL, the files only have to exist: INFO also counts a torn tail that the server has
+ * dropped while loading. The caller assumes the privileges of the server's user.
+ */
+int aof_check_running(const char *path, const struct redis_info *info, const struct watermark *mark,
+                      uint64_t *base);
 
 /* Reads all of the last file, and returns true if it has anything but commands. */
 bool aof_check_is_malformed(const struct redis_server *server, const struct strlist *settings);

@@ -14,6 +14,7 @@
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/data/aof_check.h"
 #include "lib/ha/redis_resource/data/file_conflicts.h"
+#include "lib/ha/redis_resource/data/set_aside.h"
 #include "lib/ha/redis_resource/data/stored.h"
 #include "lib/ha/redis_resource/running/probe.h"
 #include "lib/ha/redis_resource/settings/action_state.h"
@@ -21,6 +22,7 @@
 #include "lib/ha/redis_resource/settings/port.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "lib/ha/redis_resource/settings/state_formats.h"
+#include <errno.h>
 #include <inttypes.h>
 #include <string.h>
 
@@ -105,19 +107,62 @@ bool redis_data_awaits_aof(const struct redis_server *server)
            redis_stored_load(server->context).from_shutdown;
 }
 
-/* Returns a text that changes with either kind of file. The caller frees it. */
+/* Returns a text that changes with the RDB file. The caller frees it. */
+static char *stamp_rdb(const struct redis_server *server, const struct strlist *settings)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *path =
+        xasprintf("%s/%s", strlist_lookup(settings, "dir"), strlist_lookup(settings, "dbfilename"));
+    cleanup_free char *line = file_stamp(path);
+    char *stamp = xstrdup(line + strlen(path));
+
+    str_one_line(stamp);
+    return stamp;
+}
+
+/* Likewise for both kinds of file. The text ends with that of the RDB file. */
 static char *stamp_files(const struct redis_server *server, const struct strlist *settings)
 {
     struct redis_extent extent = redis_stored_extent(server, settings);
     uint64_t aof_ms = redis_stored_in_aof(server, settings);
-    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    cleanup_free char *path =
-        xasprintf("%s/%s", strlist_lookup(settings, "dir"), strlist_lookup(settings, "dbfilename"));
-    cleanup_free char *rdb = file_stamp(path);
-    char *stamp = xasprintf("%" PRIu64 " %" PRIu64 "%s", aof_ms, extent.size, rdb + strlen(path));
+    cleanup_free char *rdb = stamp_rdb(server, settings);
 
-    str_one_line(stamp);
-    return stamp;
+    return xasprintf("%" PRIu64 " %" PRIu64 "%s", aof_ms, extent.size, rdb);
+}
+
+/* Returns true if the RDB file is still the one that the last shutdown wrote with all data. */
+static bool has_final_rdb(const struct redis_server *server, const struct strlist *recorded,
+                          const struct strlist *configured)
+{
+    const char *twins = strlist_lookup(recorded, "twins");
+    cleanup_free char *rdb = stamp_rdb(server, configured);
+
+    return redis_data_had_clean_shutdown(recorded) && twins && strstr(twins, rdb);
+}
+
+bool redis_data_has_incomplete_aof(const struct redis_server *server, const struct redis_view *view)
+{
+    struct watermark mark = watermark_load(server->context->state_dir);
+    cleanup_strlist struct strlist running = {0};
+    cleanup_free char *path = NULL;
+    bool is_strict;
+    uint64_t base;
+    int rc;
+
+    if (!view->info.aof_enabled || view->info.loading || !server->conf ||
+        !redis_data_query(server, view, &running))
+        return false;
+    is_strict = server->params->synchronous && redis_conf_syncs_every_write(server->conf);
+    if (strlist_lookup(&running, "appenddirname"))
+        path = redis_stored_manifest(&running);
+    else
+        path = xasprintf("%s/%s", strlist_lookup(&running, "dir"),
+                         strlist_lookup(&running, "appendfilename"));
+
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+
+    rc = aof_check_running(path, &view->info, is_strict ? &mark : NULL, &base);
+    return rc == -ENOENT || rc == -ENODATA;
 }
 
 void redis_data_record(const struct redis_server *server, const struct redis_view *view)
@@ -144,19 +189,24 @@ void redis_data_record_shutdown(const struct redis_server *server, const struct 
                                 time_t requested)
 {
     cleanup_strlist struct strlist recorded = {0};
+    bool has_saved_rdb;
 
     /* Such a server may have replicated more than any file has. */
     if (redis_data_awaits_aof(server) || redis_state_check(server->context, REDIS_DATA_FILE))
         return;
     state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
+    /* An RDB file from before the request means that the server exited without saving. */
+    has_saved_rdb = redis_stored_in_rdb(server, &recorded) / 1000 >= (uint64_t)requested;
+    /* The next start loads the RDB file if there is no AOF. */
+    if (view->has_incomplete_aof && has_saved_rdb)
+        (void)set_aside_aof(server, SET_ASIDE_INCOMPLETE_NAME);
     if (is_aof_enabled(&recorded)) {
         cleanup_free char *stamp = view->saved_position ? stamp_files(server, &recorded) : NULL;
 
         record_files(server, view, &recorded);
         strlist_assign(&recorded, xasprintf("twins=%s", stamp ? stamp : "no"));
     } else {
-        /* An RDB file from before the request means that the server exited without saving. */
-        if (redis_stored_in_rdb(server, &recorded) / 1000 < (uint64_t)requested)
+        if (!has_saved_rdb)
             return;
         set_newest(&recorded, false);
     }
@@ -365,7 +415,8 @@ static void check_watermark(const struct redis_server *server, const struct strl
     /* An invalid manifest stops even a server that is to load its RDB file. */
     if (should_load_aof(times, recorded, configured) ||
         redis_flag_is_set(server, REDIS_FLAG_UNLOADABLE))
-        stored->has_loaded_watermark = aof_check(server, configured, &mark, was_damaged);
+        stored->has_loaded_watermark = aof_check(server, configured, &mark, was_damaged,
+                                                 has_final_rdb(server, recorded, configured));
     redis_flag_set(server, REDIS_FLAG_UNLOADABLE, false);
     if (stored->has_loaded_watermark)
         return;

@@ -34,6 +34,10 @@ bool redis_data_has_load_errors(const struct redis_server *server, const struct 
 /* Returns true if a server that was started from its shutdown's RDB file may still lack its AOF. */
 bool redis_data_awaits_aof(const struct redis_server *server);
 
+/* Returns true if the AOF of a connected server is seen to lack a file or some of its writes. */
+bool redis_data_has_incomplete_aof(const struct redis_server *server,
+                                   const struct redis_view *view);
+
 /* Returns true if the next start may load an AOF. */
 bool redis_data_uses_aof(const struct redis_server *server);
 

@@ -20,10 +20,14 @@ enum setting_effect {
 void redis_data_configured(const struct redis_server *server, struct strlist *settings);
 
 /*
- * Updates *running with CONFIG GET. Returns false if that fails, for example if access is denied.
+ * Updates *running with CONFIG GET. Returns false if that fails, for example if access is denied
+ * or the data directory has been deleted.
  */
 bool redis_data_query(const struct redis_server *server, const struct redis_view *view,
                       struct strlist *running);
+
+/* Returns true if a connected server reports that its data directory no longer exists. */
+bool redis_data_dir_is_deleted(const struct redis_server *server, const struct redis_view *view);
 
 /*
  * Finds the first setting with one of `effects` that differs between the two lists. Returns it as

@@ -22,6 +22,7 @@
 #define COPY_BYTES      (1 << 30)
 
 static const char *const keys[] = {"dbfilename", "appenddirname", "appendfilename"};
+#define FIRST_AOF_KEY 1
 
 int set_aside_make_directory(const struct redis_server *server, const char *name, char **path)
 {
@@ -42,7 +43,8 @@ int set_aside_make_directory(const struct redis_server *server, const char *name
  * Moves the data files to another directory. The RDB file moves first, so that an interrupted move
  * does not leave only a stale RDB file.
  */
-static int move_files(const struct redis_server *server, const char *from, const char *to)
+static int move_files(const struct redis_server *server, const char *from, const char *to,
+                      size_t first_key)
 {
     cleanup_strlist struct strlist settings = {0};
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
@@ -52,7 +54,7 @@ static int move_files(const struct redis_server *server, const char *from, const
     if (target < 0)
         return -errno;
     redis_data_configured(server, &settings);
-    for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
+    for (size_t i = first_key; i < ARRAY_SIZE(keys); i++) {
         const char *name = strlist_lookup(&settings, keys[i]);
 
         if (renameat(source, name, target, name) < 0 && errno != ENOENT)
@@ -63,12 +65,27 @@ static int move_files(const struct redis_server *server, const char *from, const
 
 int set_aside_files(const struct redis_server *server, const char *directory)
 {
-    return move_files(server, redis_conf_data_dir(server->conf), directory);
+    return move_files(server, redis_conf_data_dir(server->conf), directory, 0);
+}
+
+int set_aside_aof(const struct redis_server *server, const char *name)
+{
+    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
+    cleanup_free char *directory = NULL;
+    int rc = set_aside_make_directory(server, name, &directory);
+
+    if (!rc)
+        rc = move_files(server, redis_conf_data_dir(server->conf), directory, FIRST_AOF_KEY);
+    /* The directory stays only if there was anything to move. */
+    if (!rc && rmdir(directory) < 0)
+        log_error("the AOF is incomplete or cannot be loaded. Its files were moved to %s",
+                  directory);
+    return rc;
 }
 
 int set_aside_undo(const struct redis_server *server, const char *directory)
 {
-    return move_files(server, directory, redis_conf_data_dir(server->conf));
+    return move_files(server, directory, redis_conf_data_dir(server->conf), 0);
 }
 
 int set_aside_mark_done(const struct redis_server *server, const char *request)

@@ -32,6 +32,9 @@ int set_aside_make_directory(const struct redis_server *server, const char *name
 int set_aside_files(const struct redis_server *server, const char *directory);
 int set_aside_undo(const struct redis_server *server, const char *directory);
 
+/* Moves only the append-only files, to a new directory of that name. Returns 0 or -errno. */
+int set_aside_aof(const struct redis_server *server, const char *name);
+
 /* Records that this node has carried out the request with that ID. Returns 0 or -errno. */
 int set_aside_mark_done(const struct redis_server *server, const char *request);
 
@@ -46,6 +49,9 @@ enum ocf_exit set_aside_if_requested(const struct redis_server *server);
 
 /* That for damaged files. The number is the sequence number of the watermark. */
 #define SET_ASIDE_DAMAGED_NAME "damaged-%" PRIu64
+
+/* That for an AOF which was incomplete when its server was stopped. */
+#define SET_ASIDE_INCOMPLETE_NAME "incomplete-aof"
 
 /*
  * Keeps the data files in the subdirectory `name`, unless it exists already. They also

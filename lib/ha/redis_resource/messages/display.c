@@ -45,6 +45,31 @@ const char *const startup_wait_names[] = {
     [STARTUP_WAIT_DISCONNECTED] = "disconnected",
 };
 
+const char *const lost_file_descriptions[] = {
+    [LOST_FILE_NONE] = "a file is missing", /* A later release has named it. */
+    [LOST_FILE_AOF] = "the AOF is missing, unreadable or incomplete",
+    [LOST_FILE_RDB] = "the RDB file is missing",
+    [LOST_FILE_DIRECTORY] = "the data directory has been deleted",
+    [LOST_FILE_WATERMARK] = "the watermark file has been deleted",
+    [LOST_FILE_WATERMARK_CONTENTS] = "the watermark file is damaged or from a later release",
+};
+
+static const char *const lost_file_names[] = {
+    [LOST_FILE_NONE] = "none",
+    [LOST_FILE_AOF] = "aof",
+    [LOST_FILE_RDB] = "rdb",
+    [LOST_FILE_DIRECTORY] = "directory",
+    [LOST_FILE_WATERMARK] = "watermark",
+    [LOST_FILE_WATERMARK_CONTENTS] = "watermark-contents",
+};
+
+const struct field file_loss_fields[] = {
+    FIELD("since", struct file_loss, since_s),
+    FIELD("file", struct file_loss, file, FIELD_KEYWORDS(lost_file_names)),
+    FIELD("repaired", struct file_loss, is_repaired),
+    {0},
+};
+
 static const struct field server_fields[] = {
     FIELD("status", struct display_record, status, FIELD_KEYWORDS(report_status_names)),
     SPARSE("since", since_s),
@@ -113,6 +138,7 @@ static const struct {
     {"promotion", promotion_fields, 0, 0},
     {"ended", ended_fields, 0, 0},
     {"oom", oom_kills_fields, offsetof(struct display_record, oom), sizeof(uint64_t)},
+    {"lost", file_loss_fields, offsetof(struct display_record, file_loss), sizeof(uint64_t)},
     {"totals", totals_fields, 0, 0},
     {"upstream", upstream_status_fields, offsetof(struct display_record, upstream), 1},
     {"tested", upstream_status_fields, offsetof(struct display_record, tested), 1},

@@ -102,6 +102,28 @@ struct packet_loss {
     uint32_t suspect; /* The ID of that peer, or of this node if several peers are affected */
 };
 
+enum lost_file {
+    LOST_FILE_NONE,
+    LOST_FILE_AOF,
+    LOST_FILE_RDB,
+    LOST_FILE_DIRECTORY,
+    LOST_FILE_WATERMARK,
+    LOST_FILE_WATERMARK_CONTENTS,
+    LOST_FILES
+};
+
+/* A clause for each, such as "the RDB file is missing". */
+extern const char *const lost_file_descriptions[LOST_FILES];
+
+/* The last file that redis-watch has found missing or incomplete within an hour. */
+struct file_loss {
+    uint64_t since_s;
+    enum lost_file file;
+    bool is_repaired;
+};
+
+extern const struct field file_loss_fields[];
+
 struct display_record {
     enum protocol_status status;
     uint64_t since_s;
@@ -114,6 +136,7 @@ struct display_record {
     uint64_t set_aside_epoch; /* Its files from before this epoch were set aside recently, or 0 */
     uint64_t damaged;         /* See struct redis_stored */
     struct load_progress progress;
+    struct file_loss file_loss;
     struct packet_loss loss;
     int max_clients; /* The maxclients of the server, or 0 if unknown */
     /* While its gate cannot acknowledge writes, how long clients had waited at first; else 0 */

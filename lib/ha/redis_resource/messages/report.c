@@ -123,6 +123,7 @@ static const struct field node_fields[] = {
     FIELD("lag", struct report_node, lag_s),
     FIELD("vote", struct report_node, vote, FIELD_KEYWORDS(vote_names)),
     FIELD("no-fsync", struct report_node, lacks_fsync, .omits_zero = true),
+    FIELD("no-aof", struct report_node, lacks_aof, .omits_zero = true),
     FIELD("hung", struct report_node, is_hung),
     FIELD("awaited", struct report_node, awaited),
     FIELD("interim", struct report_node, is_interim),
@@ -264,6 +265,8 @@ static void write_node(FILE *out, const char *keyword, const struct report_node 
     fields_print(out, "info", info_values_fields, &node->info);
     if (node->oom.limit)
         fields_print(out, "oom", oom_kills_fields, &node->oom);
+    if (node->file_loss.since_s)
+        fields_print(out, "lost", file_loss_fields, &node->file_loss);
     if (node->path.blocked || node->path.unfit)
         fields_print(out, "path", path_fields, &node->path);
     if (*node->upstream.address)
@@ -333,6 +336,8 @@ static int read_node_details(const char *line, struct report_node *node)
         return fields_parse(line, info_values_fields, &node->info);
     if (str_starts(line, "oom "))
         return fields_parse(line, oom_kills_fields, &node->oom);
+    if (str_starts(line, "lost "))
+        return fields_parse(line, file_loss_fields, &node->file_loss);
     if (str_starts(line, "path "))
         return fields_parse(line, path_fields, &node->path);
     if (str_starts(line, "gate "))

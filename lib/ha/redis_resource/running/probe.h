@@ -37,6 +37,8 @@ struct redis_view {
     struct redis_client *client; /* Connected in those states and in BUSY. */
     bool saved; /* Set by redis_shutdown() if the server exited on request, after saving. */
     bool saved_position; /* It has also written an RDB file with all of its AOF and its offset. */
+    bool has_incomplete_aof; /* Only the RDB file of that shutdown has all of its data. */
+    bool is_rescued;         /* The agent has written that file, because the server could not. */
     bool timed_out; /* Distinguishes a timeout from a failed connection in REDIS_UNRESPONSIVE. */
     char *problem;  /* One line that explains the state, or NULL. */
 };

@@ -1,0 +1,139 @@
+# SPDX-License-Identifier: GPL-2.0-or-later
+"""Files are deleted or cut short under running servers. That is reported and repaired, and a stop loses no key."""
+
+import pytest
+
+from cluster.helpers.findings import remedy_commands, report, wait_finding
+from cluster.helpers.setup_cluster import DATA
+from cluster.helpers.site_outage import assert_nothing_lost, boot, orderly_stop, power_failure, wait_ok
+
+pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("disks")]
+WRITES = 20
+AOF = f"{DATA}/appendonlydir"
+STATE = "/var/lib/redis-ha/redis/redis"
+LOSSES = {
+    "base": f"rm {AOF}/*.base.*",
+    "incremental": f"rm {AOF}/*.incr.aof",
+    "manifest": f"rm {AOF}/*.manifest",
+    "directory": f"rm -r {AOF}",
+    "everything": f"rm -rf {DATA}/*",
+    "truncated": f"truncate --size 0 {AOF}/*.incr.aof",
+    "watermark": f"rm {STATE}/watermark",
+    "watermark-contents": f"echo garbage >{STATE}/watermark",
+}
+REPORTS = {"files-lost", "files-written-again"}
+
+
+def lose(cluster, kind, names):
+    """Each test replaces the cluster, because the status mentions a loss for an hour."""
+    cluster.discard_after_test()
+    for name in names:
+        cluster.node(name).run(LOSSES[kind])
+
+
+def wait_reported(cluster, names):
+    def reporting():
+        return {finding["node"] for finding in report(cluster, "n1")["findings"] if finding["id"] in REPORTS}
+
+    cluster.wait(lambda: reporting() == set(names), 20, f"the status names {names}")
+
+
+@pytest.mark.parametrize(
+    "kind, where",
+    [
+        *((kind, "all") for kind in LOSSES),
+        *((kind, "primary") for kind in ("incremental", "directory", "watermark")),
+        *((kind, "replica") for kind in ("base", "manifest", "truncated")),
+    ],
+)
+def test_lost_files_are_reported_and_written_again(cluster, ledger, kind, where):
+    names = {"all": cluster.names, "primary": [cluster.promoted()], "replica": cluster.replicas()[:1]}[where]
+    with ledger.writing():
+        lose(cluster, kind, names)
+        wait_reported(cluster, names)
+        for name in names:
+            wait_finding(cluster, "n1", "files-written-again", on=name, state="ok")
+        ledger.wait_writes(WRITES)
+        power_failure(cluster.lab)
+    boot(cluster.lab)
+    assert_nothing_lost(cluster, ledger)
+
+
+@pytest.mark.parametrize("kind", ["everything", "incremental", "manifest", "truncated", "watermark"])
+def test_a_stop_before_the_repair_loses_no_key(cluster, ledger, kind):
+    """A rewrite cannot end before the stop."""
+    for name in cluster.names:
+        cluster.redis(name, "ACL", "SETUSER", "redis-ha", "-bgrewriteaof")
+    lose(cluster, kind, cluster.names)
+    orderly_stop(cluster)
+    boot(cluster.lab)
+    ledger.write(WRITES)
+    wait_ok(cluster)
+    ledger.verify()
+
+
+def test_nothing_is_acknowledged_until_the_files_are_back(cluster, ledger):
+    for name in cluster.names:
+        cluster.redis(name, "ACL", "SETUSER", "redis-ha", "-bgrewriteaof")
+    lose(cluster, "everything", cluster.names)
+    with ledger.writing():
+        acknowledged = len(ledger.times)
+        for name in cluster.names:
+            wait_finding(cluster, "n1", "files-lost", on=name, state="down")
+        assert len(ledger.times) == acknowledged
+        for name in cluster.names:
+            cluster.redis(name, "ACL", "SETUSER", "redis-ha", "+bgrewriteaof")
+        ledger.wait_writes(WRITES)
+    ledger.verify()
+
+
+def test_a_saved_dataset_replaces_an_aof_that_is_lost_after_the_stop(cluster, ledger):
+    cluster.discard_after_test()
+    cluster.pcs("resource", "disable", "redis-clone", "--wait=90")
+    for node, kind in zip(cluster.lab.nodes, ("base", "incremental", "truncated")):
+        node.run(LOSSES[kind])
+    cluster.pcs("resource", "enable", "redis-clone")
+    ledger.write(WRITES)
+    assert_nothing_lost(cluster, ledger)
+
+
+@pytest.mark.topologies("plain")
+class TestDeletedDirectory:
+    """A data disk is a mount point, which cannot be deleted."""
+
+    def delete(self, cluster, names):
+        cluster.discard_after_test()
+        for name in names:
+            cluster.node(name).run(f"rm -r {DATA}")
+
+    @pytest.mark.parametrize("where", ["primary", "all"])
+    def test_the_remedy_keeps_every_key(self, cluster, ledger, where):
+        names = cluster.names if where == "all" else [cluster.promoted()]
+        self.delete(cluster, names)
+        findings = [wait_finding(cluster, "n1", "data-directory-deleted", on=name, deadline=20) for name in names]
+        if where == "primary":
+            ledger.write(WRITES)
+        for finding in findings:
+            for command in remedy_commands(finding):
+                cluster.node("n1").run(command, timeout=180)
+        ledger.write(WRITES)
+        wait_ok(cluster)
+        ledger.verify()
+
+    def test_a_stop_of_all_servers_keeps_every_key(self, cluster, ledger):
+        self.delete(cluster, cluster.names)
+        cluster.pcs("resource", "disable", "redis-clone", "--wait=90")
+        cluster.pcs("resource", "enable", "redis-clone")
+        ledger.write(WRITES)
+        assert_nothing_lost(cluster, ledger)
+
+
+@pytest.mark.profiles("fast")
+@pytest.mark.topologies("plain")
+def test_a_deleted_rdb_file_is_written_again(cluster):
+    cluster.discard_after_test()
+    cluster.via_vip_retrying("SET", "kept", "yes")
+    replica = cluster.node(cluster.replicas()[0])
+    replica.run(f"rm {DATA}/dump.rdb")  # It is that of the first full sync.
+    wait_finding(cluster, "n1", "files-written-again", on=replica.name, state="ok", deadline=20)
+    replica.run(f"test -s {DATA}/dump.rdb")
