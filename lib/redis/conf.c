@@ -12,6 +12,7 @@
 #include <errno.h>
 #include <glob.h>
 #include <hiredis/sds.h>
+#include <inttypes.h>
 #include <limits.h>
 #include <netdb.h>
 #include <search.h>
@@ -34,16 +35,23 @@ struct setting {
     sds *tokens;
     int count; /* Number of tokens, including the key. */
     bool is_included;
-    bool is_repeated; /* It follows a line of the main file, or one with the same value. */
+    bool is_repeated;  /* It follows a line of the main file, or one with the same value. */
+    uint64_t checksum; /* Of all lines with this key. */
+};
+
+struct user {
+    uint64_t id, checksum;
 };
 
 struct redis_conf {
     void *settings; /* The last line for each key, in a tsearch(3) tree. */
     size_t count;
-    struct strlist monitored;   /* The names of all `sentinel monitor` lines. */
-    struct strlist modules;     /* The paths of all `loadmodule` lines. */
-    struct strlist logfiles;    /* The absolute paths of all `logfile` lines. */
-    struct strlist users;       /* A hash for each `user` line but that of `default`. */
+    struct strlist monitored; /* The names of all `sentinel monitor` lines. */
+    struct strlist files;     /* The paths of all files that were read. */
+    struct strlist modules;   /* The paths of all `loadmodule` lines. */
+    struct strlist logfiles;  /* The absolute paths of all `logfile` lines. */
+    struct user *users;       /* One for each `user` line but that of `default`. */
+    size_t user_count;
     struct strlist outline;     /* See redis_conf_outline(). */
     struct strlist save_points; /* The arguments of the `save` lines since the last empty one. */
     char *directory; /* The server's working directory, which is the base of relative paths. */
@@ -51,18 +59,25 @@ struct redis_conf {
 
 /*
  * Normalizes a key. It is converted to lower case, "slave" becomes "replica" (as since Redis 5.0),
- * and Valkey's "primaryauth" and "primaryuser" become "masterauth" and "masteruser". No two
- * distinct settings differ only in these terms. The caller frees the result.
+ * "ziplist" becomes "listpack" (7.0), and Valkey's "primaryauth" and "primaryuser" become
+ * "masterauth" and "masteruser". No two distinct settings differ only in these terms. The caller
+ * frees the result.
  */
 static char *canonical_key(const char *name)
 {
     cleanup_free char *lower = xstrdup(name);
-    const char *slave;
+    const char *slave, *ziplist;
 
     for (char *c = lower; *c; c++)
         *c = (char)tolower((unsigned char)*c);
     if (str_eq(lower, "primaryauth") || str_eq(lower, "primaryuser"))
         return xasprintf("master%s", lower + strlen("primary"));
+    if (str_eq(lower, "lua-time-limit"))
+        return xstrdup("busy-reply-threshold");
+    ziplist = strstr(lower, "ziplist");
+    if (ziplist)
+        return xasprintf("%.*slistpack%s", (int)(ziplist - lower), lower,
+                         ziplist + strlen("ziplist"));
     slave = strstr(lower, "slave");
     if (slave)
         return xasprintf("%.*sreplica%s", (int)(slave - lower), lower, slave + strlen("slave"));
@@ -102,9 +117,10 @@ void redis_conf_free(struct redis_conf **conf)
         return;
     tdestroy((*conf)->settings, setting_free);
     strlist_clear(&(*conf)->monitored);
+    strlist_clear(&(*conf)->files);
     strlist_clear(&(*conf)->modules);
     strlist_clear(&(*conf)->logfiles);
-    strlist_clear(&(*conf)->users);
+    free((*conf)->users);
     strlist_clear(&(*conf)->outline);
     strlist_clear(&(*conf)->save_points);
     free((*conf)->directory);
@@ -157,6 +173,15 @@ const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf)
     return conf ? &conf->monitored : &none;
 }
 
+bool redis_conf_has_file(const struct redis_conf *conf, const char *path)
+{
+    for (size_t i = 0; conf && i < conf->files.count; i++) {
+        if (file_is_same(conf->files.item[i], path))
+            return true;
+    }
+    return false;
+}
+
 const struct strlist *redis_conf_modules(const struct redis_conf *conf)
 {
     return &conf->modules;
@@ -167,23 +192,59 @@ const struct strlist *redis_conf_logfiles(const struct redis_conf *conf)
     return &conf->logfiles;
 }
 
-const struct strlist *redis_conf_users(const struct redis_conf *conf)
+uint64_t redis_conf_setting_id(const char *key)
 {
-    static const struct strlist none;
+    cleanup_free char *canonical = canonical_key(key);
 
-    return conf ? &conf->users : &none;
+    return str_hash(STR_HASH_START, canonical);
 }
 
-char *redis_conf_user_hash(const char *name)
+uint64_t redis_conf_user_id(const char *name)
 {
-    return xasprintf("%016llx", (unsigned long long)str_hash(STR_HASH_START, name));
+    return str_hash(str_hash(STR_HASH_START, "user "), name);
 }
 
 bool redis_conf_has_user(const struct redis_conf *conf, const char *name)
 {
-    cleanup_free char *hash = redis_conf_user_hash(name);
+    for (size_t i = 0; conf && i < conf->user_count; i++) {
+        if (conf->users[i].id == redis_conf_user_id(name))
+            return true;
+    }
+    return false;
+}
 
-    return strlist_contains(redis_conf_users(conf), hash);
+static uint64_t checksum_of(const struct redis_conf *conf, const char *key)
+{
+    const struct setting *setting = find_setting(conf, key);
+
+    return setting ? setting->checksum : 0;
+}
+
+static void add_checksum(struct strlist *checksums, uint64_t id, uint64_t checksum)
+{
+    strlist_add(checksums, xasprintf("%" PRIu64 " %" PRIu64, id, checksum));
+}
+
+static void add_setting_checksum(const void *node, VISIT visit, void *checksums)
+{
+    const struct setting *setting = *(struct setting *const *)node;
+
+    if (visit == postorder || visit == leaf)
+        add_checksum(checksums, redis_conf_setting_id(setting->key), setting->checksum);
+}
+
+void redis_conf_checksums(const struct redis_conf *conf, struct strlist *checksums)
+{
+    uint64_t of_all_users = checksum_of(conf, "acl-pubsub-default");
+    uint64_t of_default_user =
+        checksum_of(conf, "user") + checksum_of(conf, "requirepass") + checksum_of(conf, "aclfile");
+
+    if (!conf)
+        return;
+    twalk_r(conf->settings, add_setting_checksum, checksums);
+    add_checksum(checksums, redis_conf_user_id("default"), of_default_user + of_all_users);
+    for (size_t i = 0; i < conf->user_count; i++)
+        add_checksum(checksums, conf->users[i].id, conf->users[i].checksum + of_all_users);
 }
 
 const char *redis_conf_value(const struct redis_conf *conf, const char *key)
@@ -325,6 +386,23 @@ static void add_save_points(struct redis_conf *conf, const sds *tokens, int coun
         strlist_append(&conf->save_points, tokens[i], NULL);
 }
 
+static uint64_t hash_arguments(uint64_t hash, const sds *tokens, int count)
+{
+    for (int i = 1; i < count; i++)
+        hash = str_hash(str_hash(hash, tokens[i]), "\n");
+    return hash;
+}
+
+static void add_user(struct redis_conf *conf, const sds *tokens, int count)
+{
+    conf->users = reallocarray(conf->users, conf->user_count + 1, sizeof(*conf->users));
+    if (!conf->users)
+        abort();
+    conf->users[conf->user_count++] =
+        (struct user){.id = redis_conf_user_id(tokens[1]),
+                      .checksum = hash_arguments(STR_HASH_START, tokens, count)};
+}
+
 /*
  * Stores a setting and takes ownership of `tokens`. Only the `default` user's rules are kept,
  * because an aclfile may define many users. Sentinel's keys consist of two tokens.
@@ -336,7 +414,7 @@ static int reader_add(struct reader *reader, const struct source *source, sds *t
 
     if (!count || is_non_default_user(tokens, count)) {
         if (count)
-            strlist_add(&conf->users, redis_conf_user_hash(tokens[1]));
+            add_user(conf, tokens, count);
         free_tokens(tokens, count);
         return 0;
     }
@@ -360,6 +438,8 @@ static int reader_add(struct reader *reader, const struct source *source, sds *t
     setting = xcalloc(1, sizeof(*setting));
     *setting = (struct setting){.key = canonical_key(tokens[0]), .tokens = tokens, .count = count};
     setting->is_included = source->depth > 0;
+    setting->checksum =
+        hash_arguments(STR_HASH_START + checksum_of(conf, tokens[0]), tokens, count);
     slot = tsearch(setting, &conf->settings, compare_keys);
     if (!slot)
         abort();
@@ -560,6 +640,7 @@ static int read_file(struct reader *reader, const char *path, const struct sourc
     rc = file_read(path, TEXT_MAX - reader->text, &text);
     if (rc)
         return reader_fail_file(reader, rc, path, parent);
+    strlist_append(&reader->conf->files, path, NULL);
     rest = text;
     length = strlen(text);
     reader->text += length;

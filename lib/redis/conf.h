@@ -97,18 +97,24 @@ const struct strlist *redis_conf_outline(const struct redis_conf *conf);
  */
 const struct strlist *redis_conf_monitored_names(const struct redis_conf *conf);
 
+/* Returns true if `path` is the main file, an included one or the ACL file. `conf` may be NULL. */
+bool redis_conf_has_file(const struct redis_conf *conf, const char *path);
+
 /* Returns the paths of all `loadmodule` lines as they are written. `conf` owns them. */
 const struct strlist *redis_conf_modules(const struct redis_conf *conf);
 /* Returns the absolute paths of all `logfile` lines. `conf` owns them. */
 const struct strlist *redis_conf_logfiles(const struct redis_conf *conf);
 
 /*
- * Returns the redis_conf_user_hash() of each ACL user other than `default`. `conf` owns them and
- * may be NULL.
+ * Appends "ID CHECKSUM", in decimal, for each setting that has a line and for each ACL user. The
+ * checksum covers all lines for it, in order. It does not resist an attacker, so the list
+ * must be kept as secret as the passwords. `conf` may be NULL.
  */
-const struct strlist *redis_conf_users(const struct redis_conf *conf);
-/* Returns a text that stands for a user, whose name is part of a login. The caller frees it. */
-char *redis_conf_user_hash(const char *name);
+void redis_conf_checksums(const struct redis_conf *conf, struct strlist *checksums);
+/* These return the ID in that list. The aliases of a setting share one. */
+uint64_t redis_conf_setting_id(const char *key);
+uint64_t redis_conf_user_id(const char *name);
+
 /* Returns true if `conf`, which may be NULL, defines this user other than `default`. */
 bool redis_conf_has_user(const struct redis_conf *conf, const char *name);
 

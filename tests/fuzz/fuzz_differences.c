@@ -70,9 +70,7 @@ static void compare(const struct running_config *replica, const struct running_c
 static void compare_with_itself(const struct running_config *config)
 {
     cleanup_differences struct differences list = {0};
-    cleanup_strlist struct strlist known = {0};
 
-    free(running_config_other_users(config, &known, INSPECT_USERS_MAX));
     differences_find(config, config, NULL, &list);
     if (list.first)
         abort();

@@ -1272,6 +1272,9 @@ static void report_reason(const char *name, char *reason)
     X(node_down_after_without_haproxy, OK, "routing-waits-for-corosync clients=192.0.2.10", \
       enable_heartbeats(1000); vip->with_primary = true) \
     X(proxies_in_fast_profile, OK, "", enable_heartbeats(1000); add_proxies()) \
+    X(durability_removed_from_file, OK, "config-not-durable node=n3 | sentinel-bypasses-gate", \
+      enable_gates(); facts.report.is_durable = true; report(n2, "direct.count=0\ndurable=1"); \
+      report(n3, "durable=0")) \
     X(proxies_in_durable_profile, OK, "sentinel-bypasses-gate", enable_heartbeats(1000); \
       enable_gates(); report(n2, "direct.count=0"); add_proxies()) \
     X(proxy_does_not_bind_lease, DEGRADED, "proxy-heartbeats-blocked node=p1 peer=n2", \
@@ -1318,7 +1321,15 @@ static void report_reason(const char *name, char *reason)
       report(n3, "version.Redis=10.0.1\nversion.Pacemaker=2.1.0\nversion.keepalived=2.2.4")) \
     X(versions, OK, "version-mismatch local=7.2.4 common=7.0.15", report(n3, "same.version=7.2.4")) \
     X(unsaved_user, OK, "users-not-saved node=n3 report=app", report(n3, "unsaved-users=app")) \
-    X(users_not_listed, OK, "node-check-failed node=n3", report(n3, "users-failed=timed out")) \
+    X(users_not_listed, OK, "files-not-compared node=n3", report(n3, "users-failed=timed out")) \
+    X(unsaved_limit, OK, "settings-not-saved node=n3 \"lines='maxmemory 9'\"", \
+      report(n3, "unsaved-harmful=maxmemory is 5 instead of 9\nunsaved-lines=maxmemory 9")) \
+    X(hostile_unsaved_lines, OK, "settings-not-saved lines=", \
+      report(n3, "unsaved-harmful=x\nunsaved-lines=loadmodule x;maxmemory $(id);save")) \
+    X(unsaved_frequency, OK, "files-differ node=n3", \
+      report(n3, "unsaved-harmful=\nunsaved-harmless=hz is 10 instead of 20")) \
+    X(edited_limit, OK, "edits-not-applied node=n3", \
+      report(n3, "unsaved-harmful=\npending-edits=maxmemory is 5 instead of 9")) \
     X(unsaved_user_twice, OK, "users-not-saved node=n2 | users-not-saved node=n3", \
       report(n2, "unsaved-users=app"); report(n3, "unsaved-users=app vault")) \
     X(unsaved_similar_users, OK, "users-not-saved node=n2 | users-not-saved node=n3", \

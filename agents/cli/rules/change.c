@@ -5,6 +5,7 @@
  */
 #include "agents/cli/rules/change.h"
 
+#include "agents/cli/rules/private.h"
 #include <string.h>
 
 #define LOCK_SKEW_MAX_S 30 /* The maintenance lock is renewed 40 s before it expires. */
@@ -116,6 +117,8 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
     const struct facts_node *peer = facts_find(facts, finding_arg(finding, "peer"));
     bool is_restarted = node && node->runs && includes(change->restarted, node->name);
 
+    if (finding->id == FINDING_SERVER_NOT_DURABLE && is_restarted)
+        return restarts_without_fsync(facts, node);
     switch (finding->id) {
     case FINDING_SAVE_TOO_SLOW:
     case FINDING_SAVE_UNMEASURED:
@@ -131,8 +134,12 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
         return is_restarted && !change->runs_command;
     case FINDING_CERTIFICATE_REJECTED:
     case FINDING_CONFIG_NOT_SAVED:
+    case FINDING_CONFIG_NOT_DURABLE:
     case FINDING_DISK_STALLED: /* The stop would time out, and the node be fenced. */
         return is_restarted;
+    case FINDING_SETTINGS_NOT_SAVED:
+    case FINDING_FILES_NOT_COMPARED:
+        return is_restarted && change->is_rolling_restart;
     case FINDING_USERS_NOT_SAVED:
         return is_restarted && deletes_a_user(change, facts, node);
     case FINDING_PEER_AUTH_FAILED:
@@ -168,6 +175,11 @@ static bool deserves_warning(const struct change *change, const struct facts *fa
     case FINDING_NODE_CHECK_FAILED:
     case FINDING_SYNC_BUFFER_TOO_SMALL:
         return change->restarted;
+    case FINDING_SETTINGS_NOT_SAVED:
+    case FINDING_FILES_NOT_COMPARED:
+    case FINDING_FILES_DIFFER:
+    case FINDING_EDITS_NOT_APPLIED:
+        return includes(change->restarted, finding_arg(finding, "node"));
     case FINDING_CLOCK_SKEW:
         return change->restarted || change->promoted;
     case FINDING_SAVE_TOO_SLOW:
@@ -192,7 +204,7 @@ enum change_effect change_effect_on(const struct change *change, const struct fa
         return CHANGE_WORSENS;
     if (is_difference(finding) && change->copies_settings)
         return CHANGE_IGNORES;
-    /* A new redis.conf causes differences too, so only the loss of a whole user is refused. */
+    /* A new redis.conf causes differences too, so each server is judged by its own files. */
     if (is_difference(finding) && change->restarted)
         return CHANGE_REVERTS;
     if (deserves_warning(change, facts, findings, finding))

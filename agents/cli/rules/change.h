@@ -16,6 +16,8 @@ struct change {
     const char *promoted;  /* The node that becomes the primary, or NULL. */
     bool copies_settings;  /* The users and settings of one server replace the others'. */
     bool runs_command;     /* The operator's command runs while the server is stopped. */
+    /* Nobody is asked to confirm the change after its warnings, which a restore does. */
+    bool is_rolling_restart;
 };
 
 enum change_effect {

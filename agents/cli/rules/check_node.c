@@ -7,6 +7,7 @@
 #include "agents/cli/rules/private.h"
 
 #include "agents/cli/facts/save_fit.h"
+#include "lib/ha/redis_resource/messages/differences.h"
 #include "lib/ha/resource/product.h"
 #include "lib/ha/resource/versions.h"
 #include <string.h>
@@ -61,7 +62,6 @@ static void check_reply(const struct facts *facts, const struct facts_node *node
     else if (!check->is_complete)
         findings_add(findings, FINDING_NODE_NOT_CHECKED, node->name, "is_slow", finding_flag(true));
     add_if_failed(findings, node, check->corosync_failure, "Corosync's settings");
-    add_if_failed(findings, node, check->users_failure, "its ACL users");
     add_if_failed(findings, node, check->addresses_failure, "the subnets of its virtual IPs");
     if (!facts->fencing_disabled)
         add_if_failed(findings, node, check->fence_failure, "its fence devices");
@@ -95,6 +95,63 @@ static void check_start(const struct facts *facts, const struct facts_node *node
     else
         return;
     finding_set(finding, "has_command", finding_flag(true));
+}
+
+static void check_comparison(const struct facts *facts, const struct facts_node *node,
+                             struct findings *findings)
+{
+    add_reported(findings, FINDING_FILES_NOT_COMPARED, node,
+                 facts_selfcheck(node)->comparison_failure);
+}
+
+/* Returns those of the node's lines that a remedy may append to redis.conf, as shell words. */
+static const char *advisable_lines(const char *reported)
+{
+    cleanup_free char *copy = xstrdup(reported);
+    cleanup_strlist struct strlist lines = {0};
+
+    for (char *rest = copy, *value; (value = strsep(&rest, ";"));) {
+        const char *name = strsep(&value, " ");
+
+        if (!value || !setting_may_be_advised(name, value))
+            continue;
+        if (str_eq(name, "save")) /* Its lines add up. */
+            strlist_add(&lines, shell_quote("save \"\""));
+        strlist_add(&lines, shell_quote(text_format("%s %s", name, value)));
+    }
+    return text_join(&lines, " ");
+}
+
+static void check_files(const struct facts *facts, const struct facts_node *node,
+                        struct findings *findings)
+{
+    const struct selfcheck *check = facts_selfcheck(node);
+    struct finding *harmful =
+        add_reported(findings, FINDING_SETTINGS_NOT_SAVED, node, check->unsaved_harmful);
+
+    add_reported(findings, FINDING_FILES_DIFFER, node, check->unsaved_harmless);
+    add_reported(findings, FINDING_EDITS_NOT_APPLIED, node, check->pending_edits);
+    /* Without the configuration, the path of redis.conf is not known. */
+    if (harmful && facts->config.is_known) {
+        set_config_line(harmful, facts, node, NULL);
+        finding_set(harmful, "lines", advisable_lines(check->unsaved_lines));
+    }
+}
+
+bool restarts_without_fsync(const struct facts *facts, const struct facts_node *node)
+{
+    const struct selfcheck *check = facts_selfcheck(node);
+
+    return facts->wants_synchronous && facts->report.is_durable &&
+           (check->durable == 0 || check->skips_fsync_on_rewrite);
+}
+
+/* A server that already runs without these settings has a finding of its own. */
+static void check_durable_config(const struct facts *facts, const struct facts_node *node,
+                                 struct findings *findings)
+{
+    if (restarts_without_fsync(facts, node) && !node->redis.lacks_fsync)
+        findings_add(findings, FINDING_CONFIG_NOT_DURABLE, node->name);
 }
 
 static void check_saved_users(const struct facts *facts, const struct facts_node *node,
@@ -491,6 +548,9 @@ const struct node_check node_checks[] = {
     {"Pacemaker has no failure on record", check_past_failure, .needs = 0},
     {"Redis would start again", check_start, NEEDS(start_problem)},
     {"Redis would load the transactions in its AOF", check_aof_replay, NEEDS(aof_replay_errors)},
+    {"the server could be compared with its files", check_comparison, NEEDS(comparison_failure)},
+    {"the server runs as its files say", check_files, NEEDS(unsaved_harmful)},
+    {"a restart would not end durability", check_durable_config, NEEDS(durable)},
     {"every ACL user would survive a restart", check_saved_users, NEEDS(unsaved_users)},
     {"no other Redis uses the same log or pid file", check_shared_files, NEEDS(shared_file)},
     {"Redis could replicate from every other node", check_peers, NEEDS(port)},

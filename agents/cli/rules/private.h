@@ -194,6 +194,9 @@ bool awaits_fencing(const struct facts *facts, const struct facts_node *node);
 enum finding_id degraded_id(const struct facts_failure *failure);
 /* Returns an exit reason without its tag. */
 const char *reason_text(const char *reason);
+
+/* Returns true if the cluster is durable, and the node's server would not count after a restart. */
+bool restarts_without_fsync(const struct facts *facts, const struct facts_node *node);
 /*
  * Adds a finding with the arguments of the reason's tag, and its text as "reason". If that finding
  * already exists for the node, it is returned instead.

@@ -436,7 +436,7 @@ static bool is_tracked_setting(const char *name)
 
 /*
  * The server and its configuration differ, and one of them was changed on purpose. Writing the
- * running value to the file is advised only if the file is known not to have been changed.
+ * running value to the file is advised only if it is known to be the later one.
  */
 void rule_config_drift(const struct facts *facts, const struct facts_node *node,
                        struct findings *findings)

@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 resident_PROGRAMS += agents/redis/redis-inspect
 agents_redis_redis_inspect_SOURCES = \
+	%D%/files.c %D%/files.h \
 	%D%/main.c \
 	%D%/sync.c %D%/sync.h \
 	%D%/upstream.c %D%/upstream.h

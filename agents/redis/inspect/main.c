@@ -3,13 +3,13 @@
  * redis-inspect serves the requests of lib/ha/redis_resource/messages/inspect.h. They come from
  * root and are trusted, unlike anything that a server sends.
  */
+#include "agents/redis/inspect/files.h"
 #include "agents/redis/inspect/sync.h"
 #include "agents/redis/inspect/upstream.h"
 #include "lib/ha/redis_resource/messages/differences.h"
 #include "lib/ha/redis_resource/messages/inspect.h"
 #include "lib/ha/redis_resource/settings/login.h"
 #include "lib/redis/async.h"
-#include "lib/redis/conf.h"
 #include <errno.h>
 #include <string.h>
 
@@ -78,6 +78,24 @@ static void compare(const struct strlist *request, const struct login *login, st
             atoll(strlist_lookup(&replica.settings, "maxmemory")) < primary.memory_used;
     }
     inspect_write_comparison(&result, reply);
+}
+
+static void compare_with_files(const struct strlist *request, const struct login *login,
+                               struct strlist *reply)
+{
+    cleanup_running_config struct running_config running = {.label = "the running server"};
+    int rc = read_server(login, strlist_lookup(request, INSPECT_SERVER),
+                         strlist_lookup(request, LOGIN_OWNER), deadline_in(timeout_of(request)),
+                         &running);
+
+    if (running.has_refused_login)
+        rc = -EACCES;
+    /* The scratch server was too slow to list its users, or the files no longer allow that. */
+    if (!rc && running.users.count && !strlist_lookup(request, INSPECT_FILES_USER))
+        rc = -ENODATA;
+    strlist_add(reply, xasprintf(INSPECT_ERROR "=%d", -rc));
+    if (!rc)
+        files_compare(request, &running, reply);
 }
 
 static void copy(const struct strlist *request, const struct login *login, struct strlist *reply)
@@ -161,42 +179,6 @@ static void run_command(const struct strlist *request, const struct login *login
         redis_client_close(&client);
 }
 
-/* ---- Finding users ---- */
-
-/* Adds a user to `known` if the server has it just as a line of ACL LIST defines it. */
-static void add_if_unchanged(const struct running_config *config, const char *definition,
-                             struct strlist *known)
-{
-    const char *user = definition + strlen("user "), *rules = strchr(user, ' ');
-    cleanup_free char *name = rules ? xasprintf("%.*s", (int)(rules - user), user) : NULL;
-    const char *running = name ? running_config_user(config, name) : NULL;
-    bool is_harmful;
-
-    if (running && !user_rules_compare(running, rules + 1, true, &is_harmful))
-        strlist_add(known, redis_conf_user_hash(name));
-}
-
-static void find_users(const struct strlist *request, const struct login *login,
-                       struct strlist *reply)
-{
-    cleanup_running_config struct running_config config = {0};
-    cleanup_strlist struct strlist known = {0}, definitions = {0};
-    cleanup_free char *names = NULL;
-    int rc = read_server(login, strlist_lookup(request, INSPECT_SERVER),
-                         strlist_lookup(request, LOGIN_OWNER), deadline_in(timeout_of(request)),
-                         &config);
-
-    strlist_add(reply, xasprintf(INSPECT_ERROR "=%d", -rc));
-    if (rc || (config.unknown & REPORT_UNKNOWN_USERS))
-        return;
-    strlist_lookup_all(request, INSPECT_KNOWN_USER, &known);
-    strlist_lookup_all(request, INSPECT_DEFINITION, &definitions);
-    for (size_t i = 0; i < definitions.count; i++)
-        add_if_unchanged(&config, definitions.item[i], &known);
-    names = running_config_other_users(&config, &known, INSPECT_USERS_MAX);
-    strlist_add(reply, xasprintf(INSPECT_USERS "=%s", names));
-}
-
 /* ---- Probing ---- */
 
 struct round {
@@ -278,8 +260,8 @@ static void handle(const struct strlist *request, struct strlist *reply)
         examine_upstream(request, &login, reply);
     else if (str_eq(task, INSPECT_TASK_COMMAND))
         run_command(request, &login, reply);
-    else if (str_eq(task, INSPECT_TASK_USERS))
-        find_users(request, &login, reply);
+    else if (str_eq(task, INSPECT_TASK_FILES))
+        compare_with_files(request, &login, reply);
     else if (str_eq(task, INSPECT_TASK_PROBE))
         probe_all(request, &login, reply);
 }

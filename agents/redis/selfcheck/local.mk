@@ -2,6 +2,7 @@
 resident_PROGRAMS += agents/redis/redis-selfcheck
 agents_redis_redis_selfcheck_SOURCES = \
 	%D%/addresses.c \
+	%D%/files.c \
 	%D%/gate.c \
 	%D%/main.c %D%/private.h \
 	%D%/settings.c \

@@ -9,10 +9,9 @@
 #include "lib/corosync/nodes.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/redis_resource/data/data_files.h"
-#include "lib/ha/redis_resource/data/stored.h"
 #include "lib/ha/redis_resource/messages/dataset.h"
-#include "lib/ha/redis_resource/messages/inspect.h"
 #include "lib/ha/redis_resource/running/acl_check.h"
+#include "lib/ha/redis_resource/running/config_history.h"
 #include "lib/ha/redis_resource/running/last_save.h"
 #include "lib/ha/redis_resource/running/probe.h"
 #include "lib/ha/redis_resource/settings/loader.h"
@@ -348,87 +347,30 @@ static void report_default_user(struct redis_client *client)
     SELFCHECK_PRINT(default_is_admin, is_admin && strlist_contains(&user, "on"));
 }
 
-static bool has_include(char *config)
-{
-    char *state = NULL;
-
-    for (char *line = strtok_r(config, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
-        if (strncasecmp(line + strspn(line, " \t"), "include", strlen("include")) == 0)
-            return true;
-    }
-    return false;
-}
-
-/* Returns the time since redis.conf changed, or -1 if that is unknown, as with included files. */
-static int64_t config_age_ms(const struct redis_server *server)
-{
-    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    cleanup_free char *text = NULL;
-    struct stat file;
-
-    if (!server->conf || stat(server->config, &file) < 0 || !S_ISREG(file.st_mode))
-        return -1;
-    if (file_read(server->config, CONFIG_FILE_MAX, &text) < 0 || has_include(text))
-        return -1;
-    return file_age_ms(server->config);
-}
-
-/* Returns false only if redis.conf is certainly as it was when the server started. */
-static bool may_config_be_modified(const struct redis_server *server)
-{
-    int64_t age_ms = config_age_ms(server);
-    struct proc_id process;
-
-    if (age_ms < 0 || server_recorded(server->context, &process) != PROC_ALIVE)
-        return true;
-    /* Some file systems keep whole seconds, hence the margin. */
-    return age_ms <= (int64_t)proc_age_ms(&process) + 1000;
-}
-
-static void report_drift(const struct redis_server *server, struct redis_client *client,
-                         const struct redis_info *info)
+static const char *find_drift(const struct redis_server *server, struct redis_client *client,
+                              const struct redis_info *info)
 {
     const struct redis_view view = {
         .client = client, .state = info->loading ? REDIS_LOADING : REDIS_REPLICA, .info = *info};
 
-    SELFCHECK_PRINT(drift_reason, text_own(redis_data_changes(server, &view)));
-    SELFCHECK_PRINT(config_modified, may_config_be_modified(server));
+    return text_own(redis_data_changes(server, &view));
 }
 
-/*
- * Reports the users that were created at run time and would not survive a restart. A user that the
- * files had when the server started was removed from them on purpose, and is left out.
- */
-static void report_unsaved_users(const struct redis_server *server)
-{
-    const struct strlist *saved = redis_conf_users(server->conf);
-    cleanup_unprivileged struct unprivileged inspector = {.program = INSPECT_PROGRAM};
-    cleanup_strlist struct strlist known = {0};
-    char *names;
-    int rc;
-
-    strlist_add(&known, redis_conf_user_hash("default"));
-    redis_stored_users(server->context, &known);
-    for (size_t i = 0; i < saved->count; i++)
-        strlist_append(&known, saved->item[i], NULL);
-    rc = inspect_find_users(&inspector, &server->endpoint, &known, &(struct strlist){0},
-                            RESPONSE_MS, &names);
-    if (!rc)
-        SELFCHECK_PRINT(unsaved_users, text_own(names));
-    else if (rc != -ENODATA)
-        SELFCHECK_PRINT(users_failure, text_format("the query has failed: %s", strerror(-rc)));
-}
-
-static void report_running_server(const struct redis_server *server, bool is_background)
+static void report_running_server(const struct redis_server *server, bool is_background,
+                                  struct server_state *state)
 {
     cleanup_redis_client struct redis_client *client = NULL;
     cleanup_free char *problem = NULL;
     cleanup_strlist struct strlist reply = {0};
     struct redis_info info;
+    int rc = redis_client_open(&server->endpoint, deadline_in(RESPONSE_MS), &client, &problem);
 
-    if (redis_client_open(&server->endpoint, deadline_in(RESPONSE_MS), &client, &problem) < 0 ||
-        redis_command_info(client, deadline_in(RESPONSE_MS), &reply) < 0 ||
-        redis_info_parse(reply.item[0], &info) < 0) {
+    if (!rc)
+        rc = redis_command_info(client, deadline_in(RESPONSE_MS), &reply);
+    /* A slow server may still have settings that a restart would revert. */
+    if (rc == -ETIMEDOUT)
+        SELFCHECK_PRINT(comparison_failure, "the query has timed out");
+    if (rc || redis_info_parse(reply.item[0], &info) < 0) {
         report_save_without_login(server);
         return;
     }
@@ -439,15 +381,15 @@ static void report_running_server(const struct redis_server *server, bool is_bac
     report_save(server, client, &info);
     report_running_bind(client);
     report_running_settings(client, deadline_in(RESPONSE_MS));
-    report_drift(server, client, &info);
+    state->responds = true;
+    state->drift_reason = find_drift(server, client, &info);
+    SELFCHECK_PRINT(drift_reason, state->drift_reason);
     SELFCHECK_PRINT(permission_reason,
                     text_own(redis_missing_permission(server, deadline_in(RESPONSE_MS))));
-    /* Listing thousands of users or clients delays all clients, and can only lead to a warning. */
+    /* Listing thousands of clients delays all clients, and can only lead to a warning. */
     if (is_background)
         return;
     report_default_user(client);
-    if (server->conf)
-        report_unsaved_users(server);
     if (server->params->synchronous && info.role != REDIS_ROLE_REPLICA)
         report_direct_clients(server, client, deadline_in(RESPONSE_MS));
 }
@@ -503,6 +445,8 @@ static void report_settings(const struct redis_server *server)
     SELFCHECK_PRINT(maxmemory_policy, configured(server, "maxmemory-policy", "noeviction"));
     SELFCHECK_PRINT(databases, configured(server, "databases", "16"));
     SELFCHECK_PRINT(durable, redis_conf_syncs_every_write(server->conf));
+    if (redis_conf_equals(server->conf, "no-appendfsync-on-rewrite", "yes"))
+        SELFCHECK_PRINT(skips_fsync_on_rewrite, true);
     report_sandbox(server);
     report_disk(server);
 }
@@ -618,19 +562,8 @@ static void report_aof_replay(const struct dump *dump)
                         text_format("the test with an append-only file failed: %s", result.reason));
 }
 
-/* Reports the users that the running server has in another way than `saved`, or in addition. */
-static void report_changed_users(const struct redis_server *server, const struct strlist *saved)
-{
-    cleanup_unprivileged struct unprivileged inspector = {.program = INSPECT_PROGRAM};
-    char *names;
-
-    if (!inspect_find_users(&inspector, &server->endpoint, &(struct strlist){0}, saved, RESPONSE_MS,
-                            &names))
-        SELFCHECK_PRINT(changed_users, text_own(names));
-}
-
 /* Tests redis.conf with a scratch server, because only redis-server knows all directives. */
-static void report_scratch_start(const struct dump *dump, bool is_background)
+static void report_scratch_start(const struct dump *dump, const struct server_state *state)
 {
     cleanup_scratch_config struct scratch_config config = {0};
     struct scratch_result result = scratch_test_config(dump, &config);
@@ -639,13 +572,17 @@ static void report_scratch_start(const struct dump *dump, bool is_background)
         report_start_unverified(result.reason);
     else
         SELFCHECK_PRINT(start_problem, result.outcome == SCRATCH_FAILED ? result.reason : "");
+    if (state->responds && result.outcome == SCRATCH_NOT_VERIFIED)
+        SELFCHECK_PRINT(comparison_failure, result.reason);
+    else if (state->responds && config.settings.count)
+        report_file_differences(&dump->server, &config, state);
+    else if (state->responds && result.outcome == SCRATCH_LOADED)
+        SELFCHECK_PRINT(comparison_failure, "the scratch server did not show its settings");
     if (result.outcome == SCRATCH_LOADED)
         report_aof_replay(dump);
-    if (config.users.count && !is_background)
-        report_changed_users(&dump->server, &config.users);
 }
 
-static void report_start(struct dump *dump, bool is_background)
+static void report_start(struct dump *dump, const struct server_state *state)
 {
     struct redis_server *server = &dump->server;
     struct proc_id process;
@@ -666,7 +603,7 @@ static void report_start(struct dump *dump, bool is_background)
     if (obstacle)
         SELFCHECK_PRINT(start_problem, obstacle);
     else
-        report_scratch_start(dump, is_background);
+        report_scratch_start(dump, state);
 }
 
 /* ---- Certificates ---- */
@@ -778,18 +715,21 @@ static void report_redis(struct dump *dump, bool is_background)
 {
     const struct redis_server *server = &dump->server;
     struct report report = {0};
+    struct server_state state = {0};
     struct nodes nodes;
 
+    config_history_load(&dump->context, &state.history);
     if (server->conf)
         report_settings(server);
-    report_running_server(server, is_background);
+    report_running_server(server, is_background, &state);
     if (report_query(dump->context.instance, REPORT_NOW, deadline_in(RESPONSE_MS), &report) < 0)
         report.node_count = 0;
     report_refused_certificates(server);
     report_from_watch(&report);
     report_haproxy_limits(report.haproxy, dump->context.instance);
     report_haproxy_backends();
-    report_start(dump, is_background);
+    report_start(dump, &state);
+    strlist_clear(&state.history);
     report_corosync(&nodes);
     report_units(&dump->context);
     report_peers(server, &report);

@@ -7,7 +7,19 @@
 
 #include "lib/ha/redis_resource/messages/report.h"
 #include "lib/ha/redis_resource/messages/selfcheck.h"
-#include "lib/ha/redis_resource/settings/server.h"
+#include "lib/ha/scratch/scratch.h"
+
+/* What the self-check has learned about the running server before it tests the files. */
+struct server_state {
+    bool responds;
+    const char *drift_reason; /* The result of redis_data_changes(). */
+    struct strlist history;   /* The result of config_history_load(). */
+};
+
+/* Prints how the running server differs from the files that a scratch server has just read. */
+void report_file_differences(const struct redis_server *server,
+                             const struct scratch_config *scratch,
+                             const struct server_state *state);
 
 /*
  * Prints "subnet.IP" for each virtual IP of the cluster. Its value is "address" if an interface has

@@ -47,6 +47,7 @@ static const struct {
     {"blocks_failover", "if there is a primary, unless Redis has requires=quorum", NULL},
     {"file", "if the file is known", NULL},
     {"is_rewrite", "if an AOF rewrite has failed", "otherwise"},
+    {"lines", "if a line can save the setting", "otherwise"},
     {"needs_full_sync", "if the file is `rejected-writes`", NULL},
     {"saved", "if the RDB file is out of date", NULL},
     {"stops_writes", "if Redis rejects writes", NULL},

@@ -142,6 +142,31 @@ def test_a_restart_applies_the_users_of_redis_conf(tutorial):
     assert {tutorial.redis(name, "ACL", "USERS") for name in tutorial.names} == {f"default\n{ADMIN}\n{ADMIN}-monitor"}
 
 
+def test_a_restart_does_not_revert_a_copied_limit(tutorial):
+    """The printed remedy saves the settings, and an edit of the same line is then applied."""
+    primary, larger = tutorial.promoted(), str(2 * int(tutorial.maxmemory))
+    assert not {"settings-not-saved", "files-differ", "edits-not-applied"} & set(finding_ids(tutorial, "n1", "check"))
+    tutorial.redis(primary, "CONFIG", "SET", "maxmemory", larger)
+    tutorial.shell("n1", "redis-ha sync")
+    for name in tutorial.names:
+        tutorial.shell(name, "redis-ha append-config 'timeout 600'")
+    before = tutorial.server_processes()
+    for command in ("redis-ha restart", f"redis-ha restart {primary}"):
+        refusal = tutorial.shell("n1", command, check=False)
+        assert refusal.returncode == 1 and "[settings-not-saved]" in refusal.stderr
+        assert (tutorial.server_processes(), tutorial.promoted()) == (before, primary)
+
+    for name in tutorial.names:
+        finding = wait_finding(tutorial, "n1", "settings-not-saved", "check", on=name)
+        tutorial.shell(name, "\n".join(remedy_commands(finding)))
+    tutorial.shell("n1", "redis-ha restart")
+    assert {tutorial.info(name)["maxmemory"] for name in tutorial.names} == {larger}
+    for name in tutorial.names:
+        tutorial.shell(name, f"sed -i '/^maxmemory {larger}$/d; /^timeout 600$/d' /etc/redis/redis.conf")
+    assert "[edits-not-applied]" in tutorial.shell("n1", "redis-ha restart").stderr
+    assert {tutorial.info(name)["maxmemory"] for name in tutorial.names} == {tutorial.maxmemory}
+
+
 def test_a_lower_maxmemory_bars_a_switchover(tutorial):
     """A replica with a lower maxmemory is avoided, and is a target only with --force."""
     tutorial.redis("n2", "CONFIG", "SET", "maxmemory", "500mb")

@@ -285,7 +285,8 @@ static bool passes_preflight(const struct restart *run, const char *name, unsign
     bool includes_primary = str_eq(name, CHANGE_ANY_NODE) || str_eq(name, report->primary);
     const struct change change = {.restarted = name,
                                   .promoted = includes_primary ? CHANGE_ANY_NODE : NULL,
-                                  .runs_command = *run->command};
+                                  .runs_command = *run->command,
+                                  .is_rolling_restart = true};
 
     return preflight_allows(report->resource, &change,
                             flags | (run->is_forced ? PREFLIGHT_FORCED : 0));

@@ -6,6 +6,7 @@
  */
 #include "lib/ha/redis_resource/data/stored.h"
 
+#include "lib/ha/redis_resource/running/config_history.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "lib/redis/aof.h"
 #include <errno.h>
@@ -146,11 +147,6 @@ uint64_t redis_stored_in_rdb(const struct redis_server *server, const struct str
 
 /* ---- The state file ---- */
 
-struct startup {
-    struct redis_stored stored;
-    char *users; /* The hashes are separated by spaces. */
-};
-
 static const char *const files_names[] = {
     [PROTOCOL_FILES_UNCLEAN] = "unclean",
     [PROTOCOL_FILES_CLEAN] = "clean",
@@ -158,44 +154,28 @@ static const char *const files_names[] = {
 };
 
 static const struct field startup_fields[] = {
-    FIELD("until", struct startup, stored.until_s, .is_required = true),
-    FIELD("files", struct startup, stored.files, FIELD_KEYWORDS(files_names), .is_required = true),
-    FIELD("from-aof", struct startup, stored.from_aof, .is_required = true),
-    FIELD("from-shutdown", struct startup, stored.from_shutdown, .omits_zero = true),
-    FIELD("watermark-epoch", struct startup, stored.watermark.epoch, .omits_zero = true),
-    FIELD("watermark-offset", struct startup, stored.watermark.offset, .omits_zero = true),
-    FIELD("watermark-loaded", struct startup, stored.has_loaded_watermark, .omits_zero = true),
-    FIELD("damaged", struct startup, stored.damaged, .omits_zero = true),
-    FIELD("users", struct startup, users),
+    FIELD("until", struct redis_stored, until_s, .is_required = true),
+    FIELD("files", struct redis_stored, files, FIELD_KEYWORDS(files_names), .is_required = true),
+    FIELD("from-aof", struct redis_stored, from_aof, .is_required = true),
+    FIELD("from-shutdown", struct redis_stored, from_shutdown, .omits_zero = true),
+    FIELD("watermark-epoch", struct redis_stored, watermark.epoch, .omits_zero = true),
+    FIELD("watermark-offset", struct redis_stored, watermark.offset, .omits_zero = true),
+    FIELD("watermark-loaded", struct redis_stored, has_loaded_watermark, .omits_zero = true),
+    FIELD("damaged", struct redis_stored, damaged, .omits_zero = true),
     {0},
 };
 
 void redis_stored_save(const struct redis_server *server, const struct redis_stored *stored)
 {
-    cleanup_free char *users =
-        strlist_join((const char *const *)redis_conf_users(server->conf)->item, " ", " ");
-    const struct startup startup = {.stored = *stored, .users = users};
-
-    (void)state_record_write(server->context->run_dir, REDIS_STARTUP_FILE, startup_fields,
-                             &startup);
+    (void)state_record_write(server->context->run_dir, REDIS_STARTUP_FILE, startup_fields, stored);
+    config_history_begin(server);
 }
 
 struct redis_stored redis_stored_load(const struct ocf_context *context)
 {
-    struct startup startup = {0};
+    struct redis_stored stored = {0};
 
-    startup.stored.is_recorded =
-        state_record_read(context->run_dir, REDIS_STARTUP_FILE, startup_fields, &startup);
-    free(startup.users);
-    return startup.stored;
-}
-
-void redis_stored_users(const struct ocf_context *context, struct strlist *hashes)
-{
-    struct startup startup = {0};
-
-    (void)state_record_read(context->run_dir, REDIS_STARTUP_FILE, startup_fields, &startup);
-    if (startup.users)
-        strlist_split(startup.users, hashes);
-    free(startup.users);
+    stored.is_recorded =
+        state_record_read(context->run_dir, REDIS_STARTUP_FILE, startup_fields, &stored);
+    return stored;
 }

@@ -52,12 +52,10 @@ struct redis_stored {
 };
 
 /*
- * Saves the condition of the data files, and the ACL users, with which the server is about to
+ * Saves the condition of the data files, and of the settings, with which the server is about to
  * start. For a server that the agent did not start, redis_stored_load() returns all zeros.
  */
 void redis_stored_save(const struct redis_server *server, const struct redis_stored *stored);
 struct redis_stored redis_stored_load(const struct ocf_context *context);
-/* Appends the redis_conf_user_hash() of each of those users. */
-void redis_stored_users(const struct ocf_context *context, struct strlist *hashes);
 
 #endif

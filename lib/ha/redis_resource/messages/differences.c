@@ -5,13 +5,11 @@
  */
 #include "lib/ha/redis_resource/messages/differences.h"
 
-#include "lib/redis/conf.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <string.h>
 
-#define USER_NAME_MAX 100 /* Longer names are cut in a list. */
-#define MORE_SIZE     sizeof("; and 4294967295 more")
+#define MORE_SIZE sizeof("; and 4294967295 more")
 
 /* ---- Reading ---- */
 
@@ -63,7 +61,7 @@ void running_config_parse_info(struct strlist *reply, struct running_config *con
     sort(&config->modules, "=");
 }
 
-static void parse_users(struct strlist *reply, struct running_config *config)
+void running_config_parse_users(struct strlist *reply, struct running_config *config)
 {
     for (size_t i = 0; i < reply->count; i++) {
         if (str_starts(reply->item[i], "user ") && strchr(reply->item[i] + strlen("user "), ' '))
@@ -100,7 +98,7 @@ static const struct part {
     void (*parse)(struct strlist *reply, struct running_config *config);
 } parts[] = {
     {REPORT_UNKNOWN_MODULES, redis_command_info, running_config_parse_info},
-    {REPORT_UNKNOWN_USERS, query_users, parse_users},
+    {REPORT_UNKNOWN_USERS, query_users, running_config_parse_users},
     {REPORT_UNKNOWN_SETTINGS, query_settings, parse_settings},
 };
 
@@ -151,36 +149,6 @@ const char *running_config_user(const struct running_config *config, const char 
         return NULL;
     found = bsearch(prefix, users->item, users->count, sizeof(*users->item), compare_prefix);
     return found ? *found + strlen(prefix) : NULL;
-}
-
-char *running_config_other_users(const struct running_config *config, struct strlist *known,
-                                 size_t max)
-{
-    cleanup_strlist struct strlist names = {0};
-    uint64_t hash = STR_HASH_START;
-    size_t more = 0;
-
-    /* qsort() and bsearch() do not take NULL, and no user has this hash. */
-    strlist_add(known, xstrdup(""));
-    qsort(known->item, known->count, sizeof(*known->item), compare_strings);
-    for (size_t i = 0; i < config->users.count; i++) {
-        const char *user = config->users.item[i], *rules = strchr(user, ' ');
-        cleanup_free char *name = xasprintf("%.*s", (int)(rules - user), user);
-        cleanup_free char *key = redis_conf_user_hash(name);
-
-        if (str_starts(rules, " off") ||
-            bsearch(&key, known->item, known->count, sizeof(*known->item), compare_strings))
-            continue;
-        if (names.count < max) {
-            strlist_add(&names, xasprintf("%.*s", USER_NAME_MAX, name));
-        } else {
-            hash = str_hash(str_hash(hash, name), " ");
-            more++;
-        }
-    }
-    if (more)
-        strlist_add(&names, xasprintf("+%zu:%08x", more, (unsigned)(hash >> 32)));
-    return strlist_join((const char *const *)names.item, " ", " ");
 }
 
 /* ---- Comparing ---- */
@@ -299,7 +267,9 @@ static void compare_settings(const struct running_config *replica,
         const char *actual = strlist_lookup(&replica->settings, name);
 
         /* A setting that only one server has belongs to its version or to a module. */
-        if (!actual || str_eq(actual, wanted) || !setting_is_compared(name, primary))
+        if (!actual || str_eq(actual, wanted) || setting_is_alias(name, primary))
+            continue;
+        if (!replica->is_of_files && !setting_is_shared(name))
             continue;
         /* The user `default` shows the passwords that are in effect, which this may not. */
         if (has_users && str_eq(name, "requirepass"))

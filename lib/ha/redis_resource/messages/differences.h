@@ -16,6 +16,8 @@ struct running_config {
     unsigned unknown;  /* The bits of enum report_unknown for the parts that could not be read. */
     const char *label; /* What texts call this server when it is the reference, or NULL. */
     bool has_refused_login;
+    bool is_of_files; /* This is what the files of the server that it is compared with would start.
+                       */
     char version[64];
     int64_t memory_used;     /* The bytes that count towards maxmemory. */
     struct strlist modules;  /* NAME=VERSION, sorted. */
@@ -32,18 +34,13 @@ int running_config_read(const struct redis_endpoint *endpoint, struct deadline d
                         struct running_config *config);
 /* Reads the version and the modules from the reply to INFO, which is modified. */
 void running_config_parse_info(struct strlist *reply, struct running_config *config);
+/* Reads the users from the reply to ACL LIST. */
+void running_config_parse_users(struct strlist *reply, struct running_config *config);
 void running_config_clear(struct running_config *config);
 #define cleanup_running_config __attribute__((cleanup(running_config_clear)))
 
 /* Returns the rules of a user as ACL LIST shows them, or NULL if there is no such user. */
 const char *running_config_user(const struct running_config *config, const char *name);
-
-/*
- * Returns the names of the enabled users other than those in `known`, which is sorted
- * here. inspect_find_users() describes the format. The caller frees the text.
- */
-char *running_config_other_users(const struct running_config *config, struct strlist *known,
-                                 size_t max);
 
 enum difference_subject {
     DIFFERENCE_VERSION,
@@ -101,12 +98,21 @@ bool user_rules_have_same_login(const char *a, const char *b);
 
 /* ---- setting_rules.c ---- */
 
-/* Returns false for a setting that belongs to one node, to redis-watch, or is an alias. */
-bool setting_is_compared(const char *name, const struct running_config *primary);
+/* Returns true if this server shows the setting under a newer name as well. */
+bool setting_is_alias(const char *name, const struct running_config *config);
+/* Returns true if redis-watch chooses the value, whatever the files say. */
+bool setting_is_set_by_watch(const char *name);
+/* Returns true if redis-watch chooses the value unless the files do. */
+bool setting_has_cluster_default(const char *name);
+/* Returns false for a setting that belongs to one node or to redis-watch. */
+bool setting_is_shared(const char *name);
 /* Returns true if the replica's value of this setting, which differs, is worse for clients. */
 bool setting_is_harmful(const char *name, const struct running_config *replica,
                         const struct running_config *primary);
 /* Returns true if this value is certainly no secret. */
 bool setting_is_printable(const char *name, const char *value);
+/* Returns true if a remedy may save this setting and value, even if an untrusted node names them.
+ */
+bool setting_may_be_advised(const char *name, const char *value);
 
 #endif

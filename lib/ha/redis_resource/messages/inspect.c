@@ -203,32 +203,47 @@ int inspect_command(struct unprivileged *inspector, const struct redis_endpoint 
     return result;
 }
 
-/* ---- Finding users ---- */
+/* ---- Comparing the local server with its files ---- */
 
-int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoint *server,
-                       const struct strlist *known, const struct strlist *definitions,
-                       int64_t timeout_ms, char **names)
+#define FILES_RESULT(name, member, ...)                                                            \
+    FIELD(name, struct inspect_files_result, member, .is_required = true, __VA_ARGS__)
+
+const struct field inspect_files_fields[] = {
+    FILES_RESULT("unknown", unknown, .max = REPORT_UNKNOWN_ALL),
+    FILES_RESULT("pending", pending),
+    FILES_RESULT("harmful", harmful),
+    FILES_RESULT("harmless", harmless),
+    FILES_RESULT("lines", lines),
+    FILES_RESULT("unsaved-users", unsaved_users),
+    FILES_RESULT("changed-users", changed_users),
+    FILES_RESULT("tracked-unsaved", is_tracked_unsaved),
+    {0},
+};
+
+void inspect_request_files(const struct redis_endpoint *server, int64_t timeout_ms,
+                           struct strlist *request)
 {
-    cleanup_secrets struct strlist request = {0};
-    cleanup_strlist struct strlist reply = {0};
-    int rc;
+    begin_request(INSPECT_TASK_FILES, timeout_ms, request);
+    strlist_add(request, xasprintf(INSPECT_SERVER "=%s %d", server->host, server->port));
+    login_export(server, request);
+}
 
-    begin_request(INSPECT_TASK_USERS, timeout_ms, &request);
-    strlist_add(&request, xasprintf(INSPECT_SERVER "=%s %d", server->host, server->port));
-    login_export(server, &request);
-    for (size_t i = 0; i < known->count; i++)
-        strlist_add(&request, xasprintf(INSPECT_KNOWN_USER "=%s", known->item[i]));
-    for (size_t i = 0; i < definitions->count; i++)
-        strlist_add_value(&request, INSPECT_DEFINITION, definitions->item[i]);
-    rc = call(inspector, &request, &reply);
+int inspect_compare_files(struct unprivileged *inspector, const struct strlist *request,
+                          struct inspect_files_result *result, struct strlist *history)
+{
+    cleanup_strlist struct strlist reply = {0};
+    int rc = call(inspector, request, &reply);
+
     if (rc)
         return rc;
     if (!read_errors(&reply, 1, &rc))
         return reject_reply(inspector);
     if (rc)
         return rc;
-    *names = xstrdup(strlist_lookup(&reply, INSPECT_USERS));
-    return *names ? 0 : -ENODATA;
+    if (fields_from_list(&reply, inspect_files_fields, result))
+        return reject_reply(inspector);
+    strlist_lookup_all(&reply, INSPECT_FILES_HISTORY, history);
+    return 0;
 }
 
 /* ---- Probing ---- */

@@ -44,6 +44,7 @@ int inspect_upstream(struct unprivileged *inspector, const struct strlist *reque
 /* ---- Sending a command to a server that is not ours ---- */
 
 #define INSPECT_TASK_COMMAND "command"
+#define INSPECT_SERVER       "server"
 #define INSPECT_ARGUMENT     "argument" /* Without any, the command is redis_command_info(). */
 #define INSPECT_KEEPS        "keeps"    /* If this is present, the connection is used again. */
 #define INSPECT_LINE         "line" /* In a reply: a line of the first string, or the problem. */
@@ -109,25 +110,51 @@ bool inspect_read_comparison(const struct strlist *reply, struct inspect_compari
 void inspect_request_sync(const struct redis_endpoint *target, const char *source_host,
                           int source_port, const char *step, struct strlist *request);
 
-/* ---- Finding users that were created at run time ---- */
+/* ---- Comparing the local server with its files ---- */
 
-#define INSPECT_TASK_USERS "users"
-#define INSPECT_SERVER     "server"
-#define INSPECT_KNOWN_USER "known-user"
-#define INSPECT_DEFINITION "definition"
-#define INSPECT_USERS      "users"
-#define INSPECT_USERS_MAX  20
-
-/*
- * Finds the enabled ACL users of the local server, other than those whose redis_conf_user_hash() is
- * in `known`, and those that match a line of ACL LIST in `definitions`. Sets *names to the first
- * INSPECT_USERS_MAX of them in sorted order, separated by spaces, and followed by "+N:CHECKSUM" if
- * there are N more. The caller frees it. Returns 0, -ENODATA if the server refuses to list its
- * users, the -errno of a failed query, or an error of unprivileged_call().
+#define INSPECT_TASK_FILES "files"
+/* A scratch server's reply to INFO, and each line of its ACL LIST. */
+#define INSPECT_FILES_INFO "info"
+#define INSPECT_FILES_USER "definition"
+/* "NAME=VALUE" for each setting that is to be compared, and for other values that count as equal.
  */
-int inspect_find_users(struct unprivileged *inspector, const struct redis_endpoint *server,
-                       const struct strlist *known, const struct strlist *definitions,
-                       int64_t timeout_ms, char **names);
+#define INSPECT_FILES_SETTING     "setting"
+#define INSPECT_FILES_ALTERNATIVE "alternative"
+/* Each item of redis_conf_checksums(), and each line of config_history.h, which the reply updates.
+ */
+#define INSPECT_FILES_CHECKSUM "checksum"
+#define INSPECT_FILES_HISTORY  "history"
+#define INSPECT_FILES_TRACKED                                                                      \
+    "tracked" /* The caller reports a difference in this setting itself. */
+
+/* The texts have no secrets, and are empty if there is no such difference. */
+struct inspect_files_result {
+    unsigned unknown; /* The bits of enum report_unknown for the parts that were not compared. */
+    char *pending;    /* The differences in which the files were changed last. */
+    char *harmful;    /* Of the others, those whose loss could lose data or lock clients out. */
+    char *harmless;
+    char *lines; /* The lines, separated by semicolons, that would save harmful settings. */
+    /*
+     * These are the names of the first 20 users in sorted order, separated by spaces, and followed
+     * by
+     * "+N:CHECKSUM" if there are N more. Only enabled users count.
+     */
+    char *unsaved_users; /* They were not deleted from the files, but are in none, nor in `harmful`.
+                          */
+    char *changed_users; /* They are not as the files define them, for whatever reason. */
+    bool is_tracked_unsaved; /* That setting is known to have been changed at run time. */
+};
+extern const struct field inspect_files_fields[];
+
+/* Begins a request, which then contains secrets. */
+void inspect_request_files(const struct redis_endpoint *server, int64_t timeout_ms,
+                           struct strlist *request);
+/*
+ * Fills a zeroed result, which the caller releases with fields_free() in any case, and appends the
+ * new history. Returns 0, the -errno of a failed query, or an error of unprivileged_call().
+ */
+int inspect_compare_files(struct unprivileged *inspector, const struct strlist *request,
+                          struct inspect_files_result *result, struct strlist *history);
 
 /* ---- Probing client endpoints ---- */
 

@@ -5,6 +5,7 @@
  */
 #include "lib/ha/redis_resource/messages/differences.h"
 
+#include "lib/ha/redis_resource/settings/aof_settings.h"
 #include <fnmatch.h>
 #include <string.h>
 
@@ -26,26 +27,36 @@ static bool is_per_node(const char *name)
                            "pidfile", "tls-*-file", "tls-*-file-pass", "tls-*-dir");
     bool is_process = matches(name, "daemonize", "supervised", "syslog-*", "*cpulist",
                               "io-threads*", "*proc-title*", "oom-score-adj*", "ignore-warnings");
-    bool is_upstream =
-        matches(name, "replicaof", "masterauth", "masteruser", "primaryauth", "primaryuser");
+    bool is_upstream = matches(name, "replicaof", "masterauth", "masteruser");
 
     return is_address || is_path || is_process || is_upstream;
 }
 
 /* See apply_settings() in watch/monitor/poller.c, and watch/server/commands.c. */
-static bool is_set_by_watch(const char *name)
+bool setting_is_set_by_watch(const char *name)
 {
-    return matches(name, "lua-time-limit", "busy-reply-threshold", "crash-memcheck-enabled",
-                   "replica-lazy-flush", "replica-ignore-disk-write-errors", "repl-backlog-ttl",
-                   "replica-priority", "min-replicas-*", "replica-announced");
+    return matches(name, "replica-lazy-flush", "repl-backlog-ttl", "replica-priority",
+                   "min-replicas-*", "replica-announced");
 }
 
-bool setting_is_compared(const char *name, const struct running_config *primary)
+bool setting_has_cluster_default(const char *name)
 {
-    bool has_listpacks = strlist_lookup(&primary->settings, "hash-max-listpack-entries");
-    bool is_alias = strstr(name, "slave") || (has_listpacks && strstr(name, "ziplist"));
+    return matches(name, "crash-memcheck-enabled", "replica-ignore-disk-write-errors");
+}
 
-    return !is_alias && !is_per_node(name) && !is_set_by_watch(name);
+bool setting_is_alias(const char *name, const struct running_config *config)
+{
+    bool has_redis_7_names = strlist_lookup(&config->settings, "hash-max-listpack-entries");
+
+    return matches(name, "*slave*", "primaryauth", "primaryuser") ||
+           (has_redis_7_names && matches(name, "*ziplist*", "lua-time-limit"));
+}
+
+bool setting_is_shared(const char *name)
+{
+    return !is_per_node(name) && !setting_is_set_by_watch(name) &&
+           !setting_has_cluster_default(name) && !aof_setting_is_overridden(name) &&
+           !matches(name, "lua-time-limit", "busy-reply-threshold");
 }
 
 static bool has_value(const struct running_config *config, const char *name, const char *value)
@@ -75,12 +86,58 @@ static bool lacks_default_password(const struct running_config *config)
     return has_value(config, "requirepass", "");
 }
 
+/* Returns true if `text` lacks one of the groups of `size` words that `other` has. */
+static bool lacks_words(const char *text, const char *other, size_t size)
+{
+    cleanup_strlist struct strlist words = {0}, wanted = {0};
+
+    strlist_split(text, &words);
+    strlist_split(other, &wanted);
+    for (size_t i = 0; i + size <= wanted.count; i += size) {
+        bool is_found = false;
+
+        for (size_t j = 0; j + size <= words.count; j += size)
+            is_found |= str_eq(words.item[j], wanted.item[i]) &&
+                        str_eq(words.item[j + size - 1], wanted.item[i + size - 1]);
+        if (!is_found)
+            return true;
+    }
+    return false;
+}
+
+/*
+ * Returns true if a server must not lose this value in a restart, although another server may do
+ * without it: it persists more of its writes, or clients connect through it.
+ */
+static bool is_harmful_to_revert(const char *name, const char *configured, const char *running,
+                                 const struct running_config *files)
+{
+    bool has_aof = has_value(files, "appendonly", "yes");
+
+    if (str_eq(name, "appendfsync"))
+        return has_aof && (str_eq(running, "always") || str_eq(configured, "no"));
+    if (str_eq(name, "no-appendfsync-on-rewrite"))
+        return has_aof && str_eq(configured, "yes");
+    if (str_eq(name, "save"))
+        return !has_aof && lacks_words(configured, running, 2);
+    if (str_eq(name, "replica-read-only"))
+        return str_eq(configured, "no");
+    if (str_eq(name, "bind"))
+        return !strchr(configured, '*') && lacks_words(configured, running, 1);
+    if (matches(name, "port", "tls-port"))
+        return !str_eq(running, "0");
+    return matches(name, "dir", "dbfilename", "tls-*-file", "tls-*-dir", "tls-protocols",
+                   "tls-cipher*");
+}
+
 bool setting_is_harmful(const char *name, const struct running_config *replica,
                         const struct running_config *primary)
 {
     const char *actual = strlist_lookup(&replica->settings, name);
     const char *wanted = strlist_lookup(&primary->settings, name);
 
+    if (replica->is_of_files && is_harmful_to_revert(name, actual, wanted, replica))
+        return true;
     if (matches(name, "maxmemory", "maxmemory-clients", "maxclients", "databases",
                 "proto-max-bulk-len", "client-query-buffer-limit"))
         return is_lower_limit(actual, wanted);
@@ -112,4 +169,14 @@ bool setting_is_printable(const char *name, const char *value)
     return matches(name, "maxmemory-*", "appendfsync", "save", "loglevel", "notify-keyspace-events",
                    "client-output-buffer-limit", "repl-diskless-load", "acl-pubsub-default",
                    "tls-auth-clients", "tls-protocols", "enable-*", "shutdown-on-*");
+}
+
+bool setting_may_be_advised(const char *name, const char *value)
+{
+    bool is_plain = *value && !value[strspn(value, "abcdefghijklmnopqrstuvwxyz0123456789-% ")];
+
+    return is_plain && matches(name, "maxmemory", "maxmemory-clients", "maxmemory-policy",
+                               "maxclients", "proto-max-bulk-len", "client-query-buffer-limit",
+                               "appendonly", "appendfsync", "no-appendfsync-on-rewrite", "save",
+                               "replica-ignore-maxmemory", "replica-read-only");
 }

@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * The server that the files would start takes the place of a replica that is to be promoted: the
+ * same rules say what differs, and whether clients would suffer.
+ */
+#include "agents/redis/inspect/files.h"
+
+#include "lib/ha/redis_resource/messages/inspect.h"
+#include "lib/ha/redis_resource/running/config_history.h"
+#include <string.h>
+
+#define USERS_MAX      20
+#define USER_NAME_MAX  100 /* Longer names are cut in a list. */
+#define DIFFERENCE_MAX 200 /* Longer texts are cut in a list. */
+#define SUMMARY_MAX    700 /* All facts of a self-check have to fit in one message. */
+
+struct comparison {
+    const struct running_config *running;
+    struct running_config files;
+    struct config_history *history;
+    const char *tracked; /* The setting that the caller reports itself, or NULL. */
+    bool is_tracked_unsaved;
+    struct strlist harmful, harmless, pending; /* The texts of the differences. */
+    struct strlist lines;                      /* These would save the harmful settings. */
+    struct strlist unsaved_users, changed_users;
+};
+
+/* ---- What the next start would result in ---- */
+
+/* Returns true if `running` only adds optional addresses, as redis-watch does for a virtual IP. */
+static bool has_same_addresses(const char *configured, const char *running)
+{
+    cleanup_strlist struct strlist added = {0};
+
+    if (!str_starts(running, configured))
+        return false;
+    strlist_split(running + strlen(configured), &added);
+    for (size_t i = 0; i < added.count; i++) {
+        if (*added.item[i] != '-')
+            return false;
+    }
+    return true;
+}
+
+/* Returns true if the cluster would give a restarted server its present value again. */
+static bool is_restored(const char *name, const char *configured, const char *running)
+{
+    if (str_eq(name, "bind"))
+        return has_same_addresses(configured, running);
+    /* See keep_database_count() in data_files.c. */
+    return str_eq(name, "databases") && atoi(configured) < atoi(running);
+}
+
+static void read_files(const struct strlist *request, struct comparison *comparison)
+{
+    struct running_config *files = &comparison->files;
+    cleanup_strlist struct strlist info = {0}, alternatives = {0};
+    cleanup_secrets struct strlist users = {0}, settings = {0};
+
+    strlist_lookup_all(request, INSPECT_FILES_INFO, &info);
+    strlist_lookup_all(request, INSPECT_FILES_USER, &users);
+    strlist_lookup_all(request, INSPECT_FILES_SETTING, &settings);
+    strlist_lookup_all(request, INSPECT_FILES_ALTERNATIVE, &alternatives);
+    files->is_of_files = true;
+    files->unknown = (info.count ? 0 : REPORT_UNKNOWN_MODULES) |
+                     (users.count ? 0 : REPORT_UNKNOWN_USERS) |
+                     (settings.count ? 0 : REPORT_UNKNOWN_SETTINGS);
+    if (info.count)
+        running_config_parse_info(&info, files);
+    running_config_parse_users(&users, files);
+    for (size_t i = 0; i < settings.count; i++) {
+        char *value = settings.item[i];
+        const char *name = strsep(&value, "=");
+        const char *running = strlist_lookup(&comparison->running->settings, name);
+        cleanup_secret char *pair = NULL;
+
+        if (!running || !value)
+            continue;
+        pair = xasprintf("%s=%s", name, running);
+        if (strlist_contains(&alternatives, pair) || is_restored(name, value, running))
+            strlist_add(&files->settings, steal_pointer(&pair));
+        else
+            strlist_add(&files->settings, xasprintf("%s=%s", name, value));
+    }
+}
+
+/* ---- Who has changed what ---- */
+
+static enum config_change observe_modules(const struct comparison *comparison, bool differs)
+{
+    cleanup_free char *modules =
+        strlist_join((const char *const *)comparison->running->modules.item, " ", " ");
+
+    return config_history_observe_setting(comparison->history, "loadmodule", modules, differs);
+}
+
+static enum config_change observe_difference(const struct comparison *comparison,
+                                             const struct difference *difference)
+{
+    const struct running_config *running = comparison->running;
+    const char *name = difference->name;
+
+    if (difference->subject == DIFFERENCE_MODULE)
+        return observe_modules(comparison, true);
+    if (difference->subject == DIFFERENCE_USER)
+        return config_history_observe_user(comparison->history, name,
+                                           running_config_user(running, name), true);
+    return config_history_observe_setting(comparison->history, name,
+                                          strlist_lookup(&running->settings, name), true);
+}
+
+/* Records that the server agrees with the files in all that has not been observed to differ. */
+static void observe_the_rest(const struct comparison *comparison)
+{
+    const struct running_config *running = comparison->running;
+
+    observe_modules(comparison, false);
+    for (size_t i = 0; i < running->users.count; i++) {
+        cleanup_secret char *name = xstrdup(running->users.item[i]);
+        char *rules = name;
+
+        strsep(&rules, " ");
+        config_history_observe_user(comparison->history, name, rules, false);
+    }
+    for (size_t i = 0; i < running->settings.count; i++) {
+        cleanup_secret char *name = xstrdup(running->settings.item[i]);
+        char *value = name;
+
+        strsep(&value, "=");
+        if (strlist_lookup(&comparison->files.settings, name) && !setting_is_alias(name, running))
+            config_history_observe_setting(comparison->history, name, value, false);
+        else
+            config_history_keep_setting(comparison->history, name);
+    }
+}
+
+/* An update of the program has a finding of its own, and may change how rules are printed. */
+static bool is_due_to_update(const struct comparison *comparison,
+                             const struct difference *difference)
+{
+    const char *name = difference->name;
+    const char *running = running_config_user(comparison->running, name);
+    const char *configured = running_config_user(&comparison->files, name);
+
+    if (difference->subject != DIFFERENCE_USER)
+        return difference->subject == DIFFERENCE_VERSION;
+    if (!running || !configured || difference->is_harmful || difference->is_surplus)
+        return false;
+    return !running_config_prints_same_rules(comparison->running, &comparison->files);
+}
+
+static void add_harmful(struct comparison *comparison, const struct difference *difference)
+{
+    const char *name = difference->name;
+    const char *value = strlist_lookup(&comparison->running->settings, name);
+
+    if (difference->subject == DIFFERENCE_USER && !running_config_user(&comparison->files, name)) {
+        strlist_append(&comparison->unsaved_users, name, NULL);
+        return;
+    }
+    strlist_append(&comparison->harmful, difference->text, NULL);
+    if (difference->subject != DIFFERENCE_SETTING || str_eq(name, comparison->tracked))
+        return;
+    if (setting_may_be_advised(name, value))
+        strlist_add(&comparison->lines, xasprintf("%s %s", name, value));
+}
+
+static void classify(struct comparison *comparison, const struct difference *difference)
+{
+    enum config_change change = observe_difference(comparison, difference);
+    const char *rules = running_config_user(comparison->running, difference->name);
+    bool is_tracked =
+        difference->subject == DIFFERENCE_SETTING && str_eq(difference->name, comparison->tracked);
+
+    if (difference->subject == DIFFERENCE_USER && rules && !str_starts(rules, "off"))
+        strlist_append(&comparison->changed_users, difference->name, NULL);
+    if (is_tracked && change != CONFIG_CHANGE_UNKNOWN)
+        comparison->is_tracked_unsaved = change == CONFIG_CHANGE_IN_SERVER;
+    else if (change == CONFIG_CHANGE_IN_FILES)
+        strlist_append(&comparison->pending, difference->text, NULL);
+    else if (difference->is_harmful)
+        add_harmful(comparison, difference);
+    else
+        strlist_append(&comparison->harmless, difference->text, NULL);
+}
+
+/* ---- The reply ---- */
+
+/* The next two functions clear their list. The caller frees the result. */
+static char *summarize(struct strlist *texts)
+{
+    cleanup_strlist struct strlist all = *texts, shown = {0};
+    size_t length = 0;
+
+    for (size_t i = 0; i < all.count && length < SUMMARY_MAX - DIFFERENCE_MAX; i++) {
+        strlist_add(&shown, xasprintf("%.*s", DIFFERENCE_MAX, all.item[i]));
+        length += strlen(shown.item[i]) + strlen("; ");
+    }
+    if (shown.count < all.count)
+        strlist_add(&shown, xasprintf("and %zu more", all.count - shown.count));
+    return strlist_join((const char *const *)shown.item, "; ", "; ");
+}
+
+static char *list_users(struct strlist *names)
+{
+    cleanup_strlist struct strlist all = *names, shown = {0};
+    uint64_t hash = STR_HASH_START;
+
+    for (size_t i = 0; i < all.count; i++) {
+        if (i < USERS_MAX)
+            strlist_add(&shown, xasprintf("%.*s", USER_NAME_MAX, all.item[i]));
+        else
+            hash = str_hash(str_hash(hash, all.item[i]), " ");
+    }
+    if (all.count > USERS_MAX)
+        strlist_add(&shown, xasprintf("+%zu:%08x", all.count - USERS_MAX, (unsigned)(hash >> 32)));
+    return strlist_join((const char *const *)shown.item, " ", " ");
+}
+
+static void write_reply(struct comparison *comparison, unsigned unknown, struct strlist *reply)
+{
+    cleanup_strlist struct strlist lines = comparison->lines, history = {0};
+    struct inspect_files_result result = {
+        .unknown = unknown,
+        .harmful = summarize(&comparison->harmful),
+        .harmless = summarize(&comparison->harmless),
+        .pending = summarize(&comparison->pending),
+        .lines = strlist_join((const char *const *)lines.item, ";", ";"),
+        .unsaved_users = list_users(&comparison->unsaved_users),
+        .changed_users = list_users(&comparison->changed_users),
+        .is_tracked_unsaved = comparison->is_tracked_unsaved,
+    };
+
+    fields_to_list(inspect_files_fields, &result, reply);
+    fields_free(inspect_files_fields, &result);
+    config_history_close(comparison->history, &history);
+    for (size_t i = 0; i < history.count; i++)
+        strlist_add_value(reply, INSPECT_FILES_HISTORY, history.item[i]);
+}
+
+void files_compare(const struct strlist *request, const struct running_config *running,
+                   struct strlist *reply)
+{
+    struct comparison comparison = {.running = running,
+                                    .tracked = strlist_lookup(request, INSPECT_FILES_TRACKED)};
+    cleanup_strlist struct strlist history = {0}, checksums = {0};
+    cleanup_differences struct differences list = {0};
+
+    strlist_lookup_all(request, INSPECT_FILES_HISTORY, &history);
+    strlist_lookup_all(request, INSPECT_FILES_CHECKSUM, &checksums);
+    comparison.history = config_history_open(&history, &checksums);
+    read_files(request, &comparison);
+    differences_find(&comparison.files, running, NULL, &list);
+    for_each_difference(difference, &list)
+    {
+        if (!is_due_to_update(&comparison, difference))
+            classify(&comparison, difference);
+    }
+    observe_the_rest(&comparison);
+    write_reply(&comparison, list.unknown, reply);
+    running_config_clear(&comparison.files);
+}

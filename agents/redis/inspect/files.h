@@ -1,0 +1,12 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/* Compares the local server with its files, for redis-selfcheck. */
+#ifndef RHA_REDIS_INSPECT_FILES_H
+#define RHA_REDIS_INSPECT_FILES_H
+
+#include "lib/ha/redis_resource/messages/differences.h"
+
+/* Serves a request of inspect_compare_files(), given what was read from the running server. */
+void files_compare(const struct strlist *request, const struct running_config *running,
+                   struct strlist *reply);
+
+#endif
