@@ -17,20 +17,25 @@
 
 #define VALIDATE_MS 10000
 
-/* Returns the exit reason with which the agent would refuse to start the server, or NULL. */
+const char *startable_validate(const struct redis_server *server)
+{
+    char *reason = NULL;
+
+    ocf_capture_reasons(&reason);
+    (void)redis_server_validate(server);
+    ocf_capture_reasons(NULL);
+    return text_own(reason);
+}
+
 static const char *validate(struct dump *dump, const char *node)
 {
     cleanup_free char *problem = NULL;
-    char *reason = NULL;
 
     dump->context.node = text_format("%s", node);
     dump->context.deadline = deadline_in(VALIDATE_MS);
     if (redis_server_locate(&dump->server, &problem))
         return text_format("%s", problem);
-    ocf_capture_reasons(&reason);
-    (void)redis_server_validate(&dump->server);
-    ocf_capture_reasons(NULL);
-    return text_own(reason);
+    return startable_validate(&dump->server);
 }
 
 /* Binds a socket to the address on any free port, without listening. Returns NULL or the error. */

@@ -16,7 +16,10 @@
  */
 const char *startable_find_obstacle(struct dump *dump, const char *node, bool is_running);
 
-/* Does the same for a server that the caller has already located and validated. */
+/* Returns the exit reason with which the agent would refuse a server that is located, or NULL. */
+const char *startable_validate(const struct redis_server *server);
+
+/* Covers the rest of startable_find_obstacle(), for a server whose redis.conf could be read. */
 const char *startable_check_system(const struct redis_server *server, bool is_running);
 
 #endif

@@ -12,7 +12,7 @@ TLS_DIR = "/etc/redis-tls"
 FILES = ("ca.crt", "redis.crt", "redis.crt.key")
 CREATE, CONVERT = "Create the certificates", "Convert a running cluster"
 RENEW = slice(3, None)  # These commands of CREATE renew the server's certificate.
-COPY, STOP, EDIT, START = slice(1), slice(1, 2), slice(2, 5), slice(5, None)  # The steps of CONVERT
+COPY, STOP, EDIT, START = slice(1), slice(1, 2), slice(2, 4), slice(4, None)  # The steps of CONVERT
 (SETUP,) = commands(GUIDE, "Set up a new cluster")
 NODES = ("n1", "n2", "n3")
 

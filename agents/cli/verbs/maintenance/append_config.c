@@ -1,20 +1,25 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * redis-ha append-config: appends lines to redis.conf on this node.
+ * redis-ha append-config: appends lines to redis.conf on this node, if Redis would start with them.
  *
  * The directory of redis.conf usually belongs to Redis's user, who can replace the file with a link
  * to any other. A shell's `>>` would follow that link as root, so the remedies of `check` and the
  * documentation use this command instead.
  */
 #include "agents/cli/support/cli.h"
+#include "agents/cli/verbs/maintenance/append_trial.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 
 #define INPUT_MAX 65536
+#define LOCK_MS   30000
+#define POLL_MS   50
+#define UTF8_BOM  "\xef\xbb\xbf"
 
 /* Returns a descriptor for appending, or -1 after printing why there is none. */
 static int open_config(const char *path)
@@ -67,6 +72,22 @@ static int append(int fd, const char *path, const char *lines)
     return cli_fail(ftruncate(fd, size) < 0, "cannot write to %s: %s", path, error);
 }
 
+/* Two runs could each add a line that is valid only without the other. */
+static int test_and_append(int fd, const char *path, const char *lines)
+{
+    struct deadline deadline = deadline_in(LOCK_MS);
+    const char *problem;
+
+    while (flock(fd, LOCK_EX | LOCK_NB) < 0 && errno == EWOULDBLOCK) {
+        if (!deadline_sleep(deadline, POLL_MS))
+            return cli_refuse("another process has locked %s. Nothing was changed.", path);
+    }
+    problem = append_trial_run(path, lines);
+    if (problem)
+        return cli_refuse("%s\nNothing was appended to %s.", problem, path);
+    return append(fd, path, lines);
+}
+
 int cli_append_config(const struct cli_args *args)
 {
     const char *given = strlist_lookup(&args->options, "file");
@@ -74,13 +95,24 @@ int cli_append_config(const struct cli_args *args)
     cleanup_secret char *input = xcalloc(INPUT_MAX + 1, 1);
     const char *lines = args->operand ? args->operand : input;
     cleanup_close int fd = -1;
+    size_t length = 0;
 
+    if (geteuid() != 0)
+        return cli_refuse("run this command as root.");
     if (!path)
         return cli_refuse("there is no redis.conf in the usual places. Specify it with --file.");
-    if (!args->operand && !isatty(STDIN_FILENO) && fread(input, 1, INPUT_MAX, stdin) == INPUT_MAX)
+    if (!args->operand && !isatty(STDIN_FILENO))
+        length = fread(input, 1, INPUT_MAX, stdin);
+    if (ferror(stdin))
+        return cli_refuse("cannot read the input: %s", strerror(errno));
+    if (length == INPUT_MAX)
         return cli_refuse("the input is longer than %d bytes.", INPUT_MAX - 1);
+    if (strlen(input) != length)
+        return cli_refuse("the input has a NUL byte, as text in UTF-16 does. Expected UTF-8.");
+    if (str_starts(lines, UTF8_BOM))
+        lines += strlen(UTF8_BOM);
     if (!*lines)
         return cli_refuse("give one line as an argument, or pipe lines to standard input.");
     fd = open_config(path);
-    return fd < 0 ? CLI_NOT_DONE : append(fd, path, lines);
+    return fd < 0 ? CLI_NOT_DONE : test_and_append(fd, path, lines);
 }

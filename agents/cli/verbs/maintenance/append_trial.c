@@ -1,0 +1,262 @@
+// SPDX-License-Identifier: GPL-2.0-or-later
+/*
+ * Only Redis knows which lines it accepts, so a scratch server reads the copy. It runs with the
+ * program and as the user of each resource that has used the file on this node.
+ */
+#include "agents/cli/verbs/maintenance/append_trial.h"
+
+#include "config.h"
+#include "lib/ha/findings/findings.h"
+#include "lib/ha/redis_resource/settings/loader.h"
+#include "lib/ha/redis_resource/settings/state_files.h"
+#include "lib/ha/resource/helper.h"
+#include "lib/ha/resource/process.h"
+#include "lib/ha/resource/product.h"
+#include "lib/ha/scratch/scratch.h"
+#include "lib/ha/scratch/startable.h"
+#include <errno.h>
+#include <fnmatch.h>
+#include <glob.h>
+#include <grp.h>
+#include <pwd.h>
+#include <string.h>
+#include <sys/stat.h>
+
+#define TEXT_MAX (16 << 20)
+#define ATTEMPTS 3 /* A scratch server may be too slow on a busy machine. */
+
+struct trial {
+    const char *path, *lines;
+    struct dump dump; /* Its server has read the present files. */
+    bool is_resource; /* The agent starts that server, so its demands count too. */
+    bool is_acl_file;
+    const char *config_copy, *acl_copy;
+};
+
+/* ---- The copies ---- */
+
+/* Reads a file as Redis's user, who may have replaced it. Returns NULL or the problem. */
+static const char *write_copy(const struct trial *trial, const char *original, const char *addition,
+                              const char *copy)
+{
+    const struct privileges *user = &trial->dump.server.privileges;
+    cleanup_secret char *text = NULL, *result = NULL;
+    int rc;
+
+    {
+        cleanup_privileges struct privileges before = privileges_assume(user);
+
+        rc = file_read(original, TEXT_MAX, &text);
+    }
+    if (rc)
+        return text_format("Redis's user cannot read %s: %s", original, strerror(-rc));
+    result =
+        xasprintf("%s%s%s", text, !*text || text[strlen(text) - 1] == '\n' ? "" : "\n", addition);
+    rc = file_write_unsynced(copy, result, 0400);
+    if (!rc && chown(copy, user->uid, user->gid) < 0)
+        rc = -errno;
+    return rc ? text_format("cannot write a copy for the test to /tmp: %s", strerror(-rc)) : NULL;
+}
+
+/* Redis accepts the same lines in an included file as at the end of the main one. */
+static const char *write_copies(const struct trial *trial)
+{
+    const char *config = trial->dump.server.config, *problem, *line;
+
+    if (!trial->is_acl_file)
+        return write_copy(trial, config, trial->lines, trial->config_copy);
+    problem = write_copy(trial, trial->path, trial->lines, trial->acl_copy);
+    if (problem)
+        return problem;
+    line = text_format("aclfile %s\n", trial->acl_copy);
+    if (!file_is_same(config, trial->path))
+        return write_copy(trial, config, line, trial->config_copy);
+    if (file_write_unsynced(trial->config_copy, line, 0444))
+        return "cannot write a file for the test to /tmp";
+    return NULL;
+}
+
+static const char *with_name(const char *text, const char *copy, const char *name)
+{
+    const char *found = strstr(text, copy);
+
+    if (!found)
+        return text;
+    return text_format("%.*s%s%s", (int)(found - text), text, name,
+                       with_name(found + strlen(copy), copy, name));
+}
+
+/* ---- The tests ---- */
+
+/* Returns why Redis itself would not start. Else sets *objection to why the agent would fail. */
+static const char *test_start(const struct dump *dump, bool is_resource, const char **objection)
+{
+    struct scratch_result result = {.outcome = SCRATCH_NOT_VERIFIED};
+    const char *obstacle = dump->server.conf_problem;
+    bool has_started = false;
+
+    if (!obstacle)
+        obstacle = startable_check_system(&dump->server, true);
+    if (obstacle)
+        return text_format("Redis could not start: %s", obstacle);
+    for (int i = 0; i < ATTEMPTS && result.outcome == SCRATCH_NOT_VERIFIED; i++) {
+        cleanup_scratch_config struct scratch_config config = {0};
+
+        result = scratch_test_config(dump, &config);
+        has_started = config.has_started;
+    }
+    if (result.outcome == SCRATCH_NOT_VERIFIED)
+        return text_format("the lines cannot be tested: %s", result.reason);
+    if (!has_started)
+        return text_format("Redis could not start: %s", result.reason);
+    *objection = is_resource ? startable_validate(&dump->server) : NULL;
+    if (is_resource && !*objection)
+        *objection = result.reason;
+    return NULL;
+}
+
+static const char *test_copies(const struct trial *trial)
+{
+    struct dump copy = trial->dump;
+    const char *problem, *objection = NULL, *earlier_objection = NULL;
+
+    copy.params.config = trial->config_copy;
+    redis_server_open(&copy.server, &copy.context, &copy.params);
+    problem = test_start(&copy, trial->is_resource, &objection);
+    redis_server_close(&copy.server);
+    if (problem || !objection)
+        return problem;
+    /* Files that the agent rejects already, perhaps for another file, can be repaired in steps. */
+    if (test_start(&trial->dump, true, &earlier_objection) || earlier_objection)
+        return NULL;
+    (void)finding_parse_reason(objection, NULL, &objection);
+    return text_format("the cluster could not start Redis: %s", objection);
+}
+
+static const char *run_trial(struct trial *trial)
+{
+    char directory[] = "/tmp/redis-ha-trial.XXXXXX";
+    const char *problem;
+
+    if (!trial->dump.server.binary)
+        return "the lines cannot be tested, because neither Redis nor Valkey is installed";
+    if (!mkdtemp(directory) || chmod(directory, 0711) < 0)
+        return text_format("cannot create a directory for the test in /tmp: %s", strerror(errno));
+    trial->config_copy = text_format("%s/config", directory);
+    trial->acl_copy = text_format("%s/users", directory);
+    problem = write_copies(trial);
+    if (!problem)
+        problem = test_copies(trial);
+    (void)file_remove(trial->config_copy);
+    (void)file_remove(trial->acl_copy);
+    (void)rmdir(directory);
+    if (!problem)
+        return NULL;
+    problem = with_name(problem, trial->config_copy, trial->dump.server.config);
+    return with_name(problem, trial->acl_copy, trial->path);
+}
+
+/* ---- The servers that read the file ---- */
+
+/* Runs the trial if the server of `dump` reads the file, and then sets *is_used. */
+static const char *try_server(struct trial *trial, bool *is_used)
+{
+    struct redis_server *server = &trial->dump.server;
+    cleanup_free char *aclfile = NULL;
+    const char *problem = NULL;
+
+    /* This action makes the loader look the user up, and write nothing. */
+    trial->dump.context.action = "validate-all";
+    trial->dump.context.deadline = deadline_in(DUMP_OPEN_MS);
+    redis_server_open(server, &trial->dump.context, &trial->dump.params);
+    aclfile = redis_conf_path(server->conf, "aclfile");
+    trial->is_acl_file |= aclfile && file_is_same(aclfile, trial->path);
+    if (server->config && (file_is_same(server->config, trial->path) ||
+                           redis_conf_has_file(server->conf, trial->path))) {
+        *is_used = true;
+        problem = run_trial(trial);
+    }
+    redis_server_close(server);
+    return problem;
+}
+
+static const char *no_parameter(const char *name, void *data)
+{
+    return NULL;
+}
+
+static struct trial new_trial(const char *path, const char *lines, const char *resource)
+{
+    struct trial trial = {.path = path, .lines = lines};
+    cleanup_free char *problem = NULL;
+
+    trial.dump.context = helper_context("redis", resource, "");
+    (void)text_own((char *)trial.dump.context.run_dir);
+    (void)text_own((char *)trial.dump.context.state_dir);
+    (void)params_parse(redis_param_table, &trial.dump.params, no_parameter, NULL, &problem);
+    return trial;
+}
+
+static const char *try_resource(const char *path, const char *lines, const char *id, bool *is_used)
+{
+    struct trial trial = new_trial(path, lines, id);
+    cleanup_free char *params = helper_path(&trial.dump.context, "params");
+    struct redis_saved_endpoint saved;
+    bool was_started = redis_read_endpoint(trial.dump.context.run_dir, &saved);
+
+    if (access(params, F_OK) == 0 &&
+        helper_params_read(&trial.dump.context, redis_param_table, &trial.dump.params) == 0)
+        trial.is_resource = was_started; /* Only then is its address known. */
+    else if (*saved.config)
+        trial.dump.params.config = saved.config;
+    else
+        return NULL;
+    return try_server(&trial, is_used);
+}
+
+/* Returns the user that a file is private to, or NULL if the default user can read it. */
+static const char *find_reader(const char *path)
+{
+    const char *user = server_user(NULL, product_default_program(PROGRAM_SERVER));
+    const struct passwd *reader;
+    const struct group *group;
+    struct stat status;
+
+    if (server_user_access(user, path, R_OK) == 0 || stat(path, &status) < 0)
+        return NULL;
+    group = getgrgid(status.st_gid);
+    reader = status.st_uid || !group ? getpwuid(status.st_uid) : getpwnam(group->gr_name);
+    return reader && reader->pw_uid ? text_format("%s", reader->pw_name) : NULL;
+}
+
+/* No resource has run with the file yet. It belongs to the default redis.conf, or stands alone. */
+static const char *try_unused(const char *path, const char *lines)
+{
+    struct trial trial = new_trial(path, lines, "");
+    bool is_used = false;
+    const char *problem;
+
+    trial.dump.params.user = find_reader(path);
+    problem = try_server(&trial, &is_used);
+    if (is_used)
+        return problem;
+    trial.dump.params.config = path;
+    trial.is_acl_file = fnmatch("*.acl", path, 0) == 0;
+    return try_server(&trial, &is_used);
+}
+
+const char *append_trial_run(const char *path, const char *lines)
+{
+    const char *absolute = text_own(realpath(path, NULL)), *problem = NULL;
+    glob_t resources = {0};
+    bool is_used = false;
+
+    if (!absolute)
+        return text_format("cannot resolve %s: %s", path, strerror(errno));
+    (void)glob(REDIS_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &resources);
+    for (size_t i = 0; !problem && i < resources.gl_pathc; i++)
+        problem =
+            try_resource(absolute, lines, resources.gl_pathv[i] + strlen(REDIS_RUN_DIRS), &is_used);
+    globfree(&resources);
+    return is_used ? problem : try_unused(absolute, lines);
+}
