@@ -16,6 +16,7 @@
 #include "agents/cli/verbs/maintenance/updates.h"
 #include "agents/cli/verbs/safeguards/preflight.h"
 #include "config.h"
+#include "lib/ha/resource/state_file.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>
 
@@ -60,17 +61,24 @@ static bool records_progress(const struct restart *run)
     return !run->only && !run->only_updated;
 }
 
-static void read_progress(struct restart *run)
+/* Returns an exit code. */
+static int read_progress(struct restart *run)
 {
+    int rc;
+
     if (!records_progress(run) || file_age_ms(run->progress_path) > RESUME_MS)
-        return;
+        return CLI_DONE;
     if (run->starts_over) {
         (void)file_remove(run->progress_path);
-        return;
+        return CLI_DONE;
     }
-    restart_progress_read(run->progress_path, run->command, &run->done);
+    rc = restart_progress_read(run->progress_path, run->command, &run->done);
+    if (rc)
+        return cli_refuse("%s %s. Nothing was changed. Use --no-resume to restart all nodes.",
+                          run->progress_path, text_own(state_file_problem(rc)));
     for (size_t i = 0; i < run->done.count; i++)
         printf("%s: skipped, restarted by the previous run\n", run->done.item[i]);
+    return CLI_DONE;
 }
 
 static void record_done(struct restart *run, const char *node)
@@ -544,8 +552,7 @@ static int prepare(struct restart *run)
             strlist_add(&run->offline, xstrdup(node->name));
     }
     run->progress_path = text_own(restart_progress_path(report->resource));
-    read_progress(run);
-    return CLI_DONE;
+    return read_progress(run);
 }
 
 /* Runs the preflight, and checks that --run can reach the nodes. Returns an exit code. */
