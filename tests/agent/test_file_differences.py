@@ -3,6 +3,7 @@
 files, which a restart is meant to apply, from a change at run time, which it would undo."""
 
 import os
+import shutil
 import signal
 
 import pytest
@@ -217,6 +218,18 @@ def test_persistence_that_was_turned_on_is_not_taken_for_an_edit(started, compar
     edit(one, "hz 20")
     facts = compare(one)
     assert "appendonly" in facts["restart"] and facts["config-modified"] == "0"
+
+
+def test_deleted_data_directory_is_no_obstacle_to_a_restart(started, directory, differences):
+    data = directory / "data"
+    data.mkdir()
+    data.chmod(0o777)
+    one = started(f"dir {data}")
+    assert differences(one) == {}
+    shutil.rmtree(data)
+    data.mkdir()
+    data.chmod(0o777)
+    assert differences(one) == {}
 
 
 def test_server_without_a_history(started, differences):

@@ -47,6 +47,9 @@ static bool is_restored(const char *name, const char *configured, const char *ru
 {
     if (str_eq(name, "bind"))
         return has_same_addresses(configured, running);
+    /* A server whose directory has been deleted shows none, and a restart is its remedy. */
+    if (str_eq(name, "dir"))
+        return !*running;
     /* See keep_database_count() in data_files.c. */
     return str_eq(name, "databases") && atoi(configured) < atoi(running);
 }
