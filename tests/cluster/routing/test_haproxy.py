@@ -10,7 +10,7 @@ import time
 import pytest
 
 from cluster.helpers.endpoint_probes import wait_all_probes_succeeded
-from cluster.helpers.example import HAPROXY_LOG, WRITES
+from cluster.helpers.example import HAPROXY_LOG, READS, WRITES
 from cluster.helpers.harness import HAPROXY_CFG
 from cluster.helpers.passive_clients import PassiveClients
 from lua import busy_loop
@@ -114,6 +114,36 @@ def test_a_reload_with_a_misspelled_resource_is_rejected(cluster):
             "every HAProxy names the resource",
         )
         assert [cluster.usable_servers(name, "writes") for name in NODES] == [{primary}] * 3
+    finally:
+        for node in cluster.lab.nodes:
+            cluster.example.install(node)
+        cluster.reload_haproxy("")
+        cluster.cleanup()
+
+
+def test_a_reload_that_would_close_the_ports_is_rejected(cluster):
+    """Each node has another kind of damage."""
+    cluster.wait_healthy()
+    good = cluster.example.text("haproxy.cfg")
+    statistics = "listen statistics\n    mode http\n    bind 127.0.0.1:8404\n    stats enable\n"
+    damages = {
+        "n1": ("", "has no listener"),
+        "n2": (good[: good.index("frontend read-port")], "no frontend uses the backend reads"),
+        "n3": (good[: good.index("frontend write-port")] + statistics, "no frontend takes the writes of redis"),
+    }
+    for name, (text, _) in damages.items():
+        cluster.node(name).write(HAPROXY_CFG, text, 0o644)
+    try:
+        cluster.reload_haproxy("damaged")
+        cluster.wait(
+            lambda: {name for name, *_, reason in cluster.failures() if damages[name][1] in (reason or "")} == {*NODES},
+            60,
+            "every HAProxy names the cause",
+        )
+        for node in cluster.lab.nodes:
+            for port in (WRITES, READS):
+                command = ["timeout", "10", "redis-cli", "-h", node.address, "-p", port, "PING"]
+                assert cluster.lab.client.output(command, env={"REDISCLI_AUTH": cluster.password}) == "PONG"
     finally:
         for node in cluster.lab.nodes:
             cluster.example.install(node)
