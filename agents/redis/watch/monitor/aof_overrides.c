@@ -213,25 +213,30 @@ static void repair_gap(struct aof_overrides *overrides, const struct redis_info 
     overrides->is_rewriting = false;
 }
 
-bool aof_overrides_update(struct aof_overrides *overrides, const struct redis_info *info,
-                          const struct info_snapshot *snapshot)
+void aof_overrides_update(struct aof_overrides *overrides, const struct redis_info *info,
+                          struct info_snapshot *snapshot)
 {
     /* INFO shows no AOF while a full sync is being loaded. */
     bool has_aof = info->aof_enabled || snapshot->syncs_every_write;
-    bool is_obeyed = !has_aof || enforce(overrides);
+    /* This gives the state file the time of one poll. */
     bool had_gap = overrides->gap == AOF_GAP_POSSIBLE;
 
+    if (has_aof && !enforce(overrides))
+        snapshot->syncs_every_write = false;
     track_gap(overrides, snapshot);
     if (!overrides->is_tracking)
-        return is_obeyed;
+        return;
     /* With no sign of a gap, the rewrite is only a precaution, and the server keeps counting. */
     if (overrides->gap != AOF_GAP_NONE && !overrides->was_exposed)
         repair_gap(overrides, info, snapshot);
     save_if_changed(overrides);
     /* The start has already decided whether such a server has the data of its watermark. */
     if (is_as_loaded(info, snapshot) && redis_is_detached(info))
-        return is_obeyed;
-    return is_obeyed && !had_gap && overrides->gap != AOF_GAP_POSSIBLE;
+        return;
+    if (!has_aof || (!had_gap && overrides->gap != AOF_GAP_POSSIBLE))
+        return;
+    snapshot->rewrite = PROTOCOL_REWRITE_FIRST;
+    snapshot->saving = true;
 }
 
 struct aof_overrides *aof_overrides_open(struct watch *watch)

@@ -18,8 +18,8 @@ void aof_overrides_reset(struct aof_overrides *overrides);
 /* Queries the settings. INFO must follow in the same write. */
 void aof_overrides_query(struct aof_overrides *overrides);
 
-/* Acts on the replies. Returns false while the cluster must not rely on the server's AOF. */
-bool aof_overrides_update(struct aof_overrides *overrides, const struct redis_info *info,
-                          const struct info_snapshot *snapshot);
+/* Acts on the replies. Amends *snapshot while the cluster must not rely on the server's AOF. */
+void aof_overrides_update(struct aof_overrides *overrides, const struct redis_info *info,
+                          struct info_snapshot *snapshot);
 
 #endif

@@ -380,8 +380,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     event.snapshot.other_primaries = count_other_primaries(snapshots);
     track_load_errors(snapshots, &info, &event.snapshot);
     rejected_writes_update(snapshots->rejected_writes, &info, &event.snapshot);
-    if (!aof_overrides_update(snapshots->aof_overrides, &info, &event.snapshot))
-        event.snapshot.syncs_every_write = false;
+    aof_overrides_update(snapshots->aof_overrides, &info, &event.snapshot);
     file_monitor_on_info(snapshots->file_monitor, &info, snapshots->data_dir, &event.snapshot);
     watch_event(watch, &event);
     file_monitor_repair(snapshots->file_monitor);
