@@ -1,12 +1,15 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 """The status names a state file that cannot be used, and its remedy is run exactly as printed."""
 
+import re
+
 import pytest
 
 from cluster.helpers.example import EPOCHS, WATCH_LOG
-from cluster.helpers.findings import remedy_commands, wait_finding
+from cluster.helpers.findings import remedy_commands, report, wait_finding
 from cluster.helpers.outages import assert_serves, grow_to, start_empty
 from cluster.helpers.synchronous_kit import wait_counted
+from cluster.helpers.terminal import run_as_printed
 
 pytestmark = pytest.mark.profiles("durable")
 
@@ -42,6 +45,29 @@ def test_a_node_boots_with_an_unusable_file(filled, file, contents):
     node.write(path, contents, 0o600)
     node.cluster_start()
     follow_remedy(filled, node.name, path, contents)
+    assert_recovers(filled)
+
+
+def test_all_nodes_boot_with_damaged_epochs(filled):
+    """No vote is left to prove a promotion, so the operator may have to choose the primary."""
+    filled.discard_after_test()
+    for node in filled.lab.nodes:
+        node.power_off()
+    for node in filled.lab.nodes:
+        node.on_disk(EPOCHS).write_text("garbage")
+        node.power_on()
+    filled.lab.wait_online()
+    for name in filled.names:
+        follow_remedy(filled, name, EPOCHS, "garbage")
+
+    def advice():
+        status = report(filled, "n1")
+        print(status["says"], [finding["id"] for finding in status["findings"]])
+        remedies = "\n".join(finding["remedy"] or "" for finding in status["findings"])
+        return status["primary"] or re.search(r"redis-ha force-promote .*", remedies)
+
+    if not isinstance(found := filled.wait(advice, 90, "a primary or a remedy", every=2), str):
+        print(run_as_printed(filled, [found[0]]))
     assert_recovers(filled)
 
 
