@@ -233,7 +233,7 @@ const struct verb verb_table[] = {
             "The input is only the password, the line `password PASSWORD` as in an auth file, or "
             "the line `requirepass \"PASSWORD\"` with the quoting of redis.conf. Input that could "
             "mean several passwords is refused, and needs the last form. It must be UTF-8, have at "
-            "most 64 KiB, and end within 30 s. The password has at most 512 bytes.\n"
+            "most 256 KiB, and end within 30 s. The password has at most 16 KiB, and no NUL.\n"
             "`add` makes this node accept the password in addition to the current one.\n"
             "`use` makes its replication, agents, helper daemons, Sentinel and HAProxy log in with "
             "the password. Afterwards, give it to your clients.\n"

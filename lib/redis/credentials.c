@@ -10,22 +10,27 @@
 #include "lib/base/util.h"
 #include "lib/redis/conf.h"
 #include <errno.h>
+#include <hiredis/sds.h>
 #include <string.h>
 #include <sys/stat.h>
 
-#define TEXT_MAX 65536
+#define QUOTED_PASSWORD             "requirepass"
+#define QUOTED_REPLICATION_PASSWORD "masterauth"
 
 static const struct {
     const char *key;
     size_t offset;
+    bool is_quoted;
 } keys[] = {
-    {"username", offsetof(struct credentials, username)},
-    {"password", offsetof(struct credentials, password)},
-    {"replication_username", offsetof(struct credentials, replication_username)},
-    {"replication_password", offsetof(struct credentials, replication_password)},
-    {"sentinel_username", offsetof(struct credentials, sentinel_username)},
-    {"sentinel_password", offsetof(struct credentials, sentinel_password)},
-    {"monitor_password", offsetof(struct credentials, monitor_password)},
+    {"username", offsetof(struct credentials, username), false},
+    {"password", offsetof(struct credentials, password), false},
+    {"replication_username", offsetof(struct credentials, replication_username), false},
+    {"replication_password", offsetof(struct credentials, replication_password), false},
+    {"sentinel_username", offsetof(struct credentials, sentinel_username), false},
+    {"sentinel_password", offsetof(struct credentials, sentinel_password), false},
+    {"monitor_password", offsetof(struct credentials, monitor_password), false},
+    {QUOTED_PASSWORD, offsetof(struct credentials, password), true},
+    {QUOTED_REPLICATION_PASSWORD, offsetof(struct credentials, replication_password), true},
 };
 
 static char **credentials_field(struct credentials *credentials, size_t index)
@@ -39,13 +44,36 @@ void credentials_clear(struct credentials *credentials)
         secret_free(steal_pointer(credentials_field(credentials, i)));
 }
 
-char **credentials_find(struct credentials *credentials, const char *key)
+char **credentials_find(struct credentials *credentials, const char *key, bool *is_quoted)
 {
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
-        if (str_eq(keys[i].key, key))
+        if (str_eq(keys[i].key, key)) {
+            *is_quoted = keys[i].is_quoted;
             return credentials_field(credentials, i);
+        }
     }
+    *is_quoted = false;
     return NULL;
+}
+
+const char *credentials_unquote(const char *text, char **value)
+{
+    const char *problem = NULL;
+    int count = 0;
+    sds *words = sdssplitargs(text, &count);
+
+    if (!words)
+        problem = "has unbalanced quotes; expected " QUOTED_FORM;
+    else if (count != 1)
+        problem = "has several words after its key; expected " QUOTED_FORM;
+    else if (!*words[0] || strlen(words[0]) != sdslen(words[0]))
+        problem = "has a password that is empty or contains NUL";
+    else
+        str_replace(value, words[0]);
+    for (int i = 0; i < count; i++)
+        explicit_bzero(words[i], sdslen(words[i]));
+    sdsfreesplitres(words, count);
+    return problem;
 }
 
 static int check_owner(int fd, const char *path, char **problem)
@@ -66,21 +94,24 @@ static int check_owner(int fd, const char *path, char **problem)
     return -EPERM;
 }
 
-/* Parses one line. Returns 0, or -EINVAL if the key is unknown or has no value. */
+/* Parses one line. Returns 0, or -EINVAL if the key is unknown or has no valid value. */
 static int parse_line(const char *line, struct credentials *out)
 {
     const char *start = line + strspn(line, " \t"), *key_end = start + strcspn(start, " \t\r\n");
-    const char *value = key_end + strspn(key_end, " \t");
-    size_t value_length = strcspn(value, "\r\n");
+    const char *rest = key_end + strspn(key_end, " \t");
     cleanup_secret char *key = xasprintf("%.*s", (int)(key_end - start), start);
-    char **field = credentials_find(out, key);
+    cleanup_secret char *value = xasprintf("%.*s", (int)strcspn(rest, "\r\n"), rest);
+    bool is_quoted;
+    char **field = credentials_find(out, key, &is_quoted);
 
     if (!*key || *key == '#')
         return 0;
-    if (!field || !value_length)
+    if (!field || !*value)
         return -EINVAL;
-    secret_free(*field);
-    *field = xasprintf("%.*s", (int)value_length, value);
+    secret_free(steal_pointer(field));
+    if (is_quoted)
+        return credentials_unquote(value, field) ? -EINVAL : 0;
+    *field = steal_pointer(&value);
     return 0;
 }
 
@@ -137,13 +168,32 @@ int credentials_read(const char *path, struct credentials *out, char **problem)
     memset(out, 0, sizeof(*out));
     if (fd < 0)
         return fd;
-    rc = file_read(fd_path, TEXT_MAX, &text);
+    rc = file_read(fd_path, CREDENTIALS_TEXT_MAX, &text);
     if (rc)
         return report_unreadable(path, rc, problem);
     rc = parse_lines(text, path, out, problem);
     if (rc)
         credentials_clear(out);
     return rc;
+}
+
+bool credentials_is_literal(const char *value)
+{
+    return !strspn(value, " \t") && !strpbrk(value, "\r\n");
+}
+
+static char *format_line(const char *key, const char *quoted_key, const char *value)
+{
+    cleanup_secret char *quoted = redis_conf_quote(value);
+
+    if (credentials_is_literal(value))
+        return xasprintf("%s %s", key, value);
+    return xasprintf("%s %s", quoted_key, quoted);
+}
+
+char *credentials_password_line(const char *password)
+{
+    return format_line("password", QUOTED_PASSWORD, password);
 }
 
 char *credentials_with_password(const char *text, const char *password)
@@ -156,9 +206,10 @@ char *credentials_with_password(const char *text, const char *password)
         end = strchrnul(line, '\n');
         (void)parse_line(line, &parsed);
         if (parsed.password)
-            strlist_add(&lines, xasprintf("password %s", password));
+            strlist_add(&lines, credentials_password_line(password));
         else if (parsed.replication_password)
-            strlist_add(&lines, xasprintf("replication_password %s", password));
+            strlist_add(&lines,
+                        format_line("replication_password", QUOTED_REPLICATION_PASSWORD, password));
         else
             strlist_add(&lines, xasprintf("%.*s", (int)(end - line), line));
         credentials_clear(&parsed);
@@ -181,11 +232,6 @@ char *credentials_with_monitor_password(const char *text, const char *password)
     }
     strlist_add(&lines, xasprintf("monitor_password %s\n", password));
     return strlist_join((const char *const *)lines.item, "", "");
-}
-
-bool credentials_can_store(const char *value)
-{
-    return *value && !strspn(value, " \t") && !strpbrk(value, "\r\n");
 }
 
 static void set_if_absent(char **field, const char *value)

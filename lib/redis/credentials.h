@@ -2,8 +2,10 @@
 /*
  * Reads the file named by the auth_file parameter, which keeps passwords out of the CIB. Each line
  * has the form `KEY VALUE`, and the value extends to the end of the line. Blank lines and lines
- * that start with '#' are ignored. Running clusters and HAProxy depend on this format, so it has
- * no quoting. password_input.h reads what a user gives to a command.
+ * that start with '#' are ignored. Running clusters and HAProxy depend on that, so these lines have
+ * no quoting. Instead, `password` and `replication_password` can be written as `requirepass` and
+ * `masterauth`, with the quoting of redis.conf. Release 3.1.0 rejects those two keys, so we write
+ * them only where necessary. password_input.h reads what a user gives to a command.
  */
 #ifndef RHA_LIB_REDIS_CREDENTIALS_H
 #define RHA_LIB_REDIS_CREDENTIALS_H
@@ -19,6 +21,13 @@
 #define AUTH_DIRECTORY   "/etc/redis-ha"
 #define CLIENT_AUTH_FILE AUTH_DIRECTORY "/auth" /* It also has the password of MONITOR_USER. */
 #define ADMIN_AUTH_FILE  AUTH_DIRECTORY "/admin-auth"
+
+#define QUOTED_FORM "requirepass \"PASSWORD\"" /* For messages. */
+
+/* In bytes. Redis accepts no longer argument from a client that has not logged in. */
+#define PASSWORD_MAX 16384
+/* In bytes. There is room for two of the longest passwords, with every byte escaped. */
+#define CREDENTIALS_TEXT_MAX (256 << 10)
 
 struct credentials { /* Fields that are not set are NULL. */
     char *username, *password;
@@ -41,8 +50,21 @@ void credentials_clear(struct credentials *credentials);
  * or fails like that function.
  */
 int credentials_open(const char *path, char **problem);
-/* Returns the field for a key of an auth_file, or NULL if there is no such key. */
-char **credentials_find(struct credentials *credentials, const char *key);
+/*
+ * Returns the field for a key of an auth_file, or NULL if there is no such key. *is_quoted says
+ * whether the value needs credentials_unquote().
+ */
+char **credentials_find(struct credentials *credentials, const char *key, bool *is_quoted);
+/*
+ * Reads one argument of redis.conf into *value, which the caller frees with secret_free(). Returns
+ * NULL, or a constant predicate for the subject "line N".
+ */
+const char *credentials_unquote(const char *text, char **value);
+
+/* Returns true if a line without quoting can hold this value. */
+bool credentials_is_literal(const char *value);
+/* Returns the line for a password, without a newline. The caller frees it with secret_free(). */
+char *credentials_password_line(const char *password);
 
 /*
  * Returns the text of an auth_file with another value in its lines `password` and
@@ -52,9 +74,6 @@ char *credentials_with_password(const char *text, const char *password);
 
 /* Works likewise for the line `monitor_password`, which is added if it is missing. */
 char *credentials_with_monitor_password(const char *text, const char *password);
-
-/* Returns true if credentials_read() returns this value for a line that was written with it. */
-bool credentials_can_store(const char *value);
 
 struct redis_conf;
 /* Fills in credentials that the auth_file omits from redis.conf. `conf` may be NULL. */

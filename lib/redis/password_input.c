@@ -9,7 +9,6 @@
 #include "lib/base/strlist.h"
 #include "lib/base/util.h"
 #include <errno.h>
-#include <hiredis/sds.h>
 #include <iconv.h>
 #include <poll.h>
 #include <regex.h>
@@ -19,8 +18,6 @@
 #define BYTE_ORDER_MARK "\xef\xbb\xbf"
 #define BLANKS          " \t"
 #define QUOTES          L"\"'`\u2018\u2019\u201a\u201c\u201d\u201e\u00ab\u00bb"
-#define QUOTED_KEY      "requirepass"
-#define QUOTED_FORM     QUOTED_KEY " \"PASSWORD\""
 #define FORMS           "only the password, `password PASSWORD` or `" QUOTED_FORM "`"
 #define IF_MEANT        ". If that is part of the password, write " QUOTED_FORM
 #define IF_MEANT_BYTES  IF_MEANT " with \\xHH for each such byte"
@@ -170,25 +167,12 @@ static const char *parse_literal(const char *line, const char *value, char **fie
 
 static const char *parse_quoted(const char *value, char **field)
 {
+    cleanup_secret char *unquoted = NULL;
     const char *problem = check_value(value, false);
-    int count = 0;
-    sds *words;
 
-    if (problem)
-        return problem;
-    words = sdssplitargs(value, &count);
-    if (!words)
-        problem = "has unbalanced quotes; expected " QUOTED_FORM;
-    else if (count != 1)
-        problem = "has several words after its key; expected " QUOTED_FORM;
-    else if (!*words[0] || strlen(words[0]) != sdslen(words[0]))
-        problem = "has a password that is empty or contains NUL";
-    else
-        problem = assign(field, words[0]);
-    for (int i = 0; i < count; i++)
-        explicit_bzero(words[i], sdslen(words[i]));
-    sdsfreesplitres(words, count);
-    return problem;
+    if (!problem)
+        problem = credentials_unquote(value, &unquoted);
+    return problem ? problem : assign(field, unquoted);
 }
 
 /* `line` is not blank. `is_alone` says that all others are. */
@@ -197,8 +181,8 @@ static const char *parse_line(const char *line, bool is_alone, struct credential
     const char *start = line + strspn(line, BLANKS), *key_end = start + strcspn(start, BLANKS);
     const char *value = key_end + strspn(key_end, BLANKS);
     cleanup_secret char *key = xasprintf("%.*s", (int)(key_end - start), start);
-    bool is_quoted = str_eq(key, QUOTED_KEY);
-    char **field = is_quoted ? &out->password : credentials_find(out, key);
+    bool is_quoted;
+    char **field = credentials_find(out, key, &is_quoted);
 
     if (field && *value)
         return is_quoted ? parse_quoted(value, field) : parse_literal(line, value, field);
@@ -293,7 +277,7 @@ static ssize_t read_to_end(int fd, struct deadline deadline, char *buffer, size_
 
 bool password_input_read(int fd, struct deadline deadline, struct credentials *out, char **problem)
 {
-    const size_t size = PASSWORD_INPUT_MAX + 1;
+    const size_t size = CREDENTIALS_TEXT_MAX + 1;
     int seconds = (int)((deadline_left_ms(deadline) + 500) / 1000);
     cleanup_free char *text = xcalloc(size, 1);
     ssize_t length = read_to_end(fd, deadline, text, size);
@@ -303,8 +287,8 @@ bool password_input_read(int fd, struct deadline deadline, struct credentials *o
         *problem = xasprintf("the input has not ended within %d s", seconds);
     else if (length < 0)
         *problem = xasprintf("the input cannot be read: %s", strerror((int)-length));
-    else if (length > PASSWORD_INPUT_MAX)
-        *problem = xasprintf("the input is larger than %d KiB", PASSWORD_INPUT_MAX / 1024);
+    else if (length > CREDENTIALS_TEXT_MAX)
+        *problem = xasprintf("the input is larger than %d KiB", CREDENTIALS_TEXT_MAX / 1024);
     else
         (void)password_input_parse(text, (size_t)length, out, problem);
     explicit_bzero(text, size);

@@ -19,9 +19,7 @@
 #include "lib/base/clock.h"
 #include "lib/redis/credentials.h"
 
-#define PASSWORD_INPUT_MAX 65536 /* In bytes. */
-
-/* Reads a file, pipe or socket to its end. */
+/* Reads a file, pipe or socket to its end, or to CREDENTIALS_TEXT_MAX. */
 bool password_input_read(int fd, struct deadline deadline, struct credentials *out, char **problem);
 
 /* Reads a file that must be protected like an auth_file. *problem begins as for that parameter. */

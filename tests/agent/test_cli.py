@@ -100,21 +100,22 @@ def test_usage_error_is_one_line(arguments, code, message):
     [
         ("secret", "", "expected the step"),
         ("add", "\n", "no password"),
-        ("add", "secret" * 100, "1 to 512 bytes"),
+        ("add", "secret" * 3000, "1 to 16384 bytes"),
         ("add", "secret\nport 1\n", "one of several"),
         ("add", "secret\0x", "control character"),
         ("use", "secret \n", "space"),
         ("add", 'password "secret"\n', "quotes"),
         ("add", "password=secret\n", "another syntax"),
         ("add", "secret\N{NO-BREAK SPACE}\n", "no-break space"),
-        ("add", 'requirepass " secret"\n', "cannot store"),
+        ("add --admin", 'requirepass " secret"\n', "administrator's password must not begin"),
         ("add", "username other\npassword secret\n", "another user"),
-        ("add", "secret" * 20000, "larger than 64 KiB"),
+        ("add", "secret" * 50000, "larger than 256 KiB"),
     ],
     ids=lambda text: repr(text[:16]),
 )
 def test_a_bad_password_is_refused_and_not_shown(step, text, reason):
-    result = subprocess.run([PROGRAM, "password", step], input=text, capture_output=True, text=True, timeout=60)
+    command = [PROGRAM, "password", *step.split()]
+    result = subprocess.run(command, input=text, capture_output=True, text=True, timeout=60)
     assert (result.returncode, result.stdout) == (1, "")
     assert reason in result.stderr and "secret" not in result.stderr
 

@@ -2,6 +2,7 @@
 """Tests the agent as an instance of a promotable clone without redis-watch, which cannot run because there is no
 corosync. The agent must report that, and must not promote."""
 
+import hashlib
 import shutil
 import socket
 from pathlib import Path
@@ -173,6 +174,16 @@ def test_replication_password_is_set_again_after_a_crash(pair, directory, until)
     one.monitor(ocf.FAILED_PROMOTED)
     one.must("demote")
     assert one.call("CONFIG", "GET", "masterauth", password="secret")[1] == "secret"
+
+
+def test_the_longest_password_with_line_breaks_logs_in_and_replicates(pair, directory):
+    padding = "x" * (16384 - len(" a\r\nb "))
+    auth, quoted = password_file(directory), rf'" a\r\nb{padding} "'
+    auth.write_text(f"requirepass {quoted}\nmasterauth {quoted}\n")
+    password = f" a\r\nb{padding} "
+    user = f"user default on #{hashlib.sha256(password.encode()).hexdigest()} ~* &* +@all"
+    _, two = pair(user, auth_file=auth, password=password)
+    assert two.call("CONFIG", "GET", "masterauth", password=password)[1] == password
 
 
 def test_adopted_replica_gets_the_replication_password(node, directory, spawn, until):

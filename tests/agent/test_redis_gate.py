@@ -171,12 +171,13 @@ def test_connections_are_refused_while_the_server_is_down(gated, until):
     assert not is_refused()
 
 
-def test_a_wrong_password_is_reported_and_can_be_replaced(gated):
-    gated.primary.client.config_set("requirepass", "changed")
+@pytest.mark.parametrize("password", ["changed", " it's\r\nlong".ljust(16384)], ids=["plain", "odd"])
+def test_a_wrong_password_is_reported_and_can_be_replaced(gated, password):
+    gated.primary.client.config_set("requirepass", password)
     gated.primary.client.client_kill_filter(_type="normal")
     gated.wait_status(state="failed")
     assert "WRONGPASS" in gated.status()["problem"]
-    gated.settings["password"] = "changed"
+    gated.settings["password"] = password
     gated.wait_status(state="open")
 
 

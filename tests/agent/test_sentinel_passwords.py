@@ -98,6 +98,19 @@ def test_passwords_with_special_characters_work_and_are_not_logged(sentinel, red
         assert hidden not in log and hidden not in sentinel.log.read_text()
 
 
+def test_a_password_with_line_breaks_works_after_a_restart(sentinel, redis_port, redis_id, directory, until):
+    primary = redis_port()
+    send_command(primary, "CONFIG", "SET", "requirepass", " first\r\nsecond line\n")
+    simulate_redis(redis_id, primary)
+    sentinel.agent.params["auth_file"] = auth_file(directory, r'requirepass " first\r\nsecond line\n"')
+    for _ in range(2):
+        sentinel.agent.must("start")
+        sentinel.agent.must("monitor", interval=5000)
+        until(lambda: sentinel.master()["runid"], "Sentinel has read INFO")
+        sentinel.agent.must("stop")
+    assert "first" not in sentinel.log.read_text() and "second line" not in sentinel.log.read_text()
+
+
 def test_named_acl_user_for_clients(sentinel, directory):
     auth = auth_file(directory, "sentinel_username watcher\nsentinel_password pw\n")
     sentinel.agent.params["auth_file"] = auth

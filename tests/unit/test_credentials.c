@@ -110,9 +110,16 @@ static void empty_file_sets_nothing(void **state)
 
 static void invalid_line_is_reported_without_its_contents(void **state)
 {
-    static const char *const lines[] = {"pasword hunter2", "passwordhunter2",  "password",
-                                        "password ",       "PASSWORD hunter2", "hunter2",
-                                        "password=hunter2"};
+    static const char *const lines[] = {"pasword hunter2",
+                                        "passwordhunter2",
+                                        "password",
+                                        "password ",
+                                        "PASSWORD hunter2",
+                                        "hunter2",
+                                        "password=hunter2",
+                                        "requirepass \"hunter2",
+                                        "requirepass hunter2 b",
+                                        "requirepass \"hunter2\\x00\""};
 
     needs_root();
     for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
@@ -202,20 +209,48 @@ static void non_regular_file_is_rejected_without_blocking(void **state)
     alarm(0);
 }
 
-static void exactly_the_storable_values_are_read_back(void **state)
+static void assert_read_back(const char *value)
 {
-    static const char *const values[] = {"a",  "\"a\"", "a ",   "a\t",  "#a",  "a # b", "\xff\x01",
-                                         " a", "\ta",   "a\nb", "a\rb", "a\n", ""};
+    cleanup_free char *text =
+        credentials_with_password("password old\nmasterauth \" old\"\nusername a\n", value);
+    cleanup_free char *problem = NULL;
+    struct credentials credentials;
+
+    assert_int_equal(read_text(text, &credentials, &problem), 0);
+    assert_string_equal(credentials.password, value);
+    assert_string_equal(credentials.replication_password, value);
+    assert_string_equal(credentials.username, "a");
+    credentials_clear(&credentials);
+}
+
+static void every_password_is_read_back(void **state)
+{
+    cleanup_free char *longest = xcalloc(PASSWORD_MAX + 1, 1);
 
     needs_root();
-    for (size_t i = 0; i < ARRAY_SIZE(values); i++) {
-        cleanup_free char *text = credentials_with_password("password old\n", values[i]);
-        cleanup_free char *problem = NULL;
-        struct credentials credentials;
+    for (int byte = 1; byte <= UINT8_MAX; byte++) {
+        assert_read_back((const char[]){(char)byte, 'a', '\0'});
+        assert_read_back((const char[]){'a', (char)byte, '\0'});
+        assert_read_back((const char[]){'\n', (char)byte, '\0'});
+    }
+    memset(longest, '\xff', PASSWORD_MAX);
+    longest[0] = ' ';
+    assert_read_back(longest);
+}
 
-        (void)read_text(text, &credentials, &problem);
-        assert_int_equal(credentials_can_store(values[i]), str_eq(credentials.password, values[i]));
-        credentials_clear(&credentials);
+static void only_a_password_that_needs_quotes_gets_them(void **state)
+{
+    static const char *const cases[][2] = {
+        {"\"a\" \\ # \xff\x01\t", "password \"a\" \\ # \xff\x01\t\nreplication_password "
+                                  "\"a\" \\ # \xff\x01\t\n"},
+        {" a\n", "requirepass \" a\\n\"\nmasterauth \" a\\n\"\n"},
+    };
+
+    for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
+        cleanup_free char *text =
+            credentials_with_password("requirepass \" b\"\nreplication_password b\n", cases[i][0]);
+
+        assert_string_equal(text, cases[i][1]);
     }
 }
 
@@ -254,6 +289,7 @@ static void every_form_is_read_however_it_was_saved(void **state)
                                         "requirepass 'hunter2'",
                                         "# caf\xe9\npassword hunter2",
                                         "password hunter2\nmonitor_password other",
+                                        "requirepass hunter2\nmasterauth other",
                                         "password hunter2\nrequirepass hunter2"};
     static const char *const starts[] = {"", "\xef\xbb\xbf", "\n", "\xef\xbb\xbf \r\n"};
     static const char *const ends[] = {"", "\n", "\r\n", "\r", "\r\r\n", "\r\n\r\n \t\n"};
@@ -313,7 +349,7 @@ static const struct {
     {"[redis]\nREDIS_PASSWORD=hunter2", "line 1 is one of several"},
     {"# Redis\nREDIS_PASSWORD=hunter2", "line 2 looks like a setting"},
     {"requirepass\"hunter2\"", "another syntax"},
-    {"masterauth hunter2", "another syntax"},
+    {"masterauth hunter2", "no password"},
     {"# requirepass hunter2", "another syntax"},
     {"user default on >hunter2 ~*", "another syntax"},
     {"redis://:hunter2@db.example", "another syntax"},
@@ -417,7 +453,8 @@ int main(void)
         cmocka_unit_test_teardown(stricter_mode_is_accepted, scratch_empty),
         cmocka_unit_test_teardown(missing_file_is_reported, scratch_empty),
         cmocka_unit_test_teardown(non_regular_file_is_rejected_without_blocking, scratch_empty),
-        cmocka_unit_test_teardown(exactly_the_storable_values_are_read_back, scratch_empty),
+        cmocka_unit_test_teardown(every_password_is_read_back, scratch_empty),
+        cmocka_unit_test(only_a_password_that_needs_quotes_gets_them),
         cmocka_unit_test(every_form_is_read_however_it_was_saved),
         cmocka_unit_test(special_characters_need_no_quoting),
         cmocka_unit_test(doubtful_input_is_refused_with_its_cause),

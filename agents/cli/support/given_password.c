@@ -11,8 +11,7 @@
 #include <fcntl.h>
 #include <string.h>
 
-#define PIPE_MS      30000 /* A password manager may ask its user before it writes. */
-#define PASSWORD_MAX 512   /* In bytes. */
+#define PIPE_MS 30000 /* A password manager may ask its user before it writes. */
 
 static bool ask_on_terminal(struct credentials *given, char **problem)
 {
@@ -56,10 +55,13 @@ const char *given_password_read(const char *path, const char *user, char **passw
                            "user %s",
                            user);
     if (strlen(given.password) > PASSWORD_MAX)
-        return text_format("the password is too long; expected 1 to %d bytes", PASSWORD_MAX);
-    if (!credentials_can_store(given.password))
-        return "the password begins with a space or a tab, or has a line break, which an auth file "
-               "cannot store";
+        return text_format(
+            "the password is too long for a client to log in with; expected 1 to %d bytes",
+            PASSWORD_MAX);
+    /* The remedies that we print take this password from its file with sed. */
+    if (str_eq(user, ADMIN_USER) && !credentials_is_literal(given.password))
+        return "the administrator's password must not begin with a space or a tab, or have a line "
+               "break";
     *password = steal_pointer(&given.password);
     return NULL;
 }

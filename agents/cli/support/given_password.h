@@ -10,9 +10,8 @@
 
 /*
  * Reads the password of the Redis user `user` into *password, which the caller frees with
- * secret_free(). It is one that an auth file can store. Returns NULL on success, and otherwise a
- * clause that need not be freed. That has neither the input nor `path`, which may be a password
- * that was given by mistake.
+ * secret_free(). Returns NULL on success, and otherwise a clause that need not be freed. That has
+ * neither the input nor `path`, which may be a password that was given by mistake.
  */
 const char *given_password_read(const char *path, const char *user, char **password);
 

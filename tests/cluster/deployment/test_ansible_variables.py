@@ -29,7 +29,8 @@ REFUSED = {
     "redis_ha_old_password: 1.50": "redis_ha_old_password is not a string",
     r'redis_ha_password: "hunter2\n"': "line break",
     r'redis_ha_password: "\ufeffhunter2"': "invisible character",
-    f"redis_ha_password: {'hunter2' * 80}": "longer than 512 bytes",
+    f"redis_ha_password: {'hunter2' * 2500}": "longer than 16384 bytes",
+    r'redis_ha_password: "hunter2\0a"': "contains NUL",
     "redis_ha_backup_schedule: 3:00": "redis_ha_backup_schedule is not a string",
     "redis_ha_voters: db3": "redis_ha_voters is not a list",
     "redis_ha_removed_nodes: db10": "redis_ha_removed_nodes is not a list",
@@ -38,6 +39,7 @@ REFUSED = {
 ACCEPTED = {
     'redis_ha_password: "0765432"': "0765432",
     'redis_ha_password: "True"': "True",
+    r'redis_ha_password: " a\r\nb"': " a\r\nb",
     """redis_ha_password: '["a"]'""": '["a"]',
     """redis_ha_password: 'password "é" '""": 'password "é" ',
     'redis_ha_password: !unsafe "a{{ b }}{#c#}"': "a{{ b }}{#c#}",

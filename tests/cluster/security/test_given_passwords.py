@@ -19,6 +19,10 @@ BOM = "\N{BYTE ORDER MARK}"
 # Only the quoted form can give this password.
 ODD = '"password p\N{LATIN SMALL LETTER A WITH CIRCUMFLEX}t\\ #\t\x01\N{NO-BREAK SPACE}" '
 ODD_QUOTED = r'requirepass "\"password p\xc3\xa2t\\ #\t\x01\xc2\xa0\" "'
+# An auth file needs the quoted form too, and Redis accepts no longer password.
+PADDING = "x" * (16384 - len(f" \r\nport 1\n{ODD}".encode()))
+LONGEST = f" \r\nport 1\n{PADDING}{ODD}"
+LONGEST_QUOTED = ODD_QUOTED.replace('"', rf'" \r\nport 1\n{PADDING}', 1)
 
 
 @pytest.fixture(scope="module")
@@ -53,12 +57,19 @@ def assert_generated_server_accepts(lab, password):
         (f"{BOM}# Redis\r\nusername default\r\npassword hunter2\r\n", "hunter2"),
         ("requirepass hunter2\n", "hunter2"),
         (ODD_QUOTED, ODD),
+        (LONGEST_QUOTED, LONGEST),
     ],
-    ids=["notepad", "auth-file", "redis.conf", "quoted"],
+    ids=["notepad", "auth-file", "redis.conf", "quoted", "longest"],
 )
 def test_setup_reads_every_form(lab, text, password):
     assert setup_with(lab, text, "redis-ha setup --client-auth given").returncode == 0
     assert_generated_server_accepts(lab, password)
+
+
+def test_a_second_setup_keeps_a_password_that_needs_quotes(lab):
+    command = "redis-ha setup --client-auth given && rm files/redis.conf && redis-ha setup"
+    assert setup_with(lab, LONGEST_QUOTED, command).returncode == 0
+    assert_generated_server_accepts(lab, LONGEST)
 
 
 def test_setup_reads_the_documented_example(lab):
@@ -86,7 +97,7 @@ def test_setup_reads_a_pipe(lab, command):
     [
         ("given", "quotes"),
         ("<(iconv -t UTF-16 given)", "UTF-16"),
-        ("<(yes hunter2)", "larger than 64 KiB"),
+        ("<(yes hunter2)", "larger than 256 KiB"),
         ("hunter2", "No such file"),
     ],
 )
@@ -118,16 +129,19 @@ class TestRunningCluster:
     def test_every_program_logs_in_after_a_change_and_a_restart(self, cluster):
         self.change(cluster, ODD_QUOTED, ODD)
         assert cluster.node("n1").read(CLIENT_AUTH) == f"password {ODD}\n"
+        self.change(cluster, LONGEST_QUOTED, LONGEST)
+        assert cluster.node("n1").read(CLIENT_AUTH) == f"{LONGEST_QUOTED}\n"
         cluster.node("n1").run("redis-ha restart", timeout=300)
         wait_ok(cluster)
-        assert accepting(cluster, ODD) == list(NODES)
+        assert accepting(cluster, LONGEST) == list(NODES)
         self.change(cluster, f"{BOM}password hunter2\r\n", "hunter2")
 
     def test_health_checks_that_log_in_get_the_same_password_or_prevent_the_change(self, cluster):
         for name in NODES:
             cluster.node(name).write("/etc/haproxy/haproxy.cfg", LOGIN_CHECKS_CFG.read_text())
         cluster.pcs("resource", "restart", "haproxy-clone", "--wait=120")
-        assert "HAProxy drops a space" in run(cluster, "redis-ha password add", 'requirepass "other "', code=1)
+        for text in ('requirepass "other "', 'requirepass " other"', r'requirepass "a\nb"', "x" * 513):
+            assert "generated backends need no password" in run(cluster, "redis-ha password add", text, code=1)
         self.change(cluster, ODD_QUOTED.removesuffix(' "') + '"', ODD.removesuffix(" "))
         cluster.pcs("resource", "restart", "haproxy-clone", "--wait=120")
         command = f"redis-cli -h {cluster.address} -p 6380 PING"

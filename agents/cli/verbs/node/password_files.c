@@ -400,8 +400,8 @@ static const char *write_admin_files(struct password_run *run)
     const char *sentinel_file = run->node.sentinel_params.auth_file;
     const char *clients =
         run->has_config ? redis_conf_default_password(run->node.server.conf) : NULL;
-    bool can_store = clients && credentials_can_store(clients);
-    cleanup_secret char *initial = can_store ? xasprintf("password %s\n", clients) : xstrdup("");
+    cleanup_secret char *initial =
+        str_is_empty(clients) ? xstrdup("") : credentials_password_line(clients);
     cleanup_secret char *monitor = redis_monitor_password(run->given);
     const char *problem =
         write_auth_file(run, ADMIN_AUTH_FILE, "username " ADMIN_USER "\npassword -\n",

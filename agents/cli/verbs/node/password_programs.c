@@ -12,10 +12,11 @@
 #include <errno.h>
 #include <string.h>
 
-#define DAEMONS_MS       60000 /* Several of Sentinel's monitors run in this time. */
-#define POLL_MS          100
-#define HAPROXY_VARIABLE "proc.password"
-#define TLS_DIRECTORY    "/etc/redis-tls" /* `setup` installs the certificates here. */
+#define DAEMONS_MS           60000 /* Several of Sentinel's monitors run in this time. */
+#define POLL_MS              100
+#define HAPROXY_VARIABLE     "proc.password"
+#define HAPROXY_PASSWORD_MAX 512 /* In bytes. The command that sets it must fit into a buffer. */
+#define TLS_DIRECTORY        "/etc/redis-tls" /* `setup` installs the certificates here. */
 
 /* ---- Redis ---- */
 
@@ -326,14 +327,24 @@ static bool haproxy_reads_auth_file(const struct password_run *run)
     return false;
 }
 
+/* A map has no quoting, and loses the blanks around a value. */
+static bool haproxy_can_read(const char *password)
+{
+    size_t length = strlen(password);
+
+    return credentials_is_literal(password) && !strchr(" \t", password[length - 1]) &&
+           length <= HAPROXY_PASSWORD_MAX;
+}
+
 const char *password_check_haproxy(const struct password_run *run)
 {
     bool reads_auth_file = haproxy_reads_auth_file(run);
 
-    if (reads_auth_file && strchr(" \t", run->given[strlen(run->given) - 1]))
-        return text_format("the health checks in %s would be locked out, because HAProxy drops a "
-                           "space or a tab at the end of the password",
-                           run->node.haproxy_params.config);
+    if (reads_auth_file && !haproxy_can_read(run->given))
+        return text_format("the health checks in %s log in, so the password cannot have a space or "
+                           "a tab at either end, a line break, or more than %d bytes. The "
+                           "generated backends need no password; see docs/how-to/haproxy.md",
+                           run->node.haproxy_params.config, HAPROXY_PASSWORD_MAX);
     if (reads_auth_file || !haproxy_config_has(run, "AUTH"))
         return NULL;
     return text_format("the health checks in %s would be locked out; expected them to use "

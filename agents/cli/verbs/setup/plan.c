@@ -561,16 +561,18 @@ static void add_tls(const struct plan *plan, struct strlist *variables)
     template_add_flag(variables, "installs_certificates", plan_installs_certificates(plan));
 }
 
-/* Adds the password as it is, quoted for redis.conf, and as an ACL rule. It may be NULL. */
+/* Adds the password as it is, for an auth file, for redis.conf, and as a rule. It may be NULL. */
 static void add_password(struct strlist *variables, const char *owner, const char *password)
 {
-    cleanup_secret char *quoted = NULL, *rule = NULL;
+    cleanup_secret char *line = NULL, *quoted = NULL, *rule = NULL;
 
     if (!password)
         return;
+    line = credentials_password_line(password);
     quoted = redis_conf_quote(password);
     rule = redis_password_rule(password);
     template_add(variables, text_format("%s_password", owner), password);
+    template_add(variables, text_format("%s_line", owner), line);
     template_add(variables, text_format("%s_quoted", owner), quoted);
     template_add(variables, text_format("%s_hash", owner), rule);
 }

@@ -10,7 +10,7 @@ from __future__ import annotations
 from typing import Any, Callable
 
 PASSWORDS = ("redis_ha_password", "redis_ha_old_password")
-PASSWORD_MAX_BYTES = 512
+PASSWORD_MAX_BYTES = 16384
 
 
 def is_text(value: Any) -> bool:
@@ -29,13 +29,16 @@ def find_type_problem(value: Any, wanted: str) -> str:
 
 
 def find_password_problem(password: str) -> str:
-    """`redis-ha` would refuse most of these too, but only after the packages have been installed."""
+    """`redis-ha` would refuse the first two as well, but only after the packages have been installed."""
     if len(password.encode(errors="surrogateescape")) > PASSWORD_MAX_BYTES:
         return f"is longer than {PASSWORD_MAX_BYTES} bytes"
-    if password.startswith(" ") or set(password) & {"\r", "\n", "\0"}:
-        return "begins with a space, or has a line break or NUL, which an auth file cannot store"
+    if "\0" in password:
+        return "contains NUL"
     if not (password[:1] + password[-1:]).isprintable():
-        return "begins or ends with an invisible character, such as a no-break space or a byte order mark"
+        return (
+            "begins or ends with a line break or another invisible character, such as a no-break space. If that is"
+            " part of the password, leave the variable empty, and set it with `redis-ha password`"
+        )
     return ""
 
 
