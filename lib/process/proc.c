@@ -354,6 +354,19 @@ int proc_find_descriptor(pid_t pid, int fd, int guess)
     }
 }
 
+bool proc_has_lost_directory(pid_t pid)
+{
+    cleanup_free char *link = xasprintf("/proc/%d/cwd", (int)pid);
+    char path[PATH_MAX] = "";
+    struct stat own, named;
+
+    if (readlink(link, path, sizeof(path) - 1) < 0)
+        return false;
+    if (stat(path, &named) < 0)
+        return errno == ENOENT;
+    return stat(link, &own) == 0 && (own.st_dev != named.st_dev || own.st_ino != named.st_ino);
+}
+
 int proc_save(const char *path, const struct proc_id *id)
 {
     cleanup_free char *text = xasprintf("%d %" PRIu64 " %s\n", id->pid, id->start_ticks, id->exe);

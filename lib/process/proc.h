@@ -89,6 +89,9 @@ bool proc_has_open_file(pid_t pid, const char *pattern);
  */
 int proc_find_descriptor(pid_t pid, int fd, int guess);
 
+/* Returns true if the working directory of the process is seen to be deleted or mounted over. */
+bool proc_has_lost_directory(pid_t pid);
+
 /*
  * These functions persist a process identity between actions, in the format "PID TICKS EXE" with a
  * newline. They return 0 or a negative errno value. proc_load() returns -ENOENT if the file does

@@ -7,6 +7,7 @@ RHA_OTHER_SERVERS may name further executables, separated by colons.
 import os
 import re
 import shlex
+import shutil
 import signal
 import socket
 import subprocess
@@ -184,3 +185,21 @@ def test_a_write_while_the_aof_was_off_gets_no_watermark(start, first):
     for child in Path(f"/proc/{node.server.pid}/task/{node.server.pid}/children").read_text().split():
         os.kill(int(child), signal.SIGKILL)
     until(lambda: node.mark()[1] == node.offset(), "the new AOF has a watermark")
+
+
+def test_an_older_and_larger_copy_of_the_aof_gets_no_watermark(start):
+    node = start(REDIS, "--appendfsync", "always")
+    copy = node.directory / "copy"
+    for value in (os.urandom(10000).hex(), "small"):
+        node.call("SET", "key", value)
+        node.call("BGREWRITEAOF")
+        until(lambda: fields(node.call("INFO"))["aof_rewrite_in_progress"] == "0", "the AOF is rewritten")
+        if not copy.exists():
+            shutil.copytree(node.aof, copy)
+    before = node.offset()
+    until(lambda: node.mark()[1] == before, "the watermark has the write")
+    shutil.rmtree(node.aof)
+    copy.rename(node.aof)
+    node.call("SET", "later", 1)
+    until(lambda: "lacks writes" in node.gate_log.read_text() or node.mark()[1] > before, "the gate has decided")
+    assert node.mark()[1] == before

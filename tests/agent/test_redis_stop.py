@@ -6,6 +6,7 @@ import os
 import shutil
 import socket
 import socketserver
+import subprocess
 import threading
 from contextlib import closing, contextmanager, suppress
 
@@ -156,27 +157,20 @@ def test_frozen_server_is_killed_in_time(redis, until, down_after):
     assert one.monitor(ocf.NOT_RUNNING).reason is None
 
 
-@pytest.mark.parametrize(
-    "lost", [pytest.param("", marks=pytest.mark.gate, id="directory"), "*.base.*", "*.incr.aof", "*.manifest"]
-)
-def test_stop_saves_what_a_deleted_aof_had(redis, lost):
-    one = promoted(redis, "appendonly yes")
-    one.call("SET", "kept", "yes")
-    aof = one.directory / "appendonlydir"
-    if lost:
-        next(aof.glob(lost)).unlink()
-    else:
-        shutil.rmtree(aof)
-    for _ in range(2):
-        one.must("stop")
-        one.must("start")
-        assert one.call("GET", "kept") == "yes"
+LOSSES = {
+    "directory": "rm -r appendonlydir",
+    "base": "rm appendonlydir/*.base.*",
+    "incremental": "rm appendonlydir/*.incr.aof",
+    "manifest": "rm appendonlydir/*.manifest",
+    "truncated": "truncate --size 0 appendonlydir/*.incr.aof",
+    "copied": "cp -a appendonlydir copy && rm -r appendonlydir && mv copy appendonlydir",
+    "parent-copied": "cd .. && cp -a data copy && rm -r data && mv copy data",
+}
 
 
-@pytest.mark.parametrize("persistence", ["appendonly yes", "save 900 1"])
-@pytest.mark.parametrize("is_primary", [True, False], ids=["primary", "detached"])
-def test_stop_saves_the_data_of_a_deleted_directory(redis, persistence, is_primary):
-    one = redis(persistence)
+def with_data_directory(redis, *conf):
+    """Returns a primary with the key `kept`, and its data directory, which does not have its configuration."""
+    one = redis(*conf)
     data = one.directory / "data"
     one.conf.append(f"dir {data}")
     one.write()
@@ -185,6 +179,42 @@ def test_stop_saves_the_data_of_a_deleted_directory(redis, persistence, is_prima
     one.must("start")
     one.must("promote")
     one.call("SET", "kept", "yes")
+    return one, data
+
+
+@pytest.mark.parametrize(
+    "lost, conf",
+    [
+        pytest.param("directory", "", marks=pytest.mark.gate),
+        *((lost, "") for lost in list(LOSSES)[1:]),
+        ("incremental", "rename-command SHUTDOWN ''"),
+    ],
+)
+def test_stop_saves_what_a_deleted_aof_had(redis, lost, conf):
+    one, data = with_data_directory(redis, "appendonly yes", conf)
+    subprocess.run(LOSSES[lost], shell=True, cwd=data, check=True)
+    one.call("SET", "later", "yes")
+    for _ in range(2):
+        one.must("stop")
+        one.must("start")
+        assert one.call("MGET", "kept", "later") == ["yes", "yes"]
+
+
+def test_stop_keeps_the_only_copy_elsewhere_if_the_directory_is_not_writable(redis):
+    one, data = with_data_directory(redis, "appendonly yes")
+    shutil.rmtree(data / "appendonlydir")
+    data.chmod(0o500)
+    assert "rescued.rdb" in one.must("stop").log
+    data.chmod(0o700)
+    shutil.copyfile(one.agent.state_dir / "rescued.rdb", data / "dump.rdb")
+    one.must("start")
+    assert one.call("GET", "kept") == "yes"
+
+
+@pytest.mark.parametrize("persistence", ["appendonly yes", "save 900 1"])
+@pytest.mark.parametrize("is_primary", [True, False], ids=["primary", "detached"])
+def test_stop_saves_the_data_of_a_deleted_directory(redis, persistence, is_primary):
+    one, data = with_data_directory(redis, persistence)
     if not is_primary:
         one.must("demote")
     shutil.rmtree(data)

@@ -27,6 +27,7 @@
 #define LOST_LINE(loss) \
     VALUE("\nlost since=6101", loss.since_s, 6101), \
     VALUE(" file=aof", loss.file, LOST_FILE_AOF), \
+    OR(" file=none", loss.file, LOST_FILE_NONE), \
     OR(" file=rdb", loss.file, LOST_FILE_RDB), \
     OR(" file=directory", loss.file, LOST_FILE_DIRECTORY), \
     OR(" file=watermark", loss.file, LOST_FILE_WATERMARK), \
@@ -364,6 +365,7 @@ static const struct piece report_sample[] = {
     OR(" vote=incomplete", nodes[0].vote, REPORT_VOTE_INCOMPLETE),
     VALUE(" no-fsync=1", nodes[0].lacks_fsync, true),
     VALUE(" no-aof=1", nodes[0].lacks_aof, true),
+    OR("", nodes[0].lacks_aof, false),
     BOOLEAN(" hung=", nodes[0].is_hung),
     BOOLEAN(" awaited=", nodes[0].awaited),
     BOOLEAN(" interim=", nodes[0].is_interim),

@@ -60,8 +60,8 @@ enum ocf_exit redis_shutdown(const struct redis_server *server, struct redis_vie
 /* ---- rescue.c ---- */
 
 /*
- * Saves the dataset of a connected server whose data directory has been deleted, as the RDB file of
- * a new directory or else in the state directory. This ends redis-watch, and the server must be
+ * Saves the dataset of a connected server that cannot save it, as the RDB file of the configured
+ * directory or else in the state directory. This ends redis-watch, and the server must be
  * stopped afterwards. Returns 0 or -errno, and logs a failure.
  */
 int redis_rescue_dataset(const struct redis_server *server, struct redis_view *view,

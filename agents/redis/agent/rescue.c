@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Saves the dataset of a server whose data directory has been deleted. Redis writes its files to
- * its working directory, so it cannot save again even if one of that name is created. It can still
- * send a snapshot to a replica, and the agent takes that place.
+ * Saves the dataset of a server that cannot do so itself. Redis writes to its working directory, so
+ * once that is deleted, it cannot save even if one of that name is created. It can still send a
+ * snapshot to a replica, and the agent takes that place.
  */
 #include "agents/redis/agent/redis.h"
 
@@ -151,8 +151,8 @@ static int save_in_state_dir(const struct redis_server *server, struct deadline 
     if (rc)
         log_error("the dataset of this server could not be saved: %s", strerror(-rc));
     else
-        log_error("the dataset was saved to %s/" RESCUED_FILE "; create the data directory, and "
-                  "move that file there as the server's RDB file",
+        log_error("the dataset was saved to %s/" RESCUED_FILE "; repair the data directory, and "
+                  "replace the files there by that one, as the server's RDB file",
                   path);
     return rc;
 }
@@ -162,7 +162,7 @@ int redis_rescue_dataset(const struct redis_server *server, struct redis_view *v
 {
     cleanup_close int link = -1;
 
-    log_error("the data directory has been deleted; downloading the dataset before the stop");
+    log_error("the server cannot save to its data directory; downloading its dataset");
     /* It has reported the final position, and would detach the server from the agent. */
     if (redis_server_is_watched(server))
         (void)helper_terminate(server->context);

@@ -11,12 +11,13 @@
 #include <errno.h>
 #include <signal.h>
 
-#define RETRY_MS        1000 /* The interval between shutdown requests. */
-#define SAVE_POLL_MS    50
-#define FAILOVER_MS     1000 /* An outage that needs no action by Pacemaker ends within this time. */
-#define TERM_GRACE_MS   2000
-#define KILL_RESERVE_MS 1500
-#define WORKING_MS      30000 /* redis-watch tolerates a slow command for the same time. */
+#define RETRY_MS           1000 /* The interval between shutdown requests. */
+#define SAVE_POLL_MS       50
+#define FAILOVER_MS        1000 /* An outage that needs no action by Pacemaker ends within this time. */
+#define TERM_GRACE_MS      2000
+#define KILL_RESERVE_MS    1500
+#define DISTANT_SAVE_POINT "86400 1"
+#define WORKING_MS         30000 /* redis-watch tolerates a slow command for the same time. */
 
 static bool refresh_info(struct redis_view *view)
 {
@@ -119,41 +120,54 @@ static bool was_emptied(const struct redis_info *info)
 }
 
 /* Returns the argument of SHUTDOWN, or NULL if the server's own settings are to decide. */
-static const char *choose_shutdown_mode(const struct redis_server *server, struct redis_view *view)
+static const char *shutdown_mode(const struct redis_server *server, const struct redis_view *view)
 {
     if (view->is_rescued || was_emptied(&view->info))
         return "NOSAVE";
-    view->has_incomplete_aof = redis_data_has_incomplete_aof(server, view);
-    if (view->has_incomplete_aof)
-        return view->saved_position ? "NOSAVE" : "SAVE";
+    if (view->has_incomplete_aof && !view->saved_position)
+        return "SAVE";
     if (is_durable(server, view))
         return "NOSAVE";
     return needs_explicit_save(server, view) ? "SAVE" : NULL;
 }
 
-/* Returns true if the server has data that must be saved, and cannot save it itself. */
-static bool needs_rescue(const struct redis_server *server, const struct redis_view *view)
+static bool has_data_to_save(const struct redis_server *server, const struct redis_view *view)
 {
     if (view->info.loading || was_emptied(&view->info))
         return false;
-    return (view->info.aof_enabled || needs_explicit_save(server, view)) &&
-           redis_data_dir_is_deleted(server, view);
+    return view->info.aof_enabled || needs_explicit_save(server, view);
 }
 
-/* Saves what SHUTDOWN would not. A save that is not needed gets three quarters of the time. */
-static void save_before_shutdown(const struct redis_server *server, struct redis_view *view,
-                                 struct deadline deadline)
+/* Has the agent save the data. Whatever AOF the next start would find is older. */
+static void rescue(const struct redis_server *server, struct redis_view *view,
+                   struct deadline deadline)
 {
-    struct deadline limit = deadline_in(deadline_left_ms(deadline) * 3 / 4);
+    view->is_rescued = redis_rescue_dataset(server, view, deadline) == 0;
+    view->has_incomplete_aof = view->info.aof_enabled;
+}
 
-    if (needs_rescue(server, view)) {
-        view->is_rescued = redis_rescue_dataset(server, view, deadline) == 0;
-    } else if (is_durable(server, view)) {
-        view->saved_position = save_position(server, view, limit);
-        if (!view->saved_position)
-            log_warning("BGSAVE has failed, timed out or given way to another node's recovery, so "
-                        "the server will load its AOF and need a full sync");
-    }
+/*
+ * Saves what the shutdown would not. An RDB file that only spares a full sync is attempted once,
+ * in three quarters of the time. *has_tried records that.
+ */
+static void prepare_shutdown(const struct redis_server *server, struct redis_view *view,
+                             struct deadline deadline, bool *has_tried)
+{
+    if (view->is_rescued)
+        return;
+    view->has_incomplete_aof = redis_data_has_incomplete_aof(server, view);
+    /* With any save point, SIGTERM writes an RDB file too. */
+    if (view->has_incomplete_aof)
+        (void)redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "save",
+                                 DISTANT_SAVE_POINT);
+    if (view->has_incomplete_aof || *has_tried || !is_durable(server, view))
+        return;
+    *has_tried = true;
+    view->saved_position =
+        save_position(server, view, deadline_in(deadline_left_ms(deadline) * 3 / 4));
+    if (!view->saved_position)
+        log_warning("BGSAVE has failed, timed out or given way to another node's recovery, so "
+                    "the server will load its AOF and need a full sync");
 }
 
 /*
@@ -171,8 +185,7 @@ static int send_shutdown(const struct redis_server *server, struct redis_view *v
     /* While its first AOF is only scheduled, Redis would exit without writing it. */
     if (view->info.aof_rewrite_scheduled && !str_eq(view->info.aof_rewrite_status, "err"))
         return 0;
-    rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN",
-                            choose_shutdown_mode(server, view));
+    rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN", shutdown_mode(server, view));
     if (rc == -ECONNRESET || rc == -EPROTO)
         return 0;
     if (rc != -EREMOTEIO)
@@ -194,13 +207,21 @@ static int send_shutdown(const struct redis_server *server, struct redis_view *v
 static int shut_down_gracefully(const struct redis_server *server, struct redis_view *view,
                                 struct deadline deadline)
 {
-    bool has_warned = false;
+    bool has_warned = false, has_tried = false;
     int rc;
 
-    if (is_connected(server, view))
-        save_before_shutdown(server, view, deadline);
+    if (is_connected(server, view) && has_data_to_save(server, view) &&
+        proc_has_lost_directory(view->process.pid))
+        rescue(server, view, deadline);
     do {
+        if (is_connected(server, view))
+            prepare_shutdown(server, view, deadline, &has_tried);
         rc = is_connected(server, view) ? send_shutdown(server, view, deadline) : -ENOTCONN;
+        /* A first AOF that cannot be written is scheduled again, and leaves the old one intact. */
+        if (rc == -EIO && view->has_incomplete_aof && !view->info.aof_rewrite_scheduled) {
+            rescue(server, view, deadline);
+            rc = view->is_rescued ? send_shutdown(server, view, deadline) : rc;
+        }
         if (rc == -EIO)
             return rc;
         if (rc) {

@@ -8,7 +8,6 @@
 
 #include "lib/base/log.h"
 #include "lib/base/util.h"
-#include "lib/process/proc.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>
@@ -69,17 +68,31 @@ static int await_files(struct aof_sync *sync, const struct aof_sync_request *req
     }
 }
 
-/*
- * Returns true if the server is seen not to append to the files. After `appendonly` has been
- * switched off and on, they lack its writes until a rewrite ends, which INFO shows like any other.
- */
+static bool has_same_files(const struct aof_files *a, const struct aof_files *b)
+{
+    return a->last_fd >= 0 && a->last_inode == b->last_inode &&
+           aof_files_generation(a) == aof_files_generation(b);
+}
+
+/* A server leaves the file that it was seen to append to only for a rewrite. */
 static bool is_abandoned(struct aof_sync *sync, const struct aof_sync_request *request,
                          const struct aof_files *files)
 {
-    if (!request->position.is_rewriting || !request->server_pid)
+    if (!request->position.is_rewriting && has_same_files(&sync->files, files))
         return false;
-    sync->server_fd = proc_find_descriptor(request->server_pid, files->last_fd, sync->server_fd);
-    return sync->server_fd == -ENOENT || sync->server_fd == -ESRCH;
+    if (aof_files_are_abandoned(files, request->server_pid, &sync->server_fd))
+        return true;
+    /* The server has exited, so it is too late to see which kind of rewrite that was. */
+    return request->position.is_rewriting && sync->server_fd == -ESRCH;
+}
+
+/* Returns true if a rewrite has begun or ended since the files were opened. */
+static bool are_outdated(const struct aof_files *files, const char *path)
+{
+    cleanup_aof_files struct aof_files present = AOF_FILES_CLOSED;
+
+    (void)aof_files_open(path, &present);
+    return aof_files_generation(&present) != aof_files_generation(files);
 }
 
 /* ---- The sync ---- */
@@ -109,13 +122,6 @@ static int sync_all(const char *path, const struct aof_files *files)
     if (!rc && files->manifest.base)
         rc = sync_path(dirname(directory));
     return rc;
-}
-
-static bool has_same_files(const struct aof_files *a, const struct aof_files *b)
-{
-    if (a->last_fd < 0 || a->last_inode != b->last_inode)
-        return false;
-    return a->manifest.base == b->manifest.base && a->manifest.last == b->manifest.last;
 }
 
 /* Syncs the files up to `extent`, and takes them over if they are new. Returns 0 or -errno. */
@@ -150,26 +156,36 @@ static int skip_unreadable(struct aof_sync *sync, const char *path)
     return 0;
 }
 
-int aof_sync_run(struct aof_sync *sync, const struct aof_sync_request *request,
-                 const struct watermark *previous, struct watermark *mark)
+/* This is aof_sync_run() with files that the caller closes. */
+static int check_and_sync(struct aof_sync *sync, const struct aof_sync_request *request,
+                          struct aof_files *files, const struct watermark *previous,
+                          struct watermark *mark)
 {
-    cleanup_aof_files struct aof_files files = AOF_FILES_CLOSED;
-    int rc = await_files(sync, request, &files);
+    int rc = await_files(sync, request, files);
 
     /* Files that were readable before have been tampered with. */
     if (rc == -EACCES)
         return sync->files.last_fd < 0 ? skip_unreadable(sync, request->path) : -ENODATA;
     if (rc)
         return rc;
-    mark->aof_base = files.manifest.base;
-    mark->aof_size = extent_of(&files, &request->position);
+    mark->aof_base = files->manifest.base;
+    mark->aof_size = extent_of(files, &request->position);
     /* A forced promotion can begin an epoch with files that lack the last watermark. */
     if (previous->epoch != mark->epoch)
         previous = mark;
-    if (!aof_files_are_complete(&files, mark->aof_size, previous) ||
-        is_abandoned(sync, request, &files))
+    if (!aof_files_are_complete(files, mark->aof_size, previous) ||
+        is_abandoned(sync, request, files))
         return -ENODATA;
-    return sync_files(sync, request->path, &files, mark->aof_size);
+    return sync_files(sync, request->path, files, mark->aof_size);
+}
+
+int aof_sync_run(struct aof_sync *sync, const struct aof_sync_request *request,
+                 const struct watermark *previous, struct watermark *mark)
+{
+    cleanup_aof_files struct aof_files files = AOF_FILES_CLOSED;
+    int rc = check_and_sync(sync, request, &files, previous, mark);
+
+    return rc == -ENODATA && are_outdated(&files, request->path) ? -EAGAIN : rc;
 }
 
 void aof_sync_close(struct aof_sync *sync)

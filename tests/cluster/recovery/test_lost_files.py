@@ -18,6 +18,7 @@ LOSSES = {
     "directory": f"rm -r {AOF}",
     "everything": f"rm -rf {DATA}/*",
     "truncated": f"truncate --size 0 {AOF}/*.incr.aof",
+    "copied": f"cp -a {AOF} {DATA}/copy && rm -r {AOF} && mv {DATA}/copy {AOF}",
     "watermark": f"rm {STATE}/watermark",
     "watermark-contents": f"echo garbage >{STATE}/watermark",
 }
@@ -29,6 +30,14 @@ def lose(cluster, kind, names):
     cluster.discard_after_test()
     for name in names:
         cluster.node(name).run(LOSSES[kind])
+
+
+def block_repairs(cluster):
+    """A server has one child at a time. Only this one keeps the delay."""
+    for name in cluster.names:
+        cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", 600_000_000)
+        cluster.redis(name, "BGSAVE")
+        cluster.redis(name, "CONFIG", "SET", "rdb-key-save-delay", 0)
 
 
 def wait_reported(cluster, names):
@@ -61,9 +70,8 @@ def test_lost_files_are_reported_and_written_again(cluster, ledger, kind, where)
 
 @pytest.mark.parametrize("kind", ["everything", "incremental", "manifest", "truncated", "watermark"])
 def test_a_stop_before_the_repair_loses_no_key(cluster, ledger, kind):
-    """A rewrite cannot end before the stop."""
-    for name in cluster.names:
-        cluster.redis(name, "ACL", "SETUSER", "redis-ha", "-bgrewriteaof")
+    if kind != "watermark":
+        block_repairs(cluster)
     lose(cluster, kind, cluster.names)
     orderly_stop(cluster)
     boot(cluster.lab)
@@ -73,6 +81,8 @@ def test_a_stop_before_the_repair_loses_no_key(cluster, ledger, kind):
 
 
 def test_nothing_is_acknowledged_until_the_files_are_back(cluster, ledger):
+    """The user of the guide to ACL users may not send BGREWRITEAOF."""
+    block_repairs(cluster)
     for name in cluster.names:
         cluster.redis(name, "ACL", "SETUSER", "redis-ha", "-bgrewriteaof")
     lose(cluster, "everything", cluster.names)
@@ -82,7 +92,7 @@ def test_nothing_is_acknowledged_until_the_files_are_back(cluster, ledger):
             wait_finding(cluster, "n1", "files-lost", on=name, state="down")
         assert len(ledger.times) == acknowledged
         for name in cluster.names:
-            cluster.redis(name, "ACL", "SETUSER", "redis-ha", "+bgrewriteaof")
+            cluster.node(name).run("pkill -KILL --newest --full '^redis-rdb-bgsave|^/usr/bin/redis-server'")
         ledger.wait_writes(WRITES)
     ledger.verify()
 

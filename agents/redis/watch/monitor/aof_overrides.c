@@ -163,25 +163,11 @@ static void track_gap(struct aof_overrides *overrides, const struct info_snapsho
     overrides->previous = *snapshot;
 }
 
-static void on_appendonly_reply(void *data, const struct redis_reply *reply)
-{
-    struct aof_overrides *overrides = data;
-
-    overrides->is_rewriting = reply->rc == 0;
-}
-
-/* An ACL user need not have BGREWRITEAOF. Turning the AOF off and on also rewrites it. */
 static void on_rewrite_reply(void *data, const struct redis_reply *reply)
 {
     struct aof_overrides *overrides = data;
-    struct commands *commands = overrides->watch->commands;
 
     overrides->is_rewriting = reply->rc == 0;
-    if (reply->rc != -EREMOTEIO || !redis_error_is_permanent(reply->text))
-        return;
-    commands_config_set(commands, "appendonly", "no");
-    (void)commands_send(commands, on_appendonly_reply, overrides,
-                        COMMAND("CONFIG", "SET", "appendonly", "yes"));
 }
 
 /* A server without a backlog has not replicated, so its memory has only what its AOF has. */
@@ -207,8 +193,7 @@ static void repair_gap(struct aof_overrides *overrides, const struct redis_info 
     } else if (clock_ms() >= overrides->rewrite_due_ms) {
         log_notice("rewriting the AOF, which may lack the writes that arrived during a full sync");
         overrides->rewrite_due_ms = clock_ms() + RETRY_MS;
-        (void)commands_send(overrides->watch->commands, on_rewrite_reply, overrides,
-                            COMMAND("BGREWRITEAOF"));
+        commands_rewrite_aof(overrides->watch->commands, on_rewrite_reply, overrides);
     }
     overrides->is_rewriting = false;
 }

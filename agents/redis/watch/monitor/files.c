@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
  * The files are examined on a worker's thread, because the disk may be slow. A rewrite can replace
- * them between INFO and that check, so only two failures in a row with the same base file count.
+ * them between INFO and that check, so only two failures in a row with the same manifest count.
  */
 #include "agents/redis/watch/monitor/files.h"
 
@@ -24,9 +24,10 @@ struct check {
     uint64_t run;
     enum lost_file kind; /* The data file to examine, if any. */
     char *path;
-    bool is_synchronous, is_strict;
+    bool is_synchronous, is_persistent, from_aof;
 
-    uint64_t base;
+    struct aof_probe probe;
+    bool has_lost_directory;
     int watermark_fd; /* It stays open, because the gate replaces a deleted file at once. */
     enum lost_file lost_watermark;
     bool has_watermark;
@@ -42,8 +43,8 @@ struct file_monitor {
     /* The rest is about the process `run`. */
     uint64_t run;
     enum lost_file seen; /* The kind of file that was last found complete. */
-    bool is_suspect;     /* The last check has failed, with this base file. */
-    uint64_t suspect_base;
+    bool is_suspect;     /* The last check has failed, with this manifest. */
+    uint64_t suspect_generation;
     enum lost_file lost; /* The data file that is lost now. */
     bool needs_repair;
 };
@@ -77,10 +78,11 @@ static int run_check(void *data)
 
     cleanup_privileges struct privileges before = privileges_assume(&check->user);
 
-    check->base = 0;
+    check->has_lost_directory =
+        check->is_persistent && proc_has_lost_directory(check->probe.server);
+    check->probe.generation = 0;
     if (check->kind == LOST_FILE_AOF)
-        return aof_check_running(check->path, &check->info, check->is_strict ? &mark : NULL,
-                                 &check->base);
+        return aof_check_running(&check->probe, check->path, &check->info, &mark);
     if (check->kind == LOST_FILE_RDB)
         return stat(check->path, &status) < 0 ? -errno : 0;
     return 0;
@@ -125,22 +127,36 @@ static bool is_loss(const struct file_monitor *monitor, int rc)
     return monitor->check.kind == LOST_FILE_AOF && (rc == -ENOENT || rc == -ENODATA);
 }
 
+/*
+ * Returns true if the AOF may only seem short, because the server has dropped a torn tail. The
+ * first rewrite settles that, so there is nothing to report unless it fails.
+ */
+static bool may_lack_only_tail(const struct file_monitor *monitor, int rc)
+{
+    const struct check *check = &monitor->check;
+
+    if (rc != -ENODATA || !check->from_aof || monitor->seen == LOST_FILE_AOF)
+        return false;
+    return !str_eq(check->info.aof_rewrite_status, "err");
+}
+
 static void judge_data_file(struct file_monitor *monitor, int rc)
 {
     const struct check *check = &monitor->check;
-    bool is_repeated = monitor->is_suspect && monitor->suspect_base == check->base;
+    bool is_repeated =
+        monitor->is_suspect && monitor->suspect_generation == check->probe.generation;
 
     monitor->is_suspect = is_loss(monitor, rc);
-    monitor->suspect_base = check->base;
+    monitor->suspect_generation = check->probe.generation;
+    monitor->needs_repair = monitor->is_suspect && is_repeated;
     if (!rc)
         monitor->seen = check->kind;
     if (!monitor->is_suspect) {
         monitor->lost = LOST_FILE_NONE;
         monitor->repair_ms = 0;
-    } else if (is_repeated) {
+    } else if (is_repeated && !may_lack_only_tail(monitor, rc)) {
         monitor->lost = check->kind;
     }
-    monitor->needs_repair = monitor->is_suspect && is_repeated;
 }
 
 /* The supervisor of the gate may have moved an unreadable watermark before the first check. */
@@ -176,7 +192,9 @@ static void on_checked(void *data, int rc)
 
     if (rc == -EAGAIN || monitor->check.run != monitor->run)
         return;
-    if (monitor->check.kind && monitor->lost != LOST_FILE_DIRECTORY)
+    if (monitor->check.has_lost_directory)
+        monitor->lost = LOST_FILE_DIRECTORY;
+    else if (monitor->check.kind)
         judge_data_file(monitor, rc);
     update_display(monitor);
 }
@@ -193,25 +211,20 @@ static enum lost_file expected_file(const struct redis_info *info,
 }
 
 static void start_check(struct file_monitor *monitor, const struct redis_info *info,
-                        const char *data_dir, const struct info_snapshot *snapshot)
+                        const char *rdb_path, const struct info_snapshot *snapshot)
 {
     const struct watch *watch = monitor->watch;
-    const char *rdb = redis_conf_value(watch->server.conf, "dbfilename");
     struct check *check = &monitor->check;
 
     check->user = watch->server.privileges;
     check->info = *info;
     check->run = snapshot->run;
-    check->kind = str_is_empty(data_dir) ? LOST_FILE_NONE : expected_file(info, snapshot);
+    check->probe.server = watch->local.process.pid;
     check->is_synchronous = watch->params.synchronous;
-    check->is_strict = check->is_synchronous && snapshot->syncs_every_write;
-    free(check->path);
-    if (check->kind == LOST_FILE_RDB)
-        check->path = xasprintf("%s/%s", data_dir, rdb ? rdb : "dump.rdb");
-    else
-        check->path = xstrdup(watch->local.aof_manifest);
-    if (!*check->path)
-        check->kind = LOST_FILE_NONE;
+    check->is_persistent = snapshot->is_persistent;
+    check->from_aof = snapshot->from_aof;
+    str_replace(&check->path, info->aof_enabled ? watch->local.aof_manifest : rdb_path);
+    check->kind = str_is_empty(check->path) ? LOST_FILE_NONE : expected_file(info, snapshot);
     monitor->check_ms = clock_ms() + CHECK_MS;
     (void)worker_start(monitor->worker, run_check, on_checked);
 }
@@ -223,17 +236,13 @@ static void forget_data_files(struct file_monitor *monitor)
 }
 
 void file_monitor_on_info(struct file_monitor *monitor, const struct redis_info *info,
-                          const char *data_dir, struct info_snapshot *snapshot)
+                          const char *rdb_path, struct info_snapshot *snapshot)
 {
     if (snapshot->run != monitor->run || !snapshot->is_persistent)
         forget_data_files(monitor);
     monitor->run = snapshot->run;
-    /* The server's working directory has no name any more, and a new one of that name is another.
-     */
-    if (str_eq(data_dir, "") && snapshot->is_persistent)
-        monitor->lost = LOST_FILE_DIRECTORY;
     if (!worker_busy(monitor->worker) && (monitor->is_suspect || clock_ms() >= monitor->check_ms))
-        start_check(monitor, info, data_dir, snapshot);
+        start_check(monitor, info, rdb_path, snapshot);
     if (!monitor->lost || !info->aof_enabled)
         return;
     snapshot->rewrite = PROTOCOL_REWRITE_FIRST;
@@ -243,18 +252,21 @@ void file_monitor_on_info(struct file_monitor *monitor, const struct redis_info 
 void file_monitor_repair(struct file_monitor *monitor)
 {
     const struct protocol *p = monitor->watch->protocol;
-    bool is_aof = monitor->lost == LOST_FILE_AOF;
+    const struct info_snapshot *snapshot = &p->server.snapshot;
 
     if (!monitor->needs_repair || monitor->lost == LOST_FILE_DIRECTORY ||
         clock_ms() < monitor->repair_ms)
         return;
-    if (p->server.snapshot.has_child || p->server.snapshot.aof != is_aof ||
+    if (snapshot->has_child || snapshot->aof != monitor->check.info.aof_enabled ||
         !protocol_may_replace_files(p))
         return;
-    log_notice("having the server write its %s again", is_aof ? "AOF" : "RDB file");
+    log_notice("having the server write its %s again", snapshot->aof ? "AOF" : "RDB file");
     monitor->repair_ms = clock_ms() + RETRY_MS;
-    (void)commands_send(monitor->watch->commands, NULL, NULL,
-                        COMMAND(is_aof ? "BGREWRITEAOF" : "BGSAVE"));
+    monitor->needs_repair = false;
+    if (snapshot->aof)
+        commands_rewrite_aof(monitor->watch->commands, NULL, NULL);
+    else
+        (void)commands_send(monitor->watch->commands, NULL, NULL, COMMAND("BGSAVE"));
 }
 
 struct file_monitor *file_monitor_open(struct watch *watch)

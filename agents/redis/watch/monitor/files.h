@@ -12,11 +12,11 @@
 struct file_monitor *file_monitor_open(struct watch *watch);
 
 /*
- * Starts a check if one is due, and corrects *snapshot by the last result. `data_dir` is the
- * server's reply to CONFIG GET dir, or NULL if that is unknown.
+ * Starts a check if one is due, and corrects *snapshot by the last result. `rdb_path` is where
+ * the running server saves, or NULL if that is unknown.
  */
 void file_monitor_on_info(struct file_monitor *monitor, const struct redis_info *info,
-                          const char *data_dir, struct info_snapshot *snapshot);
+                          const char *rdb_path, struct info_snapshot *snapshot);
 
 /* Has missing files written again if that is safe. The protocol must have that snapshot by now. */
 void file_monitor_repair(struct file_monitor *monitor);

@@ -44,6 +44,7 @@ struct snapshots {
     bool saves_rdb;       /* The server writes an RDB file when it is stopped. */
     bool syncs_every_write;
     char *data_dir; /* That of the running server, or NULL. */
+    char *rdb_path; /* Likewise. */
     int64_t data_dir_due_ms;
     char *temporary_aof;     /* The path of that file if it matters, or NULL. */
     pid_t loading_pid;       /* The server that was loading or syncing at its last reply, or 0. */
@@ -277,6 +278,16 @@ static void on_dir_reply(void *data, const struct redis_reply *reply)
     snapshots->data_dir_due_ms = clock_ms() + DATA_DIR_MS;
 }
 
+static void on_dbfilename_reply(void *data, const struct redis_reply *reply)
+{
+    struct snapshots *snapshots = data;
+    const char *name = reply->rc ? NULL : redis_field(reply->elements, "dbfilename");
+
+    free(steal_pointer(&snapshots->rdb_path));
+    if (name && !str_is_empty(snapshots->data_dir))
+        snapshots->rdb_path = xasprintf("%s/%s", snapshots->data_dir, name);
+}
+
 static void on_aof_reply(void *data, const struct redis_reply *reply)
 {
     struct snapshots *snapshots = data;
@@ -381,7 +392,7 @@ static void on_info_reply(void *data, const struct redis_reply *reply)
     track_load_errors(snapshots, &info, &event.snapshot);
     rejected_writes_update(snapshots->rejected_writes, &info, &event.snapshot);
     aof_overrides_update(snapshots->aof_overrides, &info, &event.snapshot);
-    file_monitor_on_info(snapshots->file_monitor, &info, snapshots->data_dir, &event.snapshot);
+    file_monitor_on_info(snapshots->file_monitor, &info, snapshots->rdb_path, &event.snapshot);
     watch_event(watch, &event);
     file_monitor_repair(snapshots->file_monitor);
     process_monitor_set_memory(watch->process_monitor, info.memory);
@@ -469,8 +480,11 @@ bool snapshots_request(struct snapshots *snapshots)
         return false;
     saves_query(snapshots->saves);
     (void)commands_send(commands, on_save_reply, snapshots, COMMAND("CONFIG", "GET", "save"));
-    if (clock_ms() >= snapshots->data_dir_due_ms)
+    if (clock_ms() >= snapshots->data_dir_due_ms) {
         (void)commands_send(commands, on_dir_reply, snapshots, COMMAND("CONFIG", "GET", "dir"));
+        (void)commands_send(commands, on_dbfilename_reply, snapshots,
+                            COMMAND("CONFIG", "GET", "dbfilename"));
+    }
     (void)commands_send(commands, on_aof_reply, snapshots, COMMAND("CONFIG", "GET", "*append*"));
     aof_overrides_query(snapshots->aof_overrides);
     if (watch->server.min_replicas)

@@ -65,6 +65,35 @@ void commands_config_set(struct commands *commands, const char *name, const char
     (void)commands_send(commands, NULL, NULL, COMMAND("CONFIG", "SET", name, value));
 }
 
+struct pending_rewrite {
+    struct commands *commands;
+    redis_reply_fn on_reply;
+    void *data;
+};
+
+/* An ACL user need not have BGREWRITEAOF. Turning the AOF off and on also rewrites it. */
+static void on_rewrite_reply(void *data, const struct redis_reply *reply)
+{
+    cleanup_free struct pending_rewrite *rewrite = data;
+
+    if (reply->rc == -EREMOTEIO && redis_error_is_permanent(reply->text)) {
+        commands_config_set(rewrite->commands, "appendonly", "no");
+        (void)commands_send(rewrite->commands, rewrite->on_reply, rewrite->data,
+                            COMMAND("CONFIG", "SET", "appendonly", "yes"));
+    } else if (rewrite->on_reply) {
+        rewrite->on_reply(rewrite->data, reply);
+    }
+}
+
+void commands_rewrite_aof(struct commands *commands, redis_reply_fn on_reply, void *data)
+{
+    struct pending_rewrite *rewrite = xcalloc(1, sizeof(*rewrite));
+
+    *rewrite = (struct pending_rewrite){commands, on_reply, data};
+    if (commands_send(commands, on_rewrite_reply, rewrite, COMMAND("BGREWRITEAOF")))
+        free(rewrite);
+}
+
 int commands_max_lag_s(const struct commands *commands)
 {
     return redis_conf_number(commands->watch->server.conf, "min-replicas-max-lag", 1, MAX_LAG_S,

@@ -25,6 +25,10 @@ int commands_send(struct commands *commands, redis_reply_fn on_reply, void *data
 /* Sends CONFIG SET and ignores the reply. */
 void commands_config_set(struct commands *commands, const char *name, const char *value);
 
+/* Starts a rewrite of the AOF, which must be on. `on_reply` may be NULL, and gets the last reply.
+ */
+void commands_rewrite_aof(struct commands *commands, redis_reply_fn on_reply, void *data);
+
 /* Executes an order. Without a connection this does nothing, and the protocol repeats the order. */
 void commands_execute(struct commands *commands, const struct protocol_effect *effect);
 

@@ -181,17 +181,24 @@ bool aof_check(const struct redis_server *server, const struct strlist *settings
     return is_intact;
 }
 
-int aof_check_running(const char *path, const struct redis_info *info, const struct watermark *mark,
-                      uint64_t *base)
+int aof_check_running(struct aof_probe *probe, const char *path, const struct redis_info *info,
+                      const struct watermark *mark)
 {
     cleanup_aof_files struct aof_files files = AOF_FILES_CLOSED;
     int rc = aof_files_open(path, &files);
     uint64_t extent = aof_files_extent(&files, info->aof_size, info->aof_base_size);
 
-    *base = files.manifest.base;
-    /* The size of the single file of Redis 6 says nothing until its first rewrite has ended. */
-    if (rc || !mark || (!*base && (info->aof_rewriting || info->aof_rewrite_scheduled)))
+    probe->generation = aof_files_generation(&files);
+    if (rc)
         return rc;
+    if (aof_files_are_abandoned(&files, probe->server, &probe->server_fd))
+        return -ENOENT;
+    /* The size of the single file of Redis 6 says nothing until its first rewrite has ended. */
+    if (!files.manifest.base && (info->aof_rewriting || info->aof_rewrite_scheduled))
+        return 0;
+    /* Such files have more than the server's memory, whatever their size. */
+    if (redis_info_has_load_errors(info))
+        return 0;
     /* Until the server has replicated, its start has said whether it has the watermark. */
     if (!aof_files_are_complete(&files, extent, info->has_backlog ? mark : &(struct watermark){0}))
         return -ENODATA;

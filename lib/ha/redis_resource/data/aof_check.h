@@ -27,16 +27,22 @@ struct watermark aof_check_watermark(const struct redis_server *server);
 bool aof_check(const struct redis_server *server, const struct strlist *settings,
                const struct watermark *mark, bool was_damaged, bool has_final_rdb);
 
+struct aof_probe {
+    pid_t server;        /* The caller sets this, and keeps the rest between calls. */
+    int server_fd;       /* See aof_files_are_abandoned(). */
+    uint64_t generation; /* That of the files that were examined. */
+};
+
 /*
- * Compares the AOF at `path` (aof_files.h) with the reply of a running server, and sets *base to
- * the number of its base file. Returns 0, -ENOENT if a file is missing, -ENODATA if they lack
- * writes, or another -errno. The result is wrong if a rewrite has ended since the reply.
+ * Compares the AOF at `path` (aof_files.h) with the reply of a running server. Returns 0, -ENOENT
+ * if a file is missing or is not the server's, -ENODATA if they are too short, or another -errno.
+ * The caller assumes the privileges of the server's user.
  *
- * If `mark` is NULL, the files only have to exist: INFO also counts a torn tail that the server has
- * dropped while loading. The caller assumes the privileges of the server's user.
+ * A failure means nothing if a rewrite has begun or ended since the reply. The files also seem too
+ * short if the server has dropped a torn tail while loading, which INFO counts until a rewrite.
  */
-int aof_check_running(const char *path, const struct redis_info *info, const struct watermark *mark,
-                      uint64_t *base);
+int aof_check_running(struct aof_probe *probe, const char *path, const struct redis_info *info,
+                      const struct watermark *mark);
 
 /* Reads all of the last file, and returns true if it has anything but commands. */
 bool aof_check_is_malformed(const struct redis_server *server, const struct strlist *settings);

@@ -5,6 +5,7 @@
 #include "lib/ha/redis_resource/data/aof_files.h"
 
 #include "lib/base/util.h"
+#include "lib/process/proc.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>
@@ -75,6 +76,17 @@ void aof_files_close(struct aof_files *files)
     files->last_fd = -1;
 }
 
+uint64_t aof_files_generation(const struct aof_files *files)
+{
+    return files->manifest.base + files->manifest.last;
+}
+
+bool aof_files_are_abandoned(const struct aof_files *files, pid_t server, int *server_fd)
+{
+    *server_fd = proc_find_descriptor(server, files->last_fd, *server_fd);
+    return *server_fd == -ENOENT;
+}
+
 /* Until its first rewrite, INFO omits the base file that a server creates at its very first start.
  */
 uint64_t aof_files_extent(const struct aof_files *files, int64_t size, int64_t base_size)
@@ -117,6 +129,6 @@ bool aof_files_are_complete(const struct aof_files *files, uint64_t extent,
 {
     bool is_marked = mark->aof_base && mark->aof_base == files->manifest.base;
 
-    return has_entry_boundary(files, extent) &&
+    return has_entry_boundary(files, files->last_start) && has_entry_boundary(files, extent) &&
            (!is_marked || has_entry_boundary(files, mark->aof_size));
 }

@@ -11,6 +11,7 @@
 
 #include "lib/ha/redis_resource/data/watermark.h"
 #include "lib/redis/aof.h"
+#include <sys/types.h>
 
 #define AOF_MANIFEST_SUFFIX ".manifest"
 
@@ -34,6 +35,15 @@ struct aof_files {
 int aof_files_open(const char *path, struct aof_files *files);
 void aof_files_close(struct aof_files *files);
 #define cleanup_aof_files __attribute__((cleanup(aof_files_close)))
+
+/* Returns a number that grows whenever the server changes the manifest. */
+uint64_t aof_files_generation(const struct aof_files *files);
+
+/*
+ * Returns true if the server is seen not to have the last file open, as after that was replaced by
+ * a copy, or `appendonly` was switched off and on. *server_fd keeps its descriptor between calls.
+ */
+bool aof_files_are_abandoned(const struct aof_files *files, pid_t server, int *server_fd);
 
 /* Returns the extent for these values of `aof_current_size` and `aof_base_size` in INFO. */
 uint64_t aof_files_extent(const struct aof_files *files, int64_t size, int64_t base_size);

@@ -145,14 +145,12 @@ bool redis_data_has_incomplete_aof(const struct redis_server *server, const stru
     struct watermark mark = watermark_load(server->context->state_dir);
     cleanup_strlist struct strlist running = {0};
     cleanup_free char *path = NULL;
-    bool is_strict;
-    uint64_t base;
+    struct aof_probe probe = {.server = view->process.pid};
     int rc;
 
     if (!view->info.aof_enabled || view->info.loading || !server->conf ||
         !redis_data_query(server, view, &running))
         return false;
-    is_strict = server->params->synchronous && redis_conf_syncs_every_write(server->conf);
     if (strlist_lookup(&running, "appenddirname"))
         path = redis_stored_manifest(&running);
     else
@@ -161,7 +159,7 @@ bool redis_data_has_incomplete_aof(const struct redis_server *server, const stru
 
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
 
-    rc = aof_check_running(path, &view->info, is_strict ? &mark : NULL, &base);
+    rc = aof_check_running(&probe, path, &view->info, &mark);
     return rc == -ENOENT || rc == -ENODATA;
 }
 

@@ -72,16 +72,6 @@ bool redis_data_query(const struct redis_server *server, const struct redis_view
     return true;
 }
 
-/* The server replies with the result of getcwd(). */
-bool redis_data_dir_is_deleted(const struct redis_server *server, const struct redis_view *view)
-{
-    struct deadline deadline = deadline_min(server->context->deadline, deadline_in(CONFIG_GET_MS));
-    cleanup_strlist struct strlist reply = {0};
-
-    return redis_command_args(view->client, deadline, &reply, "CONFIG", "GET", "dir") == 0 &&
-           str_eq(redis_field(&reply, "dir"), "");
-}
-
 char *redis_data_find_change(const struct strlist *recorded, const struct strlist *configured,
                              unsigned int effects)
 {

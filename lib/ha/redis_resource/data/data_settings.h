@@ -26,9 +26,6 @@ void redis_data_configured(const struct redis_server *server, struct strlist *se
 bool redis_data_query(const struct redis_server *server, const struct redis_view *view,
                       struct strlist *running);
 
-/* Returns true if a connected server reports that its data directory no longer exists. */
-bool redis_data_dir_is_deleted(const struct redis_server *server, const struct redis_view *view);
-
 /*
  * Finds the first setting with one of `effects` that differs between the two lists. Returns it as
  * "KEY VALUE" with its recorded value, or NULL if there is none. The caller frees the text.

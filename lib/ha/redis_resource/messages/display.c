@@ -49,7 +49,7 @@ const char *const lost_file_descriptions[] = {
     [LOST_FILE_NONE] = "a file is missing", /* A later release has named it. */
     [LOST_FILE_AOF] = "the AOF is missing, unreadable or incomplete",
     [LOST_FILE_RDB] = "the RDB file is missing",
-    [LOST_FILE_DIRECTORY] = "the data directory has been deleted",
+    [LOST_FILE_DIRECTORY] = "the data directory has been deleted or replaced",
     [LOST_FILE_WATERMARK] = "the watermark file has been deleted",
     [LOST_FILE_WATERMARK_CONTENTS] = "the watermark file is damaged or from a later release",
 };
