@@ -1,6 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 AC_PREREQ([2.69])
-AC_INIT([redis-ha-agents], [3.1.0])
+AC_INIT([redis-ha-agents], [4.0.0])
 AC_CONFIG_SRCDIR([lib/ocf/ocf.h])
 AC_CONFIG_AUX_DIR([build-aux])
 AC_CONFIG_MACRO_DIR([m4])
