@@ -226,7 +226,13 @@ PARTS = {
                     "servers",
                     *(
                         f"tests/agent/test_{name}.py"
-                        for name in ("client_permissions", "aof_settings", "gate_watermarks")
+                        for name in (
+                            "client_permissions",
+                            "aof_settings",
+                            "gate_watermarks",
+                            "file_differences",
+                            "append_config",
+                        )
                     ),
                 ),
                 f"RHA_OTHER_SERVERS={BUILD}/conda/redis-8/bin/redis-server:{BUILD}/conda/valkey-9/bin/valkey-server",
