@@ -9,6 +9,7 @@ from concurrent.futures import ThreadPoolExecutor
 import pytest
 
 import ocf
+from certificates import Authority
 from redis_kit import run_selfcheck
 
 APP = "user app on >secret ~* +@read"
@@ -66,6 +67,20 @@ def test_accepted_lines_take_effect(node):
     one.must("stop")
     one.must("start")
     assert one.info()["maxmemory"] == "1048576" and len(one.call("ACL", "USERS")) == 3
+
+
+def test_lines_that_depend_on_each_other(redis, directory):
+    one, authority = redis(), Authority(directory)
+    crt, key = authority.sign("server")
+    port, files = "tls-port 1234\n", f"tls-cert-file {crt}\ntls-key-file {key}\ntls-ca-cert-file {authority.file}\n"
+    message = refusal(one.config, port)
+    assert "tls-cert-file" in message and "in one call" in message
+    assert append(one.config, port + files).returncode == 0
+
+
+def test_second_line_for_a_user_names_the_remedy(redis):
+    message = refusal(redis(APP).config, APP)
+    assert "edit" in message and "in one call" not in message
 
 
 def test_line_that_repairs_a_file(redis):

@@ -88,6 +88,14 @@ static const char *with_name(const char *text, const char *copy, const char *nam
 
 /* ---- The tests ---- */
 
+static const char *with_remedy(const char *failure)
+{
+    if (strstr(failure, "Duplicate user"))
+        return text_format("%s\nTo change a user, edit the line that it already has.", failure);
+    return text_format("%s\nIf these lines depend on further ones, pipe all of them in one call.",
+                       failure);
+}
+
 /* Returns why Redis itself would not start. Else sets *objection to why the agent would fail. */
 static const char *test_start(const struct dump *dump, bool is_resource, const char **objection)
 {
@@ -108,7 +116,7 @@ static const char *test_start(const struct dump *dump, bool is_resource, const c
     if (result.outcome == SCRATCH_NOT_VERIFIED)
         return text_format("the lines cannot be tested: %s", result.reason);
     if (!has_started)
-        return text_format("Redis could not start: %s", result.reason);
+        return with_remedy(text_format("Redis could not start: %s", result.reason));
     *objection = is_resource ? startable_validate(&dump->server) : NULL;
     if (is_resource && !*objection)
         *objection = result.reason;
@@ -130,7 +138,7 @@ static const char *test_copies(const struct trial *trial)
     if (test_start(&trial->dump, true, &earlier_objection) || earlier_objection)
         return NULL;
     (void)finding_parse_reason(objection, NULL, &objection);
-    return text_format("the cluster could not start Redis: %s", objection);
+    return with_remedy(text_format("the cluster could not start Redis: %s", objection));
 }
 
 static const char *run_trial(struct trial *trial)

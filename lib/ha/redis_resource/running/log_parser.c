@@ -280,6 +280,8 @@ char *redis_log_exit_reason(char *log, const char *config, const struct privileg
     if (str_starts(parsed.previous_warning, "Module ") &&
         strstr(parsed.previous_warning, NOT_LOADED))
         return xasprintf("module%s", strstr(parsed.previous_warning, NOT_LOADED));
+    if (parsed.previous_warning && str_starts(parsed.last, "Failed to configure TLS"))
+        return xasprintf("TLS: %s", parsed.previous_warning);
     if (parsed.previous_warning && is_bare_exit_message(parsed.last))
         return xasprintf("%s; %s", parsed.previous_warning, parsed.last);
     return xstrdup(parsed.last);
