@@ -243,6 +243,35 @@ def test_server_without_a_history(started, differences):
     one.monitor(ocf.SUCCESS)
 
 
+@pytest.mark.parametrize("line", ["maxmemroy 1gb", "include /nonexistent.conf", "dir /nonexistent"])
+def test_files_that_cannot_start_hide_no_change(started, differences, until, line):
+    """`redis-ha restart --run` accepts such files, because its command may repair them."""
+    one = started(*LIMIT, APP)
+
+    def failure():
+        one.agent.inside = WITH_INSPECTOR
+        facts = until(
+            lambda: "start-unverified" not in (found := run_selfcheck(one)) and found, "the files were tested"
+        )
+        one.agent.inside = []
+        return facts.get("users-failed", "")
+
+    edit(one, *LIMIT, APP, line)
+    assert "never been compared" in failure()
+    edit(one, *LIMIT, APP)
+    assert differences(one) == {}
+    edit(one, "maxmemory 50mb", line)
+    assert failure() == "", "a restart applies only edits"
+
+    edit(one, *LIMIT, APP)
+    one.call("CONFIG", "SET", "maxmemory", "200mb")
+    assert list(differences(one)) == ["unsaved-harmful"]
+    edit(one, *LIMIT, APP, line)
+    one.call("ACL", "SETUSER", "app", "+set")
+    one.call("ACL", "SETUSER", "new", "on")
+    assert failure().endswith("run time: user app; user new; maxmemory")
+
+
 def test_server_that_does_not_respond_is_not_taken_for_unchanged(node, until):
     one = node()
     one.must("start")

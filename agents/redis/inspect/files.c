@@ -89,6 +89,15 @@ static void read_files(const struct strlist *request, struct comparison *compari
 
 /* ---- Who has changed what ---- */
 
+static struct config_history *open_history(const struct strlist *request)
+{
+    cleanup_strlist struct strlist lines = {0}, checksums = {0};
+
+    strlist_lookup_all(request, INSPECT_FILES_HISTORY, &lines);
+    strlist_lookup_all(request, INSPECT_FILES_CHECKSUM, &checksums);
+    return config_history_open(&lines, &checksums);
+}
+
 static enum config_change observe_modules(const struct comparison *comparison, bool differs)
 {
     cleanup_free char *modules =
@@ -245,13 +254,10 @@ void files_compare(const struct strlist *request, const struct running_config *r
                    struct strlist *reply)
 {
     struct comparison comparison = {.running = running,
+                                    .history = open_history(request),
                                     .tracked = strlist_lookup(request, INSPECT_FILES_TRACKED)};
-    cleanup_strlist struct strlist history = {0}, checksums = {0};
     cleanup_differences struct differences list = {0};
 
-    strlist_lookup_all(request, INSPECT_FILES_HISTORY, &history);
-    strlist_lookup_all(request, INSPECT_FILES_CHECKSUM, &checksums);
-    comparison.history = config_history_open(&history, &checksums);
     read_files(request, &comparison);
     differences_find(&comparison.files, running, NULL, &list);
     for_each_difference(difference, &list)
@@ -262,4 +268,56 @@ void files_compare(const struct strlist *request, const struct running_config *r
     observe_the_rest(&comparison);
     write_reply(&comparison, list.unknown, reply);
     running_config_clear(&comparison.files);
+}
+
+/* ---- Files with which Redis cannot start ---- */
+
+static void list_changed_users(const struct comparison *comparison, struct strlist *changed)
+{
+    const struct strlist *users = &comparison->running->users;
+
+    for (size_t i = 0; i < users->count; i++) {
+        cleanup_secret char *name = xstrdup(users->item[i]);
+        char *rules = name;
+
+        strsep(&rules, " ");
+        if (config_history_observe_user(comparison->history, name, rules, true) !=
+            CONFIG_CHANGE_IN_FILES)
+            strlist_add(changed, xasprintf("user %s", name));
+    }
+}
+
+/* Returns false if no setting has ever been compared. Those that the cluster sets never are. */
+static bool list_changed_settings(const struct comparison *comparison, struct strlist *changed)
+{
+    const struct running_config *running = comparison->running;
+    bool was_compared = false;
+
+    for (size_t i = 0; i < running->settings.count; i++) {
+        cleanup_secret char *name = xstrdup(running->settings.item[i]);
+        char *value = name;
+
+        strsep(&value, "=");
+        if (setting_is_alias(name, running) ||
+            !config_history_has_seen_setting(comparison->history, name))
+            continue;
+        was_compared = true;
+        if (config_history_observe_setting(comparison->history, name, value, true) !=
+            CONFIG_CHANGE_IN_FILES)
+            strlist_append(changed, name, NULL);
+    }
+    return was_compared;
+}
+
+void files_find_changes(const struct strlist *request, const struct running_config *running,
+                        struct strlist *reply)
+{
+    struct comparison comparison = {.running = running, .history = open_history(request)};
+    bool was_compared;
+
+    list_changed_users(&comparison, &comparison.harmful);
+    was_compared = list_changed_settings(&comparison, &comparison.harmful);
+    if (observe_modules(&comparison, true) != CONFIG_CHANGE_IN_FILES)
+        strlist_append(&comparison.harmful, "the modules", NULL);
+    write_reply(&comparison, was_compared ? 0 : REPORT_UNKNOWN_SETTINGS, reply);
 }

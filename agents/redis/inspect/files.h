@@ -8,5 +8,8 @@
 /* Serves a request of inspect_compare_files(), given what was read from the running server. */
 void files_compare(const struct strlist *request, const struct running_config *running,
                    struct strlist *reply);
+/* Serves one that has INSPECT_FILES_UNUSABLE. */
+void files_find_changes(const struct strlist *request, const struct running_config *running,
+                        struct strlist *reply);
 
 #endif

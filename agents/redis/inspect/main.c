@@ -87,15 +87,18 @@ static void compare_with_files(const struct strlist *request, const struct login
     int rc = read_server(login, strlist_lookup(request, INSPECT_SERVER),
                          strlist_lookup(request, LOGIN_OWNER), deadline_in(timeout_of(request)),
                          &running);
+    bool has_files = !strlist_lookup(request, INSPECT_FILES_UNUSABLE);
 
     if (running.has_refused_login)
         rc = -EACCES;
     /* The scratch server was too slow to list its users, or the files no longer allow that. */
-    if (!rc && running.users.count && !strlist_lookup(request, INSPECT_FILES_USER))
+    if (!rc && has_files && running.users.count && !strlist_lookup(request, INSPECT_FILES_USER))
         rc = -ENODATA;
     strlist_add(reply, xasprintf(INSPECT_ERROR "=%d", -rc));
-    if (!rc)
+    if (!rc && has_files)
         files_compare(request, &running, reply);
+    else if (!rc)
+        files_find_changes(request, &running, reply);
 }
 
 static void copy(const struct strlist *request, const struct login *login, struct strlist *reply)

@@ -172,33 +172,68 @@ static void print_result(const struct inspect_files_result *result)
     SELFCHECK_PRINT(changed_users, result->changed_users);
 }
 
-void report_file_differences(const struct redis_server *server,
-                             const struct scratch_config *scratch, const struct server_state *state)
+/* Completes the request. Returns false after reporting a failure. */
+static bool compare(const struct redis_server *server, const struct server_state *state,
+                    struct strlist *request, struct inspect_files_result *result,
+                    struct strlist *history)
 {
     cleanup_unprivileged struct unprivileged inspector = {.program = INSPECT_PROGRAM,
                                                           .reply_max = REPLY_MAX};
-    cleanup_strlist struct strlist checksums = {0}, history = {0}, drift = {0};
-    cleanup_secrets struct strlist request = {0};
-    struct inspect_files_result result = {0};
-    const char *text;
+    cleanup_strlist struct strlist checksums = {0};
     int rc;
 
     redis_conf_checksums(server->conf, &checksums);
+    add_all(request, INSPECT_FILES_CHECKSUM, &checksums);
+    add_all(request, INSPECT_FILES_HISTORY, &state->history);
+    rc = inspect_compare_files(&inspector, request, result, history);
+    if (rc)
+        SELFCHECK_PRINT(comparison_failure, text_format("the query has failed: %s", strerror(-rc)));
+    return rc == 0;
+}
+
+void report_file_differences(const struct redis_server *server,
+                             const struct scratch_config *scratch, const struct server_state *state)
+{
+    cleanup_strlist struct strlist history = {0}, drift = {0};
+    cleanup_secrets struct strlist request = {0};
+    struct inspect_files_result result = {0};
+    const char *text;
+
     if (state->drift_reason)
         (void)finding_parse_reason(state->drift_reason, &drift, &text);
     inspect_request_files(&server->endpoint, RESPONSE_MS, &request);
     add_all(&request, INSPECT_FILES_INFO, &scratch->info);
     add_all(&request, INSPECT_FILES_USER, &scratch->users);
     add_settings(server, scratch, redis_flag_is_set(server, REDIS_FLAG_OVERRIDES), &request);
-    add_all(&request, INSPECT_FILES_CHECKSUM, &checksums);
-    add_all(&request, INSPECT_FILES_HISTORY, &state->history);
     strlist_add_value(&request, INSPECT_FILES_TRACKED, strlist_lookup(&drift, "setting"));
-    rc = inspect_compare_files(&inspector, &request, &result, &history);
-    if (rc) {
-        SELFCHECK_PRINT(comparison_failure, text_format("the query has failed: %s", strerror(-rc)));
-    } else {
+    if (compare(server, state, &request, &result, &history)) {
         config_history_replace(server->context, &state->history, &history);
         print_result(&result);
     }
+    fields_free(inspect_files_fields, &result);
+}
+
+static void print_changes(const struct inspect_files_result *result)
+{
+    if (result->unknown & REPORT_UNKNOWN_SETTINGS)
+        SELFCHECK_PRINT(comparison_failure,
+                        "the files cannot be used, and Redis has never been compared with them");
+    else if (!str_is_empty(result->harmful))
+        SELFCHECK_PRINT(comparison_failure,
+                        text_format("the files cannot be used, and these were changed at run "
+                                    "time: %s",
+                                    result->harmful));
+}
+
+void report_run_time_changes(const struct redis_server *server, const struct server_state *state)
+{
+    cleanup_strlist struct strlist history = {0};
+    cleanup_secrets struct strlist request = {0};
+    struct inspect_files_result result = {0};
+
+    inspect_request_files(&server->endpoint, RESPONSE_MS, &request);
+    strlist_add_value(&request, INSPECT_FILES_UNUSABLE, "1");
+    if (compare(server, state, &request, &result, &history))
+        print_changes(&result);
     fields_free(inspect_files_fields, &result);
 }

@@ -562,8 +562,11 @@ static void report_aof_replay(const struct dump *dump)
                         text_format("the test with an append-only file failed: %s", result.reason));
 }
 
-/* Tests redis.conf with a scratch server, because only redis-server knows all directives. */
-static void report_scratch_start(const struct dump *dump, const struct server_state *state)
+/*
+ * Tests redis.conf with a scratch server, because only redis-server knows all directives. Returns
+ * false if that has failed before it showed its settings.
+ */
+static bool report_scratch_start(const struct dump *dump, const struct server_state *state)
 {
     cleanup_scratch_config struct scratch_config config = {0};
     struct scratch_result result = scratch_test_config(dump, &config);
@@ -580,30 +583,32 @@ static void report_scratch_start(const struct dump *dump, const struct server_st
         SELFCHECK_PRINT(comparison_failure, "the scratch server did not show its settings");
     if (result.outcome == SCRATCH_LOADED)
         report_aof_replay(dump);
+    return result.outcome != SCRATCH_FAILED || config.settings.count;
 }
 
-static void report_start(struct dump *dump, const struct server_state *state)
+/* Returns true if it has also reported on the comparison of a running server with its files. */
+static bool report_start(struct dump *dump, const struct server_state *state)
 {
     struct redis_server *server = &dump->server;
     struct proc_id process;
     const char *obstacle;
 
     if (!locate_server(server))
-        return;
+        return false;
     /* This prints its exit reason, which selfcheck_read() takes as `start_problem`. */
     if (redis_server_validate(server) != OCF_SUCCESS) {
         report_remedy(server);
-        return;
+        return false;
     }
     SELFCHECK_PRINT(shared_file, text_own(redis_data_find_conflict(server, true)));
     obstacle = text_own(redis_data_find_conflict(server, false));
     if (!obstacle)
         obstacle = startable_check_system(server,
                                           server_recorded(server->context, &process) == PROC_ALIVE);
-    if (obstacle)
-        SELFCHECK_PRINT(start_problem, obstacle);
-    else
-        report_scratch_start(dump, state);
+    if (!obstacle)
+        return report_scratch_start(dump, state);
+    SELFCHECK_PRINT(start_problem, obstacle);
+    return false;
 }
 
 /* ---- Certificates ---- */
@@ -728,7 +733,8 @@ static void report_redis(struct dump *dump, bool is_background)
     report_from_watch(&report);
     report_haproxy_limits(report.haproxy, dump->context.instance);
     report_haproxy_backends();
-    report_start(dump, &state);
+    if (!report_start(dump, &state) && state.responds)
+        report_run_time_changes(server, &state);
     strlist_clear(&state.history);
     report_corosync(&nodes);
     report_units(&dump->context);

@@ -20,6 +20,11 @@ struct server_state {
 void report_file_differences(const struct redis_server *server,
                              const struct scratch_config *scratch,
                              const struct server_state *state);
+/*
+ * Takes its place if no scratch server can start. The comparison then counts as failed, unless the
+ * history shows that a restart would revert nothing.
+ */
+void report_run_time_changes(const struct redis_server *server, const struct server_state *state);
 
 /*
  * Prints "subnet.IP" for each virtual IP of the cluster. Its value is "address" if an interface has

@@ -116,16 +116,20 @@ void inspect_request_sync(const struct redis_endpoint *target, const char *sourc
 /* A scratch server's reply to INFO, and each line of its ACL LIST. */
 #define INSPECT_FILES_INFO "info"
 #define INSPECT_FILES_USER "definition"
-/* "NAME=VALUE" for each setting that is to be compared, and for other values that count as equal.
- */
+/* "NAME=VALUE" for each setting to compare, and for other values that count as equal. */
 #define INSPECT_FILES_SETTING     "setting"
 #define INSPECT_FILES_ALTERNATIVE "alternative"
-/* Each item of redis_conf_checksums(), and each line of config_history.h, which the reply updates.
- */
+/* Each item of redis_conf_checksums(), and each line of the history, which the reply updates. */
 #define INSPECT_FILES_CHECKSUM "checksum"
 #define INSPECT_FILES_HISTORY  "history"
-#define INSPECT_FILES_TRACKED                                                                      \
-    "tracked" /* The caller reports a difference in this setting itself. */
+/* The caller reports a difference in this setting itself. */
+#define INSPECT_FILES_TRACKED "tracked"
+/*
+ * If this is present, no scratch server could start. `harmful` then names all that the history
+ * shows as changed at run time, and the settings are `unknown` if they have never been compared.
+ * The caller must discard the new history.
+ */
+#define INSPECT_FILES_UNUSABLE "unusable"
 
 /* The texts have no secrets, and are empty if there is no such difference. */
 struct inspect_files_result {
@@ -136,12 +140,10 @@ struct inspect_files_result {
     char *lines; /* The lines, separated by semicolons, that would save harmful settings. */
     /*
      * These are the names of the first 20 users in sorted order, separated by spaces, and followed
-     * by
-     * "+N:CHECKSUM" if there are N more. Only enabled users count.
+     * by "+N:CHECKSUM" if there are N more. Only enabled users count.
      */
-    char *unsaved_users; /* They were not deleted from the files, but are in none, nor in `harmful`.
-                          */
-    char *changed_users; /* They are not as the files define them, for whatever reason. */
+    char *unsaved_users;     /* No file has them or had them. They are not in `harmful`. */
+    char *changed_users;     /* They are not as the files define them, for whatever reason. */
     bool is_tracked_unsaved; /* That setting is known to have been changed at run time. */
 };
 extern const struct field inspect_files_fields[];

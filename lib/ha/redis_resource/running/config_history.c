@@ -76,6 +76,7 @@ struct config_history *config_history_open(const struct strlist *lines,
 
         if (fields_parse(lines->item[i], item_fields, &item))
             continue;
+        item.lines_now = checksums->count ? 0 : item.lines;
         *item_of(history, item.id) = item;
         history->has_record = true;
     }
@@ -126,6 +127,11 @@ enum config_change config_history_observe_user(struct config_history *history, c
     if (history->has_record && !item->is_recorded && !item->is_observed)
         item->value = str_hash(STR_HASH_START, "");
     return observe(item, rules ? rules : "", differs);
+}
+
+bool config_history_has_seen_setting(struct config_history *history, const char *name)
+{
+    return item_of(history, redis_conf_setting_id(name))->value != NOT_SEEN;
 }
 
 void config_history_keep_setting(struct config_history *history, const char *name)

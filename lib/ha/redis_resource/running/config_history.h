@@ -34,7 +34,10 @@ void config_history_replace(const struct ocf_context *context, const struct strl
 
 struct config_history;
 
-/* `checksums` is the result of redis_conf_checksums() for the files as they are now. */
+/*
+ * `checksums` is the result of redis_conf_checksums() for the files as they are now. Without any,
+ * the files cannot be read, and no line counts as edited.
+ */
 struct config_history *config_history_open(const struct strlist *lines,
                                            const struct strlist *checksums);
 
@@ -47,6 +50,9 @@ enum config_change config_history_observe_setting(struct config_history *history
                                                   const char *value, bool differs);
 enum config_change config_history_observe_user(struct config_history *history, const char *name,
                                                const char *rules, bool differs);
+
+/* Returns true if the setting has been observed since the server started. */
+bool config_history_has_seen_setting(struct config_history *history, const char *name);
 
 /* Keeps what is known about a setting that cannot be compared at the moment. */
 void config_history_keep_setting(struct config_history *history, const char *name);
