@@ -99,6 +99,16 @@ def test_no_pooled_connection_stays_on_a_replica(proxy, servers, until, action):
     assert set(replies) - {""} == {"+OK"}
 
 
+@pytest.mark.parametrize("pattern", ["role:(primary|master)", "role.master", "role:master[^a-z]+connected_slaves"])
+def test_the_role_may_be_in_a_regular_expression(proxy, servers, until, pattern):
+    write_classic(proxy, servers)
+    proxy.file.write_text(proxy.file.read_text().replace("string role:master", f"rstring {pattern}"))
+    with growing_pool(proxy) as pool:
+        proxy.agent.must("start")
+        wait_for_checks(proxy, until)
+    assert set(replies_to_writes(pool)) - {""} == {"+OK"}
+
+
 def test_the_daemon_covers_a_reload_without_the_agent(proxy, servers, spawn, until):
     write_classic(proxy, servers)
     proxy.agent.must("start")

@@ -117,6 +117,9 @@ bool haproxy_section_holds_connections(const struct haproxy_section *section)
     return false;
 }
 
+/* A check may name the role in a regular expression, such as `role:(primary|master)`. */
+#define ROLE_IS(name) "role[^a-z]+([a-z]+[|])*" name
+
 static enum haproxy_role expected_role(const struct strlist *line)
 {
     bool is_negated = strlist_contains(line, "!");
@@ -124,9 +127,12 @@ static enum haproxy_role expected_role(const struct strlist *line)
     if (!str_eq(line->item[1], "expect"))
         return HAPROXY_ROLE_ANY;
     for (size_t i = 2; i < line->count; i++) {
-        if (strstr(line->item[i], "role:master"))
+        bool names_primary = str_matches(line->item[i], ROLE_IS("master"));
+        bool names_replica = str_matches(line->item[i], ROLE_IS("slave"));
+
+        if (names_primary && !names_replica)
             return is_negated ? HAPROXY_ROLE_REPLICA : HAPROXY_ROLE_PRIMARY;
-        if (strstr(line->item[i], "role:slave"))
+        if (names_replica && !names_primary)
             return is_negated ? HAPROXY_ROLE_PRIMARY : HAPROXY_ROLE_REPLICA;
         if (strstr(line->item[i], "master_link_status:up") && !is_negated)
             return HAPROXY_ROLE_REPLICA;
