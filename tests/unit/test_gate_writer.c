@@ -12,6 +12,7 @@
 #include "agents/redis/gate/writer.h"
 #include "lib/ha/redis_resource/data/watermark.h"
 #include "scratch.h"
+#include <errno.h>
 #include <string.h>
 
 #define BASE       "REDIS0010"
@@ -132,6 +133,18 @@ static void a_hole_confirms_nothing_until_a_rewrite(void **state)
     assert_int_equal(watermark_read(fd).aof_base, 2);
 }
 
+static void an_overwritten_watermark_file_ends_the_gate(void **state)
+{
+    assert_true(confirms(SIZE(WRITE), 0));
+    PUT(WATERMARK_FILE, "garbage");
+    position.offset++;
+    gate_writer_request(writer, position.offset);
+    gate_writer_on_position(writer, &position, INT64_MAX);
+    assert_int_equal(gate_writer_update(writer), 0);
+    assert_int_equal(event_base_loop(base, EVLOOP_ONCE), 0);
+    assert_int_equal(gate_writer_update(writer), -EBADMSG);
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, open_writer, close_writer)
@@ -141,6 +154,7 @@ int main(void)
         TEST(a_missing_file_confirms_nothing),
         TEST(later_writes_do_not_hide_that_the_files_are_short),
         TEST(a_hole_confirms_nothing_until_a_rewrite),
+        TEST(an_overwritten_watermark_file_ends_the_gate),
     };
 
     return cmocka_run_group_tests(tests, scratch_make, scratch_remove);

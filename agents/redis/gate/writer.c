@@ -46,6 +46,9 @@ static int run_job(struct job *job)
                              .offset = (uint64_t)job->next.offset};
     int rc;
 
+    /* Whatever has overwritten the file may have changed `ended` too, so a new one is needed. */
+    if (watermark_read(job->fd).is_unreadable)
+        return -EBADMSG;
     /* A killed gate may have left its last watermark unsynced. The other slot must outlast that. */
     if (!job->has_synced_file && fdatasync(job->fd))
         return -errno;

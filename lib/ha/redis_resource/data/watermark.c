@@ -35,12 +35,12 @@ static off_t slot_offset(uint64_t sequence)
     return (off_t)(1 + sequence % 2) * BLOCK_BYTES;
 }
 
-/* The file is empty if the node has lost power while it was created. */
+/* fstat() would ask for the timestamps, and make the kernel update them with every write. */
 static off_t size_of(int fd)
 {
-    struct stat status;
+    struct statx status;
 
-    return fstat(fd, &status) == 0 ? status.st_size : -1;
+    return statx(fd, "", AT_EMPTY_PATH, STATX_SIZE, &status) == 0 ? (off_t)status.stx_size : -1;
 }
 
 static bool is_complete(int fd)
@@ -101,6 +101,7 @@ struct watermark watermark_read(int fd)
     struct watermark slot[2] = {0};
     size_t torn = 0;
 
+    /* The file is empty if the node has lost power while it was created. */
     if (!is_complete(fd))
         return size_of(fd) ? unreadable : (struct watermark){0};
     for (size_t i = 0; i < ARRAY_SIZE(slot); i++) {
@@ -143,7 +144,6 @@ int watermark_write(int fd, const struct watermark *mark)
     rc = write_at(fd, text, sizeof(text), slot_offset(mark->sequence));
     if (rc)
         return rc;
-    /* fstat() would ask for the timestamps, and make the kernel update them with every write. */
     if (fdatasync(fd) || statx(fd, "", AT_EMPTY_PATH, STATX_NLINK, &status))
         return -errno;
     return status.stx_nlink ? 0 : -ESTALE;
