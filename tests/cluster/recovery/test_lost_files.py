@@ -131,7 +131,11 @@ class TestDeletedDirectory:
         ledger.verify()
 
     def test_a_stop_of_all_servers_keeps_every_key(self, cluster, ledger):
+        """The demotion must not wait for its timeout, in the hope that a replica writes its AOF."""
+        cluster.pcs("resource", "update", "redis", "op", "demote", "timeout=600s")
         self.delete(cluster, cluster.names)
+        for name in cluster.names:
+            wait_finding(cluster, "n1", "data-directory-deleted", on=name)
         cluster.pcs("resource", "disable", "redis-clone", "--wait=90")
         cluster.pcs("resource", "enable", "redis-clone")
         ledger.write(WRITES)

@@ -247,6 +247,11 @@ void file_monitor_on_info(struct file_monitor *monitor, const struct redis_info 
         return;
     snapshot->rewrite = PROTOCOL_REWRITE_FIRST;
     snapshot->saving = true;
+    if (monitor->lost == LOST_FILE_DIRECTORY || str_eq(info->aof_rewrite_status, "err")) {
+        snapshot->writes_anyway = snapshot->writes_anyway || !snapshot->full;
+        snapshot->full = true;
+        snapshot->memory_capacity = 0;
+    }
 }
 
 void file_monitor_repair(struct file_monitor *monitor)

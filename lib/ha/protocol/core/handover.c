@@ -169,6 +169,8 @@ bool protocol_can_take_over(const struct protocol *p, const struct protocol_memb
 static bool may_catch_up(const struct protocol *p, const struct protocol_member *m)
 {
     bool may_connect = !has_elapsed(p, p->handover.began_ms, CONNECT_WAIT_MS);
+    /* A server without capacity cannot save, so its AOF will not come. */
+    bool is_writing_aof = protocol_awaits_aof(p, &m->last.vote) && m->last.memory_capacity;
 
     if (is_self(p, m) || !m->in_group)
         return false;
@@ -177,8 +179,7 @@ static bool may_catch_up(const struct protocol *p, const struct protocol_member 
     if (m->last.server == MEMBER_SERVER_LOADING)
         return true;
     if (m->last.server == MEMBER_SERVER_RESPONDING)
-        return m->last.link == MEMBER_LINK_SYNCING || may_connect ||
-               protocol_awaits_aof(p, &m->last.vote);
+        return m->last.link == MEMBER_LINK_SYNCING || may_connect || is_writing_aof;
     return m->last.server == MEMBER_SERVER_UNKNOWN && may_connect;
 }
 

@@ -111,7 +111,8 @@ static void limit_capacity(struct protocol *p)
         return;
     p->server.snapshot.full = true;
     p->server.snapshot.writes_anyway = false;
-    p->server.snapshot.memory_capacity = 0;
+    if (protocol_is_primary(p))
+        p->server.snapshot.memory_capacity = 0;
 }
 
 /* Records an INFO snapshot, and detects whether it comes from a new process. */
