@@ -170,9 +170,6 @@ static int check_and_sync(struct aof_sync *sync, const struct aof_sync_request *
         return rc;
     mark->aof_base = files->manifest.base;
     mark->aof_size = extent_of(files, &request->position);
-    /* A forced promotion can begin an epoch with files that lack the last watermark. */
-    if (previous->epoch != mark->epoch)
-        previous = mark;
     if (!aof_files_are_complete(files, mark->aof_size, previous) ||
         is_abandoned(sync, request, files))
         return -ENODATA;

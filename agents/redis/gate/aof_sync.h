@@ -37,8 +37,9 @@ struct aof_sync {
 
 /*
  * Syncs the files up to the request's position, and sets the extent in *mark. `previous` is the
- * last watermark. This blocks for as long as the disk takes. Returns 0, -EAGAIN if a later reply is
- * needed, -ENODATA if the files lack the position, or the -errno of a sync.
+ * last watermark of the same server process, or all zero. This blocks for as long as the disk
+ * takes. Returns 0, -EAGAIN if a later reply is needed, -ENODATA if the files lack the position, or
+ * the -errno of a sync.
  *
  * If the gate's user may not read the files, as with a server that runs as root, the result is 0
  * without an extent. Only the server's own sync and the checks of redis-watch then count.

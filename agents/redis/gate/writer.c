@@ -19,6 +19,7 @@ struct job {
     struct aof_sync aof;
     struct aof_sync_request request;
     struct watermark mark; /* The last one in the file. */
+    pid_t marked_pid;      /* The server process that it is about, or 0 if that is unknown. */
     struct recorder_mark next;
     bool has_synced_file;
 };
@@ -44,6 +45,7 @@ static int run_job(struct job *job)
     struct watermark mark = {.sequence = job->mark.sequence + 1,
                              .epoch = job->next.epoch,
                              .offset = (uint64_t)job->next.offset};
+    struct watermark previous = {0};
     int rc;
 
     /* Whatever has overwritten the file may have changed `ended` too, so a new one is needed. */
@@ -53,10 +55,13 @@ static int run_job(struct job *job)
     if (!job->has_synced_file && fdatasync(job->fd))
         return -errno;
     job->has_synced_file = true;
-    rc = aof_sync_run(&job->aof, &job->request, &job->mark, &mark);
+    if (job->marked_pid == job->request.server_pid)
+        previous = job->mark;
+    rc = aof_sync_run(&job->aof, &job->request, &previous, &mark);
     if (rc)
         return rc;
     job->mark = mark;
+    job->marked_pid = job->request.server_pid;
     return watermark_write(job->fd, &mark);
 }
 

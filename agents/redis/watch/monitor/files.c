@@ -20,6 +20,7 @@
 struct check {
     struct privileges user;
     const char *state_dir;
+    struct redis_stored stored;
     struct redis_info info;
     uint64_t run;
     enum lost_file kind; /* The data file to examine, if any. */
@@ -71,7 +72,7 @@ static void check_watermark(struct check *check)
 static int run_check(void *data)
 {
     struct check *check = &((struct file_monitor *)data)->check;
-    struct watermark mark = watermark_load(check->state_dir);
+    struct watermark mark = aof_check_current_watermark(check->state_dir, &check->stored);
     struct stat status;
 
     check_watermark(check);
@@ -217,6 +218,7 @@ static void start_check(struct file_monitor *monitor, const struct redis_info *i
     struct check *check = &monitor->check;
 
     check->user = watch->server.privileges;
+    check->stored = watch->local.stored;
     check->info = *info;
     check->run = snapshot->run;
     check->probe.server = watch->local.process.pid;

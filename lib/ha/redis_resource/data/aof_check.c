@@ -35,6 +35,16 @@ struct watermark aof_check_watermark(const struct redis_server *server)
     return server->params->synchronous && mark.aof_base ? mark : (struct watermark){0};
 }
 
+struct watermark aof_check_current_watermark(const char *state_dir,
+                                             const struct redis_stored *stored)
+{
+    struct watermark mark = watermark_load(state_dir);
+    bool predates_start =
+        mark.epoch == stored->watermark.epoch && mark.offset == stored->watermark.offset;
+
+    return predates_start && !stored->has_loaded_watermark ? (struct watermark){0} : mark;
+}
+
 /* ---- Reading ---- */
 
 /* Maps the last file. Returns 0 or -errno, which is -ENOENT if any file is missing. */
@@ -199,10 +209,7 @@ int aof_check_running(struct aof_probe *probe, const char *path, const struct re
     /* Such files have more than the server's memory, whatever their size. */
     if (redis_info_has_load_errors(info))
         return 0;
-    /* Until the server has replicated, its start has said whether it has the watermark. */
-    if (!aof_files_are_complete(&files, extent, info->has_backlog ? mark : &(struct watermark){0}))
-        return -ENODATA;
-    return 0;
+    return aof_files_are_complete(&files, extent, mark) ? 0 : -ENODATA;
 }
 
 bool aof_check_is_malformed(const struct redis_server *server, const struct strlist *settings)

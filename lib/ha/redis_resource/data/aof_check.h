@@ -14,9 +14,17 @@
 #include "lib/ha/redis_resource/settings/server.h"
 
 struct redis_info;
+struct redis_stored;
 
 /* Returns the watermark if the mode is on and it has an extent, and otherwise all zeros. */
 struct watermark aof_check_watermark(const struct redis_server *server);
+
+/*
+ * Returns the watermark, or all zeros if the running server was started without its files. A new
+ * AOF can have the same base number as those.
+ */
+struct watermark aof_check_current_watermark(const char *state_dir,
+                                             const struct redis_stored *stored);
 
 /*
  * Returns true if the AOF has the extent of `mark`. Otherwise its files are set aside, and whatever

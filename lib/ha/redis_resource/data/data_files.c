@@ -142,7 +142,8 @@ static bool has_final_rdb(const struct redis_server *server, const struct strlis
 
 bool redis_data_has_incomplete_aof(const struct redis_server *server, const struct redis_view *view)
 {
-    struct watermark mark = watermark_load(server->context->state_dir);
+    struct redis_stored stored = redis_stored_load(server->context);
+    struct watermark mark = aof_check_current_watermark(server->context->state_dir, &stored);
     cleanup_strlist struct strlist running = {0};
     cleanup_free char *path = NULL;
     struct aof_probe probe = {.server = view->process.pid};
