@@ -6,6 +6,7 @@ import pytest
 from cluster.helpers.findings import remedy_commands, report, wait_finding
 from cluster.helpers.setup_cluster import DATA
 from cluster.helpers.site_outage import assert_nothing_lost, boot, orderly_stop, power_failure, wait_ok
+from valkey import named
 
 pytestmark = [pytest.mark.profiles("durable"), pytest.mark.topologies("disks")]
 WRITES = 20
@@ -105,6 +106,31 @@ def test_a_saved_dataset_replaces_an_aof_that_is_lost_after_the_stop(cluster, le
     cluster.pcs("resource", "enable", "redis-clone")
     ledger.write(WRITES)
     assert_nothing_lost(cluster, ledger)
+
+
+def test_a_server_that_a_failed_full_sync_has_emptied_writes_no_aof(cluster, ledger):
+    """The next start would take a new base file for one that has all writes."""
+    primary, (emptied, other) = cluster.promoted(), cluster.replicas()
+    node = cluster.node(emptied)
+
+    def full_syncs():
+        return int(cluster.info(primary, "stats")["sync_full"])
+
+    node.run(f"rm -f {DATA}/dump.rdb && mkdir {DATA}/dump.rdb")
+    cluster.redis(emptied, "REPLICAOF", "NO", "ONE")
+    cluster.wait(lambda: cluster.redis(emptied, "DBSIZE") == "0", 60, "a full sync has emptied the server")
+    manifest = node.output(f"cat {AOF}/*.manifest")
+    lose(cluster, "incremental", [emptied])
+    before = full_syncs()
+    cluster.wait(lambda: full_syncs() >= before + 2, 90, "more full syncs have failed")
+    assert node.output(f"cat {AOF}/*.manifest") == manifest
+    assert report(cluster, primary)["replicas_confirming"] == 1
+    power_failure(cluster.lab)
+    (node.on_disk(named(DATA)) / "dump.rdb").rmdir()
+    boot(cluster.lab, absent=primary)
+    ledger.write(WRITES)
+    assert cluster.promoted() == other
+    ledger.verify()
 
 
 @pytest.mark.topologies("plain")

@@ -186,14 +186,15 @@ def test_an_aof_that_was_turned_off_and_on_unnoticed_confirms_nothing(cluster):
     cluster.discard_after_test()
     cluster.via_vip("SET", "overlapping", "acknowledged")
     cluster.redis(primary, "CONFIG", "SET", "rdb-key-save-delay", "600000000")
+    write = f"timeout 10 redis-cli -h {cluster.node(primary).address} -p 16379 SET"
     reply = cluster.node(primary).run(
-        "pkill -STOP -x redis-watch && "
+        f"{write} control 1 && pkill -STOP -x redis-watch && "
         rf"printf 'CONFIG SET appendonly no\nCONFIG SET appendonly yes\n' | {ADMIN_CLI} >/dev/null && "
-        f"echo sent && timeout 10 redis-cli -h {cluster.node(primary).address} -p 16379 SET unconfirmed 1",
+        f"echo sent && {write} unconfirmed 1",
         env={"REDISCLI_AUTH": cluster.password},
         check=False,
     )
-    assert reply.stdout.split()[0] == "sent" and "OK" not in reply.stdout.split()
+    assert reply.stdout.split()[:2] == ["OK", "sent"] and "OK" not in reply.stdout.split()[2:]
     power_cycle_all(cluster, cluster.names)
     assert_proven(cluster)
 
