@@ -231,6 +231,20 @@ def test_corrupt_files_are_to_be_moved_aside(node, persistence, name, position):
     assert one.agent("demote").reason in (None, result.reason)  # Pacemaker shows only the last failure.
 
 
+@pytest.mark.parametrize("lines", [(), ('logfile ""',)], ids=["log file", "no log file"])
+def test_corruption_that_resembles_module_data_is_reported_as_damage(node, lines):
+    """Without a log file, the output of Redis's checker follows the error."""
+    one = node(*RDB, *lines)
+    one.must("start")
+    one.must("stop")
+    (one.directory / "dump.rdb").write_bytes(b"REDIS0009\x07\x01k" + b"?" * 20 + b"\xff" + bytes(8))
+    result = one.agent("start")
+    if not result.code:  # The server is still loading.
+        until(lambda: not ocf.is_alive(one.pid), "the server exits")
+        result = one.monitor(ocf.NOT_RUNNING)
+    assert result.reason.startswith("[data-files-damaged ")
+
+
 def test_monitor_enables_the_aof_if_start_could_not(redis):
     """The server is still loading when `start` returns."""
     one = promoted(redis, *RDB, "key-load-delay 5000", "loading-process-events-interval-bytes 1024")

@@ -17,7 +17,7 @@
 
 #define QUOTATION           ">>> '"
 #define PANIC               "Guru Meditation: "
-#define UNLOADABLE          "The RDB file contains " /* Data of a module that is not loaded. */
+#define RDB_ERROR           "Internal error in RDB reading " /* The server then runs its checker. */
 #define NOT_LOADED          " failed to load: "
 #define RECENT_S            70 /* A replica retries a full sync every 30 seconds. */
 #define TAIL_BYTES          16384
@@ -60,8 +60,8 @@ static void parse_line(struct exit_log *parsed, char *line)
         return;
     if (str_starts(message, PANIC))
         parsed->panic = message + strlen(PANIC);
-    else if (is_warning && strstr(message, UNLOADABLE))
-        parsed->panic = strstr(message, UNLOADABLE);
+    else if (is_warning && str_starts(message, RDB_ERROR))
+        parsed->panic = message;
     else if (strstr(message, " is starting "))
         parsed->panic = NULL;
     if (str_starts(line, "*** FATAL")) {
