@@ -7,7 +7,7 @@
  * documentation use this command instead.
  */
 #include "agents/cli/support/cli.h"
-#include "agents/cli/verbs/maintenance/append_trial.h"
+#include "agents/cli/support/config_trial.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 
 #include <errno.h>
@@ -82,7 +82,7 @@ static int test_and_append(int fd, const char *path, const char *lines)
         if (!deadline_sleep(deadline, POLL_MS))
             return cli_refuse("another process has locked %s. Nothing was changed.", path);
     }
-    problem = append_trial_run(path, lines);
+    problem = config_trial_append(path, lines);
     if (problem)
         return cli_refuse("%s\nNothing was appended to %s.", problem, path);
     return append(fd, path, lines);

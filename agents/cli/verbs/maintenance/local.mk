@@ -1,7 +1,6 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
 agents_libagents_a_SOURCES += \
 	%D%/append_config.c \
-	%D%/append_trial.c %D%/append_trial.h \
 	%D%/node_command.c %D%/node_command.h \
 	%D%/restart.c \
 	%D%/sync.c \

@@ -3,7 +3,7 @@
  * Only Redis knows which lines it accepts, so a scratch server reads the copy. It runs with the
  * program and as the user of each resource that has used the file on this node.
  */
-#include "agents/cli/verbs/maintenance/append_trial.h"
+#include "agents/cli/support/config_trial.h"
 
 #include "config.h"
 #include "lib/ha/findings/findings.h"
@@ -253,7 +253,7 @@ static const char *try_unused(const char *path, const char *lines)
     return try_server(&trial, &is_used);
 }
 
-const char *append_trial_run(const char *path, const char *lines)
+const char *config_trial_append(const char *path, const char *lines)
 {
     const char *absolute = text_own(realpath(path, NULL)), *problem = NULL;
     glob_t resources = {0};
