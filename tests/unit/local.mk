@@ -6,6 +6,7 @@ unit_tests = \
 	%D%/test_attr \
 	%D%/test_cli_findings \
 	%D%/test_cli_pacemaker \
+	%D%/test_cli_password \
 	%D%/test_cli_plan \
 	%D%/test_cli_report \
 	%D%/test_cli_save_fit \

@@ -27,6 +27,7 @@
 
 struct trial {
     const char *path, *lines;
+    bool replaces;    /* The lines are the whole new redis.conf, and not an addition. */
     struct dump dump; /* Its server has read the present files. */
     bool is_resource; /* The agent starts that server, so its demands count too. */
     bool is_acl_file;
@@ -34,6 +35,16 @@ struct trial {
 };
 
 /* ---- The copies ---- */
+
+static const char *write_text(const struct trial *trial, const char *text, const char *copy)
+{
+    const struct privileges *user = &trial->dump.server.privileges;
+    int rc = file_write_unsynced(copy, text, 0400);
+
+    if (!rc && chown(copy, user->uid, user->gid) < 0)
+        rc = -errno;
+    return rc ? text_format("cannot write a copy for the test to /tmp: %s", strerror(-rc)) : NULL;
+}
 
 /* Reads a file as Redis's user, who may have replaced it. Returns NULL or the problem. */
 static const char *write_copy(const struct trial *trial, const char *original, const char *addition,
@@ -52,10 +63,7 @@ static const char *write_copy(const struct trial *trial, const char *original, c
         return text_format("Redis's user cannot read %s: %s", original, strerror(-rc));
     result =
         xasprintf("%s%s%s", text, !*text || text[strlen(text) - 1] == '\n' ? "" : "\n", addition);
-    rc = file_write_unsynced(copy, result, 0400);
-    if (!rc && chown(copy, user->uid, user->gid) < 0)
-        rc = -errno;
-    return rc ? text_format("cannot write a copy for the test to /tmp: %s", strerror(-rc)) : NULL;
+    return write_text(trial, result, copy);
 }
 
 /* Redis accepts the same lines in an included file as at the end of the main one. */
@@ -63,6 +71,8 @@ static const char *write_copies(const struct trial *trial)
 {
     const char *config = trial->dump.server.config, *problem, *line;
 
+    if (trial->replaces)
+        return write_text(trial, trial->lines, trial->config_copy);
     if (!trial->is_acl_file)
         return write_copy(trial, config, trial->lines, trial->config_copy);
     problem = write_copy(trial, trial->path, trial->lines, trial->acl_copy);
@@ -96,10 +106,23 @@ static const char *with_remedy(const char *failure)
                        failure);
 }
 
+static struct scratch_result start_scratch(const struct dump *dump, bool *has_started)
+{
+    struct scratch_result result = {.outcome = SCRATCH_NOT_VERIFIED};
+
+    for (int i = 0; i < ATTEMPTS && result.outcome == SCRATCH_NOT_VERIFIED; i++) {
+        cleanup_scratch_config struct scratch_config config = {0};
+
+        result = scratch_test_config(dump, &config);
+        *has_started = config.has_started;
+    }
+    return result;
+}
+
 /* Returns why Redis itself would not start. Else sets *objection to why the agent would fail. */
 static const char *test_start(const struct dump *dump, bool is_resource, const char **objection)
 {
-    struct scratch_result result = {.outcome = SCRATCH_NOT_VERIFIED};
+    struct scratch_result result;
     const char *obstacle = dump->server.conf_problem;
     bool has_started = false;
 
@@ -107,12 +130,7 @@ static const char *test_start(const struct dump *dump, bool is_resource, const c
         obstacle = startable_check_system(&dump->server, true);
     if (obstacle)
         return text_format("Redis could not start: %s", obstacle);
-    for (int i = 0; i < ATTEMPTS && result.outcome == SCRATCH_NOT_VERIFIED; i++) {
-        cleanup_scratch_config struct scratch_config config = {0};
-
-        result = scratch_test_config(dump, &config);
-        has_started = config.has_started;
-    }
+    result = start_scratch(dump, &has_started);
     if (result.outcome == SCRATCH_NOT_VERIFIED)
         return text_format("the lines cannot be tested: %s", result.reason);
     if (!has_started)
@@ -141,6 +159,30 @@ static const char *test_copies(const struct trial *trial)
     return with_remedy(text_format("the cluster could not start Redis: %s", objection));
 }
 
+/* The agent's demands are left out, because the auth files may have to change with redis.conf. */
+static const char *test_replacement(const struct trial *trial)
+{
+    struct dump copy = trial->dump;
+    struct scratch_result result = {.outcome = SCRATCH_FAILED};
+    bool has_started = false;
+
+    copy.params.config = trial->config_copy;
+    redis_server_open(&copy.server, &copy.context, &copy.params);
+    if (copy.server.conf_problem)
+        result.reason = text_format("%s", copy.server.conf_problem);
+    else
+        result = start_scratch(&copy, &has_started);
+    redis_server_close(&copy.server);
+    if (has_started)
+        return NULL;
+    if (result.outcome == SCRATCH_NOT_VERIFIED)
+        return text_format("the edit of %s cannot be tested: %s", trial->path, result.reason);
+    /* Redis reports only its first error, so one that it had before hides what the edit does. */
+    if (start_scratch(&trial->dump, &has_started).outcome == SCRATCH_FAILED && !has_started)
+        return NULL;
+    return text_format("Redis could not start after this change: %s", result.reason);
+}
+
 static const char *run_trial(struct trial *trial)
 {
     char directory[] = "/tmp/redis-ha-trial.XXXXXX";
@@ -154,7 +196,7 @@ static const char *run_trial(struct trial *trial)
     trial->acl_copy = text_format("%s/users", directory);
     problem = write_copies(trial);
     if (!problem)
-        problem = test_copies(trial);
+        problem = trial->replaces ? test_replacement(trial) : test_copies(trial);
     (void)file_remove(trial->config_copy);
     (void)file_remove(trial->acl_copy);
     (void)rmdir(directory);
@@ -162,6 +204,20 @@ static const char *run_trial(struct trial *trial)
         return NULL;
     problem = with_name(problem, trial->config_copy, trial->dump.server.config);
     return with_name(problem, trial->acl_copy, trial->path);
+}
+
+const char *config_trial_replace(const struct redis_server *server, const char *text)
+{
+    struct trial trial = {
+        .path = server->config,
+        .lines = text,
+        .replaces = true,
+        .dump = {.context = *server->context, .params = *server->params, .server = *server}};
+
+    if (!server->binary || access(server->binary, F_OK) < 0)
+        return NULL;
+    trial.dump.context.deadline = deadline_in(DUMP_OPEN_MS);
+    return run_trial(&trial);
 }
 
 /* ---- The servers that read the file ---- */

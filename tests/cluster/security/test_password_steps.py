@@ -162,6 +162,7 @@ def test_a_node_that_has_missed_a_change_catches_up_alone(cluster):
     [
         (f"grep ^requirepass {CONF} >/etc/redis/extra && echo include /etc/redis/extra >>{CONF}", "included file"),
         (f"mv {CONF} /etc/redis/extra && ln -s extra {CONF}", "symbolic link"),
+        (f"printf '# \\0\\n\\nhz 20\\n' >>{CONF}", "NUL byte"),
         (f"echo masteruser copy >>{CONF}", "ACL users"),
         (f"echo masterauth different >>{CONF}", "different passwords"),
         ("echo tcp-check send AUTH secret >>/etc/haproxy/haproxy.cfg", "health checks"),
@@ -176,6 +177,17 @@ def test_files_that_cannot_be_changed_completely_are_left_alone(cluster, edit, r
         assert step(cluster, "n1", "check", cluster.password)["in_use"]
     finally:
         node.run("tar -xPf /run/files.tar && rm -f /run/files.tar /etc/redis/extra")
+
+
+def test_a_conversion_that_the_server_could_not_finish_does_not_begin(cluster):
+    """The command sees a server without MIGRATE. Like Redis 6.2, that exits on the default user's restrictions."""
+    node, before = cluster.node("n1"), snapshot(cluster, "n1")
+    node.run(r"LC_ALL=C sed 's/migrate\x00/xigrate\x00/g' /usr/bin/redis-server >/tmp/old; chmod 755 /tmp/old")
+    command = "mount --bind /tmp/old /usr/bin/redis-server && redis-ha password add --admin"
+    result = node.run(["unshare", "--mount", "sh", "-c", command], input=OTHER, check=False, timeout=180)
+    node.run("rm /tmp/old")
+    assert result.returncode == 1 and "could not start" in result.stderr and "nknown command" in result.stderr, result
+    assert OTHER not in result.stderr and snapshot(cluster, "n1") == before
 
 
 def test_a_voter_that_restarts_its_updated_programs_can_log_in(cluster):

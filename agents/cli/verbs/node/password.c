@@ -101,6 +101,30 @@ static void add_rules(struct password_rules *rules, const char *password)
     strlist_add(&rules->monitor, redis_password_rule(monitor));
 }
 
+/* Tests the redis.conf that logs in with `own`, and accepts `first` and `second`, if there is one.
+ */
+static const char *try_config(const struct password_run *run, const char *own, const char *first,
+                              const char *second, bool restricts)
+{
+    struct password_rules rules = {0};
+    const char *problem;
+
+    add_rules(&rules, first);
+    if (second)
+        add_rules(&rules, second);
+    problem = run->has_config ? password_try_config(run, own, &rules, restricts) : NULL;
+    strlist_wipe(&rules.owner);
+    strlist_wipe(&rules.monitor);
+    return problem;
+}
+
+/* Returns true if a change from the password `old` ends by restricting the default user. */
+static bool ends_restricted(const struct password_run *run, const char *old)
+{
+    return str_eq(old, PASSWORD_UNCONVERTED) ||
+           (run->owner == OWNER_ADMIN && password_default_is_admin(run));
+}
+
 /* The server then logs in with `own`, and accepts either that alone, or both of the change. */
 static const char *configure_server(struct password_run *run, const char *own, bool accepts_both)
 {
@@ -142,14 +166,17 @@ static const char *restrict_clients(struct password_run *run)
     return problem;
 }
 
+/* A conversion cannot be canceled, so the restrictions of its last step are tested now. */
 static const char *begin_change(struct password_run *run)
 {
-    const char *problem;
+    const char *own = run->in_use.item[0], *problem;
 
     if (run->change.old && !uses_only(run, run->change.old))
         return "another change is in progress on this node. Finish that first";
     problem = password_may_add(run);
-    return problem ? problem : password_write_change(run, run->in_use.item[0], run->given);
+    if (!problem)
+        problem = try_config(run, own, own, run->given, ends_restricted(run, own));
+    return problem ? problem : password_write_change(run, own, run->given);
 }
 
 static const char *step_add(struct password_run *run)
@@ -159,7 +186,10 @@ static const char *step_add(struct password_run *run)
 
     if (problem || (!run->change.old && uses_only(run, run->given)))
         return problem;
-    if (!stage_for(run, run->given))
+    if (stage_for(run, run->given))
+        problem = try_config(run, own, run->change.old, run->change.new,
+                             ends_restricted(run, run->change.old));
+    else
         problem = begin_change(run);
     if (!problem)
         problem = configure_server(run, own, true);
@@ -180,6 +210,8 @@ static const char *step_use(struct password_run *run)
     problem = find_third_password(run);
     if (!problem && is_switch)
         problem = password_may_use(run);
+    if (!problem)
+        problem = try_config(run, run->given, run->change.old, run->change.new, false);
     if (!problem && is_switch)
         problem = password_publish_stage(run, STAGE_SWITCHING);
     if (!problem)
@@ -212,9 +244,11 @@ static const char *step_finish(struct password_run *run)
     if (!uses_only(run, run->given))
         return "this node does not use that password. Run `redis-ha password use` on every node";
     problem = password_may_finish(run, stage_for(run, run->given));
-    restricts = is_conversion(run) || (run->owner == OWNER_ADMIN && password_default_is_admin(run));
+    restricts = ends_restricted(run, run->change.old);
     if (!problem && restricts)
         problem = password_check_replicas(run);
+    if (!problem)
+        problem = try_config(run, run->given, run->given, NULL, restricts);
     if (!problem)
         problem = password_update_daemons(run);
     if (!problem)

@@ -62,6 +62,12 @@ struct password_run {
 const char *password_read_files(struct password_run *run);
 /* Records a change durably, or deletes the record if both passwords are NULL. */
 const char *password_write_change(struct password_run *run, const char *old, const char *new);
+/*
+ * Checks that Redis would start after password_write_config(), and if `restricts` is set, after
+ * password_restrict_config() too. This changes nothing.
+ */
+const char *password_try_config(const struct password_run *run, const char *own,
+                                const struct password_rules *rules, bool restricts);
 /* Makes redis.conf log in with `own`, and accept exactly these passwords. */
 const char *password_write_config(struct password_run *run, const char *own,
                                   const struct password_rules *rules);

@@ -6,6 +6,7 @@
  */
 #include "agents/cli/verbs/node/password.h"
 
+#include "agents/cli/support/config_trial.h"
 #include "lib/base/fields.h"
 #include "lib/base/untrusted.h"
 #include "lib/redis/conf_password.h"
@@ -73,7 +74,13 @@ static const char *edit_read(struct edit *edit, const struct privileges *user)
     if (!S_ISREG(edit->status.st_mode) || edit->status.st_nlink != 1)
         return text_format("%s is not a regular file with a single hard link", edit->path);
     rc = file_read(text_format("/proc/self/fd/%d", edit->fd), TEXT_MAX, &edit->text);
-    return rc ? text_format("cannot read %s: %s", edit->path, strerror(-rc)) : NULL;
+    if (rc)
+        return text_format("cannot read %s: %s", edit->path, strerror(-rc));
+    /* An edit would drop the rest of the file, and Redis might well start without it. */
+    if ((off_t)strlen(edit->text) < edit->status.st_size)
+        return text_format("%s has a NUL byte at offset %zu; expected text", edit->path,
+                           strlen(edit->text));
+    return NULL;
 }
 
 /* Returns false with errno set. The directory's default ACL must not admit further readers. */
@@ -213,10 +220,10 @@ static void read_config(struct password_run *run)
     read_config_passwords(run, conf);
     if (redis_conf_value(conf, "aclfile") || has_other_user)
         run->obstacle = OWN_USERS;
-    else if (run->owner != OWNER_ADMIN && redis_conf_is_passwordless(conf))
-        run->obstacle = text_format("%s sets no password that could be changed", server->config);
-    else if (!run->obstacle)
+    if (!run->obstacle)
         run->obstacle = check_config_text(server);
+    if (!run->obstacle && run->owner != OWNER_ADMIN && redis_conf_is_passwordless(conf))
+        run->obstacle = text_format("%s sets no password that could be changed", server->config);
 }
 
 static const char *read_auth_file(struct password_run *run, const char *path)
@@ -343,6 +350,30 @@ static char *config_with_admin(const char *text, const char *own,
     return redis_conf_with_replication_login(with_both, ADMIN_USER, own);
 }
 
+/* The caller frees the result with secret_free(). */
+static char *config_with_passwords(const struct password_run *run, const char *text,
+                                   const char *own, const struct password_rules *rules)
+{
+    if (run->owner == OWNER_ADMIN)
+        return config_with_admin(text, own, rules);
+    return redis_conf_with_passwords(text, run->node.server.conf, own, &rules->owner);
+}
+
+const char *password_try_config(const struct password_run *run, const char *own,
+                                const struct password_rules *rules, bool restricts)
+{
+    const struct redis_server *server = &run->node.server;
+    cleanup_edit struct edit edit = edit_begin(server->config);
+    cleanup_secret char *changed = NULL, *text = NULL;
+    const char *problem = edit_read(&edit, &server->privileges);
+
+    if (problem)
+        return problem;
+    changed = config_with_passwords(run, edit.text, own, rules);
+    text = restricts ? redis_conf_with_restricted_default(changed, server->conf) : xstrdup(changed);
+    return str_eq(text, edit.text) ? NULL : config_trial_replace(server, text);
+}
+
 const char *password_write_config(struct password_run *run, const char *own,
                                   const struct password_rules *rules)
 {
@@ -353,10 +384,7 @@ const char *password_write_config(struct password_run *run, const char *own,
 
     if (problem)
         return problem;
-    if (run->owner == OWNER_ADMIN)
-        text = config_with_admin(edit.text, own, rules);
-    else
-        text = redis_conf_with_passwords(edit.text, server->conf, own, &rules->owner);
+    text = config_with_passwords(run, edit.text, own, rules);
     return edit_commit(run, &edit, text);
 }
 
