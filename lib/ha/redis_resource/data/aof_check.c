@@ -42,7 +42,9 @@ struct watermark aof_check_current_watermark(const char *state_dir,
     bool predates_start =
         mark.epoch == stored->watermark.epoch && mark.offset == stored->watermark.offset;
 
-    return predates_start && !stored->has_loaded_watermark ? (struct watermark){0} : mark;
+    if (predates_start && !stored->has_loaded_watermark)
+        return (struct watermark){0};
+    return mark;
 }
 
 /* ---- Reading ---- */
