@@ -2,7 +2,8 @@
 /*
  * Fuzzes the watermark file, which root reads and the unprivileged gate writes. The input has both
  * slots. It is read as it is, and again with correct checksums, which a mutation would not find.
- * Whatever was read, the next watermark must replace it.
+ * Whatever was read, the next watermark must replace it. The gate does not write to a file that is
+ * unreadable, which must therefore yield no position.
  */
 #include "fuzz.h"
 
@@ -62,12 +63,17 @@ static void check_file(const char *name, char slots[2][SLOT_BYTES])
     mark = watermark_read(fd);
     accepted(name, mark.sequence > 0);
     require(mark.sequence <= INT64_MAX && mark.offset <= INT64_MAX);
+    if (mark.is_unreadable) {
+        require(!mark.sequence && !mark.epoch && !mark.offset && !mark.aof_base && !mark.aof_size);
+        return;
+    }
     if (mark.sequence == INT64_MAX)
         return;
     mark.sequence++;
     write_mark(fd, &mark);
     next = watermark_read(fd);
-    require(memcmp(&next, &mark, sizeof(mark)) == 0);
+    require(!next.is_unreadable);
+    require(memcmp(&next, &mark, offsetof(struct watermark, is_unreadable)) == 0);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
