@@ -23,6 +23,7 @@ static const struct barrier_orders orders = {.epoch = 2, .replid = "a", .is_dura
 static struct event_base *base;
 static struct gate_writer *writer;
 static struct barrier_position position;
+static struct gate_settings settings;
 static int fd;
 
 /* Replaces the contents of a file, and keeps its inode. */
@@ -38,9 +39,8 @@ static void put(const char *name, const char *bytes, size_t length)
 
 static int open_writer(void **state)
 {
-    struct gate_settings settings = {0};
-
     scratch_empty(state);
+    settings = (struct gate_settings){0};
     snprintf(settings.manifest, sizeof(settings.manifest), "%s/aof.manifest", scratch_dir);
     PUT("aof.manifest", "file base seq 1 type b\nfile last seq 1 type i\n");
     PUT("base", BASE);
@@ -133,6 +133,42 @@ static void a_hole_confirms_nothing_until_a_rewrite(void **state)
     assert_int_equal(watermark_read(fd).aof_base, 2);
 }
 
+/* This process stands for the server, so it must have the last file open. */
+static void restart_gate(void)
+{
+    settings.server_pid = getpid();
+    gate_writer_close(writer);
+    writer = gate_writer_open(base, &orders, fd);
+    gate_writer_configure(writer, &settings);
+}
+
+static void a_restarted_gate_notices_a_hole(void **state)
+{
+    cleanup_free char *path = scratch_path("last");
+    cleanup_fclose FILE *last = fopen(path, "a");
+
+    restart_gate();
+    assert_true(confirms(SIZE(WRITE), 0));
+    PUT("last", "*2\r\n$4\r\nINCR\r\n$1\r\n\0\0\0" WRITE);
+    restart_gate();
+    assert_false(confirms(SIZE(WRITE WRITE), 0));
+}
+
+static void a_new_aof_need_not_have_a_watermark_that_was_not_loaded(void **state)
+{
+    cleanup_free char *path = scratch_path("last");
+    cleanup_fclose FILE *last = fopen(path, "a");
+
+    assert_true(confirms(SIZE(WRITE), 0));
+    PUT("last", "");
+    restart_gate();
+    assert_false(confirms(SIZE(""), 0));
+    settings.unloaded_epoch = watermark_read(fd).epoch;
+    settings.unloaded_offset = watermark_read(fd).offset;
+    gate_writer_configure(writer, &settings);
+    assert_true(confirms(SIZE(""), 0));
+}
+
 static void an_overwritten_watermark_file_ends_the_gate(void **state)
 {
     assert_true(confirms(SIZE(WRITE), 0));
@@ -154,6 +190,8 @@ int main(void)
         TEST(a_missing_file_confirms_nothing),
         TEST(later_writes_do_not_hide_that_the_files_are_short),
         TEST(a_hole_confirms_nothing_until_a_rewrite),
+        TEST(a_restarted_gate_notices_a_hole),
+        TEST(a_new_aof_need_not_have_a_watermark_that_was_not_loaded),
         TEST(an_overwritten_watermark_file_ends_the_gate),
     };
 

@@ -37,7 +37,7 @@ struct aof_sync {
 
 /*
  * Syncs the files up to the request's position, and sets the extent in *mark. `previous` is the
- * last watermark of the same server process, or all zero. This blocks for as long as the disk
+ * watermark that the files must still have, or all zero. This blocks for as long as the disk
  * takes. Returns 0, -EAGAIN if a later reply is needed, -ENODATA if the files lack the position, or
  * the -errno of a sync.
  *

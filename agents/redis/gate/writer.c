@@ -20,6 +20,7 @@ struct job {
     struct aof_sync_request request;
     struct watermark mark; /* The last one in the file. */
     pid_t marked_pid;      /* The server process that it is about, or 0 if that is unknown. */
+    struct recorder_mark unloaded; /* As in struct gate_settings. */
     struct recorder_mark next;
     bool has_synced_file;
 };
@@ -28,6 +29,7 @@ struct gate_writer {
     struct recorder recorder;
     const _Atomic uint64_t *ended;
     struct aof_sync_request request; /* The settings, and the server's last reply. */
+    struct recorder_mark unloaded;
     bool needs_position, lacks_files;
     int error;
 
@@ -38,6 +40,21 @@ struct gate_writer {
 };
 
 /* ---- The thread ---- */
+
+/*
+ * Returns true if the files must still have the last watermark. A forced promotion can begin an
+ * epoch without it, and an AOF that replaces a damaged one can have the same base number.
+ */
+static bool is_mark_binding(const struct job *job)
+{
+    const struct watermark *mark = &job->mark;
+
+    if (job->marked_pid && job->marked_pid == job->request.server_pid)
+        return true;
+    if (mark->epoch == job->unloaded.epoch && mark->offset == (uint64_t)job->unloaded.offset)
+        return false;
+    return mark->epoch == job->next.epoch;
+}
 
 /* Returns 0, an error of aof_sync_run(), or another -errno. */
 static int run_job(struct job *job)
@@ -55,7 +72,7 @@ static int run_job(struct job *job)
     if (!job->has_synced_file && fdatasync(job->fd))
         return -errno;
     job->has_synced_file = true;
-    if (job->marked_pid == job->request.server_pid)
+    if (is_mark_binding(job))
         previous = job->mark;
     rc = aof_sync_run(&job->aof, &job->request, &previous, &mark);
     if (rc)
@@ -110,6 +127,7 @@ int gate_writer_update(struct gate_writer *writer)
     if (!writer->ended)
         return -EBADF;
     job->request = writer->request;
+    job->unloaded = writer->unloaded;
     job->next = writer->recorder.written;
     return send(writer->socket, "", 1, 0) == 1 ? 0 : -errno;
 }
@@ -119,8 +137,11 @@ void gate_writer_configure(struct gate_writer *writer, const struct gate_setting
 {
     if (*settings->manifest)
         snprintf(writer->request.path, sizeof(writer->request.path), "%s", settings->manifest);
-    if (settings->server_pid)
-        writer->request.server_pid = settings->server_pid;
+    if (!settings->server_pid)
+        return;
+    writer->request.server_pid = settings->server_pid;
+    writer->unloaded =
+        (struct recorder_mark){settings->unloaded_epoch, (int64_t)settings->unloaded_offset};
 }
 
 void gate_writer_request(struct gate_writer *writer, int64_t offset)

@@ -35,6 +35,10 @@ void gate_settings_collect(const struct watch *watch, const struct protocol_gate
     snprintf(values.server, sizeof(values.server), "%s %d", local->host, local->port);
     (void)redis_replid_format(&orders->replid, values.replid);
     snprintf(values.manifest, sizeof(values.manifest), "%s", watch->local.aof_manifest);
+    if (!watch->local.stored.has_loaded_watermark) {
+        values.unloaded_epoch = watch->local.stored.watermark.epoch;
+        values.unloaded_offset = watch->local.stored.watermark.offset;
+    }
     heartbeats_gate_key(watch->heartbeats, watch->config.self, values.key);
     for (size_t i = 0; i < QUORUM_SERVERS_MAX; i++) {
         char host[HOST_SIZE];

@@ -11,6 +11,8 @@
 const struct field gate_setting_fields[] = {
     FIELD("server", struct gate_settings, server),
     FIELD("server-pid", struct gate_settings, server_pid, .omits_zero = true),
+    FIELD("unloaded-epoch", struct gate_settings, unloaded_epoch, .omits_zero = true),
+    FIELD("unloaded-offset", struct gate_settings, unloaded_offset, .omits_zero = true),
     FIELD("ended", struct gate_settings, ended),
     FIELD("epoch", struct gate_settings, epoch),
     FIELD("replid", struct gate_settings, replid),

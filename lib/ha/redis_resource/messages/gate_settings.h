@@ -22,6 +22,8 @@ struct gate_settings {
     /* These authenticate connections to the local gate, and to the others. */
     uint8_t key[GATE_KEY_SIZE], replica_key[GATE_REPLICAS_MAX][GATE_KEY_SIZE];
     char manifest[PATH_MAX]; /* That of the local AOF. */
+    /* The watermark whose files the server lacked at its start, or 0. */
+    uint64_t unloaded_epoch, unloaded_offset;
     /* The rest is as in struct protocol_gate_orders. */
     uint64_t ended, epoch;
     char replid[41];
