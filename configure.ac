@@ -14,7 +14,7 @@ AM_SILENT_RULES([yes])
 AC_PREFIX_DEFAULT([/usr])
 AS_CASE([$prefix], [NONE|/usr], [AS_IF([test "$sysconfdir" = '${prefix}/etc'], [sysconfdir=/etc])])
 
-AC_PROG_CC
+RHA_PROG_CC
 AC_PROG_RANLIB
 AM_PROG_AR
 AC_PROG_AWK

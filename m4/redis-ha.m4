@@ -1,5 +1,19 @@
 # SPDX-License-Identifier: GPL-2.0-or-later
-# Macros that check for required libraries and supported compiler flags.
+# Macros that check for the compiler, the required libraries and supported compiler flags.
+
+# RHA_CC_IS_SUPPORTED(COMPILER) is a shell command that succeeds for GCC 16, Clang 22 and later.
+AC_DEFUN([RHA_CC_IS_SUPPORTED],
+    [printf '%s\n' '@%:@if __GNUC__ < 16 && __clang_major__ < 22' '@%:@error too old' '@%:@endif' |
+        $1 -E -x c - >/dev/null 2>&AS_MESSAGE_LOG_FD])
+
+# Uses $CC, or else the first supported compiler. The default one of Debian 12 and 13 is too old.
+AC_DEFUN([RHA_PROG_CC],
+    [for rha_cc in gcc gcc-16 clang clang-22 cc; do
+         AS_IF([RHA_CC_IS_SUPPORTED([$rha_cc])], [break])
+     done
+     AC_PROG_CC([$rha_cc gcc])
+     AS_IF([RHA_CC_IS_SUPPORTED([$CC])], [],
+        [AC_MSG_ERROR([$CC is too old; C23 needs GCC 16 or Clang 22: apt-get install clang-22 (Debian), dnf install clang (RHEL), and unset CC])])])
 
 # RHA_REQUIRE(VARIABLE, PKG-CONFIG MODULE, DEBIAN PACKAGE, FEDORA PACKAGE)
 AC_DEFUN([RHA_REQUIRE],
@@ -49,12 +63,10 @@ AC_DEFUN([RHA_ADD_IF_CC], [RHA_IF_CC([$2], [AS_VAR_APPEND([$1], [" $2"])])])
 # interfere with each other. SIM_CFLAGS and SIM_LDFLAGS are for the simulation, which runs for
 # minutes and has no untrusted input, so it gets link-time optimization instead of hardening.
 # _FORTIFY_SOURCE causes a warning without optimization, and is omitted in that case.
-# The compilers of Debian 12 and RHEL 9 do not know the C standard of 2023.
 AC_DEFUN([RHA_COMPILER_FLAGS],
-    [RHA_IF_CC([-std=gnu23], [rha_standard=gnu23], [rha_standard=gnu11])
-     RHA_CFLAGS="-std=$rha_standard -pthread -Wall -Wextra -Wno-unused-parameter"
+    [RHA_CFLAGS="-std=gnu23 -pthread -Wall -Wextra -Wno-unused-parameter"
      RHA_LDFLAGS=-pthread
-     dnl Since GCC 15, an initializer clears only one member of a union unless this flag is given.
+     dnl With GCC, an initializer clears only one member of a union unless this flag is given.
      RHA_ADD_IF_CC([RHA_CFLAGS], [-fzero-init-padding-bits=unions])
      AS_IF([test "$enable_werror" = yes], [AS_VAR_APPEND([RHA_CFLAGS], [" -Werror"])])
      SIM_CFLAGS=$RHA_CFLAGS
