@@ -8,9 +8,9 @@
 #include "config.h"
 #include <string.h>
 
-#define TERMINAL_WIDTH 79
-#define MARKDOWN_WIDTH 100
-#define OPTION_COLUMN  22 /* The description of an option starts here in terminal help. */
+constexpr int TERMINAL_WIDTH = 79;
+constexpr int MARKDOWN_WIDTH = 100;
+constexpr int OPTION_COLUMN = 22; /* The description of an option starts here in terminal help. */
 
 static const char purpose[] = "inspect and operate a Redis cluster that Pacemaker manages";
 

@@ -15,7 +15,7 @@
 #include <string.h>
 
 /* getopt_long() returns this plus the index of a verb's option, which no short option can equal. */
-#define OPTION_BASE 256
+constexpr int OPTION_BASE = 256;
 
 enum parse_result {
     PARSE_OK,
@@ -75,7 +75,7 @@ static enum parse_result parse_arguments(const struct verb *verb, int argc, char
                             .has_arg = option->value ? required_argument : no_argument,
                             .val = OPTION_BASE + index};
     }
-    while ((code = getopt_long(argc, argv, ":h", long_options, NULL)) != -1) {
+    while ((code = getopt_long(argc, argv, ":h", long_options, nullptr)) != -1) {
         if (code == 'h')
             return PARSE_HELP;
         if (code < OPTION_BASE) {
@@ -132,7 +132,7 @@ static int run_verb(const struct verb *verb, int argc, char **argv)
 
 static int reject_unknown_verb(const char *name)
 {
-    print_usage_error(NULL, text_format("unknown verb '%s'", name));
+    print_usage_error(nullptr, text_format("unknown verb '%s'", name));
     return CLI_NOT_DONE;
 }
 
@@ -166,7 +166,7 @@ static int run_help(const char *topic)
 
 int main(int argc, char **argv)
 {
-    const char *first = argc > 1 ? argv[1] : NULL;
+    const char *first = argc > 1 ? argv[1] : nullptr;
     const struct verb *verb = verb_find(first);
 
     disable_core_dumps();

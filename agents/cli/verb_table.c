@@ -551,7 +551,7 @@ const struct verb verb_table[] = {
         .exit_codes = {"The description was printed.", "The resource could not be examined."},
         .example = "redis-ha node-info",
     },
-    {0},
+    {},
 };
 
 const struct verb *verb_find(const char *name)
@@ -560,5 +560,5 @@ const struct verb *verb_find(const char *name)
         if (str_eq(verb->name, name))
             return verb;
     }
-    return NULL;
+    return nullptr;
 }

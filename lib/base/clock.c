@@ -6,6 +6,7 @@
 #include "lib/base/clock.h"
 
 #include <errno.h>
+#include <stdckdint.h>
 #include <time.h>
 
 int64_t clock_us(void)
@@ -25,7 +26,7 @@ struct deadline deadline_in(int64_t ms)
 {
     int64_t at_ms;
 
-    if (__builtin_add_overflow(clock_ms(), ms, &at_ms))
+    if (ckd_add(&at_ms, clock_ms(), ms))
         at_ms = ms < 0 ? INT64_MIN : INT64_MAX;
     return (struct deadline){.at_ms = at_ms};
 }
@@ -59,7 +60,7 @@ bool deadline_sleep(struct deadline deadline, int64_t ms)
      * The wake-up time is absolute, so that an interruption by a signal does not extend the sleep.
      */
     if (!deadline_passed(end))
-        while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, NULL) == EINTR)
+        while (clock_nanosleep(CLOCK_MONOTONIC, TIMER_ABSTIME, &until, nullptr) == EINTR)
             ;
     return !deadline_passed(deadline);
 }

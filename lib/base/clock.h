@@ -6,7 +6,6 @@
 #ifndef RHA_LIB_BASE_CLOCK_H
 #define RHA_LIB_BASE_CLOCK_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -14,9 +14,9 @@
 #include <string.h>
 
 #define HEADER_PREFIX "copy "
-#define HEADER_SIZE   43 /* HEADER_PREFIX, 20 digits, a space, 16 digits and a newline. */
-#define COPY_SIZE     8192
-#define FILE_SIZE     (2 * COPY_SIZE)
+constexpr int HEADER_SIZE = 43; /* HEADER_PREFIX, 20 digits, a space, 16 digits and a newline. */
+constexpr int COPY_SIZE = 8192;
+#define FILE_SIZE (2 * COPY_SIZE)
 
 /* Computes the FNV-1a hash of a copy's body, seeded with its sequence number. */
 static uint64_t checksum(uint64_t sequence, const char *copy)
@@ -85,7 +85,7 @@ static int create_file(const char *path, const char *text, mode_t mode)
 
 int dual_file_write(const char *path, const char *text, mode_t mode)
 {
-    cleanup_free char *copies = NULL;
+    cleanup_free char *copies = nullptr;
     cleanup_close int fd = -1;
     uint64_t sequence;
     ssize_t written;
@@ -108,7 +108,7 @@ int dual_file_write(const char *path, const char *text, mode_t mode)
 
 int dual_file_read(const char *path, char **text)
 {
-    cleanup_free char *copies = NULL;
+    cleanup_free char *copies = nullptr;
     int rc = read_copies(path, &copies);
     uint64_t sequence;
     size_t offset;

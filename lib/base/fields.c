@@ -155,7 +155,7 @@ void fields_to_list(const struct field *table, const void *record, struct strlis
 
 static void print_fields(FILE *out, const struct field *table, const void *record)
 {
-    cleanup_secrets struct strlist pairs = {0};
+    cleanup_secrets struct strlist pairs = {};
 
     fields_to_list(table, record, &pairs);
     for (size_t i = 0; i < pairs.count; i++) {
@@ -168,7 +168,7 @@ static void print_fields(FILE *out, const struct field *table, const void *recor
 
 char *fields_format(const struct field *table, const void *record)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
 
@@ -190,8 +190,8 @@ void fields_print(FILE *out, const char *keyword, const struct field *table, con
 static int hex_byte(const char *text)
 {
     static const char digits[] = HEX_DIGITS;
-    const char *high = text[0] ? strchr(digits, text[0]) : NULL;
-    const char *low = high && text[1] ? strchr(digits, text[1]) : NULL;
+    const char *high = text[0] ? strchr(digits, text[0]) : nullptr;
+    const char *low = high && text[1] ? strchr(digits, text[1]) : nullptr;
 
     return low ? (int)((high - digits) * 16 + (low - digits)) : -1;
 }
@@ -208,7 +208,7 @@ static const char *unquote(const char *text, char *value)
     }
     for (text++; *text != '"'; text++) {
         if (!*text || *text == '\n')
-            return NULL;
+            return nullptr;
         if (*text != '\\') {
             *value++ = *text;
         } else if (text[1] == '"' || text[1] == '\\') {
@@ -217,11 +217,11 @@ static const char *unquote(const char *text, char *value)
             *value++ = (char)hex_byte(text + 2);
             text += 3;
         } else {
-            return NULL;
+            return nullptr;
         }
     }
     *value = '\0';
-    return strcspn(text + 1, SEPARATORS) ? NULL : text + 1;
+    return strcspn(text + 1, SEPARATORS) ? nullptr : text + 1;
 }
 
 /* Returns 0, -ENOENT for an unknown keyword, or -EBADMSG. */
@@ -240,7 +240,7 @@ static int parse_number(const struct field *field, const char *value, uint64_t *
     if (!*digits || digits[strspn(digits, field->is_hex ? HEX_DIGITS : DIGITS)])
         return -EBADMSG;
     errno = 0;
-    *number = strtoull(digits, NULL, field->is_hex ? 16 : 10);
+    *number = strtoull(digits, nullptr, field->is_hex ? 16 : 10);
     if (errno || *number > type_max(field) + is_negative || (field->max && *number > field->max))
         return -EBADMSG;
     if (is_negative)
@@ -297,7 +297,7 @@ static bool parse_field(const struct field *field, const char *value, size_t *co
 
     if (field->capacity && index == field->capacity)
         return false;
-    rc = field_parse(field, value, record ? record + field->offset + index * field->size : NULL);
+    rc = field_parse(field, value, record ? record + field->offset + index * field->size : nullptr);
     if (rc)
         return rc == -ENOENT;
     ++*count;
@@ -329,7 +329,7 @@ static bool parse_pairs(const struct strlist *pairs, const struct field *table, 
 
 int fields_from_list(const struct strlist *pairs, const struct field *table, void *record)
 {
-    return parse_pairs(pairs, table, NULL) && parse_pairs(pairs, table, record) ? 0 : -EBADMSG;
+    return parse_pairs(pairs, table, nullptr) && parse_pairs(pairs, table, record) ? 0 : -EBADMSG;
 }
 
 /* Appends the unquoted fields of the text. Returns false if its quoting is malformed. */
@@ -350,12 +350,12 @@ static bool split_fields(const char *text, struct strlist *pairs)
         strlist_add(pairs, xstrdup(pair));
     }
     explicit_bzero(pair, size); /* A value may be a password. */
-    return text != NULL;
+    return text != nullptr;
 }
 
 int fields_parse(const char *text, const struct field *table, void *record)
 {
-    cleanup_secrets struct strlist pairs = {0};
+    cleanup_secrets struct strlist pairs = {};
 
     if (text && !split_fields(text, &pairs))
         return -EBADMSG;
@@ -368,6 +368,6 @@ void fields_free(const struct field *table, void *record)
         size_t count = field->capacity ? field->capacity : 1;
 
         for (size_t i = 0; field->type == FIELD_TYPE_STRING && i < count; i++)
-            replace_string((char *)record + field->offset + i * field->size, NULL);
+            replace_string((char *)record + field->offset + i * field->size, nullptr);
     }
 }

@@ -10,12 +10,12 @@
 bool hmac_compute(const uint8_t key[HMAC_SIZE], const void *bytes, size_t length,
                   uint8_t code[HMAC_SIZE])
 {
-    return HMAC(EVP_sha256(), key, HMAC_SIZE, bytes, length, code, NULL) != NULL;
+    return HMAC(EVP_sha256(), key, HMAC_SIZE, bytes, length, code, nullptr) != nullptr;
 }
 
 void hmac_format(const uint8_t code[HMAC_SIZE], char digits[2 * HMAC_SIZE + 1])
 {
-    (void)OPENSSL_buf2hexstr_ex(digits, 2 * HMAC_SIZE + 1, NULL, code, HMAC_SIZE, '\0');
+    (void)OPENSSL_buf2hexstr_ex(digits, 2 * HMAC_SIZE + 1, nullptr, code, HMAC_SIZE, '\0');
 }
 
 bool hmac_equal(const void *a, const void *b, size_t length)

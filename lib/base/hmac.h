@@ -5,7 +5,6 @@
 #ifndef RHA_LIB_BASE_HMAC_H
 #define RHA_LIB_BASE_HMAC_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -13,8 +13,6 @@
 #ifndef RHA_LIB_BASE_LIBRARY_H
 #define RHA_LIB_BASE_LIBRARY_H
 
-#include <stdbool.h>
-
 struct library {
     const char *file;         /* File name for dlopen(3). */
     const char *const *names; /* NULL-terminated list of function names. */
@@ -22,9 +20,9 @@ struct library {
     bool is_loaded;
 };
 
-#define LIBRARY_MEMBER(function) __typeof__(function) *function;
+#define LIBRARY_MEMBER(function) typeof(function) *function;
 #define LIBRARY_NAME(function)   #function,
-#define LIBRARY_NAMES(functions) ((const char *const[]){functions(LIBRARY_NAME) NULL})
+#define LIBRARY_NAMES(functions) ((const char *const[]){functions(LIBRARY_NAME) nullptr})
 
 /*
  * Loads the library unless it is loaded already. This function is thread-safe. Returns false if the

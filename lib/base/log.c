@@ -12,7 +12,7 @@
 #include <sys/un.h>
 #include <time.h>
 
-#define LINE_MAX_LENGTH 1024
+constexpr int LINE_MAX_LENGTH = 1024;
 
 static struct {
     char name[128];

@@ -8,7 +8,6 @@
 #define RHA_LIB_BASE_LOG_H
 
 #include "lib/base/util.h"
-#include <stdbool.h>
 #include <syslog.h>
 
 /* Sets the prefix of each line, and whether debug messages are logged. */

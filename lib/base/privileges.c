@@ -19,7 +19,7 @@
 #include <sys/stat.h>
 #include <sys/syscall.h>
 
-#define FILE_SIZE_MAX 2048
+constexpr int FILE_SIZE_MAX = 2048;
 
 #ifdef SYS_setgroups32 /* On these architectures SYS_setgroups takes 16-bit IDs. */
 #define SET_GROUPS SYS_setgroups32
@@ -47,7 +47,7 @@ static const struct field privileges_fields[] = {
     FIELD("uid", struct privileges, uid, .is_required = true),
     FIELD("gid", struct privileges, gid, .is_required = true),
     FIELD_LIST("group", struct privileges, groups, count),
-    {0},
+    {},
 };
 
 int privileges_save(const char *path, const struct privileges *privileges)
@@ -59,7 +59,7 @@ int privileges_save(const char *path, const struct privileges *privileges)
 
 int privileges_load(const char *path, struct privileges *privileges)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     int rc = file_read(path, FILE_SIZE_MAX, &text);
 
     *privileges = (struct privileges){.uid = NOBODY_ID, .gid = NOBODY_ID};

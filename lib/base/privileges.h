@@ -7,7 +7,6 @@
 #ifndef RHA_LIB_BASE_PRIVILEGES_H
 #define RHA_LIB_BASE_PRIVILEGES_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

@@ -15,7 +15,7 @@ void strlist_add(struct strlist *list, char *string)
     if (!list->item)
         abort();
     list->item[list->count++] = string;
-    list->item[list->count] = NULL;
+    list->item[list->count] = nullptr;
 }
 
 void strlist_append(struct strlist *list, const char *string, ...)
@@ -31,7 +31,7 @@ void strlist_append(struct strlist *list, const char *string, ...)
 void strlist_add_pair(struct strlist *list, const char *first, const char *second)
 {
     if (second)
-        strlist_append(list, first, second, NULL);
+        strlist_append(list, first, second, nullptr);
 }
 
 void strlist_add_value(struct strlist *list, const char *name, const char *value)
@@ -45,7 +45,7 @@ void strlist_clear(struct strlist *list)
     for (size_t i = 0; i < list->count; i++)
         free(list->item[i]);
     free(list->item);
-    *list = (struct strlist){0};
+    *list = (struct strlist){};
 }
 
 void strlist_wipe(struct strlist *list)
@@ -99,7 +99,7 @@ static bool is_escape(const char *cursor, char quote)
     if (cursor[0] != '\\' || cursor[1] == '\0')
         return false;
     if (quote == '"')
-        return strchr("\"\\$`\n", cursor[1]) != NULL;
+        return strchr("\"\\$`\n", cursor[1]) != nullptr;
     return quote != '\'';
 }
 
@@ -138,9 +138,9 @@ char *shell_next_word(const char **cursor, bool comments)
 
     *cursor += strspn(*cursor, WHITESPACE "\n");
     if (**cursor == '\0')
-        return NULL;
+        return nullptr;
     if (comments && **cursor == '#')
-        return NULL;
+        return nullptr;
     return read_token(cursor, delimiters);
 }
 
@@ -182,7 +182,7 @@ static char **find_variable(const struct strlist *environment, const char *name,
         if (strncmp(string, name, length) == 0 && string[length] == '=')
             return &environment->item[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *strlist_lookup(const struct strlist *environment, const char *name)
@@ -190,7 +190,7 @@ const char *strlist_lookup(const struct strlist *environment, const char *name)
     size_t length = strlen(name);
     char **found = find_variable(environment, name, length);
 
-    return found ? *found + length + 1 : NULL;
+    return found ? *found + length + 1 : nullptr;
 }
 
 void strlist_assign(struct strlist *environment, char *assignment)

@@ -6,7 +6,6 @@
 #ifndef RHA_LIB_BASE_STRLIST_H
 #define RHA_LIB_BASE_STRLIST_H
 
-#include <stdbool.h>
 #include <stddef.h>
 
 struct strlist {

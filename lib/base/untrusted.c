@@ -14,7 +14,7 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define LINKS_MAX  40
+constexpr int LINKS_MAX = 40;
 #define READ_FLAGS (O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY)
 
 struct walk {
@@ -131,11 +131,11 @@ int untrusted_open_directory(const char *path)
 
 static int open_as(uid_t user, int directory, const char *path, int flags)
 {
-    const struct passwd *account = is_trusted(user) ? NULL : getpwuid(user);
+    const struct passwd *account = is_trusted(user) ? nullptr : getpwuid(user);
     cleanup_free char *name = xstrdup(account ? account->pw_name : "nobody");
     struct privileges privileges = privileges_of_user(name);
     cleanup_privileges struct privileges previous =
-        privileges_assume(is_trusted(user) ? NULL : &privileges);
+        privileges_assume(is_trusted(user) ? nullptr : &privileges);
     int fd = openat(directory, path, flags);
 
     return fd < 0 ? -errno : fd;

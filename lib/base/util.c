@@ -34,7 +34,7 @@ void *xcalloc(size_t count, size_t size)
 
 char *xstrdup(const char *text)
 {
-    char *copy = text ? strdup(text) : NULL;
+    char *copy = text ? strdup(text) : nullptr;
 
     if (text && !copy)
         abort();
@@ -126,7 +126,7 @@ bool str_matches(const char *text, const char *pattern)
 
     if (regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB))
         abort();
-    rc = regexec(&compiled, text, 0, NULL, 0);
+    rc = regexec(&compiled, text, 0, nullptr, 0);
     regfree(&compiled);
     return rc == 0;
 }
@@ -150,7 +150,7 @@ char *str_paragraph(const char **text)
 
     *text = end ? end + 2 : "";
     if (!*begin)
-        return NULL;
+        return nullptr;
     if (!end)
         return xstrdup(begin);
     return xasprintf("%.*s", (int)(end + 1 - begin), begin);
@@ -199,7 +199,7 @@ int parse_int64(const char *text, int64_t min, int64_t max, int64_t *value)
 static int fd_read_all(int fd, size_t expected, size_t limit, const struct deadline *deadline,
                        char **text)
 {
-    cleanup_free char *buffer = NULL;
+    cleanup_free char *buffer = nullptr;
     size_t length = 0, size = 0;
     ssize_t n;
 
@@ -247,7 +247,7 @@ int file_read(const char *path, size_t limit, char **text)
         return -EINVAL;
     if ((uintmax_t)st.st_size > limit)
         return -EFBIG;
-    return fd_read_all(fd, (size_t)st.st_size, limit, NULL, text);
+    return fd_read_all(fd, (size_t)st.st_size, limit, nullptr, text);
 }
 
 /* Syncs the directory that contains `path`, which makes a rename durable. */
@@ -300,7 +300,7 @@ static int file_replace(const char *path, const void *bytes, size_t length, mode
     sigfillset(&all);
     sigprocmask(SIG_BLOCK, &all, &previous);
     rc = replace_through_temporary(path, bytes, length, mode, syncs);
-    sigprocmask(SIG_SETMASK, &previous, NULL);
+    sigprocmask(SIG_SETMASK, &previous, nullptr);
     if (rc || !syncs)
         return rc;
     return sync_parent_directory(path);
@@ -374,7 +374,7 @@ int64_t file_age_ms(const char *path)
 
 char *file_stamp(const char *path)
 {
-    struct stat st = {0};
+    struct stat st = {};
 
     (void)stat(path, &st);
     return xasprintf("%s %ju %jd.%09ld %jd\n", path, (uintmax_t)st.st_ino,
@@ -494,7 +494,7 @@ static struct addrinfo *resolve_tcp_address(const char *host, int port, bool res
 {
     struct addrinfo hints = {
         .ai_flags = resolve ? 0 : AI_NUMERICHOST, .ai_family = AF_INET, .ai_socktype = SOCK_STREAM};
-    struct addrinfo *address = NULL;
+    struct addrinfo *address = nullptr;
     char service[16];
 
     snprintf(service, sizeof(service), "%d", port);
@@ -503,7 +503,7 @@ static struct addrinfo *resolve_tcp_address(const char *host, int port, bool res
     hints.ai_family = AF_INET6;
     if (getaddrinfo(host, service, &hints, &address) == 0)
         return address;
-    return NULL;
+    return nullptr;
 }
 
 static int start_connecting(int fd, const struct addrinfo *address)

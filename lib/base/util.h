@@ -10,7 +10,6 @@
 #include "lib/base/sizes.h"
 #include <dirent.h>
 #include <stdarg.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdio.h>
@@ -54,8 +53,8 @@ static inline void cleanup_closedirp(DIR **dir)
 /* Returns *p and sets it to NULL, which transfers ownership out of a cleanup variable. */
 #define steal_pointer(p)                                                                           \
     ({                                                                                             \
-        __typeof__(*(p)) stolen_ = *(p);                                                           \
-        *(p) = NULL;                                                                               \
+        typeof(*(p)) stolen_ = *(p);                                                               \
+        *(p) = nullptr;                                                                            \
         stolen_;                                                                                   \
     })
 

@@ -26,9 +26,9 @@ struct cpg_group {
 
 static struct cpg_group *group_from_handle(cpg_handle_t handle)
 {
-    void *group = NULL;
+    void *group = nullptr;
 
-    return cpg_context_get(handle, &group) == CS_OK ? group : NULL;
+    return cpg_context_get(handle, &group) == CS_OK ? group : nullptr;
 }
 
 static bool is_self(const struct cpg_group *group, struct cpg_group_member member)

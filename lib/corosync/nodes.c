@@ -15,7 +15,7 @@
 #include <sys/socket.h>
 
 #define NODE_LIST "nodelist.node"
-#define LINKS_MAX 8 /* Maximum number of knet links per node. */
+constexpr int LINKS_MAX = 8; /* Maximum number of knet links per node. */
 
 #define FUNCTIONS(USE)                                                                             \
     USE(cmap_finalize)                                                                             \
@@ -49,7 +49,7 @@ static int read_string(cmap_handle_t handle, const char *list, uint32_t number, 
                        char text[256])
 {
     char key[CMAP_KEYNAME_MAXLEN + 1];
-    cleanup_free char *found = NULL;
+    cleanup_free char *found = nullptr;
     int rc;
 
     snprintf(key, sizeof(key), "%s.%u.%s", list, number, field);
@@ -62,12 +62,12 @@ static int read_string(cmap_handle_t handle, const char *list, uint32_t number, 
 int address_resolve(char *address, size_t size)
 {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
+    struct addrinfo *found = nullptr;
     char number[256];
 
-    if (getaddrinfo(address, NULL, &hints, &found))
+    if (getaddrinfo(address, nullptr, &hints, &found))
         return -EAGAIN;
-    if (getnameinfo(found->ai_addr, found->ai_addrlen, number, sizeof(number), NULL, 0,
+    if (getnameinfo(found->ai_addr, found->ai_addrlen, number, sizeof(number), nullptr, 0,
                     NI_NUMERICHOST) == 0 &&
         strlen(number) < size)
         snprintf(address, size, "%s", number);
@@ -165,7 +165,7 @@ static size_t find_local_node(cmap_handle_t handle, const struct nodes *nodes)
  */
 static void read_settings(cmap_handle_t handle, struct nodes *nodes)
 {
-    cleanup_free char *provider = NULL;
+    cleanup_free char *provider = nullptr;
     uint32_t token = 0, consensus = 0;
 
     if (corosync.cmap_get_uint32(handle, "runtime.config.totem.token", &token) == CS_OK &&
@@ -179,7 +179,7 @@ static void read_settings(cmap_handle_t handle, struct nodes *nodes)
 static int read_node_list(cmap_handle_t handle, struct nodes *nodes)
 {
     for (;;) {
-        struct node node = {0};
+        struct node node = {};
         int rc = read_node(handle, (uint32_t)nodes->count, &node);
 
         if (rc)
@@ -212,7 +212,7 @@ int nodes_read_cluster_identity(char **name, char **identity)
     cmap_handle_t handle;
     int rc = open_map(CMAP_MAP_ICMAP, &handle);
 
-    *name = *identity = NULL;
+    *name = *identity = nullptr;
     if (rc)
         return rc;
     (void)corosync.cmap_get_string(handle, "totem.cluster_name", name);
@@ -230,7 +230,7 @@ const struct node *nodes_find(const struct nodes *nodes, const char *name)
     for (size_t i = 0; i < nodes->count; i++)
         if (!str_is_empty(name) && str_eq(nodes->node[i].address, name))
             return &nodes->node[i];
-    return NULL;
+    return nullptr;
 }
 
 /*

@@ -34,9 +34,9 @@ static void report_change(struct quorum *quorum)
 
 static struct quorum *quorum_from_handle(quorum_handle_t handle)
 {
-    const void *context = NULL;
+    const void *context = nullptr;
 
-    return quorum_context_get(handle, &context) == CS_OK ? (struct quorum *)context : NULL;
+    return quorum_context_get(handle, &context) == CS_OK ? (struct quorum *)context : nullptr;
 }
 
 static size_t count_nodes(const struct quorum *quorum, const uint32_t *nodes, uint32_t count)

@@ -6,7 +6,6 @@
 #define RHA_LIB_COROSYNC_QUORUM_H
 
 #include "lib/loop/loop.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

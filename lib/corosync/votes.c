@@ -14,7 +14,7 @@
 #include <sys/param.h>
 
 /* With this node id, votequorum_getinfo() describes the local node. */
-#define LOCAL_NODE 0
+constexpr int LOCAL_NODE = 0;
 
 #define FUNCTIONS(USE) USE(votequorum_finalize) USE(votequorum_getinfo) USE(votequorum_initialize)
 
@@ -70,7 +70,7 @@ int votes_read(const struct nodes *nodes, struct votes *votes)
         return 0;
     if (!library_load(&library))
         return -ENOTCONN;
-    rc = corosync_error(corosync.votequorum_initialize(&handle, NULL));
+    rc = corosync_error(corosync.votequorum_initialize(&handle, nullptr));
     if (rc)
         return rc;
     rc = read_settings(handle, votes);
@@ -162,12 +162,12 @@ const char *votes_split_brain_setting(const struct votes *votes)
     uint64_t total = votes->device;
 
     if (votes->count < 2 || !votes->quorum)
-        return NULL;
+        return nullptr;
     if (votes->two_node) /* Corosync applies it to any partition of up to two nodes. */
         return votes->count == 2 ? VOTES_TWO_NODES : "two_node in corosync.conf";
     if (votes->last_man_standing)
         return "last_man_standing";
     for (size_t i = 0; i < votes->count; i++)
         total += votes->node[i];
-    return 2 * (uint64_t)votes->quorum <= total ? "a low expected_votes" : NULL;
+    return 2 * (uint64_t)votes->quorum <= total ? "a low expected_votes" : nullptr;
 }

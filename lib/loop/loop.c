@@ -80,7 +80,7 @@ static void callback_init(struct callback *callback, struct loop *loop, int fd, 
 
 static int set_pending(struct event *event, bool is_pending)
 {
-    return is_pending ? event_add(event, NULL) : event_del(event);
+    return is_pending ? event_add(event, nullptr) : event_del(event);
 }
 
 int loop_watch_events(struct loop_watch *watch, short events)
@@ -125,7 +125,7 @@ struct loop_timer *loop_timer_new(struct loop *loop, loop_fn fn, void *data)
 
 void loop_timer_start(struct loop_timer *timer, int64_t ms)
 {
-    struct timeval delay = {0};
+    struct timeval delay = {};
 
     if (ms > 0)
         delay = (struct timeval){.tv_sec = ms / 1000, .tv_usec = ms % 1000 * 1000};
@@ -140,7 +140,7 @@ void loop_timer_stop(struct loop_timer *timer)
 
 bool loop_timer_is_running(const struct loop_timer *timer)
 {
-    return evtimer_pending(timer->callback.event, NULL);
+    return evtimer_pending(timer->callback.event, nullptr);
 }
 
 void loop_timer_free(struct loop_timer *timer)
@@ -175,7 +175,7 @@ void loop_on_signal(struct loop *loop, int number, loop_fn fn, void *data)
 
     sigemptyset(&set);
     sigaddset(&set, number);
-    pthread_sigmask(SIG_BLOCK, &set, NULL);
+    pthread_sigmask(SIG_BLOCK, &set, nullptr);
     *watch = (struct signal_watch){signalfd(-1, &set, SFD_NONBLOCK | SFD_CLOEXEC), fn, data};
     if (loop_watch_new(loop, watch->fd, POLLIN, on_signal, watch, &input) < 0)
         abort();

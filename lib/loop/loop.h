@@ -10,7 +10,6 @@
 #define RHA_LIB_LOOP_LOOP_H
 
 #include <poll.h>
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

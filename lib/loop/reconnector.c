@@ -8,8 +8,8 @@
 #include "lib/loop/loop.h"
 #include <errno.h>
 
-#define TIMEOUT_MS 2000 /* After this long, the daemon is reported as unresponsive. */
-#define RETRY_MS   250  /* Delay between connection attempts. */
+constexpr int TIMEOUT_MS = 2000; /* After this long, the daemon is reported as unresponsive. */
+constexpr int RETRY_MS = 250;    /* Delay between connection attempts. */
 
 struct reconnector {
     struct loop *loop;

@@ -16,7 +16,7 @@
 #include <sys/socket.h>
 #include <sys/un.h>
 
-#define CONNECTIONS_MAX 8
+constexpr int CONNECTIONS_MAX = 8;
 
 struct request {
     struct request_server *server;
@@ -101,7 +101,7 @@ static void on_readable(void *data)
 
 static bool is_full(const struct request_server *server)
 {
-    return server->requests[CONNECTIONS_MAX - 1] != NULL;
+    return server->requests[CONNECTIONS_MAX - 1] != nullptr;
 }
 
 /* Closes the oldest connection that has not sent a request yet, if there is one. */
@@ -119,7 +119,7 @@ static void accept_connection(void *data)
 {
     struct request_server *server = data;
     struct request *request, **slot = server->requests;
-    int fd = accept4(server->fd, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    int fd = accept4(server->fd, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
 
     if (fd < 0)
         return;

@@ -33,7 +33,7 @@ static void *run_calls(void *data)
         worker->rc = worker->run(worker->data);
         (void)eventfd_write(worker->event, 1); /* The 64-bit counter cannot overflow. */
     }
-    return NULL;
+    return nullptr;
 }
 
 static void on_call_finished(void *data)
@@ -74,7 +74,7 @@ int worker_start(struct worker *worker, worker_run_fn run, worker_done_fn done)
     worker->is_busy = true;
     worker->run = run;
     worker->done = done;
-    worker->rc = worker->has_thread ? 0 : -pthread_create(&thread, NULL, run_calls, worker);
+    worker->rc = worker->has_thread ? 0 : -pthread_create(&thread, nullptr, run_calls, worker);
     worker->has_thread = !worker->rc;
     if (worker->has_thread)
         sem_post(&worker->calls);

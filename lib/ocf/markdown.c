@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-#define WRAP_COLUMN 100
+constexpr int WRAP_COLUMN = 100;
 
 /* Escapes Markdown syntax outside of code spans. The caller frees the result. */
 static char *escape(const char *text)

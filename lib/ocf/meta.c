@@ -14,7 +14,7 @@ const struct ocf_action *ocf_action_find(const struct ocf_agent *agent, const ch
     for (const struct ocf_action *action = agent->actions; action->name; action++)
         if (str_eq(action->name, name))
             return action;
-    return NULL;
+    return nullptr;
 }
 
 static void print_escaped(FILE *out, const char *text)

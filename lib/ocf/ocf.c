@@ -19,7 +19,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define STATE_FILE_MAX 512
+constexpr int STATE_FILE_MAX = 512;
 
 static const char *run_root = RHA_RUN_DIR;
 static const char *state_root = RHA_STATE_DIR;
@@ -28,7 +28,7 @@ static const char *env(const char *name)
 {
     const char *value = getenv(name);
 
-    return str_is_empty(value) ? NULL : value;
+    return str_is_empty(value) ? nullptr : value;
 }
 
 static int64_t env_number(const char *name, int64_t min, int64_t max, int64_t fallback)
@@ -68,7 +68,7 @@ void ocf_capture_reasons(char **reason)
 
 enum ocf_exit ocf_fail(enum ocf_exit code, const char *format, ...)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     va_list args;
 
     va_start(args, format);
@@ -167,10 +167,10 @@ static void read_context(struct ocf_context *context, const struct ocf_agent *ag
     context->agent = agent->name;
     context->action = action;
     context->node = env("OCF_RESKEY_CRM_meta_on_node");
-    context->in_cluster = context->node != NULL;
+    context->in_cluster = context->node != nullptr;
     /* The ID of a Corosync member is a number, whereas the ID of any other node is its name. */
     context->is_remote = id && parse_int64(id, 0, UINT32_MAX, &number) < 0;
-    context->is_clone = env("OCF_RESKEY_CRM_meta_clone") != NULL;
+    context->is_clone = env("OCF_RESKEY_CRM_meta_clone") != nullptr;
     /* Pacemaker (checked with 2.1.5) marks a promotable clone by passing its promoted-max. */
     context->is_promotable = env_bool("OCF_RESKEY_CRM_meta_promotable") ||
                              env("OCF_RESKEY_CRM_meta_promoted_max") ||
@@ -272,7 +272,7 @@ static const struct field cluster_fields[] = {
     FIELD("node", struct cluster_variables, node, .is_required = true),
     FIELD("clone", struct cluster_variables, is_clone),
     FIELD("promotable", struct cluster_variables, is_promotable),
-    {0},
+    {},
 };
 
 /*
@@ -284,9 +284,9 @@ static const struct field cluster_fields[] = {
 static void sync_cluster_context(struct ocf_context *context, char **node)
 {
     cleanup_free char *path = xasprintf("%s/cluster", context->run_dir);
-    cleanup_free char *saved = NULL;
-    cleanup_free char *current = NULL;
-    struct cluster_variables variables = {0};
+    cleanup_free char *saved = nullptr;
+    cleanup_free char *current = nullptr;
+    struct cluster_variables variables = {};
 
     (void)file_read(path, STATE_FILE_MAX, &saved);
     if (!context->in_cluster) {
@@ -313,15 +313,15 @@ static enum ocf_exit run_action(const struct ocf_agent *agent, const struct ocf_
     cleanup_free char *state_dir =
         xasprintf("%s/%s/%s", state_root, agent->name, context->instance);
     cleanup_free void *params = xcalloc(1, agent->params_size);
-    cleanup_free char *problem = NULL;
-    cleanup_free char *node = NULL;
+    cleanup_free char *problem = nullptr;
+    cleanup_free char *node = nullptr;
     bool is_recurring_monitor = str_eq(context->action, "monitor") && !context->is_probe;
     enum ocf_exit code;
     int rc;
 
     context->run_dir = run_dir;
     context->state_dir = state_dir;
-    rc = params_parse(agent->params, params, param_from_env, NULL, &problem);
+    rc = params_parse(agent->params, params, param_from_env, nullptr, &problem);
     context->params_valid = !rc;
     context->identity_params_valid = rc != -EINVAL;
     if (problem && str_eq(context->action, "reload-agent"))
@@ -374,8 +374,8 @@ void ocf_complete_path(void)
 
 int ocf_main(const struct ocf_agent *agent, int argc, char **argv)
 {
-    const char *name = argc > 1 && argv ? argv[1] : NULL;
-    const struct ocf_action *action = name ? ocf_action_find(agent, name) : NULL;
+    const char *name = argc > 1 && argv ? argv[1] : nullptr;
+    const struct ocf_action *action = name ? ocf_action_find(agent, name) : nullptr;
 
     log_open(agent->name, false);
     ocf_complete_path();

@@ -10,7 +10,6 @@
 #include "lib/base/clock.h"
 #include "lib/base/util.h"
 #include "lib/ocf/param.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The exit reason for a directory and its error. The tag is that of a finding of `redis-ha`. */

@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
+#include <stdckdint.h>
 #include <string.h>
 #include <strings.h>
 
@@ -14,7 +15,7 @@
  * Longer values are truncated in messages, because Pacemaker shows only 128 bytes of an exit
  * reason.
  */
-#define DISPLAY_MAX 48
+constexpr int DISPLAY_MAX = 48;
 
 /* The description of each type and, for numeric types, the accepted unit suffixes. */
 static const struct type {
@@ -73,7 +74,7 @@ static int parse_number(const char *text, const struct param *param, int64_t *fi
         unit++;
     if (!unit->name)
         return -EINVAL;
-    if (__builtin_mul_overflow(count, unit->factor, &total))
+    if (ckd_mul(&total, count, unit->factor))
         return -ERANGE;
 
     bool is_disabled = param->zero_disables && total == 0;
@@ -106,7 +107,7 @@ static int parse_value(const struct param *param, const char *text, void *values
     if (param->type == PARAM_BOOLEAN)
         return parse_bool(text, field);
     if (param->type == PARAM_HOST_PORT &&
-        !parse_host_port(text, (char[HOST_PORT_SIZE]){0}, &(int){0}))
+        !parse_host_port(text, (char[HOST_PORT_SIZE]){}, &(int){}))
         return -EINVAL;
     return parse_string(text, param->type == PARAM_PATH, field);
 }
@@ -160,7 +161,7 @@ int params_parse(const struct param *table, void *values, param_source *source, 
 {
     int rc = 0;
 
-    *problem = NULL;
+    *problem = nullptr;
     for (const struct param *param = table; param->name; param++) {
         const char *text = source(param->name, data);
 

@@ -7,7 +7,6 @@
 #define RHA_LIB_OCF_PARAM_H
 
 #include "lib/base/util.h"
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -29,14 +29,15 @@
 #endif
 #endif
 
-#define REPLY_TIMEOUT_MS 2000 /* Per request. crm_ipc counts whole seconds, so it may take 3 s. */
+constexpr int REPLY_TIMEOUT_MS =
+    2000; /* Per request. crm_ipc counts whole seconds, so it may take 3 s. */
 
-#define TOOL_MS       3000  /* Timeout for one run of attrd_updater. */
-#define TOOL_RETRY_MS 1000  /* Delay after attrd_updater has failed too. */
-#define REWRITE_MS    10000 /* Without a connection, a restart of attrd goes unnoticed. */
-#define IPC_RETRY_MS  60000 /* How long attrd_updater is used after a request has failed. */
+constexpr int TOOL_MS = 3000;       /* Timeout for one run of attrd_updater. */
+constexpr int TOOL_RETRY_MS = 1000; /* Delay after attrd_updater has failed too. */
+constexpr int REWRITE_MS = 10000;   /* Without a connection, a restart of attrd goes unnoticed. */
+constexpr int IPC_RETRY_MS = 60000; /* How long attrd_updater is used after a request has failed. */
 /* A new value normally reaches the CIB within this time after its dampening. */
-#define TRANSIT_MS 250
+constexpr int TRANSIT_MS = 250;
 
 /*
  * Successful crm_exit_t values in a reply. CRM_EX_INDETERMINATE means that the value was accepted
@@ -182,11 +183,11 @@ struct attr_manager {
 /* Builds a request. `attribute` is NULL for a task that does not concern a single attribute. */
 static xmlDoc *build_request(const char *task, const struct update *attribute)
 {
-    cleanup_free char *dampening = attribute ? xasprintf("%ums", attribute->dampening_ms) : NULL;
-    xmlDoc *document = xmlNewDoc(NULL);
+    cleanup_free char *dampening = attribute ? xasprintf("%ums", attribute->dampening_ms) : nullptr;
+    xmlDoc *document = xmlNewDoc(nullptr);
     xmlNode *root =
         element_add((xmlNode *)document, "request", "t", "attrd", "src", PACEMAKER_CLIENT, "task",
-                    task, "attr_is_remote", "0", "attr_is_private", "0", NULL);
+                    task, "attr_is_remote", "0", "attr_is_private", "0", nullptr);
 
     if (attribute) {
         element_set(root, "attr_name", attribute->name);
@@ -210,7 +211,7 @@ static bool is_refusal(xmlNode *reply)
 static int send_request(const struct attr_manager *manager, const struct update *update)
 {
     xmlDoc *request = build_request(update ? "update-both" : "refresh", update);
-    xmlNode *reply = NULL;
+    xmlNode *reply = nullptr;
     int rc = crm_ipc_send(manager->daemon.ipc, xmlDocGetRootElement(request),
                           crm_ipc_client_response, REPLY_TIMEOUT_MS, &reply);
 
@@ -218,7 +219,7 @@ static int send_request(const struct attr_manager *manager, const struct update 
         rc = -ETIMEDOUT;
     else if (rc > 0)
         rc = is_refusal(reply) ? -EIO : 0;
-    xmlFreeDoc(reply ? reply->doc : NULL);
+    xmlFreeDoc(reply ? reply->doc : nullptr);
     xmlFreeDoc(request);
     return rc;
 }
@@ -226,17 +227,17 @@ static int send_request(const struct attr_manager *manager, const struct update 
 /* Works like send_request(), but runs attrd_updater. Returns the result of run_tool(). */
 static int run_updater(const struct attr_manager *manager, const struct update *update)
 {
-    cleanup_strlist struct strlist argv = {0};
-    cleanup_free char *output = NULL;
+    cleanup_strlist struct strlist argv = {};
+    cleanup_free char *output = nullptr;
 
-    strlist_append(&argv, "attrd_updater", NULL);
+    strlist_append(&argv, "attrd_updater", nullptr);
     if (update) {
         strlist_add(&argv, xasprintf("--name=%s", update->name));
         strlist_add(&argv, update->value ? xasprintf("--update-both=%s", update->value)
                                          : xstrdup("--delete"));
         strlist_add(&argv, xasprintf("--delay=%ums", update->dampening_ms));
     } else {
-        strlist_append(&argv, "--refresh", NULL);
+        strlist_append(&argv, "--refresh", nullptr);
     }
     return run_tool((const char *const *)argv.item, deadline_in(TOOL_MS), &output);
 }
@@ -278,7 +279,7 @@ static int write_batch(const struct attr_manager *manager, send_fn send)
             return update->rc;
     }
     if (manager->batch_has_refresh)
-        rc = send(manager, NULL);
+        rc = send(manager, nullptr);
     return rc == -EREMOTEIO ? 0 : rc;
 }
 

@@ -28,8 +28,8 @@ static int query_attrd(const char *node, const char *name)
 {
     cleanup_free char *node_option = xasprintf("--node=%s", node);
     cleanup_free char *name_option = xasprintf("--name=%s", name);
-    const char *const argv[] = {"attrd_updater", "--query", node_option, name_option, NULL};
-    cleanup_free char *output = NULL;
+    const char *const argv[] = {"attrd_updater", "--query", node_option, name_option, nullptr};
+    cleanup_free char *output = nullptr;
     int rc = run_tool(argv, deadline_in(CIB_QUERY_MS), &output);
 
     if (rc)
@@ -42,7 +42,7 @@ static void find_lost(struct attr_readback *readback)
 {
     cleanup_strlist struct strlist names = readback->names;
 
-    readback->names = (struct strlist){0};
+    readback->names = (struct strlist){};
     for (size_t i = 0; i < names.count; i++) {
         const char *name = names.item[i];
 
@@ -69,7 +69,8 @@ int attr_readback_update(struct attr_readback *readback)
     if (!state)
         return -ENOTCONN;
     /* Since Pacemaker 2.1.7, `crmd` is the time at which the controller came online, or 0. */
-    is_offline = !xml_find(state->doc, "//node_state[@crmd='online' or @crmd > 0]", NULL, NULL);
+    is_offline =
+        !xml_find(state->doc, "//node_state[@crmd='online' or @crmd > 0]", nullptr, nullptr);
     xml_find(state->doc, "//transient_attributes//nvpair", add_attribute, readback);
     xmlFreeDoc(state->doc);
     if (is_offline)

@@ -51,7 +51,7 @@ static int exit_error(int code)
 }
 
 /* Each thread has its own text, because helper daemons also run tools on worker threads. */
-static _Thread_local char failure[TOOL_FAILURE_SIZE];
+static thread_local char failure[TOOL_FAILURE_SIZE];
 
 const char *tool_failure(void)
 {
@@ -74,7 +74,7 @@ int run_tool_program(const struct run_options *options, const char *const *argv,
 {
     int rc = run_program_as(options, argv, result);
     cleanup_free char *text =
-        rc || result->exit_code ? run_describe_failure(argv[0], rc, result) : NULL;
+        rc || result->exit_code ? run_describe_failure(argv[0], rc, result) : nullptr;
 
     tool_set_failure(text ? text : "");
     /* The errors of exec, such as ENOENT and EACCES, must not be taken for Pacemaker's replies. */
@@ -83,12 +83,12 @@ int run_tool_program(const struct run_options *options, const char *const *argv,
 
 int run_tool_as(const struct run_options *options, const char *const *argv, char **output)
 {
-    cleanup_run struct run_result result = {0};
+    cleanup_run struct run_result result = {};
     int rc = run_tool_program(options, argv, &result);
 
     if (!rc)
         rc = exit_error(result.exit_code);
-    *output = rc ? NULL : steal_pointer(&result.output);
+    *output = rc ? nullptr : steal_pointer(&result.output);
     return rc;
 }
 
@@ -123,8 +123,9 @@ static bool select_values(const char *output, const char *attributes, struct str
     const int options =
         XML_PARSE_RECOVER | XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING;
     const xmlChar *start = (const xmlChar *)strchr(output, '<');
-    xmlDoc *document =
-        start && library_load(&library) ? libxml.xmlReadDoc(start, NULL, NULL, options) : NULL;
+    xmlDoc *document = start && library_load(&library)
+                           ? libxml.xmlReadDoc(start, nullptr, nullptr, options)
+                           : nullptr;
     xmlXPathContext *context;
     xmlXPathObject *found;
 
@@ -147,7 +148,7 @@ static bool select_values(const char *output, const char *attributes, struct str
 static int read_values(const char *const *argv, const char *attributes, struct deadline deadline,
                        struct strlist *values)
 {
-    cleanup_free char *output = NULL;
+    cleanup_free char *output = nullptr;
     int rc = run_tool(argv, deadline, &output);
 
     if (rc || !*output)
@@ -158,7 +159,7 @@ static int read_values(const char *const *argv, const char *attributes, struct d
 int cib_values(const char *xpath, const char *attributes, struct deadline deadline,
                struct strlist *values)
 {
-    const char *const argv[] = {"cibadmin", "--query", "--xpath", xpath, NULL};
+    const char *const argv[] = {"cibadmin", "--query", "--xpath", xpath, nullptr};
     int rc = read_values(argv, attributes, deadline, values);
 
     if (rc != -ENODATA)
@@ -176,11 +177,11 @@ int cib_last_failure(const char *node, const char *resource, struct deadline dea
                   "[@rc-code!=190 and @rc-code!=191]"
                   "[@interval!=0 or (@rc-code!=0 and @rc-code!=8)]",
                   node, resource);
-    cleanup_strlist struct strlist causes = {0};
+    cleanup_strlist struct strlist causes = {};
     int rc = cib_values(path, "//@exit-reason[.!=''] | //*[not(@exit-reason!='')]/@operation_key",
                         deadline, &causes);
 
-    *cause = causes.count ? steal_pointer(&causes.item[0]) : NULL;
+    *cause = causes.count ? steal_pointer(&causes.item[0]) : nullptr;
     return rc;
 }
 
@@ -194,9 +195,9 @@ int cib_delete_canceled_monitor(const char *node, const char *resource, int64_t 
                   "[not(@operation_key = ../lrm_rsc_op[@op-status!=-1]/@id)]"
                   "[not(@call-id < ../lrm_rsc_op[@id='%s_last_0']/@call-id)]",
                   node, resource, interval_ms, resource);
-    const char *const argv[] = {"cibadmin", "--delete", "--xpath", path, NULL};
-    cleanup_strlist struct strlist ids = {0};
-    cleanup_free char *output = NULL;
+    const char *const argv[] = {"cibadmin", "--delete", "--xpath", path, nullptr};
+    cleanup_strlist struct strlist ids = {};
+    cleanup_free char *output = nullptr;
     /* A query is answered locally, whereas a deletion has to wait for Corosync. */
     int rc = cib_values(path, "//lrm_rsc_op/@id", deadline, &ids);
 
@@ -210,8 +211,8 @@ int cib_delete_canceled_monitor(const char *node, const char *resource, int64_t 
 int fencing_is_pending(const char *node, struct deadline deadline, bool *is_pending)
 {
     const char *const argv[] = {"stonith_admin", "--history",       node,
-                                "--verbose",     "--output-as=xml", NULL};
-    cleanup_strlist struct strlist states = {0};
+                                "--verbose",     "--output-as=xml", nullptr};
+    cleanup_strlist struct strlist states = {};
     int rc = read_values(argv, "//@status", deadline, &states);
 
     *is_pending = strlist_contains(&states, "pending");
@@ -220,8 +221,8 @@ int fencing_is_pending(const char *node, struct deadline deadline, bool *is_pend
 
 int fencing_count_devices(const char *node, struct deadline deadline, int *count)
 {
-    const char *const argv[] = {"stonith_admin", "--list", node, "--output-as=xml", NULL};
-    cleanup_strlist struct strlist counts = {0};
+    const char *const argv[] = {"stonith_admin", "--list", node, "--output-as=xml", nullptr};
+    cleanup_strlist struct strlist counts = {};
     int rc = read_values(argv, "//@count", deadline, &counts);
 
     if (rc)
@@ -235,15 +236,15 @@ int fencing_count_devices(const char *node, struct deadline deadline, int *count
 
 int cib_name_nodes(struct nodes *nodes, struct deadline deadline)
 {
-    const char *const argv[] = {"cibadmin", "--query", "--xpath", "//nodes", NULL};
-    cleanup_free char *output = NULL;
+    const char *const argv[] = {"cibadmin", "--query", "--xpath", "//nodes", nullptr};
+    cleanup_free char *output = nullptr;
     int rc = nodes_lack_names(nodes) ? run_tool(argv, deadline, &output) : 0;
 
     if (str_is_empty(output))
         return rc;
     for (struct node *node = nodes->node; node < nodes->node + nodes->count; node++) {
         cleanup_free char *path = xasprintf("//node[@id='%" PRIu32 "']/@uname", node->id);
-        cleanup_strlist struct strlist names = {0};
+        cleanup_strlist struct strlist names = {};
 
         if (node->is_unnamed && !select_values(output, path, &names))
             return tool_reject_output(argv[0]);
@@ -259,9 +260,9 @@ int cib_name_nodes(struct nodes *nodes, struct deadline deadline)
 
 int cib_touch(struct deadline deadline)
 {
-    cleanup_free char *update = xasprintf("--update=%lld", (long long)time(NULL));
-    const char *const argv[] = {"crm_attribute", "--name=last-lrm-refresh", update, NULL};
-    cleanup_free char *output = NULL;
+    cleanup_free char *update = xasprintf("--update=%lld", (long long)time(nullptr));
+    const char *const argv[] = {"crm_attribute", "--name=last-lrm-refresh", update, nullptr};
+    cleanup_free char *output = nullptr;
 
     return run_tool(argv, deadline, &output);
 }
@@ -271,8 +272,8 @@ int cib_delete_meta(const char *resource, const char *name, struct deadline dead
     cleanup_free char *path =
         xasprintf("//resources/*[.//primitive[@id='%s']]//meta_attributes/nvpair[@name='%s']",
                   resource, name);
-    const char *const argv[] = {"cibadmin", "--delete-all", "--force", "--xpath", path, NULL};
-    cleanup_free char *output = NULL;
+    const char *const argv[] = {"cibadmin", "--delete-all", "--force", "--xpath", path, nullptr};
+    cleanup_free char *output = nullptr;
 
     return run_tool(argv, deadline, &output);
 }
@@ -281,12 +282,12 @@ int cib_delete_meta(const char *resource, const char *name, struct deadline dead
  * Pacemaker rewrites this file on every configuration change, but stops doing so after a write has
  * failed. The stamp therefore also changes periodically.
  */
-#define CIB_FILE        "/var/lib/pacemaker/cib/cib.xml"
-#define STAMP_PERIOD_MS 600000
+#define CIB_FILE "/var/lib/pacemaker/cib/cib.xml"
+constexpr int STAMP_PERIOD_MS = 600000;
 
 int64_t cib_change_stamp(void)
 {
-    struct stat file = {0};
+    struct stat file = {};
 
     (void)stat(CIB_FILE, &file);
     return file.st_mtim.tv_sec * 1000000000 + file.st_mtim.tv_nsec + clock_ms() / STAMP_PERIOD_MS;
@@ -303,8 +304,8 @@ int attr_set(const char *name, const char *value, struct deadline deadline)
 {
     cleanup_free char *name_option = xasprintf("--name=%s", name);
     cleanup_free char *update = value ? xasprintf("--update=%s", value) : xstrdup("--delete");
-    const char *const argv[] = {"attrd_updater", name_option, update, "--delay=0", NULL};
-    cleanup_free char *output = NULL;
+    const char *const argv[] = {"attrd_updater", name_option, update, "--delay=0", nullptr};
+    cleanup_free char *output = nullptr;
     int rc;
 
     if (strstr(update, "++") || strstr(update, "+="))
@@ -319,8 +320,8 @@ int attr_set_dampened(const char *name, const char *value, unsigned dampening_ms
     cleanup_free char *name_option = xasprintf("--name=%s", name);
     cleanup_free char *update = xasprintf("--update-both=%s", value);
     cleanup_free char *delay = xasprintf("--delay=%ums", dampening_ms);
-    const char *const argv[] = {"attrd_updater", name_option, update, delay, NULL};
-    cleanup_free char *output = NULL;
+    const char *const argv[] = {"attrd_updater", name_option, update, delay, nullptr};
+    cleanup_free char *output = nullptr;
 
     return run_tool(argv, deadline, &output);
 }
@@ -333,9 +334,9 @@ int attr_is_anywhere(const char *name, const char *value, struct deadline deadli
 {
     cleanup_free char *name_option = xasprintf("--name=%s", name);
     cleanup_free char *field = xasprintf(" value=\"%s\"", value);
-    const char *const argv[] = {"attrd_updater", "--query", "--all", name_option, NULL};
-    cleanup_free char *output = NULL;
-    cleanup_strlist struct strlist environment = {0};
+    const char *const argv[] = {"attrd_updater", "--query", "--all", name_option, nullptr};
+    cleanup_free char *output = nullptr;
+    cleanup_strlist struct strlist environment = {};
     const struct run_options options = {.environment = &environment, .deadline = deadline};
     int rc;
 
@@ -352,10 +353,10 @@ int attr_add_failure(const char *resource, int64_t interval_ms, struct deadline 
 {
     cleanup_free char *operation = xasprintf("%s#monitor_%lld", resource, (long long)interval_ms);
     cleanup_free char *time_name = xasprintf("last-failure-%s", operation);
-    cleanup_free char *now = xasprintf("%lld", (long long)time(NULL));
+    cleanup_free char *now = xasprintf("%lld", (long long)time(nullptr));
     cleanup_free char *count_option = xasprintf("--name=fail-count-%s", operation);
-    const char *const argv[] = {"attrd_updater", count_option, "--update=value++", NULL};
-    cleanup_free char *output = NULL;
+    const char *const argv[] = {"attrd_updater", count_option, "--update=value++", nullptr};
+    cleanup_free char *output = nullptr;
     int rc = attr_set(time_name, now, deadline);
 
     if (rc)
@@ -370,8 +371,8 @@ int attr_set_permanent(const char *node, const char *name, const char *value,
     cleanup_free char *name_option = xasprintf("--name=%s", name);
     cleanup_free char *update = value ? xasprintf("--update=%s", value) : xstrdup("--delete");
     const char *const argv[] = {"crm_attribute",      node_option, name_option,
-                                "--lifetime=forever", update,      NULL};
-    cleanup_free char *output = NULL;
+                                "--lifetime=forever", update,      nullptr};
+    cleanup_free char *output = nullptr;
 
     return run_tool(argv, deadline, &output);
 }
@@ -383,10 +384,10 @@ int attr_get(const char *node, const char *name, struct deadline deadline, char 
 {
     cleanup_free char *path =
         xasprintf("//*[@uname='%s']//nvpair[@name='%s' and @value!='']", node, name);
-    cleanup_strlist struct strlist values = {0};
+    cleanup_strlist struct strlist values = {};
     int rc = cib_values(path, "//nvpair/@value", deadline, &values);
 
-    *value = values.count ? steal_pointer(&values.item[0]) : NULL;
+    *value = values.count ? steal_pointer(&values.item[0]) : nullptr;
     return rc;
 }
 
@@ -403,7 +404,7 @@ int attr_count_others(const char *node, const char *name, const char *ignored_va
     cleanup_free char *path = xasprintf("//node_state[@uname!='%s']//nvpair[@name='%s' and "
                                         "@value!='' and @value!='%s']",
                                         node, name, ignored_value);
-    cleanup_strlist struct strlist values = {0};
+    cleanup_strlist struct strlist values = {};
     int rc = cib_values(path, "//nvpair/@value", deadline, &values);
 
     *count = values.count;

@@ -19,15 +19,15 @@ static void disconnect(void)
 
 static xmlNode *query(const char *xpath, int options)
 {
-    xmlNode *root = NULL;
+    xmlNode *root = nullptr;
 
     if (!connection) {
         connection = cib_new();
         if (!connection)
-            return NULL;
+            return nullptr;
         if (connection->cmds->signon(connection, PACEMAKER_CLIENT, cib_query) != pcmk_ok) {
             disconnect();
-            return NULL;
+            return nullptr;
         }
     }
     (void)connection->cmds->query(connection, xpath, &root, cib_sync_call | options);

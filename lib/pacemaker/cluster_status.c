@@ -13,7 +13,7 @@
 
 static bool is_valid_status(const char *xml)
 {
-    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = nullptr;
 
     return cluster_status_parse(xml, "<configuration/>", &cluster) == 0;
 }
@@ -27,12 +27,12 @@ struct configuration_query {
 
 static void *query_configuration(void *data)
 {
-    const char *const argv[] = {effective_program(), NULL};
+    const char *const argv[] = {effective_program(), nullptr};
     struct configuration_query *query = data;
 
     query->rc = run_tool(argv, query->deadline, &query->xml);
     snprintf(query->failure, sizeof(query->failure), "%s", tool_failure());
-    return NULL;
+    return nullptr;
 }
 
 int cluster_status_query(struct deadline deadline, struct cluster_status **cluster)
@@ -41,15 +41,15 @@ int cluster_status_query(struct deadline deadline, struct cluster_status **clust
         "--include=none,summary,options,nodes,resources,attributes,failures,fencing,operations";
     static const char *const argv[] = {"crm_mon",    "--one-shot", "--output-as=xml",
                                        "--inactive", sections,     "--fence-history=3",
-                                       NULL};
+                                       nullptr};
     struct configuration_query query = {.deadline = deadline};
-    cleanup_free char *status = NULL, *configuration = NULL;
+    cleanup_free char *status = nullptr, *configuration = nullptr;
     pthread_t thread;
-    bool has_thread = pthread_create(&thread, NULL, query_configuration, &query) == 0;
+    bool has_thread = pthread_create(&thread, nullptr, query_configuration, &query) == 0;
     int rc = run_tool(argv, deadline, &status);
 
     if (has_thread)
-        (void)pthread_join(thread, NULL);
+        (void)pthread_join(thread, nullptr);
     else if (!rc)
         (void)query_configuration(&query);
     configuration = query.xml;
@@ -67,7 +67,7 @@ int cluster_status_query(struct deadline deadline, struct cluster_status **clust
 /* Skips the XML declaration, which is allowed only at the start of a document. */
 static const char *skip_declaration(const char *xml)
 {
-    const char *end = str_starts(xml, "<?xml") ? strstr(xml, "?>") : NULL;
+    const char *end = str_starts(xml, "<?xml") ? strstr(xml, "?>") : nullptr;
 
     return end ? end + 2 : xml;
 }
@@ -78,10 +78,11 @@ int cluster_status_parse(const char *status, const char *configuration,
 {
     cleanup_free char *text =
         xasprintf("<all>%s%s</all>", skip_declaration(status), skip_declaration(configuration));
-    xmlDoc *document = xmlReadMemory(text, (int)strlen(text), NULL, NULL,
+    xmlDoc *document = xmlReadMemory(text, (int)strlen(text), nullptr, nullptr,
                                      XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOWARNING);
 
-    if (!document || !xml_find(document, "/all[pacemaker-result and configuration]", NULL, NULL)) {
+    if (!document ||
+        !xml_find(document, "/all[pacemaker-result and configuration]", nullptr, nullptr)) {
         xmlFreeDoc(document);
         return -EBADMSG;
     }
@@ -121,7 +122,7 @@ static void add_text(xmlNode *node, void *data)
 
 int cluster_status_find(const struct cluster_status *cluster, struct strlist *values, char *path)
 {
-    int count = xml_find((xmlDoc *)cluster, path, values ? add_text : NULL, values);
+    int count = xml_find((xmlDoc *)cluster, path, values ? add_text : nullptr, values);
 
     free(path);
     return count;

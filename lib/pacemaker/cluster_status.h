@@ -36,11 +36,11 @@ void cluster_status_free(struct cluster_status **cluster); /* *cluster may be NU
 int cluster_status_find(const struct cluster_status *cluster, struct strlist *values, char *path);
 /* Returns true if the printf-style XPath expression matches anything. */
 #define cluster_status_has(cluster, ...)                                                           \
-    (cluster_status_find(cluster, NULL, xasprintf(__VA_ARGS__)) > 0)
+    (cluster_status_find(cluster, nullptr, xasprintf(__VA_ARGS__)) > 0)
 /* Returns all matching values as a list, which the caller clears. */
 #define cluster_status_all(cluster, ...)                                                           \
     ({                                                                                             \
-        struct strlist values_ = {0};                                                              \
+        struct strlist values_ = {};                                                               \
         (void)cluster_status_find(cluster, &values_, xasprintf(__VA_ARGS__));                      \
         values_;                                                                                   \
     })
@@ -48,7 +48,7 @@ int cluster_status_find(const struct cluster_status *cluster, struct strlist *va
 #define cluster_status_text(cluster, ...)                                                          \
     ({                                                                                             \
         cleanup_strlist struct strlist all_ = cluster_status_all(cluster, __VA_ARGS__);            \
-        all_.count ? xstrdup(*all_.item) : NULL;                                                   \
+        all_.count ? xstrdup(*all_.item) : nullptr;                                                \
     })
 
 /* ---- Finding the constraints that keep a resource from running or being promoted ---- */

@@ -27,8 +27,8 @@ const char *effective_program(void)
 
 int effective_values(const char *xpath, struct deadline deadline, struct strlist *values)
 {
-    const char *const argv[] = {effective_program(), "--xpath", xpath, NULL};
-    cleanup_free char *output = NULL;
+    const char *const argv[] = {effective_program(), "--xpath", xpath, nullptr};
+    cleanup_free char *output = nullptr;
     int rc = run_tool(argv, deadline, &output);
 
     if (rc)
@@ -42,7 +42,7 @@ int effective_values(const char *xpath, struct deadline deadline, struct strlist
 
 static int has_match(const char *xpath, struct deadline deadline, bool *matches)
 {
-    cleanup_strlist struct strlist found = {0};
+    cleanup_strlist struct strlist found = {};
     int rc = effective_values(xpath, deadline, &found);
 
     *matches = found.count > 0;
@@ -71,10 +71,10 @@ int cib_node_attribute(const char *node, const char *name, struct deadline deadl
 {
     cleanup_free char *path =
         xasprintf("//node[@uname='%s']/*[@name='%s']/@value[.!='']", node, name);
-    cleanup_strlist struct strlist values = {0};
+    cleanup_strlist struct strlist values = {};
     int rc = effective_values(path, deadline, &values);
 
-    *value = values.count ? xstrdup(values.item[0]) : NULL;
+    *value = values.count ? xstrdup(values.item[0]) : nullptr;
     return rc;
 }
 
@@ -120,7 +120,7 @@ static int add_addresses(const char *resource, bool to_primary, const char *pred
 {
     cleanup_free char *endpoints = cib_endpoints_xpath(resource, to_primary);
     cleanup_free char *path = xasprintf("%s/param[@name='ip'][%s]/@value", endpoints, predicate);
-    cleanup_strlist struct strlist found = {0};
+    cleanup_strlist struct strlist found = {};
     int rc = effective_values(path, deadline, &found);
 
     for (size_t i = 0; i < found.count; i++) {

@@ -10,7 +10,8 @@
 static void add_sets(const struct evaluator *evaluator, xmlNode *parent, const char *kind,
                      xmlNode *out)
 {
-    g_autoptr(GHashTable) values = values_of_sets(evaluator, parent, "instance_attributes", NULL);
+    g_autoptr(GHashTable) values =
+        values_of_sets(evaluator, parent, "instance_attributes", nullptr);
 
     values_add(out, kind, values);
 }
@@ -22,7 +23,7 @@ static void add_nodes(const struct evaluator *evaluator, xmlNode *out)
         const pcmk_node_t *node = pe_find_node_id(evaluator->scheduler->nodes, id);
         xmlNode *state = element_by_id(evaluator->cib, "status/node_state", id);
         xmlNode *copy = element_add(out, "node", "id", id, "uname", element_get(element, "uname"),
-                                    "type", element_get(element, "type"), NULL);
+                                    "type", element_get(element, "type"), nullptr);
 
         element_set_flag(copy, "maintenance", node && node->details->maintenance);
         add_sets(evaluator, element, "permanent", copy);
@@ -33,7 +34,8 @@ static void add_nodes(const struct evaluator *evaluator, xmlNode *out)
 static void add_properties(const struct evaluator *evaluator, xmlNode *out)
 {
     xmlNode *section = element_child(evaluator->configuration, "crm_config");
-    g_autoptr(GHashTable) values = values_of_sets(evaluator, section, "cluster_property_set", NULL);
+    g_autoptr(GHashTable) values =
+        values_of_sets(evaluator, section, "cluster_property_set", nullptr);
 
 #ifdef PCMK_OPT_FENCING_ENABLED
     /* Since Pacemaker 3.0.2, these names take precedence. Earlier versions ignore them. */
@@ -63,7 +65,7 @@ static void add_defaults(const struct evaluator *evaluator, xmlNode *out)
         g_autoptr(GHashTable) meta =
             values_of_sets(evaluator, section, "meta_attributes", &agents[i]);
 
-        values_add(element_add(out, "defaults", "type", agents[i].agent, NULL), "meta", meta);
+        values_add(element_add(out, "defaults", "type", agents[i].agent, nullptr), "meta", meta);
     }
 }
 
@@ -88,7 +90,7 @@ static void add_params(const struct evaluator *evaluator, pcmk_resource_t *resou
     g_autoptr(GList) names = g_hash_table_get_keys(evaluator->nodes);
 
     if (!names)
-        values_add(out, "param", pe_rsc_params(resource, NULL, evaluator->scheduler));
+        values_add(out, "param", pe_rsc_params(resource, nullptr, evaluator->scheduler));
     for (const GList *node_name = names; node_name; node_name = node_name->next) {
         const pcmk_node_t *node = g_hash_table_lookup(evaluator->nodes, node_name->data);
         GHashTableIter each;
@@ -124,9 +126,9 @@ static pcmk_resource_t *add_resource(const struct evaluator *evaluator, xmlNode 
                                      xmlNode *parent)
 {
     const char *id = element_get(element, "id");
-    pcmk_resource_t *primitive = id ? g_hash_table_lookup(evaluator->primitives, id) : NULL;
-    g_autoptr(GHashTable) own = values_of_sets(evaluator, element, "meta_attributes", NULL);
-    xmlNode *out = element_add(parent, (const char *)element->name, "id", id, NULL);
+    pcmk_resource_t *primitive = id ? g_hash_table_lookup(evaluator->primitives, id) : nullptr;
+    g_autoptr(GHashTable) own = values_of_sets(evaluator, element, "meta_attributes", nullptr);
+    xmlNode *out = element_add(parent, (const char *)element->name, "id", id, nullptr);
 
     element_set_flag(out, "sets-maintenance", crm_is_true(g_hash_table_lookup(own, "maintenance")));
     if (primitive) {
@@ -138,7 +140,7 @@ static pcmk_resource_t *add_resource(const struct evaluator *evaluator, xmlNode 
     }
     for_each_element (child, element) {
         bool is_member = element_is(child, "primitive") || element_is(child, "group");
-        pcmk_resource_t *member = is_member ? add_resource(evaluator, child, out) : NULL;
+        pcmk_resource_t *member = is_member ? add_resource(evaluator, child, out) : nullptr;
 
         if (member)
             primitive = member;
@@ -161,29 +163,29 @@ static void copy_section(xmlNode *section, void *data)
 
 static void reserve_id(xmlNode *element, void *out)
 {
-    element_add(out, "reserved", "id", element_get(element, "id"), NULL);
+    element_add(out, "reserved", "id", element_get(element, "id"), nullptr);
 }
 
 xmlDoc *evaluate_cib(xmlNode *cib)
 {
-    struct evaluator evaluator = {.cib = cib, .now = crm_time_new(NULL)};
+    struct evaluator evaluator = {.cib = cib, .now = crm_time_new(nullptr)};
     xmlDoc *document = xmlNewDoc((const xmlChar *)"1.0");
-    xmlNode *out = xmlNewDocNode(document, NULL, (const xmlChar *)"configuration", NULL);
+    xmlNode *out = xmlNewDocNode(document, nullptr, (const xmlChar *)"configuration", nullptr);
     xmlNode *resources;
 
     /* Like the scheduler, this first converts a CIB with the schema of an earlier major version. */
-    if (!cli_config_update(&evaluator.cib, NULL, TRUE))
-        return NULL;
+    if (!cli_config_update(&evaluator.cib, nullptr, TRUE))
+        return nullptr;
     cib = evaluator.cib;
     evaluator.configuration = element_child(cib, "configuration");
     if (!evaluator.configuration || !evaluator_unpack(&evaluator))
-        return NULL;
+        return nullptr;
     xmlDocSetRootElement(document, out);
-    element_set_flag(out, "time-dependent", xml_find(cib->doc, TIME_RULES, NULL, NULL));
+    element_set_flag(out, "time-dependent", xml_find(cib->doc, TIME_RULES, nullptr, nullptr));
     add_properties(&evaluator, out);
     add_defaults(&evaluator, out);
-    add_nodes(&evaluator, element_add(out, "nodes", NULL));
-    resources = element_add(out, "resources", NULL);
+    add_nodes(&evaluator, element_add(out, "nodes", nullptr));
+    resources = element_add(out, "resources", nullptr);
     for_each_element (element, element_child(evaluator.configuration, "resources"))
         add_resource(&evaluator, element, resources);
     xml_find(cib->doc, "/cib/configuration/*[self::constraints or self::fencing-topology]",

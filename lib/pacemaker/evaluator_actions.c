@@ -27,10 +27,10 @@ static GHashTable *evaluate_action(const struct evaluator *evaluator, const stru
     GHashTable *meta = values_new();
 
     /* Before version 3, each set of an operation overwrites those that were evaluated before it. */
-    pe_eval_nvpairs(evaluator->cib, action->op, "meta_attributes", &input, meta, NULL,
-                    PACEMAKER_SERIES < 300, NULL);
+    pe_eval_nvpairs(evaluator->cib, action->op, "meta_attributes", &input, meta, nullptr,
+                    PACEMAKER_SERIES < 300, nullptr);
     pe_eval_nvpairs(evaluator->cib, element_child(evaluator->configuration, "op_defaults"),
-                    "meta_attributes", &input, meta, NULL, FALSE, NULL);
+                    "meta_attributes", &input, meta, nullptr, FALSE, nullptr);
     return meta;
 }
 
@@ -60,7 +60,7 @@ static void add_action_on(const struct evaluator *evaluator, const struct action
     cleanup_free char *keyword = g_ascii_strdown(on_fail ? on_fail : "", -1);
     long long timeout_ms = crm_get_msec(setting(action, meta, "timeout"));
     xmlNode *element = element_add(out, "action", "name", action->name, "role",
-                                   element_get(action->op, "role"), "on-fail", keyword, NULL);
+                                   element_get(action->op, "role"), "on-fail", keyword, nullptr);
 
     /* Pacemaker replaces an invalid timeout with its built-in one, not with op_defaults. */
     element_set_number(element, "timeout-ms",
@@ -83,7 +83,7 @@ static void add_action(const struct evaluator *evaluator, const struct action *a
     if (nodes)
         return;
 #endif
-    add_action_on(evaluator, action, NULL, out);
+    add_action_on(evaluator, action, nullptr, out);
 }
 
 /* Only a recurring operation can be disabled. */
@@ -148,7 +148,7 @@ void evaluator_add_actions(const struct evaluator *evaluator, xmlNode *primitive
     /* Pacemaker follows the reference after it has merged both lists, and so drops the merger. */
     if (reference) {
         operations = element_by_id(evaluator->cib, "operations", reference);
-        inherited = NULL;
+        inherited = nullptr;
     }
     for_each_element (op, operations)
         add_operation(evaluator, primitive, op, out);
@@ -156,6 +156,6 @@ void evaluator_add_actions(const struct evaluator *evaluator, xmlNode *primitive
         if (!is_replaced(op, operations))
             add_operation(evaluator, primitive, op, out);
     }
-    if (!has_action(out, "stop", NULL))
+    if (!has_action(out, "stop", nullptr))
         add_action(evaluator, &(struct action){.name = "stop"}, out);
 }

@@ -14,13 +14,13 @@
 #include <string.h>
 #include <sys/utsname.h>
 
-#define NODE_NAME_MS 5000
+constexpr int NODE_NAME_MS = 5000;
 
 /* Returns 0, or a negative error code of Pacemaker. */
 static int read_cib(xmlNode **cib)
 {
     cib_t *connection = cib_new();
-    xmlNode *reply = NULL;
+    xmlNode *reply = nullptr;
     int rc;
 
     if (!connection)
@@ -28,7 +28,7 @@ static int read_cib(xmlNode **cib)
     rc = connection->cmds->signon(connection, PACEMAKER_CLIENT, cib_query);
     if (rc)
         return rc;
-    rc = connection->cmds->query(connection, NULL, &reply, cib_sync_call);
+    rc = connection->cmds->query(connection, nullptr, &reply, cib_sync_call);
     connection->cmds->signoff(connection);
     if (rc)
         return rc;
@@ -39,9 +39,9 @@ static int read_cib(xmlNode **cib)
 /* Returns the local node's name, which the caller frees, or NULL. Most have the host's name. */
 static char *local_node_name(xmlDoc *document)
 {
-    static const char *const argv[] = {"crm_node", "--name", NULL};
-    struct utsname host = {0};
-    char *name = NULL;
+    static const char *const argv[] = {"crm_node", "--name", nullptr};
+    struct utsname host = {};
+    char *name = nullptr;
 
     (void)uname(&host);
     for_each_element (node, element_child(xmlDocGetRootElement(document), "nodes")) {
@@ -55,7 +55,7 @@ static char *local_node_name(xmlDoc *document)
 
 static int print_document(xmlDoc *document)
 {
-    if (xml_find(document, "//param/@node", NULL, NULL)) {
+    if (xml_find(document, "//param/@node", nullptr, nullptr)) {
         cleanup_free char *name = local_node_name(document);
 
         if (!name) {
@@ -81,7 +81,7 @@ static void print_match(xmlNode *match, void *unused)
 /* `xpath` is NULL for the whole document. Returns an exit code. */
 static int answer(const char *xpath)
 {
-    xmlNode *cib = NULL;
+    xmlNode *cib = nullptr;
     xmlDoc *document;
     int rc;
 
@@ -102,13 +102,13 @@ static int answer(const char *xpath)
     if (!xpath)
         return print_document(document);
     fputs(EFFECTIVE_MATCHES, stdout);
-    xml_find(document, xpath, print_match, NULL);
+    xml_find(document, xpath, print_match, nullptr);
     return CRM_EX_OK;
 }
 
 int main(int argc, char **argv)
 {
-    const char *xpath = argc == 3 && str_eq(argv[1], "--xpath") ? argv[2] : NULL;
+    const char *xpath = argc == 3 && str_eq(argv[1], "--xpath") ? argv[2] : nullptr;
     int code;
 
     if (argc == 2 && str_eq(argv[1], "--version")) {

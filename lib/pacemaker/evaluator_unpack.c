@@ -36,17 +36,17 @@ static void add_start(xmlNode *primitive, void *history)
         xasprintf("%s%s", element_get(primitive, "id"), is_cloned(primitive) ? ":0" : "");
     cleanup_free char *key = xasprintf("%s_start_0", id);
     xmlNode *resource =
-        element_add(history, "lrm_resource", "id", id, "class", "lsb", "type", IMAGINARY, NULL);
+        element_add(history, "lrm_resource", "id", id, "class", "lsb", "type", IMAGINARY, nullptr);
 
     element_add(resource, "lrm_rsc_op", "id", key, "operation", "start", "interval", "0", "call-id",
-                "1", "rc-code", "0", "op-status", "0", "transition-key", TRANSITION_KEY, NULL);
+                "1", "rc-code", "0", "op-status", "0", "transition-key", TRANSITION_KEY, nullptr);
 }
 
 static xmlNode *ensure_child(xmlNode *parent, const char *name)
 {
     xmlNode *child = element_child(parent, name);
 
-    return child ? child : element_add(parent, name, NULL);
+    return child ? child : element_add(parent, name, nullptr);
 }
 
 /* Replaces the history of the real nodes with that of the imaginary one. */
@@ -54,14 +54,14 @@ static xmlNode *build_input(xmlNode *cib)
 {
     xmlNode *copy, *state;
 
-    xml_find(cib->doc, "/cib/status/node_state/lrm", unlink_element, NULL);
+    xml_find(cib->doc, "/cib/status/node_state/lrm", unlink_element, nullptr);
     copy = copy_xml(cib);
-    xml_find(copy->doc, "/cib/configuration/resources/bundle", turn_into_group, NULL);
+    xml_find(copy->doc, "/cib/configuration/resources/bundle", turn_into_group, nullptr);
     element_add(ensure_child(element_child(copy, "configuration"), "nodes"), "node", "id",
-                IMAGINARY, "uname", IMAGINARY, NULL);
+                IMAGINARY, "uname", IMAGINARY, nullptr);
     state = element_add(ensure_child(copy, "status"), "node_state", "id", IMAGINARY, "uname",
                         IMAGINARY, "in_ccm", "true", "crmd", "online", "join", "member", "expected",
-                        "member", NULL);
+                        "member", nullptr);
     xml_find(copy->doc, "/cib/configuration/resources//primitive[@id]", add_start,
              ensure_child(ensure_child(state, "lrm"), "lrm_resources"));
     /* Since 2.1.9, every element needs private data, which only Pacemaker can attach. */

@@ -20,7 +20,7 @@ xmlNode *element_child(xmlNode *parent, const char *name)
         if (element_is(child, name))
             return child;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void remember_element(xmlNode *element, void *found)
@@ -30,8 +30,8 @@ static void remember_element(xmlNode *element, void *found)
 
 xmlNode *element_by_id(const xmlNode *cib, const char *name, const char *id)
 {
-    cleanup_free char *path = id ? xasprintf("//%s[@id='%s']", name, id) : NULL;
-    xmlNode *found = NULL;
+    cleanup_free char *path = id ? xasprintf("//%s[@id='%s']", name, id) : nullptr;
+    xmlNode *found = nullptr;
 
     if (path)
         xml_find(cib->doc, path, remember_element, &found);
@@ -108,10 +108,10 @@ GHashTable *values_of_sets(const struct evaluator *evaluator, xmlNode *parent, c
                            pe_rsc_eval_data_t *agent)
 {
     pe_rule_eval_data_t input = {.now = evaluator->now, .rsc_data = agent};
-    const char *first = str_eq(sets, "cluster_property_set") ? "cib-bootstrap-options" : NULL;
+    const char *first = str_eq(sets, "cluster_property_set") ? "cib-bootstrap-options" : nullptr;
     GHashTable *values = values_new();
 
-    pe_eval_nvpairs(evaluator->cib, parent, sets, &input, values, first, FALSE, NULL);
+    pe_eval_nvpairs(evaluator->cib, parent, sets, &input, values, first, FALSE, nullptr);
     return values;
 }
 
@@ -120,7 +120,7 @@ GHashTable *values_of_meta(const struct evaluator *evaluator, pcmk_resource_t *r
     GHashTable *values = values_new();
 
     /* The scheduler also evaluates meta attributes without a node. */
-    get_meta_attributes(values, resource, NULL, evaluator->scheduler);
+    get_meta_attributes(values, resource, nullptr, evaluator->scheduler);
     return values;
 }
 
@@ -129,7 +129,7 @@ xmlNode *value_add(xmlNode *parent, const char *kind, const char *name, const ch
     cleanup_free char *text = str_eq(name, "ip") ? address_canonical(value) : xstrdup(value);
     cleanup_free char *keyword = g_ascii_strdown(text, -1);
     xmlNode *element =
-        element_add(parent, kind, "name", name, "value", text, "keyword", keyword, NULL);
+        element_add(parent, kind, "name", name, "value", text, "keyword", keyword, nullptr);
     int boolean;
 
     if (crm_str_to_boolean(value, &boolean) > 0)

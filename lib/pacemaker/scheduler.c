@@ -13,14 +13,14 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define POLL_MS     1000 /* The CIB is quiet if two consecutive polls find the same version. */
-#define SIMULATE_MS 10000
+constexpr int POLL_MS = 1000; /* The CIB is quiet if two consecutive polls find the same version. */
+constexpr int SIMULATE_MS = 10000;
 /*
  * After a simulation, polling pauses for this multiple of its duration. That limits the load from a
  * large CIB that changes often.
  */
-#define BACKOFF_FACTOR 5
-#define VERSION_SIZE   64
+constexpr int BACKOFF_FACTOR = 5;
+constexpr int VERSION_SIZE = 64;
 
 #define SCHEDULER_UNAVAILABLE "Pacemaker's scheduler could not be queried"
 
@@ -104,7 +104,7 @@ static void mark_absent_nodes(const struct scheduler_absent_nodes *absent, xmlDo
     for (size_t i = 0; i < ARRAY_SIZE(absent->id) && absent->id[i]; i++) {
         cleanup_free char *path = xasprintf("//node_state[@id='%" PRIu32 "']", absent->id[i]);
 
-        xml_find(document, path, mark_as_lost, NULL);
+        xml_find(document, path, mark_as_lost, nullptr);
     }
 }
 
@@ -116,7 +116,7 @@ static void mark_absent_nodes(const struct scheduler_absent_nodes *absent, xmlDo
 static char *build_failover_cib(const struct scheduler *scheduler, xmlDoc *document)
 {
     if (!move_scores(scheduler, document))
-        return NULL;
+        return nullptr;
     mark_absent_nodes(&scheduler->promotion.absent, document);
     element_set(xmlDocGetRootElement(document), "num_updates", "0");
     return xml_format(document, "/*");
@@ -137,7 +137,7 @@ static void cache_monitors(struct scheduler *scheduler, const struct promoted_mo
 {
     scheduler->failure.rules.monitors = *monitors;
     free(scheduler->failure.input);
-    scheduler->failure.input = monitors->on_fail == ON_FAIL_UNKNOWN ? NULL : xstrdup(settings);
+    scheduler->failure.input = monitors->on_fail == ON_FAIL_UNKNOWN ? nullptr : xstrdup(settings);
 }
 
 static bool is_barred(const struct scheduler *scheduler, const struct cluster_status *plan)
@@ -172,16 +172,16 @@ static char *find_obstacle(struct scheduler *scheduler, xmlDoc *cib,
     cache_monitors(scheduler, &monitors, settings);
     if (monitors.any_other)
         return xstrdup("on-fail of a Promoted monitor is neither demote nor restart");
-    if (xml_find(cib, "//date_expression", NULL, NULL))
+    if (xml_find(cib, "//date_expression", nullptr, nullptr))
         return xstrdup("the configuration has a time-based rule");
-    return NULL;
+    return nullptr;
 }
 
 static void update_promotion(struct scheduler *scheduler, xmlDoc *cib)
 {
     cleanup_free char *input = build_failover_cib(scheduler, cib);
-    cleanup_cluster_status struct cluster_status *plan = NULL;
-    xmlDoc *graph = NULL;
+    cleanup_cluster_status struct cluster_status *plan = nullptr;
+    xmlDoc *graph = nullptr;
 
     if (input && str_eq(input, scheduler->promotion.input))
         return;
@@ -211,13 +211,13 @@ static bool is_role_urgent(const struct scheduler *scheduler, xmlDoc *cib)
     cleanup_free char *others = xasprintf(
         "//node_state//nvpair[@name='master-%s'][@value!='-INFINITY'][@value!='-1000000']",
         query->resource);
-    cleanup_free char *input = NULL;
-    cleanup_cluster_status struct cluster_status *plan = NULL;
-    xmlDoc *copy, *graph = NULL;
+    cleanup_free char *input = nullptr;
+    cleanup_cluster_status struct cluster_status *plan = nullptr;
+    xmlDoc *copy, *graph = nullptr;
     bool is_urgent;
 
     /* Such a rule prevents early promotion. */
-    if (xml_find(cib, "//date_expression", NULL, NULL))
+    if (xml_find(cib, "//date_expression", nullptr, nullptr))
         return true;
     copy = xmlCopyDoc(cib, 1);
     xml_find(copy, others, xml_set_value, (void *)query->best_score);
@@ -264,15 +264,15 @@ static void update_failure(struct scheduler *scheduler, xmlDoc *cib)
     cleanup_free char *settings = operation_settings(cib);
     cleanup_free char *removed =
         xasprintf("//lrm_resource[@id='%s']/lrm_rsc_op[@interval!='0']", id);
-    cleanup_free char *input = NULL;
-    cleanup_cluster_status struct cluster_status *plan = NULL;
+    cleanup_free char *input = nullptr;
+    cleanup_cluster_status struct cluster_status *plan = nullptr;
     struct promoted_monitors monitors;
-    xmlDoc *graph = NULL;
+    xmlDoc *graph = nullptr;
 
     update_urgency(scheduler, cib);
     if (str_eq(settings, scheduler->failure.input))
         return;
-    xml_find(cib, removed, remove_node, NULL);
+    xml_find(cib, removed, remove_node, nullptr);
     xml_find(cib, "//nvpair[@name='maintenance-mode' or @name='maintenance']", xml_set_value,
              "false");
     xml_find(cib, "//nvpair[@name='is-managed']", xml_set_value, "true");
@@ -291,17 +291,17 @@ static int job_run(void *data)
     char *cached_version = is_promotion ? scheduler->promotion.version : scheduler->failure.version;
     char *version = scheduler->job.version;
     cleanup_free char *previous = xstrdup(version);
-    xmlNode *root = cib_connection_read(NULL, false);
+    xmlNode *root = cib_connection_read(nullptr, false);
     int64_t start_ms;
 
     scheduler->job.duration_ms = 0;
     get_version(root, version);
-    xmlFreeDoc(root ? root->doc : NULL);
+    xmlFreeDoc(root ? root->doc : nullptr);
     if (str_eq(version, cached_version))
         return 0;
     if (!scheduler->job.is_urgent && !str_eq(version, previous))
         return 0; /* The CIB is not quiet yet. */
-    root = cib_connection_read(NULL, true);
+    root = cib_connection_read(nullptr, true);
     get_version(root, version);
     if (!root)
         return 0;

@@ -15,8 +15,8 @@
 #include <libxml/parser.h>
 #include <string.h>
 
-#define CONSTRAINTS_MAX 256
-#define CONSTRAINTS     "/cib/configuration/constraints/"
+constexpr int CONSTRAINTS_MAX = 256;
+#define CONSTRAINTS "/cib/configuration/constraints/"
 /* These resources are what a virtual IP depends on. */
 #define OUR_IDS                                                                                    \
     "//resources//primitive[@provider='redis-ha' and @type!='vrrp']/ancestor-or-self::*/@id"
@@ -32,9 +32,9 @@
 static void remove_shadow_files(const char *directory)
 {
     cleanup_free char *pattern = xasprintf("%s/shadow.*", directory);
-    glob_t found = {0};
+    glob_t found = {};
 
-    if (glob(pattern, 0, NULL, &found) == 0) {
+    if (glob(pattern, 0, nullptr, &found) == 0) {
         for (size_t i = 0; i < found.gl_pathc; i++)
             unlink(found.gl_pathv[i]);
     }
@@ -43,7 +43,7 @@ static void remove_shadow_files(const char *directory)
 
 static xmlDoc *read_result(const char *path)
 {
-    return xmlReadFile(path, NULL, XML_PARSE_NONET | XML_PARSE_NOERROR);
+    return xmlReadFile(path, nullptr, XML_PARSE_NONET | XML_PARSE_NOERROR);
 }
 
 int simulate(const char *directory, const char *cib, struct deadline deadline,
@@ -55,10 +55,10 @@ int simulate(const char *directory, const char *cib, struct deadline deadline,
     cleanup_free char *output_option = xasprintf("--output-to=%s", output);
     const char *const argv[] = {"crm_simulate", "--simulate",      "--xml-file",
                                 input,          "--output-as=xml", output_option,
-                                "--save-graph", graph_file,        NULL};
-    cleanup_strlist struct strlist environment = {0};
+                                "--save-graph", graph_file,        nullptr};
+    cleanup_strlist struct strlist environment = {};
     const struct run_options options = {.environment = &environment, .deadline = deadline};
-    cleanup_free char *printed = NULL;
+    cleanup_free char *printed = nullptr;
     int rc = file_write_atomic(input, cib, 0600);
 
     for (char **variable = environ; variable && *variable; variable++)
@@ -66,9 +66,9 @@ int simulate(const char *directory, const char *cib, struct deadline deadline,
     strlist_assign(&environment, xasprintf("CIB_shadow_dir=%s", directory));
     if (!rc)
         rc = run_tool_as(&options, argv, &printed);
-    *plan = rc ? NULL : (struct cluster_status *)read_result(output);
+    *plan = rc ? nullptr : (struct cluster_status *)read_result(output);
     if (graph)
-        *graph = *plan ? read_result(graph_file) : NULL;
+        *graph = *plan ? read_result(graph_file) : nullptr;
     unlink(input);
     unlink(output);
     unlink(graph_file);
@@ -111,7 +111,7 @@ static void add_constraint(xmlNode *constraint, void *data)
 
 static void add_unrelated_constraints(struct search *search)
 {
-    cleanup_strlist struct strlist ours = {0};
+    cleanup_strlist struct strlist ours = {};
     int rc = effective_values(OUR_IDS, search->deadline, &ours);
     cleanup_free char *ids = strlist_join((const char *const *)ours.item, " ", " ");
     cleanup_free char *path = xasprintf(CONSTRAINTS UNRELATED_CONSTRAINTS, ids);
@@ -137,7 +137,7 @@ static void simulate_primary_failure(const struct search *search)
 static void add_promotion_score(xmlNode *attributes, void *name)
 {
     element_add(attributes, "nvpair", "id", "redis-ha-simulated-score", "name", name, "value",
-                "1000", NULL);
+                "1000", nullptr);
 }
 
 /* Adds a target-role that outranks whatever the resource sets or inherits. */
@@ -147,9 +147,9 @@ static void enable_resource(xmlNode *resource, void *unused)
     cleanup_free char *set_id = xasprintf("redis-ha-simulated-meta-%s", id);
     cleanup_free char *role_id = xasprintf("redis-ha-simulated-role-%s", id);
     xmlNode *set =
-        element_add(resource, "meta_attributes", "id", set_id, "score", "INFINITY", NULL);
+        element_add(resource, "meta_attributes", "id", set_id, "score", "INFINITY", nullptr);
 
-    element_add(set, "nvpair", "id", role_id, "name", "target-role", "value", "Started", NULL);
+    element_add(set, "nvpair", "id", role_id, "name", "target-role", "value", "Started", nullptr);
 }
 
 /* Enables the resource, clears its fail counts, and gives only the wanted node a score. */
@@ -174,7 +174,7 @@ static void make_only_candidate(struct search *search)
     if (!search->rc)
         search->rc = cib_is_disabled(id, search->deadline, &is_disabled);
     if (is_disabled)
-        xml_find(search->cib, levels, enable_resource, NULL);
+        xml_find(search->cib, levels, enable_resource, nullptr);
 }
 
 /* Scores how close a plan comes to the goal, from 0 (not running) upwards. */
@@ -198,8 +198,8 @@ static int score_plan(const struct search *search, const struct cluster_status *
  */
 static int score_prefix(struct search *search, size_t count)
 {
-    cleanup_cluster_status struct cluster_status *plan = NULL;
-    cleanup_free char *text = NULL;
+    cleanup_cluster_status struct cluster_status *plan = nullptr;
+    cleanup_free char *text = nullptr;
 
     for (size_t i = 0; i < search->count; i++) {
         xmlUnlinkNode(search->constraints[i]);
@@ -208,7 +208,7 @@ static int score_prefix(struct search *search, size_t count)
     }
     text = xml_format(search->cib, "/*");
     if (!search->rc)
-        search->rc = simulate(search->directory, text, search->deadline, &plan, NULL);
+        search->rc = simulate(search->directory, text, search->deadline, &plan, nullptr);
     return plan ? score_plan(search, plan) : 0;
 }
 
@@ -247,15 +247,15 @@ static void collect_culprits(const struct search *search, struct strlist *ids)
 int simulate_find_constraints(const struct simulate_goal *goal, struct deadline deadline,
                               bool *will_run, struct strlist *ids)
 {
-    static const char *const query[] = {"cibadmin", "--query", NULL};
+    static const char *const query[] = {"cibadmin", "--query", nullptr};
     struct search search = {.goal = goal, .deadline = deadline};
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     char directory[] = TEMP_DIRECTORY;
     int rc = run_tool(query, deadline, &text);
 
     if (rc)
         return rc;
-    search.cib = xmlReadMemory(text, (int)strlen(text), NULL, NULL,
+    search.cib = xmlReadMemory(text, (int)strlen(text), nullptr, nullptr,
                                XML_PARSE_NONET | XML_PARSE_NOERROR | XML_PARSE_NOBLANKS);
     if (!search.cib)
         return tool_reject_output(query[0]);

@@ -93,7 +93,7 @@ char *transition_promotion_obstacle(xmlDoc *graph, const char *resource, const c
 {
     cleanup_free char *promotion = xasprintf(
         ACTIONS "[@operation='promote' and @on_node='%s']" OF_RESOURCE, node, resource, resource);
-    struct walk walk = {0};
+    struct walk walk = {};
 
     if (!xml_find(graph, promotion, add_action, &walk))
         return xstrdup("Pacemaker would not promote this server");
@@ -121,5 +121,6 @@ bool transition_only_moves_role(xmlDoc *graph, const char *resource)
     cleanup_free char *foreign =
         xasprintf(ACTIONS "[@operation!='monitor']" FOREIGN, resource, resource);
 
-    return xml_find(graph, promotion, NULL, NULL) && !xml_find(graph, foreign, NULL, NULL);
+    return xml_find(graph, promotion, nullptr, nullptr) &&
+           !xml_find(graph, foreign, nullptr, nullptr);
 }

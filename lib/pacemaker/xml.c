@@ -11,7 +11,7 @@ const char *element_get(const xmlNode *element, const char *name)
 {
     const xmlAttr *attribute = xmlHasProp(element, (const xmlChar *)name);
 
-    return attribute && attribute->children ? (const char *)attribute->children->content : NULL;
+    return attribute && attribute->children ? (const char *)attribute->children->content : nullptr;
 }
 
 void element_set(xmlNode *element, const char *name, const char *value)
@@ -22,7 +22,7 @@ void element_set(xmlNode *element, const char *name, const char *value)
 
 xmlNode *element_add(xmlNode *parent, const char *name, ...)
 {
-    xmlNode *child = xmlNewChild(parent, NULL, (const xmlChar *)name, NULL);
+    xmlNode *child = xmlNewChild(parent, nullptr, (const xmlChar *)name, nullptr);
     va_list args;
 
     va_start(args, name);
@@ -36,7 +36,8 @@ int xml_find(xmlDoc *document, const char *path, void (*visit)(xmlNode *node, vo
              void *data)
 {
     xmlXPathContext *context = xmlXPathNewContext(document);
-    xmlXPathObject *found = context ? xmlXPathEvalExpression((const xmlChar *)path, context) : NULL;
+    xmlXPathObject *found =
+        context ? xmlXPathEvalExpression((const xmlChar *)path, context) : nullptr;
     int count = found && found->nodesetval ? found->nodesetval->nodeNr : 0;
 
     for (int i = 0; visit && i < count; i++)

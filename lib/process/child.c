@@ -82,7 +82,7 @@ static void reset_signals(void)
     for (int signal_number = 1; signal_number < NSIG; signal_number++)
         signal(signal_number, SIG_DFL);
     sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
+    sigprocmask(SIG_SETMASK, &none, nullptr);
 }
 
 static int redirect_descriptors(int output)
@@ -167,7 +167,7 @@ int child_become_user(const struct privileges *user)
 
 int child_read_status(int fd, struct deadline deadline, struct child_status *status)
 {
-    *status = (struct child_status){0};
+    *status = (struct child_status){};
     for (;;) {
         struct child_status message;
         int rc = fd_wait(fd, POLLIN, deadline);
@@ -198,7 +198,7 @@ int pidfd_of(pid_t pid)
 
 int pidfd_kill(int pidfd, int signal)
 {
-    return syscall(SYS_pidfd_send_signal, pidfd, signal, NULL, 0) ? -errno : 0;
+    return syscall(SYS_pidfd_send_signal, pidfd, signal, nullptr, 0) ? -errno : 0;
 }
 
 int pidfd_copy_fd(int pidfd, int fd)

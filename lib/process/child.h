@@ -31,7 +31,7 @@ int child_pipe(int fds[2]);
 int child_socket_pair(int fds[2]);
 /* These functions send a status to the parent. child_fail() then exits. */
 void child_send_status(int fd, struct child_status status);
-_Noreturn void child_fail(int fd, int error);
+[[noreturn]] void child_fail(int fd, int error);
 /*
  * Prepares the child for exec. It resets all signals, connects standard input to `input` (or to
  * /dev/null if that is 0) and standard output and error to `output`, and marks all other
@@ -42,8 +42,8 @@ void child_prepare(int input, int output, int status_fd);
  * Enters the sandbox, which may be NULL or closed, and executes the program at the path argv[0]. On
  * failure it calls child_fail().
  */
-_Noreturn void child_exec(const struct sandbox *sandbox, const char *const *argv,
-                          char *const *environment, int status_fd);
+[[noreturn]] void child_exec(const struct sandbox *sandbox, const char *const *argv,
+                             char *const *environment, int status_fd);
 /*
  * Sets no_new_privs, which is inherited and cannot be undone. Set-user-ID bits and file
  * capabilities then have no effect. SELinux keeps the next program in our domain, unless its policy

@@ -12,7 +12,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define TEXT_MAX 65536
+constexpr int TEXT_MAX = 65536;
 
 static const struct memory_hierarchy {
     const char *marker; /* This precedes the group's path in /proc/PID/cgroup. */
@@ -29,7 +29,7 @@ static const struct memory_hierarchy {
 static int64_t read_number(const char *directory, const char *file, const char *key)
 {
     cleanup_free char *path = xasprintf("%s/%s", directory, file);
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     char *rest, *line;
 
     if (file_read(path, TEXT_MAX, &text) < 0)
@@ -40,7 +40,7 @@ static int64_t read_number(const char *directory, const char *file, const char *
             continue;
         line += strlen(key);
         line += strspn(line, " ");
-        return isdigit((unsigned char)*line) ? strtoll(line, NULL, 10) : -1;
+        return isdigit((unsigned char)*line) ? strtoll(line, nullptr, 10) : -1;
     }
     return -1;
 }
@@ -48,9 +48,9 @@ static int64_t read_number(const char *directory, const char *file, const char *
 void memory_find_group(pid_t pid, struct memory_group *group)
 {
     cleanup_free char *path = xasprintf("/proc/%d/cgroup", (int)pid);
-    cleanup_free char *groups = NULL;
+    cleanup_free char *groups = nullptr;
 
-    *group = (struct memory_group){0};
+    *group = (struct memory_group){};
     if (file_read(path, TEXT_MAX, &groups) < 0)
         return;
     for (size_t i = 0; i < ARRAY_SIZE(hierarchies) && !group->hierarchy; i++) {
@@ -74,14 +74,14 @@ static void list_directories(const struct memory_group *group, struct strlist *d
     cleanup_free char *directory = xstrdup(group->directory);
 
     while (group->hierarchy && str_starts(directory, group->hierarchy->root)) {
-        strlist_append(directories, directory, NULL);
+        strlist_append(directories, directory, nullptr);
         *strrchr(directory, '/') = '\0';
     }
 }
 
 int64_t memory_available(void)
 {
-    cleanup_strlist struct strlist directories = {0};
+    cleanup_strlist struct strlist directories = {};
     int64_t kilobytes = read_number("/proc", "meminfo", "MemAvailable:");
     int64_t available = kilobytes * 1024;
     struct memory_group group;
@@ -104,7 +104,7 @@ int64_t memory_available(void)
 
 int64_t memory_group_limit(const struct memory_group *group)
 {
-    cleanup_strlist struct strlist directories = {0};
+    cleanup_strlist struct strlist directories = {};
     int64_t smallest = (int64_t)sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE);
 
     if (!group->hierarchy)
@@ -121,7 +121,7 @@ int64_t memory_group_limit(const struct memory_group *group)
 
 int64_t memory_group_oom_kills(const struct memory_group *group)
 {
-    cleanup_strlist struct strlist directories = {0};
+    cleanup_strlist struct strlist directories = {};
 
     list_directories(group, &directories);
     for (size_t i = 0; i < directories.count; i++) {
@@ -148,7 +148,7 @@ int64_t memory_limit_of_program(const char *name)
     const struct dirent *entry;
 
     while (proc && (entry = readdir(proc))) {
-        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+        pid_t pid = (pid_t)strtol(entry->d_name, nullptr, 10);
         struct proc_id id;
 
         if (pid <= 0 || proc_identify(pid, &id) || !proc_is_owned_by(&id, 0))

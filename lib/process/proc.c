@@ -16,17 +16,18 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#define POLL_MS             10 /* Polling interval if pidfds are unavailable. */
-#define BUSY_SAMPLE_MS      100
-#define THREAD_EXIT_MS      1000 /* Time for the remaining threads of a killed process to exit. */
-#define THREAD_EXIT_POLL_MS 1
-#define KILL_WAIT_MIN_MS    300 /* Minimum wait after SIGKILL. */
-#define STAT_MAX            4096
-#define STATUS_MAX          65536
-#define ID_MAX              (PATH_MAX + 64)
-#define DELETED_SUFFIX      " (deleted)" /* Suffix that the kernel's d_path() adds to /proc/PID/exe. */
-#define FLAG_EXITING        0x4          /* PF_EXITING in the kernel's linux/sched.h. */
-#define SIGKILL_MASK        (1ULL << (SIGKILL - 1)) /* The bit for SIGKILL in a signal mask. */
+constexpr int POLL_MS = 10; /* Polling interval if pidfds are unavailable. */
+constexpr int BUSY_SAMPLE_MS = 100;
+constexpr int THREAD_EXIT_MS =
+    1000; /* Time for the remaining threads of a killed process to exit. */
+constexpr int THREAD_EXIT_POLL_MS = 1;
+constexpr int KILL_WAIT_MIN_MS = 300; /* Minimum wait after SIGKILL. */
+constexpr int STAT_MAX = 4096;
+constexpr int STATUS_MAX = 65536;
+#define ID_MAX         (PATH_MAX + 64)
+#define DELETED_SUFFIX " (deleted)" /* Suffix that the kernel's d_path() adds to /proc/PID/exe. */
+#define FLAG_EXITING   0x4          /* PF_EXITING in the kernel's linux/sched.h. */
+#define SIGKILL_MASK   (1ULL << (SIGKILL - 1)) /* The bit for SIGKILL in a signal mask. */
 
 struct stat_line {
     char state;
@@ -41,7 +42,7 @@ struct stat_line {
  */
 static int read_stat(pid_t pid, struct stat_line *line)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     const char *fields;
     char path[64];
     int rc;
@@ -104,10 +105,10 @@ static void read_exe(pid_t pid, char exe[PATH_MAX])
 
 static int identify(pid_t pid, struct deadline deadline, struct proc_id *id)
 {
-    struct stat_line line = {0};
+    struct stat_line line = {};
     int rc;
 
-    *id = (struct proc_id){0};
+    *id = (struct proc_id){};
     read_exe(pid, id->exe);
     /*
      * The state is read second, because an exiting process loses its executable link. PID 0 is
@@ -161,7 +162,7 @@ static int proc_probe(const struct proc_id *id, struct deadline deadline)
  */
 static void read_kill_status(pid_t tid, bool *killed, bool *dumps_core)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     const char *pending;
     char path[64];
 
@@ -170,14 +171,14 @@ static void read_kill_status(pid_t tid, bool *killed, bool *dumps_core)
     if (file_read(path, STATUS_MAX, &text) < 0)
         return;
     pending = strstr(text, "\nSigPnd:\t");
-    *killed = pending && strtoull(strchr(pending, '\t'), NULL, 16) & SIGKILL_MASK;
+    *killed = pending && strtoull(strchr(pending, '\t'), nullptr, 16) & SIGKILL_MASK;
     *dumps_core = strstr(text, "\nCoreDumping:\t1\n");
 }
 
 /* A pending signal and a core dump precede the exit, so they must be checked first. */
 bool proc_is_dying(const struct proc_id *id)
 {
-    struct stat_line line = {0};
+    struct stat_line line = {};
     bool killed, dumps_core;
     int rc;
 
@@ -202,7 +203,7 @@ static bool thread_is_stuck(pid_t tid)
 bool proc_is_stuck(const struct proc_id *id)
 {
     const struct dirent *entry;
-    cleanup_closedir DIR *threads = NULL;
+    cleanup_closedir DIR *threads = nullptr;
     char path[64];
 
     snprintf(path, sizeof(path), "/proc/%d/task", id->pid);
@@ -210,7 +211,7 @@ bool proc_is_stuck(const struct proc_id *id)
         return false;
     threads = opendir(path);
     while (threads && (entry = readdir(threads)))
-        if (thread_is_stuck((pid_t)strtol(entry->d_name, NULL, 10))) /* "." and ".." yield 0. */
+        if (thread_is_stuck((pid_t)strtol(entry->d_name, nullptr, 10))) /* "." and ".." yield 0. */
             return true;
     return false;
 }
@@ -225,7 +226,7 @@ bool proc_awaits_disk(const struct proc_id *id)
 
 uint64_t proc_sched_time_ns(const struct proc_id *id)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     uint64_t running_ns, runnable_ns;
     char path[64];
 
@@ -266,11 +267,11 @@ enum proc_state proc_check(const struct proc_id *id)
 
 bool proc_runs_binary(const struct proc_id *id, const char *binary)
 {
-    cleanup_free char *resolved = NULL;
+    cleanup_free char *resolved = nullptr;
 
     if (str_is_empty(id->exe) || str_is_empty(binary))
         return false;
-    resolved = realpath(binary, NULL);
+    resolved = realpath(binary, nullptr);
     return str_eq(id->exe, resolved ? resolved : binary);
 }
 
@@ -298,7 +299,7 @@ bool proc_has_cwd(const struct proc_id *id, const char *directory)
 size_t proc_children(pid_t pid, pid_t *children, size_t capacity)
 {
     cleanup_free char *path = xasprintf("/proc/%d/task/%d/children", (int)pid, (int)pid);
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     size_t count = 0;
 
     if (file_read(path, STATUS_MAX, &text) < 0)
@@ -344,7 +345,7 @@ int proc_find_descriptor(pid_t pid, int fd, int guess)
         int rc = fstatat(dirfd(dir), name, &other, 0) < 0 ? -errno : 0;
 
         if (!rc && other.st_dev == own.st_dev && other.st_ino == own.st_ino)
-            return (int)strtol(name, NULL, 10);
+            return (int)strtol(name, nullptr, 10);
         if (rc == -EACCES)
             return rc;
         entry = readdir(dir);
@@ -376,11 +377,11 @@ int proc_save(const char *path, const struct proc_id *id)
 
 int proc_load(const char *path, struct proc_id *id)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     int offset = 0, rc;
     size_t length;
 
-    *id = (struct proc_id){0};
+    *id = (struct proc_id){};
     rc = file_read(path, ID_MAX, &text);
     if (rc)
         return rc;
@@ -483,7 +484,7 @@ int proc_arguments(pid_t pid, struct strlist *arguments)
 {
     cleanup_free char *path = xasprintf("/proc/%d/cmdline", (int)pid);
     cleanup_fclose FILE *file = fopen(path, "re");
-    cleanup_free char *argument = NULL;
+    cleanup_free char *argument = nullptr;
     size_t size = 0;
 
     if (!file)

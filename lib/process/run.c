@@ -19,8 +19,8 @@
 #include <sys/wait.h>
 
 /* Time for a killed process to exit, unless it is in uninterruptible sleep. */
-#define REAP_MS        1000
-#define CANCEL_POLL_MS 100
+constexpr int REAP_MS = 1000;
+constexpr int CANCEL_POLL_MS = 100;
 
 /*
  * Switches to `user` in a new session. A new session keeps the program from typing into the
@@ -33,8 +33,8 @@ static int drop_privileges(const struct privileges *user)
     return child_become_user(user);
 }
 
-static _Noreturn void run_child(const struct run_options *options, const char *const *argv,
-                                int output, int status_fd, pid_t parent)
+[[noreturn]] static void run_child(const struct run_options *options, const char *const *argv,
+                                   int output, int status_fd, pid_t parent)
 {
     char *const *environment = options->environment ? options->environment->item : environ;
     int rc = options->user ? drop_privileges(options->user) : 0;
@@ -112,7 +112,7 @@ static int run(const struct run_options *options, const char *const *argv,
     pid_t parent = getpid(), pid;
     int status_pipe[2] = {-1, -1}, rc;
 
-    *result = (struct run_result){0};
+    *result = (struct run_result){};
     if (output < 0)
         return -errno;
     rc = limit_output(output);
@@ -139,7 +139,7 @@ static int run(const struct run_options *options, const char *const *argv,
 int run_program_as(const struct run_options *options, const char *const *argv,
                    struct run_result *result)
 {
-    cleanup_strlist struct strlist minimal = {0};
+    cleanup_strlist struct strlist minimal = {};
     struct run_options effective = *options;
 
     if (options->user && !options->environment) {
@@ -183,15 +183,15 @@ const char *run_find_program(const char *name)
         if (file_is_program(path))
             return intern(path);
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *run_last_line(struct run_result *result)
 {
-    char *last = NULL, *state = NULL;
+    char *last = nullptr, *state = nullptr;
 
     for (char *line = strtok_r(result->output, "\r\n", &state); line;
-         line = strtok_r(NULL, "\r\n", &state))
+         line = strtok_r(nullptr, "\r\n", &state))
         last = line;
     if (last)
         str_one_line(last);
@@ -218,7 +218,7 @@ char *run_describe_failure(const char *program, int rc, struct run_result *resul
 void run_clear(struct run_result *result)
 {
     free(result->output);
-    *result = (struct run_result){0};
+    *result = (struct run_result){};
 }
 
 int run_function(int (*function)(const void *data), const void *data)
@@ -226,14 +226,14 @@ int run_function(int (*function)(const void *data), const void *data)
     pid_t child;
     int status;
 
-    fflush(NULL);
+    fflush(nullptr);
     child = fork();
     if (child < 0)
         return -errno;
     if (child == 0) {
         (void)prctl(PR_SET_PDEATHSIG, SIGKILL);
         status = function(data);
-        fflush(NULL);
+        fflush(nullptr);
         _exit(status);
     }
     while (waitpid(child, &status, 0) < 0) {
@@ -260,8 +260,8 @@ int run_function_output(int (*function)(const void *data, FILE *out), const void
                         size_t limit, char **output)
 {
     int fd = memfd_create("output", MFD_CLOEXEC), rc;
-    struct writer writer = {function, data, fd < 0 ? NULL : fdopen(fd, "w")};
-    cleanup_free char *path = NULL;
+    struct writer writer = {function, data, fd < 0 ? nullptr : fdopen(fd, "w")};
+    cleanup_free char *path = nullptr;
 
     if (!writer.out) {
         rc = -errno;

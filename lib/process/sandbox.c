@@ -22,10 +22,10 @@
 #define ACCESS_REFER    (1ULL << 13)
 #define ACCESS_TRUNCATE (1ULL << 14)
 /* Without ACCESS_REFER, Landlock forbids every rename to another directory, as of a new AOF. */
-#define LANDLOCK_ABI_REFER    2
-#define LANDLOCK_ABI_TRUNCATE 3
+constexpr int LANDLOCK_ABI_REFER = 2;
+constexpr int LANDLOCK_ABI_TRUNCATE = 3;
 
-#define SECCOMP_API_SYSCALL 2 /* At this level of libseccomp, the kernel has seccomp(2). */
+constexpr int SECCOMP_API_SYSCALL = 2; /* At this level of libseccomp, the kernel has seccomp(2). */
 
 #define ACCESS_WRITE  (LANDLOCK_ACCESS_FS_WRITE_FILE | ACCESS_TRUNCATE)
 #define ACCESS_SOCKET (LANDLOCK_ACCESS_FS_MAKE_SOCK | LANDLOCK_ACCESS_FS_REMOVE_FILE)
@@ -144,7 +144,7 @@ static int make_filter(struct sandbox *sandbox)
 /* Returns the version of the kernel's Landlock interface, or -1 if it has none. */
 static long landlock_abi(void)
 {
-    return syscall(SYS_landlock_create_ruleset, NULL, 0, LANDLOCK_CREATE_RULESET_VERSION);
+    return syscall(SYS_landlock_create_ruleset, nullptr, 0, LANDLOCK_CREATE_RULESET_VERSION);
 }
 
 bool sandbox_has_landlock(void)
@@ -161,7 +161,7 @@ static uint64_t supported_part(uint64_t access)
 static bool overlaps(int fd, const char *directory)
 {
     cleanup_free char *link = xasprintf("/proc/self/fd/%d", fd);
-    cleanup_free char *opened = realpath(link, NULL), *resolved = realpath(directory, NULL);
+    cleanup_free char *opened = realpath(link, nullptr), *resolved = realpath(directory, nullptr);
     cleanup_free char *first = xasprintf("%s/", !opened || str_eq(opened, "/") ? "" : opened);
     cleanup_free char *second = xasprintf("%s/", resolved ? resolved : directory);
 

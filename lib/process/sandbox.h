@@ -11,7 +11,6 @@
 #define RHA_LIB_PROCESS_SANDBOX_H
 
 #include <linux/filter.h>
-#include <stdbool.h>
 
 /* This is prepared before the fork, and applied by child_exec(). */
 struct sandbox {

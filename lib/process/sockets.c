@@ -22,15 +22,15 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define TCP_FIN_WAIT1  0x04
-#define TCP_FIN_WAIT2  0x05
-#define TCP_TIME_WAIT  0x06
-#define TCP_LAST_ACK   0x09
-#define TCP_LISTEN     0x0a
-#define TCP_CLOSING    0x0b
-#define DUMP_SIZE      32768   /* Bytes in the largest part of a netlink dump. */
-#define UNIX_ACCEPT    0x10000 /* __SO_ACCEPTCON */
-#define INITIAL_WINDOW 14600   /* Bytes in TCP's initial congestion window (RFC 6928). */
+#define TCP_FIN_WAIT1 0x04
+#define TCP_FIN_WAIT2 0x05
+#define TCP_TIME_WAIT 0x06
+#define TCP_LAST_ACK  0x09
+#define TCP_LISTEN    0x0a
+#define TCP_CLOSING   0x0b
+constexpr int DUMP_SIZE = 32768;      /* Bytes in the largest part of a netlink dump. */
+#define UNIX_ACCEPT 0x10000           /* __SO_ACCEPTCON */
+constexpr int INITIAL_WINDOW = 14600; /* Bytes in TCP's initial congestion window (RFC 6928). */
 
 /* ---- Socket tables in /proc/net ---- */
 
@@ -49,7 +49,7 @@ static enum line parse_tcp_line(const char *line, struct listener *listener)
     char address[33];
     unsigned port, state;
     /* The kernel prints an address as 32-bit numbers in host byte order. */
-    uint32_t word[4] = {0};
+    uint32_t word[4] = {};
     int words;
 
     if (sscanf(line, " %*d: %32[0-9A-F]:%x %*s %x %*s %*s %*s %u %*s %" SCNu64, address, &port,
@@ -80,14 +80,14 @@ static enum line parse_unix_line(const char *line, struct listener *listener)
 static int read_table(const char *path, line_parser *parse, struct listeners *listeners)
 {
     cleanup_fclose FILE *file = fopen(path, "re");
-    cleanup_free char *line = NULL;
+    cleanup_free char *line = nullptr;
     enum line kind = LINE_OTHER;
     size_t size = 0;
 
     if (!file)
         return errno == ENOENT ? 0 : -errno; /* The kernel may lack IPv6. */
     while (kind != LINE_LAST && getline(&line, &size, file) >= 0) {
-        struct listener found = {0};
+        struct listener found = {};
 
         line[strcspn(line, "\n")] = '\0';
         kind = parse(line, &found);
@@ -106,7 +106,7 @@ int listeners_read(struct listeners *listeners)
 {
     int rc;
 
-    *listeners = (struct listeners){0};
+    *listeners = (struct listeners){};
     rc = read_table(tcp_tables[0], parse_tcp_line, listeners);
     if (rc)
         return rc;
@@ -126,7 +126,7 @@ static int64_t count_unsent(uint32_t queued)
 static int64_t read_unsent(const char *table, int port)
 {
     cleanup_fclose FILE *file = fopen(table, "re");
-    cleanup_free char *line = NULL;
+    cleanup_free char *line = nullptr;
     unsigned local, queued;
     int64_t sum = 0;
     size_t size = 0;
@@ -214,7 +214,7 @@ int64_t port_unsent(int port)
 void listeners_clear(struct listeners *listeners)
 {
     free(listeners->listener);
-    *listeners = (struct listeners){0};
+    *listeners = (struct listeners){};
 }
 
 /*
@@ -341,7 +341,7 @@ int listeners_owner(const struct listeners *listeners, const char *binary, struc
         return -errno;
     while (!runs_binary && (entry = readdir(proc))) {
         /* 0 for entries that are not processes. */
-        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10);
+        pid_t pid = (pid_t)strtol(entry->d_name, nullptr, 10);
 
         if (pid == 0 || listeners_check(listeners, pid) || proc_identify(pid, &found))
             continue;
@@ -355,7 +355,7 @@ int listeners_owner(const struct listeners *listeners, const char *binary, struc
 
 int listener_check(const char *unix_path, const char *host, int port, pid_t pid)
 {
-    cleanup_listeners struct listeners listeners = {0};
+    cleanup_listeners struct listeners listeners = {};
     int rc = find_listeners(unix_path, host, port, &listeners);
 
     if (rc)
@@ -366,7 +366,7 @@ int listener_check(const char *unix_path, const char *host, int port, pid_t pid)
 int listener_owner(const char *unix_path, const char *host, int port, const char *binary,
                    struct proc_id *id)
 {
-    cleanup_listeners struct listeners listeners = {0};
+    cleanup_listeners struct listeners listeners = {};
     int rc = find_listeners(unix_path, host, port, &listeners);
 
     if (rc)
@@ -390,7 +390,7 @@ typedef int (*name_fn)(int fd, struct sockaddr *address, socklen_t *size);
  */
 static int get_address(int fd, name_fn name, char host[INET6_ADDRSTRLEN], int *port)
 {
-    union address address = {0};
+    union address address = {};
     socklen_t size = sizeof(address);
 
     if (name(fd, &address.any, &size))
@@ -444,7 +444,7 @@ static bool query_sock_diag(const char *host, int port, uid_t *uid)
 /* Finds the owner of a listener in /proc/net. For IPv4, the kernel prefers an IPv4 listener. */
 static int find_owner_in_tables(const char *host, int port, uid_t *uid)
 {
-    cleanup_listeners struct listeners listeners = {0};
+    cleanup_listeners struct listeners listeners = {};
     int best = 0;
 
     for (size_t table = strchr(host, ':') ? 1 : 0; table < ARRAY_SIZE(tcp_tables); table++) {
@@ -498,7 +498,7 @@ int listener_user(int fd, uid_t *uid)
 static bool is_connected_to(int fd, const char *peer)
 {
     char host[INET6_ADDRSTRLEN];
-    cleanup_free char *found = NULL;
+    cleanup_free char *found = nullptr;
     int port = 0;
 
     if (get_address(fd, getpeername, host, &port) || !port)
@@ -541,7 +541,7 @@ int connections_reset(pid_t pid, const char *peer)
     if (!dir)
         return errno == ENOENT ? 0 : -errno;
     while ((entry = readdir(dir))) {
-        int rc = connection_reset(pid, (int)strtol(entry->d_name, NULL, 10), peer);
+        int rc = connection_reset(pid, (int)strtol(entry->d_name, nullptr, 10), peer);
         bool is_gone = rc == -ESRCH || rc == -EBADF;
 
         if (rc && rc != -ESTALE && !is_gone)
@@ -584,12 +584,12 @@ void connections_visit(pid_t pid, tcp_connection_fn *visit, void *data)
 {
     cleanup_free char *directory = xasprintf("/proc/%d/fd", (int)pid);
     cleanup_close int process = pidfd_of(pid);
-    cleanup_closedir DIR *dir = process < 0 ? NULL : opendir(directory);
+    cleanup_closedir DIR *dir = process < 0 ? nullptr : opendir(directory);
     const struct dirent *entry;
 
     while (dir && (entry = readdir(dir))) {
         struct tcp_connection connection = {
-            .fd = pidfd_copy_fd(process, (int)strtol(entry->d_name, NULL, 10))};
+            .fd = pidfd_copy_fd(process, (int)strtol(entry->d_name, nullptr, 10))};
 
         if (connection.fd >= 0 && describe_connection(&connection))
             visit(data, &connection);
@@ -645,7 +645,7 @@ static int interface_flags(const char *address, bool by_subnet)
 {
     uint8_t wanted[sizeof(struct in6_addr)];
     int family = strchr(address, ':') ? AF_INET6 : AF_INET, flags = -1;
-    struct ifaddrs *all = NULL;
+    struct ifaddrs *all = nullptr;
 
     if (inet_pton(family, address, wanted) != 1 || getifaddrs(&all) < 0)
         return flags;
@@ -673,7 +673,7 @@ bool address_find_in_subnet(const char *address, const char *const *excluded,
 {
     uint8_t wanted[sizeof(struct in6_addr)];
     int family = strchr(address, ':') ? AF_INET6 : AF_INET;
-    struct ifaddrs *all = NULL;
+    struct ifaddrs *all = nullptr;
     bool is_found = false;
 
     if (inet_pton(family, address, wanted) != 1 || getifaddrs(&all) < 0)
@@ -683,7 +683,7 @@ bool address_find_in_subnet(const char *address, const char *const *excluded,
 
         if (!interface_has(interface, family, wanted, true))
             continue;
-        if (getnameinfo(interface->ifa_addr, sizeof(union address), host, sizeof(host), NULL, 0,
+        if (getnameinfo(interface->ifa_addr, sizeof(union address), host, sizeof(host), nullptr, 0,
                         NI_NUMERICHOST))
             continue;
         /* The kernel lists the oldest IPv4 address first, and the oldest IPv6 address last. */
@@ -744,7 +744,7 @@ static bool is_renewal(const struct nlmsghdr *message)
 
 void address_events_read(int fd, address_event_fn *visit, void *data)
 {
-    _Alignas(struct nlmsghdr) char bytes[16384];
+    alignas(struct nlmsghdr) char bytes[16384];
     ssize_t length = recv(fd, bytes, sizeof(bytes), 0);
     ssize_t left = length < 0 ? 0 : length; /* An error means that messages were dropped. */
 
@@ -838,7 +838,7 @@ int64_t port_drops(const char *address, int port)
 /* The file begins with a line of TCP's counter names, followed by a line of their values. */
 int64_t listen_overflows(void)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     int rc = file_read("/proc/net/netstat", DUMP_SIZE, &text);
     char *values = text, *names = strsep(&values, "\n");
 
@@ -846,7 +846,7 @@ int64_t listen_overflows(void)
         const char *name = strsep(&names, " "), *value = strsep(&values, " ");
 
         if (str_eq(name, "ListenOverflows"))
-            return strtoll(value, NULL, 10);
+            return strtoll(value, nullptr, 10);
     }
     return rc ? rc : -ENOENT;
 }
@@ -882,7 +882,7 @@ int port_probe_finish(int fd)
     if (!error && getpeername(fd, &peer.any, &(socklen_t){sizeof(peer)}) < 0)
         error = EINPROGRESS;
     /* A closed port answers with RST, so an ICMP error is from a firewall. Linux 5.8 queues it. */
-    if (error == ECONNREFUSED && recv(fd, NULL, 0, MSG_ERRQUEUE) >= 0)
+    if (error == ECONNREFUSED && recv(fd, nullptr, 0, MSG_ERRQUEUE) >= 0)
         error = EACCES;
     close(fd);
     return -error;

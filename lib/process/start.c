@@ -16,7 +16,7 @@
 #include <sys/resource.h>
 #include <sys/wait.h>
 
-#define EXEC_MS 10000 /* Time from fork to exec, exceeded only if a file system hangs. */
+constexpr int EXEC_MS = 10000; /* Time from fork to exec, exceeded only if a file system hangs. */
 
 struct launch {
     const struct proc_spec *spec;
@@ -108,7 +108,7 @@ static int drop_privileges(const struct launch *launch)
 }
 
 /* Runs in the grandchild, which becomes the daemon. */
-static _Noreturn void exec_daemon(const struct launch *launch, int status_fd)
+[[noreturn]] static void exec_daemon(const struct launch *launch, int status_fd)
 {
     const struct strlist *environment =
         launch->spec->environment ? launch->spec->environment : &launch->environment;
@@ -126,7 +126,7 @@ static _Noreturn void exec_daemon(const struct launch *launch, int status_fd)
 }
 
 /* Runs in the intermediate child, which exits so that the daemon is reparented to init. */
-static _Noreturn void detach(const struct launch *launch, int status_fd)
+[[noreturn]] static void detach(const struct launch *launch, int status_fd)
 {
     pid_t pid;
 
@@ -152,7 +152,7 @@ static int wait_for_exec(int status_fd, struct proc_id *id)
     if (rc == 0)
         rc = status.error ? -status.error : identify_rc;
     if (rc)
-        *id = (struct proc_id){0};
+        *id = (struct proc_id){};
     return rc;
 }
 
@@ -171,7 +171,7 @@ static int spawn(const struct launch *launch, struct proc_id *id)
     close(status_pipe[1]);
     if (rc == 0) {
         rc = wait_for_exec(status_pipe[0], id);
-        while (waitpid(child, NULL, 0) < 0 && errno == EINTR)
+        while (waitpid(child, nullptr, 0) < 0 && errno == EINTR)
             ;
     }
     close(status_pipe[0]);
@@ -183,7 +183,7 @@ int proc_start(const struct proc_spec *spec, struct proc_id *id)
     struct launch launch = {.spec = spec};
     int rc = resolve_user(spec->user, &launch);
 
-    *id = (struct proc_id){0};
+    *id = (struct proc_id){};
     if (rc)
         return rc;
     launch.output = open(spec->log_path ? spec->log_path : "/dev/null",
@@ -207,7 +207,7 @@ int proc_exec(const char *path, char *const *argv)
     sigset_t none;
 
     sigemptyset(&none);
-    sigprocmask(SIG_SETMASK, &none, NULL);
+    sigprocmask(SIG_SETMASK, &none, nullptr);
     execv(path, argv);
     return -errno;
 }

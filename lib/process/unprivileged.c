@@ -16,8 +16,8 @@
 #include <sys/resource.h>
 #include <sys/socket.h>
 
-#define REQUEST_MAX (16 << 20) /* In bytes. A request may contain CA certificates. */
-#define TRANSFER_MS 60000      /* The program waits this long for the rest of a message. */
+constexpr int REQUEST_MAX = 16 << 20; /* In bytes. A request may contain CA certificates. */
+constexpr int TRANSFER_MS = 60000;    /* The program waits this long for the rest of a message. */
 
 /* ---- Messages ---- */
 
@@ -46,7 +46,7 @@ static int transfer(int fd, short direction, void *data, size_t size, struct dea
 
 static int send_message(int fd, const struct strlist *message, struct deadline deadline)
 {
-    cleanup_free char *bytes = NULL;
+    cleanup_free char *bytes = nullptr;
     uint32_t size = 0;
     char *end;
     int rc;
@@ -64,7 +64,7 @@ static int send_message(int fd, const struct strlist *message, struct deadline d
 
 static int receive_message(int fd, size_t limit, struct deadline deadline, struct strlist *message)
 {
-    cleanup_free char *bytes = NULL;
+    cleanup_free char *bytes = nullptr;
     uint32_t size = 0;
     int rc = transfer(fd, POLLIN, &size, sizeof(size), deadline);
 
@@ -100,7 +100,7 @@ static bool make_printable(const struct strlist *message)
 
 static int start(struct unprivileged *child)
 {
-    const char *const argv[] = {child->program, NULL};
+    const char *const argv[] = {child->program, nullptr};
     struct proc_spec spec = {.argv = argv, .changes_user = true};
     int ends[2], rc = child_socket_pair(ends);
 
@@ -152,8 +152,8 @@ int unprivileged_call(struct unprivileged *child, const struct strlist *request,
 
 static int serve_request(unprivileged_fn *handle)
 {
-    cleanup_secrets struct strlist request = {0};
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_secrets struct strlist request = {};
+    cleanup_strlist struct strlist reply = {};
     int rc = fd_wait(STDIN_FILENO, POLLIN, deadline_in(INT32_MAX));
 
     if (rc == -ETIMEDOUT)
@@ -173,7 +173,7 @@ void unprivileged_serve(unprivileged_fn *handle)
     signal(SIGPIPE, SIG_IGN);
     if (geteuid() == 0 && child_become_user(&nobody))
         _exit(1);
-    if (setrlimit(RLIMIT_NPROC, &(struct rlimit){0}))
+    if (setrlimit(RLIMIT_NPROC, &(struct rlimit){}))
         _exit(1);
     while (serve_request(handle) == 0)
         ;

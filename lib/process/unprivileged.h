@@ -38,6 +38,6 @@ void unprivileged_close(struct unprivileged *child);
 typedef void unprivileged_fn(const struct strlist *request, struct strlist *reply);
 
 /* Drops all privileges, serves the requests on standard input, and exits. */
-_Noreturn void unprivileged_serve(unprivileged_fn *handle);
+[[noreturn]] void unprivileged_serve(unprivileged_fn *handle);
 
 #endif

@@ -15,7 +15,7 @@
 #include <strings.h>
 
 /* With `aof-disable-auto-gc`, each rewrite adds two lines for good. */
-#define MANIFEST_MAX (16 * 1024 * 1024)
+constexpr int MANIFEST_MAX = 16 * 1024 * 1024;
 
 /* Returns the value that follows `key` among the tokens of a line, or "". */
 static const char *find_value(const sds *tokens, int count, const char *key)
@@ -32,7 +32,7 @@ static void add_file(struct aof_manifest *manifest, const char *directory, const
     int count = 0;
     sds *tokens = sdssplitargs(line, &count);
     const char *name = find_value(tokens, count, "file");
-    uint64_t number = strtoull(find_value(tokens, count, "seq"), NULL, 10);
+    uint64_t number = strtoull(find_value(tokens, count, "seq"), nullptr, 10);
     char type = *find_value(tokens, count, "type");
     bool is_loaded = type == 'b' || type == 'i';
 
@@ -48,8 +48,8 @@ static void add_file(struct aof_manifest *manifest, const char *directory, const
 struct aof_manifest aof_manifest_read(const char *path)
 {
     const char *slash = strrchr(path, '/');
-    struct aof_manifest manifest = {0};
-    cleanup_free char *text = NULL, *directory = NULL;
+    struct aof_manifest manifest = {};
+    cleanup_free char *text = nullptr, *directory = nullptr;
     char *line, *rest;
 
     if (!slash || file_read(path, MANIFEST_MAX, &text) < 0)

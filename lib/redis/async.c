@@ -54,10 +54,10 @@ static void complete_command(struct pending_command *command, int rc, const stru
     static const struct strlist none;
     redis_reply_fn fn = command->fn;
 
-    command->fn = NULL;
+    command->fn = nullptr;
     if (fn)
         fn(command->data, &(struct redis_reply){.rc = rc,
-                                                .text = reply ? reply->item[0] : NULL,
+                                                .text = reply ? reply->item[0] : nullptr,
                                                 .elements = reply ? reply : &none});
 }
 
@@ -84,7 +84,7 @@ static void disconnect(struct redis_async *connection, int rc, const char *text)
     while (connection->first && !connection->is_freed) {
         struct pending_command *command = dequeue(connection);
 
-        complete_command(command, -ECONNRESET, NULL);
+        complete_command(command, -ECONNRESET, nullptr);
         free(command);
     }
     if (!connection->is_freed)
@@ -143,13 +143,13 @@ static void on_socket_ready(void *data)
 
     connection->in_handler = true;
     while (!rc && is_open(connection)) {
-        cleanup_strlist struct strlist reply = {0};
+        cleanup_strlist struct strlist reply = {};
         struct pending_command *command;
 
         rc = redis_wire_reply(&connection->wire, &reply);
         if (!reply.count)
             break;
-        command = connection->first ? dequeue(connection) : NULL;
+        command = connection->first ? dequeue(connection) : nullptr;
         if (command)
             complete_command(command, rc, &reply);
         rc = command ? 0 : -EPROTO; /* The server sent an unsolicited reply. */
@@ -167,7 +167,7 @@ static struct pending_command *find_overdue(const struct redis_async *connection
     for (; command; command = command->next)
         if (command->fn && clock_ms() >= command->deadline_ms)
             return command;
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -181,8 +181,8 @@ static void on_timeout(void *data)
 
     connection->in_handler = true;
     while (is_open(connection) && (command = find_overdue(connection)))
-        complete_command(command,
-                         connection->connect_error ? connection->connect_error : -ETIMEDOUT, NULL);
+        complete_command(
+            command, connection->connect_error ? connection->connect_error : -ETIMEDOUT, nullptr);
     if (is_open(connection))
         set_timer(connection);
     finish_handler(connection);
@@ -253,7 +253,7 @@ int redis_async_open(struct loop *loop, const struct redis_endpoint *endpoint, i
         created->user = *endpoint->user;
         server.user = &created->user;
     }
-    *connection = NULL;
+    *connection = nullptr;
     rc = created->connect_error = redis_wire_open(&created->wire, &server, false);
     created->timer = loop_timer_new(loop, on_timeout, created);
     if (!rc)

@@ -76,6 +76,7 @@ int redis_async_command(struct redis_async *connection, int64_t timeout_ms, redi
                         void *data, const char *const *argv);
 /* Works like redis_async_command(), with the command as variable arguments. */
 #define redis_async_command_args(connection, timeout_ms, fn, data, ...)                            \
-    redis_async_command(connection, timeout_ms, fn, data, (const char *const[]){__VA_ARGS__, NULL})
+    redis_async_command(connection, timeout_ms, fn, data,                                          \
+                        (const char *const[]){__VA_ARGS__, nullptr})
 
 #endif

@@ -10,7 +10,7 @@
 #include <errno.h>
 #include <string.h>
 
-#define BACKLOG_RETRY_MS 5 /* Retry interval while the socket's backlog is full. */
+constexpr int BACKLOG_RETRY_MS = 5; /* Retry interval while the socket's backlog is full. */
 
 struct redis_client {
     struct redis_wire wire;
@@ -25,12 +25,12 @@ const char *redis_field(const struct strlist *reply, const char *field)
     for (size_t i = 0; i + 1 < reply->count; i += 2)
         if (str_eq(reply->item[i], field))
             return reply->item[i + 1];
-    return NULL;
+    return nullptr;
 }
 
 enum redis_error redis_client_error(const struct redis_client *client)
 {
-    return redis_error_of(client ? client->error_text : NULL);
+    return redis_error_of(client ? client->error_text : nullptr);
 }
 
 const char *redis_client_error_text(const struct redis_client *client)
@@ -84,7 +84,7 @@ static int receive(struct redis_client *client, struct deadline deadline, struct
 int redis_command(struct redis_client *client, struct deadline deadline, struct strlist *reply,
                   const char *const *argv)
 {
-    cleanup_strlist struct strlist discarded = {0};
+    cleanup_strlist struct strlist discarded = {};
 
     if (!client)
         return -ENOTCONN;
@@ -98,12 +98,12 @@ int redis_command(struct redis_client *client, struct deadline deadline, struct 
 int redis_command_after(struct redis_client *client, struct deadline deadline,
                         const char *const *first, const char *const *argv)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     int rc;
 
     if (client && !client->broken)
         redis_wire_queue(&client->wire, first);
-    rc = redis_command(client, deadline, NULL, argv);
+    rc = redis_command(client, deadline, nullptr, argv);
     if (rc && rc != -EREMOTEIO)
         return rc;
     free(steal_pointer(&client->error_text));
@@ -115,14 +115,14 @@ static int query_single_sections(struct redis_client *client, struct deadline de
                                  struct strlist *reply)
 {
     static const char *const sections[] = {REDIS_INFO_SINGLE_SECTIONS};
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     int result = 0;
 
     free(steal_pointer(&client->error_text));
     for (size_t i = 0; i < ARRAY_SIZE(sections); i++)
-        redis_wire_queue(&client->wire, (const char *const[]){"INFO", sections[i], NULL});
+        redis_wire_queue(&client->wire, (const char *const[]){"INFO", sections[i], nullptr});
     for (size_t i = 0; i < ARRAY_SIZE(sections); i++) {
-        cleanup_strlist struct strlist section = {0};
+        cleanup_strlist struct strlist section = {};
         int rc = receive(client, deadline, &section);
 
         if (client->broken)
@@ -152,7 +152,7 @@ int redis_command_info(struct redis_client *client, struct deadline deadline, st
 static int client_open(struct redis_client *client, const struct redis_endpoint *endpoint,
                        struct deadline deadline)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     int rc;
 
     while ((rc = redis_wire_open(&client->wire, endpoint, true)) == -EAGAIN) {
@@ -180,8 +180,8 @@ int redis_client_open(const struct redis_endpoint *endpoint, struct deadline dea
     struct redis_client *opened = xcalloc(1, sizeof(*opened));
     int rc = client_open(opened, endpoint, deadline);
 
-    *problem = NULL;
-    *client = rc ? NULL : opened;
+    *problem = nullptr;
+    *client = rc ? nullptr : opened;
     if (!rc)
         return 0;
     cleanup_free char *address = format_endpoint(endpoint);

@@ -10,7 +10,6 @@
 #include "lib/base/privileges.h"
 #include "lib/base/strlist.h"
 #include "lib/base/util.h"
-#include <stdbool.h>
 #include <stddef.h>
 
 /* The TLS settings of a client. Each field may be NULL. */
@@ -101,7 +100,7 @@ int redis_command(struct redis_client *client, struct deadline deadline, struct 
                   const char *const *argv);
 /* Takes the command as arguments: redis_command_args(c, d, &reply, "CONFIG", "GET", "dir"). */
 #define redis_command_args(client, deadline, reply, ...)                                           \
-    redis_command(client, deadline, reply, (const char *const[]){__VA_ARGS__, NULL})
+    redis_command(client, deadline, reply, (const char *const[]){__VA_ARGS__, nullptr})
 /*
  * Works like redis_command(), but sends the command `first` in the same write, so that the server
  * executes both without serving another client in between. The reply to `first` is ignored.

@@ -20,13 +20,13 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#define INCLUDE_DEPTH 16
+constexpr int INCLUDE_DEPTH = 16;
 /* Limits for all files together, because nested includes multiply. */
-#define FILES_MAX        1000
-#define GLOB_ENTRIES_MAX 100000 /* Directory entries examined for one include pattern. */
-#define SETTINGS_MAX     10000
-#define TOKENS_MAX       4000 /* Per line. */
-#define TEXT_MAX         (16 * 1024 * 1024)
+constexpr int FILES_MAX = 1000;
+constexpr int GLOB_ENTRIES_MAX = 100000; /* Directory entries examined for one include pattern. */
+constexpr int SETTINGS_MAX = 10000;
+constexpr int TOKENS_MAX = 4000; /* Per line. */
+constexpr int TEXT_MAX = 16 * 1024 * 1024;
 
 /* ---- Looking up settings ---- */
 
@@ -131,9 +131,9 @@ static const struct setting *find_setting(const struct redis_conf *conf, const c
 {
     cleanup_free char *canonical = canonical_key(key);
     struct setting *const *found =
-        conf ? tfind(&(struct setting){.key = canonical}, &conf->settings, compare_keys) : NULL;
+        conf ? tfind(&(struct setting){.key = canonical}, &conf->settings, compare_keys) : nullptr;
 
-    return found ? *found : NULL;
+    return found ? *found : nullptr;
 }
 
 const char *redis_conf_argument(const struct redis_conf *conf, const char *key, size_t index)
@@ -141,10 +141,10 @@ const char *redis_conf_argument(const struct redis_conf *conf, const char *key, 
     const struct setting *setting = find_setting(conf, key);
 
     if (!setting)
-        return NULL;
+        return nullptr;
     if (index + 1 < (size_t)setting->count)
         return setting->tokens[index + 1];
-    return index == 0 ? "" : NULL;
+    return index == 0 ? "" : nullptr;
 }
 
 bool redis_conf_is_included(const struct redis_conf *conf, const char *key)
@@ -251,7 +251,7 @@ const char *redis_conf_value(const struct redis_conf *conf, const char *key)
 {
     const char *value = redis_conf_argument(conf, key, 0);
 
-    return str_is_empty(value) ? NULL : value;
+    return str_is_empty(value) ? nullptr : value;
 }
 
 int redis_conf_number(const struct redis_conf *conf, const char *key, int min, int max,
@@ -307,7 +307,7 @@ char *redis_conf_path(const struct redis_conf *conf, const char *key)
 {
     const char *name = redis_conf_value(conf, key);
 
-    return name ? resolve_path(conf->directory, name) : NULL;
+    return name ? resolve_path(conf->directory, name) : nullptr;
 }
 
 /* ---- Parsing ---- */
@@ -383,7 +383,7 @@ static void add_save_points(struct redis_conf *conf, const sds *tokens, int coun
     if (count < 2 || !*tokens[1])
         strlist_clear(&conf->save_points);
     for (int i = 1; i < count && *tokens[i]; i++)
-        strlist_append(&conf->save_points, tokens[i], NULL);
+        strlist_append(&conf->save_points, tokens[i], nullptr);
 }
 
 static uint64_t hash_arguments(uint64_t hash, const sds *tokens, int count)
@@ -470,7 +470,7 @@ static char *glob_escape(const char *text)
 }
 
 /* This limit is thread-local because glob() passes no context to its callbacks. */
-static __thread int glob_entries_left;
+static thread_local int glob_entries_left;
 
 static void *directory_open(const char *path)
 {
@@ -479,7 +479,7 @@ static void *directory_open(const char *path)
 
 static struct dirent *directory_read(void *directory)
 {
-    return glob_entries_left-- > 0 ? readdir(directory) : NULL;
+    return glob_entries_left-- > 0 ? readdir(directory) : nullptr;
 }
 
 static void directory_close(void *directory)
@@ -505,7 +505,7 @@ static int include_glob(struct reader *reader, const char *pattern, const struct
     int rc = 0;
 
     glob_entries_left = GLOB_ENTRIES_MAX;
-    if (glob(full_pattern, GLOB_ALTDIRFUNC | GLOB_MARK, NULL, &found) == GLOB_NOSPACE)
+    if (glob(full_pattern, GLOB_ALTDIRFUNC | GLOB_MARK, nullptr, &found) == GLOB_NOSPACE)
         abort();
     if (glob_entries_left < 0)
         rc = reader_fail(reader, -EFBIG, source,
@@ -522,7 +522,7 @@ static int include_glob(struct reader *reader, const char *pattern, const struct
 
 static int include(struct reader *reader, const char *name, const struct source *source)
 {
-    cleanup_free char *path = NULL;
+    cleanup_free char *path = nullptr;
 
     if (strpbrk(name, "*?["))
         return include_glob(reader, name, source);
@@ -549,7 +549,7 @@ static void change_directory(struct redis_conf *conf, const char *dir)
  */
 static sds *split_quoted_list(sds *tokens, int *count)
 {
-    cleanup_free char *line = NULL;
+    cleanup_free char *line = nullptr;
     sds *split;
     int split_count;
 
@@ -627,7 +627,7 @@ static int read_file(struct reader *reader, const char *path, const struct sourc
 {
     struct source source = {
         .path = path, .depth = parent ? parent->depth + 1 : 0, .is_acl = is_acl};
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     char *rest, *line;
     size_t length;
     int rc;
@@ -640,7 +640,7 @@ static int read_file(struct reader *reader, const char *path, const struct sourc
     rc = file_read(path, TEXT_MAX - reader->text, &text);
     if (rc)
         return reader_fail_file(reader, rc, path, parent);
-    strlist_append(&reader->conf->files, path, NULL);
+    strlist_append(&reader->conf->files, path, nullptr);
     rest = text;
     length = strlen(text);
     reader->text += length;
@@ -657,12 +657,12 @@ static int read_file(struct reader *reader, const char *path, const struct sourc
 static int read_all(struct reader *reader, const char *path, const struct privileges *privileges)
 {
     cleanup_privileges struct privileges previous = privileges_assume(privileges);
-    cleanup_free char *aclfile = NULL;
+    cleanup_free char *aclfile = nullptr;
     int rc;
 
     reader->conf = xcalloc(1, sizeof(*reader->conf));
     reader->conf->directory = xstrdup("/"); /* The default working directory of proc_start(). */
-    rc = read_file(reader, path, NULL, false);
+    rc = read_file(reader, path, nullptr, false);
     if (rc)
         return rc;
     aclfile = redis_conf_path(reader->conf, "aclfile");
@@ -674,7 +674,7 @@ static int read_all(struct reader *reader, const char *path, const struct privil
 int redis_conf_read(const char *path, const struct privileges *privileges, struct redis_conf **conf,
                     char **problem)
 {
-    struct reader reader = {.conf = NULL};
+    struct reader reader = {.conf = nullptr};
     int rc = read_all(&reader, path, privileges);
 
     if (rc)
@@ -719,9 +719,9 @@ static void freeaddrinfop(struct addrinfo **list)
 static struct addrinfo *resolve_host(const char *host)
 {
     struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    struct addrinfo *list = NULL;
+    struct addrinfo *list = nullptr;
 
-    return getaddrinfo(host, NULL, &hints, &list) == 0 ? list : NULL;
+    return getaddrinfo(host, nullptr, &hints, &list) == 0 ? list : nullptr;
 }
 
 /*
@@ -740,7 +740,7 @@ static bool covers(const struct addrinfo *bound, const struct addrinfo *address)
 
 static enum redis_bind bind_covers(const char *token, const struct addrinfo *address)
 {
-    cleanup_addrinfo struct addrinfo *resolved = NULL;
+    cleanup_addrinfo struct addrinfo *resolved = nullptr;
 
     if (token[0] == '-') /* This prefix marks an address as optional. */
         token++;
@@ -757,7 +757,7 @@ static enum redis_bind bind_covers(const char *token, const struct addrinfo *add
 
 enum redis_bind redis_conf_bind(const struct redis_conf *conf, const char *address)
 {
-    cleanup_addrinfo struct addrinfo *number = NULL;
+    cleanup_addrinfo struct addrinfo *number = nullptr;
     enum redis_bind result = REDIS_BIND_MISSING, coverage;
     const char *token = redis_conf_argument(conf, "bind", 0);
 
@@ -791,7 +791,7 @@ bool redis_conf_bind_lists(const struct redis_conf *conf, const char *address)
 
 char *redis_conf_bind_text(const struct redis_conf *conf)
 {
-    cleanup_strlist struct strlist tokens = {0};
+    cleanup_strlist struct strlist tokens = {};
     const char *token;
 
     for (size_t i = 0; (token = redis_conf_argument(conf, "bind", i)); i++)
@@ -834,7 +834,7 @@ static struct default_user parse_default_user(const struct redis_conf *conf)
             default_user.has_hash = true;
             default_user.is_passwordless = false;
         } else if (*rule == '<' && str_eq(rule + 1, default_user.password)) {
-            default_user.password = NULL;
+            default_user.password = nullptr;
         }
     }
     return default_user;
@@ -850,7 +850,7 @@ const char *redis_conf_default_password(const struct redis_conf *conf)
 
     if (default_user.is_defined && (default_user.password || !default_user.has_hash))
         return default_user.password;
-    return redis_conf_value(conf, "aclfile") ? NULL : redis_conf_value(conf, "requirepass");
+    return redis_conf_value(conf, "aclfile") ? nullptr : redis_conf_value(conf, "requirepass");
 }
 
 bool redis_conf_is_passwordless(const struct redis_conf *conf)

@@ -57,7 +57,7 @@ struct selector {
 
 static void split_lines(const char *text, struct strlist *lines)
 {
-    for (const char *line = text, *end; line; line = *end ? end + 1 : NULL) {
+    for (const char *line = text, *end; line; line = *end ? end + 1 : nullptr) {
         end = strchrnul(line, '\n');
         strlist_add(lines, xasprintf("%.*s", (int)(end - line), line));
     }
@@ -77,7 +77,7 @@ static void split_words(const char *line, struct strlist *words)
 
 static bool is_selected(const struct selector *selector, const char *line)
 {
-    cleanup_secrets struct strlist words = {0};
+    cleanup_secrets struct strlist words = {};
 
     split_words(line, &words);
     for (size_t i = 0; words.count && selector->keys[i]; i++) {
@@ -104,7 +104,7 @@ static size_t find_last(const struct strlist *lines, const struct selector *sele
  */
 static char *replace_lines(const char *text, const struct selector *selector, const char *new_lines)
 {
-    cleanup_secrets struct strlist before = {0}, after = {0};
+    cleanup_secrets struct strlist before = {}, after = {};
     size_t last;
 
     split_lines(text, &before);
@@ -126,12 +126,12 @@ static char *replace_lines(const char *text, const struct selector *selector, co
 /* Returns the line that defines a user, or NULL. The caller frees it with secret_free(). */
 static char *find_user(const char *text, const char *name)
 {
-    cleanup_secrets struct strlist lines = {0};
+    cleanup_secrets struct strlist lines = {};
     size_t index;
 
     split_lines(text, &lines);
     index = find_last(&lines, &(struct selector){.user = name});
-    return index < lines.count ? xstrdup(lines.item[index]) : NULL;
+    return index < lines.count ? xstrdup(lines.item[index]) : nullptr;
 }
 
 bool redis_conf_text_has_user(const char *text, const char *name)
@@ -144,11 +144,11 @@ bool redis_conf_text_has_user(const char *text, const char *name)
 /* Returns a user's line without its passwords. The caller frees it. */
 static char *remove_passwords(const char *line)
 {
-    cleanup_secrets struct strlist words = {0};
-    cleanup_strlist struct strlist kept = {0};
+    cleanup_secrets struct strlist words = {};
+    cleanup_strlist struct strlist kept = {};
 
     split_words(line, &words);
-    strlist_append(&kept, "user", words.item[1], NULL);
+    strlist_append(&kept, "user", words.item[1], nullptr);
     for (size_t i = 2; i < words.count; i++) {
         const char *rule = words.item[i];
         bool needs_quotes = strpbrk(rule, " \t\r\n\"'");
@@ -169,8 +169,8 @@ char *redis_conf_with_passwords(const char *text, const struct redis_conf *conf,
     cleanup_secret char *quoted = redis_conf_quote(own), *user = find_user(text, "default");
     cleanup_secret char *hashes = strlist_join((const char *const *)rules->item, " ", " ");
     cleanup_free char *permissions = remove_passwords(user ? user : UNRESTRICTED_USER);
-    cleanup_secret char *joined = NULL;
-    cleanup_secrets struct strlist lines = {0};
+    cleanup_secret char *joined = nullptr;
+    cleanup_secrets struct strlist lines = {};
     bool has_cleartext = redis_conf_default_password(conf);
     bool replicates_as_default = !redis_conf_value(conf, "masteruser");
 
@@ -209,9 +209,9 @@ char *redis_conf_with_replication_login(const char *text, const char *name, cons
 char *redis_conf_with_restricted_default(const char *text, const struct redis_conf *conf)
 {
     const char *password = redis_conf_value(conf, "requirepass");
-    cleanup_secret char *old = find_user(text, "default"), *login = NULL, *line = NULL;
-    cleanup_free char *permissions = old ? remove_passwords(old) : NULL;
-    const char *restrictions = old ? strstr(permissions, CLIENT_RESTRICTIONS) : NULL;
+    cleanup_secret char *old = find_user(text, "default"), *login = nullptr, *line = nullptr;
+    cleanup_free char *permissions = old ? remove_passwords(old) : nullptr;
+    const char *restrictions = old ? strstr(permissions, CLIENT_RESTRICTIONS) : nullptr;
 
     /* A later rule overrides an earlier one. */
     while (restrictions && !str_eq(restrictions, CLIENT_RESTRICTIONS))

@@ -53,12 +53,12 @@ char **credentials_find(struct credentials *credentials, const char *key, bool *
         }
     }
     *is_quoted = false;
-    return NULL;
+    return nullptr;
 }
 
 const char *credentials_unquote(const char *text, char **value)
 {
-    const char *problem = NULL;
+    const char *problem = nullptr;
     int count = 0;
     sds *words = sdssplitargs(text, &count);
 
@@ -145,7 +145,7 @@ int credentials_open(const char *path, char **problem)
      */
     int fd = untrusted_open_file(path), rc = fd;
 
-    *problem = NULL;
+    *problem = nullptr;
     if (fd == -EINVAL)
         *problem = xasprintf(
             "auth_file: %s is not a regular file; expected a file owned by root with mode 0600",
@@ -162,7 +162,7 @@ int credentials_read(const char *path, struct credentials *out, char **problem)
 {
     cleanup_close int fd = credentials_open(path, problem);
     cleanup_free char *fd_path = xasprintf("/proc/self/fd/%d", fd);
-    cleanup_secret char *text = NULL;
+    cleanup_secret char *text = nullptr;
     int rc;
 
     memset(out, 0, sizeof(*out));
@@ -198,10 +198,10 @@ char *credentials_password_line(const char *password)
 
 char *credentials_with_password(const char *text, const char *password)
 {
-    cleanup_secrets struct strlist lines = {0};
+    cleanup_secrets struct strlist lines = {};
 
-    for (const char *line = text, *end; line; line = *end ? end + 1 : NULL) {
-        struct credentials parsed = {0};
+    for (const char *line = text, *end; line; line = *end ? end + 1 : nullptr) {
+        struct credentials parsed = {};
 
         end = strchrnul(line, '\n');
         (void)parse_line(line, &parsed);
@@ -219,10 +219,10 @@ char *credentials_with_password(const char *text, const char *password)
 
 char *credentials_with_monitor_password(const char *text, const char *password)
 {
-    cleanup_secrets struct strlist lines = {0};
+    cleanup_secrets struct strlist lines = {};
 
     for (const char *line = text, *end; *line; line = *end ? end + 1 : end) {
-        struct credentials parsed = {0};
+        struct credentials parsed = {};
 
         end = strchrnul(line, '\n');
         (void)parse_line(line, &parsed);

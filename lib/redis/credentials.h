@@ -10,8 +10,6 @@
 #ifndef RHA_LIB_REDIS_CREDENTIALS_H
 #define RHA_LIB_REDIS_CREDENTIALS_H
 
-#include <stdbool.h>
-
 /*
  * In a cluster from `redis-ha setup`, applications are the user `default`. The cluster and the
  * operator are ADMIN_USER. Sentinel, which cannot know who listens on a port, is MONITOR_USER.

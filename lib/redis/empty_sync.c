@@ -12,7 +12,7 @@
 #include <poll.h>
 #include <string.h>
 
-#define CHUNK_SIZE 512
+constexpr int CHUNK_SIZE = 512;
 
 int redis_empty_sync_listen(int *port)
 {
@@ -85,14 +85,14 @@ static int wait_for_close(struct redis_wire *wire, struct deadline deadline)
 int redis_empty_sync_accept(int listener, struct deadline deadline)
 {
     int rc = fd_wait(listener, POLLIN, deadline);
-    int fd = rc ? -1 : accept4(listener, NULL, NULL, SOCK_CLOEXEC | SOCK_NONBLOCK);
+    int fd = rc ? -1 : accept4(listener, nullptr, nullptr, SOCK_CLOEXEC | SOCK_NONBLOCK);
     struct redis_wire wire;
 
     if (fd < 0)
         return rc ? rc : -errno;
     redis_wire_adopt(&wire, fd);
     while (!rc) {
-        cleanup_strlist struct strlist command = {0};
+        cleanup_strlist struct strlist command = {};
 
         rc = receive_command(&wire, deadline, &command);
         if (!rc)

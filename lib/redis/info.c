@@ -9,6 +9,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>
+#include <stdckdint.h>
 #include <string.h>
 
 /* A number beyond this is ignored, so that callers can add and subtract a few without overflow. */
@@ -141,7 +142,7 @@ static bool add_keys(struct redis_info *info, int database, char *value)
 
     if (!str_starts(part, "keys=") || parse_int64(part + strlen("keys="), 0, INT64_MAX, &keys))
         return false;
-    if (__builtin_add_overflow(info->keys, keys, &sum))
+    if (ckd_add(&sum, info->keys, keys))
         return false;
     info->keys = sum;
     info->highest_database = database;

@@ -7,7 +7,6 @@
 #define RHA_LIB_REDIS_INFO_H
 
 #include "lib/base/sizes.h"
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/types.h>

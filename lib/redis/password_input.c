@@ -72,7 +72,7 @@ static const char *check_characters(const wchar_t *value, bool is_literal)
                    "character" IF_MEANT_BYTES;
     }
     if (!is_literal)
-        return NULL;
+        return nullptr;
     if (wcschr(value, L'\t'))
         return "has a tab in or around its value" IF_MEANT;
     if (value[0] == L' ' || value[length - 1] == L' ')
@@ -80,7 +80,7 @@ static const char *check_characters(const wchar_t *value, bool is_literal)
     if (length > 1 && wcschr(QUOTES, value[0]) && wcschr(QUOTES, value[length - 1]))
         return "has quotes around its value. Remove them, or write " QUOTED_FORM
                " with \\\" for a quote that is part of the password";
-    return NULL;
+    return nullptr;
 }
 
 /* `value` must not be empty. It is literal unless it has the syntax of redis.conf. */
@@ -104,7 +104,7 @@ static bool matches(const char *line, const char *pattern)
 
     if (regcomp(&compiled, pattern, REG_EXTENDED | REG_ICASE | REG_NOSUB))
         abort();
-    is_match = regexec(&compiled, line, 0, NULL, 0) == 0;
+    is_match = regexec(&compiled, line, 0, nullptr, 0) == 0;
     regfree(&compiled);
     return is_match;
 }
@@ -136,7 +136,7 @@ static const char *assign(char **field, const char *value)
     if (*field && !str_eq(*field, value))
         return "contradicts an earlier line; expected one value for each key";
     str_replace(field, value);
-    return NULL;
+    return nullptr;
 }
 
 static const char *parse_bare(const char *line, struct credentials *out)
@@ -167,7 +167,7 @@ static const char *parse_literal(const char *line, const char *value, char **fie
 
 static const char *parse_quoted(const char *value, char **field)
 {
-    cleanup_secret char *unquoted = NULL;
+    cleanup_secret char *unquoted = nullptr;
     const char *problem = check_value(value, false);
 
     if (!problem)
@@ -191,7 +191,7 @@ static const char *parse_line(const char *line, bool is_alone, struct credential
     if (is_alone)
         return parse_bare(line, out);
     if (*start == '#')
-        return NULL;
+        return nullptr;
     if (resembles_setting(line))
         return FOREIGN_SETTING;
     return "is one of several, and has no known key; expected " FORMS;
@@ -223,17 +223,17 @@ static size_t split_lines(const char *text, struct strlist *lines)
 /* Returns NULL, or a problem that the caller frees. */
 static char *parse_text(const char *text, struct credentials *out)
 {
-    cleanup_secrets struct strlist lines = {0};
+    cleanup_secrets struct strlist lines = {};
     size_t filled = split_lines(text, &lines);
 
     for (size_t i = 0; i < lines.count; i++) {
         const char *line = lines.item[i];
-        const char *problem = is_blank(line) ? NULL : parse_line(line, filled == 1, out);
+        const char *problem = is_blank(line) ? nullptr : parse_line(line, filled == 1, out);
 
         if (problem)
             return xasprintf("line %zu %s", i + 1, problem);
     }
-    return out->password ? NULL : xstrdup("there is no password; expected " FORMS);
+    return out->password ? nullptr : xstrdup("there is no password; expected " FORMS);
 }
 
 bool password_input_parse(const char *text, size_t length, struct credentials *out, char **problem)
@@ -298,7 +298,7 @@ bool password_input_read(int fd, struct deadline deadline, struct credentials *o
 bool password_input_read_protected(const char *path, struct credentials *out, char **problem)
 {
     cleanup_close int fd = credentials_open(path, problem);
-    cleanup_free char *reason = NULL;
+    cleanup_free char *reason = nullptr;
 
     memset(out, 0, sizeof(*out));
     if (fd < 0)

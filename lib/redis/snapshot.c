@@ -10,11 +10,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define IDLE_TIMEOUT_MS 30000
-#define POLL_MS         200
-#define MARK_SIZE       40
-#define HEADER_SIZE     512
-#define BUFFER_SIZE     65536
+constexpr int IDLE_TIMEOUT_MS = 30000;
+constexpr int POLL_MS = 200;
+constexpr int MARK_SIZE = 40;
+constexpr int HEADER_SIZE = 512;
+constexpr int BUFFER_SIZE = 65536;
 
 struct download {
     struct redis_wire wire;
@@ -41,7 +41,7 @@ static int wait_for_socket(struct download *download, struct deadline deadline)
 static int receive_reply(struct download *download)
 {
     struct deadline deadline = deadline_in(IDLE_TIMEOUT_MS);
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
 
     free(steal_pointer(&download->refusal));
     while (!reply.count) {
@@ -66,10 +66,10 @@ static int receive_reply(struct download *download)
 static int handshake(struct download *download, const struct redis_endpoint *endpoint)
 {
     static const char *const options[][4] = {
-        {"REPLCONF", "capa", "eof", NULL},
-        {"REPLCONF", "rdb-only", "1", NULL},
+        {"REPLCONF", "capa", "eof", nullptr},
+        {"REPLCONF", "rdb-only", "1", nullptr},
         /* Otherwise Valkey 9 uses an old RDB format that cannot hold the TTLs of hash fields. */
-        {"REPLCONF", "version", "255.255.255", NULL},
+        {"REPLCONF", "version", "255.255.255", nullptr},
     };
     int rc = redis_wire_open(&download->wire, endpoint, true);
 
@@ -86,7 +86,7 @@ static int handshake(struct download *download, const struct redis_endpoint *end
             return rc;
     }
     free(steal_pointer(&download->refusal));
-    redis_wire_queue(&download->wire, (const char *const[]){"SYNC", NULL});
+    redis_wire_queue(&download->wire, (const char *const[]){"SYNC", nullptr});
     return 0;
 }
 
@@ -150,7 +150,7 @@ static int store(struct redis_snapshot *snapshot, const char *bytes, size_t leng
 static int receive_sized(struct download *download)
 {
     struct redis_snapshot *snapshot = download->snapshot;
-    char buffer[BUFFER_SIZE] = {0};
+    char buffer[BUFFER_SIZE] = {};
     int rc = 0;
 
     while (!rc && snapshot->received < snapshot->total) {
@@ -168,7 +168,7 @@ static int receive_sized(struct download *download)
  */
 static int receive_until_mark(struct download *download, const char *mark)
 {
-    char buffer[BUFFER_SIZE] = {0};
+    char buffer[BUFFER_SIZE] = {};
     size_t buffered = 0;
 
     while (buffered < MARK_SIZE || memcmp(buffer, mark, MARK_SIZE) != 0) {
@@ -216,7 +216,7 @@ int redis_snapshot_download(const struct redis_endpoint *endpoint, struct deadli
     snapshot->received = 0;
     snapshot->total = -1;
     snapshot->write_failed = false;
-    *problem = NULL;
+    *problem = nullptr;
     rc = handshake(&download, endpoint);
     if (!rc)
         rc = receive_snapshot(&download);

@@ -133,17 +133,17 @@ static void authorities_free(struct parsed_authorities *parsed)
 /* Makes the context trust the certificates in a PEM file. Returns false if that is invalid. */
 static bool trust_authorities(SSL_CTX *context, const char *path)
 {
-    cleanup_free char *pem = NULL;
+    cleanup_free char *pem = nullptr;
     struct parsed_authorities *parsed;
 
     if (file_read(path, INT32_MAX, &pem))
         return false;
-    parsed = atomic_exchange(&last_authorities, NULL);
+    parsed = atomic_exchange(&last_authorities, nullptr);
     if (parsed && str_eq(parsed->pem, pem)) {
         ssl.SSL_CTX_set1_cert_store(context, parsed->store);
     } else {
         authorities_free(parsed);
-        if (ssl.SSL_CTX_load_verify_locations(context, path, NULL) != 1)
+        if (ssl.SSL_CTX_load_verify_locations(context, path, nullptr) != 1)
             return false;
         parsed = xcalloc(1, sizeof(*parsed));
         parsed->pem = steal_pointer(&pem);
@@ -157,14 +157,14 @@ static bool trust_authorities(SSL_CTX *context, const char *path)
 static int load_authorities(struct redis_tls *tls, const struct redis_tls_files *files)
 {
     const char *file = files->ca_file, *directory = files->ca_dir;
-    cleanup_free char *copy = NULL;
+    cleanup_free char *copy = nullptr;
     cleanup_close int fd = -1;
 
     if (files->trusts_no_ca)
         return 0;
     if (!file && !directory) {
         if (ssl.SSL_CTX_set_default_verify_paths(tls->context) != 1)
-            return tls_fail(tls, -ENOKEY, "the system's CA certificates", NULL);
+            return tls_fail(tls, -ENOKEY, "the system's CA certificates", nullptr);
         return 0;
     }
     fd = redis_tls_copy(files->ca_user, file, directory, &copy, &tls->problem);
@@ -177,17 +177,17 @@ static int load_authorities(struct redis_tls *tls, const struct redis_tls_files 
 
 static int load_certificate(struct redis_tls *tls, const struct redis_tls_files *files)
 {
-    cleanup_free char *cert = NULL, *key = NULL;
+    cleanup_free char *cert = nullptr, *key = nullptr;
     cleanup_close int cert_fd = -1, key_fd = -1;
 
     if (!files->cert_file)
         return 0;
-    cert_fd = redis_tls_copy(files->cert_user, files->cert_file, NULL, &cert, &tls->problem);
+    cert_fd = redis_tls_copy(files->cert_user, files->cert_file, nullptr, &cert, &tls->problem);
     if (cert_fd < 0)
         return -ENOKEY;
     if (ssl.SSL_CTX_use_certificate_chain_file(tls->context, cert) != 1)
         return tls_fail(tls, -ENOKEY, "certificate", files->cert_file);
-    key_fd = redis_tls_copy(files->cert_user, files->key_file, NULL, &key, &tls->problem);
+    key_fd = redis_tls_copy(files->cert_user, files->key_file, nullptr, &key, &tls->problem);
     if (key_fd < 0)
         return -ENOKEY;
     ssl.SSL_CTX_set_default_passwd_cb(tls->context, password_callback);
@@ -216,8 +216,8 @@ int redis_tls_new(const struct redis_tls_files *files, struct redis_tls **result
     ssl.ERR_clear_error();
     tls->context = ssl.SSL_CTX_new(ssl.TLS_method());
     if (!tls->context)
-        return tls_fail(tls, -ENOKEY, "OpenSSL", NULL);
-    ssl.SSL_CTX_set_verify(tls->context, SSL_VERIFY_PEER, NULL);
+        return tls_fail(tls, -ENOKEY, "OpenSSL", nullptr);
+    ssl.SSL_CTX_set_verify(tls->context, SSL_VERIFY_PEER, nullptr);
     rc = load_authorities(tls, files);
     if (rc)
         return rc;
@@ -230,8 +230,8 @@ int redis_tls_begin(struct redis_tls *tls, int fd)
 {
     tls->session = ssl.SSL_new(tls->context);
     if (!tls->session || ssl.SSL_set_fd(tls->session, fd) != 1)
-        return tls_fail(tls, -ENOMEM, "OpenSSL", NULL);
-    ssl.SSL_ctrl(tls->session, SSL_CTRL_MODE, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER, NULL);
+        return tls_fail(tls, -ENOMEM, "OpenSSL", nullptr);
+    ssl.SSL_ctrl(tls->session, SSL_CTRL_MODE, SSL_MODE_ACCEPT_MOVING_WRITE_BUFFER, nullptr);
     ssl.SSL_set_connect_state(tls->session);
     return 0;
 }
@@ -259,8 +259,9 @@ static int handshake_failed(struct redis_tls *tls)
     bool is_alert = ERR_GET_REASON(ssl.ERR_peek_error()) > SSL_AD_REASON_OFFSET;
 
     if (verified == X509_V_OK || ssl.SSL_get_verify_mode(tls->session) == SSL_VERIFY_NONE)
-        return is_alert ? tls_fail(tls, -EKEYREJECTED, "the server rejected our certificate", NULL)
-                        : tls_fail(tls, -EPROTO, "handshake failed", NULL);
+        return is_alert
+                   ? tls_fail(tls, -EKEYREJECTED, "the server rejected our certificate", nullptr)
+                   : tls_fail(tls, -EPROTO, "handshake failed", nullptr);
     free(tls->problem);
     tls->problem =
         xasprintf("TLS: the server's certificate: %s", ssl.X509_verify_cert_error_string(verified));
@@ -351,10 +352,10 @@ int redis_tls_begin_test(struct redis_tls *tls, int fd, enum redis_tls_side side
     if (side == REDIS_TLS_SERVER || side == REDIS_TLS_VERIFYING_SERVER)
         ssl.SSL_set_accept_state(tls->session);
     if (side == REDIS_TLS_SERVER || side == REDIS_TLS_CLIENT)
-        ssl.SSL_set_verify(tls->session, SSL_VERIFY_NONE, NULL);
+        ssl.SSL_set_verify(tls->session, SSL_VERIFY_NONE, nullptr);
     else
         ssl.SSL_set_verify(tls->session, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT,
-                           side == REDIS_TLS_ANY_CA_CLIENT ? tolerate_unknown_ca : NULL);
+                           side == REDIS_TLS_ANY_CA_CLIENT ? tolerate_unknown_ca : nullptr);
     return 0;
 }
 
@@ -388,7 +389,7 @@ const char *redis_tls_verify_error(const struct redis_tls *tls)
 {
     long result = ssl.SSL_get_verify_result(tls->session);
 
-    return result == X509_V_OK ? NULL : ssl.X509_verify_cert_error_string(result);
+    return result == X509_V_OK ? nullptr : ssl.X509_verify_cert_error_string(result);
 }
 
 void redis_tls_peer_issuers(const struct redis_tls *tls, struct strlist *issuers)
@@ -424,14 +425,14 @@ void redis_tls_peer_fingerprint(const struct redis_tls *tls,
 
 uint64_t redis_tls_certificate_expiry(const struct redis_tls *tls)
 {
-    X509 *certificate = tls ? ssl.SSL_get1_peer_certificate(tls->session) : NULL;
+    X509 *certificate = tls ? ssl.SSL_get1_peer_certificate(tls->session) : nullptr;
     int days = 0, seconds = 0;
 
     if (!certificate)
         return 0;
-    (void)ssl.ASN1_TIME_diff(&days, &seconds, NULL, ssl.X509_get0_notAfter(certificate));
+    (void)ssl.ASN1_TIME_diff(&days, &seconds, nullptr, ssl.X509_get0_notAfter(certificate));
     ssl.X509_free(certificate);
-    return (uint64_t)(time(NULL) + (time_t)days * DAY_S + seconds);
+    return (uint64_t)(time(nullptr) + (time_t)days * DAY_S + seconds);
 }
 
 const char *redis_tls_problem(const struct redis_tls *tls)

@@ -12,8 +12,9 @@
 #include <sys/socket.h>
 #include <time.h>
 
-#define STEPS_MAX 100 /* A handshake takes three steps, or more if a chain fills the socket. */
-#define SERVER_MS 2000
+constexpr int STEPS_MAX =
+    100; /* A handshake takes three steps, or more if a chain fills the socket. */
+constexpr int SERVER_MS = 2000;
 
 static void free_tls(struct redis_tls **tls)
 {
@@ -69,7 +70,7 @@ static int run_handshake(const struct tls_test *test, struct redis_tls *server,
 int tls_test_locally(const struct tls_test *test, char **problem)
 {
     cleanup_close int server_fd = -1, client_fd = -1;
-    cleanup_tls struct redis_tls *server = NULL, *client = NULL;
+    cleanup_tls struct redis_tls *server = nullptr, *client = nullptr;
     int pair[2], rc;
 
     if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0, pair)) {
@@ -134,11 +135,11 @@ int tls_test_server(const struct redis_tls_files *client, const char *host, int 
                     struct deadline deadline, struct tls_peer *peer)
 {
     cleanup_close int fd = connect_to(host, port, deadline);
-    cleanup_tls struct redis_tls *tls = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_tls struct redis_tls *tls = nullptr;
+    cleanup_free char *problem = nullptr;
     int rc;
 
-    *peer = (struct tls_peer){0};
+    *peer = (struct tls_peer){};
     if (fd < 0)
         return fd;
     rc = open_side(client, fd, REDIS_TLS_CLIENT, &tls, &problem);
@@ -154,8 +155,8 @@ int tls_test_server(const struct redis_tls_files *client, const char *host, int 
     if (!redis_tls_certificate_expiry(tls))
         return -EPROTO;
     peer->verify_error = xstrdup(redis_tls_verify_error(tls));
-    peer->rejection = rc ? xstrdup(redis_tls_problem(tls)) : NULL;
-    peer->has_expired = redis_tls_certificate_expiry(tls) < (uint64_t)time(NULL);
+    peer->rejection = rc ? xstrdup(redis_tls_problem(tls)) : nullptr;
+    peer->has_expired = redis_tls_certificate_expiry(tls) < (uint64_t)time(nullptr);
     redis_tls_peer_fingerprint(tls, peer->fingerprint);
     return 0;
 }
@@ -164,7 +165,7 @@ void tls_peer_clear(struct tls_peer *peer)
 {
     free(peer->verify_error);
     free(peer->rejection);
-    *peer = (struct tls_peer){0};
+    *peer = (struct tls_peer){};
 }
 
 /* ---- Redis and Sentinel ---- */
@@ -172,12 +173,12 @@ void tls_peer_clear(struct tls_peer *peer)
 void tls_renewal_open(struct tls_renewal *renewal, const struct redis_conf *conf,
                       const struct privileges *user, const char *host, int port)
 {
-    redis_tls_files_find(conf, user, NULL, NULL, NULL, true, &renewal->server);
-    redis_tls_files_find(conf, user, NULL, NULL, NULL, false, &renewal->client);
+    redis_tls_files_find(conf, user, nullptr, nullptr, nullptr, true, &renewal->server);
+    redis_tls_files_find(conf, user, nullptr, nullptr, nullptr, false, &renewal->client);
     renewal->verifies_client = !redis_conf_equals(conf, "tls-auth-clients", "no");
     renewal->host = xstrdup(host);
     renewal->port = port;
-    renewal->loaded_ca_file = NULL;
+    renewal->loaded_ca_file = nullptr;
 }
 
 void tls_renewal_close(struct tls_renewal *renewal)
@@ -204,8 +205,8 @@ static int64_t youngest_file_ms(const struct tls_renewal *renewal)
 static struct redis_tls_files with_ca(struct redis_tls_files files, char *ca_file)
 {
     files.ca_file = ca_file;
-    files.ca_dir = NULL;
-    files.ca_user = NULL;
+    files.ca_dir = nullptr;
+    files.ca_user = nullptr;
     return files;
 }
 
@@ -221,8 +222,8 @@ static bool is_unknown_to_loaded_cas(const struct tls_renewal *renewal)
     const struct redis_tls_files client = with_ca(renewal->client, renewal->loaded_ca_file);
     const struct tls_test test = {
         .server = &server, .client = &client, .verifies_client = renewal->verifies_client};
-    cleanup_tls_peer struct tls_peer running = {0};
-    cleanup_free char *problem = NULL;
+    cleanup_tls_peer struct tls_peer running = {};
+    cleanup_free char *problem = nullptr;
 
     if (tls_test_locally(&test, &problem) != -EKEYREJECTED)
         return false;
@@ -238,7 +239,7 @@ static bool is_unknown_to_loaded_cas(const struct tls_renewal *renewal)
  */
 static bool replaces_the_ca_abruptly(const struct tls_renewal *renewal)
 {
-    cleanup_tls_peer struct tls_peer running = {0};
+    cleanup_tls_peer struct tls_peer running = {};
 
     if (renewal->loaded_ca_file)
         return is_unknown_to_loaded_cas(renewal);

@@ -10,8 +10,9 @@
 #include <string.h>
 #include <sys/mman.h>
 
-#define COPY_MAX    (1 << 20) /* In bytes, about four times the size of the system's CA bundle. */
-#define ENTRIES_MAX 10000     /* Limit on the entries examined in a directory. */
+constexpr int COPY_MAX =
+    1 << 20; /* In bytes, about four times the size of the system's CA bundle. */
+constexpr int ENTRIES_MAX = 10000; /* Limit on the entries examined in a directory. */
 
 static void find_certificate(const struct redis_conf *conf, bool use_server_certificate,
                              struct redis_tls_files *files)
@@ -32,8 +33,8 @@ void redis_tls_files_find(const struct redis_conf *conf, const struct privileges
                           bool use_server_certificate, struct redis_tls_files *files)
 {
     *files = (struct redis_tls_files){.ca_file = xstrdup(ca_file),
-                                      .ca_user = ca_file ? NULL : user,
-                                      .cert_user = cert_file ? NULL : user};
+                                      .ca_user = ca_file ? nullptr : user,
+                                      .cert_user = cert_file ? nullptr : user};
     if (!ca_file) {
         files->ca_file = redis_conf_path(conf, "tls-ca-cert-file");
         files->ca_dir = redis_conf_path(conf, "tls-ca-cert-dir");
@@ -53,14 +54,14 @@ void redis_tls_files_clear(struct redis_tls_files *files)
     free(files->cert_file);
     free(files->key_file);
     secret_free(files->key_password);
-    *files = (struct redis_tls_files){0};
+    *files = (struct redis_tls_files){};
 }
 
 /* ---- In-memory copies ---- */
 
 static int add_file(int copy, const char *path)
 {
-    cleanup_secret char *text = NULL;
+    cleanup_secret char *text = nullptr;
     off_t used = lseek(copy, 0, SEEK_CUR);
     int rc = used < COPY_MAX ? file_read(path, (size_t)(COPY_MAX - used), &text) : -EFBIG;
 
@@ -110,17 +111,17 @@ int redis_tls_copy(const struct privileges *user, const char *file, const char *
 
 char *redis_tls_read(const struct privileges *user, const char *file, const char *directory)
 {
-    cleanup_free char *path = NULL, *problem = NULL;
+    cleanup_free char *path = nullptr, *problem = nullptr;
     cleanup_close int fd = redis_tls_copy(user, file, directory, &path, &problem);
-    char *text = NULL;
+    char *text = nullptr;
 
-    return fd >= 0 && file_read(path, 2 * COPY_MAX, &text) == 0 ? text : NULL;
+    return fd >= 0 && file_read(path, 2 * COPY_MAX, &text) == 0 ? text : nullptr;
 }
 
 char *redis_tls_read_identity(const struct redis_tls_files *files)
 {
-    cleanup_secret char *chain = redis_tls_read(files->cert_user, files->cert_file, NULL);
-    cleanup_secret char *key = redis_tls_read(files->cert_user, files->key_file, NULL);
+    cleanup_secret char *chain = redis_tls_read(files->cert_user, files->cert_file, nullptr);
+    cleanup_secret char *key = redis_tls_read(files->cert_user, files->key_file, nullptr);
 
-    return chain && key ? xasprintf("%s%s", chain, key) : NULL;
+    return chain && key ? xasprintf("%s%s", chain, key) : nullptr;
 }

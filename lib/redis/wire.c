@@ -15,13 +15,13 @@
 #include <sys/param.h>
 #include <sys/socket.h>
 
-#define CHUNK_SIZE     16384      /* The maximum payload of a TLS record. */
-#define REPLY_SIZE_MAX (16 << 20) /* In bytes. */
-#define ELEMENTS_MAX   65536      /* Per reply. */
-#define DEPTH_MAX      7          /* Maximum nesting of arrays, as in hiredis before 1.0. */
+constexpr int CHUNK_SIZE = 16384;        /* The maximum payload of a TLS record. */
+constexpr int REPLY_SIZE_MAX = 16 << 20; /* In bytes. */
+constexpr int ELEMENTS_MAX = 65536;      /* Per reply. */
+constexpr int DEPTH_MAX = 7;             /* Maximum nesting of arrays, as in hiredis before 1.0. */
 
-#define LENGTH_DIGITS_MAX 9 /* A string of a gigabyte is not worth waiting for. */
-#define TOO_LARGE_REPLY   "-" REDIS_TOO_LARGE_ERROR "\r\n"
+constexpr int LENGTH_DIGITS_MAX = 9; /* A string of a gigabyte is not worth waiting for. */
+#define TOO_LARGE_REPLY "-" REDIS_TOO_LARGE_ERROR "\r\n"
 
 #if HIREDIS_MAJOR < 1
 typedef int element_count;
@@ -66,11 +66,11 @@ static void queue_greeting(struct redis_wire *wire, const struct redis_endpoint 
     const char *name = endpoint->username, *password = endpoint->password;
 
     if (!password)
-        redis_wire_queue(wire, (const char *const[]){"PING", NULL});
+        redis_wire_queue(wire, (const char *const[]){"PING", nullptr});
     else if (!name)
-        redis_wire_queue(wire, (const char *const[]){"AUTH", password, NULL});
+        redis_wire_queue(wire, (const char *const[]){"AUTH", password, nullptr});
     else
-        redis_wire_queue(wire, (const char *const[]){"AUTH", name, password, NULL});
+        redis_wire_queue(wire, (const char *const[]){"AUTH", name, password, nullptr});
 }
 
 /* A server that is loading or busy reports that before it checks the password. */
@@ -110,7 +110,7 @@ static void *create_array(const redisReadTask *task, element_count count)
         depth++;
     wire->elements = (depth ? wire->elements : 0) + (size_t)count;
     if (depth > DEPTH_MAX || wire->elements > ELEMENTS_MAX)
-        return NULL;
+        return nullptr;
     return wire->create.createArray(task, count);
 }
 
@@ -168,14 +168,14 @@ void redis_wire_close(struct redis_wire *wire)
 
 void redis_wire_queue(struct redis_wire *wire, const char *const *argv)
 {
-    char *command = NULL;
+    char *command = nullptr;
     ssize_t length;
     int count = 0;
 
     while (argv[count])
         count++;
-    length = redisFormatCommandArgv(&command, count, (const char **)argv, NULL);
-    wire->out = length < 0 ? NULL : realloc(wire->out, wire->length + (size_t)length);
+    length = redisFormatCommandArgv(&command, count, (const char **)argv, nullptr);
+    wire->out = length < 0 ? nullptr : realloc(wire->out, wire->length + (size_t)length);
     if (!wire->out)
         abort();
     memcpy(wire->out + wire->length, command, (size_t)length);
@@ -302,7 +302,7 @@ static void skip_large_string(struct redis_wire *wire)
 
     if (!digits || digits > LENGTH_DIGITS_MAX || !str_starts(header + digits, "\r\n"))
         return;
-    length = strtoul(header, NULL, 10);
+    length = strtoul(header, nullptr, 10);
     if (length <= REPLY_SIZE_MAX)
         return;
     wire->to_skip = digits + length + 2 * strlen("\r\n") - (reader->len - reader->pos);
@@ -313,7 +313,7 @@ static void skip_large_string(struct redis_wire *wire)
 
 int redis_wire_reply(struct redis_wire *wire, struct strlist *elements)
 {
-    void *found = NULL;
+    void *found = nullptr;
     int rc = redisReaderGetReply(wire->reader, &found);
     const redisReply *reply = found;
     char *echo;
@@ -327,14 +327,14 @@ int redis_wire_reply(struct redis_wire *wire, struct strlist *elements)
     wire->size = 0;
     flatten_reply(reply, elements);
     if (!elements->count) /* The reply is an empty array. */
-        strlist_add(elements, NULL);
+        strlist_add(elements, nullptr);
     rc = reply->type == REDIS_REPLY_ERROR ? -EREMOTEIO : 0;
     freeReplyObject(found);
     /*
      * For an unknown command, such as a renamed AUTH, the server echoes the arguments, which may
      * include a password.
      */
-    echo = rc ? strstr(elements->item[0], ", with args beginning with") : NULL;
+    echo = rc ? strstr(elements->item[0], ", with args beginning with") : nullptr;
     if (echo)
         *echo = '\0';
     return rc;

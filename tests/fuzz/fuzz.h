@@ -7,7 +7,6 @@
 #ifndef RHA_FUZZ_FUZZ_H
 #define RHA_FUZZ_FUZZ_H
 
-#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>

@@ -37,10 +37,10 @@ static void put(const char *name, const uint8_t *data, size_t size)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static char dir[64],
-        *pairs[] = {dir, "dbfilename=dump.rdb", "appendfilename=aof", "appenddirname=.", NULL};
+        *pairs[] = {dir, "dbfilename=dump.rdb", "appendfilename=aof", "appenddirname=.", nullptr};
     static const struct strlist settings = {.count = 4, .item = pairs};
     struct redis_server server = {.privileges = {.uid = geteuid(), .gid = getegid()}};
-    uint64_t started_s = (uint64_t)time(NULL), saved_s;
+    uint64_t started_s = (uint64_t)time(nullptr), saved_s;
     struct redis_extent extent;
 
     if (!*dir) {
@@ -53,7 +53,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     put("aof.manifest", data, size);
     /* Without a time in the header, the result is the file's own time, which is the present. */
     saved_s = redis_stored_in_rdb(&server, &settings) / 1000;
-    accepted("rdb", saved_s && (saved_s < started_s || saved_s > (uint64_t)time(NULL) + 1));
+    accepted("rdb", saved_s && (saved_s < started_s || saved_s > (uint64_t)time(nullptr) + 1));
     (void)redis_stored_in_aof(&server, &settings);
     extent = redis_stored_extent(&server, &settings);
     accepted("manifest", extent.size > 0);

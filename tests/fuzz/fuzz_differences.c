@@ -14,15 +14,15 @@
 static void split_lines(char *text, struct strlist *reply)
 {
     for (char *line; (line = strsep(&text, "\n"));)
-        strlist_add(reply, str_eq(line, "nil") ? NULL : xstrdup(line));
+        strlist_add(reply, str_eq(line, "nil") ? nullptr : xstrdup(line));
 }
 
 /* Returns the text up to the next separator, or NULL at the end of the input. */
 static char *next_part(char **rest)
 {
-    char *part = *rest, *end = part ? strstr(part, "\n--\n") : NULL;
+    char *part = *rest, *end = part ? strstr(part, "\n--\n") : nullptr;
 
-    *rest = end ? end + strlen("\n--\n") : NULL;
+    *rest = end ? end + strlen("\n--\n") : nullptr;
     if (end)
         *end = '\0';
     return part;
@@ -31,7 +31,7 @@ static char *next_part(char **rest)
 static void read_server(char **rest, struct running_config *config)
 {
     for (const struct part *part = parts; part < parts + ARRAY_SIZE(parts); part++) {
-        cleanup_strlist struct strlist reply = {0};
+        cleanup_strlist struct strlist reply = {};
         char *text = next_part(rest);
 
         if (!text) {
@@ -49,11 +49,11 @@ static void read_server(char **rest, struct running_config *config)
 /* Whatever the servers say, root must accept the reply that an intact redis-inspect gives. */
 static void compare(const struct running_config *replica, const struct running_config *primary)
 {
-    cleanup_differences struct differences list = {0};
-    cleanup_strlist struct strlist reply = {0};
-    struct inspect_comparison written = {0}, read;
+    cleanup_differences struct differences list = {};
+    cleanup_strlist struct strlist reply = {};
+    struct inspect_comparison written = {}, read;
 
-    differences_find(replica, primary, NULL, &list);
+    differences_find(replica, primary, nullptr, &list);
     differences_summarize(&list, &written.summary);
     for_each_difference(difference, &list)
     {
@@ -69,9 +69,9 @@ static void compare(const struct running_config *replica, const struct running_c
 /* No `sync` could remove a difference between a server and itself. */
 static void compare_with_itself(const struct running_config *config)
 {
-    cleanup_differences struct differences list = {0};
+    cleanup_differences struct differences list = {};
 
-    differences_find(config, config, NULL, &list);
+    differences_find(config, config, nullptr, &list);
     if (list.first)
         abort();
 }
@@ -79,7 +79,7 @@ static void compare_with_itself(const struct running_config *config)
 /* Root reads the input as the reply of a redis-inspect that a server has taken over. */
 static void read_as_reply(char *text)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     struct inspect_comparison result;
 
     for (char *line; (line = strsep(&text, "\n"));)
@@ -92,7 +92,7 @@ static void read_as_reply(char *text)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     cleanup_free char *text = strndup((const char *)data, size), *copy = xstrdup(text);
-    cleanup_running_config struct running_config primary = {0}, replica = {0};
+    cleanup_running_config struct running_config primary = {}, replica = {};
     char *rest = text;
 
     read_server(&rest, &primary);

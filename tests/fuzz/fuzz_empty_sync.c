@@ -22,12 +22,12 @@ static void add_handshake(const char *psync)
                                     "REPLCONF capa eof capa psync2",
                                     psync,
                                     "REPLCONF ACK 100"};
-    cleanup_free char *bytes = NULL;
+    cleanup_free char *bytes = nullptr;
     size_t size;
     FILE *out = open_memstream(&bytes, &size);
 
     for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
-        char *command = NULL;
+        char *command = nullptr;
 
         require(redisFormatCommand(&command, commands[i]) > 0);
         fputs(command, out);

@@ -9,8 +9,8 @@
 
 static void check_round_trip(const struct sample *sample)
 {
-    cleanup_free char *first = fields_format(sample_fields, sample), *second = NULL;
-    struct sample again = {0};
+    cleanup_free char *first = fields_format(sample_fields, sample), *second = nullptr;
+    struct sample again = {};
 
     if (strchr(first, '\n') || fields_parse(first, sample_fields, &again))
         abort();
@@ -23,7 +23,7 @@ static void check_round_trip(const struct sample *sample)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     cleanup_free char *text = xasprintf("%.*s", (int)size, size ? (const char *)data : "");
-    struct sample sample = {0};
+    struct sample sample = {};
 
     if (!accepted("record", fields_parse(text, sample_fields, &sample) == 0) &&
         (sample.port || sample.path))

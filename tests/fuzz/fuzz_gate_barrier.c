@@ -148,9 +148,9 @@ static void make_call(struct model *model, enum call call, uint8_t argument)
     } else if (call == CALL_REQUIRE) {
         model->barrier.orders.required = argument % REPLICAS;
     } else if (call == CALL_CLOSE && argument & REPLICAS) {
-        on_primary(model, NULL);
+        on_primary(model, nullptr);
     } else if (call == CALL_CLOSE) {
-        on_replica(model, argument % REPLICAS, NULL);
+        on_replica(model, argument % REPLICAS, nullptr);
     }
 }
 
@@ -179,7 +179,7 @@ static void compare(const struct model *model)
 static void check_status(const uint8_t *data, size_t size)
 {
     cleanup_free char *line = xasprintf("%.*s", (int)size, size ? (const char *)data : "");
-    cleanup_free char *first = NULL, *second = NULL;
+    cleanup_free char *first = nullptr, *second = nullptr;
     struct gate_status status;
 
     if (!accepted("status", gate_status_read(line, &status)))

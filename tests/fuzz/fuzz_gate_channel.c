@@ -109,7 +109,7 @@ static void attack_both_sides(const uint8_t *data, size_t size)
 static void send_as_primary(const char *text)
 {
     char code[CODE_DIGITS + 1] = "", greetings[CHANNEL_LINE_MAX] = "";
-    struct recorder_mark mark = {0}, answer = {0};
+    struct recorder_mark mark = {}, answer = {};
     cleanup_pair struct pair pair;
 
     pair_open(&pair);

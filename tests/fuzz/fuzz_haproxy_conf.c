@@ -19,7 +19,7 @@ static const struct route sample = {.resource = "redis",
 static void check_sections(const struct haproxy_params *params)
 {
     static struct backends backends;
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
 
     haproxy_config_sections(params, &sections);
     accepted("sections", sections.first);
@@ -50,8 +50,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_close int fd = memfd_create("haproxy.cfg", 0);
     cleanup_free char *path = xasprintf("/proc/self/fd/%d", fd), *text = xcalloc(1, size + 1);
     const struct haproxy_params params = {.config = path};
-    cleanup_free char *checksum = NULL, *unset = NULL, *alert = NULL;
-    cleanup_strlist struct strlist set = {0};
+    cleanup_free char *checksum = nullptr, *unset = nullptr, *alert = nullptr;
+    cleanup_strlist struct strlist set = {};
 
     memcpy(text, data, size);
     alert = haproxy_alert(text, 0);

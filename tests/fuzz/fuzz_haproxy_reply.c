@@ -53,11 +53,11 @@ static void make_plan(struct plan *plan, const struct haproxy_stat *stat, size_t
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    cleanup_free char *text = strndup((const char *)data, size), *service_problem = NULL,
-                      *other = NULL;
-    cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_plan struct plan plan = {0};
-    char *names[] = {"writes/n1", NULL};
+    cleanup_free char *text = strndup((const char *)data, size), *service_problem = nullptr,
+                      *other = nullptr;
+    cleanup_haproxy_stat struct haproxy_stat stat = {};
+    cleanup_plan struct plan plan = {};
+    char *names[] = {"writes/n1", nullptr};
     const struct strlist to_disconnect = {.count = 1, .item = names};
     bool is_pending;
 
@@ -65,7 +65,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     check_clients(text, &to_disconnect);
     if (!accepted("stat", haproxy_stat_read(text, &stat) == 0))
         return 0;
-    service_problem = haproxy_service_problem(&stat, NULL, &is_pending);
+    service_problem = haproxy_service_problem(&stat, nullptr, &is_pending);
     other = haproxy_service_problem(&stat, "writes", &is_pending);
     make_plan(&plan, &stat, size);
     check_single_lines(&plan.enable);

@@ -17,10 +17,10 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     cleanup_free char *log = strndup((const char *)data, size), *again = xstrdup(log);
     /* With a current time of 0, every log line counts as recent. */
     cleanup_free char *advice = redis_log_aborted_sync(log, 0, (int64_t)size);
-    cleanup_free char *link_error = redis_log_link_error(again), *reason = NULL;
+    cleanup_free char *link_error = redis_log_link_error(again), *reason = nullptr;
     bool in_config;
 
-    reason = redis_log_exit_reason(log, "/dev/null", NULL, &in_config);
+    reason = redis_log_exit_reason(log, "/dev/null", nullptr, &in_config);
     accepted("aborted-sync", advice);
     accepted("link-error", link_error);
     accepted("exit-reason", reason);

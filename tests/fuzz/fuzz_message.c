@@ -71,7 +71,7 @@ void generate_seeds(void)
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static struct redis_message message, again;
-    uint8_t bytes[2][REDIS_MESSAGE_SIZE] = {{0}};
+    uint8_t bytes[2][REDIS_MESSAGE_SIZE] = {{}};
     struct display_record display;
     int length = redis_message_decode(data, size, &message);
 

@@ -23,7 +23,7 @@ static void query_settings(const struct redis_conf *conf)
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
         const char *first = redis_conf_argument(conf, keys[i], 0);
 
-        if (redis_conf_value(conf, keys[i]) != (str_is_empty(first) ? NULL : first))
+        if (redis_conf_value(conf, keys[i]) != (str_is_empty(first) ? nullptr : first))
             abort();
     }
     redis_conf_default_password(conf);
@@ -35,11 +35,11 @@ static void query_settings(const struct redis_conf *conf)
 
 static void read_file(const char *kind, const char *path)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     struct redis_conf *conf;
-    int rc = redis_conf_read(path, NULL, &conf, &problem);
+    int rc = redis_conf_read(path, nullptr, &conf, &problem);
 
-    if ((rc == 0) != (conf != NULL) || (rc == 0) != (problem == NULL))
+    if ((rc == 0) != (conf != nullptr) || (rc == 0) != (problem == nullptr))
         abort();
     if (accepted(kind, conf))
         query_settings(conf);

@@ -9,7 +9,7 @@
 /* Parses the next reply. Returns false if there is none or it is rejected. */
 static bool parse_next_reply(struct redis_wire *wire)
 {
-    cleanup_strlist struct strlist elements = {0};
+    cleanup_strlist struct strlist elements = {};
     int rc = redis_wire_reply(wire, &elements);
 
     if (elements.count > ELEMENTS_MAX || (rc == -EREMOTEIO && !redis_error_of(elements.item[0])))

@@ -24,7 +24,8 @@ static void check_peer(const uint8_t *data, size_t size)
 
 static void check_report(const uint8_t *data, size_t size)
 {
-    cleanup_free char *text = strndup((const char *)data, size), *first = NULL, *second = NULL;
+    cleanup_free char *text = strndup((const char *)data, size), *first = nullptr,
+                      *second = nullptr;
     static struct report report;
 
     if (!accepted("report", report_read(text, &report) == 0))
@@ -39,7 +40,7 @@ static void check_report(const uint8_t *data, size_t size)
 
 static void check_receipt(const uint8_t *data, size_t size)
 {
-    cleanup_free char *text = strndup((const char *)data, size), *written = NULL;
+    cleanup_free char *text = strndup((const char *)data, size), *written = nullptr;
     struct route_receipt receipt, again;
 
     if (!accepted("receipt", route_receipt_read(text, &receipt)))
@@ -53,7 +54,7 @@ static void check_receipt(const uint8_t *data, size_t size)
 static void check_route(const uint8_t *data, size_t size)
 {
     static struct route route, again;
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
     if (!accepted("route", route_read(data, size, &route) == 0))
         return;

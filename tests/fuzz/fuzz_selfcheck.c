@@ -19,7 +19,7 @@ static const char *find_fixed_end(const char *line)
 {
     if (str_starts(line, "du "))
         return strstr(line, " | sort -h | tail | cat -v");
-    return str_starts(line, "runuser ") ? strstr(line, " </dev/null") : NULL;
+    return str_starts(line, "runuser ") ? strstr(line, " </dev/null") : nullptr;
 }
 
 /* Outside single quotes, only the shell syntax that the table itself contains may appear. */
@@ -75,8 +75,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         .nodes = {{.name = "n1", .has_redis = true, .online = true, .runs = true},
                   {.name = "n2", .has_redis = true, .online = true, .runs = true}},
     };
-    cleanup_findings struct findings findings = {0};
-    cleanup_strlist struct strlist lines = {0};
+    cleanup_findings struct findings findings = {};
+    cleanup_strlist struct strlist lines = {};
     char node[NODE_NAME_SIZE];
 
     if (accepted("selfcheck", selfcheck_read(data, size, "redis", node, &lines))) {

@@ -23,7 +23,7 @@ static void check_line(const char *line)
 static void check_file(const struct sentinel_server *server, const struct sentinel_redis *redis,
                        const struct redis_conf *config)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     char *rest, *line;
     size_t length;
     FILE *out = open_memstream(&text, &length);
@@ -45,7 +45,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static const struct ocf_context context = {.instance = "fuzz", .in_cluster = true};
     static char nowhere[] = "/nowhere", redis_id[] = "fuzz-redis";
     cleanup_close int fd = memfd_create("sentinel.conf", 0);
-    cleanup_free char *path = xasprintf("/proc/self/fd/%d", fd), *problem = NULL;
+    cleanup_free char *path = xasprintf("/proc/self/fd/%d", fd), *problem = nullptr;
     const struct sentinel_params params = {
         .master_name = "mymaster", .port = 26379, .config = path};
     const struct sentinel_server server = {.context = &context,
@@ -55,11 +55,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
                                            .socket_path = nowhere,
                                            .self = {.id = "a", .secret = "b", .address = "::1"}};
     const struct sentinel_redis redis = {.uses_tls = size % 2};
-    cleanup_redis_conf struct redis_conf *config = NULL;
+    cleanup_redis_conf struct redis_conf *config = nullptr;
 
     if (memchr(data, '\0', size) || write(fd, data, size) != (ssize_t)size)
         return 0;
-    if (accepted("conf", redis_conf_read(path, NULL, &config, &problem) == 0))
+    if (accepted("conf", redis_conf_read(path, nullptr, &config, &problem) == 0))
         check_file(&server, &redis, config);
     return 0;
 }

@@ -37,7 +37,7 @@ static void on_reply(void *data, const struct redis_reply *reply)
 /* Returns false if no reply is left. */
 static bool process_next_reply(struct redis_wire *wire)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     int rc = redis_wire_reply(wire, &reply);
 
     if (reply.count)

@@ -40,7 +40,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     const struct redis_endpoint endpoint = {.unix_path = "server", .password = "secret"};
     cleanup_close int fd = memfd_create("dump.rdb", 0);
     struct redis_snapshot snapshot = {.fd = fd, .on_progress = keep_going};
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     int rc;
 
     script.next = (const char *)data;

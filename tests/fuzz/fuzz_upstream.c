@@ -16,7 +16,7 @@ static char *frame_replies(const uint8_t *data, size_t size)
 {
     static const char pause[] = {SCRIPT_PAUSE, '\0'};
     cleanup_free char *text = strndup((const char *)data, size);
-    char *rest = text, *framed = NULL;
+    char *rest = text, *framed = nullptr;
     size_t length;
     FILE *out = open_memstream(&framed, &length);
 
@@ -34,8 +34,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     const struct redis_endpoint endpoint = {.unix_path = "server", .password = "secret"};
     cleanup_free char *replies = frame_replies(data, size);
-    cleanup_strlist struct strlist reply = {0};
-    struct upstream_status status = {0}, read = {0};
+    cleanup_strlist struct strlist reply = {};
+    struct upstream_status status = {}, read = {};
 
     script.next = replies;
     script.left = strlen(replies);

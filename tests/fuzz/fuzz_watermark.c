@@ -78,7 +78,7 @@ static void check_file(const char *name, char slots[2][SLOT_BYTES])
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    char slots[2][SLOT_BYTES] = {{0}};
+    char slots[2][SLOT_BYTES] = {{}};
 
     memcpy(slots, data, MIN(size, sizeof(slots)));
     check_file("file", slots);

@@ -151,7 +151,7 @@ int main(int argc, char **argv)
         fprintf(stderr, "usage: %s MUTATIONS [FILE...]\n", argv[0]);
         return 2;
     }
-    sigaction(SIGABRT, &action, NULL);
+    sigaction(SIGABRT, &action, nullptr);
     for (size_t i = 0; i < fuzz_seed_count; i++)
         replay_run(&fuzz_seeds[i]);
     for (long left = atol(argv[1]); left > 0; left--)

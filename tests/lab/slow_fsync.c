@@ -24,7 +24,7 @@ static void delay(int synced)
     if (fd < 0)
         return;
     if (read(fd, text, sizeof(text) - 1) > 0 && *text != '0')
-        (void)usleep((useconds_t)strtoul(text, NULL, 10));
+        (void)usleep((useconds_t)strtoul(text, nullptr, 10));
     close(fd);
 }
 

@@ -162,7 +162,7 @@ static void run_command(const char *line)
     else if (str_eq(verb, "send"))
         rc = cpg_group_send(group, first, strlen(first));
     else if (str_eq(verb, "flood"))
-        rc = flood(strtoul(first, NULL, 10));
+        rc = flood(strtoul(first, nullptr, 10));
     else if (str_eq(verb, "links"))
         rc = query_links();
     else if (str_eq(verb, "set"))
@@ -205,14 +205,14 @@ int main(int argc, char **argv)
         return 2;
     }
     loop = loop_new();
-    if (loop_watch_new(loop, STDIN_FILENO, POLLIN, input_ready, NULL, &input)) {
+    if (loop_watch_new(loop, STDIN_FILENO, POLLIN, input_ready, nullptr, &input)) {
         perror(argv[0]);
         return 1;
     }
-    quorum_open(loop, &quorum_events, NULL);
-    group = cpg_group_open(loop, argv[1], &cpg_group_events, NULL);
-    links = worker_new(loop, NULL);
-    attributes = attr_manager_open(loop, &attr_events, NULL);
+    quorum_open(loop, &quorum_events, nullptr);
+    group = cpg_group_open(loop, argv[1], &cpg_group_events, nullptr);
+    links = worker_new(loop, nullptr);
+    attributes = attr_manager_open(loop, &attr_events, nullptr);
     loop_run(loop);
     return 0;
 }

@@ -73,7 +73,7 @@ static void run_one(const struct sim_campaign *config, struct shared *shared, st
     static struct sim sim;
 
     own->seed = seed;
-    sim_run(&sim, seed, &config->options, NULL, 0);
+    sim_run(&sim, seed, &config->options, nullptr, 0);
     own->run++;
     shared->action_hash[(seed - config->from) / SEEDS_PER_HASH] += sim.action_hash;
     own->events += sim.events;
@@ -133,7 +133,7 @@ static void start_worker(struct campaign *campaign, int number)
         _exit(1);
     for (size_t i = 0; i < STOP_SIGNALS; i++)
         signal(stop_signals[i], SIG_IGN);
-    sigprocmask(SIG_SETMASK, &campaign->before, NULL);
+    sigprocmask(SIG_SETMASK, &campaign->before, nullptr);
     work(campaign->config, campaign->shared, own);
     _exit(0);
 }
@@ -196,7 +196,7 @@ static void catch_signals(struct campaign *campaign)
     sigemptyset(&campaign->signals);
     sigaddset(&campaign->signals, SIGCHLD);
     for (size_t i = 0; i < STOP_SIGNALS; i++)
-        if (sigaction(stop_signals[i], NULL, &now) == 0 && now.sa_handler != SIG_IGN)
+        if (sigaction(stop_signals[i], nullptr, &now) == 0 && now.sa_handler != SIG_IGN)
             sigaddset(&campaign->signals, stop_signals[i]);
     sigprocmask(SIG_BLOCK, &campaign->signals, &campaign->before);
 }
@@ -205,7 +205,7 @@ static void catch_signals(struct campaign *campaign)
 static void wait_for_workers(struct campaign *campaign)
 {
     while (campaign->alive) {
-        int signal = sigtimedwait(&campaign->signals, NULL, &(struct timespec){PROGRESS_S, 0});
+        int signal = sigtimedwait(&campaign->signals, nullptr, &(struct timespec){PROGRESS_S, 0});
         if (signal < 0 && errno == EAGAIN) {
             progress(campaign);
         } else if (signal > 0 && signal != SIGCHLD) {
@@ -233,7 +233,7 @@ static void print_summary(const struct campaign *campaign)
     const struct sim_campaign *config = campaign->config;
     double elapsed = seconds_since(&campaign->begun);
     uint64_t run = count_run(campaign->shared), broken = 0, events = 0;
-    struct sim_totals totals = {0};
+    struct sim_totals totals = {};
     struct rusage used;
 
     for (int i = 0; i < config->jobs; i++) {
@@ -276,7 +276,7 @@ int campaign_run(const struct sim_campaign *config)
     size_t size = sizeof(struct shared) +
                   ((config->to - config->from) / SEEDS_PER_HASH + 1) * sizeof(_Atomic uint64_t);
     struct shared *shared =
-        mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+        mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
 
     if (shared == MAP_FAILED) {
         perror("sim: mmap");
@@ -291,9 +291,9 @@ int campaign_run(const struct sim_campaign *config)
     for (int i = 0; i < config->jobs && !shared->stop; i++)
         start_worker(&campaign, i);
     wait_for_workers(&campaign);
-    sigprocmask(SIG_SETMASK, &campaign.before, NULL);
+    sigprocmask(SIG_SETMASK, &campaign.before, nullptr);
     if (shared->lowest != NEVER && !config->keep_going) {
-        sim_run(&sim, shared->lowest, &config->options, NULL, 0);
+        sim_run(&sim, shared->lowest, &config->options, nullptr, 0);
         report_violation(&sim, shared->lowest, &config->options);
     }
     if (config->action_hash)

@@ -80,9 +80,9 @@ bool layout_binds(const struct sim *sim)
 static const struct sim_fault *single_fault(const struct sim *sim)
 {
     if (sim->faults_begun != 1 || !sim->was_healthy || sim->planned_moves)
-        return NULL;
+        return nullptr;
     if (!sim->settled || sim->last_fault_at < sim->settled_at + SECOND)
-        return NULL;
+        return nullptr;
     return check_only_fault(sim);
 }
 

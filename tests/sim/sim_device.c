@@ -20,7 +20,7 @@ static const struct sim_ring *find_ring(const struct sim *sim, uint64_t id)
     for (int i = 0; i < SIM_NODES * 2; i++)
         if (id && sim->ring[i].id == id)
             return &sim->ring[i];
-    return NULL;
+    return nullptr;
 }
 
 /* Returns true if the ring has the vote, granting it if it is free. */

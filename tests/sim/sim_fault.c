@@ -151,7 +151,7 @@ static void update_partitions(struct sim *sim)
     sim->datagram_loss = sim->outcasts = sim->small_packets = sim->small_input = 0;
     for (int i = 0; i < sim->nodes; i++) {
         sim->node[i].device_unreachable = false;
-        sim->node[i].filter = (struct sim_filter){0};
+        sim->node[i].filter = (struct sim_filter){};
     }
     for (size_t i = 0; i < sim->fault_count; i++) {
         const struct sim_fault *fault = &sim->fault[i];
@@ -255,8 +255,8 @@ static void replace(struct sim *sim, int node)
     node_power_off(sim, node);
     n->server.disk_stream = -1;
     n->server.files_lost = n->server.is_truncated = n->has_intact_disk = false;
-    n->disk = (struct protocol_record){0};
-    n->watermark = (struct sim_watermark){0};
+    n->disk = (struct protocol_record){};
+    n->watermark = (struct sim_watermark){};
     n->sequence = n->sequence_on_disk = 0;
 }
 

@@ -228,7 +228,7 @@ void gate_close_connections(struct sim *sim, int server)
         connection->is_closed = connection->is_connected;
     }
     if (gate_runs(sim, server))
-        recorder_on_position(&sim->node[server].gate.recorder, NULL);
+        recorder_on_position(&sim->node[server].gate.recorder, nullptr);
     /* This is the worst moment for a freeze, since the gate may then hear a replica first. */
     if (sim->node[server].gate.first < sim->node[server].gate.end && draw(sim, 2))
         freeze(sim, server);
@@ -317,13 +317,13 @@ static bool query_for_primary(struct sim *sim, int target)
     bool is_connected = local->is_connected && !local->is_closed;
 
     if (!server->up || (!is_connected && sim->now < server->refuses_until)) {
-        recorder_on_position(&gate->recorder, NULL);
+        recorder_on_position(&gate->recorder, nullptr);
         return true;
     }
     if (!server_runs(sim, target) || local->query)
         return false;
     if (!is_connected)
-        recorder_on_position(&gate->recorder, NULL);
+        recorder_on_position(&gate->recorder, nullptr);
     local->is_connected = true;
     local->is_closed = false;
     if (server->script)
@@ -393,7 +393,7 @@ static void receive_reply(struct sim *sim, int node, int target)
     }
     if (connection->reply == GATE_REPLY_CLOSED) {
         connection->is_connected = connection->is_closed = false;
-        position = NULL;
+        position = nullptr;
     }
     if (target == node) {
         on_primary_reply(sim, node, position);
@@ -455,7 +455,7 @@ static void apply_orders(struct sim *sim, int node)
         if (gate->connection[i].is_configured == is_target)
             continue;
         gate->connection[i] = (struct sim_gate_connection){.is_configured = is_target};
-        barrier_on_replica(&gate->barrier, (size_t)i, NULL);
+        barrier_on_replica(&gate->barrier, (size_t)i, nullptr);
     }
     send_needed_queries(sim, node);
 }

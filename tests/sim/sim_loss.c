@@ -142,7 +142,7 @@ static bool is_stale(const struct sim_promotion *promotion, const struct sim_pro
 static const struct sim_promotion *find_promotion(const struct sim *sim, uint32_t number,
                                                   const bool *is_used)
 {
-    const struct sim_promotion *found = NULL;
+    const struct sim_promotion *found = nullptr;
 
     for (int i = sim->promotion_count - 1; i > sim->write[number].promotion; i--) {
         const struct sim_promotion *promotion = &sim->promotion[i];
@@ -218,10 +218,10 @@ static const char *find_violation(const struct sim *sim, const struct loss *loss
     if (follows_single_fault(sim, MAX(promotion->at, acknowledged_at)))
         return "write survives a single fault";
     if (loss->class != LOSS_COPY_EXISTED)
-        return NULL;
+        return nullptr;
     if (loss->in_memory & ~promotion->skipped & ~promotion->given_up)
         return "reachable copy survives";
-    return NULL;
+    return nullptr;
 }
 
 static bool have_disks_survived(const struct sim *sim)
@@ -257,7 +257,7 @@ static const char *find_synchronous_violation(const struct sim *sim, const struc
     if (promotion->is_proven)
         return PROOF_INVARIANT;
     if (loss->class == LOSS_FORCED)
-        return NULL;
+        return nullptr;
     if (sim->syncs_every_write && (have_disks_survived(sim) || liveness_forbids_operator(sim)))
         return "durable write survives";
     if (loss->class == LOSS_COPY_EXISTED)
@@ -265,7 +265,7 @@ static const char *find_synchronous_violation(const struct sim *sim, const struc
     if (has_only_delays(sim))
         return "last copy is not killed";
     return members & promotion->skipped & ~promotion->given_up ? "promotion waits for a majority"
-                                                               : NULL;
+                                                               : nullptr;
 }
 
 static void report(struct sim *sim, const char *invariant, const struct loss *loss)

@@ -5,7 +5,6 @@
 #ifndef RHA_SIM_LOSS_H
 #define RHA_SIM_LOSS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct sim;

@@ -99,7 +99,7 @@ static int run_schedule(uint64_t seed, const struct sim_options *options)
 {
     static struct sim sim;
 
-    sim_run(&sim, seed, options, NULL, 0);
+    sim_run(&sim, seed, options, nullptr, 0);
     if (sim.violation)
         report_violation(&sim, seed, options);
     return sim.violation ? 1 : 0;

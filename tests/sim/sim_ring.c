@@ -29,7 +29,7 @@ struct sim_ring *ring_of(struct sim *sim, int node)
     for (int i = 0; i < SIM_NODES * 2; i++)
         if (sim->ring[i].id && sim->ring[i].members >> node & 1)
             return &sim->ring[i];
-    return NULL;
+    return nullptr;
 }
 
 /* Returns true if all members of the ring run and can communicate with each other. */
@@ -171,7 +171,7 @@ static struct sim_ring *free_ring(struct sim *sim)
     for (int i = 0; i < SIM_NODES * 2; i++)
         if (!sim->ring[i].id)
             return &sim->ring[i];
-    return NULL;
+    return nullptr;
 }
 
 /*

@@ -30,7 +30,7 @@ static char *find_value(struct fields *fields, const char *name)
     int length = snprintf(key, sizeof(key), " %s=", name);
     char *found = strstr(fields->text, key);
 
-    return found ? found + length : NULL;
+    return found ? found + length : nullptr;
 }
 
 static void blank_field(const char *name, char *value)

@@ -178,7 +178,7 @@ static struct vrrp_member *find_peer(struct vrrp_view *view, int node)
     for_each_peer (peer, view)
         if (peer->node == (uint32_t)node + 1)
             return peer;
-    return NULL;
+    return nullptr;
 }
 
 static void apply_group(struct sim *sim, int node, unsigned group)
@@ -219,7 +219,7 @@ static void send_state(struct sim *sim, int node)
     router->sent.reported_ms = (int64_t)(sim->now / MS);
     for_each_router (sim, i) {
         struct vrrp_member *peer =
-            router->group >> i & 1 ? find_peer(&sim->router[i].view, node) : NULL;
+            router->group >> i & 1 ? find_peer(&sim->router[i].view, node) : nullptr;
 
         if (!peer)
             continue;

@@ -71,12 +71,12 @@ static inline int agent_call(const struct ocf_agent *agent, const char *const *e
 /* Runs an action of the sample agent, and stores its output in `out` and `err`. */
 static inline int agent_run(const char *const *env_list, const char *action)
 {
-    char *argv[] = {"sample", (char *)action, NULL};
+    char *argv[] = {"sample", (char *)action, nullptr};
 
     return agent_call(&sample_agent, env_list, 2, argv);
 }
 
-#define ENV(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define ENV(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
 static inline void assert_contains(const char *text, const char *part)
 {

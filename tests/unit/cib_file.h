@@ -14,7 +14,7 @@
 /* This is a cmocka group setup function. scratch_remove() is its counterpart. */
 static inline int cib_file_setup(void **state)
 {
-    cleanup_free char *path = NULL;
+    cleanup_free char *path = nullptr;
 
     if (scratch_make(state))
         return -1;
@@ -38,8 +38,8 @@ static inline int cib_file_write(const char *schema, const char *content)
         xasprintf("<cib validate-with='%s' crm_feature_set='3.16.1' admin_epoch='0' epoch='1' "
                   "num_updates='0' have-quorum='1' dc-uuid='1'>%s</cib>",
                   schema, content);
-    xmlDoc *cib = xmlReadMemory(text, (int)strlen(text), NULL, NULL, 0);
-    cleanup_free char *path = scratch_path("cib.xml"), *complete = NULL;
+    xmlDoc *cib = xmlReadMemory(text, (int)strlen(text), nullptr, nullptr, 0);
+    cleanup_free char *path = scratch_path("cib.xml"), *complete = nullptr;
     int count = 0;
 
     xml_find(cib, "/cib/*/*//*[not(@id or @id-ref or self::lrm_resources)]", cib_file_add_id,
@@ -53,8 +53,8 @@ static inline int cib_file_write(const char *schema, const char *content)
 static inline int cib_file_status(const char *status, const char *configuration,
                                   struct cluster_status **cluster)
 {
-    const char *const argv[] = {effective_program(), NULL};
-    cleanup_free char *effective = NULL;
+    const char *const argv[] = {effective_program(), nullptr};
+    cleanup_free char *effective = nullptr;
     int rc = cib_file_write("none", configuration);
 
     if (!rc)

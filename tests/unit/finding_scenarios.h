@@ -76,7 +76,7 @@ static void reset_facts(void)
     }
     n2->redis.status = PROTOCOL_STATUS_PRIMARY;
     n2->promoted = true;
-    n2->redis.comparison = (struct report_comparison){0};
+    n2->redis.comparison = (struct report_comparison){};
 }
 
 /* ---- Building blocks ---- */
@@ -130,7 +130,7 @@ static void power_off(struct facts_node *node)
 {
     node->redis.presence = REPORT_OFFLINE;
     node->online = node->runs = false;
-    node->haproxy = node->sentinel = (struct facts_service){0};
+    node->haproxy = node->sentinel = (struct facts_service){};
 }
 
 static void lose_uncleanly(struct facts_node *node, bool fencing_failed)
@@ -180,7 +180,7 @@ static void lose_watch(void)
 {
     strcpy(facts.here, "n4");
     facts.watch = FACTS_ABSENT;
-    facts.report = (struct report){0};
+    facts.report = (struct report){};
     for_each_node (node, &facts)
         node->in_report = false;
 }
@@ -349,7 +349,7 @@ static void enable_gates(void)
 
 static void remove_haproxy(void)
 {
-    facts.haproxy = (struct facts_clone){0};
+    facts.haproxy = (struct facts_clone){};
     set_all_haproxies("");
     for_each_node (node, &facts)
         node->uses_gate = false;
@@ -622,13 +622,13 @@ static void report_reason(const char *name, char *reason)
     X(fork_was_killed_long_ago, OK, "", n2->redis.oom.limit = 1; n2->redis.oom.fork_s = NOW_S - 3600) \
     X(killed_save, DEGRADED, "out-of-memory node=n2 | save-failed node=n2 is_certain=", \
       n2->redis.oom.limit = 1; n2->redis.oom.fork_s = NOW_S - 5; \
-      degrade(&n2->redis_failure, finding_reason(FINDING_SAVE_FAILED, NULL))) \
+      degrade(&n2->redis_failure, finding_reason(FINDING_SAVE_FAILED, nullptr))) \
     X(killed_save_stops_writes, DOWN, "out-of-memory node=n2 | save-failed stops_writes=yes", \
       n2->redis.oom.limit = 1; n2->redis.oom.fork_s = NOW_S - 5; facts.write = WRITE_MISCONF; \
       strcpy(n2->redis.info.rdb_last_bgsave_status, "err")) \
     X(failed_rewrite, DEGRADED, "save-failed is_rewrite=yes", \
       strcpy(n2->redis.info.rdb_last_bgsave_status, "ok"); \
-      degrade(&n2->redis_failure, finding_reason(FINDING_SAVE_FAILED, NULL))) \
+      degrade(&n2->redis_failure, finding_reason(FINDING_SAVE_FAILED, nullptr))) \
     X(killed_sync, DEGRADED, "out-of-memory node=n2 waiting=n3", \
       n2->redis.oom.limit = 1; n2->redis.oom.fork_s = n2->redis.oom.sync_s = NOW_S - 5; \
       n3->redis.status = PROTOCOL_STATUS_DISCONNECTED) \

@@ -41,7 +41,7 @@ struct piece {
 // clang-format off
 #define PIECE(alternative, text, name, ...)                                                        \
     {text, #name, offsetof(RECORD, name), sizeof(FIELD_MEMBER(RECORD, name)),                      \
-     &(__typeof__(FIELD_MEMBER(RECORD, name))){__VA_ARGS__}, alternative}
+     &(typeof(FIELD_MEMBER(RECORD, name))){__VA_ARGS__}, alternative}
 #define FIXED(text)            {.wire = (text)}
 #define VALUE(text, name, ...) PIECE(false, text, name, __VA_ARGS__)
 #define OR(text, name, ...)    PIECE(true, text, name, __VA_ARGS__)
@@ -153,16 +153,16 @@ static inline void check_additions_are_skipped(const struct format *format, char
 
 static inline void check_variant(const struct format *format, const struct piece *alternative)
 {
-    cleanup_free char *record = xcalloc(1, format->record_size), *written = NULL;
+    cleanup_free char *record = xcalloc(1, format->record_size), *written = nullptr;
     char wire[SAMPLE_SIZE];
 
     assemble(format->sample, alternative, record, wire);
     written = format->write(record);
     assert_non_null(written);
     assert_string_equal(written, wire);
-    sample_being_read = alternative ? NULL : format->sample;
+    sample_being_read = alternative ? nullptr : format->sample;
     check_decoder(format, wire, record);
-    sample_being_read = NULL;
+    sample_being_read = nullptr;
     if (!format->is_binary)
         check_additions_are_skipped(format, wire, record);
 }
@@ -184,7 +184,7 @@ static inline void check_format(void **state)
 {
     const struct format *format = *state;
 
-    check_variant(format, NULL);
+    check_variant(format, nullptr);
     for (const struct piece *piece = format->sample; piece->wire; piece++) {
         if (piece->is_alternative)
             check_variant(format, piece);

@@ -39,7 +39,7 @@ static inline struct route sample_route(void)
  */
 static inline struct backends *sample_backends(const char *config, const struct route *route)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
     struct backends *backends = xcalloc(1, sizeof(*backends));
 
     haproxy_sections_add_text(&sections, config);

@@ -41,7 +41,7 @@ static inline void hear(uint32_t node)
 
 static inline struct redis_heartbeat heartbeat_for(uint32_t node)
 {
-    struct redis_heartbeat heartbeat = {0};
+    struct redis_heartbeat heartbeat = {};
 
     assert_true(
         protocol_make_heartbeat(&machine, protocol_find_member(&machine, node), &heartbeat));

@@ -173,7 +173,7 @@ static inline void write_file(uint64_t now)
 static inline void start_watch(void)
 {
     protocol_init(&machine, &config);
-    history = (struct history){0};
+    history = (struct history){};
     seen = last_command = writing.generation = 0;
 }
 

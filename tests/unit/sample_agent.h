@@ -91,7 +91,7 @@ static const struct param sample_params[] = {
         .shortdesc = "TLS",
         .longdesc = "Whether to speak TLS.",
     },
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 #undef FIELD
@@ -149,7 +149,7 @@ static const struct ocf_action sample_actions[] = {
     {.name = "promote", .run = sample_fail, .needs_valid_params = true, .timeout_s = 20},
     {.name = "reload-agent", .run = sample_print, .timeout_s = 5},
     {.name = "validate-all", .run = sample_print, .needs_valid_params = true, .timeout_s = 5},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 static const struct ocf_agent sample_agent = {

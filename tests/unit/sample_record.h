@@ -36,7 +36,7 @@ static const struct field sample_fields[] = {
     FIELD_LIST("node", struct sample, nodes, node_count),
     FIELD("name", struct sample, name, .omits_zero = true),
     FIELD("path", struct sample, path, .is_verbatim = true),
-    {0},
+    {},
 };
 
 #endif

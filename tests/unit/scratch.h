@@ -30,7 +30,7 @@ static inline int scratch_remove(void **state)
 
 static inline void scratch_interrupted(int signal_number)
 {
-    scratch_remove(NULL);
+    scratch_remove(nullptr);
     raise(signal_number); /* Because of SA_RESETHAND, this terminates the program. */
 }
 
@@ -38,10 +38,10 @@ static inline void scratch_on_signals(void (*handler)(int))
 {
     struct sigaction action = {.sa_handler = handler, .sa_flags = (int)SA_RESETHAND};
 
-    sigaction(SIGALRM, &action, NULL); /* Some tests use alarm() as a time limit. */
-    sigaction(SIGHUP, &action, NULL);
-    sigaction(SIGINT, &action, NULL);
-    sigaction(SIGTERM, &action, NULL);
+    sigaction(SIGALRM, &action, nullptr); /* Some tests use alarm() as a time limit. */
+    sigaction(SIGHUP, &action, nullptr);
+    sigaction(SIGINT, &action, nullptr);
+    sigaction(SIGTERM, &action, nullptr);
 }
 
 /* A child process calls this so that it does not remove its parent's directory. */
@@ -75,7 +75,7 @@ static inline char *scratch_path(const char *name)
 static inline char *scratch_text(const char *name)
 {
     cleanup_free char *path = scratch_path(name);
-    char *text = NULL;
+    char *text = nullptr;
 
     return file_read(path, 1 << 20, &text) ? xstrdup("") : text;
 }

@@ -78,7 +78,7 @@ static inline pid_t server_spawn(const char *const *argv)
 static inline void server_kill(pid_t pid)
 {
     kill(pid, SIGKILL);
-    assert_int_equal(waitpid(pid, NULL, 0), pid);
+    assert_int_equal(waitpid(pid, nullptr, 0), pid);
 }
 
 /* Stops a server with SIGSTOP and waits until that has taken effect. */
@@ -130,8 +130,8 @@ static inline int unix_listen(const char *path)
 /* Returns true if the process is stopped or has exited. */
 static inline bool is_stopped_or_gone(pid_t pid)
 {
-    cleanup_free char *path = xasprintf("/proc/%d/stat", pid), *text = NULL;
-    const char *state = file_read(path, 4096, &text) ? NULL : strrchr(text, ')');
+    cleanup_free char *path = xasprintf("/proc/%d/stat", pid), *text = nullptr;
+    const char *state = file_read(path, 4096, &text) ? nullptr : strrchr(text, ')');
 
     return !state || strchr("TZX", state[2]);
 }
@@ -144,7 +144,7 @@ static inline bool is_stopped_or_gone(pid_t pid)
 static inline pid_t unix_flood(const char *path, const char *first)
 {
     char chunk[4096];
-    struct ucred peer = {0};
+    struct ucred peer = {};
     socklen_t size = sizeof(peer);
     cleanup_close int listening = unix_listen(path);
     pid_t pid = fork();
@@ -154,7 +154,7 @@ static inline pid_t unix_flood(const char *path, const char *first)
         return pid;
     scratch_forget();
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    fd = accept(listening, NULL, NULL);
+    fd = accept(listening, nullptr, nullptr);
     getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size);
     if (recv(fd, chunk, sizeof(chunk), 0) <= 0) /* After the request, the client only waits. */
         _exit(1);
@@ -187,7 +187,7 @@ static inline pid_t unix_fake_server(const char *path, const char *text, bool re
         return pid;
     scratch_forget();
     prctl(PR_SET_PDEATHSIG, SIGKILL);
-    fd = accept(listening, NULL, NULL);
+    fd = accept(listening, nullptr, nullptr);
     if (reads_first && recv(fd, request, sizeof(request), 0) <= 0)
         _exit(1);
     if (send(fd, text, strlen(text), MSG_NOSIGNAL) < 0)
@@ -197,8 +197,8 @@ static inline pid_t unix_fake_server(const char *path, const char *text, bool re
 
 static inline bool redis_responds(const struct redis_endpoint *endpoint)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
     int rc = redis_client_open(endpoint, test_deadline(), &client, &problem);
 
     return rc == 0 || redis_client_was_refused(rc);

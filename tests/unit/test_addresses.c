@@ -29,7 +29,7 @@ static int changes;
 
 static void ip(const char *object, const char *verb, const char *what)
 {
-    const char *const argv[] = {"ip", object, verb, what, "dev", "lo", NULL};
+    const char *const argv[] = {"ip", object, verb, what, "dev", "lo", nullptr};
     struct run_result result;
 
     assert_int_equal(run_program(argv, deadline_in(10000), &result), 0);
@@ -44,7 +44,7 @@ static void count_change(void *unused)
 
 static int make_network(void **state)
 {
-    const char *const up[] = {"ip", "link", "set", "lo", "up", NULL};
+    const char *const up[] = {"ip", "link", "set", "lo", "up", nullptr};
     struct run_result result;
 
     if (unshare(CLONE_NEWNET))
@@ -53,7 +53,7 @@ static int make_network(void **state)
     run_clear(&result);
     watch.loop = loop_new();
     watch.local.process.pid = getpid();
-    return address_monitor_open(&watch, count_change, NULL, &watch.address_monitor);
+    return address_monitor_open(&watch, count_change, nullptr, &watch.address_monitor);
 }
 
 /* Connects a client to ADDRESS, and returns both sockets of the connection. */
@@ -70,7 +70,7 @@ static void connect_client(int *client, int *server)
     assert_int_equal(getsockname(listener, (struct sockaddr *)&other, &size), 0);
     inet_pton(AF_INET, "192.0.2.10", &other.sin_addr);
     assert_int_equal(connect(*client, (struct sockaddr *)&other, sizeof(other)), 0);
-    *server = accept(listener, NULL, NULL);
+    *server = accept(listener, nullptr, nullptr);
     assert_true(*server >= 0);
 }
 
@@ -149,7 +149,7 @@ static int connect_through(int listener, const char *host, int port, int *server
     int client = fd_tcp_connect(host, port, false);
 
     assert_int_equal(poll(&(struct pollfd){.fd = listener, .events = POLLIN}, 1, 10000), 1);
-    *server = accept(listener, NULL, NULL);
+    *server = accept(listener, nullptr, nullptr);
     assert_true(*server >= 0);
     return client;
 }
@@ -187,9 +187,9 @@ static void closed_sockets_are_destroyed_unless_they_have_data(void **state)
         assert_int_equal(closed_sockets_destroy(hosts[i]), 1);
         assert_int_equal(closed_sockets_destroy(hosts[i]), 0);
         assert_true(port_unsent(port) > 0);
-        assert_int_equal(recv(slow_reader, &(char){0}, 1, 0), 1);
+        assert_int_equal(recv(slow_reader, &(char){}, 1, 0), 1);
         assert_int_equal(send(idle, "x", 1, MSG_NOSIGNAL), 1);
-        assert_int_equal(recv(open, &(char){0}, 1, 0), 1);
+        assert_int_equal(recv(open, &(char){}, 1, 0), 1);
     }
 }
 
@@ -201,5 +201,5 @@ int main(void)
         cmocka_unit_test(closed_sockets_are_destroyed_unless_they_have_data),
     };
 
-    return cmocka_run_group_tests_name("addresses", tests, make_network, NULL);
+    return cmocka_run_group_tests_name("addresses", tests, make_network, nullptr);
 }

@@ -36,7 +36,7 @@ static void assert_arguments(const char *expected)
 
 static void assert_attribute(int expected, const char *value)
 {
-    cleanup_free char *got = NULL;
+    cleanup_free char *got = nullptr;
 
     assert_int_equal(attr_get("n1", "x", test_deadline(), &got), expected);
     if (value)
@@ -62,15 +62,15 @@ static void missing_cluster_is_reported(void **state)
     if (geteuid() != 0 || unshare(CLONE_NEWNET) || access("/usr/sbin/attrd_updater", X_OK))
         skip();
     assert_int_equal(attr_set("rha-test", "1", test_deadline()), -ENOTCONN);
-    assert_int_equal(attr_set("rha-test", NULL, test_deadline()), -ENOTCONN);
-    assert_attribute(-ENOTCONN, NULL);
+    assert_int_equal(attr_set("rha-test", nullptr, test_deadline()), -ENOTCONN);
+    assert_attribute(-ENOTCONN, nullptr);
 }
 
 static void missing_tools_say_nothing_about_the_cluster(void **state)
 {
     assert_int_equal(attr_set("x", "1", test_deadline()), -ENOEXEC);
-    assert_int_equal(attr_set("x", NULL, test_deadline()), -ENOEXEC);
-    assert_attribute(-ENOEXEC, NULL);
+    assert_int_equal(attr_set("x", nullptr, test_deadline()), -ENOEXEC);
+    assert_attribute(-ENOEXEC, nullptr);
     assert_string_equal(tool_failure(), "cibadmin cannot be run: No such file or directory");
 }
 
@@ -79,7 +79,7 @@ static void value_is_passed_as_one_argument(void **state)
     install_fake_tool("attrd_updater", "", 0);
     assert_int_equal(attr_set("master-redis", ATTR_MINUS_INFINITY, test_deadline()), 0);
     assert_arguments("--name=master-redis\n--update=-INFINITY\n--delay=0\n");
-    assert_int_equal(attr_set("master-redis", NULL, test_deadline()), 0);
+    assert_int_equal(attr_set("master-redis", nullptr, test_deadline()), 0);
     assert_arguments("--name=master-redis\n--update=-INFINITY\n--delay=0\n"
                      "--name=master-redis\n--delete\n--delay=0\n");
 }
@@ -140,9 +140,9 @@ static void unset_value_is_not_an_error(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(codes); i++) {
         install_fake_tool("cibadmin", "Call cib_query failed (-6): No such device or address\n",
                           codes[i]);
-        assert_attribute(0, NULL);
+        assert_attribute(0, nullptr);
         install_fake_tool("attrd_updater", "Could not delete x\n", codes[i]);
-        assert_int_equal(attr_set("x", NULL, test_deadline()), 0);
+        assert_int_equal(attr_set("x", nullptr, test_deadline()), 0);
     }
 }
 
@@ -191,7 +191,7 @@ static void unnamed_node_gets_its_name_from_the_cib(void **state)
 
 static void assert_last_failure(const char *output, const char *expected)
 {
-    cleanup_free char *cause = NULL;
+    cleanup_free char *cause = nullptr;
 
     install_fake_tool("cibadmin", output, 0);
     assert_int_equal(cib_last_failure("n1", "redis", test_deadline(), &cause), 0);
@@ -212,7 +212,7 @@ static void warnings_may_surround_the_xml(void **state)
     install_fake_tool("cibadmin", "warning: a\n<nvpair value=\"1\"/>\nwarning: b\n", 0);
     assert_attribute(0, "1");
     install_fake_tool("cibadmin", "warning: a\n", 0);
-    assert_attribute(-EBADMSG, NULL);
+    assert_attribute(-EBADMSG, nullptr);
 }
 
 static void fencer_is_read(void **state)
@@ -235,12 +235,12 @@ static void fencer_is_read(void **state)
 static void failure_is_distinguished_from_absence(void **state)
 {
     install_fake_tool("cibadmin", "", 4); /* Access is denied. */
-    assert_attribute(geteuid() == 0 ? -EREMOTEIO : -EACCES, NULL);
+    assert_attribute(geteuid() == 0 ? -EREMOTEIO : -EACCES, nullptr);
     install_fake_tool("cibadmin", "", 124);
-    assert_attribute(-ETIMEDOUT, NULL);
+    assert_attribute(-ETIMEDOUT, nullptr);
     install_fake_tool("attrd_updater", "", 1);
     assert_int_equal(attr_set("x", "1", test_deadline()), -EREMOTEIO);
-    assert_int_equal(attr_set("x", NULL, test_deadline()), -EREMOTEIO);
+    assert_int_equal(attr_set("x", nullptr, test_deadline()), -EREMOTEIO);
 }
 
 int main(void)

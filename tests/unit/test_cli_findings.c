@@ -65,7 +65,7 @@ static void print_view_json(FILE *out, const struct view *printed)
 
 static const char *render(void (*print)(FILE *out, const struct view *printed))
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t size;
     FILE *out = open_memstream(&text, &size);
 
@@ -84,7 +84,7 @@ static void assert_contains(const char *text, const char *part)
 
 static bool has_expected_findings(const struct scenario *scenario)
 {
-    cleanup_strlist struct strlist words = {0};
+    cleanup_strlist struct strlist words = {};
     const struct finding *finding = findings.first;
 
     strlist_split(scenario->findings, &words);
@@ -131,7 +131,7 @@ static void each_scenario_has_its_findings(void **unused)
 
 static void every_finding_is_triggered_by_a_scenario(void **unused)
 {
-    bool is_triggered[FINDING_ID_COUNT] = {0};
+    bool is_triggered[FINDING_ID_COUNT] = {};
 
     for_each_scenario (scenario) {
         evaluate(scenario->prepare);
@@ -156,8 +156,8 @@ static void rewording_changes_no_finding_and_no_state(void **unused)
 
         *type = original[id];
         type->text = type->brief = type->explanation = "lorem";
-        type->headline = type->headline ? "ipsum" : NULL;
-        type->reason = type->reason ? "dolor" : NULL;
+        type->headline = type->headline ? "ipsum" : nullptr;
+        type->reason = type->reason ? "dolor" : nullptr;
         for (size_t i = 0; i < FINDING_STEPS_MAX; i++)
             type->steps[i].text = "amet";
     }
@@ -255,7 +255,7 @@ static void a_change_is_refused_only_for_what_it_worsens(void **unused)
     for_each_scenario (scenario) {
         evaluate(scenario->prepare);
         for_each_finding (finding, &findings)
-            assert_int_not_equal(change_effect_on(&(struct change){0}, &facts, &findings, finding),
+            assert_int_not_equal(change_effect_on(&(struct change){}, &facts, &findings, finding),
                                  CHANGE_WORSENS);
     }
 }
@@ -289,7 +289,7 @@ static void every_entry_is_complete(void **unused)
 static void assert_symptoms_end(enum finding_id id, int depth)
 {
     const struct finding_type *type = &finding_table[id];
-    cleanup_strlist struct strlist symptoms = {0};
+    cleanup_strlist struct strlist symptoms = {};
 
     strlist_split(text_format("%s %s", type->explains ? type->explains : "",
                               type->explains_anywhere ? type->explains_anywhere : ""),
@@ -347,15 +347,15 @@ static void every_placeholder_is_filled_and_both_remedies_exist(void **unused)
 static void a_tag_survives_truncation_of_its_text(void **unused)
 {
     cleanup_free char *reason = DRIFT("dir", "/a b]%");
-    cleanup_strlist struct strlist args = {0};
+    cleanup_strlist struct strlist args = {};
     const char *text;
 
     strchr(reason, ']')[1] = '\0';
     assert_int_equal(finding_parse_reason(reason, &args, &text), FINDING_CONFIG_DRIFT);
     assert_string_equal(strlist_lookup(&args, "value"), "/a b]%");
-    assert_int_equal(finding_parse_reason("[config-drift setting=d", NULL, &text),
+    assert_int_equal(finding_parse_reason("[config-drift setting=d", nullptr, &text),
                      FINDING_ID_COUNT);
-    assert_int_equal(finding_parse_reason("[findif] failed", NULL, &text), FINDING_ID_COUNT);
+    assert_int_equal(finding_parse_reason("[findif] failed", nullptr, &text), FINDING_ID_COUNT);
     assert_string_equal(text, "[findif] failed");
 }
 
@@ -469,7 +469,7 @@ static void only_a_write_port_keeps_clients_from_writing(void **unused)
 {
     evaluate(sync_both_replicas);
     assert_true(str_starts(status_headline(&view), "Clients can write"));
-    assert_null(findings_find(&findings, FINDING_ENDPOINT_PORT_CLOSED, NULL));
+    assert_null(findings_find(&findings, FINDING_ENDPOINT_PORT_CLOSED, nullptr));
     assert_null(strstr(render(print_status), "firewall"));
 
     evaluate(block_read_port);
@@ -760,5 +760,5 @@ int main(void)
     };
 
     setenv("TZ", "UTC0", 1);
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

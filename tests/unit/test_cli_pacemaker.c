@@ -96,7 +96,7 @@ static const char configuration[] =
 
 static void read_facts(struct facts *facts)
 {
-    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = nullptr;
 
     *facts = (struct facts){.resource = "redis", .watch = FACTS_ABSENT};
     assert_int_equal(cib_file_status(status, configuration, &cluster), 0);
@@ -179,7 +179,7 @@ static bool blames_crash(const char *action, int fail_count)
                           "exitcode='9' "
                           "exitreason='died'/></failures></pacemaker-result>",
         fail_count, action);
-    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = nullptr;
     struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
     assert_int_equal(cib_file_status(xml, configuration, &cluster), 0);
@@ -203,7 +203,7 @@ static void a_second_resource_anywhere_requires_a_selector(void **unused)
                               "<primitive id='redis' class='ocf' provider='redis-ha' type='redis'/>"
                               "<primitive id='queue' class='ocf' provider='redis-ha' type='redis'/>"
                               "</resources></configuration>";
-    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = nullptr;
     struct facts facts;
 
     read_facts(&facts);
@@ -225,7 +225,7 @@ static bool finds_stopped_read_only_ip(const char *is_active, const char *attrib
         "</resources><constraints><rsc_location rsc='readers'><rule><expression attribute='%s' "
         "value='replica'/></rule></rsc_location></constraints></configuration>",
         ADDRESS("readers", "192.0.2.20"), attribute);
-    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = nullptr;
     struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
     assert_int_equal(cib_file_status(xml, cib, &cluster), 0);
@@ -242,7 +242,7 @@ static void a_read_only_ip_is_recognized_by_its_rule(void **unused)
 
 static void invalid_xml_is_rejected(void **unused)
 {
-    struct cluster_status *cluster = NULL;
+    struct cluster_status *cluster = nullptr;
 
     assert_int_equal(cluster_status_parse("crm_mon: not connected", configuration, &cluster),
                      -EBADMSG);
@@ -267,7 +267,7 @@ static struct facts_node read_n1(const char *operation, const char *reason,
                   "<nvpair name='pcmk_host_map' value='%s'/></instance_attributes></primitive>"
                   "</resources></configuration>",
                   fenced_hosts);
-    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = nullptr;
     struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
     assert_int_equal(cib_file_status(xml, cib, &cluster), 0);
@@ -347,7 +347,7 @@ static void a_node_is_covered_as_pacemaker_would_decide(void **unused)
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         cleanup_free char *cib =
             xasprintf("<configuration>%s</configuration>", cases[i].configuration);
-        cleanup_cluster_status struct cluster_status *cluster = NULL;
+        cleanup_cluster_status struct cluster_status *cluster = nullptr;
         struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
         assert_int_equal(cib_file_status("<pacemaker-result><nodes><node name='n1' "
@@ -386,7 +386,7 @@ static void a_fence_device_that_is_being_moved_is_not_stopped(void **unused)
         cleanup_free char *cib =
             xasprintf("<configuration>%s<constraints>%s</constraints></configuration>",
                       DEVICE("pdu", ""), cases[i].constraints);
-        cleanup_cluster_status struct cluster_status *cluster = NULL;
+        cleanup_cluster_status struct cluster_status *cluster = nullptr;
         struct facts facts = {.resource = "redis", .watch = FACTS_ABSENT};
 
         assert_int_equal(cib_file_status(xml, cib, &cluster), 0);
@@ -403,7 +403,7 @@ static void a_voter_does_not_hide_a_stopped_fence_device(void **unused)
         NODE("n3", "true") "</nodes><node_history>" HISTORY("n1", "") FAILED_PDU
         "</node_history></pacemaker-result>";
     static const char cib[] = "<configuration>" DEVICE("pdu", "") "</configuration>";
-    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = nullptr;
 
     assert_int_equal(cib_file_status(xml, cib, &cluster), 0);
     for (int is_voter = 0; is_voter <= 1; is_voter++) {
@@ -467,7 +467,7 @@ static void a_service_is_excluded_only_by_what_the_operator_has_fixed(void **unu
                                 "type='haproxy'/></clone>"
                                 "</resources><constraints>%s</constraints></configuration>",
             cases[i].constraint);
-        cleanup_cluster_status struct cluster_status *cluster = NULL;
+        cleanup_cluster_status struct cluster_status *cluster = nullptr;
         struct facts facts = {.resource = "redis",
                               .watch = FACTS_ABSENT,
                               .node_count = 1,
@@ -496,7 +496,7 @@ static const char *sentinel_of(const char *resource, int port)
         "<primitive id='second' class='ocf' provider='redis-ha' "
         "type='sentinel'><instance_attributes>" PARAM(
             "redis", "cache") "</instance_attributes></primitive></resources></configuration>";
-    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = nullptr;
     struct facts facts = {.report = {.node_count = 1, .nodes = {{.port = port}}}};
 
     snprintf(facts.resource, sizeof(facts.resource), "%s", resource);

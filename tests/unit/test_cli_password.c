@@ -26,7 +26,7 @@ static const char *old_server(void)
 {
     const char *path = text_own(scratch_path("old-server"));
     cleanup_close int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0755);
-    cleanup_free char *bytes = NULL;
+    cleanup_free char *bytes = nullptr;
     struct stat status;
 
     assert_int_equal(stat(real_server(), &status) || fchmod(fd, 0755), 0);
@@ -39,7 +39,7 @@ static const char *old_server(void)
 
 static const char *no_parameter(const char *name, void *data)
 {
-    return NULL;
+    return nullptr;
 }
 
 /* Returns the objection to giving a file the administrator, or NULL. */
@@ -53,15 +53,15 @@ static const char *try_edit(const char *binary, const char *text, size_t size, b
                                   .deadline = test_deadline()};
     struct password_run run = {.owner = OWNER_ADMIN};
     struct redis_params *params = &run.node.redis_params;
-    struct password_rules rules = {0};
+    struct password_rules rules = {};
     cleanup_close int fd = open(path, O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
-    cleanup_free char *invalid = NULL;
+    cleanup_free char *invalid = nullptr;
 
     if (geteuid() != 0)
         skip();
     assert_int_equal(write(fd, text, size), size);
     assert_int_equal(fchmod(fd, 0644) || chmod(scratch_dir, 0755), 0);
-    assert_int_equal(params_parse(redis_param_table, params, no_parameter, NULL, &invalid), 0);
+    assert_int_equal(params_parse(redis_param_table, params, no_parameter, nullptr, &invalid), 0);
     params->binary = binary;
     params->config = path;
     params->user = "nobody";

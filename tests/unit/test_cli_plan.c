@@ -30,7 +30,7 @@ static struct plan_passwords passwords;
 /* Plans a new cluster with the nodes and IDs of the examples. */
 static int set_up(void **state)
 {
-    passwords = (struct plan_passwords){0};
+    passwords = (struct plan_passwords){};
     plan = (struct plan){.nodes.count = 3,
                          .vip = {"192.0.2.10", "24"},
                          .redis = {"redis", "redis-clone"},
@@ -56,7 +56,7 @@ static int tear_down(void **state)
 static const char *read_source(const char *path)
 {
     const char *top = getenv("srcdir");
-    char *text = NULL;
+    char *text = nullptr;
 
     assert_int_equal(file_read(text_format("%s/%s", top ? top : ".", path), FILE_MAX, &text), 0);
     return text_own(text);
@@ -79,7 +79,7 @@ static const char *without_comments(const char *text)
 static const char *render_with_comments(const char *name, const char *password)
 {
     const char *template = read_source(text_format("agents/cli/templates/%s.tmpl", name));
-    char *text = NULL;
+    char *text = nullptr;
     size_t size;
     FILE *out = open_memstream(&text, &size);
 
@@ -250,7 +250,7 @@ static void assert_edit_is_kept(const char *from, const char *to)
 {
     const char *unedited = read_source("tests/cluster/helpers/own-backends.cfg");
     const char *previous = replace_all(unedited, from, to);
-    const char *generated = render_with_comments("haproxy.cfg", NULL);
+    const char *generated = render_with_comments("haproxy.cfg", nullptr);
     const char *merged = haproxy_file_merge(generated, previous);
 
     assert_contains(unedited, from);
@@ -353,7 +353,7 @@ static void test_partial_profile_is_refused(void **state)
     assert_contains(plan_profile_obstacle(&plan), "appendfsync always");
     plan.fsyncs_always = true;
     assert_null(plan_profile_obstacle(&plan));
-    plan.vip.ip = NULL;
+    plan.vip.ip = nullptr;
     assert_contains(plan_profile_obstacle(&plan), "--address");
     plan.second = "cache";
     assert_contains(plan_profile_obstacle(&plan), "--second");
@@ -418,7 +418,7 @@ static void test_bad_proxy_layouts_are_refused(void **state)
     assert_proxy_obstacle(&plan.has.quorum_device, "quorum device");
     assert_proxy_obstacle(&plan.has.redis, "only in a new cluster");
     assert_proxy_obstacle(&plan.has.haproxy, "does not move it");
-    plan.vip.ip = NULL;
+    plan.vip.ip = nullptr;
     plan.wants_load_balancer = true;
     assert_proxy_obstacle(&plan.wants_load_balancer, "--address");
     plan.nodes.local = 3;
@@ -428,7 +428,7 @@ static void test_bad_proxy_layouts_are_refused(void **state)
 static void test_load_balancer_replaces_the_vip(void **state)
 {
     assert_lacks(render("haproxy.cfg"), "ready");
-    plan.vip.ip = NULL;
+    plan.vip.ip = nullptr;
     plan.wants_load_balancer = true;
     assert_true(plan_apply_profile(&plan, "durable"));
     assert_null(plan_load_balancer_obstacle(&plan));
@@ -454,7 +454,7 @@ static void test_load_balancer_excludes_virtual_ips(void **state)
 {
     plan.wants_load_balancer = plan.lacks_readiness = true;
     assert_contains(plan_load_balancer_obstacle(&plan), "--address");
-    plan.vip.ip = NULL;
+    plan.vip.ip = nullptr;
     assert_contains(plan_load_balancer_obstacle(&plan), "existing haproxy.cfg");
     plan.has.vip = true;
     assert_contains(plan_load_balancer_obstacle(&plan), "removes nothing");
@@ -474,7 +474,7 @@ static void plan_second(const char *profile)
     plan.second_port = 6390;
     plan.gate_port = 16390;
     plan.redis = (struct plan_ids){"cache", "cache-clone"};
-    plan.vip.ip = NULL;
+    plan.vip.ip = nullptr;
     plan.has.haproxy = plan.has.fencing = plan.has.custom_properties = true;
     plan.front = (struct plan_front){.has_vip = true,
                                      .shared_ip = "192.0.2.10",
@@ -500,7 +500,7 @@ static void test_second_redis_shares_haproxy_and_the_vip(void **state)
     assert_contains(render("haproxy-second.cfg"), " cache-reads:replicas-of:cache ");
     assert_contains(render("redis.conf"), " -192.0.2.13\nport 6390\n");
     assert_contains(render("redis.conf"), "\nappendfsync always\n");
-    plan.front.shared_ip = NULL;
+    plan.front.shared_ip = nullptr;
     assert_lacks(render("haproxy-second.cfg"), "6390");
     assert_contains(render("redis.conf"), "bind * -::*\n");
 }
@@ -589,9 +589,9 @@ static void test_applications_are_no_administrators(void **state)
     assert_lacks(render("redis.conf"), PASSWORD);
     assert_lacks(render("auth"), passwords.admin);
     assert_string_equal(render("admin-auth"), "username redis-ha\npassword of-the-cluster\n");
-    assert_contains(render_with_comments("redis.conf", NULL), " nopass\n");
-    assert_contains(render_with_comments("redis.conf", NULL), "\nprotected-mode no\n");
-    assert_lacks(render_with_comments("auth", NULL), "\npassword ");
+    assert_contains(render_with_comments("redis.conf", nullptr), " nopass\n");
+    assert_contains(render_with_comments("redis.conf", nullptr), "\nprotected-mode no\n");
+    assert_lacks(render_with_comments("auth", nullptr), "\npassword ");
 }
 
 static void test_valkey_has_its_own_paths(void **state)
@@ -798,9 +798,9 @@ static void test_constraints_are_named_after_a_renamed_vip(void **state)
 /* Returns the expansion, or the problem. */
 static const char *expand(const char *template)
 {
-    cleanup_strlist struct strlist variables = {0};
+    cleanup_strlist struct strlist variables = {};
     const char *problem;
-    char *text = NULL;
+    char *text = nullptr;
     size_t size;
     FILE *out = open_memstream(&text, &size);
 
@@ -910,5 +910,5 @@ int main(void)
         TEST(the_backlog_is_sized_for_the_memory),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

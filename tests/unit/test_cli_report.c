@@ -28,8 +28,8 @@ static void a_report_survives_serialization(void **unused)
             {{.node = "n1", .host = "192.0.2.10", .port = 6379, .error = 110, .last_success_s = 7}},
     };
     struct report read;
-    cleanup_free char *text = NULL;
-    cleanup_free char *again = NULL;
+    cleanup_free char *text = nullptr;
+    cleanup_free char *again = nullptr;
 
     report.promotion_count = 2;
     report.promotions[0] =
@@ -83,7 +83,7 @@ static void every_cause_of_a_promotion_can_be_read(void **unused)
 {
     for (int cause = REDIS_CAUSE_FIRST; cause <= (int)REDIS_CAUSE_LAST; cause++) {
         struct report report = {.resource = "redis", .node = "n1", .promotion_count = 1}, read;
-        cleanup_free char *text = NULL;
+        cleanup_free char *text = nullptr;
 
         report.promotions[0] =
             (struct report_promotion){.when_s = 1, .to = "n1", .cause = (enum redis_cause)cause};
@@ -142,7 +142,7 @@ static void a_cause_fits_every_promotion_that_has_it(void **unused)
 
 static void selfcheck_messages_for_other_resources_are_ignored(void **unused)
 {
-    cleanup_strlist struct strlist values = {0};
+    cleanup_strlist struct strlist values = {};
     char node[NODE_NAME_SIZE];
 
     assert_false(selfcheck_read("redis-ha-checked 1 other n1\n", 28, "redis", node, &values));
@@ -169,5 +169,5 @@ int main(void)
         cmocka_unit_test(selfcheck_messages_for_other_resources_are_ignored),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

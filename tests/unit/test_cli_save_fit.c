@@ -42,8 +42,8 @@ static void verdicts(void **unused)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        cleanup_strlist struct strlist lines = {0};
-        struct facts_node node = {0};
+        cleanup_strlist struct strlist lines = {};
+        struct facts_node node = {};
         struct save_fit fit;
 
         strlist_split(cases[i].reported, &lines);
@@ -61,5 +61,5 @@ int main(void)
         cmocka_unit_test(verdicts),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -74,17 +74,17 @@ static void sleep_resumes_after_a_signal(void **state)
     struct itimerval never = {.it_interval.tv_usec = 0};
     int64_t before = clock_ms();
 
-    sigaction(SIGALRM, &action, NULL);
-    setitimer(ITIMER_REAL, &each_ms, NULL);
+    sigaction(SIGALRM, &action, nullptr);
+    setitimer(ITIMER_REAL, &each_ms, nullptr);
     assert_true(deadline_sleep(deadline_in(INT64_MAX), 30));
-    setitimer(ITIMER_REAL, &never, NULL);
+    setitimer(ITIMER_REAL, &never, nullptr);
     assert_true(clock_ms() - before >= 30);
 }
 
 static void rate_limit_counts_only_the_events_in_its_window(void **state)
 {
     const int64_t hour_ms = 3600000;
-    struct rate_limit limit = {0};
+    struct rate_limit limit = {};
 
     /* The rounds go around the ring buffer several times. */
     for (int round = 0; round < RATE_LIMIT_MAX; round++) {
@@ -119,5 +119,5 @@ int main(void)
         cmocka_unit_test(rate_limit_counts_only_the_events_in_its_window),
     };
 
-    return cmocka_run_group_tests_name("clock", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("clock", tests, nullptr, nullptr);
 }

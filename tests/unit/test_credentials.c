@@ -53,7 +53,7 @@ static void assert_empty(const struct credentials *credentials)
 static void every_key_is_read(void **state)
 {
     struct credentials credentials;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     needs_root();
     assert_int_equal(read_text("username a\npassword b\nreplication_username c\n"
@@ -74,7 +74,7 @@ static void every_key_is_read(void **state)
 static void value_extends_to_the_end_of_the_line(void **state)
 {
     struct credentials credentials;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     needs_root();
     assert_int_equal(
@@ -90,7 +90,7 @@ static void value_extends_to_the_end_of_the_line(void **state)
 static void last_line_of_a_key_wins(void **state)
 {
     struct credentials credentials;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     needs_root();
     assert_int_equal(read_text("password a\npassword b\n", &credentials, &problem), 0);
@@ -101,7 +101,7 @@ static void last_line_of_a_key_wins(void **state)
 static void empty_file_sets_nothing(void **state)
 {
     struct credentials credentials;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     needs_root();
     assert_int_equal(read_text("", &credentials, &problem), 0);
@@ -124,7 +124,7 @@ static void invalid_line_is_reported_without_its_contents(void **state)
     needs_root();
     for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
         cleanup_free char *text = xasprintf("username hunter2\n\n%s\n", lines[i]);
-        cleanup_free char *problem = NULL;
+        cleanup_free char *problem = nullptr;
         struct credentials credentials;
 
         assert_int_equal(read_text(text, &credentials, &problem), -EINVAL);
@@ -142,7 +142,7 @@ static void file_accessible_to_others_is_rejected(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(modes); i++) {
         cleanup_free char *path = file_of("password hunter2\n", modes[i]);
         cleanup_free char *mode = xasprintf("%04o", (unsigned)modes[i]);
-        cleanup_free char *problem = NULL;
+        cleanup_free char *problem = nullptr;
         struct credentials credentials;
 
         assert_int_equal(credentials_read(path, &credentials, &problem), -EPERM);
@@ -155,8 +155,8 @@ static void file_accessible_to_others_is_rejected(void **state)
 
 static void file_of_another_user_is_rejected(void **state)
 {
-    cleanup_free char *path = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *path = nullptr;
+    cleanup_free char *problem = nullptr;
     struct credentials credentials;
 
     needs_root();
@@ -169,8 +169,8 @@ static void file_of_another_user_is_rejected(void **state)
 
 static void stricter_mode_is_accepted(void **state)
 {
-    cleanup_free char *path = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *path = nullptr;
+    cleanup_free char *problem = nullptr;
     struct credentials credentials;
 
     needs_root();
@@ -182,7 +182,7 @@ static void stricter_mode_is_accepted(void **state)
 static void missing_file_is_reported(void **state)
 {
     cleanup_free char *path = scratch_path("none");
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     struct credentials credentials;
 
     assert_int_equal(credentials_read(path, &credentials, &problem), -ENOENT);
@@ -199,7 +199,7 @@ static void non_regular_file_is_rejected_without_blocking(void **state)
     assert_int_equal(mkfifo(pipe, 0600), 0);
     alarm(60);
     for (size_t i = 0; i < ARRAY_SIZE(paths); i++) {
-        cleanup_free char *problem = NULL;
+        cleanup_free char *problem = nullptr;
         struct credentials credentials;
 
         assert_int_equal(credentials_read(paths[i], &credentials, &problem), -EINVAL);
@@ -213,7 +213,7 @@ static void assert_read_back(const char *value)
 {
     cleanup_free char *text =
         credentials_with_password("password old\nmasterauth \" old\"\nusername a\n", value);
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     struct credentials credentials;
 
     assert_int_equal(read_text(text, &credentials, &problem), 0);
@@ -259,7 +259,7 @@ static void only_a_password_that_needs_quotes_gets_them(void **state)
 static void assert_gives(const char *text, const char *password)
 {
     struct credentials given;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     if (!password_input_parse(text, strlen(text), &given, &problem))
         fail_msg("%s: %s", text, problem);
@@ -270,7 +270,7 @@ static void assert_gives(const char *text, const char *password)
 static void assert_refused(const char *text, size_t length, const char *cause)
 {
     struct credentials given;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     if (password_input_parse(text, length, &given, &problem))
         fail_msg("%s is read as %s", text, given.password);
@@ -393,7 +393,7 @@ static void the_quoted_form_gives_whatever_is_refused_otherwise(void **state)
 static void a_pipe_is_read_to_its_end_within_a_deadline(void **state)
 {
     struct credentials given;
-    cleanup_free char *problem = NULL, *none = NULL;
+    cleanup_free char *problem = nullptr, *none = nullptr;
     int ends[2];
 
     assert_int_equal(pipe(ends), 0);
@@ -412,11 +412,11 @@ static void a_pipe_is_read_to_its_end_within_a_deadline(void **state)
 static char *upstream_password(const char *text, mode_t mode)
 {
     static const struct redis_server server;
-    cleanup_upstream_login struct upstream_login login = {0};
+    cleanup_upstream_login struct upstream_login login = {};
     cleanup_free char *path = file_of(text, mode);
 
     if (!upstream_login_open(&login, &server, "192.0.2.1:6379", path))
-        return NULL;
+        return nullptr;
     return xstrdup(login.endpoint.password);
 }
 

@@ -110,5 +110,5 @@ int main(void)
         cmocka_unit_test(a_loss_is_ruled_out_only_where_that_is_certain),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -17,12 +17,12 @@ static void users_are_compared_by_what_they_allow(void **state)
         const char *replica, *primary, *phrase;
         bool is_harmful;
     } cases[] = {
-        {"on #a ~* +@all", "on sanitize-payload #a ~* alldbs +@all", NULL, false},
-        {"on #a #b ~x ~y +get", "on #b #a ~y ~x +get", NULL, false},
-        {"on +@all -exec -client|list", "on +@all -client|list -exec", NULL, false},
-        {"on +@read +set -keys +del", "on +@read -keys +del +set", NULL, false},
-        {"on +get +acl -acl|save -acl|log", "on +acl -acl|log -acl|save +get", NULL, false},
-        {"on (~z -@all +set +get) (~y +del)", "on (~z -@all +get +set) (~y +del)", NULL, false},
+        {"on #a ~* +@all", "on sanitize-payload #a ~* alldbs +@all", nullptr, false},
+        {"on #a #b ~x ~y +get", "on #b #a ~y ~x +get", nullptr, false},
+        {"on +@all -exec -client|list", "on +@all -client|list -exec", nullptr, false},
+        {"on +@read +set -keys +del", "on +@read -keys +del +set", nullptr, false},
+        {"on +get +acl -acl|save -acl|log", "on +acl -acl|log -acl|save +get", nullptr, false},
+        {"on (~z -@all +set +get) (~y +del)", "on (~z -@all +get +set) (~y +del)", nullptr, false},
         {"on +set +get -keys", "on +set -@admin +get -keys", "has additional permissions", false},
         {"on (~z +set) (~y +get)", "on (~z +get) (~y +set)", "has other permissions", true},
         {"on +@all +acl|log -acl", "on +@all -acl +acl|log", "has other permissions", true},
@@ -72,13 +72,13 @@ static void command_rules_that_a_version_rewrites_are_not_harmful(void **state)
 static struct report_comparison compare_settings(const char *on_replica, const char *on_primary)
 {
     cleanup_running_config struct running_config replica = {.unknown = REPORT_UNKNOWN_USERS};
-    cleanup_running_config struct running_config primary = {0};
-    cleanup_differences struct differences list = {0};
-    struct report_comparison result = {0};
+    cleanup_running_config struct running_config primary = {};
+    cleanup_differences struct differences list = {};
+    struct report_comparison result = {};
 
     strlist_split(on_replica, &replica.settings);
     strlist_split(on_primary, &primary.settings);
-    differences_find(&replica, &primary, NULL, &list);
+    differences_find(&replica, &primary, nullptr, &list);
     differences_summarize(&list, &result);
     return result;
 }
@@ -118,11 +118,11 @@ static void what_the_primary_lacks_is_a_surplus(void **state)
         const char *replica, *primary;
         enum report_group group;
     } cases[] = {
-        {"app on #a +get", NULL, REPORT_GROUP_SURPLUS},
+        {"app on #a +get", nullptr, REPORT_GROUP_SURPLUS},
         {"app on #a #b +get", "app on #a +get", REPORT_GROUP_SURPLUS},
         {"app on #a +get +set", "app on #a +get", REPORT_GROUP_SURPLUS},
         {"app on #a +get", "app off #a +get", REPORT_GROUP_SURPLUS},
-        {"app off #a +get", NULL, REPORT_GROUP_HARMLESS},
+        {"app off #a +get", nullptr, REPORT_GROUP_HARMLESS},
         {"app on #a +get", "app on #b +get", REPORT_GROUP_USERS},
     };
     struct report_comparison result = compare_settings("maxmemory=0", "maxmemory=5");
@@ -130,13 +130,13 @@ static void what_the_primary_lacks_is_a_surplus(void **state)
     assert_string_equal(result.groups[REPORT_GROUP_SURPLUS].text, "maxmemory is 0 instead of 5");
     assert_int_equal(result.groups[REPORT_GROUP_SETTINGS].count, 0);
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        cleanup_running_config struct running_config replica = {0}, primary = {0};
-        cleanup_differences struct differences list = {0};
+        cleanup_running_config struct running_config replica = {}, primary = {};
+        cleanup_differences struct differences list = {};
 
         strlist_add(&replica.users, xstrdup(cases[i].replica));
         if (cases[i].primary)
             strlist_add(&primary.users, xstrdup(cases[i].primary));
-        differences_find(&replica, &primary, NULL, &list);
+        differences_find(&replica, &primary, nullptr, &list);
         differences_summarize(&list, &result);
         for (enum report_group group = 0; group < REPORT_GROUPS; group++)
             assert_int_equal(result.groups[group].count, group == cases[i].group);
@@ -145,15 +145,15 @@ static void what_the_primary_lacks_is_a_surplus(void **state)
 
 static void thousands_of_users_fit_in_the_report(void **state)
 {
-    cleanup_running_config struct running_config replica = {0}, primary = {0};
-    cleanup_differences struct differences list = {0};
+    cleanup_running_config struct running_config replica = {}, primary = {};
+    cleanup_differences struct differences list = {};
     static struct report report = {.resource = "redis", .node = "n0", .node_count = 64}, parsed;
     const struct report_differences *users = &parsed.nodes[0].comparison.groups[REPORT_GROUP_USERS];
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
     for (int i = 0; i < 5000; i++)
         strlist_add(&primary.users, xasprintf("u%04d\033 on #5ec4e7 ~* +@all", i));
-    differences_find(&replica, &primary, NULL, &list);
+    differences_find(&replica, &primary, nullptr, &list);
     for (size_t i = 0; i < report.node_count; i++) {
         snprintf(report.nodes[i].name, NODE_NAME_SIZE, "n%zu", i);
         strcpy(report.nodes[i].comparison.primary, "n0");
@@ -178,5 +178,5 @@ int main(void)
         cmocka_unit_test(thousands_of_users_fit_in_the_report),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

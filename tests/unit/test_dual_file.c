@@ -16,7 +16,7 @@
 
 static void assert_reads(const char *path, const char *expected)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
     assert_int_equal(dual_file_read(path, &text), 0);
     assert_memory_equal(text, expected, strlen(expected));
@@ -33,7 +33,7 @@ static ino_t inode(const char *path)
 
 static void latest_text_is_read(void **state)
 {
-    cleanup_free char *path = scratch_path("file"), *text = NULL;
+    cleanup_free char *path = scratch_path("file"), *text = nullptr;
     ino_t file;
 
     assert_int_equal(dual_file_read(path, &text), -ENOENT);
@@ -52,7 +52,7 @@ static void latest_text_is_read(void **state)
 /* Simulates an interruption after every byte of the write. */
 static void torn_write_is_ignored(void **state)
 {
-    cleanup_free char *path = scratch_path("file"), *before = NULL, *after = NULL;
+    cleanup_free char *path = scratch_path("file"), *before = nullptr, *after = nullptr;
     size_t first = 0, last = 0, size;
 
     assert_int_equal(dual_file_write(path, "old\n", 0600), 0);
@@ -85,7 +85,7 @@ static void torn_write_is_ignored(void **state)
 
 static void two_corrupt_copies_are_an_error(void **state)
 {
-    cleanup_free char *path = scratch_path("file"), *text = NULL, *file = NULL;
+    cleanup_free char *path = scratch_path("file"), *text = nullptr, *file = nullptr;
 
     assert_int_equal(dual_file_write(path, "text\n", 0600), 0);
     file = scratch_text("file");
@@ -97,7 +97,7 @@ static void two_corrupt_copies_are_an_error(void **state)
 
 static void plain_file_is_read_verbatim(void **state)
 {
-    cleanup_free char *path = scratch_path("file"), *text = NULL;
+    cleanup_free char *path = scratch_path("file"), *text = nullptr;
 
     assert_int_equal(file_write_atomic(path, "by hand\n", 0600), 0);
     assert_int_equal(dual_file_read(path, &text), 0);
@@ -122,7 +122,7 @@ static void oversized_text_changes_nothing(void **state)
 /* The epoch file is stored this way, and outlives an upgrade. */
 static void copies_keep_their_layout(void **state)
 {
-    cleanup_free char *path = scratch_path("file"), *raw = NULL;
+    cleanup_free char *path = scratch_path("file"), *raw = nullptr;
 
     assert_int_equal(dual_file_write(path, "one\n", 0600), 0);
     assert_int_equal(file_read(path, 16384, &raw), 0);

@@ -43,7 +43,7 @@
 #define FOR(type)      RULE("rsc_expression class='ocf' provider='redis-ha' type='" type "'")
 #define DURING(action) RULE("op_expression name='" action "'")
 #define WHERE(name, value) RULE("expression attribute='" name "' operation='eq' value='" value "'")
-#define ANY_VERSION    NULL /* The answer depends on the version of Pacemaker. */
+#define ANY_VERSION    nullptr /* The answer depends on the version of Pacemaker. */
 
 struct example {
     const char *name, *answer;
@@ -163,7 +163,7 @@ static const char *format_answer(long long stop_ms, bool is_synchronous, bool re
 
 static void read_facts(struct facts *facts)
 {
-    cleanup_cluster_status struct cluster_status *cluster = NULL;
+    cleanup_cluster_status struct cluster_status *cluster = nullptr;
 
     *facts = (struct facts){.resource = "redis", .watch = FACTS_ABSENT};
     if (cluster_status_query(SOON, &cluster))
@@ -193,10 +193,10 @@ static const char *our_answer(void)
 static const char *pacemakers_answer(void)
 {
     static const char *const argv[] = {"crm_resource", "--resource=redis:0", "--meta",
-                                       "--get-parameter=requires", NULL};
-    cleanup_cluster_status struct cluster_status *plan = NULL, *actions = NULL;
-    cleanup_free char *cib = scratch_text("cib.xml"), *requirement = NULL, *timeout = NULL;
-    xmlDoc *graph = NULL;
+                                       "--get-parameter=requires", nullptr};
+    cleanup_cluster_status struct cluster_status *plan = nullptr, *actions = nullptr;
+    cleanup_free char *cib = scratch_text("cib.xml"), *requirement = nullptr, *timeout = nullptr;
+    xmlDoc *graph = nullptr;
 
     (void)run_tool(argv, SOON, &requirement);
     assert_int_equal(simulate(scratch_dir, cib, SOON, &plan, &graph), 0);
@@ -260,8 +260,8 @@ static void check_sees_indirect_values(void **unused)
 
 static void agents_see_indirect_values(void **unused)
 {
-    cleanup_strlist struct strlist ids = {0}, all = {0}, on_n2 = {0};
-    cleanup_free char *address = NULL;
+    cleanup_strlist struct strlist ids = {}, all = {}, on_n2 = {};
+    cleanup_free char *address = nullptr;
     bool is_disabled;
 
     write_cib(&indirect);
@@ -285,7 +285,7 @@ static void an_ipv6_address_has_one_spelling(void **unused)
         .others = OTHER(PARAMS(PAIR("ip", "2001:DB8:0::0010"))),
         .constraints = "<rsc_colocation rsc='other' with-rsc='redis-clone' score='INFINITY'/>",
     };
-    cleanup_strlist struct strlist addresses = {0};
+    cleanup_strlist struct strlist addresses = {};
 
     write_cib(&example);
     assert_int_equal(cib_addresses_of("redis", false, SOON, &addresses), 0);
@@ -317,14 +317,14 @@ static void fencing_is_relied_on_only_where_it_is_certain(void **unused)
 
 static void what_cannot_be_determined_is_unknown(void **unused)
 {
-    cleanup_cluster_status struct cluster_status *cluster = NULL;
-    cleanup_strlist struct strlist values = {0};
+    cleanup_cluster_status struct cluster_status *cluster = nullptr;
+    cleanup_strlist struct strlist values = {};
 
     write_cib(&(struct example){.agent = "template='missing'"});
     assert_int_equal(cluster_status_query(SOON, &cluster), 0);
     assert_int_equal(pacemaker_stop_timeout_ms(cluster, "redis"), -1);
     assert_int_not_equal(effective_values("//primitive[", SOON, &values), 0);
-    assert_int_equal(scratch_empty(NULL), 0);
+    assert_int_equal(scratch_empty(nullptr), 0);
     assert_int_not_equal(effective_values("//primitive/@id", SOON, &values), 0);
     assert_non_null(strstr(tool_failure(), "the CIB cannot be read"));
 }

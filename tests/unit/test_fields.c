@@ -21,7 +21,7 @@ static void assert_formats_as(const struct sample *sample, const char *expected)
 
 static void assert_reads_as(const char *text, const char *expected)
 {
-    struct sample sample = {0};
+    struct sample sample = {};
 
     assert_int_equal(fields_parse(text, sample_fields, &sample), 0);
     assert_formats_as(&sample, expected);
@@ -62,7 +62,7 @@ static void missing_is_not_zero(void **state)
 {
     struct sample sample = {.delta = -1};
 
-    assert_int_equal(fields_parse(NULL, sample_fields, &sample), -EBADMSG);
+    assert_int_equal(fields_parse(nullptr, sample_fields, &sample), -EBADMSG);
     assert_int_equal(fields_parse("flag=1", sample_fields, &sample), -EBADMSG);
     assert_int_equal(fields_parse("port=0", sample_fields, &sample), 0);
     assert_formats_as(&sample, "port=0 delta=-1");
@@ -118,8 +118,8 @@ static void malformed_record_changes_nothing(void **state)
 
 static void lists_are_not_quoted(void **state)
 {
-    cleanup_strlist struct strlist pairs = {0};
-    struct sample written = {.name = "\"a b"}, parsed = {0};
+    cleanup_strlist struct strlist pairs = {};
+    struct sample written = {.name = "\"a b"}, parsed = {};
 
     fields_to_list(sample_fields, &written, &pairs);
     assert_string_equal(strlist_lookup(&pairs, "name"), written.name);
@@ -139,5 +139,5 @@ int main(void)
         cmocka_unit_test(lists_are_not_quoted),
     };
 
-    return cmocka_run_group_tests_name("fields", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("fields", tests, nullptr, nullptr);
 }

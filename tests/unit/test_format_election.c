@@ -157,7 +157,7 @@ static const struct piece state_sample[] = {
     VALUE("b1000080", state.upstream, 0x800000b1),
     VALUE("b2000080", state.newest.upstream, 0x800000b2),
     FLAG(state.newest.is_final),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -167,7 +167,7 @@ static const struct piece tick_sample[] = {
     VALUE("02", kind, REDIS_MESSAGE_TICK),
     LENGTH("0e00"),
     VALUE("7400000000000080", tick_ms, 0x8000000000000074),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -179,7 +179,7 @@ static const struct piece request_sample[] = {
     OR("05", kind, REDIS_MESSAGE_MOVE),
     LENGTH("0a00"),
     VALUE("75000080", node, 0x80000075),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -205,7 +205,7 @@ static const struct piece heartbeat_sample[] = {
     FLAG(has_resigned),
     FLAG(receives_large),
     FLAG(holds_vip),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -218,7 +218,7 @@ static char *write_message(const void *record)
 
 static bool read_message(const char *wire, void *record)
 {
-    uint8_t bytes[SAMPLE_SIZE] = {0};
+    uint8_t bytes[SAMPLE_SIZE] = {};
     size_t length = from_hex(wire, bytes);
 
     return redis_message_decode(bytes, length, record) == (int)length;
@@ -233,7 +233,7 @@ static char *write_heartbeat(const void *record)
 
 static bool read_heartbeat(const char *wire, void *record)
 {
-    uint8_t bytes[SAMPLE_SIZE] = {0};
+    uint8_t bytes[SAMPLE_SIZE] = {};
     size_t length = from_hex(wire, bytes);
 
     return redis_heartbeat_decode(bytes, length, record) == (int)length;
@@ -243,12 +243,12 @@ static void datagram_is_sender_heartbeat_and_code(void **unused)
 {
     static const struct redis_heartbeat_key key = {{1, 2, 3}};
     static const char code[] = "fc3ceeb6d71f65ddd543a7e853ea36988556545324bf21892900a81bc6397a70";
-    cleanup_free char *written = NULL, *expected = NULL;
-    struct datagram datagram = {0};
+    cleanup_free char *written = nullptr, *expected = nullptr;
+    struct datagram datagram = {};
     uint8_t bytes[DATAGRAM_LARGE_SIZE];
     char heartbeat[SAMPLE_SIZE];
 
-    assemble(heartbeat_sample, NULL, &datagram.heartbeat, heartbeat);
+    assemble(heartbeat_sample, nullptr, &datagram.heartbeat, heartbeat);
     written = to_hex(bytes, datagram_write(&datagram, &key, bytes));
     expected = xasprintf("a1000080%s%s", heartbeat, code);
     assert_string_equal(written, expected);
@@ -258,10 +258,10 @@ static void state_follows_the_heartbeat_in_an_interim_ring(void **unused)
 {
     struct redis_heartbeat heartbeat = {.state.offset = 7};
     const struct redis_message message = {.kind = REDIS_MESSAGE_STATE, .state = heartbeat.state};
-    cleanup_free char *state = write_message(&message), *written = NULL;
+    cleanup_free char *state = write_message(&message), *written = nullptr;
     char header[SAMPLE_SIZE];
 
-    assemble(heartbeat_sample, NULL, &heartbeat, header);
+    assemble(heartbeat_sample, nullptr, &heartbeat, header);
     heartbeat.has_entered = true;
     written = write_heartbeat(&heartbeat);
     assert_string_equal(written + strlen(header), state);
@@ -278,5 +278,5 @@ int main(void)
         cmocka_unit_test(state_follows_the_heartbeat_in_an_interim_ring),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -41,7 +41,7 @@ static const struct piece route_sample[] = {
     FIXED("\ngate"),
     VALUE(" port=1005", gate_port, 1005),
     FIXED("\n"),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -61,7 +61,7 @@ static const struct piece receipt_sample[] = {
     VALUE(" resource=redis", resource, "redis"),
     BOOLEAN(" can-drain=", can_drain),
     VALUE(" serial=1006", serial, 1006),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -120,7 +120,7 @@ static const struct piece vrrp_state_sample[] = {
     OR(" verdict=unjudged", verdict, VIP_UNJUDGED),
     OR(" verdict=blocked", verdict, VIP_BLOCKED),
     OR(" verdict=unfit", verdict, VIP_UNFIT),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -145,7 +145,7 @@ static const struct piece vrrp_opened_sample[] = {
     VALUE("c0000263000000000000000000000000", client, 192, 0, 2, 99),
     VALUE("9c40", client_port, 0x9c, 0x40),
     VALUE("18eb", server_port, 0x18, 0xeb),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -182,7 +182,7 @@ static void selfcheck_has_resource_node_and_facts(void **unused)
     static const char sample[] = "redis-ha-checked 1 none n1\ndisk=7\n\n";
     cleanup_free char *request = xasprintf(SELFCHECK_REQUEST, "none", 9);
     cleanup_free char *result = selfcheck_run("none", "n1", true);
-    cleanup_strlist struct strlist facts = {0};
+    cleanup_strlist struct strlist facts = {};
     char node[NODE_NAME_SIZE], written[SAMPLE_SIZE] = "";
     FILE *out = fmemopen(written, sizeof(written), "w");
 
@@ -199,7 +199,7 @@ static void selfcheck_has_resource_node_and_facts(void **unused)
 static struct selfcheck *parse_selfcheck(const char *lines)
 {
     cleanup_free char *message = xasprintf("redis-ha-checked 1 none n1\n%s", lines);
-    cleanup_strlist struct strlist facts = {0};
+    cleanup_strlist struct strlist facts = {};
     char node[NODE_NAME_SIZE];
 
     assert_true(selfcheck_read(message, strlen(message), "none", node, &facts));
@@ -210,7 +210,7 @@ static void selfcheck_lines_have_words_and_subjects(void **unused)
 {
     struct selfcheck *list = parse_selfcheck(
         "peer.n2.example=closed ::1 6379 later\ndisk=7 9 /d\nstart=no such file\nlater=1\nend=\n");
-    const struct selfcheck *own = selfcheck_about(list, NULL);
+    const struct selfcheck *own = selfcheck_about(list, nullptr);
     const struct selfcheck *peer = selfcheck_about(list, "n2.example");
 
     assert_int_equal(own->disk_free_bytes, 7);
@@ -227,7 +227,7 @@ static void selfcheck_lines_have_words_and_subjects(void **unused)
 static void unknown_fact_is_neither_zero_nor_empty(void **unused)
 {
     struct selfcheck *list = parse_selfcheck("overcommit=0\nshared=\nsaves=perhaps\n");
-    const struct selfcheck *own = selfcheck_about(list, NULL);
+    const struct selfcheck *own = selfcheck_about(list, nullptr);
 
     assert_true(selfcheck_knows(own, SELFCHECK_FACT(overcommit)));
     assert_true(selfcheck_knows(own, SELFCHECK_FACT(shared_file)));
@@ -235,7 +235,7 @@ static void unknown_fact_is_neither_zero_nor_empty(void **unused)
     assert_int_equal(own->persists, -1);
     assert_null(own->start_problem);
     assert_int_equal(selfcheck_about(list, "n2")->fence_devices, -1);
-    assert_false(selfcheck_about(NULL, NULL)->is_complete);
+    assert_false(selfcheck_about(nullptr, nullptr)->is_complete);
     selfcheck_free(list);
 }
 
@@ -280,5 +280,5 @@ int main(void)
         cmocka_unit_test(witness_has_host_and_port),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

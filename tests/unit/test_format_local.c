@@ -20,7 +20,7 @@ static char *join(const struct strlist *list)
 static struct strlist split(const char *text)
 {
     cleanup_free char *copy = xstrdup(text);
-    struct strlist list = {0};
+    struct strlist list = {};
 
     for (char *rest = copy; rest;)
         strlist_add(&list, xstrdup(strsep(&rest, "\n")));
@@ -59,7 +59,7 @@ static const struct piece gate_sample[] = {
     VALUE("\nowner=1015", owner.uid, 1015),
     VALUE("\nusername=agent", username, "agent"),
     VALUE("\npassword=secret", password, "secret"),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -77,7 +77,7 @@ static char *write_gate(const void *record)
     static struct watch watch = {.protocol = &protocol, .nodes = {.count = 1, .node[0].id = 2}};
     const struct gate_request *sample = record;
     struct protocol_gate_orders orders = sample->orders;
-    cleanup_strlist struct strlist settings = {0};
+    cleanup_strlist struct strlist settings = {};
 
     if (!watch.loop) {
         watch.loop = loop_new();
@@ -101,10 +101,10 @@ static char *write_gate(const void *record)
 static bool read_gate(const char *wire, void *record)
 {
     struct gate_request *read = record;
-    struct barrier barrier = {0};
+    struct barrier barrier = {};
     struct event_base *base = event_base_new();
-    struct gate_poller *poller = gate_poller_open(base, &barrier, NULL, NULL);
-    struct gate_settings values = {0};
+    struct gate_poller *poller = gate_poller_open(base, &barrier, nullptr, nullptr);
+    struct gate_settings values = {};
     struct strlist settings = split(wire);
     struct login login;
 
@@ -153,13 +153,13 @@ static const struct piece comparison_sample[] = {
     VALUE("\ntext3=harmless", summary.groups[REPORT_GROUP_HARMLESS].text, "harmless"),
     VALUE("\ncount4=1021", summary.groups[REPORT_GROUP_SURPLUS].count, 1021),
     VALUE("\ntext4=surplus", summary.groups[REPORT_GROUP_SURPLUS].text, "surplus"),
-    {0},
+    {},
 };
 #undef RECORD
 
 static char *write_comparison(const void *record)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
 
     inspect_write_comparison(record, &reply);
     return join(&reply);
@@ -186,13 +186,13 @@ static void inspect_requests_keep_their_fields(void **unused)
         {.host = "a", .port = 7, .transport = INSPECT_PLAINTEXT},
         {.host = "b", .port = 8, .transport = INSPECT_ANONYMOUS_TLS}};
     const struct redis_endpoint replica = {.host = "b", .port = 8};
-    struct strlist request = {0};
+    struct strlist request = {};
 
     inspect_request_comparison(&replica, "a", 7, 9, &request);
     expect_request(&request, "task=compare\ntimeout-ms=9\nprimary=a 7\nreplica=b 8");
     inspect_request_sync(&replica, "a", 7, INSPECT_STEP_COPY, &request);
     expect_request(&request, "task=sync\nstep=copy\nprimary=a 7\nreplica=b 8");
-    inspect_request_probes(targets, ARRAY_SIZE(targets), NULL, 9, &request);
+    inspect_request_probes(targets, ARRAY_SIZE(targets), nullptr, 9, &request);
     expect_request(&request, "task=probe\ntimeout-ms=9\ntarget0=a 7 0\ntarget1=b 8 2");
     assert_string_equal(LOGIN_AUTHORITIES " " LOGIN_IDENTITY " " LOGIN_KEY_PASSWORD,
                         "authorities identity key-password");
@@ -231,5 +231,5 @@ int main(void)
         cmocka_unit_test(replies_keep_their_keywords),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -179,7 +179,7 @@ static const struct piece epochs_sample[] = {
     VALUE(" from=n2", names.promotions[0].from, "n2"),
     OR(" from=-", names.promotions[0].from, ""),
     FIXED("\n"),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -260,7 +260,7 @@ static const struct piece display_sample[] = {
     UPSTREAM_LINE("tested", 5, tested),
     INFO_LINE(info),
     FIXED("\n"),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -480,7 +480,7 @@ static const struct piece report_sample[] = {
     OR(" use=reads", endpoints[0].use, REPORT_PORT_READS),
     OR("", endpoints[0].use, REPORT_PORT_UNKNOWN),
     FIXED("\nend"),
-    {0},
+    {},
 };
 #undef RECORD
 
@@ -506,10 +506,10 @@ static void missing_info_value_is_unknown(void **unused)
 
 static void display_record_is_never_cut_within_a_line(void **unused)
 {
-    struct display_record record = {0}, read;
+    struct display_record record = {}, read;
     char whole[SAMPLE_SIZE], text[SAMPLE_SIZE];
 
-    assemble(display_sample, NULL, &record, whole);
+    assemble(display_sample, nullptr, &record, whole);
     for (size_t room = 0; room < strlen(whole); room++) {
         size_t length = display_write(&record, text, room);
 
@@ -551,5 +551,5 @@ int main(void)
         cmocka_unit_test(display_record_is_never_cut_within_a_line),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -52,7 +52,7 @@ static bool confirm(size_t replica, const struct barrier_position *position)
 /* Each test begins with a reply that waits for one replica to show offset 10. */
 static int setup(void **state)
 {
-    barrier = (struct barrier){0};
+    barrier = (struct barrier){};
     barrier_configure(&barrier, &first_epoch);
     now_us = 0;
     query(PRIMARY("a", 5));
@@ -161,20 +161,20 @@ static void each_replica_counts_once(void **state)
 
 static void nothing_is_released_without_settings(void **state)
 {
-    assert_false(barrier_configure(&barrier, &(struct barrier_orders){0}));
+    assert_false(barrier_configure(&barrier, &(struct barrier_orders){}));
     assert_false(confirm(0, REPLICA("a", 10)));
 }
 
 static void session_ends_with_connection_role_or_replid(void **state)
 {
-    const struct barrier_position *replies[] = {NULL, SEALED("a", 10), PRIMARY("b", 10)};
+    const struct barrier_position *replies[] = {nullptr, SEALED("a", 10), PRIMARY("b", 10)};
 
     for (size_t i = 0; i < sizeof(replies) / sizeof(replies[0]); i++) {
         setup(state);
         assert_true(query(replies[i]));
         assert_false(barrier.has_session);
         assert_false(confirm(0, REPLICA("a", 10)));
-        assert_false(query(NULL));
+        assert_false(query(nullptr));
     }
 }
 
@@ -192,7 +192,7 @@ static void new_session_forgets_confirmations(void **state)
 static void lost_connection_forgets_confirmations(void **state)
 {
     assert_true(confirm(0, REPLICA("a", 10)));
-    assert_true(query(NULL));
+    assert_true(query(nullptr));
     assert_false(query(PRIMARY("a", 10)));
     assert_int_equal(barrier_linked_replicas(&barrier), 0);
     hold_at(10);
@@ -284,5 +284,5 @@ int main(void)
         cmocka_unit_test_setup(full_ring_releases_nothing_early, setup),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -87,7 +87,7 @@ static void other_key_or_none_is_rejected(void **state)
     connect_with((const uint8_t[GATE_KEY_SIZE]){2});
     intercept_request();
     assert_int_equal(deliver(&replica, line, strlen(line)), -EKEYREJECTED);
-    channel_open(&primary, primary.fd, (const uint8_t[GATE_KEY_SIZE]){0});
+    channel_open(&primary, primary.fd, (const uint8_t[GATE_KEY_SIZE]){});
     assert_int_equal(channel_greet(&primary), -ENOKEY);
 }
 
@@ -107,5 +107,5 @@ int main(void)
         cmocka_unit_test_setup(endless_line_is_rejected, setup),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

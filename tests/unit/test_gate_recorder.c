@@ -99,7 +99,7 @@ static void first_aof_after_a_full_sync_confirms_nothing(void **state)
     replica.is_rewriting = true;
     assert_int_equal(answer(20, 20), 20);
     /* It restarts, and joins a snapshot that had begun at an earlier offset. */
-    recorder_on_position(&recorder, NULL);
+    recorder_on_position(&recorder, nullptr);
     assert_int_equal(answer(20, 20), BARRIER_NO_OFFSET);
     orders.on_disk = 20;
     assert_int_equal(answer(20, 20), 20);
@@ -119,5 +119,5 @@ int main(void)
         cmocka_unit_test_setup(first_aof_after_a_full_sync_confirms_nothing, setup),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -40,7 +40,7 @@ static void put(const char *name, const char *bytes, size_t length)
 static int open_writer(void **state)
 {
     scratch_empty(state);
-    settings = (struct gate_settings){0};
+    settings = (struct gate_settings){};
     snprintf(settings.manifest, sizeof(settings.manifest), "%s/aof.manifest", scratch_dir);
     PUT("aof.manifest", "file base seq 1 type b\nfile last seq 1 type i\n");
     PUT("base", BASE);

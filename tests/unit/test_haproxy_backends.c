@@ -32,7 +32,7 @@ static void only_well_formed_names_declare_a_backend(void **state)
     cleanup_free struct backends *backends = sample_backends(
         "defaults\ndefaults common\ndefaults a:primary-of\ndefaults b:leader-of:redis\nbackend "
         "c:primary-of:redis\n" WRITES WRITES "defaults reads:replicas-of:cache\n",
-        NULL);
+        nullptr);
 
     assert_int_equal(backends->count, 2);
     assert_int_equal(backends_find(backends, "reads")->kind, BACKEND_REPLICAS);
@@ -46,9 +46,9 @@ static void a_read_port_that_falls_back_on_the_primary_is_no_write_port(void **s
         ALL "frontend w\nbind :6380\nenabled\ndefault_backend writes\n"
             "frontend r\nbind :6381\nuse_backend writes if none\n"
             "default_backend reads\nfrontend h\nbind :6382\ndefault_backend sight\n";
-    cleanup_free struct backends *backends = sample_backends(config, NULL);
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
-    cleanup_strlist struct strlist all = {0}, writes = {0}, reads = {0};
+    cleanup_free struct backends *backends = sample_backends(config, nullptr);
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
+    cleanup_strlist struct strlist all = {}, writes = {}, reads = {};
 
     haproxy_sections_add_text(&sections, config);
     backends_list_ports(backends, &sections, PORTS_FOR_CLIENTS, &all);
@@ -89,7 +89,7 @@ static void only_writes_use_the_port_of_the_gate(void **state)
 
 static void readiness_survives_a_reload_and_is_no_backend_of_a_resource(void **state)
 {
-    cleanup_free struct backends *backends = sample_backends("defaults ready:readiness\n", NULL);
+    cleanup_free struct backends *backends = sample_backends("defaults ready:readiness\n", nullptr);
 
     assert_int_equal(backends->count, 0);
     for (int is_ready = 0; is_ready <= 1; is_ready++) {
@@ -100,13 +100,13 @@ static void readiness_survives_a_reload_and_is_no_backend_of_a_resource(void **s
 
         assert_string_equal(loaded->readiness, "ready");
         assert_int_equal(loaded->is_ready, is_ready);
-        assert_int_equal(strstr(text, " disabled\n") == NULL, is_ready);
+        assert_int_equal(strstr(text, " disabled\n") == nullptr, is_ready);
     }
 }
 
 static void a_backend_without_a_route_has_a_disabled_placeholder(void **state)
 {
-    assert_servers(WRITES, NULL, "    server unassigned 127.0.0.1:1 check port 1 disabled\n");
+    assert_servers(WRITES, nullptr, "    server unassigned 127.0.0.1:1 check port 1 disabled\n");
 }
 
 static void names_and_hosts_cannot_inject_directives(void **state)
@@ -122,8 +122,8 @@ static void names_and_hosts_cannot_inject_directives(void **state)
 
 static void assert_saved_and_loaded(const struct backends *saved)
 {
-    cleanup_free struct backends *loaded = NULL;
-    cleanup_free char *before = backends_format(saved), *after = NULL;
+    cleanup_free struct backends *loaded = nullptr;
+    cleanup_free char *before = backends_format(saved), *after = nullptr;
 
     assert_int_equal(backends_save(scratch_dir, saved), 0);
     loaded = backends_load(scratch_dir);
@@ -197,9 +197,9 @@ static void the_lock_has_one_holder(void **state)
 
 static bool is_refused(const char *running, const char *config, int gate_port)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
-    cleanup_free struct backends *loaded = NULL;
-    cleanup_free char *reason = NULL;
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
+    cleanup_free struct backends *loaded = nullptr;
+    cleanup_free char *reason = nullptr;
     struct route route = sample_route();
 
     route.gate_port = gate_port;

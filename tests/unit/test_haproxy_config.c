@@ -61,5 +61,5 @@ int main(void)
         cmocka_unit_test(warnings_and_other_processes_are_ignored),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -14,7 +14,7 @@
 
 static int admitted(const char *configuration, const char *resource)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
 
     haproxy_sections_add_text(&sections, configuration);
     return admitted_clients(&sections, resource);
@@ -53,7 +53,7 @@ static void the_lowest_limit_counts_for_own_backends(void **state)
 
 static void the_idle_limit_is_that_of_the_health_check(void **state)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
 
     haproxy_sections_add_text(&sections, BACKENDS " # tcp-check expect rstring " IDLE_CHECK "7]\n");
     assert_int_equal(replica_idle_s(&sections), 0);
@@ -71,5 +71,5 @@ int main(void)
         cmocka_unit_test(the_idle_limit_is_that_of_the_health_check),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

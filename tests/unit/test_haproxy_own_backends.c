@@ -23,9 +23,9 @@ static void check_commands(const char *servers, const char *commands)
 {
     const struct route route = sample_route();
     cleanup_free struct backends *generated =
-        sample_backends("defaults generated:primary-of:redis", NULL);
-    cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_plan struct plan plan = {0};
+        sample_backends("defaults generated:primary-of:redis", nullptr);
+    cleanup_haproxy_stat struct haproxy_stat stat = {};
+    cleanup_plan struct plan plan = {};
 
     assert_int_equal(haproxy_stat_read(servers, &stat), 0);
     own_backends_plan(&plan, &stat, generated, &route, "n1");
@@ -48,9 +48,9 @@ static void a_backend_that_checks_the_role_is_switched(void **state)
 static void check_incomplete(bool is_incomplete, const char *servers, const char *commands)
 {
     struct route route = sample_route();
-    cleanup_free struct backends *generated = sample_backends("", NULL);
-    cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_plan struct plan plan = {0};
+    cleanup_free struct backends *generated = sample_backends("", nullptr);
+    cleanup_haproxy_stat struct haproxy_stat stat = {};
+    cleanup_plan struct plan plan = {};
 
     route.server[1].is_incomplete = is_incomplete;
     assert_int_equal(haproxy_stat_read(servers, &stat), 0);
@@ -154,8 +154,8 @@ static void another_redis_on_the_same_nodes_keeps_its_clients(void **state)
 static void check_survey(const char *config, const char *servers, struct own_backends expected)
 {
     const struct route route = sample_route();
-    cleanup_free struct backends *generated = sample_backends(config, NULL);
-    cleanup_haproxy_stat struct haproxy_stat stat = {0};
+    cleanup_free struct backends *generated = sample_backends(config, nullptr);
+    cleanup_haproxy_stat struct haproxy_stat stat = {};
     struct own_backends own;
 
     assert_int_equal(haproxy_stat_read(servers, &stat), 0);
@@ -191,7 +191,7 @@ static void an_unknown_address_counts_only_beside_a_generated_backend(void **sta
 {
     const char *servers = HEAD ROW("local", "a", "127.0.0.1", "MAINT", "");
 
-    check_survey("", servers, (struct own_backends){0});
+    check_survey("", servers, (struct own_backends){});
     check_survey("defaults w:primary-of:redis", servers, (struct own_backends){.any = "local"});
 }
 
@@ -201,8 +201,8 @@ static void an_unknown_address_counts_only_beside_a_generated_backend(void **sta
 static void check_failure(const char *servers, const char *expected)
 {
     const struct route route = sample_route();
-    cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_free char *failure = NULL;
+    cleanup_haproxy_stat struct haproxy_stat stat = {};
+    cleanup_free char *failure = nullptr;
 
     assert_int_equal(haproxy_stat_read(servers, &stat), 0);
     failure = find_failed_check(&stat, &route, "own");
@@ -214,8 +214,8 @@ static void only_a_failed_check_of_the_primary_is_reported(void **state)
     check_failure(HEAD FAILED("own", "n1", "192.0.2.11", "L7RSP", "no master")
                       FAILED("own", "n2", "192.0.2.12", "* L4TOUT", " at step 1"),
                   "L4TOUT for own/n2 at 192.0.2.12:6379: at step 1");
-    check_failure(HEAD FAILED("replicas", "n2", "192.0.2.12", "L7RSP", "no slave"), NULL);
-    check_failure(HEAD N2("own", "DOWN"), NULL); /* The server is coming up. */
+    check_failure(HEAD FAILED("replicas", "n2", "192.0.2.12", "L7RSP", "no slave"), nullptr);
+    check_failure(HEAD N2("own", "DOWN"), nullptr); /* The server is coming up. */
 }
 
 int main(void)
@@ -237,5 +237,5 @@ int main(void)
         cmocka_unit_test(only_a_failed_check_of_the_primary_is_reported),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -34,8 +34,8 @@ static int setup(void **state)
 
 static void check(const char *servers, const char *commands)
 {
-    cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_plan struct plan plan = {0};
+    cleanup_haproxy_stat struct haproxy_stat stat = {};
+    cleanup_plan struct plan plan = {};
 
     assert_int_equal(haproxy_stat_read(servers, &stat), 0);
     plan_generated(&plan, &stat, &backend, &route, transition);
@@ -192,5 +192,5 @@ int main(void)
                                setup),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -50,7 +50,7 @@ static void deliver(uint64_t epoch, uint64_t serial, enum route_state state, con
                           .state = state,
                           .count = 1,
                           .server = {{.host = "192.0.2.1", .port = 6379}}};
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
     strcpy(route.server[0].node, node);
     text = route_write(&route);
@@ -127,7 +127,7 @@ static void a_receipt_is_sent_for_each_drain_and_each_change_of_the_group(void *
     applied->serial = 101;
     send_receipt(&receiver, 0);
     assert_int_equal(receiver.resource[0].receipt.serial, 101);
-    on_membership(&receiver, NULL, 0);
+    on_membership(&receiver, nullptr, 0);
     send_receipt(&receiver, 0);
     assert_int_equal(receipts, 3);
 }
@@ -162,5 +162,5 @@ int main(void)
                                setup),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -37,11 +37,11 @@ static bool is_reset(int fd)
  */
 static void only_connections_of_haproxy_are_reset(void **state)
 {
-    cleanup_free char *log = xasprintf("%s/haproxy.log", scratch_dir), *reply = NULL;
+    cleanup_free char *log = xasprintf("%s/haproxy.log", scratch_dir), *reply = nullptr;
     const struct ocf_context context = {.run_dir = scratch_dir};
     const struct haproxy_params params = {.binary = "haproxy"};
-    cleanup_haproxy_server struct haproxy_server haproxy = {0};
-    char *names[] = {"w/n1", NULL};
+    cleanup_haproxy_server struct haproxy_server haproxy = {};
+    char *names[] = {"w/n1", nullptr};
     const struct strlist to_disconnect = {.count = 1, .item = names};
     cleanup_close int listener = socket(AF_INET, SOCK_STREAM, 0), error = dup(STDERR_FILENO);
     cleanup_close int client = socket(AF_INET, SOCK_STREAM, 0), server = -1;
@@ -90,7 +90,7 @@ static void clients_of_the_previous_primary_are_found(void **state)
         "scb=[10,30005h,fd=-1,rex=,wex=] exp=0s rc=1 c_exp=\n"
         "0x7: proto=tcpv4 src=192.0.2.9:7 fe=w be=w srv=n1 ts=00 scf=[8,14200h,fd=19,rex=,wex=59s] "
         "scb=[10,30005h,fd=-1,rex=,wex=] exp=59s rc=0 c_exp=\n";
-    char *names[] = {"w/n1", "r/n1", NULL};
+    char *names[] = {"w/n1", "r/n1", nullptr};
     const struct strlist to_disconnect = {.count = 2, .item = names};
     char *rest = sessions;
     struct session_client client;

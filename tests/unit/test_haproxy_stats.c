@@ -30,12 +30,12 @@ struct sample {
 };
 
 static const struct sample samples[] = {
-    {OPEN, .service_problem = NULL},
+    {OPEN, .service_problem = nullptr},
     {OPEN "2,,,a,UP,\"L7OK, \"\"fine\"\"\",L7OK,redis,,,\n2,,,b,DOWN,,L4CON,redis,,,\n" BACK,
-     .service_problem = NULL},
-    {"2,,,a,no check,,,redis,,,\n", .service_problem = NULL},
-    {"2,,b/a,a,UP,,,redis,,,\n", .service_problem = NULL}, /* It tracks another server. */
-    {"2,,,a,UP,,* L7OK,redis,,,\n", .service_problem = NULL},
+     .service_problem = nullptr},
+    {"2,,,a,no check,,,redis,,,\n", .service_problem = nullptr},
+    {"2,,b/a,a,UP,,,redis,,,\n", .service_problem = nullptr}, /* It tracks another server. */
+    {"2,,,a,UP,,* L7OK,redis,,,\n", .service_problem = nullptr},
     {"2,,,a,UP,,INI,redis,,,\n", .is_pending = true},
     {"2,,,a,UP,,* INI,redis,,,\n", .is_pending = true},
     {"2,,,a,UP,,UNK,redis,,,\n2,,,b,DOWN,,L7RSP,redis,,,\n", .is_pending = true},
@@ -43,7 +43,7 @@ static const struct sample samples[] = {
     {"2,,,a,NOLB,,L7OKC,redis,,,\n2,,,b,DOWN,,L7RSP,redis,,,\n", .is_pending = true},
     {"2,,,a,NOLB,,* L7OKC,redis,,,\n", .is_pending = true},
     {"2,,,a,NOLB,,,redis,,,\n2,,,b,DOWN,,,redis,,,\n", .is_pending = true},
-    {"2,,,a,UP 1/3,,L7RSP,redis,,,\n2,,,b,UP,,L7OK,redis,,,\n", .service_problem = NULL},
+    {"2,,,a,UP 1/3,,L7RSP,redis,,,\n2,,,b,UP,,L7OK,redis,,,\n", .service_problem = nullptr},
     {"2,,,a,DOWN 1/2,,L7OK,redis,,,\n2,,,b,MAINT,,INI,redis,,,\n2,,,c,MAINT (via "
      "redis/b),,,redis,,,\n"
      "2,,,d,DRAIN,,L7OK,redis,,,\n2,,,e,DOWN,,,redis,,,\n",
@@ -66,7 +66,7 @@ static void service_problems_are_detected(void **state)
     for (size_t i = 0; i < ARRAY_SIZE(samples); i++) {
         cleanup_free char *reply = xasprintf("Name: HAProxy\n\n" HEADER "%s\n", samples[i].rows);
         cleanup_haproxy_stat struct haproxy_stat stat;
-        cleanup_free char *service_problem = NULL;
+        cleanup_free char *service_problem = nullptr;
         bool is_pending;
 
         assert_int_equal(haproxy_stat_read(reply, &stat), 0);
@@ -139,13 +139,13 @@ static pid_t haproxy_spawn(void)
 {
     cleanup_free char *text = xasprintf(config, scratch_dir);
     cleanup_free char *path = scratch_path("haproxy.cfg"), *socket = scratch_path("stats.sock");
-    const char *const argv[] = {"haproxy", "-db", "-f", path, NULL};
+    const char *const argv[] = {"haproxy", "-db", "-f", path, nullptr};
     pid_t pid;
 
     assert_int_equal(file_write_atomic(path, text, 0600), 0);
     pid = server_spawn(argv);
     wait_for(({
-        cleanup_free char *reply = NULL;
+        cleanup_free char *reply = nullptr;
 
         haproxy_request(socket, "show info", test_deadline(), &reply) == 0;
     }));
@@ -154,7 +154,7 @@ static pid_t haproxy_spawn(void)
 
 static char *current_problem(const char *backend)
 {
-    cleanup_free char *socket = scratch_path("stats.sock"), *reply = NULL;
+    cleanup_free char *socket = scratch_path("stats.sock"), *reply = nullptr;
     cleanup_haproxy_stat struct haproxy_stat stat;
     bool is_pending;
 
@@ -173,7 +173,7 @@ static bool has_problem(const char *backend, const char *text)
 
 static void run_command(const char *command)
 {
-    cleanup_free char *socket = scratch_path("stats.sock"), *reply = NULL;
+    cleanup_free char *socket = scratch_path("stats.sock"), *reply = nullptr;
 
     assert_int_equal(haproxy_request(socket, command, test_deadline(), &reply), 0);
     assert_string_equal(reply, "\n"); /* An empty reply means success. */
@@ -181,7 +181,7 @@ static void run_command(const char *command)
 
 static void state_of_a_real_haproxy_is_read(void **state)
 {
-    cleanup_free char *socket = scratch_path("stats.sock"), *reply = NULL;
+    cleanup_free char *socket = scratch_path("stats.sock"), *reply = nullptr;
     pid_t pid = haproxy_spawn();
 
     assert_int_equal(haproxy_request(socket, "show info", test_deadline(), &reply), 0);
@@ -191,7 +191,7 @@ static void state_of_a_real_haproxy_is_read(void **state)
     run_command("set server redis/up state drain");
     run_command("set server redis/unchecked state maint");
     wait_for(has_problem("redis", "0 of 4")); /* The server `down` needs one check. */
-    assert_null(current_problem(NULL));
+    assert_null(current_problem(nullptr));
     run_command("disable frontend front");
     assert_true(has_problem("redis", "is PAUSED"));
     server_kill(pid);
@@ -199,7 +199,7 @@ static void state_of_a_real_haproxy_is_read(void **state)
 
 static void absence_is_distinguished_from_a_timeout(void **state)
 {
-    cleanup_free char *socket = scratch_path("stats.sock"), *reply = NULL;
+    cleanup_free char *socket = scratch_path("stats.sock"), *reply = nullptr;
     char long_path[200];
     pid_t pid;
 
@@ -239,7 +239,7 @@ static void deadline_applies_to_an_endless_reply(void **state)
 
 static void full_backlog_is_retried_until_the_deadline(void **state)
 {
-    cleanup_free char *path = scratch_path("stats.sock"), *reply = NULL;
+    cleanup_free char *path = scratch_path("stats.sock"), *reply = nullptr;
     cleanup_close int listening = unix_listen(path);
     int waiting[64];
     size_t count = 0;

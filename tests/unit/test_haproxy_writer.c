@@ -39,7 +39,8 @@ static int setup(void **state)
 {
     static const struct ocf_context context = {.run_dir = scratch_dir};
     static const struct haproxy_params params = {.binary = "haproxy"};
-    cleanup_free struct backends *backends = sample_backends("defaults w:primary-of:redis", NULL);
+    cleanup_free struct backends *backends =
+        sample_backends("defaults w:primary-of:redis", nullptr);
 
     first_checks_clear(&writer.first_checks);
     memset(&writer, 0, sizeof(writer));
@@ -55,7 +56,7 @@ static int setup(void **state)
 
 static void a_route_is_saved_but_not_applied_until_haproxy_shows_it(void **state)
 {
-    cleanup_free struct backends *saved = NULL;
+    cleanup_free struct backends *saved = nullptr;
 
     route->state = ROUTE_DRAINING;
     assert_int_equal(writer_apply(&writer), -EAGAIN);

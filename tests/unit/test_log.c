@@ -52,9 +52,9 @@ static enum ocf_exit be_terminated(const struct ocf_context *context, const void
 static int one_action_run(const char *const *env_list,
                           enum ocf_exit (*run)(const struct ocf_context *, const void *))
 {
-    const struct ocf_action actions[] = {{.name = "act", .run = run}, {.name = NULL}};
+    const struct ocf_action actions[] = {{.name = "act", .run = run}, {.name = nullptr}};
     struct ocf_agent agent = sample_agent;
-    char *argv[] = {"sample", "act", NULL};
+    char *argv[] = {"sample", "act", nullptr};
 
     agent.actions = actions;
     return agent_call(&agent, env_list, 2, argv);
@@ -68,7 +68,7 @@ static void log_lines_have_name_and_level(void **state)
                                 "sample(sample): info: info\n";
     cleanup_free char *with_debug = xasprintf("%ssample(sample): debug: debug\n", lines);
 
-    assert_int_equal(one_action_run(NULL, log_all), OCF_SUCCESS);
+    assert_int_equal(one_action_run(nullptr, log_all), OCF_SUCCESS);
     assert_string_equal(err, lines);
     assert_int_equal(one_action_run(ENV("HA_debug=1"), log_all), OCF_SUCCESS);
     assert_string_equal(err, with_debug);
@@ -96,7 +96,7 @@ static void log_injection_is_prevented(void **state)
     static const char line[] = "refused: ERR Dec 22 12:00:00.000 notice: n2 is up  [2J \n";
     const char *second;
 
-    assert_int_equal(one_action_run(NULL, log_untrusted_text), OCF_SUCCESS);
+    assert_int_equal(one_action_run(nullptr, log_untrusted_text), OCF_SUCCESS);
     second = strstr(err, line);
     assert_non_null(second);
     second += strlen(line);
@@ -111,7 +111,7 @@ static void *log_lines(void *barrier)
     pthread_barrier_wait(barrier);
     for (int i = 0; i < LINES; i++)
         log_info("one of %d", LINES);
-    return NULL;
+    return nullptr;
 }
 
 /* Logs from several threads, as a helper daemon does. */
@@ -121,12 +121,12 @@ static enum ocf_exit log_from_threads(const struct ocf_context *context, const v
     pthread_barrier_t barrier;
 
     log_open_daemon("sample");
-    pthread_barrier_init(&barrier, NULL, THREADS);
+    pthread_barrier_init(&barrier, nullptr, THREADS);
     for (int i = 0; i < THREADS; i++)
-        if (pthread_create(&threads[i], NULL, log_lines, &barrier))
+        if (pthread_create(&threads[i], nullptr, log_lines, &barrier))
             return OCF_ERR_GENERIC;
     for (int i = 0; i < THREADS; i++)
-        pthread_join(threads[i], NULL);
+        pthread_join(threads[i], nullptr);
     return OCF_SUCCESS;
 }
 
@@ -135,7 +135,7 @@ static void concurrent_logging_loses_no_lines(void **state)
     for (int round = 0; round < 20; round++) {
         int lines = 0;
 
-        assert_int_equal(one_action_run(NULL, log_from_threads), OCF_SUCCESS);
+        assert_int_equal(one_action_run(nullptr, log_from_threads), OCF_SUCCESS);
         for (const char *at = err; (at = strstr(at, " info: one of 25\n")); at++)
             lines++;
         assert_int_equal(lines, THREADS * LINES);
@@ -145,7 +145,7 @@ static void concurrent_logging_loses_no_lines(void **state)
 static enum ocf_exit log_as_a_helper(const struct ocf_context *context, const void *params)
 {
     log_open_daemon("redis-watch");
-    return log_all(context, NULL);
+    return log_all(context, nullptr);
 }
 
 static void helper_notices_also_go_to_syslog(void **state)
@@ -164,9 +164,9 @@ static void helper_notices_also_go_to_syslog(void **state)
     snprintf(address.sun_path, sizeof(address.sun_path), "%s", path);
     syslog_socket = path;
     assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
-    assert_int_equal(one_action_run(NULL, log_as_a_helper), OCF_SUCCESS);
+    assert_int_equal(one_action_run(nullptr, log_as_a_helper), OCF_SUCCESS);
     for (size_t i = 0; i < ARRAY_SIZE(texts); i++) {
-        cleanup_free char *expected = NULL;
+        cleanup_free char *expected = nullptr;
         int pid = 0;
 
         length = recv(listener, line, sizeof(line) - 1, 0);
@@ -177,7 +177,7 @@ static void helper_notices_also_go_to_syslog(void **state)
         assert_string_equal(line, expected);
     }
     assert_true(recv(listener, line, sizeof(line), 0) < 0);
-    syslog_socket = NULL;
+    syslog_socket = nullptr;
 }
 
 /* A hung journal accepts a few messages and then blocks. */
@@ -199,16 +199,16 @@ static void hung_syslog_does_not_block(void **state)
     syslog_socket = path;
     assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
     alarm(60);
-    assert_int_equal(one_action_run(NULL, flood_log), OCF_SUCCESS);
+    assert_int_equal(one_action_run(nullptr, flood_log), OCF_SUCCESS);
     alarm(0);
     assert_non_null(strstr(err, "line 4999"));
-    syslog_socket = NULL;
+    syslog_socket = nullptr;
 }
 
 static void sigpipe_is_ignored_and_sigterm_terminates(void **state)
 {
-    assert_int_equal(one_action_run(NULL, write_to_closed_pipe), OCF_SUCCESS);
-    assert_int_equal(one_action_run(NULL, be_terminated), KILLED + SIGTERM);
+    assert_int_equal(one_action_run(nullptr, write_to_closed_pipe), OCF_SUCCESS);
+    assert_int_equal(one_action_run(nullptr, be_terminated), KILLED + SIGTERM);
 }
 
 int main(void)

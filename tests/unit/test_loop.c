@@ -35,7 +35,7 @@ static int set_up(void **state)
 {
     if (!loop)
         loop = loop_new();
-    guard = loop_timer_new(loop, on_guard_timeout, NULL);
+    guard = loop_timer_new(loop, on_guard_timeout, nullptr);
     order[0] = '\0';
     loop_timer_start(guard, GUARD_MS);
     return 0;
@@ -78,9 +78,9 @@ static void timers_fire_once_in_order(void **state)
 {
     int64_t before;
 
-    timers[0] = loop_timer_new(loop, timer_a, NULL);
-    timers[1] = loop_timer_new(loop, timer_b, NULL);
-    timers[2] = loop_timer_new(loop, timer_c, NULL);
+    timers[0] = loop_timer_new(loop, timer_a, nullptr);
+    timers[1] = loop_timer_new(loop, timer_b, nullptr);
+    timers[2] = loop_timer_new(loop, timer_c, nullptr);
     /* The later timer is started first. This is repeated if the test was delayed in between. */
     do {
         before = clock_ms();
@@ -147,14 +147,14 @@ static void replace_watches(void *data)
     }
     for (size_t i = 0; i < ARRAY_SIZE(watches); i++) {
         events_fd[i] = eventfd(0, EFD_CLOEXEC);
-        assert_int_equal(loop_watch_new(loop, events_fd[i], POLLIN, record_late, NULL, &watches[i]),
-                         0);
+        assert_int_equal(
+            loop_watch_new(loop, events_fd[i], POLLIN, record_late, nullptr, &watches[i]), 0);
     }
 }
 
 static void new_watch_ignores_stale_events(void **state)
 {
-    struct loop_timer *end = loop_timer_new(loop, stop_run, NULL);
+    struct loop_timer *end = loop_timer_new(loop, stop_run, nullptr);
 
     for (size_t i = 0; i < ARRAY_SIZE(watches); i++) {
         events_fd[i] = eventfd(1, EFD_CLOEXEC);
@@ -180,8 +180,8 @@ static void signal_stops_the_loop(void **state)
     struct loop_watch *busy;
     cleanup_close int always_ready = eventfd(1, EFD_CLOEXEC);
 
-    assert_int_equal(loop_watch_new(loop, always_ready, POLLIN, nothing, NULL, &busy), 0);
-    loop_on_signal(loop, SIGTERM, stop_run, NULL);
+    assert_int_equal(loop_watch_new(loop, always_ready, POLLIN, nothing, nullptr, &busy), 0);
+    loop_on_signal(loop, SIGTERM, stop_run, nullptr);
     raise(SIGTERM);
     loop_run(loop);
     loop_watch_free(busy);
@@ -206,7 +206,7 @@ static void timer_counts_from_its_start(void **state)
     int64_t started_ms = 0;
 
     timers[0] = loop_timer_new(loop, start_timer_late, &started_ms);
-    timers[1] = loop_timer_new(loop, stop_run, NULL);
+    timers[1] = loop_timer_new(loop, stop_run, nullptr);
     loop_timer_start(timers[0], 0);
     loop_run(loop);
     assert_true(clock_ms() >= started_ms + 20);
@@ -270,7 +270,7 @@ static void unblock_call(void *data)
 /* While a call is blocked, no other may start. The blocked call then completes normally. */
 static void worker_runs_one_call_at_a_time(void **state)
 {
-    struct owner owner = {0};
+    struct owner owner = {};
     struct loop_timer *go = loop_timer_new(loop, unblock_call, &owner);
 
     sem_init(&owner.go, 0, 0);
@@ -294,5 +294,5 @@ int main(void)
         LOOP_TEST(stop_may_precede_the_run),       LOOP_TEST(signal_stops_the_loop),
     };
 
-    return cmocka_run_group_tests_name("loop", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("loop", tests, nullptr, nullptr);
 }

@@ -22,7 +22,7 @@ static char *xml, *page;
 
 static char *printed(void (*print)(const struct ocf_agent *, FILE *))
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
 
@@ -75,7 +75,7 @@ static int tool_run(const char *dir, const char *text, const char *const *argv, 
 
 static void assert_tool_succeeds(const char *dir, const char *text, const char *const *argv)
 {
-    cleanup_free char *printed_text = NULL;
+    cleanup_free char *printed_text = nullptr;
     int code = tool_run(dir, text, argv, &printed_text);
 
     if (code == NO_SUCH_TOOL) {
@@ -95,16 +95,16 @@ static void assert_contains(const char *text, const char *part)
 static void xml_is_valid_against_the_dtd(void **state)
 {
     const char *source = getenv("srcdir");
-    cleanup_free char *top = realpath(source ? source : ".", NULL);
+    cleanup_free char *top = realpath(source ? source : ".", nullptr);
     cleanup_free char *path = xasprintf("%s/lib/ocf/resource-agent.dtd", top);
-    const char *const argv[] = {"xmllint", "--noout", "--dtdvalid", path, "-", NULL};
+    const char *const argv[] = {"xmllint", "--noout", "--dtdvalid", path, "-", nullptr};
 
     assert_tool_succeeds("/", xml, argv);
 }
 
 static void xml_is_valid_against_the_pcs_schema(void **state)
 {
-    const char *const argv[] = {"xmllint", "--noout", "--relaxng", RNG, "-", NULL};
+    const char *const argv[] = {"xmllint", "--noout", "--relaxng", RNG, "-", nullptr};
 
     if (access(RNG, R_OK))
         skip();
@@ -176,8 +176,8 @@ static void xml_lists_all_actions(void **state)
 /* Returns the page as man renders it. Skips the test if man is not installed. */
 static char *render_man_page(void)
 {
-    const char *const argv[] = {"man", "-l", "--warnings", "-E", "UTF-8", "-", NULL};
-    char *rendered = NULL;
+    const char *const argv[] = {"man", "-l", "--warnings", "-E", "UTF-8", "-", nullptr};
+    char *rendered = nullptr;
     int code = tool_run("/", page, argv, &rendered);
 
     if (code == NO_SUCH_TOOL) {
@@ -245,7 +245,7 @@ static void markdown_wraps_prose_but_not_code(void **state)
     cleanup_free char *expected =
         xasprintf("\n\n%095d fits\nnext\n\n%095d\nword - dash\n\n    %0120d `<a>`\n\n", 1, 2, 3);
     struct ocf_agent agent = sample_agent;
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     size_t size = 0;
     FILE *out = open_memstream(&text, &size);
 

@@ -73,17 +73,17 @@ static bool enter_namespaces(void)
 
     /* corosync identifies the local node by its host name if the address is a name. */
     if (unshare(CLONE_NEWNS | CLONE_NEWNET | CLONE_NEWIPC | CLONE_NEWUTS) ||
-        sethostname("n2", strlen("n2")) || mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL))
+        sethostname("n2", strlen("n2")) || mount("none", "/", "none", MS_REC | MS_PRIVATE, nullptr))
         return false;
     for (size_t i = 0; i < ARRAY_SIZE(directories); i++)
-        if (mount("test", directories[i], "tmpfs", 0, NULL))
+        if (mount("test", directories[i], "tmpfs", 0, nullptr))
             return false;
     return loopback_up();
 }
 
 static int set_up(void **state)
 {
-    cleanup_free char *path = NULL;
+    cleanup_free char *path = nullptr;
 
     if (scratch_make(state))
         return -1;
@@ -91,7 +91,8 @@ static int set_up(void **state)
     if (!is_isolated)
         return 0;
     path = scratch_path("hosts");
-    return file_write_atomic(path, hosts, 0644) || mount(path, "/etc/hosts", "none", MS_BIND, NULL);
+    return file_write_atomic(path, hosts, 0644) ||
+           mount(path, "/etc/hosts", "none", MS_BIND, nullptr);
 }
 
 static int tear_down(void **state)
@@ -102,7 +103,7 @@ static int tear_down(void **state)
 static pid_t corosync_spawn(const char *text, struct nodes *nodes)
 {
     cleanup_free char *path = scratch_path("corosync.conf");
-    const char *const argv[] = {"corosync", "-f", "-c", path, NULL};
+    const char *const argv[] = {"corosync", "-f", "-c", path, nullptr};
     pid_t pid;
 
     assert_int_equal(file_write_atomic(path, text, 0600), 0);
@@ -115,7 +116,7 @@ static pid_t corosync_spawn(const char *text, struct nodes *nodes)
 /* Removes a node at run time, as an administrator would. */
 static void remove_first_node(void)
 {
-    static const char *const argv[] = {"corosync-cfgtool", "-R", NULL};
+    static const char *const argv[] = {"corosync-cfgtool", "-R", nullptr};
     cleanup_free char *path = scratch_path("corosync.conf"), *text = xstrdup(config);
     char *node = strstr(text, "    node {"), *next = strstr(node + 1, "    node {");
     int status;
@@ -200,7 +201,7 @@ struct quorum_case {
 
 static pid_t spawn_quorum_case(const struct quorum_case *test, struct nodes *nodes)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     size_t size;
     FILE *out = open_memstream(&text, &size);
 
@@ -224,17 +225,17 @@ static void assert_quorum(const struct nodes *nodes, uint32_t smallest, const ch
 static void quorum_settings_match_votequorum(void **state)
 {
     static const struct quorum_case cases[] = {
-        {3, VOTEQUORUM, "", 2, NULL},
-        {4, VOTEQUORUM, "", 3, NULL},
+        {3, VOTEQUORUM, "", 2, nullptr},
+        {4, VOTEQUORUM, "", 3, nullptr},
         {2, VOTEQUORUM "two_node: 1\n", "", 1, "two nodes"},
-        {2, DEVICE("votes: 1\n", "ffsplit"), "", 1, NULL},
-        {4, DEVICE("votes: 1\n", "ffsplit"), "", 2, NULL},
-        {3, DEVICE("", "lms"), "", 1, NULL},
-        {3, VOTEQUORUM, "quorum_votes: 3\n", 1, NULL},
-        {4, VOTEQUORUM, "quorum_votes: 0\n", 2, NULL},
-        {4, VOTEQUORUM "auto_tie_breaker: 1\n", "", 2, NULL},
+        {2, DEVICE("votes: 1\n", "ffsplit"), "", 1, nullptr},
+        {4, DEVICE("votes: 1\n", "ffsplit"), "", 2, nullptr},
+        {3, DEVICE("", "lms"), "", 1, nullptr},
+        {3, VOTEQUORUM, "quorum_votes: 3\n", 1, nullptr},
+        {4, VOTEQUORUM, "quorum_votes: 0\n", 2, nullptr},
+        {4, VOTEQUORUM "auto_tie_breaker: 1\n", "", 2, nullptr},
         {5, VOTEQUORUM "last_man_standing: 1\n", "", 2, "last_man_standing"},
-        {3, "", "", 0, NULL},
+        {3, "", "", 0, nullptr},
     };
 
     if (!is_isolated)
@@ -250,15 +251,15 @@ static void quorum_settings_match_votequorum(void **state)
 
 static void expected_votes_can_change_at_run_time(void **state)
 {
-    static const char *const argv[] = {"corosync-quorumtool", "-e", "1", NULL};
+    static const char *const argv[] = {"corosync-quorumtool", "-e", "1", nullptr};
     struct nodes nodes;
     pid_t pid;
 
     if (!is_isolated)
         skip();
-    pid = spawn_quorum_case(&(struct quorum_case){3, VOTEQUORUM, "", 0, NULL}, &nodes);
-    assert_quorum(&nodes, 2, NULL);
-    assert_true(waitpid(server_spawn(argv), NULL, 0) > 0);
+    pid = spawn_quorum_case(&(struct quorum_case){3, VOTEQUORUM, "", 0, nullptr}, &nodes);
+    assert_quorum(&nodes, 2, nullptr);
+    assert_true(waitpid(server_spawn(argv), nullptr, 0) > 0);
     assert_quorum(&nodes, 1, "a low expected_votes");
     server_kill(pid);
 }

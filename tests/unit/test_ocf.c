@@ -16,24 +16,24 @@ static bool directory_exists(const char *name)
 
 static void missing_action_prints_usage_and_exits_2(void **state)
 {
-    char *name_only[] = {"sample", NULL};
-    char *nothing[] = {NULL};
+    char *name_only[] = {"sample", nullptr};
+    char *nothing[] = {nullptr};
 
-    assert_int_equal(agent_call(&sample_agent, NULL, 1, name_only), OCF_ERR_ARGS);
+    assert_int_equal(agent_call(&sample_agent, nullptr, 1, name_only), OCF_ERR_ARGS);
     assert_contains(err, "usage: sample {start|stop|monitor|promote|reload-agent|validate-all|"
                          "meta-data|usage}\n");
     assert_string_equal(out, "");
-    assert_int_equal(agent_call(&sample_agent, NULL, 0, nothing), OCF_ERR_ARGS);
-    assert_int_equal(agent_call(&sample_agent, NULL, 0, NULL), OCF_ERR_ARGS);
-    assert_int_equal(agent_call(&sample_agent, NULL, 2, name_only), OCF_ERR_ARGS);
+    assert_int_equal(agent_call(&sample_agent, nullptr, 0, nothing), OCF_ERR_ARGS);
+    assert_int_equal(agent_call(&sample_agent, nullptr, 0, nullptr), OCF_ERR_ARGS);
+    assert_int_equal(agent_call(&sample_agent, nullptr, 2, name_only), OCF_ERR_ARGS);
 }
 
 static void unknown_action_prints_usage_and_exits_3(void **state)
 {
-    static const char *const names[] = {"star", "starts", "START", " start", "", "notify", NULL};
+    static const char *const names[] = {"star", "starts", "START", " start", "", "notify", nullptr};
 
     for (size_t i = 0; names[i]; i++) {
-        assert_int_equal(agent_run(NULL, names[i]), OCF_ERR_UNIMPLEMENTED);
+        assert_int_equal(agent_run(nullptr, names[i]), OCF_ERR_UNIMPLEMENTED);
         assert_contains(err, "usage: sample {");
         assert_string_equal(out, "");
     }
@@ -41,14 +41,14 @@ static void unknown_action_prints_usage_and_exits_3(void **state)
 
 static void extra_arguments_are_ignored(void **state)
 {
-    char *argv[] = {"sample", "stop", "stop", "please", NULL};
+    char *argv[] = {"sample", "stop", "stop", "please", nullptr};
 
-    assert_int_equal(agent_call(&sample_agent, NULL, 4, argv), OCF_SUCCESS);
+    assert_int_equal(agent_call(&sample_agent, nullptr, 4, argv), OCF_SUCCESS);
 }
 
 static int run_as_nobody(const char *const *env_list, const char *action)
 {
-    char *argv[] = {"sample", (char *)action, NULL};
+    char *argv[] = {"sample", (char *)action, nullptr};
     pid_t pid = fork();
 
     assert_true(pid >= 0);
@@ -80,7 +80,7 @@ static void documentation_needs_no_environment_or_root(void **state)
 
 static void printing_to_a_full_disk_fails(void **state)
 {
-    char *argv[] = {"sample", "meta-data", NULL};
+    char *argv[] = {"sample", "meta-data", nullptr};
     pid_t pid = fork();
 
     assert_true(pid >= 0);
@@ -99,10 +99,10 @@ static void unprivileged_user_can_validate_but_not_start(void **state)
 {
     assert_int_equal(run_as_nobody(ENV("OCF_RESKEY_port=7"), "validate-all"), OCF_SUCCESS);
     assert_int_equal(run_as_nobody(ENV("OCF_RESKEY_port=x"), "validate-all"), OCF_ERR_CONFIGURED);
-    assert_int_not_equal(run_as_nobody(NULL, "start"), OCF_SUCCESS);
+    assert_int_not_equal(run_as_nobody(nullptr, "start"), OCF_SUCCESS);
     assert_contains(err, "ocf-exit-reason:cannot create /proc/cannot-be-created/sample/sample: ");
     /* Stops and probes continue without the directories. */
-    assert_int_equal(run_as_nobody(NULL, "stop"), OCF_SUCCESS);
+    assert_int_equal(run_as_nobody(nullptr, "stop"), OCF_SUCCESS);
     assert_int_equal(run_as_nobody(ENV("OCF_RESKEY_CRM_meta_interval=0"), "monitor"), OCF_SUCCESS);
 }
 
@@ -119,13 +119,13 @@ static void instance_has_no_clone_number(void **state)
     assert_contains(out, " instance=redis node=");
     assert_int_equal(agent_run(ENV("OCF_RESOURCE_INSTANCE=my-redis"), "start"), OCF_SUCCESS);
     assert_contains(out, " instance=my-redis node=");
-    assert_int_equal(agent_run(NULL, "start"), OCF_SUCCESS);
+    assert_int_equal(agent_run(nullptr, "start"), OCF_SUCCESS);
     assert_contains(out, " instance=sample node=");
 }
 
 static void invalid_instance_name_is_rejected(void **state)
 {
-    static const char *const bad[] = {"a/b", "/a", "..", ".", "", ":0", "..:0", NULL};
+    static const char *const bad[] = {"a/b", "/a", "..", ".", "", ":0", "..:0", nullptr};
 
     for (size_t i = 0; bad[i]; i++) {
         cleanup_free char *variable = xasprintf("OCF_RESOURCE_INSTANCE=%s", bad[i]);
@@ -160,10 +160,10 @@ static void start_fails_if_a_directory_cannot_be_created(void **state)
     cleanup_free char *obstacle = scratch_path("state");
 
     assert_int_equal(file_write_atomic(obstacle, "", 0600), 0);
-    assert_int_equal(agent_run(NULL, "start"), OCF_ERR_GENERIC);
+    assert_int_equal(agent_run(nullptr, "start"), OCF_ERR_GENERIC);
     assert_contains(err, "/state/sample/sample: Not a directory");
     assert_string_equal(out, "");
-    assert_int_equal(agent_run(NULL, "stop"), OCF_SUCCESS);
+    assert_int_equal(agent_run(nullptr, "stop"), OCF_SUCCESS);
     assert_contains(out, "action=stop");
 }
 
@@ -171,7 +171,7 @@ static void invalid_parameter_fails_starting_actions(void **state)
 {
     const char *const *bad = ENV("OCF_RESKEY_port=abc", "OCF_RESKEY_tls=perhaps");
     const char *const *probe = ENV("OCF_RESKEY_port=abc", "OCF_RESKEY_drain=5");
-    static const char *const refused[] = {"start", "promote", "validate-all", NULL};
+    static const char *const refused[] = {"start", "promote", "validate-all", nullptr};
 
     for (size_t i = 0; refused[i]; i++) {
         assert_int_equal(agent_run(bad, refused[i]), OCF_ERR_CONFIGURED);
@@ -201,7 +201,7 @@ static void invalid_reloadable_parameter_is_a_local_error(void **state)
     assert_contains(out, " valid=0 reloadable=1\n");
     assert_int_equal(agent_run(two_errors, "stop"), OCF_SUCCESS);
     assert_contains(out, " valid=0 reloadable=0\n");
-    assert_int_equal(agent_run(NULL, "stop"), OCF_SUCCESS);
+    assert_int_equal(agent_run(nullptr, "stop"), OCF_SUCCESS);
     assert_contains(out, " valid=1 reloadable=1\n");
 }
 
@@ -244,7 +244,7 @@ static void valid_parameters_reach_the_action(void **state)
 static void context_reflects_the_environment(void **state)
 {
     /* A monitor without an interval is a probe. */
-    assert_int_equal(agent_run(NULL, "monitor"), OCF_SUCCESS);
+    assert_int_equal(agent_run(nullptr, "monitor"), OCF_SUCCESS);
     assert_contains(out, "action=monitor instance=sample node=none cluster=0 clone=0 promotable=0 "
                          "probe=1 interval=0 level=0\n");
     assert_int_equal(agent_run(ENV("OCF_RESKEY_CRM_meta_interval=0"), "monitor"), OCF_SUCCESS);
@@ -264,7 +264,7 @@ static void cluster_context_is_restored_for_forced_actions(void **state)
     assert_contains(out,
                     "action=monitor instance=sample node=n1 cluster=1 clone=1 promotable=1 probe=0 "
                     "interval=3000 level=10\n");
-    assert_int_equal(agent_run(NULL, "start"), OCF_SUCCESS);
+    assert_int_equal(agent_run(nullptr, "start"), OCF_SUCCESS);
     assert_contains(out, "action=start instance=sample node=n1 cluster=1 clone=1 promotable=1 ");
 }
 
@@ -309,7 +309,7 @@ static void margin_is_a_tenth_within_bounds(void **state)
     static const int64_t cases[][2] = {
         {20000, 2000}, {10000, 1000}, {120000, 2000}, {1500, 200}, {300, 150}, {1, 0},
     };
-    struct ocf_context context = {.agent = NULL};
+    struct ocf_context context = {.agent = nullptr};
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++)
         assert_int_equal(margin_ms(cases[i][0]), cases[i][1]);

@@ -23,7 +23,7 @@ static const char *given_source(const char *name, void *data)
     for (const struct given *given = data; given->name; given++)
         if (str_eq(given->name, name))
             return given->text;
-    return NULL;
+    return nullptr;
 }
 
 static const struct param *sample_param(const char *name)
@@ -49,9 +49,9 @@ static void assert_defaults(const struct sample_params *params)
 
 static void defaults_apply_to_unset_parameters(void **state)
 {
-    struct given given[] = {{"port", ""}, {"tls", ""}, {"config", ""}, {NULL, NULL}};
-    struct sample_params params = {.config = NULL};
-    char *problems = NULL;
+    struct given given[] = {{"port", ""}, {"tls", ""}, {"config", ""}, {nullptr, nullptr}};
+    struct sample_params params = {.config = nullptr};
+    char *problems = nullptr;
 
     assert_int_equal(params_parse(sample_params, &params, given_source, given, &problems), 0);
     assert_null(problems);
@@ -84,10 +84,10 @@ static void valid_values_are_parsed(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct given given[] = {{cases[i].name, cases[i].text}, {NULL, NULL}};
-        struct sample_params params = {.config = NULL};
-        cleanup_free char *problems = NULL;
-        cleanup_free char *text = NULL;
+        struct given given[] = {{cases[i].name, cases[i].text}, {nullptr, nullptr}};
+        struct sample_params params = {.config = nullptr};
+        cleanup_free char *problems = nullptr;
+        cleanup_free char *text = nullptr;
 
         assert_int_equal(params_parse(sample_params, &params, given_source, given, &problems), 0);
         assert_null(problems);
@@ -130,9 +130,9 @@ static void invalid_values_are_reported_and_keep_the_default(void **state)
     };
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
-        struct given given[] = {{cases[i].name, cases[i].text}, {NULL, NULL}};
-        struct sample_params params = {.config = NULL};
-        cleanup_free char *problems = NULL;
+        struct given given[] = {{cases[i].name, cases[i].text}, {nullptr, nullptr}};
+        struct sample_params params = {.config = nullptr};
+        cleanup_free char *problems = nullptr;
 
         assert_true(params_parse(sample_params, &params, given_source, given, &problems) < 0);
         assert_string_equal(problems, cases[i].problem);
@@ -142,9 +142,9 @@ static void invalid_values_are_reported_and_keep_the_default(void **state)
 
 static void first_problem_is_reported(void **state)
 {
-    struct given given[] = {{"tls", "perhaps"}, {"port", "x"}, {"drain", "5"}, {NULL, NULL}};
-    struct sample_params params = {.config = NULL};
-    cleanup_free char *problems = NULL;
+    struct given given[] = {{"tls", "perhaps"}, {"port", "x"}, {"drain", "5"}, {nullptr, nullptr}};
+    struct sample_params params = {.config = nullptr};
+    cleanup_free char *problems = nullptr;
 
     assert_int_equal(params_parse(sample_params, &params, given_source, given, &problems), -EINVAL);
     assert_string_equal(problems, "port: \"x\" is not valid; expected 1 to 65535");
@@ -155,9 +155,9 @@ static void long_value_is_truncated_at_a_character_boundary(void **state)
 {
     /* 47 bytes are followed by a two-byte character. */
     struct given given[] = {{"port", "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxüyyy"},
-                            {NULL, NULL}};
-    struct sample_params params = {.config = NULL};
-    cleanup_free char *problems = NULL;
+                            {nullptr, nullptr}};
+    struct sample_params params = {.config = nullptr};
+    cleanup_free char *problems = nullptr;
 
     assert_int_equal(params_parse(sample_params, &params, given_source, given, &problems), -EINVAL);
     assert_string_equal(problems, "port: \"xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx...\" is "
@@ -166,9 +166,9 @@ static void long_value_is_truncated_at_a_character_boundary(void **state)
 
 static void defaults_are_formatted(void **state)
 {
-    struct given given[] = {{NULL, NULL}};
-    struct sample_params params = {.config = NULL};
-    cleanup_free char *problems = NULL, *none = NULL, *off = NULL;
+    struct given given[] = {{nullptr, nullptr}};
+    struct sample_params params = {.config = nullptr};
+    cleanup_free char *problems = nullptr, *none = nullptr, *off = nullptr;
 
     params_parse(sample_params, &params, given_source, given, &problems);
     none = param_text(sample_param("config"), &params);
@@ -183,9 +183,9 @@ static void defaults_are_formatted(void **state)
 
 static void booleans_accept_pacemaker_spellings(void **state)
 {
-    static const char *const yes[] = {"true", "TRUE", "yes", "Yes", "on", "y", "1", NULL};
-    static const char *const no[] = {"false", "False", "no", "off", "OFF", "n", "0", NULL};
-    static const char *const bad[] = {"", "2", "t", "yes ", "ja", "enabled", NULL};
+    static const char *const yes[] = {"true", "TRUE", "yes", "Yes", "on", "y", "1", nullptr};
+    static const char *const no[] = {"false", "False", "no", "off", "OFF", "n", "0", nullptr};
+    static const char *const bad[] = {"", "2", "t", "yes ", "ja", "enabled", nullptr};
     bool value;
 
     for (size_t i = 0; yes[i]; i++) {
@@ -200,7 +200,7 @@ static void booleans_accept_pacemaker_spellings(void **state)
     }
     for (size_t i = 0; bad[i]; i++)
         assert_int_equal(parse_bool(bad[i], &value), -EINVAL);
-    assert_int_equal(parse_bool(NULL, &value), -EINVAL);
+    assert_int_equal(parse_bool(nullptr, &value), -EINVAL);
 }
 
 int main(void)
@@ -215,5 +215,5 @@ int main(void)
         cmocka_unit_test(booleans_accept_pacemaker_spellings),
     };
 
-    return cmocka_run_group_tests_name("param", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("param", tests, nullptr, nullptr);
 }

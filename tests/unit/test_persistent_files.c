@@ -22,17 +22,17 @@
 #include <errno.h>
 
 static struct ocf_context context = {.instance = "test", .action = "validate-all"};
-static const struct redis_params redis_params = {0};
+static const struct redis_params redis_params = {};
 static struct redis_server server = {.context = &context, .params = &redis_params};
 
 /* Replaces each @ with the state directory, which also has the data. The caller frees the text. */
 static char *expand(const char *text)
 {
-    cleanup_strlist struct strlist parts = {0};
+    cleanup_strlist struct strlist parts = {};
     cleanup_free char *copy = xstrdup(text);
 
     for (char *rest = copy; rest;)
-        strlist_append(&parts, strsep(&rest, "@"), NULL);
+        strlist_append(&parts, strsep(&rest, "@"), nullptr);
     return strlist_join((const char *const *)parts.item, context.state_dir, context.state_dir);
 }
 
@@ -53,7 +53,7 @@ static void assert_file(const char *name, const char *sample)
 
 static void configure(const char *text)
 {
-    cleanup_free char *path = expand("@/redis.conf"), *problem = NULL;
+    cleanup_free char *path = expand("@/redis.conf"), *problem = nullptr;
 
     put("redis.conf", text);
     redis_conf_free(&server.conf);
@@ -94,7 +94,7 @@ static void make_dataset(void)
 
 static struct redis_stored start_from(const char *sample)
 {
-    cleanup_strlist struct strlist options = {0};
+    cleanup_strlist struct strlist options = {};
 
     if (sample)
         put("data", sample);
@@ -107,7 +107,7 @@ static void data_is_written(void **state)
     const struct redis_view view = {.state = REDIS_PRIMARY};
 
     make_dataset();
-    (void)start_from(NULL);
+    (void)start_from(nullptr);
     redis_data_record_shutdown(&server, &view, 0);
     assert_file("data", DATA_SETTINGS "newest=aof\nextent=2 3 7\ntwins=no\nended=saved");
     redis_conf_free(&server.conf);
@@ -184,7 +184,7 @@ static void synchronous_mode(void **state)
     assert_true(awaits_haproxy(&supervisor));
     assert_true(accept_layout(&supervisor, &(struct gate_task){.is_in_use = true}));
     assert_file("synchronous", "");
-    assert_true(accept_layout(&supervisor, &(struct gate_task){0}));
+    assert_true(accept_layout(&supervisor, &(struct gate_task){}));
 }
 
 static void set_aside(void **state)
@@ -196,10 +196,10 @@ static void set_aside(void **state)
 static void restart_progress(void **state)
 {
     cleanup_free char *real_path = restart_progress_path("cache"), *path = expand("@/restart");
-    cleanup_strlist struct strlist written = {0}, nodes = {0};
+    cleanup_strlist struct strlist written = {}, nodes = {};
 
     assert_string_equal(real_path, "/var/lib/redis-ha/redis/cache/restart");
-    strlist_append(&written, "n1", "n2", NULL);
+    strlist_append(&written, "n1", "n2", nullptr);
     assert_int_equal(restart_progress_write(path, "apt upgrade", &written), 0);
     assert_file("restart", "apt upgrade\nn1\nn2\n");
     assert_int_equal(restart_progress_read(path, "apt upgrade", &nodes), 0);
@@ -216,7 +216,7 @@ static void restart_progress(void **state)
 static void sentinel_files(void **state)
 {
     static const struct sentinel_params params = {.binary = "/none", .user = "root"};
-    cleanup_sentinel_server struct sentinel_server sentinel = {0};
+    cleanup_sentinel_server struct sentinel_server sentinel = {};
     const char *identity = "a1 b2 c3 192.0.2.1 >d4 >e5\n";
 
     put("identity", identity);
@@ -229,7 +229,7 @@ static void sentinel_files(void **state)
     assert_string_equal(sentinel.self.address, "192.0.2.1");
     assert_string_equal(sentinel.self.peer_keys, " >d4 >e5");
     assert_string_equal(sentinel.conf_path + strlen(context.state_dir), "/data/sentinel.conf");
-    assert_int_equal(state_file_write(context.state_dir, "identity", NULL), 0);
+    assert_int_equal(state_file_write(context.state_dir, "identity", nullptr), 0);
     assert_int_equal(sentinel_identity_write(&sentinel), 0);
     assert_file("identity", identity);
 }
@@ -238,18 +238,18 @@ static void sentinel_files(void **state)
 static void files_of_a_running_server_are_kept_once(void **state)
 {
     cleanup_free char *dir = expand("dir=@"), *elsewhere = expand("@/log.aof");
-    cleanup_strlist struct strlist settings = {0};
+    cleanup_strlist struct strlist settings = {};
 
     put("unrelated", "file");
     strlist_append(&settings, dir, "dbfilename=dump.rdb", "appenddirname=logs",
-                   "appendfilename=log.aof", NULL);
-    assert_int_equal(set_aside_links(NULL, &settings, "before-epoch-7"), -ENODATA);
+                   "appendfilename=log.aof", nullptr);
+    assert_int_equal(set_aside_links(nullptr, &settings, "before-epoch-7"), -ENODATA);
     put("dump.rdb", "newer");
     assert_int_equal(symlink("/proc/sys/kernel/ostype", elsewhere), 0);
-    assert_int_equal(set_aside_links(NULL, &settings, "before-epoch-7"), 0);
+    assert_int_equal(set_aside_links(nullptr, &settings, "before-epoch-7"), 0);
     assert_file("dump.rdb", "newer");
     put("dump.rdb", "replaced");
-    assert_int_equal(set_aside_links(NULL, &settings, "before-epoch-7"), 0);
+    assert_int_equal(set_aside_links(nullptr, &settings, "before-epoch-7"), 0);
     assert_file("before-epoch-7/dump.rdb", "newer");
     assert_file("before-epoch-7/log.aof", "Linux\n");
 }

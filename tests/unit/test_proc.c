@@ -34,7 +34,7 @@ static pid_t spawn_as(const char *program, const char *const *argv, struct proc_
 
 static pid_t spawn_sleep(struct proc_id *id)
 {
-    const char *const argv[] = {"/bin/sleep", "1000", NULL};
+    const char *const argv[] = {"/bin/sleep", "1000", nullptr};
 
     return spawn_as("/bin/sleep", argv, id);
 }
@@ -43,7 +43,7 @@ static pid_t spawn_sleep(struct proc_id *id)
 static char *sleep_copy(const char *name)
 {
     char *path = scratch_path(name);
-    const char *const argv[] = {"cp", "/bin/sleep", path, NULL};
+    const char *const argv[] = {"cp", "/bin/sleep", path, nullptr};
     int status;
 
     assert_int_equal(waitpid(server_spawn(argv), &status, 0) > 0 && status == 0, true);
@@ -52,7 +52,7 @@ static char *sleep_copy(const char *name)
 
 static void identity_is_pid_start_time_and_executable(void **state)
 {
-    cleanup_free char *sleep = realpath("/bin/sleep", NULL);
+    cleanup_free char *sleep = realpath("/bin/sleep", nullptr);
     struct proc_id id, other;
     pid_t pid = spawn_sleep(&id);
 
@@ -94,7 +94,7 @@ static void zombie_is_gone(void **state)
     assert_int_equal(proc_identify(pid, &other), -ESRCH);
     assert_int_equal(proc_wait_gone(&id, deadline_in(0)), 0);
     assert_int_equal(proc_terminate(&id, SIGTERM, 0, test_deadline()), 0);
-    assert_int_equal(waitpid(pid, NULL, 0), pid);
+    assert_int_equal(waitpid(pid, nullptr, 0), pid);
 }
 
 static void *exit_after_delay(void *data)
@@ -135,7 +135,7 @@ static void process_is_gone_only_with_its_last_thread(void **state)
     if (pid == 0) {
         scratch_forget();
         if (read(pipe_fds[0], &id, 1) == 1 &&
-            pthread_create(&thread, NULL, exit_after_delay, NULL) == 0)
+            pthread_create(&thread, nullptr, exit_after_delay, nullptr) == 0)
             syscall(SYS_exit, 0);
         _exit(1);
     }
@@ -146,7 +146,7 @@ static void process_is_gone_only_with_its_last_thread(void **state)
     wait_for(proc_check(&id) == PROC_GONE);
     assert_int_equal(poll(&pipe_poll, 1, 0), 1); /* The other end of the pipe has been closed. */
     close(pipe_fds[0]);
-    assert_int_equal(waitpid(pid, NULL, 0), pid);
+    assert_int_equal(waitpid(pid, nullptr, 0), pid);
 }
 
 /*
@@ -164,7 +164,7 @@ static void slowly_exiting_process_is_dying_until_gone(void **state)
     if (pid == 0) {
         close(pipe_fds[1]);
         scratch_forget();
-        if (pthread_create(&thread, NULL, exit_on_pipe_close, &pipe_fds[0]) == 0)
+        if (pthread_create(&thread, nullptr, exit_on_pipe_close, &pipe_fds[0]) == 0)
             syscall(SYS_exit, 0);
         _exit(1);
     }
@@ -176,7 +176,7 @@ static void slowly_exiting_process_is_dying_until_gone(void **state)
     close(pipe_fds[1]);
     assert_int_equal(proc_wait_gone(&id, test_deadline()), 0);
     assert_false(proc_is_dying(&id));
-    assert_int_equal(waitpid(pid, NULL, 0), pid);
+    assert_int_equal(waitpid(pid, nullptr, 0), pid);
     assert_false(proc_is_dying(&id));
 }
 
@@ -191,7 +191,8 @@ static pid_t spawn_large(struct proc_id *id)
     assert_int_equal(pipe(ready), 0);
     pid = fork();
     if (pid == 0) {
-        char *memory = mmap(NULL, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
+        char *memory =
+            mmap(nullptr, size, PROT_READ | PROT_WRITE, MAP_PRIVATE | MAP_ANONYMOUS, -1, 0);
 
         scratch_forget();
         (void)madvise(memory, size, MADV_NOHUGEPAGE); /* Huge pages would be released instantly. */
@@ -253,7 +254,7 @@ static int freezer_remove(void **state)
  */
 static void needs_freezer(void)
 {
-    if (unshare(CLONE_NEWNS) || mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL))
+    if (unshare(CLONE_NEWNS) || mount("none", "/", "none", MS_REC | MS_PRIVATE, nullptr))
         skip();
     if (mount("cgroup", FREEZER, "cgroup", 0, "freezer") && access(FREEZER "/tasks", W_OK))
         skip();
@@ -317,7 +318,7 @@ static void process_with_an_unkillable_thread_is_stuck(void **state)
     pid = fork();
     if (pid == 0) {
         scratch_forget();
-        if (pthread_create(&thread, NULL, exit_on_pipe_close, &pipe_fds[0]))
+        if (pthread_create(&thread, nullptr, exit_on_pipe_close, &pipe_fds[0]))
             _exit(1);
         for (;;)
             pause();
@@ -335,7 +336,7 @@ static void process_with_an_unkillable_thread_is_stuck(void **state)
 static void command_name_cannot_forge_stat_fields(void **state)
 {
     cleanup_free char *path = sleep_copy("a) Z 1 (b");
-    const char *const argv[] = {path, "1000", NULL};
+    const char *const argv[] = {path, "1000", nullptr};
     struct proc_id id, plain;
     pid_t pid = spawn_as(path, argv, &id), other = spawn_sleep(&plain);
 
@@ -349,8 +350,8 @@ static void command_name_cannot_forge_stat_fields(void **state)
 static void executable_is_recognized_through_links_and_upgrades(void **state)
 {
     cleanup_free char *path = sleep_copy("server"), *link = scratch_path("link");
-    cleanup_free char *second = NULL;
-    const char *const argv[] = {path, "1000", NULL};
+    cleanup_free char *second = nullptr;
+    const char *const argv[] = {path, "1000", nullptr};
     struct proc_id id, now;
     pid_t pid = spawn_as(path, argv, &id);
 
@@ -414,7 +415,7 @@ static void wait_returns_on_exit_or_deadline(void **state)
     assert_int_equal(proc_wait_gone(&id, deadline_in(-5)), -ETIMEDOUT);
     assert_int_equal(proc_signal(&id, SIGTERM), 0);
     assert_int_equal(proc_wait_gone(&id, test_deadline()), 0);
-    assert_int_equal(waitpid(pid, NULL, 0), pid);
+    assert_int_equal(waitpid(pid, nullptr, 0), pid);
     assert_int_equal(proc_wait_gone(&id, test_deadline()), 0);
 }
 
@@ -429,7 +430,8 @@ static void terminate_sends_the_given_signal_first(void **state)
 
 static void terminate_escalates_to_sigkill(void **state)
 {
-    const char *const ignores_sigterm[] = {"sh", "-c", "trap '' TERM; exec /bin/sleep 1000", NULL};
+    const char *const ignores_sigterm[] = {"sh", "-c", "trap '' TERM; exec /bin/sleep 1000",
+                                           nullptr};
     struct proc_id id;
     pid_t pid = spawn_as("/bin/sleep", ignores_sigterm, &id);
 
@@ -470,7 +472,7 @@ static bool disable_syscall(int call)
 
     return prctl(PR_SET_NO_NEW_PRIVS, 1, 0, 0, 0) == 0 &&
            prctl(PR_SET_SECCOMP, SECCOMP_MODE_FILTER, &program) == 0 &&
-           syscall(call, -1, 0, NULL, 0) == -1 && errno == ENOSYS;
+           syscall(call, -1, 0, nullptr, 0) == -1 && errno == ENOSYS;
 }
 
 /* Checks that waiting and terminating work without the given system call. */
@@ -492,9 +494,9 @@ static void assert_terminates_without(int call)
         _exit(proc_check(&id) == PROC_GONE ? 0 : 3);
     }
     assert_int_equal(waitpid(old, &status, 0), old);
-    assert_int_equal(waitpid(pid, NULL, WNOHANG) == pid || kill(pid, SIGKILL) == 0, true);
+    assert_int_equal(waitpid(pid, nullptr, WNOHANG) == pid || kill(pid, SIGKILL) == 0, true);
     if (WIFEXITED(status) && WEXITSTATUS(status) == 77) {
-        waitpid(pid, NULL, 0);
+        waitpid(pid, nullptr, 0);
         skip();
     }
     assert_true(WIFEXITED(status));
@@ -516,13 +518,13 @@ static void redis_server_is_recognized_through_its_link(void **state)
     cleanup_free char *socket = scratch_path("redis.sock"), *name = program_name("redis-server");
     cleanup_free char *program = xasprintf("/usr/bin/%s", name);
     struct proc_id id;
-    pid_t pid = redis_spawn(socket, NULL);
+    pid_t pid = redis_spawn(socket, nullptr);
 
     assert_int_equal(proc_identify(pid, &id), 0);
     assert_true(proc_runs_binary(&id, program));
     assert_false(proc_runs_binary(&id, "/usr/bin/redis-cli"));
     assert_int_equal(proc_terminate(&id, SIGTERM, TEST_DEADLINE_MS, test_deadline()), 0);
-    assert_int_equal(waitpid(pid, NULL, 0), pid);
+    assert_int_equal(waitpid(pid, nullptr, 0), pid);
 }
 
 /* Two threads of haproxy-watch search at the same time, and both keep their result. */

@@ -35,7 +35,7 @@ static char *proc_link(pid_t pid, const char *name)
 {
     cleanup_free char *path = xasprintf("/proc/%d/%s", pid, name);
 
-    return realpath(path, NULL);
+    return realpath(path, nullptr);
 }
 
 /* The daemon is not our child, so the teardown must kill it if a test fails halfway. */
@@ -58,7 +58,7 @@ static int kill_started(void **state)
 static bool limits_reach_the_kernel(void)
 {
     struct rlimit before, limit;
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
     assert_int_equal(getrlimit(RLIMIT_NOFILE, &before), 0);
     limit = before;
@@ -71,9 +71,9 @@ static bool limits_reach_the_kernel(void)
 
 static void daemon_is_fully_detached(void **state)
 {
-    const char *const argv[] = {"/bin/sleep", "1000", NULL};
+    const char *const argv[] = {"/bin/sleep", "1000", nullptr};
     struct proc_spec spec = {.argv = argv};
-    cleanup_free char *input = NULL, *output = NULL, *cwd = NULL, *status = NULL;
+    cleanup_free char *input = nullptr, *output = nullptr, *cwd = nullptr, *status = nullptr;
     cleanup_close int null = open("/dev/null", O_RDONLY | O_CLOEXEC);
     int leak = dup2(null, 77); /* This descriptor is not close-on-exec. */
     struct proc_id id;
@@ -82,14 +82,14 @@ static void daemon_is_fully_detached(void **state)
 
     sigemptyset(&blocked);
     sigaddset(&blocked, SIGTERM);
-    sigprocmask(SIG_BLOCK, &blocked, NULL);
+    sigprocmask(SIG_BLOCK, &blocked, nullptr);
     signal(SIGPIPE, SIG_IGN);
     assert_int_equal(start(&spec, &id), 0);
-    sigprocmask(SIG_UNBLOCK, &blocked, NULL);
+    sigprocmask(SIG_UNBLOCK, &blocked, nullptr);
     close(leak);
     assert_true(proc_runs_binary(&id, "/bin/sleep")); /* exec has already happened. */
     assert_int_equal(proc_check(&id), PROC_ALIVE);
-    assert_int_equal(waitpid(id.pid, NULL, WNOHANG), -1); /* It is not our child. */
+    assert_int_equal(waitpid(id.pid, nullptr, WNOHANG), -1); /* It is not our child. */
     assert_int_not_equal(getsid(id.pid), getsid(0));
     input = proc_link(id.pid, "fd/0");
     output = proc_link(id.pid, "fd/2");
@@ -106,7 +106,7 @@ static void daemon_is_fully_detached(void **state)
      * Signals 32 and 33 are internal to glibc. make leaves them ignored, and no program can change
      * that.
      */
-    assert_int_equal(strtoull(ignored + strlen("SigIgn:\t"), NULL, 16) & ~0x180000000ULL, 0);
+    assert_int_equal(strtoull(ignored + strlen("SigIgn:\t"), nullptr, 16) & ~0x180000000ULL, 0);
 }
 
 /* The kernel reports an empty environment until exec has finished. */
@@ -119,9 +119,9 @@ static bool has_environment(pid_t pid)
 
 static void cluster_variables_are_not_inherited(void **state)
 {
-    const char *const argv[] = {"/bin/sleep", "1000", NULL};
+    const char *const argv[] = {"/bin/sleep", "1000", nullptr};
     struct proc_spec spec = {.argv = argv};
-    cleanup_free char *environment = NULL;
+    cleanup_free char *environment = nullptr;
     struct proc_id id;
 
     setenv("OCF_RESKEY_password", "secret", 1);
@@ -146,9 +146,9 @@ static void directory_log_and_limit_are_applied(void **state)
 {
     cleanup_free char *log = scratch_path("server.log");
     const char *const argv[] = {"/bin/sh", "-c", "echo out; echo err >&2; exec /bin/sleep 1000",
-                                NULL};
+                                nullptr};
     struct proc_spec spec = {.argv = argv, .dir = scratch_dir, .log_path = log, .nofile = 99};
-    cleanup_free char *cwd = NULL, *limits = NULL, *text = NULL;
+    cleanup_free char *cwd = nullptr, *limits = nullptr, *text = nullptr;
     struct proc_id id;
 
     assert_int_equal(file_write_atomic(log, "before\n", 0600), 0);
@@ -166,7 +166,7 @@ static void directory_log_and_limit_are_applied(void **state)
 
 static void excessive_limit_is_not_an_error(void **state)
 {
-    const char *const argv[] = {"/bin/sleep", "1000", NULL};
+    const char *const argv[] = {"/bin/sleep", "1000", nullptr};
     struct proc_spec spec = {.argv = argv, .nofile = UINT64_MAX - 1};
     struct proc_id id;
 
@@ -176,9 +176,9 @@ static void excessive_limit_is_not_an_error(void **state)
 static void start_reports_the_cause_of_failure(void **state)
 {
     cleanup_free char *no_log = scratch_path("absent/log");
-    const char *const absent[] = {"/nonexistent/redis-server", NULL};
-    const char *const directory[] = {"/tmp", NULL};
-    const char *const sleep[] = {"/bin/sleep", "1000", NULL};
+    const char *const absent[] = {"/nonexistent/redis-server", nullptr};
+    const char *const directory[] = {"/tmp", nullptr};
+    const char *const sleep[] = {"/bin/sleep", "1000", nullptr};
     struct proc_id id;
 
     assert_int_equal(start(&(struct proc_spec){.argv = absent}, &id), -ENOENT);
@@ -191,12 +191,12 @@ static void start_reports_the_cause_of_failure(void **state)
     assert_int_equal(start(&(struct proc_spec){.argv = sleep, .log_path = no_log}, &id), -ENOENT);
     assert_int_equal(
         start(&(struct proc_spec){.argv = sleep, .user = "redis-ha-no-such-user"}, &id), -ENOENT);
-    assert_int_equal(waitpid(-1, NULL, WNOHANG), -1); /* No child process is left. */
+    assert_int_equal(waitpid(-1, nullptr, WNOHANG), -1); /* No child process is left. */
 }
 
 static void immediate_exit_is_reported(void **state)
 {
-    const char *const argv[] = {"/bin/true", NULL};
+    const char *const argv[] = {"/bin/true", nullptr};
     struct proc_id id;
     int rc = start(&(struct proc_spec){.argv = argv}, &id);
 
@@ -205,8 +205,8 @@ static void immediate_exit_is_reported(void **state)
 
 static void user_switch_includes_all_groups(void **state)
 {
-    const char *const argv[] = {"/bin/sleep", "1000", NULL};
-    cleanup_free char *status = NULL, *uids = NULL, *gids = NULL, *groups = NULL;
+    const char *const argv[] = {"/bin/sleep", "1000", nullptr};
+    cleanup_free char *status = nullptr, *uids = nullptr, *gids = nullptr, *groups = nullptr;
     const struct passwd *nobody = getpwnam("nobody");
     struct proc_id id;
 
@@ -232,8 +232,8 @@ static void user_switch_includes_all_groups(void **state)
 
 static void root_keeps_only_requested_capabilities(void **state)
 {
-    const char *const argv[] = {"/bin/sleep", "1000", NULL};
-    cleanup_free char *status = NULL;
+    const char *const argv[] = {"/bin/sleep", "1000", nullptr};
+    cleanup_free char *status = nullptr;
     struct proc_id id;
 
     if (geteuid() != 0)
@@ -246,7 +246,7 @@ static void root_keeps_only_requested_capabilities(void **state)
 
 static void only_root_can_switch_user(void **state)
 {
-    const char *const argv[] = {"/bin/sleep", "1000", NULL};
+    const char *const argv[] = {"/bin/sleep", "1000", nullptr};
     pid_t pid;
     int status;
 

@@ -54,7 +54,7 @@ static void what_cannot_be_read_counts_as_redis(void **state)
     assert_ptr_equal(product_of(fifo), redis);
     assert_ptr_equal(product_of("/dev/zero"), redis);
     assert_ptr_equal(product_of("/nonexistent/valkey-server"), redis);
-    assert_ptr_equal(product_of(NULL), redis);
+    assert_ptr_equal(product_of(nullptr), redis);
 }
 
 static void checker_of_the_same_product_is_preferred(void **state)

@@ -27,7 +27,7 @@ static bool proves(uint64_t offset, struct quorum_vote a, struct quorum_vote b)
 static void confirmations_make_a_majority(void **unused)
 {
     static const size_t expected[] = {1, 1, 1, 1, 2, 2, 3, 3};
-    struct quorum_servers servers = {0};
+    struct quorum_servers servers = {};
 
     for (uint32_t count = 0; count < sizeof(expected) / sizeof(expected[0]); count++) {
         assert_int_equal(quorum_confirmations(&servers, 1), expected[count]);
@@ -95,5 +95,5 @@ int main(void)
         cmocka_unit_test(server_that_forgot_must_catch_up),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -67,7 +67,7 @@ static const struct redis_async_events events = {on_up, on_down};
 
 static void start_server(void)
 {
-    server = redis_spawn(socket_path, "--requirepass", PASSWORD, NULL);
+    server = redis_spawn(socket_path, "--requirepass", PASSWORD, nullptr);
 }
 
 static void stop_server(void)
@@ -105,7 +105,7 @@ static int set_up(void **state)
     memset(&seen, 0, sizeof(seen));
     if (!loop)
         loop = loop_new();
-    guard = loop_timer_new(loop, on_guard_timeout, NULL);
+    guard = loop_timer_new(loop, on_guard_timeout, nullptr);
     loop_timer_start(guard, GUARD_MS);
     return 0;
 }
@@ -127,7 +127,8 @@ static void open_with(const char *password, int64_t deadline_ms)
 {
     const struct redis_endpoint endpoint = {.unix_path = socket_path, .password = password};
 
-    assert_int_equal(redis_async_open(loop, &endpoint, deadline_ms, &events, NULL, &connection), 0);
+    assert_int_equal(redis_async_open(loop, &endpoint, deadline_ms, &events, nullptr, &connection),
+                     0);
 }
 
 static void open_and_wait(void)
@@ -166,7 +167,8 @@ static void on_reply(void *data, const struct redis_reply *reply)
 static int send_command(const char *what, int64_t deadline_ms, const char *a, const char *b,
                         const char *c)
 {
-    return redis_async_command_args(connection, deadline_ms, on_reply, (void *)what, a, b, c, NULL);
+    return redis_async_command_args(connection, deadline_ms, on_reply, (void *)what, a, b, c,
+                                    nullptr);
 }
 
 /* --- opening --- */
@@ -176,7 +178,7 @@ static void connecting_times_out(void **state)
     seen.stop_on_down = true;
     server_freeze(server); /* The kernel accepts the connection, but the greeting gets no reply. */
     open_with(PASSWORD, 50);
-    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), -ENOTCONN);
+    assert_int_equal(send_command(".", LONG_MS, "PING", nullptr, nullptr), -ENOTCONN);
     loop_run(loop);
     assert_string_equal(seen.text, "down ");
     assert_int_equal(seen.down_rc, -ETIMEDOUT);
@@ -190,7 +192,7 @@ static void wrong_password_is_rejected_and_not_leaked(void **state)
     assert_int_equal(seen.down_rc, -EACCES);
     assert_null(strstr(seen.down_text, PASSWORD));
     redis_async_free(steal_pointer(&connection));
-    open_with(NULL, LONG_MS);
+    open_with(nullptr, LONG_MS);
     loop_run(loop);
     assert_string_equal(seen.text, "down down ");
     assert_int_equal(seen.down_rc, -EACCES);
@@ -204,12 +206,13 @@ static void maxclients_is_reported(void **state)
 {
     const struct redis_endpoint endpoint = {.unix_path = socket_path, .password = PASSWORD};
     struct deadline deadline = deadline_in(GUARD_MS);
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
 
     assert_int_equal(redis_client_open(&endpoint, deadline, &client, &problem), 0);
     assert_int_equal(
-        redis_command_args(client, deadline, NULL, "CONFIG", "SET", "maxclients", "1", NULL), 0);
+        redis_command_args(client, deadline, nullptr, "CONFIG", "SET", "maxclients", "1", nullptr),
+        0);
     seen.stop_on_down = true;
     do {
         redis_async_free(steal_pointer(&connection));
@@ -217,8 +220,9 @@ static void maxclients_is_reported(void **state)
         loop_run(loop);
     } while (seen.down_rc == -ECONNRESET);
     assert_int_equal(seen.down_rc, -EUSERS);
-    assert_int_equal(
-        redis_command_args(client, deadline, NULL, "CONFIG", "SET", "maxclients", "100", NULL), 0);
+    assert_int_equal(redis_command_args(client, deadline, nullptr, "CONFIG", "SET", "maxclients",
+                                        "100", nullptr),
+                     0);
 }
 
 static void missing_server_is_reported_asynchronously(void **state)
@@ -228,15 +232,16 @@ static void missing_server_is_reported_asynchronously(void **state)
     const struct redis_endpoint name = {.host = "localhost", .port = 1};
 
     seen.stop_on_down = seen.free_on_down = true;
-    assert_int_equal(redis_async_open(loop, &none, LONG_MS, &events, NULL, &connection), 0);
+    assert_int_equal(redis_async_open(loop, &none, LONG_MS, &events, nullptr, &connection), 0);
     assert_string_equal(seen.text, "");
     loop_run(loop);
     assert_int_equal(seen.down_rc, -ENOENT);
-    assert_int_equal(redis_async_open(loop, &refused, LONG_MS, &events, NULL, &connection), 0);
+    assert_int_equal(redis_async_open(loop, &refused, LONG_MS, &events, nullptr, &connection), 0);
     loop_run(loop);
     assert_int_equal(seen.down_rc, -ECONNREFUSED);
     assert_string_equal(seen.text, "down down ");
-    assert_int_equal(redis_async_open(loop, &name, LONG_MS, &events, NULL, &connection), -EINVAL);
+    assert_int_equal(redis_async_open(loop, &name, LONG_MS, &events, nullptr, &connection),
+                     -EINVAL);
     assert_null(connection);
 }
 
@@ -260,10 +265,10 @@ static void nothing_is_sent_to_another_users_server(void **state)
     assert_int_equal(bind(listener, (struct sockaddr *)&address, sizeof(address)), 0);
     assert_int_equal(listen(listener, 1), 0);
     seen.stop_on_down = true;
-    assert_int_equal(redis_async_open(loop, &endpoint, LONG_MS, &events, NULL, &connection), 0);
+    assert_int_equal(redis_async_open(loop, &endpoint, LONG_MS, &events, nullptr, &connection), 0);
     loop_run(loop);
     assert_int_equal(seen.down_rc, -EPERM);
-    theirs = accept(listener, NULL, NULL);
+    theirs = accept(listener, nullptr, nullptr);
     assert_int_equal(recv(theirs, &byte, 1, 0), 0);
 }
 
@@ -276,13 +281,13 @@ static void disconnect_is_reported_after_pending_commands(void **state)
     /* An error reply does not close the connection. */
     assert_int_equal(send_command(".", LONG_MS, "CLIENT", "KILL", "TYPE"), 0);
     server_freeze(server);
-    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), 0);
-    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), 0);
+    assert_int_equal(send_command(".", LONG_MS, "PING", nullptr, nullptr), 0);
+    assert_int_equal(send_command(".", LONG_MS, "PING", nullptr, nullptr), 0);
     kill(server, SIGKILL);
     loop_run(loop);
     assert_non_null(strstr(seen.text, "-104 -104 down "));
     assert_int_equal(seen.down_rc, -ECONNRESET);
-    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), -ENOTCONN);
+    assert_int_equal(send_command(".", LONG_MS, "PING", nullptr, nullptr), -ENOTCONN);
     server_restart();
 }
 
@@ -295,8 +300,8 @@ static void non_redis_peer_is_reported(void **state)
     static const char bytes[] = "HTTP/1.1 400 Bad Request\r\n\r\n";
 
     seen.stop_on_down = true;
-    assert_int_equal(redis_async_open(loop, &endpoint, LONG_MS, &events, NULL, &connection), 0);
-    peer = accept(listener, NULL, NULL);
+    assert_int_equal(redis_async_open(loop, &endpoint, LONG_MS, &events, nullptr, &connection), 0);
+    peer = accept(listener, nullptr, nullptr);
     assert_int_equal(write(peer, bytes, sizeof(bytes) - 1), sizeof(bytes) - 1);
     loop_run(loop);
     assert_int_equal(seen.down_rc, -EPROTO);
@@ -306,8 +311,8 @@ static void connection_can_be_freed_in_any_callback(void **state)
 {
     open_and_wait();
     /* Free it in a reply callback, with another command pending. */
-    assert_int_equal(send_command("x", LONG_MS, "PING", NULL, NULL), 0);
-    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), 0);
+    assert_int_equal(send_command("x", LONG_MS, "PING", nullptr, nullptr), 0);
+    assert_int_equal(send_command(".", LONG_MS, "PING", nullptr, nullptr), 0);
     loop_run(loop);
     assert_string_equal(seen.text, "PONG ");
 
@@ -315,8 +320,8 @@ static void connection_can_be_freed_in_any_callback(void **state)
     open_and_wait();
     server_freeze(server);
     /* Free it on a timeout, with another command pending. */
-    assert_int_equal(send_command("x", 10, "PING", NULL, NULL), 0);
-    assert_int_equal(send_command(".", 10, "PING", NULL, NULL), 0);
+    assert_int_equal(send_command("x", 10, "PING", nullptr, nullptr), 0);
+    assert_int_equal(send_command(".", 10, "PING", nullptr, nullptr), 0);
     loop_run(loop);
     assert_string_equal(seen.text, "-110 ");
     kill(server, SIGCONT);
@@ -336,8 +341,8 @@ static void connection_can_be_freed_during_disconnect(void **state)
 {
     open_and_wait();
     server_freeze(server);
-    assert_int_equal(send_command("x", LONG_MS, "PING", NULL, NULL), 0);
-    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), 0);
+    assert_int_equal(send_command("x", LONG_MS, "PING", nullptr, nullptr), 0);
+    assert_int_equal(send_command(".", LONG_MS, "PING", nullptr, nullptr), 0);
     kill(server, SIGKILL);
     loop_run(loop);
     assert_string_equal(seen.text, "-104 ");
@@ -350,11 +355,12 @@ static void replies_arrive_in_order(void **state)
 {
     open_and_wait();
     assert_int_equal(send_command(".", LONG_MS, "SET", "k", "v w"), 0);
-    assert_int_equal(send_command(".", LONG_MS, "GET", "k", NULL), 0);
-    assert_int_equal(send_command(".", LONG_MS, "GET", "none", NULL), 0);
+    assert_int_equal(send_command(".", LONG_MS, "GET", "k", nullptr), 0);
+    assert_int_equal(send_command(".", LONG_MS, "GET", "none", nullptr), 0);
     assert_int_equal(send_command(".", LONG_MS, "RPUSH", "l", "x"), 0);
-    assert_int_equal(send_command(".", LONG_MS, "NONSENSE", "a", NULL), 0);
-    assert_int_equal(redis_async_command_args(connection, LONG_MS, NULL, NULL, "PING", NULL), 0);
+    assert_int_equal(send_command(".", LONG_MS, "NONSENSE", "a", nullptr), 0);
+    assert_int_equal(
+        redis_async_command_args(connection, LONG_MS, nullptr, nullptr, "PING", nullptr), 0);
     assert_int_equal(send_command("!", LONG_MS, "CONFIG", "GET", "save"), 0);
     loop_run(loop);
     assert_string_equal(seen.text, "OK v w nil 1 -121ERR unkn [2 save] ");
@@ -365,10 +371,10 @@ static void pending_commands_are_limited(void **state)
     int count = 0;
 
     open_and_wait();
-    while (send_command(".", LONG_MS, "PING", NULL, NULL) == 0)
+    while (send_command(".", LONG_MS, "PING", nullptr, nullptr) == 0)
         count++;
     assert_int_equal(count, REDIS_ASYNC_PENDING_MAX);
-    assert_int_equal(send_command(".", LONG_MS, "PING", NULL, NULL), -EBUSY);
+    assert_int_equal(send_command(".", LONG_MS, "PING", nullptr, nullptr), -EBUSY);
 }
 
 /*
@@ -379,14 +385,14 @@ static void hung_server_causes_timeouts(void **state)
 {
     open_and_wait();
     server_freeze(server);
-    assert_int_equal(send_command("!", 60, "ECHO", "second", NULL), 0);
-    assert_int_equal(send_command("!", 20, "ECHO", "first", NULL), 0);
+    assert_int_equal(send_command("!", 60, "ECHO", "second", nullptr), 0);
+    assert_int_equal(send_command("!", 20, "ECHO", "first", nullptr), 0);
     while (strlen(seen.text) < strlen("-110 -110 "))
         loop_run(loop);
     assert_string_equal(seen.text, "-110 -110 ");
     seen.text[0] = '\0';
     kill(server, SIGCONT);
-    assert_int_equal(send_command("!", LONG_MS, "ECHO", "third", NULL), 0);
+    assert_int_equal(send_command("!", LONG_MS, "ECHO", "third", nullptr), 0);
     loop_run(loop);
     assert_string_equal(seen.text, "third ");
 }
@@ -409,9 +415,9 @@ static void connect_to_fake_server(const char *bytes)
     cleanup_close int peer = -1;
 
     seen.stop_on_down = true;
-    assert_int_equal(redis_async_open(loop, &endpoint, LONG_MS, &fake_events, NULL, &connection),
+    assert_int_equal(redis_async_open(loop, &endpoint, LONG_MS, &fake_events, nullptr, &connection),
                      0);
-    peer = accept(listener, NULL, NULL);
+    peer = accept(listener, nullptr, nullptr);
     assert_int_equal(write(peer, bytes, strlen(bytes)), strlen(bytes));
     shutdown(peer, SHUT_WR);
     loop_run(loop);
@@ -437,11 +443,11 @@ static void unsolicited_reply_closes_the_connection(void **state)
 static void oversized_string_fails_only_its_command(void **state)
 {
     open_and_wait();
-    assert_int_equal(redis_async_command_args(connection, LONG_MS, NULL, NULL, "SETRANGE", "big",
-                                              "20000000", "x"),
+    assert_int_equal(redis_async_command_args(connection, LONG_MS, nullptr, nullptr, "SETRANGE",
+                                              "big", "20000000", "x"),
                      0);
-    assert_int_equal(send_command(".", LONG_MS, "GET", "big", NULL), 0);
-    assert_int_equal(send_command("!", LONG_MS, "PING", NULL, NULL), 0);
+    assert_int_equal(send_command(".", LONG_MS, "GET", "big", nullptr), 0);
+    assert_int_equal(send_command("!", LONG_MS, "PING", nullptr, nullptr), 0);
     seen.stop_on_down = true;
     loop_run(loop);
     assert_non_null(strstr(seen.text, "PONG"));

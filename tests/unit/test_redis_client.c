@@ -26,7 +26,7 @@ static int socket_name(void **state)
 
 static struct redis_client *open_client(const struct redis_endpoint *endpoint)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     struct redis_client *client;
     int rc = redis_client_open(endpoint, test_deadline(), &client, &problem);
 
@@ -61,8 +61,8 @@ static char *open_expecting_failure(const struct redis_endpoint *endpoint, struc
 static void assert_reply(struct redis_client *client, const char *expected, const char *one,
                          const char *two, const char *three)
 {
-    cleanup_strlist struct strlist reply = {0};
-    cleanup_free char *text = NULL;
+    cleanup_strlist struct strlist reply = {};
+    cleanup_free char *text = nullptr;
 
     assert_int_equal(redis_command_args(client, test_deadline(), &reply, one, two, three), 0);
     text = strlist_join((const char *const *)reply.item, "\n", "\n");
@@ -75,7 +75,7 @@ static void assert_reply(struct redis_client *client, const char *expected, cons
 static void assert_error(struct redis_client *client, enum redis_error error, const char *begin,
                          const char *one, const char *two)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
 
     assert_int_equal(redis_command_args(client, test_deadline(), &reply, one, two), -EREMOTEIO);
     assert_null(reply.item[0]);
@@ -99,10 +99,10 @@ static void password_is_checked(void **state)
     struct redis_endpoint named = {.unix_path = redis_sock, .username = "ada", .password = "hers"};
     struct redis_endpoint fake_server = {
         .unix_path = redis_sock, .username = "eve", .password = SECRET};
-    cleanup_free char *wanted = NULL, *refusal = NULL, *unknown = NULL;
+    cleanup_free char *wanted = nullptr, *refusal = nullptr, *unknown = nullptr;
     struct redis_client *client;
     pid_t pid = redis_spawn(redis_sock, "--requirepass", "right", "--user", "ada", "on", ">hers",
-                            "~*", "+get", NULL);
+                            "~*", "+get", nullptr);
 
     wanted = open_expecting_failure(&none, test_deadline(), -EACCES);
     assert_non_null(strstr(wanted, redis_sock));
@@ -111,11 +111,11 @@ static void password_is_checked(void **state)
     assert_non_null(strstr(refusal, "WRONGPASS"));
     unknown = open_expecting_failure(&fake_server, test_deadline(), -EACCES);
     client = open_client(&right);
-    assert_reply(client, "PONG", "PING", NULL, NULL);
+    assert_reply(client, "PONG", "PING", nullptr, nullptr);
     redis_client_close(&client);
     client = open_client(&named);
-    assert_reply(client, NULL, "GET", "key", NULL);
-    assert_error(client, REDIS_ERROR_NOAUTH, "NOPERM ", "INFO", NULL);
+    assert_reply(client, nullptr, "GET", "key", nullptr);
+    assert_error(client, REDIS_ERROR_NOAUTH, "NOPERM ", "INFO", nullptr);
     redis_client_close(&client);
     server_kill(pid);
 }
@@ -124,10 +124,10 @@ static void unneeded_password_is_harmless(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock, .password = SECRET};
     struct redis_client *client;
-    pid_t pid = redis_spawn(redis_sock, NULL);
+    pid_t pid = redis_spawn(redis_sock, nullptr);
 
     client = open_client(&endpoint);
-    assert_reply(client, "PONG", "PING", NULL, NULL);
+    assert_reply(client, "PONG", "PING", nullptr, nullptr);
     redis_client_close(&client);
     server_kill(pid);
 }
@@ -135,11 +135,11 @@ static void unneeded_password_is_harmless(void **state)
 static void user_without_ping_permission_can_connect(void **state)
 {
     struct redis_client *client;
-    pid_t pid =
-        redis_spawn(redis_sock, "--user", "default", "on", "nopass", "~*", "+get", "-ping", NULL);
+    pid_t pid = redis_spawn(redis_sock, "--user", "default", "on", "nopass", "~*", "+get", "-ping",
+                            nullptr);
 
     client = open_plain_client();
-    assert_reply(client, NULL, "GET", "key", NULL);
+    assert_reply(client, nullptr, "GET", "key", nullptr);
     redis_client_close(&client);
     server_kill(pid);
 }
@@ -153,13 +153,13 @@ static void tcp_behaves_like_a_unix_socket(void **state)
     struct redis_endpoint endpoint = {.host = "127.0.0.1", .port = port};
     struct redis_endpoint named = {.host = "localhost", .port = port};
     cleanup_free char *problem = open_expecting_failure(&endpoint, test_deadline(), -ECONNREFUSED),
-                      *late = NULL;
+                      *late = nullptr;
     struct redis_client *client;
-    pid_t pid = redis_spawn(redis_sock, "--port", text, NULL);
+    pid_t pid = redis_spawn(redis_sock, "--port", text, nullptr);
 
     assert_non_null(strstr(problem, where));
     client = open_client(&endpoint);
-    assert_reply(client, "PONG", "PING", NULL, NULL);
+    assert_reply(client, "PONG", "PING", nullptr, nullptr);
     redis_client_close(&client);
     client = open_client(&named);
     redis_client_close(&client);
@@ -175,14 +175,14 @@ static void missing_server_is_distinguished_from_a_timeout(void **state)
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
     struct redis_endpoint nowhere = {.port = 6379}, no_port = {.host = "127.0.0.1"};
     struct redis_endpoint unknown = {.host = "no-such-host.invalid", .port = 6379};
-    cleanup_free char *dead = NULL;
+    cleanup_free char *dead = nullptr;
     pid_t pid;
 
     free(open_expecting_failure(&endpoint, test_deadline(), -ENOENT));
     free(open_expecting_failure(&nowhere, test_deadline(), -EINVAL));
     free(open_expecting_failure(&no_port, test_deadline(), -EINVAL));
     free(open_expecting_failure(&unknown, test_deadline(), -EHOSTUNREACH));
-    pid = redis_spawn(redis_sock, NULL);
+    pid = redis_spawn(redis_sock, nullptr);
     server_kill(pid);
     dead = open_expecting_failure(&endpoint, test_deadline(), -ECONNREFUSED);
     assert_non_null(strstr(dead, redis_sock));
@@ -191,10 +191,10 @@ static void missing_server_is_distinguished_from_a_timeout(void **state)
 static void frozen_server_does_not_outlast_the_deadline(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock, .password = SECRET};
-    pid_t pid = redis_spawn(redis_sock, NULL);
+    pid_t pid = redis_spawn(redis_sock, nullptr);
     cleanup_redis_client struct redis_client *client = open_plain_client();
-    cleanup_strlist struct strlist reply = {0};
-    cleanup_free char *problem = NULL;
+    cleanup_strlist struct strlist reply = {};
+    cleanup_free char *problem = nullptr;
     int rc = 0;
 
     server_freeze(pid);
@@ -228,7 +228,7 @@ static void deadline_applies_while_data_arrives(void **state)
     int status;
 
     if (client == 0) {
-        cleanup_free char *problem = NULL;
+        cleanup_free char *problem = nullptr;
         struct redis_client *none;
 
         scratch_forget();
@@ -249,34 +249,34 @@ static void non_redis_peer_is_reported(void **state)
     cleanup_free char *problem = open_expecting_failure(&endpoint, test_deadline(), -EPROTO);
 
     assert_non_null(strstr(problem, "does not speak the Redis protocol"));
-    assert_int_equal(waitpid(pid, NULL, 0), pid);
+    assert_int_equal(waitpid(pid, nullptr, 0), pid);
 }
 
 static void server_exit_is_reported(void **state)
 {
-    pid_t pid = redis_spawn(redis_sock, NULL);
+    pid_t pid = redis_spawn(redis_sock, nullptr);
     cleanup_redis_client struct redis_client *client = open_plain_client();
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
 
     server_kill(pid);
     assert_int_equal(redis_command_args(client, test_deadline(), &reply, "PING"), -ECONNRESET);
     assert_int_equal(redis_command_args(client, test_deadline(), &reply, "PING"), -ECONNRESET);
     assert_int_equal(redis_client_error(client), REDIS_ERROR_NONE);
-    assert_int_equal(redis_client_error(NULL), REDIS_ERROR_NONE);
-    assert_string_equal(redis_client_error_text(NULL), "");
-    assert_int_equal(redis_command_args(NULL, test_deadline(), &reply, "PING"), -ENOTCONN);
+    assert_int_equal(redis_client_error(nullptr), REDIS_ERROR_NONE);
+    assert_string_equal(redis_client_error_text(nullptr), "");
+    assert_int_equal(redis_command_args(nullptr, test_deadline(), &reply, "PING"), -ENOTCONN);
     assert_int_equal(reply.count, 0);
 }
 
 static void server_with_too_many_clients_is_alive(void **state)
 {
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
-    pid_t pid = redis_spawn(redis_sock, "--maxclients", "1", NULL);
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    pid_t pid = redis_spawn(redis_sock, "--maxclients", "1", nullptr);
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
 
     wait_for(({
-        cleanup_free char *refusal = NULL;
+        cleanup_free char *refusal = nullptr;
 
         redis_client_open(&endpoint, test_deadline(), &client, &refusal) == 0;
     }));
@@ -296,34 +296,34 @@ static void early_refusal_is_read(void **state)
     cleanup_free char *problem = open_expecting_failure(&endpoint, test_deadline(), -EACCES);
 
     assert_non_null(strstr(problem, "DENIED"));
-    assert_int_equal(waitpid(pid, NULL, 0), pid);
+    assert_int_equal(waitpid(pid, nullptr, 0), pid);
 }
 
 /* --- replies --- */
 
 static void replies_are_strings(void **state)
 {
-    pid_t pid = redis_spawn(redis_sock, NULL);
+    pid_t pid = redis_spawn(redis_sock, nullptr);
     cleanup_redis_client struct redis_client *client = open_plain_client();
 
-    assert_reply(client, "PONG", "PING", NULL, NULL);
+    assert_reply(client, "PONG", "PING", nullptr, nullptr);
     assert_reply(client, "OK", "SET", "a b", "x\r\ny");
-    assert_reply(client, "x\r\ny", "GET", "a b", NULL);
-    assert_reply(client, NULL, "GET", "absent", NULL);
+    assert_reply(client, "x\r\ny", "GET", "a b", nullptr);
+    assert_reply(client, nullptr, "GET", "absent", nullptr);
     assert_reply(client, "1", "RPUSH", "list", "one");
     assert_reply(client, "2", "RPUSH", "list", "");
     assert_reply(client, "maxclients\n10000", "CONFIG", "GET", "maxclients");
     assert_reply(client, "", "CONFIG", "GET", "nothing-like-it");
-    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "PING", NULL), 0);
+    assert_int_equal(redis_command_args(client, test_deadline(), nullptr, "PING", nullptr), 0);
     server_kill(pid);
 }
 
 static void arrays_are_flattened(void **state)
 {
     static const char script[] = "return {1, {'two', {3}}, {}, false, 'four'}";
-    pid_t pid = redis_spawn(redis_sock, "--maxclients", "4711", NULL);
+    pid_t pid = redis_spawn(redis_sock, "--maxclients", "4711", nullptr);
     cleanup_redis_client struct redis_client *client = open_plain_client();
-    cleanup_strlist struct strlist list = {0}, config = {0}, none = {0};
+    cleanup_strlist struct strlist list = {}, config = {}, none = {};
 
     assert_int_equal(redis_command_args(client, test_deadline(), &list, "EVAL", script, "0"), 0);
     assert_int_equal(list.count, 5);
@@ -347,10 +347,10 @@ static void large_values_round_trip_up_to_the_limit(void **state)
     enum {
         SIZE = 8 * 1024 * 1024
     };
-    pid_t pid = redis_spawn(redis_sock, NULL);
+    pid_t pid = redis_spawn(redis_sock, nullptr);
     cleanup_redis_client struct redis_client *client = open_plain_client();
     cleanup_free char *value = xcalloc(1, SIZE + 1);
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
 
     for (size_t i = 0; i < SIZE; i++)
         value[i] = (char)('a' + i % 23);
@@ -361,8 +361,8 @@ static void large_values_round_trip_up_to_the_limit(void **state)
     assert_reply(client, "16777216", "APPEND", "key", value);
     assert_reply(client, "25165824", "APPEND", "key", value);
     assert_error(client, REDIS_ERROR_OTHER, "ERR the reply is larger", "GET", "key");
-    assert_reply(client, "25165824", "STRLEN", "key", NULL);
-    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "MGET", "key"), -EPROTO);
+    assert_reply(client, "25165824", "STRLEN", "key", nullptr);
+    assert_int_equal(redis_command_args(client, test_deadline(), nullptr, "MGET", "key"), -EPROTO);
     server_kill(pid);
 }
 
@@ -372,10 +372,10 @@ static void sentinel_is_supported(void **state)
     cleanup_free char *text = xasprintf("port 0\nunixsocket %s\ndir %s\n"
                                         "sentinel monitor mymaster 127.0.0.1 1 2\n",
                                         redis_sock, scratch_dir);
-    const char *const argv[] = {"redis-sentinel", config, NULL};
+    const char *const argv[] = {"redis-sentinel", config, nullptr};
     struct redis_endpoint endpoint = {.unix_path = redis_sock};
     struct redis_client *client;
-    cleanup_strlist struct strlist list = {0};
+    cleanup_strlist struct strlist list = {};
     pid_t pid;
 
     assert_int_equal(file_write_atomic(config, text, 0600), 0);
@@ -395,12 +395,12 @@ static void sentinel_is_supported(void **state)
 
 static void errors_are_classified(void **state)
 {
-    pid_t pid = redis_spawn(redis_sock, NULL);
+    pid_t pid = redis_spawn(redis_sock, nullptr);
     cleanup_redis_client struct redis_client *client = open_plain_client();
 
-    assert_error(client, REDIS_ERROR_OTHER, "ERR unknown command", "NOSUCH", NULL);
+    assert_error(client, REDIS_ERROR_OTHER, "ERR unknown command", "NOSUCH", nullptr);
     /* The connection is still usable, and the error is cleared. */
-    assert_reply(client, "PONG", "PING", NULL, NULL);
+    assert_reply(client, "PONG", "PING", nullptr, nullptr);
     assert_reply(client, "OK", "SET", "key", "value");
     assert_error(client, REDIS_ERROR_OTHER, "WRONGTYPE ", "LLEN", "key");
     server_kill(pid);
@@ -409,14 +409,14 @@ static void errors_are_classified(void **state)
 static void echoed_arguments_are_removed(void **state)
 {
     pid_t pid = redis_spawn(redis_sock, "--rename-command", "AUTH", "", "--rename-command",
-                            "CONFIG", "", NULL);
+                            "CONFIG", "", nullptr);
     cleanup_redis_client struct redis_client *client = open_plain_client();
     struct redis_endpoint endpoint = {.unix_path = redis_sock, .password = SECRET};
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     problem = open_expecting_failure(&endpoint, test_deadline(), -EACCES);
-    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "CONFIG", "SET",
-                                        "masterauth", SECRET, NULL),
+    assert_int_equal(redis_command_args(client, test_deadline(), nullptr, "CONFIG", "SET",
+                                        "masterauth", SECRET, nullptr),
                      -EREMOTEIO);
     assert_null(strstr(redis_client_error_text(client), SECRET));
     assert_non_null(strstr(redis_client_error_text(client), "unknown command"));
@@ -425,7 +425,7 @@ static void echoed_arguments_are_removed(void **state)
 
 static void busy_server_is_alive(void **state)
 {
-    pid_t pid = redis_spawn(redis_sock, "--lua-time-limit", "1", NULL), script;
+    pid_t pid = redis_spawn(redis_sock, "--lua-time-limit", "1", nullptr), script;
     struct redis_client *client;
 
     script = fork();
@@ -434,36 +434,37 @@ static void busy_server_is_alive(void **state)
 
         scratch_forget();
         prctl(PR_SET_PDEATHSIG, SIGKILL);
-        redis_command_args(other, test_deadline(), NULL, "EVAL", "while true do end", "0", NULL);
+        redis_command_args(other, test_deadline(), nullptr, "EVAL", "while true do end", "0",
+                           nullptr);
         redis_client_close(&other);
         _exit(0);
     }
     client = open_plain_client();
-    wait_for(redis_command_args(client, test_deadline(), NULL, "PING", NULL) == -EREMOTEIO);
+    wait_for(redis_command_args(client, test_deadline(), nullptr, "PING", nullptr) == -EREMOTEIO);
     assert_error(client, REDIS_ERROR_BUSY, "BUSY ", "GET", "key");
     redis_client_close(&client);
     client = open_plain_client(); /* Connecting still succeeds. */
-    assert_reply(client, "OK", "SCRIPT", "KILL", NULL);
+    assert_reply(client, "OK", "SCRIPT", "KILL", nullptr);
     redis_client_close(&client);
-    assert_int_equal(waitpid(script, NULL, 0), script);
+    assert_int_equal(waitpid(script, nullptr, 0), script);
     server_kill(pid);
 }
 
 static void loading_server_is_alive(void **state)
 {
-    pid_t pid = redis_spawn(redis_sock, "--enable-debug-command", "yes", NULL);
+    pid_t pid = redis_spawn(redis_sock, "--enable-debug-command", "yes", nullptr);
     struct redis_endpoint endpoint = {
         .unix_path = redis_sock, .username = "default", .password = SECRET};
     struct redis_client *client = open_plain_client();
 
     assert_reply(client, "OK", "DEBUG", "POPULATE", "5000");
-    assert_reply(client, "OK", "SAVE", NULL, NULL);
+    assert_reply(client, "OK", "SAVE", nullptr, nullptr);
     redis_client_close(&client);
     server_kill(pid);
     /* At 10 ms per key, loading outlasts the test's queries. */
     pid = redis_spawn(redis_sock, "--key-load-delay", "10000",
                       "--loading-process-events-interval-bytes", "1024", "--requirepass", SECRET,
-                      NULL);
+                      nullptr);
     client = open_client(&endpoint);
     assert_error(client, REDIS_ERROR_LOADING, "LOADING ", "GET", "key:0");
     redis_client_close(&client);

@@ -31,10 +31,10 @@ static void conf_write(const char *name, const char *text)
 static struct redis_conf *conf_of(const char *text)
 {
     cleanup_free char *path = conf_file("redis.conf", text);
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     struct redis_conf *conf;
 
-    if (redis_conf_read(path, NULL, &conf, &problem))
+    if (redis_conf_read(path, nullptr, &conf, &problem))
         fail_msg("refused: %s", problem);
     assert_null(problem);
     return conf;
@@ -43,11 +43,11 @@ static struct redis_conf *conf_of(const char *text)
 /* Asserts that a file is rejected. "@" in the expected problem stands for `path`. */
 static void assert_rejected(const char *path, int rc, const char *expected)
 {
-    cleanup_free char *problem = NULL, *wanted = NULL;
+    cleanup_free char *problem = nullptr, *wanted = nullptr;
     struct redis_conf *conf;
     const char *rest = strchr(expected, '@');
 
-    assert_int_equal(redis_conf_read(path, NULL, &conf, &problem), rc);
+    assert_int_equal(redis_conf_read(path, nullptr, &conf, &problem), rc);
     assert_null(conf);
     wanted = xasprintf("%s%s", path, rest ? rest + 1 : expected);
     assert_string_equal(problem, wanted);
@@ -76,7 +76,7 @@ static void last_line_wins_ignoring_case(void **state)
 /* A script that appends its lines on every run produces such a file. */
 static void repeated_lines_are_not_limited(void **state)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     size_t size;
     FILE *out = open_memstream(&text, &size);
 
@@ -135,15 +135,15 @@ static void arguments_are_returned_individually(void **state)
     assert_int_equal(redis_conf_monitored_names(conf)->count, 2);
     assert_string_equal(redis_conf_monitored_names(conf)->item[0], "one");
     assert_string_equal(redis_conf_monitored_names(conf)->item[1], "two");
-    assert_int_equal(redis_conf_monitored_names(NULL)->count, 0);
+    assert_int_equal(redis_conf_monitored_names(nullptr)->count, 0);
 }
 
 /* Returns a setting from a server that has read the file. The caller frees it. */
 static char *server_value(const struct redis_endpoint *endpoint, const char *key)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
+    cleanup_strlist struct strlist reply = {};
 
     assert_int_equal(redis_client_open(endpoint, test_deadline(), &client, &problem), 0);
     assert_int_equal(redis_command_args(client, test_deadline(), &reply, "CONFIG", "GET", key), 0);
@@ -156,9 +156,10 @@ static void assert_server_agrees(const char *key, const char *line)
 {
     cleanup_free char *path = conf_file("redis.conf", line), *socket = scratch_path("redis.sock");
     cleanup_redis_conf struct redis_conf *conf = conf_of(line);
-    const char *const argv[] = {"redis-server", path, "--port", "0", "--unixsocket", socket, NULL};
+    const char *const argv[] = {"redis-server", path,   "--port", "0",
+                                "--unixsocket", socket, nullptr};
     struct redis_endpoint endpoint = {.unix_path = socket};
-    cleanup_free char *actual = NULL;
+    cleanup_free char *actual = nullptr;
     pid_t pid = server_spawn(argv);
 
     wait_for(redis_responds(&endpoint));
@@ -217,13 +218,14 @@ static void unreadable_file_is_named(void **state)
     assert_int_equal(chmod(locked, 0), 0);
     pid = fork();
     if (pid == 0) {
-        cleanup_free char *problem = NULL;
+        cleanup_free char *problem = nullptr;
         struct redis_conf *conf;
 
         scratch_forget();
         if (geteuid() == 0 && setresuid(65534, 65534, 65534))
             _exit(1);
-        _exit(redis_conf_read(locked, NULL, &conf, &problem) == -EACCES && strstr(problem, locked)
+        _exit(redis_conf_read(locked, nullptr, &conf, &problem) == -EACCES &&
+                      strstr(problem, locked)
                   ? 0
                   : 2);
     }
@@ -246,7 +248,7 @@ static void include_accepts_a_pattern(void **state)
 {
     cleanup_free char *directory = scratch_path("conf[1].d");
     cleanup_free char *text = xasprintf("dir %s\ninclude *.conf\ninclude none*.conf\n", directory);
-    cleanup_redis_conf struct redis_conf *conf = NULL;
+    cleanup_redis_conf struct redis_conf *conf = nullptr;
 
     assert_int_equal(dir_make(directory, 0700), 0);
     conf_write("conf[1].d/a.conf", "port 1\nmaxclients 7");
@@ -261,7 +263,7 @@ static void relative_includes_start_at_dir(void **state)
 {
     cleanup_free char *directory = scratch_path("data");
     cleanup_free char *text = xasprintf("dir %s\ndir data\ninclude more.conf\n", scratch_dir);
-    cleanup_redis_conf struct redis_conf *conf = NULL;
+    cleanup_redis_conf struct redis_conf *conf = nullptr;
 
     assert_int_equal(dir_make(directory, 0700), 0);
     conf_write("data/more.conf", "aclfile users.acl\n");
@@ -285,18 +287,18 @@ static void circular_includes_are_detected(void **state)
     cleanup_free char *text = xasprintf("include %s/b.conf\n", scratch_dir);
     cleanup_free char *back = xasprintf("port 1\ninclude %s/redis.conf\n", scratch_dir);
     cleanup_free char *path = conf_file("redis.conf", text);
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     struct redis_conf *conf;
 
     conf_write("b.conf", back);
-    assert_int_equal(redis_conf_read(path, NULL, &conf, &problem), -ELOOP);
+    assert_int_equal(redis_conf_read(path, nullptr, &conf, &problem), -ELOOP);
     assert_non_null(strstr(problem, ".conf:"));
     assert_non_null(strstr(problem, ": includes are circular or nested more than 16 deep"));
 }
 
 static void include_depth_is_limited(void **state)
 {
-    cleanup_free char *path = NULL, *problem = NULL;
+    cleanup_free char *path = nullptr, *problem = nullptr;
     struct redis_conf *conf;
 
     for (int i = 0; i <= 17; i++) {
@@ -306,24 +308,24 @@ static void include_depth_is_limited(void **state)
         conf_write(name, i < 17 ? text : "port 1\n");
     }
     path = scratch_path("0.conf");
-    assert_int_equal(redis_conf_read(path, NULL, &conf, &problem), -ELOOP);
+    assert_int_equal(redis_conf_read(path, nullptr, &conf, &problem), -ELOOP);
     free(steal_pointer(&path));
     free(steal_pointer(&problem));
     path = scratch_path("1.conf");
-    assert_int_equal(redis_conf_read(path, NULL, &conf, &problem), 0);
+    assert_int_equal(redis_conf_read(path, nullptr, &conf, &problem), 0);
     assert_string_equal(redis_conf_value(conf, "port"), "1");
     redis_conf_free(&conf);
 }
 
 static void distribution_file_is_parsed(void **state)
 {
-    cleanup_redis_conf struct redis_conf *conf = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_conf struct redis_conf *conf = nullptr;
+    cleanup_free char *problem = nullptr;
     const char *path = tests_valkey() ? "/etc/valkey/valkey.conf" : "/etc/redis/redis.conf";
 
     if (access(path, R_OK))
         skip();
-    assert_int_equal(redis_conf_read(path, NULL, &conf, &problem), 0);
+    assert_int_equal(redis_conf_read(path, nullptr, &conf, &problem), 0);
     assert_string_equal(redis_conf_value(conf, "port"), "6379");
     assert_non_null(redis_conf_value(conf, "dir"));
 }
@@ -386,12 +388,12 @@ static void effective_password_is_returned(void **state)
     static const char *const rules[][2] = {
         {"default on >one >two ~* +@all", "two"},
         {"default on >one <one >two", "two"},
-        {"default on >one resetpass", NULL},
+        {"default on >one resetpass", nullptr},
         {"default on #5e884898da28047151d0e56f8dc6292773603d0d6aabbdd62a11ef721d1542d8", "x"},
-        {"default on >one NOPASS", NULL},
+        {"default on >one NOPASS", nullptr},
         {"default on nopass >one", "one"},
         {"default on \">a b\"", "a b"},
-        {"default off", NULL},
+        {"default off", nullptr},
         {"Default on >one", "x"},
         {"nobody on >one", "x"}};
 
@@ -409,14 +411,15 @@ static void assert_login_matches_server(const char *text)
 {
     cleanup_free char *path = conf_file("redis.conf", text), *socket = scratch_path("redis.sock");
     cleanup_redis_conf struct redis_conf *conf = conf_of(text);
-    const char *const argv[] = {"redis-server", path, "--port", "0", "--unixsocket", socket, NULL};
+    const char *const argv[] = {"redis-server", path,   "--port", "0",
+                                "--unixsocket", socket, nullptr};
     struct redis_endpoint endpoint = {.unix_path = socket};
     pid_t pid = server_spawn(argv);
 
     wait_for(redis_responds(&endpoint));
     for (int with_password = 0; with_password <= 1; with_password++) {
-        cleanup_redis_client struct redis_client *client = NULL;
-        cleanup_free char *problem = NULL;
+        cleanup_redis_client struct redis_client *client = nullptr;
+        cleanup_free char *problem = nullptr;
         int rc = redis_client_open(&endpoint, test_deadline(), &client, &problem);
 
         if (endpoint.password || redis_conf_is_passwordless(conf))
@@ -454,9 +457,9 @@ static void rejected_line_is_traced_to_its_file(void **state)
     cleanup_free char *inner = conf_file("inner.conf", "port 1\n\tmaxmemory 1 # byte \nport 2\n");
     cleanup_free char *text = xasprintf("port 2\nmaxmemory 2\ninclude %s\n", inner);
     cleanup_free char *path = conf_file("redis.conf", text);
-    cleanup_free char *first = redis_conf_file_of(path, NULL, 2, "maxmemory 2");
-    cleanup_free char *second = redis_conf_file_of(path, NULL, 2, "maxmemory 1 # byte");
-    cleanup_free char *none = redis_conf_file_of(path, NULL, 7, "maxmemory 2");
+    cleanup_free char *first = redis_conf_file_of(path, nullptr, 2, "maxmemory 2");
+    cleanup_free char *second = redis_conf_file_of(path, nullptr, 2, "maxmemory 1 # byte");
+    cleanup_free char *none = redis_conf_file_of(path, nullptr, 7, "maxmemory 2");
 
     assert_string_equal(first, path);
     assert_string_equal(second, inner);
@@ -469,7 +472,7 @@ static void rejected_line_is_traced_to_its_file(void **state)
  */
 static bool heap_has(const char *text)
 {
-    cleanup_free char *maps = NULL;
+    cleanup_free char *maps = nullptr;
     const char *line;
     char *from, *to;
 
@@ -534,12 +537,12 @@ static void invalid_acl_file_is_rejected(void **state)
     cleanup_free char *text = xasprintf("port 1\naclfile %s\n", users);
     cleanup_free char *path = conf_file("redis.conf", text);
     cleanup_free char *absent = xasprintf("@: %s: No such file or directory", users);
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     struct redis_conf *conf;
 
     assert_rejected(path, -ENOENT, absent);
     assert_int_equal(file_write_atomic(users, "user a on\nusr b >secret\n", 0600), 0);
-    assert_int_equal(redis_conf_read(path, NULL, &conf, &problem), -EINVAL);
+    assert_int_equal(redis_conf_read(path, nullptr, &conf, &problem), -EINVAL);
     assert_non_null(strstr(problem, "users.acl:2: expected \"user NAME ...\""));
     assert_null(strstr(problem, "secret"));
 }
@@ -559,8 +562,8 @@ static void only_the_passwords_are_rewritten(void **state)
 
     for (size_t i = 0; i < ARRAY_SIZE(cases); i++) {
         cleanup_redis_conf struct redis_conf *conf = conf_of(cases[i][0]);
-        cleanup_strlist struct strlist rules = {0};
-        cleanup_free char *text = NULL;
+        cleanup_strlist struct strlist rules = {};
+        cleanup_free char *text = nullptr;
 
         strlist_split(cases[i][1], &rules);
         text = redis_conf_with_passwords(cases[i][0], conf, "n\"", &rules);

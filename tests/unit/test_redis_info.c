@@ -18,9 +18,9 @@
 static struct redis_info info_of(const char *socket)
 {
     struct redis_endpoint endpoint = {.unix_path = socket};
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
+    cleanup_strlist struct strlist reply = {};
     struct redis_info info;
 
     assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
@@ -32,18 +32,18 @@ static struct redis_info info_of(const char *socket)
 static void run_command(const char *socket, const char *const *argv)
 {
     struct redis_endpoint endpoint = {.unix_path = socket};
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
 
     assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
-    assert_int_equal(redis_command(client, test_deadline(), NULL, argv), 0);
+    assert_int_equal(redis_command(client, test_deadline(), nullptr, argv), 0);
 }
 
 static void primary_is_parsed(void **state)
 {
     cleanup_free char *socket = scratch_path("redis.sock");
-    const char *const set[] = {"SET", "key", "value", NULL};
-    pid_t pid = redis_spawn(socket, "--replica-priority", "7", NULL);
+    const char *const set[] = {"SET", "key", "value", nullptr};
+    pid_t pid = redis_spawn(socket, "--replica-priority", "7", nullptr);
     struct redis_info info;
 
     run_command(socket, set);
@@ -67,13 +67,13 @@ static void client_errors_are_not_requested(void **state)
 {
     cleanup_free char *socket = scratch_path("redis.sock");
     struct redis_endpoint endpoint = {.unix_path = socket};
-    pid_t pid = redis_spawn(socket, NULL);
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
-    cleanup_strlist struct strlist reply = {0};
+    pid_t pid = redis_spawn(socket, nullptr);
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
+    cleanup_strlist struct strlist reply = {};
 
     assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
-    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "EVAL",
+    assert_int_equal(redis_command_args(client, test_deadline(), nullptr, "EVAL",
                                         "return redis.error_reply('job42 failed')", "0"),
                      -EREMOTEIO);
     assert_int_equal(redis_command_info(client, test_deadline(), &reply), 0);
@@ -85,9 +85,9 @@ static void client_errors_are_not_requested(void **state)
 static void out_of_memory_is_detected(void **state)
 {
     cleanup_free char *socket = scratch_path("redis.sock");
-    const char *const limit[] = {"CONFIG", "SET", "maxmemory", "100000", NULL};
-    const char *const evict[] = {"CONFIG", "SET", "maxmemory-policy", "allkeys-lru", NULL};
-    pid_t pid = redis_spawn(socket, NULL);
+    const char *const limit[] = {"CONFIG", "SET", "maxmemory", "100000", nullptr};
+    const char *const evict[] = {"CONFIG", "SET", "maxmemory-policy", "allkeys-lru", nullptr};
+    pid_t pid = redis_spawn(socket, nullptr);
     struct redis_info info = info_of(socket);
 
     assert_false(redis_info_is_out_of_memory(&info));
@@ -117,11 +117,11 @@ static void replication_is_parsed_on_both_sides(void **state)
 {
     cleanup_free char *first = scratch_path("a.sock"), *second = scratch_path("b.sock");
     cleanup_free char *port = xasprintf("%d", port_free()), *own = xasprintf("%d", port_free());
-    const char *const detach[] = {"REPLICAOF", "127.0.0.1", "1", NULL};
-    const char *const set[] = {"SET", "key", "value", NULL};
-    pid_t primary = redis_spawn(first, "--port", port, "--appendonly", "yes", NULL);
+    const char *const detach[] = {"REPLICAOF", "127.0.0.1", "1", nullptr};
+    const char *const set[] = {"SET", "key", "value", nullptr};
+    pid_t primary = redis_spawn(first, "--port", port, "--appendonly", "yes", nullptr);
     pid_t replica = redis_spawn(second, "--port", own, "--replicaof", "127.0.0.1", port,
-                                "--replica-priority", "7", NULL);
+                                "--replica-priority", "7", nullptr);
     struct redis_info info;
 
     wait_for(info_of(second).link_up);
@@ -130,7 +130,7 @@ static void replication_is_parsed_on_both_sides(void **state)
     info = info_of(second);
     assert_int_equal(info.role, REDIS_ROLE_REPLICA);
     assert_string_equal(info.primary_host, "127.0.0.1");
-    assert_int_equal(info.primary_port, strtol(port, NULL, 10));
+    assert_int_equal(info.primary_port, strtol(port, nullptr, 10));
     assert_false(info.sync_in_progress);
     assert_true(info.last_io_s >= 0);
     assert_true(info.link_down_s == -1);
@@ -152,19 +152,19 @@ static void replica_has_no_data_after_a_failed_full_sync(void **state)
 {
     cleanup_free char *first = scratch_path("a.sock"), *second = scratch_path("b.sock");
     cleanup_free char *port = xasprintf("%d", port_free());
-    const char *const flush[] = {"FLUSHALL", NULL};
-    const char *const fill[] = {"DEBUG", "POPULATE", "100000", NULL};
-    const char *const change_replid[] = {"DEBUG", "CHANGE-REPL-ID", NULL};
-    const char *const drop[] = {"CLIENT", "KILL", "TYPE", "replica", NULL};
-    const char *const promote[] = {"REPLICAOF", "NO", "ONE", NULL};
-    const char *const detach[] = {"REPLICAOF", "127.0.0.1", "1", NULL};
+    const char *const flush[] = {"FLUSHALL", nullptr};
+    const char *const fill[] = {"DEBUG", "POPULATE", "100000", nullptr};
+    const char *const change_replid[] = {"DEBUG", "CHANGE-REPL-ID", nullptr};
+    const char *const drop[] = {"CLIENT", "KILL", "TYPE", "replica", nullptr};
+    const char *const promote[] = {"REPLICAOF", "NO", "ONE", nullptr};
+    const char *const detach[] = {"REPLICAOF", "127.0.0.1", "1", nullptr};
     /* At 1 ms per key, the sync is still running when the primary is killed. */
-    pid_t primary =
-        redis_spawn(first, "--port", port, "--enable-debug-command", "yes", "--shutdown-timeout",
-                    "0", "--repl-diskless-sync-delay", "0", "--rdb-key-save-delay", "1000", NULL);
+    pid_t primary = redis_spawn(first, "--port", port, "--enable-debug-command", "yes",
+                                "--shutdown-timeout", "0", "--repl-diskless-sync-delay", "0",
+                                "--rdb-key-save-delay", "1000", nullptr);
     pid_t replica =
         redis_spawn(second, "--replicaof", "127.0.0.1", port, "--repl-diskless-load", "on-empty-db",
-                    "--loading-process-events-interval-bytes", "1024", NULL);
+                    "--loading-process-events-interval-bytes", "1024", nullptr);
     struct redis_info info;
 
     wait_for(info_of(second).link_up);
@@ -194,16 +194,16 @@ static void replica_has_no_data_after_a_failed_full_sync(void **state)
 static void loading_is_detected(void **state)
 {
     cleanup_free char *socket = scratch_path("redis.sock");
-    const char *const fill[] = {"DEBUG", "POPULATE", "5000", NULL};
-    const char *const save[] = {"SAVE", NULL};
-    pid_t pid = redis_spawn(socket, "--enable-debug-command", "yes", NULL);
+    const char *const fill[] = {"DEBUG", "POPULATE", "5000", nullptr};
+    const char *const save[] = {"SAVE", nullptr};
+    pid_t pid = redis_spawn(socket, "--enable-debug-command", "yes", nullptr);
 
     run_command(socket, fill);
     run_command(socket, save);
     server_kill(pid);
     /* At 10 ms per key, loading outlasts the test's queries. */
     pid = redis_spawn(socket, "--key-load-delay", "10000",
-                      "--loading-process-events-interval-bytes", "1024", NULL);
+                      "--loading-process-events-interval-bytes", "1024", nullptr);
     assert_true(info_of(socket).loading);
     assert_int_equal(info_of(socket).role, REDIS_ROLE_PRIMARY);
     server_kill(pid);
@@ -213,7 +213,7 @@ static void sentinel_is_detected(void **state)
 {
     cleanup_free char *config = scratch_path("sentinel.conf"), *socket = scratch_path("s.sock");
     cleanup_free char *text = xasprintf("port 0\nunixsocket %s\ndir %s\n", socket, scratch_dir);
-    const char *const argv[] = {"redis-sentinel", config, NULL};
+    const char *const argv[] = {"redis-sentinel", config, nullptr};
     struct redis_endpoint endpoint = {.unix_path = socket};
     pid_t pid;
 

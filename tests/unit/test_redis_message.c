@@ -65,7 +65,7 @@ static void additions_of_a_later_release_are_skipped(void **unused)
 {
     struct redis_message message = {.kind = REDIS_MESSAGE_STATE, .state.route.serial = 7}, read;
     size_t holders = position_of((struct redis_state_message){.holder_count = 1});
-    uint8_t bytes[REDIS_MESSAGE_SIZE] = {0};
+    uint8_t bytes[REDIS_MESSAGE_SIZE] = {};
     size_t length = encode(&message, bytes);
 
     bytes[position_of((struct redis_state_message){.server = MEMBER_SERVER_GONE})] = 200;
@@ -152,5 +152,5 @@ int main(void)
         cmocka_unit_test(short_message_round_trip),
         cmocka_unit_test(arbitrary_bytes_are_decoded_safely),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -121,7 +121,7 @@ static void each_state_has_its_exit_code(void **state)
         struct redis_view view = sample->view;
         struct redis_monitor_input input = sample->input;
         struct redis_watch_status watch = {.state = sample->watch, .reason = "from redis-watch"};
-        cleanup_free char *reason = NULL;
+        cleanup_free char *reason = nullptr;
         enum ocf_exit code;
 
         view.state = sample->state;
@@ -205,5 +205,5 @@ int main(void)
         cmocka_unit_test(connection_error_maps_to_server_state),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

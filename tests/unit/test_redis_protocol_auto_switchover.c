@@ -108,5 +108,5 @@ int main(void)
         cmocka_unit_test(successor_keeps_score_during_switchover),
         cmocka_unit_test(repeated_full_sync_failures_back_off),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

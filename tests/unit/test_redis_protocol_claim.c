@@ -580,5 +580,5 @@ int main(void)
         cmocka_unit_test(demotion_waits_for_replica_in_full_sync),
         cmocka_unit_test(deposed_primary_is_demoted_immediately),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -504,5 +504,5 @@ int main(void)
         cmocka_unit_test(pacemaker_promotion_ends_early_state),
         cmocka_unit_test(reconnected_daemon_waits_for_primary_report),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

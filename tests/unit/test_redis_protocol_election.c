@@ -562,7 +562,7 @@ static void server_emptied_by_failed_sync_holds_no_epoch(void **unused)
     snapshot.empty = true;
     inject_snapshot(1300);
     assert_int_equal(machine.own.epoch, 1);
-    snapshot.replid = (struct redis_replid){0};
+    snapshot.replid = (struct redis_replid){};
     snapshot.offset = 0;
     inject_snapshot(1600);
     assert_int_equal(machine.own.epoch, 0);
@@ -599,5 +599,5 @@ int main(void)
         cmocka_unit_test(hung_server_is_current_after_catching_up),
         cmocka_unit_test(equal_replica_becomes_promotable_if_winner_is_not_promoted),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -593,5 +593,5 @@ int main(void)
         cmocka_unit_test(primary_sends_large_copies),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -469,5 +469,5 @@ int main(void)
         cmocka_unit_test(silent_primary_with_lease_is_not_killed),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -134,5 +134,5 @@ int main(void)
         cmocka_unit_test(lost_primary_counts_with_last_reported_offset),
         cmocka_unit_test(split_brain_loses_all_writes_of_other_side),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -367,5 +367,5 @@ int main(void)
         cmocka_unit_test_setup(verdict_survives_the_wire, setup),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -497,5 +497,5 @@ int main(void)
         cmocka_unit_test(a_member_ignores_what_a_proxy_node_says_about_epochs),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -216,7 +216,7 @@ static void target_of_a_canceled_switchover_lowers_its_score(void **unused)
 /* The primary reports 1,000 more bytes every second, for much longer than the log can hold. */
 static void lag_is_the_age_of_the_oldest_missing_write(void **unused)
 {
-    struct lag_log log = {0};
+    struct lag_log log = {};
     const struct protocol_member *replica;
 
     start_as_replica();
@@ -492,7 +492,7 @@ static void history_keeps_the_names_of_replaced_nodes(void **unused)
     static struct nodes nodes = {
         .count = 3,
         .node = {{.id = 1, .name = "n4"}, {.id = 2, .name = "n2"}, {.id = 3, .name = "n3"}}};
-    struct past_names names = {0};
+    struct past_names names = {};
 
     start_as_replica();
     machine.record.timelines[0].from = 1;
@@ -641,5 +641,5 @@ int main(void)
         cmocka_unit_test(replica_awaiting_full_sync_is_syncing),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -106,7 +106,7 @@ static void emptied_server_may_not_replace_its_files(void **unused)
     snapshot.has_rejected_writes = snapshot.aof = false;
     snapshot.link = MEMBER_LINK_DOWN;
     snapshot.empty = true;
-    snapshot.replid = (struct redis_replid){0};
+    snapshot.replid = (struct redis_replid){};
     snapshot.offset = 0;
     inject_snapshot(1030);
     assert_false(protocol_may_replace_files(&machine));
@@ -143,7 +143,7 @@ static void only_a_loaded_extent_gives_a_position(void **unused)
     disk.vote.unmarked = 0;
     restart_in_durable_epoch();
     snapshot.link = MEMBER_LINK_DOWN;
-    snapshot.replid = (struct redis_replid){0};
+    snapshot.replid = (struct redis_replid){};
     snapshot.watermark = watermark;
     snapshot.from_aof = snapshot.has_loaded_watermark = snapshot.empty =
         true; /* As after FLUSHALL */
@@ -202,5 +202,5 @@ int main(void)
         cmocka_unit_test(proof_waits_for_a_forced_epoch),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

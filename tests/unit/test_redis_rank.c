@@ -294,5 +294,5 @@ int main(void)
         cmocka_unit_test(loading_server_with_more_data_is_waited_for),
         cmocka_unit_test(existing_primary_stays_regardless_of_priority),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

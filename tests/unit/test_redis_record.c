@@ -71,7 +71,7 @@ static void record_round_trip(void **state)
 {
     struct protocol_record before = full(), after;
     cleanup_free char *text = format_record(&before);
-    cleanup_free char *again = NULL;
+    cleanup_free char *again = nullptr;
 
     assert_int_equal(parse_record(text, &after), 0);
     again = epoch_file_write(&file);
@@ -86,7 +86,7 @@ static void record_round_trip(void **state)
 
 static void empty_record_round_trip(void **state)
 {
-    struct protocol_record before = {0}, after;
+    struct protocol_record before = {}, after;
     cleanup_free char *text = format_record(&before);
 
     assert_int_equal(parse_record(text, &after), 0);
@@ -126,7 +126,7 @@ static void newer_format_is_rejected(void **state)
 static void unknown_fields_are_skipped(void **state)
 {
     cleanup_free char *text = xstrdup("redis-ha-epochs 2\ngeneration 9 more\nmoon full\n");
-    cleanup_free char *whole = NULL;
+    cleanup_free char *whole = nullptr;
     struct protocol_record record;
 
     for (size_t i = 1; i <= PROTOCOL_TIMELINES + 2; i++) {
@@ -156,7 +156,7 @@ static void votes_of_the_previous_release_are_read(void **state)
     "0d2bd9302baa8cb78871e7f11b6e3b15a5df5e91 7 0 0 0 0 0 0\n"                                     \
     "vote epoch=6 offset=90 aof-lost=6 primary-run=0"
     struct protocol_record record;
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
     assert_int_equal(parse_record(START "\nend\n", &record), 0);
     assert_int_equal(record.vote.unmarked, 7);
@@ -171,7 +171,7 @@ static void votes_of_the_previous_release_are_read(void **state)
 /* Over the years, nodes are added and removed, each with a new ID. */
 static void full_table_evicts_holder_of_oldest_epoch(void **unused)
 {
-    struct protocol_record record = {0};
+    struct protocol_record record = {};
 
     for (uint32_t node = 1; node <= REDIS_MEMBERS_MAX; node++)
         protocol_holder_slot(&record, node, 100 + node)->epoch = 100 + node;
@@ -195,5 +195,5 @@ int main(void)
         cmocka_unit_test(full_table_evicts_holder_of_oldest_epoch),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -52,14 +52,14 @@ static struct redis_tls_files certificate(const char *name, const char *password
                                 crt,
                                 "-passout",
                                 pass,
-                                password ? NULL : "-nodes",
-                                NULL};
+                                password ? nullptr : "-nodes",
+                                nullptr};
 
     run_openssl(argv);
     return (struct redis_tls_files){.ca_file = xstrdup(crt),
                                     .cert_file = xstrdup(crt),
                                     .key_file = xstrdup(key),
-                                    .key_password = password ? xstrdup(password) : NULL};
+                                    .key_password = password ? xstrdup(password) : nullptr};
 }
 
 /* --- the server --- */
@@ -74,7 +74,7 @@ static int group_set_up(void **state)
     socket_path = scratch_path("socket");
     value = xcalloc(1, LARGE + 1);
     memset(value, 'x', LARGE);
-    trusted = certificate("right", NULL);
+    trusted = certificate("right", nullptr);
     port = port_free();
     return 0;
 }
@@ -93,7 +93,7 @@ static int start_server(void **state)
 
     server = redis_spawn(socket_path, "--tls-port", number, "--tls-cert-file", trusted.cert_file,
                          "--tls-key-file", trusted.key_file, "--tls-ca-cert-file", trusted.ca_file,
-                         "--requirepass", PASSWORD, NULL);
+                         "--requirepass", PASSWORD, nullptr);
     return 0;
 }
 
@@ -115,8 +115,8 @@ static void assert_rejected(const struct redis_tls_files *files, int expected,
                             const char *expected_reason)
 {
     const struct redis_endpoint endpoint = endpoint_with(files);
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
 
     assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), expected);
     if (!strstr(problem, expected_reason))
@@ -126,8 +126,8 @@ static void assert_rejected(const struct redis_tls_files *files, int expected,
 static void assert_accepted(const struct redis_tls_files *files)
 {
     const struct redis_endpoint endpoint = endpoint_with(files);
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
 
     assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
 }
@@ -146,7 +146,7 @@ static void probe_does_not_load_the_system_authorities(void **state)
 static void replaced_authorities_apply_to_the_next_connection(void **state)
 {
     cleanup_free char *path = scratch_path("authorities");
-    struct redis_tls_files files = trusted, other = certificate("replacement", NULL);
+    struct redis_tls_files files = trusted, other = certificate("replacement", nullptr);
 
     files.ca_file = path;
     assert_int_equal(link(trusted.ca_file, path), 0);
@@ -160,22 +160,23 @@ static void replaced_authorities_apply_to_the_next_connection(void **state)
 static void large_values_round_trip(void **state)
 {
     const struct redis_endpoint endpoint = endpoint_with(&trusted);
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
+    cleanup_strlist struct strlist reply = {};
 
     assert_int_equal(redis_client_open(&endpoint, test_deadline(), &client, &problem), 0);
-    assert_int_equal(redis_command_args(client, test_deadline(), NULL, "SET", "key", value, NULL),
-                     0);
+    assert_int_equal(
+        redis_command_args(client, test_deadline(), nullptr, "SET", "key", value, nullptr), 0);
     assert_int_equal(redis_command_args(client, test_deadline(), &reply, "GET", "key"), 0);
     assert_string_equal(reply.item[0], value);
     server_freeze(server);
-    assert_int_equal(redis_command_args(client, deadline_in(50), NULL, "PING", NULL), -ETIMEDOUT);
+    assert_int_equal(redis_command_args(client, deadline_in(50), nullptr, "PING", nullptr),
+                     -ETIMEDOUT);
 }
 
 static void untrusted_certificates_are_explained(void **state)
 {
-    struct redis_tls_files other = certificate("other", NULL), untrusted = other, half = trusted;
+    struct redis_tls_files other = certificate("other", nullptr), untrusted = other, half = trusted;
 
     assert_rejected(&other, -EKEYREJECTED, "the server's certificate: self-signed");
     untrusted.ca_file = trusted.ca_file;
@@ -222,11 +223,12 @@ static void on_reply(void *data, const struct redis_reply *reply)
 
 static void on_up(void *data)
 {
-    assert_int_equal(redis_async_command_args(seen.connection, LONG_MS, on_reply, NULL, "SET",
-                                              "key", value, NULL),
+    assert_int_equal(redis_async_command_args(seen.connection, LONG_MS, on_reply, nullptr, "SET",
+                                              "key", value, nullptr),
                      0);
-    assert_int_equal(
-        redis_async_command_args(seen.connection, LONG_MS, on_reply, NULL, "GET", "key", NULL), 0);
+    assert_int_equal(redis_async_command_args(seen.connection, LONG_MS, on_reply, nullptr, "GET",
+                                              "key", nullptr),
+                     0);
 }
 
 static void on_down(void *data, int rc, const char *text)
@@ -244,7 +246,7 @@ static void run_until_down(const struct redis_tls_files *files)
     memset(&seen, 0, sizeof(seen));
     if (!loop)
         loop = loop_new();
-    assert_int_equal(redis_async_open(loop, &endpoint, LONG_MS, &events, NULL, &seen.connection),
+    assert_int_equal(redis_async_open(loop, &endpoint, LONG_MS, &events, nullptr, &seen.connection),
                      0);
     loop_run(loop);
     redis_async_free(seen.connection);
@@ -252,7 +254,7 @@ static void run_until_down(const struct redis_tls_files *files)
 
 static void async_client_supports_tls(void **state)
 {
-    struct redis_tls_files other = certificate("another", NULL);
+    struct redis_tls_files other = certificate("another", nullptr);
 
     run_until_down(&other);
     assert_int_equal(seen.down_rc, -EKEYREJECTED);

@@ -11,19 +11,10 @@
 
 static void address_needs_host_and_port(void **state)
 {
-    static const char *const malformed[] = {NULL,
-                                            "",
-                                            "host",
-                                            "host:",
-                                            ":1",
-                                            "host:0",
-                                            "host:65536",
-                                            "a b:1",
-                                            "::1:6379",
-                                            "[::1]",
-                                            "[]:1",
-                                            "user:secret@host:1",
-                                            "redis://host:1"};
+    static const char *const malformed[] = {
+        nullptr,         "",      "host",     "host:", ":1",   "host:0",
+        "host:65536",    "a b:1", "::1:6379", "[::1]", "[]:1", "user:secret@host:1",
+        "redis://host:1"};
     char host[HOST_PORT_SIZE];
     int port;
 
@@ -61,5 +52,5 @@ int main(void)
         cmocka_unit_test(products_share_only_the_format_of_the_fork),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

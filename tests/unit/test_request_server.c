@@ -64,12 +64,12 @@ static int set_up(void **state)
 static int listen_in_scratch(void **state)
 {
     loop = loop_new();
-    guard = loop_timer_new(loop, on_guard_timeout, NULL);
-    turn = loop_timer_new(loop, on_turn_timer, NULL);
+    guard = loop_timer_new(loop, on_guard_timeout, nullptr);
+    turn = loop_timer_new(loop, on_turn_timer, nullptr);
     if (scratch_make(state))
         return -1;
     path = xasprintf("%s/sock", scratch_dir);
-    return request_server_open(loop, path, first, NULL, &server);
+    return request_server_open(loop, path, first, nullptr, &server);
 }
 
 static int connect_client(const char *text)
@@ -147,7 +147,7 @@ static void answer_second_ping(int listener)
         while (poll(&pending, 1, 0) < 1)
             continue;
 
-        int fd = accept(listener, NULL, NULL);
+        int fd = accept(listener, nullptr, nullptr);
 
         if (i == 1 && recv(fd, request, sizeof(request), 0) > 0)
             (void)send(fd, "done\n", strlen("done\n"), MSG_NOSIGNAL);
@@ -175,7 +175,7 @@ static void busy_helper_gets_a_second_ping(void **state)
     bool responds = helper_ping(&context, line);
 
     kill(pid, SIGKILL);
-    waitpid(pid, NULL, 0);
+    waitpid(pid, nullptr, 0);
     unlink(socket_path);
     assert_true(responds);
 }

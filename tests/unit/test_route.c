@@ -36,7 +36,7 @@ static void a_route_survives_a_round_trip_in_every_state(void **state)
 {
     for (enum route_state each = ROUTE_NONE; each <= ROUTE_OPEN; each++) {
         struct route written, read;
-        cleanup_free char *text = NULL;
+        cleanup_free char *text = nullptr;
 
         memcpy(&written, &sample, sizeof(written));
         written.state = each;
@@ -116,7 +116,7 @@ static void a_receipt_survives_a_round_trip(void **state)
     const struct route_receipt receipt = {
         .resource = "redis", .can_drain = true, .serial = 1ULL << 40};
     cleanup_free char *text = route_receipt_write(&receipt);
-    struct route_receipt read = {0};
+    struct route_receipt read = {};
 
     assert_true(route_receipt_read(text, &read));
     assert_string_equal(read.resource, "redis");
@@ -189,7 +189,7 @@ static void resources_keep_their_entries_in_a_full_table(void **state)
         snprintf(route.resource, sizeof(route.resource), "redis%d", i);
         route.epoch--;
         assert_ptr_equal(route_table_update(&table, &route, 0),
-                         i < ROUTE_RESOURCES_MAX ? &table.route[i] : NULL);
+                         i < ROUTE_RESOURCES_MAX ? &table.route[i] : nullptr);
     }
     route = table.route[3];
     route.epoch++;
@@ -211,5 +211,5 @@ int main(void)
         cmocka_unit_test_setup(resources_keep_their_entries_in_a_full_table, setup),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -15,7 +15,7 @@
 
 static int run_sh(const char *script, struct run_result *result)
 {
-    const char *const argv[] = {"sh", "-c", script, NULL};
+    const char *const argv[] = {"sh", "-c", script, nullptr};
 
     return run_program(argv, test_deadline(), result);
 }
@@ -43,7 +43,7 @@ static void fatal_signal_is_reported(void **state)
 
 static void arguments_are_passed_verbatim(void **state)
 {
-    const char *const argv[] = {"printf", "%s|", "a b", "$HOME", "'\"", "", "-INFINITY", NULL};
+    const char *const argv[] = {"printf", "%s|", "a b", "$HOME", "'\"", "", "-INFINITY", nullptr};
     struct run_result result;
 
     assert_int_equal(run_program(argv, test_deadline(), &result), 0);
@@ -53,8 +53,8 @@ static void arguments_are_passed_verbatim(void **state)
 
 static void failed_exec_is_an_error(void **state)
 {
-    const char *const absent[] = {"redis-ha-no-such-program", NULL};
-    const char *const directory[] = {"/tmp", NULL};
+    const char *const absent[] = {"redis-ha-no-such-program", nullptr};
+    const char *const directory[] = {"/tmp", nullptr};
     struct run_result result;
 
     /* A directory in PATH that this user cannot search would make the error EACCES. */
@@ -87,7 +87,8 @@ static bool should_continue(void *data)
 
 static void callback_can_cancel_the_program(void **state)
 {
-    const char *const argv[] = {"sh", "-c", "echo first; printf 'la\\33st\\n\\n'; sleep 60", NULL};
+    const char *const argv[] = {"sh", "-c", "echo first; printf 'la\\33st\\n\\n'; sleep 60",
+                                nullptr};
     int calls = 0;
     const struct run_options options = {
         .deadline = test_deadline(), .should_continue = should_continue, .data = &calls};
@@ -104,13 +105,13 @@ static void endless_output_uses_bounded_memory(void **state)
     struct run_result result;
     cleanup_free char *path = scratch_path("blocks");
     const char *const argv[] = {
-        "sh", "-c", "head -c 50000000 /dev/zero; stat -L -c %b /dev/fd/2 > \"$0\"", path, NULL};
-    cleanup_free char *blocks = NULL;
+        "sh", "-c", "head -c 50000000 /dev/zero; stat -L -c %b /dev/fd/2 > \"$0\"", path, nullptr};
+    cleanup_free char *blocks = nullptr;
 
     assert_int_equal(run_program(argv, test_deadline(), &result), 0);
     run_clear(&result);
     blocks = scratch_text("blocks");
-    assert_true(strtol(blocks, NULL, 10) * 512 <= RUN_OUTPUT_MAX);
+    assert_true(strtol(blocks, nullptr, 10) * 512 <= RUN_OUTPUT_MAX);
 }
 
 static void input_is_empty_and_nothing_is_inherited(void **state)
@@ -134,7 +135,7 @@ static void input_is_empty_and_nothing_is_inherited(void **state)
  */
 static struct proc_id identify_sleep(const char *output)
 {
-    pid_t pid = (pid_t)strtol(output, NULL, 10);
+    pid_t pid = (pid_t)strtol(output, nullptr, 10);
     struct proc_id id;
 
     wait_for(proc_identify(pid, &id) == 0 && proc_runs_binary(&id, "/bin/sleep"));
@@ -159,9 +160,9 @@ static void deadline_kills_the_process_group(void **state)
     const char *const argv[] = {
         "sh", "-c",
         "sleep 1000 & echo output; echo \"$! $$\" > \"$0.new\"; mv \"$0.new\" \"$0\"; wait", path,
-        NULL};
-    cleanup_free char *pids = NULL;
-    struct run_result result = {0};
+        nullptr};
+    cleanup_free char *pids = nullptr;
+    struct run_result result = {};
     char *rest;
 
     /* Double the timeout until the shell gets this far before its deadline. */
@@ -177,13 +178,13 @@ static void deadline_kills_the_process_group(void **state)
     for (char *pid; (pid = strsep(&rest, " \n")) && *pid;) {
         struct proc_id id;
 
-        wait_for(proc_identify((pid_t)strtol(pid, NULL, 10), &id) == -ESRCH);
+        wait_for(proc_identify((pid_t)strtol(pid, nullptr, 10), &id) == -ESRCH);
     }
 }
 
 static void expired_deadline_kills_the_program_immediately(void **state)
 {
-    const char *const argv[] = {"sleep", "1000", NULL};
+    const char *const argv[] = {"sleep", "1000", nullptr};
     struct run_result result;
 
     assert_int_equal(run_program(argv, deadline_in(-1), &result), -ETIMEDOUT);
@@ -193,13 +194,14 @@ static void expired_deadline_kills_the_program_immediately(void **state)
 static void program_dies_with_its_parent(void **state)
 {
     cleanup_free char *path = scratch_path("pid");
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     struct proc_id id;
     pid_t agent = fork();
 
     if (agent == 0) {
-        const char *const argv[] = {
-            "sh", "-c", "echo $$ > \"$0.new\"; mv \"$0.new\" \"$0\"; exec sleep 1000", path, NULL};
+        const char *const argv[] = {"sh", "-c",
+                                    "echo $$ > \"$0.new\"; mv \"$0.new\" \"$0\"; exec sleep 1000",
+                                    path, nullptr};
         struct run_result result;
 
         scratch_forget();

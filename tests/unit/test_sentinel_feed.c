@@ -223,5 +223,5 @@ int main(void)
         cmocka_unit_test_setup(another_epoch_or_a_discarded_hello_means_out_of_sync, setup),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

@@ -38,11 +38,11 @@ static void entries_are_parsed_up_to_the_limit(void **unused)
 
 static void malformed_replies_are_tolerated(void **unused)
 {
-    struct strlist lists[] = {{0},
+    struct strlist lists[] = {{},
                               LIST("name"),
                               LIST("ip", "192.0.2.11"),
-                              LIST("name", NULL),
-                              LIST("name", "x", NULL, "y", "port", "-7", "ip", "a b")};
+                              LIST("name", nullptr),
+                              LIST("name", "x", nullptr, "y", "port", "-7", "ip", "a b")};
     static const size_t counts[] = {0, 0, 0, 1, 1};
     struct sentinel_entry entries[2];
 
@@ -79,5 +79,5 @@ int main(void)
         cmocka_unit_test(malformed_replies_are_tolerated),
         cmocka_unit_test(status_is_the_most_severe_condition),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

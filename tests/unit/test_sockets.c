@@ -33,9 +33,9 @@ static void assert_owned_by_this_process(const char *unix_path, int port)
 {
     struct proc_id id;
 
-    assert_int_equal(listener_check(unix_path, NULL, port, getpid()), 0);
-    assert_int_equal(listener_check(unix_path, NULL, port, getppid()), -ENOENT);
-    assert_int_equal(listener_owner(unix_path, NULL, port, "/proc/self/exe", &id), 0);
+    assert_int_equal(listener_check(unix_path, nullptr, port, getpid()), 0);
+    assert_int_equal(listener_check(unix_path, nullptr, port, getppid()), -ENOENT);
+    assert_int_equal(listener_owner(unix_path, nullptr, port, "/proc/self/exe", &id), 0);
     assert_int_equal(id.pid, getpid());
 }
 
@@ -49,10 +49,10 @@ static void tcp_listener_is_found(void **state)
         bool found = false;
 
         assert_true(fd >= 0);
-        assert_owned_by_this_process(NULL, port);
+        assert_owned_by_this_process(nullptr, port);
         assert_true(port_is_open(address, port));
-        assert_int_equal(listener_check(NULL, address, port, getpid()), 0);
-        assert_int_equal(listener_check(NULL, "192.0.2.1", port, getpid()), -ENOENT);
+        assert_int_equal(listener_check(nullptr, address, port, getpid()), 0);
+        assert_int_equal(listener_check(nullptr, "192.0.2.1", port, getpid()), -ENOENT);
         assert_int_equal(listeners_read(&all), 0);
         for (size_t i = 0; i < all.count; i++)
             found |= all.listener[i].port == port && str_eq(all.listener[i].address, address);
@@ -80,11 +80,11 @@ static void missing_listener_is_reported(void **state)
     cleanup_free char *path = scratch_path("none.sock");
     struct proc_id id;
 
-    assert_int_equal(listener_owner(NULL, NULL, port_free(), NULL, &id), -ENOENT);
+    assert_int_equal(listener_owner(nullptr, nullptr, port_free(), nullptr, &id), -ENOENT);
     assert_false(port_is_open("127.0.0.1", port_free()));
-    assert_int_equal(listener_owner(NULL, NULL, 0, NULL, &id), -ENOENT);
-    assert_int_equal(listener_owner(path, NULL, 0, NULL, &id), -ENOENT);
-    assert_int_equal(listener_check(NULL, NULL, port_free(), getpid()), -ENOENT);
+    assert_int_equal(listener_owner(nullptr, nullptr, 0, nullptr, &id), -ENOENT);
+    assert_int_equal(listener_owner(path, nullptr, 0, nullptr, &id), -ENOENT);
+    assert_int_equal(listener_check(nullptr, nullptr, port_free(), getpid()), -ENOENT);
 }
 
 /*
@@ -103,7 +103,7 @@ static void unsent_bytes_are_counted_until_delivered(void **state)
     address.sin_port = htons((uint16_t)port);
     assert_int_equal(setsockopt(reader, SOL_SOCKET, SO_RCVBUF, &few, sizeof(few)), 0);
     assert_int_equal(connect(reader, (struct sockaddr *)&address, sizeof(address)), 0);
-    writer = accept(fd, NULL, NULL);
+    writer = accept(fd, nullptr, nullptr);
     assert_true(writer >= 0);
     assert_true(port_unsent(port) == 0);
     while (send(writer, bytes, sizeof(bytes), MSG_DONTWAIT) > 0)
@@ -137,7 +137,7 @@ static void owner_of_the_matching_address_is_reported(void **state)
     assert_int_equal(connect(client, (struct sockaddr *)&address, sizeof(address)), 0);
     assert_int_equal(listener_user(client, &uid), 0);
     assert_int_equal(uid, geteuid());
-    accepted = accept(ours, NULL, NULL);
+    accepted = accept(ours, nullptr, nullptr);
     close(ours);
     ours = -1;
     assert_int_equal(listener_user(client, &uid), -ENOENT);
@@ -182,7 +182,7 @@ static void connection_is_reset_on_both_sides(void **state)
     cleanup_close int client = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0), server = -1;
     struct sockaddr_in address = {.sin_family = AF_INET, .sin_port = htons((uint16_t)port)};
     socklen_t size = sizeof(address);
-    cleanup_free char *peer = NULL;
+    cleanup_free char *peer = nullptr;
     char byte;
 
     address.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -206,7 +206,7 @@ static void connection_is_reset_on_both_sides(void **state)
 
 static int bound_port(int fd)
 {
-    struct sockaddr_in address = {0};
+    struct sockaddr_in address = {};
 
     assert_int_equal(getsockname(fd, (struct sockaddr *)&address, &(socklen_t){sizeof(address)}),
                      0);

@@ -42,7 +42,7 @@ static void concurrent_edits_lose_nothing(void **unused)
     }
     if (!child)
         _exit(0);
-    assert_int_equal(waitpid(child, NULL, 0), child);
+    assert_int_equal(waitpid(child, nullptr, 0), child);
     assert_int_equal(action_state_read(&context).timers[0].since_ms, 400);
 }
 
@@ -59,10 +59,10 @@ static void frozen_or_killed_writer_blocks_nobody(void **unused)
         raise(SIGSTOP);
         _exit(1);
     }
-    waitpid(child, NULL, WUNTRACED);
+    waitpid(child, nullptr, WUNTRACED);
     redis_flag_set(&server, REDIS_FLAG_RESTART, true);
     kill(child, SIGKILL);
-    waitpid(child, NULL, 0);
+    waitpid(child, nullptr, 0);
     redis_flag_set(&server, REDIS_FLAG_CHECK_HISTORY, true);
     assert_true(redis_flag_is_set(&server, REDIS_FLAG_STARTED));
     assert_true(redis_flag_is_set(&server, REDIS_FLAG_RESTART));
@@ -81,7 +81,7 @@ static void each_monitor_has_its_own_reason(void **unused)
         assert_false(needs_reset(interval_ms, "first"));
     assert_false(needs_reset(1, "first"));
     assert_true(needs_reset(1, "second"));
-    assert_false(needs_reset(1, NULL));
+    assert_false(needs_reset(1, nullptr));
     assert_false(needs_reset(1, "third"));
     assert_true(needs_reset(10, "second"));
     assert_true(needs_reset(ACTION_REASONS_MAX + 1, "second"));
@@ -100,7 +100,7 @@ static void condition_is_timed_for_one_subject(void **unused)
 
 static void flags_change_while_the_file_system_is_full(void **unused)
 {
-    if (unshare(CLONE_NEWNS) || mount("none", "/", "none", MS_REC | MS_PRIVATE, NULL) ||
+    if (unshare(CLONE_NEWNS) || mount("none", "/", "none", MS_REC | MS_PRIVATE, nullptr) ||
         mount("none", scratch_dir, "tmpfs", 0, "nr_blocks=1"))
         skip();
     redis_flag_set(&server, REDIS_FLAG_STARTED, true);

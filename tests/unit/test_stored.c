@@ -67,7 +67,7 @@ static int tear_down(void **state)
 
 static struct epoch_file read_epochs(const char *node)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     struct epoch_file file;
 
     assert_int_equal(dual_file_read(sample(node, STATE "/epochs"), &text), 0);
@@ -164,7 +164,7 @@ static void assert_backup_is_counted(const char *node, const char *cluster)
 {
     cleanup_close int fd = open(sample(node, "var/backups/redis"), O_RDONLY | O_CLOEXEC);
     struct backup_dir dir = {.fd = fd};
-    cleanup_strlist struct strlist names = {0};
+    cleanup_strlist struct strlist names = {};
 
     cluster_name = cluster;
     assert_null(choose_names(&dir, "redis"));
@@ -189,5 +189,5 @@ int main(void)
         cmocka_unit_test(retention_recognizes_the_backups),
     };
 
-    return cmocka_run_group_tests_name("stored", tests, NULL, tear_down);
+    return cmocka_run_group_tests_name("stored", tests, nullptr, tear_down);
 }

@@ -14,7 +14,7 @@
 static void split_follows_shell_rules(void **state)
 {
     static const char *const expected[] = {"-f", "a b", "c d", "e\"f", "", "g\\h", "i#j", "k  l"};
-    cleanup_strlist struct strlist list = {0};
+    cleanup_strlist struct strlist list = {};
 
     strlist_split(" -f 'a b'\tc\\ d \"e\\\"f\" '' \"g\\h\"\n i#j  \"k  l\" ", &list);
     assert_int_equal(list.count, ARRAY_SIZE(expected));
@@ -27,7 +27,7 @@ static void split_follows_shell_rules(void **state)
 
 static void join_uses_both_separators(void **state)
 {
-    static const char *const list[] = {"", "a", "b", "c", NULL};
+    static const char *const list[] = {"", "a", "b", "c", nullptr};
     static const char *const expected[] = {", a, b and c", "a, b and c", "b and c", "c", ""};
 
     for (size_t i = 0; i < ARRAY_SIZE(list); i++) {
@@ -49,7 +49,7 @@ static void comment_ends_the_line(void **state)
 
 static void assignment_replaces_a_variable(void **state)
 {
-    cleanup_strlist struct strlist environment = {0};
+    cleanup_strlist struct strlist environment = {};
 
     strlist_assign(&environment, xstrdup("IP=192.0.2.1"));
     strlist_assign(&environment, xstrdup("IPS=none"));
@@ -92,5 +92,5 @@ int main(void)
         cmocka_unit_test(quoted_string_is_safe_to_paste),
     };
 
-    return cmocka_run_group_tests_name("strlist", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("strlist", tests, nullptr, nullptr);
 }

@@ -22,7 +22,7 @@
             "_0' on_node='n2'><primitive id='" resource "'/><attributes " meta "/></rsc_op>",      \
             inputs)
 #define ACTION(id, resource, name, inputs) OPERATION(id, resource, name, "", inputs)
-#define PSEUDO(id, inputs)                 SYNAPSE("<pseudo_event id='" #id "' operation='running'/>", inputs)
+#define PSEUDO(id, inputs) SYNAPSE("<pseudo_event id='" #id "' operation='running'/>", inputs)
 #define FENCING(id)                                                                                \
     SYNAPSE("<crm_event id='" #id "' operation='stonith' operation_key='stonith' on_node='n3'/>",  \
             "")
@@ -54,7 +54,7 @@ static void own_and_later_actions_are_not_obstacles(void **state)
 {
     assert_obstacle(PROMOTION(AFTER(2)) PSEUDO(2, AFTER(3)) ACTION(3, "redis:1", "demote", "")
                         ACTION(4, "vip", "start", AFTER(1)),
-                    NULL);
+                    nullptr);
 }
 
 static void indirect_dependency_is_an_obstacle(void **state)
@@ -67,7 +67,7 @@ static void indirect_dependency_is_an_obstacle(void **state)
 static void fencing_counts_only_if_it_is_ordered_first(void **state)
 {
     assert_obstacle(PROMOTION(AFTER(2)) FENCING(2), "stonith on n3");
-    assert_obstacle(PROMOTION("") FENCING(2), NULL);
+    assert_obstacle(PROMOTION("") FENCING(2), nullptr);
 }
 
 static void the_promotion_must_be_in_the_graph(void **state)
@@ -77,7 +77,7 @@ static void the_promotion_must_be_in_the_graph(void **state)
 
 static void search_terminates_on_a_cycle(void **state)
 {
-    assert_obstacle(PROMOTION(AFTER(2)) PSEUDO(2, AFTER(1)), NULL);
+    assert_obstacle(PROMOTION(AFTER(2)) PSEUDO(2, AFTER(1)), nullptr);
 }
 
 static bool only_moves_role(const char *synapses)
@@ -141,5 +141,5 @@ int main(void)
         cmocka_unit_test(other_roles_and_resources_do_not_count),
     };
 
-    return cmocka_run_group_tests_name("transition", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("transition", tests, nullptr, nullptr);
 }

@@ -42,10 +42,10 @@ static void handle(const struct strlist *request, struct strlist *reply)
 
 static int call(const char *command, struct deadline deadline)
 {
-    cleanup_strlist struct strlist request = {0}, reply = {0};
+    cleanup_strlist struct strlist request = {}, reply = {};
     int rc;
 
-    strlist_append(&request, command, NULL);
+    strlist_append(&request, command, nullptr);
     rc = unprivileged_call(&child, &request, deadline, &reply);
     assert_int_equal(reply.count, rc ? 0 : 1);
     if (!rc)
@@ -95,7 +95,7 @@ int main(int argc, char **argv)
         cmocka_unit_test(a_program_that_misbehaves_is_killed_and_replaced),
         cmocka_unit_test(a_program_that_was_killed_meanwhile_costs_no_request),
     };
-    cleanup_free char *program = realpath(argv[0], NULL);
+    cleanup_free char *program = realpath(argv[0], nullptr);
     struct stat input;
     int failed;
 
@@ -103,7 +103,7 @@ int main(int argc, char **argv)
         unprivileged_serve(handle);
     setenv(MARKER, "1", 1);
     child.program = program;
-    failed = cmocka_run_group_tests(tests, NULL, NULL);
+    failed = cmocka_run_group_tests(tests, nullptr, nullptr);
     unprivileged_close(&child);
     return failed;
 }

@@ -14,13 +14,13 @@
 
 static void int64_accepts_only_integers(void **state)
 {
-    static const char *const bad[] = {"",   " 1",   "1 ",  "+1", "-", "--1",
-                                      "1a", "0x10", "1.0", "a",  NULL};
+    static const char *const bad[] = {"",   " 1",   "1 ",  "+1", "-",    "--1",
+                                      "1a", "0x10", "1.0", "a",  nullptr};
     int64_t value = 77;
 
     for (size_t i = 0; bad[i]; i++)
         assert_int_equal(parse_int64(bad[i], INT64_MIN, INT64_MAX, &value), -EINVAL);
-    assert_int_equal(parse_int64(NULL, 0, 1, &value), -EINVAL);
+    assert_int_equal(parse_int64(nullptr, 0, 1, &value), -EINVAL);
     assert_int_equal(value, 77); /* The value is unchanged. */
     assert_int_equal(parse_int64("-12", -12, 0, &value), 0);
     assert_int_equal(value, -12);
@@ -43,17 +43,17 @@ static void int64_checks_its_range(void **state)
 
 static void strings_may_be_null(void **state)
 {
-    assert_true(str_eq(NULL, NULL));
-    assert_false(str_eq(NULL, ""));
-    assert_false(str_eq("", NULL));
+    assert_true(str_eq(nullptr, nullptr));
+    assert_false(str_eq(nullptr, ""));
+    assert_false(str_eq("", nullptr));
     assert_true(str_eq("a", "a"));
-    assert_true(str_is_empty(NULL));
+    assert_true(str_is_empty(nullptr));
     assert_true(str_is_empty(""));
     assert_false(str_is_empty(" "));
     assert_true(str_starts("redis:0", "redis"));
     assert_false(str_starts("red", "redis"));
-    assert_false(str_starts(NULL, "redis"));
-    assert_false(str_starts("redis", NULL));
+    assert_false(str_starts(nullptr, "redis"));
+    assert_false(str_starts("redis", nullptr));
 }
 
 static void steal_pointer_clears_the_source(void **state)
@@ -70,7 +70,7 @@ static void read_returns_the_whole_file(void **state)
 {
     cleanup_free char *path = scratch_path("big");
     cleanup_free char *big = xcalloc(1, 50001);
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
     memset(big, 'x', 50000);
     assert_int_equal(file_write_atomic(path, big, 0600), 0);
@@ -81,7 +81,7 @@ static void read_returns_the_whole_file(void **state)
 static void read_enforces_its_limit(void **state)
 {
     cleanup_free char *path = scratch_path("five");
-    char *text = NULL;
+    char *text = nullptr;
 
     assert_int_equal(file_write_atomic(path, "12345", 0600), 0);
     assert_int_equal(file_read(path, 4, &text), -EFBIG);
@@ -94,7 +94,7 @@ static void read_enforces_its_limit(void **state)
 static void read_handles_proc_and_empty_files(void **state)
 {
     cleanup_free char *path = scratch_path("empty");
-    cleanup_free char *stat = NULL, *nothing = NULL;
+    cleanup_free char *stat = nullptr, *nothing = nullptr;
 
     assert_int_equal(file_read("/proc/self/stat", 65536, &stat), 0);
     assert_true(atoi(stat) > 0);
@@ -106,7 +106,7 @@ static void read_handles_proc_and_empty_files(void **state)
 static void read_rejects_non_regular_files(void **state)
 {
     cleanup_free char *fifo = scratch_path("fifo");
-    char *text = NULL;
+    char *text = nullptr;
 
     assert_int_equal(mkfifo(fifo, 0600), 0);
     alarm(60); /* This aborts the test if it blocks waiting for a writer. */
@@ -130,7 +130,7 @@ static bool scratch_has_files(void)
 static void write_replaces_and_sets_the_mode(void **state)
 {
     cleanup_free char *path = scratch_path("file");
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     mode_t before = umask(0077);
     struct stat first, second;
 
@@ -163,7 +163,7 @@ static void write_restores_the_signal_mask(void **state)
     sigset_t now;
 
     assert_int_equal(file_write_atomic(path, "text", 0600), 0);
-    assert_int_equal(sigprocmask(SIG_SETMASK, NULL, &now), 0);
+    assert_int_equal(sigprocmask(SIG_SETMASK, nullptr, &now), 0);
     assert_false(sigismember(&now, SIGTERM));
 }
 
@@ -214,7 +214,7 @@ static void program_must_be_an_executable_file(void **state)
     assert_true(file_is_program("/proc/self/exe"));
     /* A directory has execute bits but is not a program. */
     assert_false(file_is_program(scratch_dir));
-    assert_false(file_is_program(NULL));
+    assert_false(file_is_program(nullptr));
     assert_int_equal(file_write_atomic(path, "", 0644), 0);
     assert_false(file_is_program(path));
     assert_int_equal(chmod(path, 0755), 0);

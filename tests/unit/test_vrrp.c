@@ -16,7 +16,7 @@ static int64_t now_ms;
 static int reset(void **state)
 {
     now_ms = 1000;
-    verdict = (struct eligibility){0};
+    verdict = (struct eligibility){};
     view = (struct vrrp_view){.is_joined = true, .peer_count = 2};
     view.self = (struct vrrp_member){.node = 2, .fitness = FITNESS_FULL};
     *n1 = (struct vrrp_member){.node = 1, .fitness = FITNESS_FULL, .reported_ms = now_ms};
@@ -181,5 +181,5 @@ int main(void)
         cmocka_unit_test(sets_of_connections),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

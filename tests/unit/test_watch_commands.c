@@ -64,22 +64,22 @@ static void on_disconnected(void *data, int rc, const char *text)
 static int setup(void **state)
 {
     static const struct redis_async_events events = {on_connected, on_disconnected};
-    cleanup_free char *path = NULL, *port = NULL;
+    cleanup_free char *path = nullptr, *port = nullptr;
 
     if (scratch_make(state))
         return -1;
     path = scratch_path("socket");
     watch.server.port = port_free();
     port = xasprintf("%d", watch.server.port);
-    server = redis_spawn(path, "--port", port, NULL);
+    server = redis_spawn(path, "--port", port, nullptr);
     watch.dispatch = record_event;
     watch.loop = loop_new();
     watch.node_map = node_map_open(&watch);
     watch.commands = commands_open(&watch);
     watch.witness = witness_open(&watch);
-    loop_timer_start(loop_timer_new(watch.loop, on_timeout, NULL), TIMEOUT_MS);
+    loop_timer_start(loop_timer_new(watch.loop, on_timeout, nullptr), TIMEOUT_MS);
     assert_int_equal(redis_async_open(watch.loop, &(struct redis_endpoint){.unix_path = path},
-                                      TIMEOUT_MS, &events, NULL, &watch.local.connection),
+                                      TIMEOUT_MS, &events, nullptr, &watch.local.connection),
                      0);
     loop_run(watch.loop);
     return 0;

@@ -103,7 +103,7 @@ static unsigned deliver(struct loss_meter *meter, uint64_t *number, unsigned cou
 
 static void only_repeated_short_gaps_count_as_loss(void **unused)
 {
-    struct loss_meter meter = {0};
+    struct loss_meter meter = {};
     uint64_t number = 5000;
 
     assert_int_equal(deliver(&meter, &number, 1000, 100), 0);
@@ -119,7 +119,7 @@ static void only_repeated_short_gaps_count_as_loss(void **unused)
 
 static void a_restarted_peer_has_lost_nothing(void **unused)
 {
-    struct loss_meter meter = {0};
+    struct loss_meter meter = {};
     uint64_t number = 0;
 
     assert_true(deliver(&meter, &number, 200, 5) > 0);
@@ -139,5 +139,5 @@ int main(void)
         cmocka_unit_test(a_restarted_peer_has_lost_nothing),
     };
 
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, nullptr, nullptr);
 }

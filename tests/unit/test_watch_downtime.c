@@ -83,7 +83,7 @@ static void downtime_of_a_lost_node_starts_at_its_last_heartbeat(void **unused)
     history_update(&history, &machine);
 
     primary->in_ring = false;
-    machine.primary = NULL;
+    machine.primary = nullptr;
     machine.now_ms = 101000;
     history_update(&history, &machine);
     assert_int_equal(history.outage_start_ms, 100000);
@@ -304,5 +304,5 @@ int main(void)
         cmocka_unit_test(an_overtaken_display_record_is_ignored),
     };
 
-    return cmocka_run_group_tests_name("watch_downtime", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("watch_downtime", tests, nullptr, nullptr);
 }

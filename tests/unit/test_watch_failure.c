@@ -52,5 +52,5 @@ int main(void)
         cmocka_unit_test(only_the_most_frequent_monitor_reports),
     };
 
-    return cmocka_run_group_tests_name("watch_failure", tests, NULL, NULL);
+    return cmocka_run_group_tests_name("watch_failure", tests, nullptr, nullptr);
 }

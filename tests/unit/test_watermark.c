@@ -42,11 +42,11 @@ static void put(const char *name, const char *text)
  */
 static void assert_file(const char *pattern, const char *expected)
 {
-    cleanup_free char *path = scratch_path(pattern), *text = NULL;
-    glob_t found = {0};
+    cleanup_free char *path = scratch_path(pattern), *text = nullptr;
+    glob_t found = {};
 
-    (void)glob(path, 0, NULL, &found);
-    assert_int_equal(found.gl_pathc, expected != NULL);
+    (void)glob(path, 0, nullptr, &found);
+    assert_int_equal(found.gl_pathc, expected != nullptr);
     if (expected) {
         assert_int_equal(file_read(found.gl_pathv[0], 1000, &text), 0);
         assert_string_equal(text, expected);
@@ -60,8 +60,8 @@ static bool check(int base, const char *last, bool was_damaged)
         xasprintf("file base seq %d type b\nfile last seq 1 type i\n", base);
     cleanup_free char *directory = scratch_path("appendonlydir"),
                       *config = scratch_path("redis.conf");
-    cleanup_free char *line = xasprintf("dir %s\n", scratch_dir), *problem = NULL;
-    cleanup_strlist struct strlist settings = {0};
+    cleanup_free char *line = xasprintf("dir %s\n", scratch_dir), *problem = nullptr;
+    cleanup_strlist struct strlist settings = {};
     struct ocf_context context = {.run_dir = scratch_dir};
     struct redis_server server = {.context = &context,
                                   .privileges = {.uid = geteuid(), .gid = getegid()}};
@@ -72,7 +72,7 @@ static bool check(int base, const char *last, bool was_damaged)
     put("appendonlydir/appendonly.aof.manifest", manifest);
     put("appendonlydir/base", BASE);
     put(LAST, last);
-    assert_int_equal(redis_conf_read(config, NULL, &server.conf, &problem), 0);
+    assert_int_equal(redis_conf_read(config, nullptr, &server.conf, &problem), 0);
     redis_data_configured(&server, &settings);
     is_intact = aof_check(&server, &settings, &first, was_damaged, false);
     redis_conf_free(&server.conf);
@@ -106,10 +106,10 @@ static void manifest_is_read_as_the_server_reads_it(void **state)
 
 static void manifest_may_have_a_long_history(void **state)
 {
-    cleanup_strlist struct strlist lines = {0};
-    cleanup_free char *text = NULL;
+    cleanup_strlist struct strlist lines = {};
+    cleanup_free char *text = nullptr;
 
-    strlist_append(&lines, "file a seq 3 type b", NULL);
+    strlist_append(&lines, "file a seq 3 type b", nullptr);
     for (int i = 1; i < 5000; i++)
         strlist_add(&lines, xasprintf("file appendonly.aof.%d.incr.aof seq %d type h", i, i));
     text = strlist_join((const char *const *)lines.item, "\n", "\n");
@@ -120,8 +120,8 @@ static void complete_aof_is_left_alone(void **state)
 {
     assert_true(check(2, WRITE WRITE "#TS:1\r\n" MULTI WRITE EXEC, false));
     assert_file(LAST, WRITE WRITE "#TS:1\r\n" MULTI WRITE EXEC);
-    assert_file("aof-tail-*", NULL);
-    assert_file("damaged-*", NULL);
+    assert_file("aof-tail-*", nullptr);
+    assert_file("damaged-*", nullptr);
 }
 
 static void unreadable_tail_is_saved_and_removed(void **state)
@@ -147,10 +147,10 @@ static void garbage_below_the_extent_is_damage(void **state)
 static void aof_without_one_file_is_moved(void **state)
 {
     put("dump.rdb", BASE);
-    assert_false(check(2, NULL, false));
+    assert_false(check(2, nullptr, false));
     assert_file("dump.rdb", BASE);
     assert_file("damaged-1/appendonlydir/base", BASE);
-    assert_file("appendonlydir", NULL);
+    assert_file("appendonlydir", nullptr);
 }
 
 static void only_the_rewrite_of_an_intact_aof_has_the_extent(void **state)
@@ -225,7 +225,7 @@ static void deleted_file_is_not_written(void **state)
 {
     cleanup_close int fd = watermark_open(scratch_dir, true);
 
-    put(WATERMARK_FILE, NULL);
+    put(WATERMARK_FILE, nullptr);
     assert_int_equal(watermark_write(fd, &first), -ESTALE);
     assert_int_equal(watermark_open(scratch_dir, false), -ENOENT);
 }

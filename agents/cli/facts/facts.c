@@ -15,7 +15,7 @@ struct facts_node *facts_find(const struct facts *facts, const char *name)
         if (str_eq(node->name, name))
             return (struct facts_node *)node;
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool has_primary_role(const struct facts_node *node)
@@ -32,7 +32,7 @@ const struct facts_node *facts_primary(const struct facts *facts)
         if (node->has_redis && has_primary_role(node))
             return node;
     }
-    return NULL;
+    return nullptr;
 }
 
 bool facts_are_from_proxy(const struct facts *facts)
@@ -57,12 +57,12 @@ bool facts_is_lost(const struct facts_node *node)
 const char *facts_proxy_state(const struct facts *facts, const struct facts_node *node)
 {
     if (!facts_are_current(facts))
-        return NULL;
+        return nullptr;
     if (facts_is_lost(node))
         return "offline";
     if (*node->haproxy.status)
         return node->haproxy.status;
-    return node->haproxy.is_missing ? "down" : NULL;
+    return node->haproxy.is_missing ? "down" : nullptr;
 }
 
 bool facts_has_endpoint(const struct facts *facts, const struct facts_node *node)
@@ -119,8 +119,8 @@ bool facts_ring_is_stalled(const struct facts *facts)
 const struct facts_node *facts_active_primary(const struct facts *facts)
 {
     if (facts->watch == FACTS_RESPONDED && facts->report.state != REPORT_HAS_PRIMARY)
-        return NULL;
-    return facts_are_current(facts) ? facts_primary(facts) : NULL;
+        return nullptr;
+    return facts_are_current(facts) ? facts_primary(facts) : nullptr;
 }
 
 const struct report_promotion *facts_last_promotion(const struct report *report)
@@ -154,12 +154,13 @@ const char *facts_server_version(const struct report_node *server)
 {
     if (*server->info.valkey_version)
         return text_format("Valkey %s", server->info.valkey_version);
-    return *server->info.redis_version ? text_format("Redis %s", server->info.redis_version) : NULL;
+    return *server->info.redis_version ? text_format("Redis %s", server->info.redis_version)
+                                       : nullptr;
 }
 
 uint64_t facts_last_save_s(const struct facts_node *node)
 {
-    return strtoull(node->redis.info.rdb_last_save_time, NULL, 10);
+    return strtoull(node->redis.info.rdb_last_save_time, nullptr, 10);
 }
 
 /* While a forked process saves the dataset, Redis may need twice its memory. */
@@ -229,14 +230,14 @@ const char *facts_upstream(const struct facts *facts)
     bool has_report = facts->watch == FACTS_RESPONDED;
 
     if (facts_primary(facts) || (has_report && facts->report.state != REPORT_STANDBY))
-        return NULL;
+        return nullptr;
     for_each_node (node, facts) {
         if (*node->redis.upstream.address)
             return node->redis.upstream.address;
         if (node->runs && *facts->upstream)
             return facts->upstream;
     }
-    return NULL;
+    return nullptr;
 }
 
 int64_t facts_upstream_lag_s(const struct facts *facts)
@@ -296,7 +297,7 @@ const char *facts_role(const struct facts *facts, const struct facts_node *node)
 const char *facts_link(const struct facts *facts, const struct facts_node *node)
 {
     if (!str_eq(facts_role(facts, node), "replica"))
-        return NULL;
+        return nullptr;
     if (node->redis.status == PROTOCOL_STATUS_SYNCING)
         return "syncing";
     return node->redis.status == PROTOCOL_STATUS_REPLICA ? "up" : "down";
@@ -320,7 +321,7 @@ bool facts_endpoint_is_reached(const struct facts *facts, const struct facts_end
 
 const struct selfcheck *facts_selfcheck(const struct facts_node *node)
 {
-    return selfcheck_about(node->selfcheck, NULL);
+    return selfcheck_about(node->selfcheck, nullptr);
 }
 
 void facts_record_tool_failure(struct facts *facts, int rc)

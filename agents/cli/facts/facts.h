@@ -228,7 +228,7 @@ struct facts {
 };
 
 #define for_each_endpoint(endpoint, facts)                                                         \
-    for (__auto_type endpoint = &(facts)->endpoints[0];                                            \
+    for (auto endpoint = &(facts)->endpoints[0];                                                   \
          endpoint < (facts)->endpoints + (facts)->endpoint_count; endpoint++)
 
 /* ---- facts.c: what follows directly from the facts ---- */

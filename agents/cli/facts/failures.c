@@ -9,7 +9,7 @@
 #include <string.h>
 #include <time.h>
 
-#define EXIT_REASON_MAX 128 /* Pacemaker keeps this many bytes. */
+constexpr int EXIT_REASON_MAX = 128; /* Pacemaker keeps this many bytes. */
 
 /* Takes a node and a resource. */
 #define HISTORY STATUS "/node_history/node[@name='%s']/resource_history[@id='%s']/operation_history"
@@ -57,7 +57,7 @@ static const char *failure_attribute(const struct cluster_status *cluster, size_
 
 struct failed_actions failed_actions_read(const struct cluster_status *cluster)
 {
-    int count = cluster_status_find(cluster, NULL, xstrdup(STATUS "/failures/failure"));
+    int count = cluster_status_find(cluster, nullptr, xstrdup(STATUS "/failures/failure"));
     struct failed_actions actions = {.count = count > 0 ? (size_t)count : 0};
 
     actions.items = xcalloc(actions.count + 1, sizeof(*actions.items));
@@ -76,7 +76,7 @@ struct failed_actions failed_actions_read(const struct cluster_status *cluster)
 void failed_actions_clear(struct failed_actions *actions)
 {
     free(actions->items);
-    *actions = (struct failed_actions){0};
+    *actions = (struct failed_actions){};
 }
 
 const struct failed_action *failed_actions_last(const struct failed_actions *actions,
@@ -86,7 +86,7 @@ const struct failed_action *failed_actions_last(const struct failed_actions *act
         if (str_eq(actions->items[i - 1].resource, resource))
             return &actions->items[i - 1];
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool is_failure_of(const struct failed_action *failure, const char *resource,
@@ -181,7 +181,7 @@ static const struct failed_action *find_unresolved(const struct cluster_status *
                                                    const struct failed_actions *actions,
                                                    const char *resource, const char *node)
 {
-    const struct failed_action *start = NULL, *last = NULL;
+    const struct failed_action *start = nullptr, *last = nullptr;
 
     for (size_t i = 0; i < actions->count; i++) {
         const struct failed_action *failure = &actions->items[i];
@@ -214,14 +214,14 @@ static const char *monitor_reason(const struct failed_actions *actions, const ch
         if (is_failure_of(failure, resource, node) && failure->interval_ms == interval_ms)
             return failure->reason;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Ends a reason that Pacemaker has truncated at a word, and marks the omission. */
 static void mark_truncation(char *reason)
 {
     char *space =
-        strlen(reason) < EXIT_REASON_MAX ? NULL : memrchr(reason, ' ', EXIT_REASON_MAX - 3);
+        strlen(reason) < EXIT_REASON_MAX ? nullptr : memrchr(reason, ' ', EXIT_REASON_MAX - 3);
 
     if (space && !(*reason == '[' && strchr(reason, ']') > space))
         memcpy(space, " ...", sizeof(" ..."));

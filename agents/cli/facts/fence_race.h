@@ -7,7 +7,6 @@
 #ifndef RHA_CLI_FACTS_FENCE_RACE_H
 #define RHA_CLI_FACTS_FENCE_RACE_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* The head start that we give the primary, in seconds. Many fence devices need 10 to 20 s. */

@@ -55,7 +55,7 @@ static bool can_fence_from(const struct cluster_status *cluster, const char *id,
 /* Rules can give a device other parameters on each node, and any node may execute the fencing. */
 static bool is_meant_for(const struct cluster_status *cluster, const char *id, const char *node)
 {
-    cleanup_strlist struct strlist executors = {0};
+    cleanup_strlist struct strlist executors = {};
 
     if (!cluster_status_has(cluster, PRIMITIVE "/param/@node", id))
         return can_fence_from(cluster, id, node, node);
@@ -72,10 +72,10 @@ static struct verdict judge_device(const struct cluster_status *cluster, const c
                                    const char *node)
 {
     if (!cluster_status_has(cluster, DEVICES "[@id='%s']", id) || !is_meant_for(cluster, id, node))
-        return (struct verdict){NOT_COVERED, NULL};
+        return (struct verdict){NOT_COVERED, nullptr};
     if (cluster_status_has(cluster, INSTANCES_OF "[@target_role='Stopped']", id))
         return (struct verdict){DISABLED, text_format("%s", id)};
-    return (struct verdict){COVERED, NULL};
+    return (struct verdict){COVERED, nullptr};
 }
 
 /* ---- One node ---- */
@@ -95,7 +95,7 @@ static bool matches_pattern(const char *pattern, const char *node)
 
     if (!pattern || regcomp(&compiled, pattern, REG_EXTENDED | REG_NOSUB))
         return false;
-    matches = regexec(&compiled, node, 0, NULL, 0) == 0;
+    matches = regexec(&compiled, node, 0, nullptr, 0) == 0;
     regfree(&compiled);
     return matches;
 }
@@ -117,7 +117,7 @@ static struct verdict judge_level(const struct cluster_status *cluster, const ch
                                   const char *node)
 {
     cleanup_free char *devices = cluster_status_text(cluster, "%s/@devices", level);
-    struct verdict worst = {COVERED, NULL};
+    struct verdict worst = {COVERED, nullptr};
 
     for (char *rest = devices, *id; (id = strsep(&rest, ", "));) {
         struct verdict verdict;
@@ -140,12 +140,12 @@ static struct verdict judge_node(const struct cluster_status *cluster,
                                  const struct strlist *devices, const char *node)
 {
     cleanup_strlist struct strlist levels = cluster_status_all(cluster, LEVELS "/@id");
-    struct verdict best = {NOT_COVERED, NULL};
+    struct verdict best = {NOT_COVERED, nullptr};
     bool has_topology = false;
 
     /* A device of the type fence_watchdog limits the watchdog to the nodes that it lists. */
     if (has_watchdog(cluster) && !cluster_status_has(cluster, DEVICES "[@type='fence_watchdog']"))
-        return (struct verdict){COVERED, NULL};
+        return (struct verdict){COVERED, nullptr};
     for (size_t i = 0; i < levels.count; i++) {
         const char *level = text_format(LEVELS "[@id='%s']", levels.item[i]);
 

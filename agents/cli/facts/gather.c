@@ -22,18 +22,18 @@
 #include <time.h>
 
 /* This is the budget for all watches and primaries together, beyond the timeout of one watch. */
-#define SERVERS_MS 700
+constexpr int SERVERS_MS = 700;
 /* After a demotion, the local watch may take this long to learn of the next primary. */
-#define SUCCESSOR_MS      500
-#define SUCCESSOR_POLL_MS 25
+constexpr int SUCCESSOR_MS = 500;
+constexpr int SUCCESSOR_POLL_MS = 25;
 /* The status of HAProxy may follow a promotion this much later. */
-#define HAPROXY_LAG_S     10
-#define NODE_NAME_MS      10000
-#define VOTES_MS          500
-#define COROSYNC_CONF     "/etc/corosync/corosync.conf"
-#define COROSYNC_PID      "/run/corosync.pid"
-#define COROSYNC_CONF_MAX (1024 * 1024)
-#define ARP_TABLE_MAX     (1024 * 1024)
+constexpr int HAPROXY_LAG_S = 10;
+constexpr int NODE_NAME_MS = 10000;
+constexpr int VOTES_MS = 500;
+#define COROSYNC_CONF "/etc/corosync/corosync.conf"
+#define COROSYNC_PID  "/run/corosync.pid"
+constexpr int COROSYNC_CONF_MAX = 1024 * 1024;
+constexpr int ARP_TABLE_MAX = 1024 * 1024;
 
 struct query {
     const char *resource; /* NULL selects all resources. */
@@ -190,7 +190,7 @@ static bool renew_report(struct facts *facts)
  */
 static bool is_corosync_running(void)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     int rc = file_read(COROSYNC_PID, 32, &text);
     pid_t pid;
 
@@ -204,9 +204,9 @@ static bool is_corosync_running(void)
 
 static void add_nodes_from_corosync_conf(struct facts *facts, char *conf)
 {
-    char *state = NULL;
+    char *state = nullptr;
 
-    for (char *line = strtok_r(conf, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
+    for (char *line = strtok_r(conf, "\n", &state); line; line = strtok_r(nullptr, "\n", &state)) {
         if (facts->node_count == NODES_MAX)
             break;
         if (sscanf(line, " name: " NODE_NAME_SCAN, facts->nodes[facts->node_count].name) == 1)
@@ -230,13 +230,13 @@ static void add_local_name(struct facts *facts)
 struct facts_node *gather_local_node(struct facts *facts)
 {
     const struct run_options options = {.deadline = deadline_in(NODE_NAME_MS)};
-    cleanup_run struct run_result result = {0};
+    cleanup_run struct run_result result = {};
 
     if (facts->watch != FACTS_RESPONDED) {
-        if (run_tool_program(&options, (const char *const[]){"crm_node", "--name", NULL},
+        if (run_tool_program(&options, (const char *const[]){"crm_node", "--name", nullptr},
                              &result) ||
             result.exit_code)
-            return NULL;
+            return nullptr;
         COPY_TEXT(facts->here, run_last_line(&result));
     }
     return facts_find(facts, facts->here);
@@ -266,7 +266,7 @@ static const char *find_neighbor(const char *table, const char *ip)
 
     /* The flag 0x2 marks a complete entry. */
     if (!line || sscanf(line, "%*s %*s 0x2 %17s %*s %15s", address, device) != 2)
-        return NULL;
+        return nullptr;
     return text_format("%s %s", address, device);
 }
 
@@ -274,7 +274,7 @@ static const char *find_neighbor(const char *table, const char *ip)
 static void find_rival(const struct facts *facts, struct facts_endpoint *endpoint)
 {
     const struct facts_node *holder = facts_find(facts, endpoint->node);
-    cleanup_free char *table = NULL;
+    cleanup_free char *table = nullptr;
     const char *virtual, *own;
 
     if (!holder || file_read("/proc/net/arp", ARP_TABLE_MAX, &table) < 0)
@@ -290,7 +290,7 @@ static void add_local_facts(struct facts *facts)
     const char *haproxy_dir = text_format(HAPROXY_RUN_DIRS "%s", facts->haproxy.id);
     cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics =
         haproxy_diagnostics_read(haproxy_dir);
-    cleanup_free char *conf = NULL;
+    cleanup_free char *conf = nullptr;
 
     COPY_TEXT(facts->haproxy_check, diagnostics.failed_check);
     facts->corosync_runs = is_corosync_running();
@@ -312,7 +312,7 @@ static bool read_votes_in_child(struct nodes *nodes, struct votes *votes)
 {
     const struct itimerval timeout = {.it_value.tv_usec = VOTES_MS * 1000L};
 
-    return !setitimer(ITIMER_REAL, &timeout, NULL) && !nodes_read(nodes) &&
+    return !setitimer(ITIMER_REAL, &timeout, nullptr) && !nodes_read(nodes) &&
            !votes_read(nodes, votes);
 }
 
@@ -333,10 +333,10 @@ static int write_proxy_names(const void *unused, FILE *out)
 /* Without a report, only Corosync knows which nodes have no vote. */
 static void add_proxies_from_corosync(struct facts *facts)
 {
-    cleanup_strlist struct strlist names = {0};
-    cleanup_free char *text = NULL;
+    cleanup_strlist struct strlist names = {};
+    cleanup_free char *text = nullptr;
 
-    if (run_function_output(write_proxy_names, NULL, REPORT_TEXT_MAX, &text) || !text)
+    if (run_function_output(write_proxy_names, nullptr, REPORT_TEXT_MAX, &text) || !text)
         return;
     strlist_split(text, &names);
     for (size_t i = 0; i < names.count; i++)
@@ -404,7 +404,7 @@ static void add_resource(struct gathered *gathered, const char *resource)
     facts = xcalloc(1, sizeof(*facts));
     COPY_TEXT(facts->resource, resource);
     COPY_TEXT(facts->clone, resource); /* Pacemaker corrects this, if it responds. */
-    facts->now_s = (uint64_t)time(NULL);
+    facts->now_s = (uint64_t)time(nullptr);
     facts->watch = FACTS_ABSENT;
     gathered->facts[gathered->count++] = facts;
 }
@@ -455,7 +455,7 @@ static void run_query(const struct query *query, struct gathered *gathered)
     cleanup_strlist struct strlist local = cli_local_resources();
     int rc;
 
-    *gathered = (struct gathered){0};
+    *gathered = (struct gathered){};
     if (query->resource)
         add_resource(gathered, query->resource);
     else
@@ -511,14 +511,15 @@ static int write_split_brain_setting(const void *unused, FILE *out)
 /* Corosync is asked only if its settings matter, which they do unless a failover awaits fencing. */
 static void add_votes(struct facts *facts)
 {
-    cleanup_free char *setting = NULL;
+    cleanup_free char *setting = nullptr;
 
     if (!facts->fencing_disabled && !facts->requires_quorum)
         return;
-    if (run_function_output(write_split_brain_setting, NULL, FACTS_TEXT_SIZE, &setting) || !setting)
+    if (run_function_output(write_split_brain_setting, nullptr, FACTS_TEXT_SIZE, &setting) ||
+        !setting)
         return;
     facts->config.knows_votes = true;
-    facts->config.split_brain_setting = *setting ? text_format("%s", setting) : NULL;
+    facts->config.split_brain_setting = *setting ? text_format("%s", setting) : nullptr;
 }
 
 void gather_for_rules(const char *resource, int64_t pacemaker_ms, struct gathered *gathered)

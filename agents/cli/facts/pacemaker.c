@@ -66,7 +66,7 @@ static int64_t clone_max(const struct cluster_status *cluster, const char *clone
     const char *value = xpath_text(
         cluster, CONFIGURATION "//clone[@id='%s']/meta[@name='clone-max']/@number", clone);
 
-    return value ? strtoll(value, NULL, 10) : NODES_MAX;
+    return value ? strtoll(value, nullptr, 10) : NODES_MAX;
 }
 
 bool pacemaker_is_active_on(const struct cluster_status *cluster, const char *id, const char *node)
@@ -98,7 +98,7 @@ const char *pacemaker_settled_status(const struct cluster_status *cluster, const
                             "[@role='Started' and @failed='false' and not(@pending)]"
                             "/node[@name='%s' and not(@name = " UNCLEAN_NODES ")]",
                             id, id, node))
-        return NULL;
+        return nullptr;
     return xpath_text(cluster, ATTRIBUTE, node, id, "-status");
 }
 
@@ -316,7 +316,7 @@ static bool is_instance_missing(const struct reader *reader, const struct facts_
         return false;
     if (is_reprobing(cluster) || placement_on(cluster, id, node->name) != PLACEMENT_ALLOWED)
         return false;
-    return cluster_status_find(cluster, NULL, xasprintf(ACTIVE_INSTANCES, id, id)) <
+    return cluster_status_find(cluster, nullptr, xasprintf(ACTIVE_INSTANCES, id, id)) <
            clone_max(cluster, resource->clone);
 }
 
@@ -375,7 +375,7 @@ static void read_own_backends(const struct reader *reader, const char *haproxy)
     for_each_node (node, reader->facts) {
         const char *list =
             xpath_text(reader->cluster, ATTRIBUTE, node->name, haproxy, OWN_BACKENDS_ATTRIBUTE);
-        const char *entry = list ? strstr(text_format(" %s", list), prefix) : NULL;
+        const char *entry = list ? strstr(text_format(" %s", list), prefix) : nullptr;
 
         if (!entry || !node->online)
             continue;
@@ -411,14 +411,14 @@ static void read_endpoint_failure(const struct reader *reader, struct facts_endp
     COPY_TEXT(endpoint->failed_node, failure->node);
     COPY_TEXT(endpoint->failure_reason, failure->reason);
     /* ocf:heartbeat:IPaddr2 reports nothing more specific than "[findif] failed". */
-    endpoint->lacks_interface = strstr(failure->reason, "[findif]") != NULL;
+    endpoint->lacks_interface = strstr(failure->reason, "[findif]") != nullptr;
 }
 
 static void read_vrrp(const struct reader *reader, struct facts_endpoint *endpoint)
 {
     const struct cluster_status *cluster = reader->cluster;
-    cleanup_strlist struct strlist blocked = {0}, duplicate = {0};
-    struct facts_clone clone = {0};
+    cleanup_strlist struct strlist blocked = {}, duplicate = {};
+    struct facts_clone clone = {};
 
     COPY_TEXT(clone.id, endpoint->id);
     COPY_TEXT(clone.clone, pacemaker_clone(cluster, endpoint->id));
@@ -606,7 +606,7 @@ static const char *find_haproxy(const struct cluster_status *cluster, const stru
      */
     if (cluster_status_has(cluster, "(" OUR_PRIMITIVES ")[2]", "redis") &&
         (!are_proxies_silent(facts) || cluster_status_has(cluster, "%s", own_endpoints)))
-        return NULL;
+        return nullptr;
     return xpath_text(cluster, OUR_PRIMITIVES "/@id", "haproxy");
 }
 
@@ -637,7 +637,7 @@ static const char *find_sentinel(const struct cluster_status *cluster, const str
     if (id)
         return id;
     id = xpath_text(cluster, OUR_PRIMITIVES "[not(param[@name='redis'])]/@id", "sentinel");
-    return id && facts->is_one_of_several && watches_other_port(cluster, facts, id) ? NULL : id;
+    return id && facts->is_one_of_several && watches_other_port(cluster, facts, id) ? nullptr : id;
 }
 
 /*
@@ -741,7 +741,7 @@ static void read_last_backup(const struct cluster_status *cluster, struct facts 
         cluster, CONFIGURATION "/nodes/node/permanent[@name='%s-backup']/@value", facts->resource);
 
     for (size_t i = 0; i < times.count; i++)
-        facts->backup_s = MAX(facts->backup_s, strtoull(times.item[i], NULL, 10));
+        facts->backup_s = MAX(facts->backup_s, strtoull(times.item[i], nullptr, 10));
 }
 
 void pacemaker_add_facts(const struct cluster_status *cluster, struct facts *facts)

@@ -13,11 +13,11 @@
 #include <errno.h>
 #include <sys/param.h>
 
-#define CONNECT_MS 250
-#define TEST_KEY   "redis-ha:write-check"
-#define WRITE_MS   300
+constexpr int CONNECT_MS = 250;
+#define TEST_KEY "redis-ha:write-check"
+constexpr int WRITE_MS = 300;
 /* The second attempt outlasts the pause of a switchover, and a slow command of another client. */
-#define RETRY_WRITE_MS 1000
+constexpr int RETRY_WRITE_MS = 1000;
 /* With less than this below maxmemory, or 1% of it, a client's buffers can cause an OOM error. */
 #define MEMORY_MARGIN (INT64_C(1) << 20)
 
@@ -25,8 +25,8 @@
 static int probe(const struct report *report, struct deadline deadline)
 {
     const struct report_node *primary = report_find(report, report->primary);
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
 
     if (!primary || !*primary->host)
         return 0;
@@ -81,7 +81,7 @@ static enum facts_write classify_error(const char *error)
 
 static bool is_near_maxmemory(struct redis_client *client)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     struct redis_info info;
 
     if (redis_command_info(client, deadline_in(WRITE_MS), &reply) < 0)
@@ -95,7 +95,7 @@ static bool is_near_maxmemory(struct redis_client *client)
 /* Returns true if redis.conf lets the applications' user write everything, as `setup` does. */
 static bool permits_applications(const struct redis_conf *conf)
 {
-    cleanup_strlist struct strlist rules = {0}, restrictions = {0};
+    cleanup_strlist struct strlist rules = {}, restrictions = {};
     const char *rule;
 
     strlist_split(CLIENT_RESTRICTIONS, &restrictions);
@@ -112,7 +112,7 @@ static bool permits_applications(const struct redis_conf *conf)
 /* Returns true if the server has no user that applications could have instead of `default`. */
 static bool has_only_our_users(struct redis_client *client)
 {
-    cleanup_strlist struct strlist users = {0};
+    cleanup_strlist struct strlist users = {};
 
     if (redis_command_args(client, deadline_in(WRITE_MS), &users, "ACL", "USERS") < 0)
         return false;
@@ -131,7 +131,7 @@ static bool has_only_our_users(struct redis_client *client)
  */
 static const char *find_denial(struct redis_client *client)
 {
-    cleanup_strlist struct strlist user = {0}, verdict = {0};
+    cleanup_strlist struct strlist user = {}, verdict = {};
     struct deadline deadline = deadline_in(WRITE_MS);
 
     if (redis_command_args(client, deadline, &user, "ACL", "GETUSER", "default") == 0 &&
@@ -141,13 +141,13 @@ static const char *find_denial(struct redis_client *client)
                            "") == 0 &&
         verdict.count && strstr(verdict.item[0], " command"))
         return "the user `default` may not run SET.";
-    return NULL;
+    return nullptr;
 }
 
 /* Our own user may write where theirs may not. */
 static bool denies_applications(struct facts *facts, struct redis_client *client)
 {
-    const char *denial = facts->permits_applications ? find_denial(client) : NULL;
+    const char *denial = facts->permits_applications ? find_denial(client) : nullptr;
 
     if (!denial || !has_only_our_users(client))
         return false;
@@ -162,8 +162,8 @@ static bool denies_applications(struct facts *facts, struct redis_client *client
 static enum facts_write attempt_write(struct facts *facts, const struct redis_endpoint *endpoint,
                                       int64_t timeout_ms)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
     int rc = redis_client_open(endpoint, deadline_in(timeout_ms), &client, &problem);
     enum facts_write result = WRITE_ACCEPTED;
 
@@ -171,7 +171,8 @@ static enum facts_write attempt_write(struct facts *facts, const struct redis_en
         return WRITE_MAXCLIENTS;
     if (rc < 0)
         return rc == -ECONNRESET ? WRITE_INTERRUPTED : WRITE_NOT_TESTED;
-    rc = redis_command_args(client, deadline_in(timeout_ms), NULL, "SETRANGE", TEST_KEY, "0", "");
+    rc =
+        redis_command_args(client, deadline_in(timeout_ms), nullptr, "SETRANGE", TEST_KEY, "0", "");
     if (rc == -EREMOTEIO) {
         COPY_TEXT(facts->write_error, redis_client_error_text(client));
         result = classify_error(facts->write_error);
@@ -215,8 +216,8 @@ void gather_test_write(struct facts *facts)
 {
     const struct report_node *primary = report_find(&facts->report, facts->report.primary);
     struct ocf_context context = helper_context("redis", facts->resource, "");
-    struct redis_params params = {0};
-    cleanup_redis_server struct redis_server server = {0};
+    struct redis_params params = {};
+    cleanup_redis_server struct redis_server server = {};
     struct redis_endpoint endpoint;
 
     if (!primary || !*primary->host || !facts->reaches_primary)
@@ -237,8 +238,8 @@ void gather_test_write(struct facts *facts)
             return;
         endpoint.host = primary->host;
         endpoint.port = primary->port;
-        endpoint.unix_path = NULL;
-        endpoint.user = NULL; /* The owner of a process on another machine cannot be checked. */
+        endpoint.unix_path = nullptr;
+        endpoint.user = nullptr; /* The owner of a process on another machine cannot be checked. */
     }
     test_write_at(facts, &endpoint);
 }

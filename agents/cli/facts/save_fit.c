@@ -10,13 +10,13 @@
 #define DURATION_MAX INT32_MAX
 
 /* The agent keeps up to this much of the timeout to kill the server and to report the result. */
-#define AGENT_RESERVE_MS 3500
+constexpr int AGENT_RESERVE_MS = 3500;
 /* The next save may be this much slower than the last one. */
 #define SLOWDOWN 1.25
 /* A measurement is representative until the dataset has grown by this factor. */
 #define GROWTH_MAX 2.0
 /* Without a measurement we assume 10 MB/s, about a tenth of what common hardware achieves. */
-#define ASSUMED_BYTES_PER_MS 10000
+constexpr int ASSUMED_BYTES_PER_MS = 10000;
 
 bool save_fit_applies(const struct facts_node *node)
 {

@@ -38,7 +38,7 @@ struct collector {
 static void add_results(struct facts *facts, const char *text)
 {
     for (char *result; (result = str_paragraph(&text)); free(result)) {
-        cleanup_strlist struct strlist values = {0};
+        cleanup_strlist struct strlist values = {};
         char name[NODE_NAME_SIZE];
         struct facts_node *node;
 
@@ -54,7 +54,7 @@ static void add_results(struct facts *facts, const char *text)
 
 void gather_stored_selfchecks(struct facts *facts)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
     if (facts->watch == FACTS_RESPONDED &&
         report_request(facts->resource, SELFCHECK_STORED, RESULTS_MAX, deadline_in(GATHER_WATCH_MS),
@@ -77,7 +77,7 @@ static void on_message(void *data, struct cpg_group_member from, const void *byt
 {
     struct collector *collector = data;
     const struct facts *facts = collector->request.facts;
-    cleanup_strlist struct strlist values = {0};
+    cleanup_strlist struct strlist values = {};
     char name[NODE_NAME_SIZE];
     const struct facts_node *node;
     bool is_background;
@@ -120,7 +120,7 @@ static int collect(const void *data, FILE *out)
     const struct request *request = data;
 
     collector = (struct collector){
-        .request = *request, .loop = loop_new(), .out = out, .started = time(NULL)};
+        .request = *request, .loop = loop_new(), .out = out, .started = time(nullptr)};
     for_each_node (node, request->facts)
         collector.is_awaited[node - request->facts->nodes] = facts_has_watch(request->facts, node);
     if (!awaits_reply(&collector))
@@ -133,7 +133,7 @@ static int collect(const void *data, FILE *out)
 
 void gather_recent_selfchecks(struct facts *facts, int max_age_ms, int64_t wait_ms)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
     if (geteuid() != 0)
         return;
@@ -145,9 +145,9 @@ void gather_recent_selfchecks(struct facts *facts, int max_age_ms, int64_t wait_
 
 void gather_local_selfcheck(const struct facts *facts, struct facts_node *node)
 {
-    time_t started = time(NULL);
+    time_t started = time(nullptr);
     cleanup_free char *result = selfcheck_run(facts->resource, facts->here, false);
-    cleanup_strlist struct strlist values = {0};
+    cleanup_strlist struct strlist values = {};
     char name[NODE_NAME_SIZE];
 
     (void)selfcheck_read(result, strlen(result), facts->resource, name, &values);

@@ -9,7 +9,7 @@
 #include <string.h>
 
 /* An election that takes longer than this may be blocked by constraints. */
-#define SLOW_ELECTION_S 2
+constexpr int SLOW_ELECTION_S = 2;
 
 /* Takes the ID of a constraint. */
 #define CONSTRAINT CONFIGURATION "/constraints/*[@id='%s']"
@@ -62,8 +62,8 @@ static void read_constraint(const struct cluster_status *cluster, const struct f
 static struct facts_simulation simulate(const struct cluster_status *cluster, struct facts *facts,
                                         const struct simulate_goal *goal, struct deadline deadline)
 {
-    struct facts_simulation result = {0};
-    cleanup_strlist struct strlist ids = {0};
+    struct facts_simulation result = {};
+    cleanup_strlist struct strlist ids = {};
     int rc = simulate_find_constraints(goal, deadline, &result.is_scheduled, &ids);
 
     facts_record_tool_failure(facts, rc);
@@ -174,7 +174,7 @@ static bool find_goal(const struct cluster_status *cluster, const struct facts *
             continue;
         if (primary && is_misplaced_without_cause(endpoint, primary->name)) {
             *goal = (struct simulate_goal){.resource = endpoint->id,
-                                           .node = endpoint->with_primary ? primary->name : NULL,
+                                           .node = endpoint->with_primary ? primary->name : nullptr,
                                            .keeps_dependencies = true};
             return true;
         }

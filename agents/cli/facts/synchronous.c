@@ -5,8 +5,8 @@
  */
 #include "agents/cli/facts/facts.h"
 
-#define STALE_MS     3000 /* A node sends the status of its gate every second. */
-#define LONG_HOLD_US 2000000
+constexpr int STALE_MS = 3000; /* A node sends the status of its gate every second. */
+constexpr int LONG_HOLD_US = 2000000;
 
 const char *const synchronous_state_names[] = {
     [SYNCHRONOUS_OFF] = "off",
@@ -27,10 +27,10 @@ bool facts_is_reporting(const struct facts_node *node)
 const struct gate_status *facts_gate(const struct facts_node *node)
 {
     if (!node || !facts_is_reporting(node))
-        return NULL;
+        return nullptr;
     /* GATE_OFF is sent only once, so it does not age. */
     if (node->redis.gate.state != GATE_OFF && node->redis.gate.age_ms > STALE_MS)
-        return NULL;
+        return nullptr;
     return &node->redis.gate;
 }
 
@@ -38,7 +38,7 @@ const struct gate_status *facts_active_gate(const struct facts *facts)
 {
     const struct gate_status *gate = facts_gate(facts_active_primary(facts));
 
-    return gate && (gate->state == GATE_OPEN || gate->state == GATE_STALLED) ? gate : NULL;
+    return gate && (gate->state == GATE_OPEN || gate->state == GATE_STALLED) ? gate : nullptr;
 }
 
 bool facts_gate_is_waiting(const struct facts *facts)

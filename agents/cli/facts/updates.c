@@ -20,7 +20,7 @@ static const char *find_clone(const struct facts *facts, const char *resource)
         if (str_eq(resource, endpoint->id) && *endpoint->vrrp.clone)
             return endpoint->vrrp.clone;
     }
-    return NULL;
+    return nullptr;
 }
 
 bool facts_next_program(const struct facts *facts, const struct facts_node *node,
@@ -29,7 +29,7 @@ bool facts_next_program(const struct facts *facts, const struct facts_node *node
     const struct selfcheck *check = program->position ? program->position->next : node->selfcheck;
 
     for (; check; check = check->next) {
-        const char *dot = check->outdated_file ? strchr(check->subject, '.') : NULL;
+        const char *dot = check->outdated_file ? strchr(check->subject, '.') : nullptr;
 
         if (!dot)
             continue;

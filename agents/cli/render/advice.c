@@ -45,7 +45,7 @@ const struct finding_step *next_step(const struct finding *finding, const struct
         if (step->label != LABEL_NONE && step_applies(finding, step))
             return step;
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *fill_text(const struct finding *finding, const char *template)
@@ -88,7 +88,7 @@ static void add_lines(struct strlist *lines, const char *prefix, const char *tex
 
 const char *finding_remedy(const struct finding *finding, enum remedy_tool tool)
 {
-    cleanup_strlist struct strlist lines = {0};
+    cleanup_strlist struct strlist lines = {};
 
     for_each_step (step, finding) {
         const char *commands = step_commands(finding, step, tool);

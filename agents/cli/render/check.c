@@ -6,8 +6,8 @@
 
 #include <string.h>
 
-#define SEVERITY_WIDTH 9
-#define CLUSTER_TITLE  "all"
+constexpr int SEVERITY_WIDTH = 9;
+#define CLUSTER_TITLE "all"
 
 struct block {
     FILE *out;
@@ -87,7 +87,7 @@ static const char *format_count(size_t count, const char *noun)
 
 void print_check(FILE *out, const struct view *view)
 {
-    size_t counts[SEVERITY_ERROR + 1] = {0};
+    size_t counts[SEVERITY_ERROR + 1] = {};
     struct group group;
 
     for_each_finding (finding, view->findings) {

@@ -68,7 +68,7 @@ static int compare_names(const void *a, const void *b)
 
 bool group_of(const struct view *view, const struct finding *finding, struct group *group)
 {
-    cleanup_strlist struct strlist nodes = {0}, symptoms = {0};
+    cleanup_strlist struct strlist nodes = {}, symptoms = {};
     const char *texts;
 
     *group = (struct group){{finding}, 1, finding_arg(finding, "node"), ""};
@@ -137,7 +137,7 @@ const char *group_step_text(const struct group *group, const struct finding_step
 const char *group_commands(const struct group *group, const struct finding_step *step,
                            enum remedy_tool tool)
 {
-    cleanup_strlist struct strlist commands = {0};
+    cleanup_strlist struct strlist commands = {};
 
     for (size_t i = 0; i < group->count; i++)
         add_once(&commands, step_commands(group->members[i], step, tool));

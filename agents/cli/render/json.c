@@ -7,7 +7,7 @@
 #include <float.h>
 #include <string.h>
 
-#define UTF8_LENGTH_MAX 4
+constexpr int UTF8_LENGTH_MAX = 4;
 
 /* ---- Values ---- */
 
@@ -61,7 +61,7 @@ json_t *object_add_array(json_t *object, const char *key)
 /* Adds a number that is given as text, or null if JSON would not accept it as one. */
 static void object_add_decimal(json_t *object, const char *key, const char *text)
 {
-    json_auto_t *value = json_loads(text, JSON_DECODE_ANY, NULL);
+    json_auto_t *value = json_loads(text, JSON_DECODE_ANY, nullptr);
 
     json_object_set(object, key, json_is_number(value) ? value : json_null());
 }
@@ -118,7 +118,7 @@ static json_t *finding_to_json(const struct finding *finding, enum remedy_tool t
     object_add_text(object, "applies", type->time == APPLIES_NOW ? "now" : "next-failure");
     object_add_text(object, "node", finding_arg(finding, "node"));
     object_add_text(object, "caused_by",
-                    finding->cause ? finding_table[finding->cause->id].id : NULL);
+                    finding->cause ? finding_table[finding->cause->id].id : nullptr);
     object_add_text(object, "text", finding_description(finding));
     object_add_text(object, "remedy", finding_remedy(finding, tool));
     object_add_text(object, "remedy_pcs", finding_remedy(finding, TOOL_PCS));
@@ -136,7 +136,7 @@ static void add_synchronous(json_t *object, const struct facts *facts)
                         state == SYNCHRONOUS_UNKNOWN ? json_null()
                                                      : json_boolean(state == SYNCHRONOUS_ON));
     object_add_text(object, "synchronous_state", synchronous_state_names[state]);
-    object_add_text(object, "copies", gate ? copies : NULL);
+    object_add_text(object, "copies", gate ? copies : nullptr);
     object_add_number(object, "replicas_required", gate ? (int64_t)gate->required : -1);
     object_add_number(object, "replicas_confirming", gate ? (int64_t)gate->linked : -1);
 }
@@ -173,7 +173,7 @@ json_t *view_to_json(const struct view *view)
                     state == SERVICE_OK && facts_upstream(facts) ? "standby" : states[state]);
     object_add_text(object, "says", status_headline(view));
     add_synchronous(object, facts);
-    object_add_text(object, "primary", primary ? primary->name : NULL);
+    object_add_text(object, "primary", primary ? primary->name : nullptr);
     object_add_text(object, "upstream", facts_upstream(facts));
     object_add_number(object, "replicas_linked", (int64_t)facts_count_linked(facts));
     object_add_text(object, "writes_off_since", format_utc(view->findings->down_since_s));

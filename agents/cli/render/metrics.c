@@ -6,7 +6,7 @@
 
 #include <math.h>
 
-#define LOSS_WINDOW_S 3600
+constexpr int LOSS_WINDOW_S = 3600;
 
 static double if_known(bool is_known, double value)
 {
@@ -246,13 +246,13 @@ static double differences(const struct facts *facts, const struct facts_node *no
 static double memory_usage(const struct facts *facts, const struct facts_node *node)
 {
     const struct info_values *info = &node->redis.info;
-    double limit = strtod(info->maxmemory, NULL);
+    double limit = strtod(info->maxmemory, nullptr);
 
     if (limit > 0 && str_starts(info->maxmemory_policy, "allkeys-"))
         return NAN;
     if (limit <= 0)
         limit = (double)facts_dataset_capacity(node);
-    return *info->used_memory && limit > 0 ? strtod(info->used_memory, NULL) / limit : NAN;
+    return *info->used_memory && limit > 0 ? strtod(info->used_memory, nullptr) / limit : NAN;
 }
 
 /* ---- One sample per node and program ---- */
@@ -260,7 +260,7 @@ static double memory_usage(const struct facts *facts, const struct facts_node *n
 static void print_needed_restarts(FILE *out, const char *name, const struct view *view)
 {
     for_each_node (node, view->facts) {
-        for (struct facts_program each = {0}; facts_next_program(view->facts, node, &each);) {
+        for (struct facts_program each = {}; facts_next_program(view->facts, node, &each);) {
             if (each.is_known)
                 fprintf(out, "%s{resource=\"%s\",node=\"%s\",program=\"%s\",part_of=\"%s\"} %d\n",
                         name, view->facts->resource, node->name, each.name, each.resource,

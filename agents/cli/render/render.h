@@ -35,7 +35,7 @@ const char *for_default_tool(const char *pcs, const char *crmsh);
 
 /* Iterates over the steps that apply to a finding. */
 #define for_each_step(step, finding)                                                               \
-    for (const struct finding_step *step = next_step(finding, NULL); step;                         \
+    for (const struct finding_step *step = next_step(finding, nullptr); step;                      \
          step = next_step(finding, step))
 const struct finding_step *next_step(const struct finding *finding,
                                      const struct finding_step *step);

@@ -7,10 +7,11 @@
 
 #include <string.h>
 
-#define STATE_WIDTH 10
+constexpr int STATE_WIDTH = 10;
 
-#define SCREEN_LINES  30
-#define OMITTED_WIDTH 45 /* The list of the findings that did not fit has this many columns. */
+constexpr int SCREEN_LINES = 30;
+constexpr int OMITTED_WIDTH =
+    45; /* The list of the findings that did not fit has this many columns. */
 
 /* Returns "No primary since 02:47:31 (25 min)", or as much of that as is known. */
 static const char *describe_outage(const struct facts *facts)
@@ -94,7 +95,7 @@ static const struct finding *find_recent_failover(const struct findings *finding
         if (finding->id == FINDING_RECENT_FAILOVER)
             return finding;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Prints a recent failover directly below the first line, since it is usually the main concern. */
@@ -139,9 +140,9 @@ void print_headline(FILE *out, const struct view *view, const char *name)
 static void print_nodes(FILE *out, const struct view *view)
 {
     const struct facts *facts = view->facts;
-    bool is_marked[NODES_MAX] = {0};
+    bool is_marked[NODES_MAX] = {};
 
-    if (!facts_are_current(facts) || findings_find(view->findings, FINDING_REDIS_DISABLED, NULL))
+    if (!facts_are_current(facts) || findings_find(view->findings, FINDING_REDIS_DISABLED, nullptr))
         return;
     for_each_finding (finding, view->findings) {
         const struct facts_node *node = facts_find(facts, finding_arg(finding, "node"));
@@ -308,7 +309,7 @@ static const char *describe_cluster(const struct facts *facts, const struct fact
     if (!version || !*used)
         return text_format("%s.", text);
     return text_format("%s: %s with %s in %s.", text, version, format_keys(primary->redis.keys),
-                       format_bytes(strtoll(used, NULL, 10)));
+                       format_bytes(strtoll(used, nullptr, 10)));
 }
 
 static void add_healthy_summary(const struct facts *facts, struct strlist *lines)
@@ -361,7 +362,7 @@ static void print_summary(FILE *out, const struct view *view)
 {
     const struct facts *facts = view->facts;
     const struct report_promotion *last = facts_last_promotion(&facts->report);
-    cleanup_strlist struct strlist lines = {0};
+    cleanup_strlist struct strlist lines = {};
 
     if (!facts_active_primary(facts))
         return;

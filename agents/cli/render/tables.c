@@ -11,7 +11,7 @@
 #include <sys/param.h>
 
 /* A marked node also shows the age of its state, if that is less than this. */
-#define SHOW_AGE_S 3600
+constexpr int SHOW_AGE_S = 3600;
 
 /* Returns the name to display. The primary and all abnormal states are in capitals for emphasis. */
 static const char *display_name(const char *value)
@@ -150,7 +150,7 @@ static const char *pacemaker_role(const struct facts_node *node)
 static const char *watch_presence(const struct facts *facts, const struct facts_node *node)
 {
     if (!node->has_redis && !node->is_proxy)
-        return NULL;
+        return nullptr;
     if (facts->watch != FACTS_RESPONDED || (!node->in_report && !node->is_proxy))
         return "silent";
     return node->redis.presence == REPORT_PRESENT ? "responds" : "silent";
@@ -159,21 +159,22 @@ static const char *watch_presence(const struct facts *facts, const struct facts_
 static struct column make_column(const struct facts *facts, const struct facts_node *node)
 {
     const struct report_node *server = &node->redis;
-    struct column column = {.cells = {
-                                node->name,
-                                pacemaker_role(node),
-                                node->score,
-                                watch_presence(facts, node),
-                                node->has_redis ? report_status_names[server->status] : NULL,
-                                facts_is_replicating(node) ? facts->report.primary : NULL,
-                                node->has_redis ? facts_link(facts, node) : NULL,
-                                node->in_report ? text_format("%" PRIu64, server->epoch) : NULL,
-                                node->in_report ? text_format("%" PRIu64, server->offset) : NULL,
-                                node->in_report ? text_format("%" PRIu32, server->priority) : NULL,
-                                node->sentinel.status,
-                                node->sentinel_primary,
-                                node->haproxy.status,
-                            }};
+    struct column column = {
+        .cells = {
+            node->name,
+            pacemaker_role(node),
+            node->score,
+            watch_presence(facts, node),
+            node->has_redis ? report_status_names[server->status] : nullptr,
+            facts_is_replicating(node) ? facts->report.primary : nullptr,
+            node->has_redis ? facts_link(facts, node) : nullptr,
+            node->in_report ? text_format("%" PRIu64, server->epoch) : nullptr,
+            node->in_report ? text_format("%" PRIu64, server->offset) : nullptr,
+            node->in_report ? text_format("%" PRIu32, server->priority) : nullptr,
+            node->sentinel.status,
+            node->sentinel_primary,
+            node->haproxy.status,
+        }};
 
     for (size_t i = 0; i < ARRAY_SIZE(column.cells); i++) {
         if (str_is_empty(column.cells[i]))

@@ -7,10 +7,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define WIDTH          80
-#define LABEL_WIDTH    13
-#define COMMAND_INDENT 2
-#define OR             " ||" /* A shell continues on the next line after this. */
+constexpr int WIDTH = 80;
+constexpr int LABEL_WIDTH = 13;
+constexpr int COMMAND_INDENT = 2;
+#define OR " ||" /* A shell continues on the next line after this. */
 
 void print_wrapped(FILE *out, const char *text, int indent)
 {

@@ -8,7 +8,7 @@
 #include "agents/cli/rules/private.h"
 #include <string.h>
 
-#define LOCK_SKEW_MAX_S 30 /* The maintenance lock is renewed 40 s before it expires. */
+constexpr int LOCK_SKEW_MAX_S = 30; /* The maintenance lock is renewed 40 s before it expires. */
 
 static bool includes(const char *selection, const char *node)
 {
@@ -18,7 +18,7 @@ static bool includes(const char *selection, const char *node)
 /* A finding names only one of the peers that a node cannot reach. `peer` may be NULL. */
 static bool cannot_reach(const struct facts_node *node, const char *peer)
 {
-    const char *result = peer ? selfcheck_about(node->selfcheck, peer)->peer_result : NULL;
+    const char *result = peer ? selfcheck_about(node->selfcheck, peer)->peer_result : nullptr;
 
     return str_eq(result, "silent") || str_eq(result, "closed");
 }
@@ -153,7 +153,7 @@ static bool would_worsen(const struct change *change, const struct facts *facts,
         return node && str_eq(change->promoted, node->name);
     case FINDING_CLOCK_SKEW:
         return node && depends_on_clock(change, facts, node,
-                                        strtoll(finding_arg(finding, "seconds"), NULL, 10));
+                                        strtoll(finding_arg(finding, "seconds"), nullptr, 10));
     default:
         /* A restore restarts the server and replaces its dataset, which may end the problem. */
         return node && !is_restarted && reaches_primary(change, facts, findings, finding) &&
@@ -240,5 +240,5 @@ const struct finding *change_find_blocker(const struct findings *findings, const
             break;
         }
     }
-    return NULL;
+    return nullptr;
 }

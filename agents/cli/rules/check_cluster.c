@@ -10,16 +10,16 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-#define VM_TOKEN_MS       3000 /* A virtual machine may pause for seconds during a backup. */
-#define SHORTEST_TOKEN_MS 1000
-#define TOKEN_MARGIN      4 /* A suggested token is this many times the longest delay. */
-#define TOKEN_STEP_MS     500
-#define CONSENSUS_FACTOR  1.2 /* Corosync's default for consensus, relative to the token. */
-#define PROMOTION_MS      300 /* The rest of a failover, once the ring has changed. */
-#define OBSERVATION_S     (3 * DAY_S)
+constexpr int VM_TOKEN_MS = 3000; /* A virtual machine may pause for seconds during a backup. */
+constexpr int SHORTEST_TOKEN_MS = 1000;
+constexpr int TOKEN_MARGIN = 4; /* A suggested token is this many times the longest delay. */
+constexpr int TOKEN_STEP_MS = 500;
+#define CONSENSUS_FACTOR 1.2      /* Corosync's default for consensus, relative to the token. */
+constexpr int PROMOTION_MS = 300; /* The rest of a failover, once the ring has changed. */
+#define OBSERVATION_S (3 * DAY_S)
 
 /* The nodes start to fence up to a few seconds apart, because one must elect itself DC first. */
-#define SHORTEST_HEAD_START_S 5
+constexpr int SHORTEST_HEAD_START_S = 5;
 
 /* ---- Fencing ---- */
 
@@ -32,7 +32,7 @@ static const char *split_brain_setting(const struct facts *facts)
         if (!str_is_empty(facts_selfcheck(node)->split_brain_setting))
             return facts_selfcheck(node)->split_brain_setting;
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *find_risk(const struct facts *facts)
@@ -53,9 +53,9 @@ static void check_fencing(const struct facts *facts, struct findings *findings)
     enum finding_id id;
 
     if (config->ignores_quorum)
-        findings_add(findings, FINDING_QUORUM_IGNORED, NULL);
+        findings_add(findings, FINDING_QUORUM_IGNORED, nullptr);
     if (finding_reason_is(risk, FINDING_FAST_FAILOVER_UNSAFE))
-        findings_add(findings, FINDING_FAST_FAILOVER_UNSAFE, NULL, "reason", reason_text(risk));
+        findings_add(findings, FINDING_FAST_FAILOVER_UNSAFE, nullptr, "reason", reason_text(risk));
     if (finding_reason_is(risk, FINDING_SPLIT_BRAIN_POSSIBLE))
         id = FINDING_SPLIT_BRAIN_POSSIBLE;
     else if (facts->fencing_disabled)
@@ -64,7 +64,7 @@ static void check_fencing(const struct facts *facts, struct findings *findings)
         id = FINDING_NO_FENCE_DEVICE;
     else
         return;
-    findings_add(findings, id, NULL, "reason", reason_text(risk), "fencing_property",
+    findings_add(findings, id, nullptr, "reason", reason_text(risk), "fencing_property",
                  facts->has_fencing_property ? "fencing-enabled" : "stonith-enabled", "has_device",
                  finding_flag(has_device), "needs_stonith_enabled",
                  finding_flag(has_device && !facts->has_fencing_property), "needs_fencing_enabled",
@@ -80,7 +80,8 @@ static void check_devices(const struct facts *facts, struct findings *findings)
         return;
     for (size_t i = 0; i < stopped->count; i++) {
         if (!find_with_arg(findings, "device", stopped->item[i]))
-            findings_add(findings, FINDING_FENCE_DEVICE_STOPPED, NULL, "device", stopped->item[i]);
+            findings_add(findings, FINDING_FENCE_DEVICE_STOPPED, nullptr, "device",
+                         stopped->item[i]);
     }
 }
 
@@ -127,7 +128,7 @@ static void check_device_power(const struct facts *facts, struct findings *findi
     const struct facts_config *config = &facts->config;
 
     if (!config->has_watchdog && config->onboard_device_count == config->device_count)
-        findings_add(findings, FINDING_FENCING_SHARES_POWER, NULL);
+        findings_add(findings, FINDING_FENCING_SHARES_POWER, nullptr);
 }
 
 /* With a third vote, only one side fences. */
@@ -155,7 +156,7 @@ static void check_fence_race(const struct facts *facts, struct findings *finding
         reason = "Redis has no priority";
     else
         return;
-    finding = findings_add(findings, FINDING_PRIMARY_MAY_LOSE_FENCE_RACE, NULL, "reason", reason,
+    finding = findings_add(findings, FINDING_PRIMARY_MAY_LOSE_FENCE_RACE, nullptr, "reason", reason,
                            "rival", race->rival);
     finding_set(finding, "lacks_priority", finding_flag(!race->has_priority));
     if (lacks_delay)
@@ -177,7 +178,7 @@ struct latency {
 
 static struct latency observed_latency(const struct facts *facts)
 {
-    struct latency latency = {0};
+    struct latency latency = {};
 
     for_each_node (node, facts) {
         const struct selfcheck *check = facts_selfcheck(node);
@@ -211,7 +212,7 @@ static void suggest_shorter_token(struct latency latency, const struct selfcheck
     /* A gain of less than a third is not worth a change. */
     if (shorter_ms * 3 / 2 > ring->token_ms)
         return;
-    finding = findings_add(findings, FINDING_TOKEN_COULD_BE_SHORTER, NULL, "token",
+    finding = findings_add(findings, FINDING_TOKEN_COULD_BE_SHORTER, nullptr, "token",
                            format_integer(shorter_ms));
     finding_set(finding, "consensus", text_format("%.0f", consensus_ms));
     finding_set(finding, "days", format_integer(latency.observed_s / DAY_S));
@@ -236,7 +237,7 @@ static void check_token(const struct facts *facts, struct findings *findings)
     }
     if (ring->token_ms < VM_TOKEN_MS && !facts->fencing_disabled &&
         FROM_ANY_NODE(facts, is_virtual))
-        findings_add(findings, FINDING_TOKEN_TOO_SHORT, NULL, "current",
+        findings_add(findings, FINDING_TOKEN_TOO_SHORT, nullptr, "current",
                      format_integer(ring->token_ms), "token", format_integer(VM_TOKEN_MS));
 }
 
@@ -247,13 +248,13 @@ static void check_leftover_constraints(const struct facts *facts, struct finding
     const struct strlist *pinned = &facts->config.pinned_resources;
 
     for (size_t i = 0; i < pinned->count; i++)
-        findings_add(findings, FINDING_LEFTOVER_CONSTRAINT, NULL, "target", pinned->item[i]);
+        findings_add(findings, FINDING_LEFTOVER_CONSTRAINT, nullptr, "target", pinned->item[i]);
 }
 
 static void check_promote_operation(const struct facts *facts, struct findings *findings)
 {
     if (!facts->config.promote_demotes_on_failure)
-        findings_add(findings, FINDING_PROMOTE_FAILURE_RESTARTS, NULL,
+        findings_add(findings, FINDING_PROMOTE_FAILURE_RESTARTS, nullptr,
                      facts->config.has_promote_op ? "has_op" : "lacks_op", finding_flag(true));
 }
 
@@ -270,7 +271,7 @@ static bool has_several_replies(const struct facts *facts)
 
 static void check_priorities(const struct facts *facts, struct findings *findings)
 {
-    const struct facts_node *ineligible = NULL;
+    const struct facts_node *ineligible = nullptr;
     size_t eligible = 0;
 
     for_each_node (node, facts) {
@@ -295,7 +296,7 @@ static const char *text_fact(const struct facts_node *node, size_t fact)
 /* Returns the value that most nodes have. In a tie, the first node's value wins. */
 static const char *most_common_value(const struct facts *facts, size_t fact)
 {
-    const char *common = NULL;
+    const char *common = nullptr;
     size_t most = 0;
 
     for_each_node (node, facts) {
@@ -340,9 +341,9 @@ static void check_consistency(const struct facts *facts, struct findings *findin
 {
     compare_nodes(facts, SELFCHECK_FACT(package_version), "redis-ha", "redis-ha-agents", findings);
     compare_nodes(facts, SELFCHECK_FACT(server_version), "version", "Redis", findings);
-    compare_nodes(facts, SELFCHECK_FACT(maxmemory), "maxmemory", NULL, findings);
-    compare_nodes(facts, SELFCHECK_FACT(maxmemory_policy), "maxmemory-policy", NULL, findings);
-    compare_nodes(facts, SELFCHECK_FACT(databases), "databases", NULL, findings);
+    compare_nodes(facts, SELFCHECK_FACT(maxmemory), "maxmemory", nullptr, findings);
+    compare_nodes(facts, SELFCHECK_FACT(maxmemory_policy), "maxmemory-policy", nullptr, findings);
+    compare_nodes(facts, SELFCHECK_FACT(databases), "databases", nullptr, findings);
 }
 
 static bool has_unrestricted_default(const struct facts *facts, const struct facts_node *node)
@@ -360,11 +361,11 @@ static void check_default_user(const struct facts *facts, struct findings *findi
     const char *nodes = list_nodes(facts, has_unrestricted_default);
 
     if (*nodes)
-        findings_add(findings, FINDING_CLIENTS_ARE_ADMINISTRATORS, NULL, "nodes", nodes);
+        findings_add(findings, FINDING_CLIENTS_ARE_ADMINISTRATORS, nullptr, "nodes", nodes);
 }
 
 const struct cluster_check cluster_checks[] = {
-    {"fencing is configured", check_fencing, NULL},
+    {"fencing is configured", check_fencing, nullptr},
     {"every node has a fence device", check_coverage, has_fence_devices},
     {"no other fence device is stopped", check_devices, has_fence_devices},
     {"fencing does not depend on a node's power", check_device_power, has_fence_devices},
@@ -372,14 +373,14 @@ const struct cluster_check cluster_checks[] = {
     {"the votes suit the jobs of the nodes", check_votes, has_proxy_layout},
     {"every node can serve its virtual IPs", check_address_subnets, has_uniform_address},
     {"Corosync's token timeout is suitable", check_token, knows_token},
-    {"no constraint is left from a manual move", check_leftover_constraints, NULL},
-    {"a failed promotion loses no data", check_promote_operation, NULL},
+    {"no constraint is left from a manual move", check_leftover_constraints, nullptr},
+    {"a failed promotion loses no data", check_promote_operation, nullptr},
     {"at least two servers can be promoted", check_priorities, has_several_replies},
-    {"versions and settings are the same on all nodes", check_consistency, NULL},
-    {"the replicas run with the primary's users and settings", check_running_servers, NULL},
+    {"versions and settings are the same on all nodes", check_consistency, nullptr},
+    {"the replicas run with the primary's users and settings", check_running_servers, nullptr},
     {"the default user is no administrator", check_default_user, knows_default_user},
     {"no client was seen to bypass redis-gate", check_direct_clients, has_synchronous_primary},
     {"no Sentinel lets clients bypass redis-gate", check_sentinel_bypass, has_synchronous_primary},
     {"every quorum has all acknowledged writes", check_synchronous_layout, has_synchronous_primary},
-    {0},
+    {},
 };

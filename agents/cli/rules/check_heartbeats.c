@@ -8,7 +8,8 @@
 #include "lib/ha/redis_resource/settings/params.h"
 #include <sys/param.h>
 
-#define SILENCE_MARGIN_MS 300 /* A safe node_down_after exceeds every silence by this much. */
+constexpr int SILENCE_MARGIN_MS =
+    300; /* A safe node_down_after exceeds every silence by this much. */
 
 static bool sends_no_heartbeats(const struct facts *facts, const struct facts_node *node)
 {
@@ -21,12 +22,12 @@ static bool sends_no_heartbeats(const struct facts *facts, const struct facts_no
 static const struct facts_node *unheard_peer(const struct facts *facts,
                                              const struct facts_node *node)
 {
-    return facts_is_reporting(node) ? facts_find(facts, node->redis.peer.unheard) : NULL;
+    return facts_is_reporting(node) ? facts_find(facts, node->redis.peer.unheard) : nullptr;
 }
 
 static void check_port(const struct facts *facts, struct findings *findings)
 {
-    cleanup_strlist struct strlist pairs = {0};
+    cleanup_strlist struct strlist pairs = {};
     int port = 0;
 
     for_each_node (node, facts) {
@@ -42,7 +43,7 @@ static void check_port(const struct facts *facts, struct findings *findings)
         port = peer->redis.port;
     }
     if (pairs.count)
-        findings_add(findings, FINDING_HEARTBEATS_BLOCKED, NULL, "port", format_integer(port),
+        findings_add(findings, FINDING_HEARTBEATS_BLOCKED, nullptr, "port", format_integer(port),
                      "pairs",
                      text_own(strlist_join((const char *const *)pairs.item, ", ", ", and ")));
 }
@@ -62,9 +63,9 @@ static const char *lease_obstacle(const struct facts *facts, const struct findin
         return "the nodes of the running replicas alone are not a quorum";
     if (*silent)
         return text_format("redis-watch on %s sends no heartbeats", silent);
-    if (findings_find(findings, FINDING_HEARTBEATS_BLOCKED, NULL))
+    if (findings_find(findings, FINDING_HEARTBEATS_BLOCKED, nullptr))
         return "heartbeats are blocked";
-    return NULL;
+    return nullptr;
 }
 
 /* Reports what a partition or a lost node costs. A figure that is not known is left out. */
@@ -75,7 +76,7 @@ static void report_corosync_lease(const struct facts *facts, const char *obstacl
     int64_t link_state = FROM_ANY_NODE(facts, knows_link_state);
     bool needs_majority = facts->report.heartbeats.needs_majority;
     struct finding *finding =
-        findings_add(findings, FINDING_LEASE_DEPENDS_ON_COROSYNC, NULL, "reason", obstacle,
+        findings_add(findings, FINDING_LEASE_DEPENDS_ON_COROSYNC, nullptr, "reason", obstacle,
                      "may_keep_quorum", finding_flag(!needs_majority));
 
     if (ring->token_ms <= 0)
@@ -91,17 +92,17 @@ static void report_corosync_lease(const struct facts *facts, const char *obstacl
 /* Returns why the scheduler rules out an early promotion, or NULL if any replica may have one. */
 static const char *scheduler_obstacle(const struct facts *facts)
 {
-    const char *obstacle = NULL;
+    const char *obstacle = nullptr;
 
     for_each_node (node, facts) {
         if (!facts_is_replicating(node))
             continue;
         obstacle = facts_selfcheck(node)->early_promotion_obstacle;
         if (!obstacle)
-            return NULL;
+            return nullptr;
     }
     return obstacle ? text_format("no replica can be promoted early: %s", shell_quoted(obstacle))
-                    : NULL;
+                    : nullptr;
 }
 
 /* Returns why a silent primary would not be replaced after node_down_after, or NULL. */
@@ -135,16 +136,16 @@ static void check_node_down_after(const struct facts *facts, struct findings *fi
     const char *routers = list_nodes(facts, routes_without_watch);
 
     if (obstacle) {
-        findings_add(findings, FINDING_NODE_DOWN_AFTER_INEFFECTIVE, NULL, "reason", obstacle);
+        findings_add(findings, FINDING_NODE_DOWN_AFTER_INEFFECTIVE, nullptr, "reason", obstacle);
         return;
     }
     record_passed(findings, "", "node_down_after is in effect");
     if (*routers)
-        findings_add(findings, FINDING_ROUTING_WAITS_FOR_COROSYNC, NULL, "clients",
+        findings_add(findings, FINDING_ROUTING_WAITS_FOR_COROSYNC, nullptr, "clients",
                      text_format("HAProxy or Sentinel on %s", routers));
     for_each_endpoint (endpoint, facts) {
         if (endpoint->with_primary && *endpoint->ip)
-            findings_add(findings, FINDING_ROUTING_WAITS_FOR_COROSYNC, NULL, "clients",
+            findings_add(findings, FINDING_ROUTING_WAITS_FOR_COROSYNC, nullptr, "clients",
                          endpoint->ip);
     }
 }
@@ -169,7 +170,7 @@ static void report_silence(const struct facts *facts, struct findings *findings)
                                   format_integer(longest_ms)));
         return;
     }
-    finding = findings_add(findings, FINDING_LONGEST_SILENCE, NULL, "silence",
+    finding = findings_add(findings, FINDING_LONGEST_SILENCE, nullptr, "silence",
                            format_integer(longest_ms), "safe", format_integer(safe_ms));
     if (current_ms)
         finding_set(finding, "current", format_integer(current_ms), "is_too_short",

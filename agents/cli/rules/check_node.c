@@ -13,10 +13,10 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define CERTIFICATE_WARNING_S (14 * 86400)
-#define CLOCK_SKEW_MAX_S      2
-#define RUN_FREE_MIN          4000000
-#define DISK_FREE_DIVISOR     20 /* A twentieth of the file system should be free. */
+constexpr int CERTIFICATE_WARNING_S = 14 * 86400;
+constexpr int CLOCK_SKEW_MAX_S = 2;
+constexpr int RUN_FREE_MIN = 4000000;
+constexpr int DISK_FREE_DIVISOR = 20; /* A twentieth of the file system should be free. */
 
 static bool is_in_service(const struct facts_node *node)
 {
@@ -31,7 +31,7 @@ static struct finding *add_reported(struct findings *findings, enum finding_id i
                                     const struct facts_node *node, const char *report)
 {
     if (str_is_empty(report))
-        return NULL;
+        return nullptr;
     return findings_add(findings, id, node->name, "report", shell_quoted(reason_text(report)));
 }
 
@@ -108,7 +108,7 @@ static void check_comparison(const struct facts *facts, const struct facts_node 
 static const char *advisable_lines(const char *reported)
 {
     cleanup_free char *copy = xstrdup(reported);
-    cleanup_strlist struct strlist lines = {0};
+    cleanup_strlist struct strlist lines = {};
 
     for (char *rest = copy, *value; (value = strsep(&rest, ";"));) {
         const char *name = strsep(&value, " ");
@@ -133,7 +133,7 @@ static void check_files(const struct facts *facts, const struct facts_node *node
     add_reported(findings, FINDING_EDITS_NOT_APPLIED, node, check->pending_edits);
     /* Without the configuration, the path of redis.conf is not known. */
     if (harmful && facts->config.is_known) {
-        set_config_line(harmful, facts, node, NULL);
+        set_config_line(harmful, facts, node, nullptr);
         finding_set(harmful, "lines", advisable_lines(check->unsaved_lines));
     }
 }
@@ -260,7 +260,7 @@ static void check_persistence(const struct facts *facts, const struct facts_node
     if (facts_selfcheck(node)->persists == 0)
         set_config_line(
             set_redis_cli(findings_add(findings, FINDING_PERSISTENCE_DISABLED, node->name), node),
-            facts, node, NULL);
+            facts, node, nullptr);
 }
 
 void rules_evaluate_save(const struct facts *facts, const struct facts_node *node,
@@ -308,7 +308,7 @@ static bool is_foreign_address(const struct facts *facts, const char *address)
 static void check_foreign_bind(const struct facts *facts, const struct facts_node *node,
                                struct findings *findings)
 {
-    cleanup_strlist struct strlist bound = {0}, own = {0}, foreign = {0};
+    cleanup_strlist struct strlist bound = {}, own = {}, foreign = {};
 
     strlist_split(facts_selfcheck(node)->running_bind, &bound);
     for (size_t i = 0; i < bound.count; i++) {
@@ -537,7 +537,7 @@ static void check_certificate_expiry(const struct facts *facts, const struct fac
 
     if (expires_s < facts->now_s + CERTIFICATE_WARNING_S)
         findings_add(findings, FINDING_CERTIFICATE_EXPIRING, node->name, "file",
-                     str_is_empty(file) ? NULL : shell_quoted(file), "date",
+                     str_is_empty(file) ? nullptr : shell_quoted(file), "date",
                      text_format("%.10s", format_utc(expires_s)));
 }
 
@@ -583,7 +583,7 @@ const struct node_check node_checks[] = {
     {"no new certificate was rejected", check_renewed_certificates, NEEDS(certificate_problem)},
     {"the certificate is valid for two more weeks", check_certificate_expiry,
      NEEDS(certificate_end_s)},
-    {0},
+    {},
 };
 
 const struct node_check proxy_checks[] = {
@@ -598,5 +598,5 @@ const struct node_check proxy_checks[] = {
     {"no program needs a restart after an update", check_updates, NEEDS(package_version)},
     {"the clock is synchronized", check_clock, NEEDS(has_clock_bounds)},
     {"no new certificate was rejected", check_renewed_certificates, NEEDS(certificate_problem)},
-    {0},
+    {},
 };

@@ -9,15 +9,15 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define BACKLOG_MIN           (16 * 1024) /* Redis's own minimum. */
-#define BACKLOG_MAX           (256 * MB)  /* The default output buffer limit of a replica. */
-#define BACKLOG_DIVISOR       16          /* We recommend this fraction of maxmemory. */
-#define BACKLOG_CLASH_DIVISOR 4           /* A backlog above this fraction is reported. */
-#define SOFT_LIMIT_S          60          /* Redis's default. */
-#define REPL_TIMEOUT_S        10          /* As in templates/redis.conf.tmpl. */
-#define PING_PERIOD_S         2           /* As in templates/redis.conf.tmpl. */
-#define RESERVED_CLIENTS      32          /* Replicas, health checks, Sentinels and our daemons. */
-#define SPARE_CLIENTS         1000
+constexpr int BACKLOG_MIN = 16 * 1024;   /* Redis's own minimum. */
+#define BACKLOG_MAX (256 * MB)           /* The default output buffer limit of a replica. */
+constexpr int BACKLOG_DIVISOR = 16;      /* We recommend this fraction of maxmemory. */
+constexpr int BACKLOG_CLASH_DIVISOR = 4; /* A backlog above this fraction is reported. */
+constexpr int SOFT_LIMIT_S = 60;         /* Redis's default. */
+constexpr int REPL_TIMEOUT_S = 10;       /* As in templates/redis.conf.tmpl. */
+constexpr int PING_PERIOD_S = 2;         /* As in templates/redis.conf.tmpl. */
+constexpr int RESERVED_CLIENTS = 32;     /* Replicas, health checks, Sentinels and our daemons. */
+constexpr int SPARE_CLIENTS = 1000;
 
 const char *rules_backlog_size(int64_t maxmemory)
 {

@@ -19,7 +19,7 @@ static bool is_reported(const struct findings *findings, const char *node, const
 void check_updates(const struct facts *facts, const struct facts_node *node,
                    struct findings *findings)
 {
-    for (struct facts_program program = {0}; facts_next_program(facts, node, &program);) {
+    for (struct facts_program program = {}; facts_next_program(facts, node, &program);) {
         if (!program.is_known)
             findings_add(findings, FINDING_NODE_CHECK_FAILED, node->name, "subject",
                          text_format("whether %s needs a restart", program.name), "report",

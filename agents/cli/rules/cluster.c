@@ -7,7 +7,7 @@
 #include "agents/cli/rules/private.h"
 
 /* Fencing that has kept the cluster without a primary for this long is not going to succeed. */
-#define FENCING_STUCK_S 60
+constexpr int FENCING_STUCK_S = 60;
 
 static void escalate_without_primary(const struct facts *facts, struct finding *finding)
 {
@@ -108,7 +108,7 @@ struct finding *find_fencing(const struct findings *findings, const char *node)
         if (!node || str_eq(finding_arg(finding, "node"), node))
             return finding;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void report_fencing(const struct facts *facts, const struct facts_node *node,
@@ -139,8 +139,8 @@ static void report_disabled_device(const struct facts_node *node, struct finding
     struct finding *finding = find_with_arg(findings, "device", node->disabled_device);
 
     if (!finding)
-        findings_add(findings, FINDING_FENCE_DEVICE_DISABLED, NULL, "device", node->disabled_device,
-                     "nodes", node->name);
+        findings_add(findings, FINDING_FENCE_DEVICE_DISABLED, nullptr, "device",
+                     node->disabled_device, "nodes", node->name);
     else if (finding->id == FINDING_FENCE_DEVICE_DISABLED)
         finding_set(finding, "nodes",
                     text_format("%s, %s", finding_arg(finding, "nodes"), node->name));
@@ -221,6 +221,6 @@ void rule_voters(const struct facts *facts, struct findings *findings)
 
         if (is_voter && !node->online && !awaits_fencing(facts, node))
             findings_add(findings, FINDING_NODE_OFFLINE, node->name, "is_voter", finding_flag(true),
-                         "successors", NULL);
+                         "successors", nullptr);
     }
 }

@@ -11,7 +11,7 @@
 const char *list_nodes(const struct facts *facts,
                        bool (*matches)(const struct facts *facts, const struct facts_node *node))
 {
-    const char *names[NODES_MAX + 1] = {0};
+    const char *names[NODES_MAX + 1] = {};
     size_t count = 0;
 
     for_each_node (node, facts) {
@@ -32,7 +32,7 @@ const struct selfcheck *any_selfcheck(const struct facts *facts, size_t fact)
         if (selfcheck_knows(facts_selfcheck(node), fact))
             return facts_selfcheck(node);
     }
-    return selfcheck_about(NULL, NULL);
+    return selfcheck_about(nullptr, nullptr);
 }
 
 const struct selfcheck *haproxy_selfcheck(const struct facts *facts, const struct facts_node *node,
@@ -93,8 +93,8 @@ const struct facts_node *find_unwatched_primary(const struct facts *facts)
     const struct facts_node *last = facts_find(facts, facts_last_promotion(&facts->report)->to);
 
     if (!last || !facts_lacks_watch(last) || facts_active_primary(facts))
-        return NULL;
-    return facts_count_linked(facts) ? last : NULL;
+        return nullptr;
+    return facts_count_linked(facts) ? last : nullptr;
 }
 
 bool primary_is_writable(const struct facts *facts)
@@ -144,7 +144,7 @@ static bool can_take_over(const struct facts *facts, const struct facts_node *no
 /* Prefers a node that runs Redis, or at least should, because it knows more. */
 static const char *best_other_node(const struct facts *facts)
 {
-    const struct facts_node *best = NULL;
+    const struct facts_node *best = nullptr;
 
     for_each_node (node, facts) {
         if (str_eq(node->name, facts->here))
@@ -164,7 +164,7 @@ void set_context(const struct facts *facts, struct findings *findings)
 {
     const struct facts_node *primary = facts_active_primary(facts);
     size_t replicas = facts_count_replicas(facts);
-    const struct gate_status *gate = facts_lack_haproxy(facts) ? NULL : facts_active_gate(facts);
+    const struct gate_status *gate = facts_lack_haproxy(facts) ? nullptr : facts_active_gate(facts);
 
     set(findings, "resource", facts->resource);
     set(findings, "selector", facts->is_one_of_several ? facts->resource : "");
@@ -195,12 +195,12 @@ struct finding *find_with_arg(const struct findings *findings, const char *name,
         if (str_eq(finding_arg(finding, name), value))
             return finding;
     }
-    return NULL;
+    return nullptr;
 }
 
 struct finding *add_maintenance_lock(const struct facts *facts, struct findings *findings)
 {
-    return findings_add(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL, "owner", facts->locked_by,
+    return findings_add(findings, FINDING_MAINTENANCE_LOCK_HELD, nullptr, "owner", facts->locked_by,
                         "command_node", facts->command_node);
 }
 
@@ -225,7 +225,7 @@ enum finding_id degraded_id(const struct facts_failure *failure)
 {
     const char *text;
 
-    return failure->is_degraded ? finding_parse_reason(failure->reason, NULL, &text)
+    return failure->is_degraded ? finding_parse_reason(failure->reason, nullptr, &text)
                                 : FINDING_ID_COUNT;
 }
 
@@ -233,7 +233,7 @@ const char *reason_text(const char *reason)
 {
     const char *text;
 
-    (void)finding_parse_reason(reason, NULL, &text);
+    (void)finding_parse_reason(reason, nullptr, &text);
     return text;
 }
 

@@ -27,11 +27,11 @@ void rule_stopped_on_purpose(const struct facts *facts, struct findings *finding
     if (facts_primary(facts))
         return;
     if (facts->disabled)
-        findings_add(findings, FINDING_REDIS_DISABLED, NULL);
+        findings_add(findings, FINDING_REDIS_DISABLED, nullptr);
     else if (*facts->locked_by && !facts_upstream(facts))
         finding_escalate(add_maintenance_lock(facts, findings), SERVICE_DOWN);
     if (facts_are_current(facts) && are_all_in_standby(facts))
-        findings_add(findings, FINDING_ALL_NODES_STANDBY, NULL);
+        findings_add(findings, FINDING_ALL_NODES_STANDBY, nullptr);
 }
 
 static bool is_awaited(const struct facts *facts, const struct facts_node *node)
@@ -79,15 +79,15 @@ static bool is_about_one_node(enum finding_id id)
 static void describe_awaited_node(struct finding *finding, const struct facts_node *node)
 {
     const struct facts_failure *failure = &node->redis_failure;
-    cleanup_strlist struct strlist tag = {0};
+    cleanup_strlist struct strlist tag = {};
     const char *text;
-    const char *dir = NULL;
+    const char *dir = nullptr;
 
     /* The exit reason reaches Pacemaker a few seconds after the election is blocked. */
     if (finding_parse_reason(failure->reason, &tag, &text) == FINDING_DATA_FILES_MISSING)
         dir = strlist_lookup(&tag, "dir");
-    finding_set(finding, "node", node->name, "dir", str_starts(dir, "/") ? dir : NULL);
-    finding_set(finding, "reason", failure->is_degraded ? text : NULL);
+    finding_set(finding, "node", node->name, "dir", str_starts(dir, "/") ? dir : nullptr);
+    finding_set(finding, "reason", failure->is_degraded ? text : nullptr);
     finding_set(finding, "is_offline", finding_flag(node->redis.presence == REPORT_OFFLINE));
     finding_set(finding, "is_unclean", finding_flag(node->unclean));
 }
@@ -156,8 +156,8 @@ void rule_blocked_election(const struct facts *facts, struct findings *findings)
     if (find_unwatched_primary(facts))
         return;
     /* While servers are stopped on purpose, a forced promotion would be harmful advice. */
-    if (findings_find(findings, FINDING_REDIS_DISABLED, NULL) ||
-        findings_find(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL))
+    if (findings_find(findings, FINDING_REDIS_DISABLED, nullptr) ||
+        findings_find(findings, FINDING_MAINTENANCE_LOCK_HELD, nullptr))
         return;
     if (id == FINDING_NEWEST_SERVER_UNUSABLE && has_returned_before_fencing(facts, node)) {
         finding = findings_add(findings, FINDING_FENCING_PENDING, node->name, "may_wait",
@@ -165,7 +165,7 @@ void rule_blocked_election(const struct facts *facts, struct findings *findings)
         finding_escalate(finding, SERVICE_DOWN);
         return;
     }
-    finding = findings_add(findings, id, NULL, "awaited", awaited);
+    finding = findings_add(findings, id, nullptr, "awaited", awaited);
     if (id == FINDING_FORCED_PROMOTION_MISSED) {
         describe_divergence(finding, facts);
         return;
@@ -190,9 +190,9 @@ void rule_no_primary(const struct facts *facts, struct findings *findings)
     if (findings_state(findings) == SERVICE_DOWN || find_unwatched_primary(facts))
         return;
     if (has_report && facts_no_primary_s(facts) <= SETTLE_S)
-        findings_add(findings, FINDING_ELECTION_IN_PROGRESS, NULL);
+        findings_add(findings, FINDING_ELECTION_IN_PROGRESS, nullptr);
     else if (facts->is_starting || is_about_to_start)
-        findings_add(findings, FINDING_REDIS_STARTING, NULL);
+        findings_add(findings, FINDING_REDIS_STARTING, nullptr);
     else
-        findings_add(findings, FINDING_NO_PRIMARY, NULL);
+        findings_add(findings, FINDING_NO_PRIMARY, nullptr);
 }

@@ -72,7 +72,7 @@ static struct failed_probes find_failed_probes(const struct facts *facts,
                                                const struct facts_endpoint *endpoint, int port)
 {
     const struct report *report = &facts->report;
-    struct failed_probes failed = {0};
+    struct failed_probes failed = {};
 
     for (size_t i = 0; i < report->endpoint_count; i++) {
         const struct report_endpoint_probe *probe = &report->endpoints[i];
@@ -82,7 +82,7 @@ static struct failed_probes find_failed_probes(const struct facts *facts,
         if (str_eq(probe->node, endpoint->node) && !has_only_local_probes(facts))
             continue;
         if (!probe->error)
-            return (struct failed_probes){0};
+            return (struct failed_probes){};
         if (!probe->last_success_s || failed.count == NODES_MAX)
             continue;
         failed.nodes[failed.count++] = probe->node;
@@ -223,11 +223,11 @@ static struct finding *explain_stopped(const struct facts_endpoint *endpoint,
     struct finding *finding;
 
     if (*endpoint->node)
-        return NULL;
+        return nullptr;
     if (endpoint->disabled)
         return add_endpoint_finding(findings, FINDING_ENDPOINT_DISABLED, endpoint);
     if (!*endpoint->failed_node || endpoint->vrrp.is_running)
-        return NULL;
+        return nullptr;
     finding = add_endpoint_finding(findings, FINDING_ENDPOINT_FAILED, endpoint);
     finding_set(finding, "node", endpoint->failed_node, "action", endpoint->failed_action);
     finding_set(finding, "reason", endpoint->failure_reason, "no_interface",
@@ -243,7 +243,7 @@ static struct finding *explain_placement(const struct facts *facts,
     const struct facts_simulation *placement = &facts->placement;
     bool is_simulated = placement->is_known && str_eq(placement->endpoint, endpoint->id);
     bool is_running_cleanly = *endpoint->node && !*endpoint->failed_node;
-    struct finding *finding = find_fencing(findings, NULL);
+    struct finding *finding = find_fencing(findings, nullptr);
 
     if (facts->maintenance_mode || endpoint->unmanaged)
         return report_unmanaged(facts, endpoint->id, findings);
@@ -372,7 +372,7 @@ static void report_endpoint(const struct facts *facts, const struct assessment *
 static bool is_reported_as_dependency(const struct findings *findings,
                                       const struct facts_endpoint *endpoint)
 {
-    const struct finding *finding = findings_find(findings, FINDING_DEPENDENCY_STOPPED, NULL);
+    const struct finding *finding = findings_find(findings, FINDING_DEPENDENCY_STOPPED, nullptr);
 
     if (!finding || !endpoint->disabled)
         return false;
@@ -428,7 +428,7 @@ void rule_foreign_addresses(const struct facts *facts, struct findings *findings
         facts->endpoint_count ? FINDING_FOREIGN_ADDRESS : FINDING_ENDPOINT_UNDECLARED;
 
     for (size_t i = 0; i < facts->foreign_count; i++)
-        findings_add(findings, id, NULL, "endpoint", facts->foreign[i].id, "ip",
+        findings_add(findings, id, nullptr, "endpoint", facts->foreign[i].id, "ip",
                      facts->foreign[i].ip);
 }
 
@@ -461,7 +461,7 @@ static bool lacks_interface(const struct facts_node *node, const struct facts_en
 void check_address_subnets(const struct facts *facts, struct findings *findings)
 {
     for_each_endpoint (endpoint, facts) {
-        const char *names[NODES_MAX + 1] = {0};
+        const char *names[NODES_MAX + 1] = {};
         uint32_t bit = 1U << (endpoint - facts->endpoints);
         size_t count = 0;
 
@@ -470,7 +470,7 @@ void check_address_subnets(const struct facts *facts, struct findings *findings)
                 names[count++] = node->name;
         }
         if (count && !endpoint->disabled)
-            findings_add(findings, FINDING_VIRTUAL_IP_UNSERVABLE, NULL, "endpoint", endpoint->id,
+            findings_add(findings, FINDING_VIRTUAL_IP_UNSERVABLE, nullptr, "endpoint", endpoint->id,
                          "ip", endpoint->ip, "nic", endpoint->nic, "nodes",
                          text_own(strlist_join(names, ", ", " and ")));
     }

@@ -9,7 +9,7 @@
 #include <sys/param.h>
 #include <time.h>
 
-#define RECENT_S 3600
+constexpr int RECENT_S = 3600;
 
 static bool is_failover(const struct report_promotion *promotion)
 {
@@ -40,9 +40,9 @@ static const char *useful_backup(const struct facts *facts, const struct report_
     bool is_dated = last->until_s || promotion_emptied_database(last);
 
     if (!has_known_loss(last) || !is_dated)
-        return NULL;
+        return nullptr;
     if (facts->backup_s <= last->until_s || facts->backup_s >= last->when_s)
-        return NULL;
+        return nullptr;
     return format_time(facts->backup_s, facts->now_s);
 }
 
@@ -56,8 +56,8 @@ static const char *holder_of_lost_writes(const struct facts *facts,
     const struct facts_node *previous = facts_find(facts, last->from);
 
     if (!previous || previous->redis.presence != REPORT_OFFLINE)
-        return NULL;
-    return previous->redis.epoch < facts_primary(facts)->redis.epoch ? previous->name : NULL;
+        return nullptr;
+    return previous->redis.epoch < facts_primary(facts)->redis.epoch ? previous->name : nullptr;
 }
 
 static void describe_loss(struct finding *finding, const struct facts *facts,
@@ -87,7 +87,7 @@ static void describe_loss(struct finding *finding, const struct facts *facts,
 static const char *journal_time(uint64_t time_s)
 {
     time_t time = (time_t)time_s;
-    struct tm local = {0};
+    struct tm local = {};
     char text[32] = "";
 
     if (localtime_r(&time, &local))
@@ -100,9 +100,9 @@ static void report_promotion(const struct facts *facts, const struct report_prom
 {
     bool began_earlier = is_failover(last) || promotion_was_slow(last);
     uint64_t began_s = last->when_s - (began_earlier ? last->downtime_ms / 1000 : 0);
-    const char *backup = promotion_emptied_database(last) ? NULL : useful_backup(facts, last);
+    const char *backup = promotion_emptied_database(last) ? nullptr : useful_backup(facts, last);
     bool is_resolved = !backup && findings_state(findings) == SERVICE_OK &&
-                       !findings_find(findings, FINDING_PROMOTION_UNPROVEN, NULL) &&
+                       !findings_find(findings, FINDING_PROMOTION_UNPROVEN, nullptr) &&
                        !last->oom_limit;
     struct finding *finding = findings_add(findings, FINDING_RECENT_FAILOVER, last->from);
 
@@ -137,7 +137,7 @@ static void report_empty_database(const struct facts *facts, const struct report
         last->is_restore || last->cause == REDIS_CAUSE_FORCED || last->cause == REDIS_CAUSE_MOVED;
     const char *holders = list_nodes(facts, has_more_keys_than_primary);
 
-    findings_add(findings, FINDING_DATABASE_EMPTIED, NULL, "time",
+    findings_add(findings, FINDING_DATABASE_EMPTIED, nullptr, "time",
                  format_time(last->when_s, facts->now_s), "backup", useful_backup(facts, last),
                  "holders", holders, "is_accident", finding_flag(!was_chosen && !*holders),
                  "no_persistence", finding_flag(!was_chosen && facts->lacks_persistence));
@@ -151,8 +151,8 @@ static void report_unproven(const struct facts *facts, struct findings *findings
 
         if (promotion->proof != REDIS_PROOF_MISSING || facts->now_s >= promotion->when_s + RECENT_S)
             continue;
-        findings_add(findings, FINDING_PROMOTION_UNPROVEN, NULL, "candidate", promotion->to, "time",
-                     format_time(promotion->when_s, facts->now_s));
+        findings_add(findings, FINDING_PROMOTION_UNPROVEN, nullptr, "candidate", promotion->to,
+                     "time", format_time(promotion->when_s, facts->now_s));
         return;
     }
 }

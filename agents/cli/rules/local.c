@@ -80,9 +80,9 @@ static struct finding *report_no_pacemaker(const struct facts *facts, struct fin
 static void report_no_source(const struct facts *facts, struct findings *findings)
 {
     if (facts->watch == FACTS_REFUSED || facts->pacemaker == FACTS_REFUSED)
-        findings_add(findings, FINDING_PERMISSION_DENIED, NULL);
+        findings_add(findings, FINDING_PERMISSION_DENIED, nullptr);
     else if (!facts->has_corosync_conf)
-        findings_add(findings, FINDING_NOT_IN_CLUSTER, NULL);
+        findings_add(findings, FINDING_NOT_IN_CLUSTER, nullptr);
     else
         finding_escalate(report_no_pacemaker(facts, findings), SERVICE_UNKNOWN);
 }
@@ -94,7 +94,8 @@ static void report_pacemaker_only(const struct facts *facts, struct findings *fi
     else if (!facts->quorate)
         report_no_quorum(facts, findings);
     else if (!*facts->resource)
-        findings_add(findings, FINDING_RESOURCE_NOT_FOUND, NULL, "legacy", facts->legacy_resource);
+        findings_add(findings, FINDING_RESOURCE_NOT_FOUND, nullptr, "legacy",
+                     facts->legacy_resource);
     else if (runs_anywhere(facts)) /* Otherwise no node has a redis-watch that knows more. */
         findings_add(findings, FINDING_WATCH_UNAVAILABLE, facts->here);
 }

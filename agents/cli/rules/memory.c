@@ -7,8 +7,9 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-#define REPORTED_S 3600
-#define EFFECT_S   120 /* A kill is taken to be the cause of a failure that follows this soon. */
+constexpr int REPORTED_S = 3600;
+constexpr int EFFECT_S =
+    120; /* A kill is taken to be the cause of a failure that follows this soon. */
 
 /* Two copies of the dataset and a replica buffer of an eighth leave 7 % for fragmentation. */
 int64_t rules_maxmemory(int64_t memory)

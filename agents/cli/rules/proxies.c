@@ -6,7 +6,7 @@
 #include "agents/cli/rules/private.h"
 
 /* With fewer servers, a write that one replica has confirmed is on all of them. */
-#define MINORITY_SERVERS_MIN 3
+constexpr int MINORITY_SERVERS_MIN = 3;
 
 void rule_proxy_absent(const struct facts *facts, const struct facts_node *node,
                        struct findings *findings)
@@ -79,7 +79,7 @@ static void report_voting_proxies(const struct facts *facts, struct findings *fi
     if (servers < MINORITY_SERVERS_MIN || !proxy_votes || quorum <= 0)
         return;
     if (server_votes + proxy_votes >= quorum)
-        findings_add(findings, FINDING_PROXY_HAS_VOTE, NULL, "nodes",
+        findings_add(findings, FINDING_PROXY_HAS_VOTE, nullptr, "nodes",
                      list_nodes(facts, is_voting_proxy));
 }
 

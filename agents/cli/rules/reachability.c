@@ -73,10 +73,10 @@ const struct facts_node *find_blocked_backend(const struct facts *facts,
     const struct facts_node *primary = facts_primary(facts);
 
     if (!holder || !primary)
-        return NULL;
+        return nullptr;
     if (holder->redis.path.blocked & PATH_BIT(PATH_TO_PRIMARY))
         return holder;
-    return holder != primary && (primary->redis.path.blocked & PATHS_BACKEND) ? primary : NULL;
+    return holder != primary && (primary->redis.path.blocked & PATHS_BACKEND) ? primary : nullptr;
 }
 
 const struct facts_node *find_blocked_hop(const struct facts *facts,

@@ -76,7 +76,7 @@ static const char *needed_clone_max(const struct facts *facts)
     for_each_node (node, facts)
         running += node->runs;
     if (!facts->clone_max || running < facts->clone_max)
-        return NULL;
+        return nullptr;
     return format_integer((int64_t)facts_count_replicas(facts) + 1);
 }
 
@@ -126,7 +126,7 @@ void rule_server_absent(const struct facts *facts, const struct facts_node *node
     if (node->standby) {
         bool is_serving = node == facts_primary(facts) || facts_is_replicating(node);
 
-        if (!is_serving && !findings_find(findings, FINDING_ALL_NODES_STANDBY, NULL))
+        if (!is_serving && !findings_find(findings, FINDING_ALL_NODES_STANDBY, nullptr))
             add_standby(findings, FINDING_NODE_STANDBY, node);
         return;
     }
@@ -141,11 +141,11 @@ void rule_server_absent(const struct facts *facts, const struct facts_node *node
     }
     if (!is_stopped(node) || node == facts_active_primary(facts))
         return;
-    if (findings_find(findings, FINDING_REDIS_DISABLED, NULL))
+    if (findings_find(findings, FINDING_REDIS_DISABLED, nullptr))
         return;
     if (!*facts->locked_by)
         explain_stopped_server(facts, node, findings);
-    else if (!findings_find(findings, FINDING_MAINTENANCE_LOCK_HELD, NULL))
+    else if (!findings_find(findings, FINDING_MAINTENANCE_LOCK_HELD, nullptr))
         add_maintenance_lock(facts, findings);
 }
 
@@ -288,7 +288,7 @@ static void explain_replica(const struct facts *facts, const struct facts_node *
 
         findings_add(findings, FINDING_REPLICA_DETACHED, node->name, "peer", primary->name,
                      "is_recent", finding_flag(is_transient), "reason",
-                     has_reason ? node->redis_failure.reason : NULL);
+                     has_reason ? node->redis_failure.reason : nullptr);
     }
 }
 
@@ -378,10 +378,10 @@ static const char *current_reason(const struct facts *facts, const struct facts_
                                   const char *checked, enum finding_id id)
 {
     if (checked && (*checked || facts->has_fresh_selfchecks))
-        return *checked ? checked : NULL;
+        return *checked ? checked : nullptr;
     if (degraded_id(&node->redis_failure) == id && is_settled(facts, node))
         return node->redis_failure.reason;
-    return NULL;
+    return nullptr;
 }
 
 static bool has_admin_file(const struct facts *facts, const struct facts_node *node)
@@ -393,7 +393,7 @@ void rule_acl(const struct facts *facts, const struct facts_node *node, struct f
 {
     const char *reason = current_reason(facts, node, facts_selfcheck(node)->permission_reason,
                                         FINDING_ACL_PERMISSION_MISSING);
-    cleanup_strlist struct strlist rules = {0};
+    cleanup_strlist struct strlist rules = {};
     struct finding *finding;
 
     if (!reason)
@@ -443,7 +443,7 @@ void rule_config_drift(const struct facts *facts, const struct facts_node *node,
 {
     const char *reason =
         current_reason(facts, node, facts_selfcheck(node)->drift_reason, FINDING_CONFIG_DRIFT);
-    cleanup_strlist struct strlist tag = {0};
+    cleanup_strlist struct strlist tag = {};
     enum finding_id id = FINDING_CONFIG_DRIFT;
     const char *text, *setting;
     struct finding *finding;

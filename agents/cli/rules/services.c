@@ -57,12 +57,12 @@ static struct finding *add_haproxy_failure(const struct facts *facts, const stru
 static struct finding *report_haproxy_down(const struct facts *facts, const struct facts_node *node,
                                            struct findings *findings)
 {
-    struct finding *finding = findings_find(findings, FINDING_HAPROXY_DISABLED, NULL);
+    struct finding *finding = findings_find(findings, FINDING_HAPROXY_DISABLED, nullptr);
 
     if (finding)
         return finding;
     if (facts->haproxy.disabled)
-        return findings_add(findings, FINDING_HAPROXY_DISABLED, NULL, "target",
+        return findings_add(findings, FINDING_HAPROXY_DISABLED, nullptr, "target",
                             facts->haproxy.clone);
     return add_haproxy_failure(facts, node, FINDING_HAPROXY_DOWN, findings);
 }
@@ -98,14 +98,14 @@ struct finding *report_haproxy_outage(const struct facts *facts, const struct fa
     struct finding *maxclients;
 
     if (has_status(haproxy, "down"))
-        return *haproxy->failure.reason ? report_haproxy_down(facts, node, findings) : NULL;
+        return *haproxy->failure.reason ? report_haproxy_down(facts, node, findings) : nullptr;
     maxclients = report_primary_at_maxclients(facts, findings);
     if (maxclients)
         return maxclients;
     if (id == FINDING_HAPROXY_MAXCONN_REACHED)
         return add_haproxy_failure(facts, node, id, findings);
     if (!has_status(haproxy, "degraded"))
-        return NULL;
+        return nullptr;
     if (node->redis.path.blocked || node->redis.path.unfit)
         return report_path(node, findings);
     if (haproxy->failure.is_degraded && id != FINDING_HAPROXY_NO_SERVER)
@@ -159,7 +159,7 @@ static struct finding *explain_host(const struct facts *facts, const struct fact
                                     struct findings *findings)
 {
     if (node->haproxy.is_excluded || facts_is_lost(node))
-        return NULL;
+        return nullptr;
     if (has_status(&node->haproxy, "up") && node->redis.path.blocked)
         return report_path(node, findings);
     return report_haproxy_outage(facts, node, findings);
@@ -184,14 +184,14 @@ static bool have_all_hosts_failed(const struct facts *facts)
 static struct finding *explain_no_haproxy(const struct facts *facts, struct findings *findings)
 {
     const struct facts_node *local = facts_find(facts, facts->here);
-    struct finding *finding = NULL;
+    struct finding *finding = nullptr;
 
     if (facts->haproxy.disabled)
         return report_haproxy_down(facts, local, findings);
     if (facts->haproxy.unmanaged)
         return report_unmanaged(facts, facts->haproxy.clone, findings);
     if (has_just_changed(facts) && !have_all_hosts_failed(facts))
-        return NULL;
+        return nullptr;
     if (local)
         finding = explain_host(facts, local, findings);
     for_each_node (node, facts) {
@@ -215,7 +215,7 @@ void rule_haproxy_available(const struct facts *facts, struct findings *findings
         finding_escalate(finding, SERVICE_DOWN);
         return;
     }
-    finding = findings_add(findings, FINDING_HAPROXY_UNAVAILABLE, NULL, "is_recent",
+    finding = findings_add(findings, FINDING_HAPROXY_UNAVAILABLE, nullptr, "is_recent",
                            finding_flag(has_just_changed(facts)), "has_no_host",
                            finding_flag(has_no_host));
     if (!may_serve)
@@ -270,7 +270,7 @@ void rule_haproxy(const struct facts *facts, const struct facts_node *node,
         add_haproxy_failure(facts, node, id, findings);
     else if (haproxy->failure.is_degraded || !is_up)
         finding_set(add_haproxy_failure(facts, node, FINDING_HAPROXY_DEGRADED, findings), "status",
-                    is_up ? NULL : haproxy->status);
+                    is_up ? nullptr : haproxy->status);
 }
 
 /* ---- Sentinel ---- */
@@ -308,7 +308,7 @@ static void check_sentinel_status(const struct facts *facts, const struct facts_
     bool is_ok = !*sentinel->status || has_status(sentinel, "ok") || has_status(sentinel, "tilt");
     bool sees_primary_down = has_status(sentinel, "sdown") || has_status(sentinel, "odown");
     bool lacks_quorum = has_status(sentinel, "no-quorum");
-    struct facts_failure failure = {0};
+    struct facts_failure failure = {};
     struct finding *finding;
 
     if (sentinel->failure.is_degraded)
@@ -317,7 +317,7 @@ static void check_sentinel_status(const struct facts *facts, const struct facts_
         return;
     finding = add_from_failure(findings, FINDING_SENTINEL_DEGRADED, node->name, facts->sentinel.id,
                                &failure);
-    finding_set(finding, "status", is_ok ? NULL : sentinel->status);
+    finding_set(finding, "status", is_ok ? nullptr : sentinel->status);
     if (sees_primary_down)
         finding_set(finding, "primary_down", finding_flag(true), "peer",
                     facts_primary(facts)->name);
@@ -332,7 +332,7 @@ static const char *wrong_primary(const struct facts *facts, const struct facts_n
     bool announces = node->in_report && *node->sentinel.status && *node->sentinel_primary;
 
     if (!announces || str_eq(node->sentinel_primary, facts_primary(facts)->name))
-        return NULL;
+        return nullptr;
     return node->sentinel_primary;
 }
 

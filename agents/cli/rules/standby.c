@@ -23,7 +23,7 @@ static enum finding_id common_cause(const struct facts *facts)
 void rule_upstream(const struct facts *facts, struct findings *findings)
 {
     if (facts_upstream(facts) && common_cause(facts) != FINDING_ID_COUNT)
-        findings_add(findings, common_cause(facts), NULL);
+        findings_add(findings, common_cause(facts), nullptr);
 }
 
 /* A link can stay up for a minute after the last byte, so a failed probe counts too. */
@@ -36,7 +36,7 @@ void explain_upstream_link(const struct facts *facts, const struct facts_node *n
 
     if (upstream->exceeds_memory)
         findings_add(findings, FINDING_UPSTREAM_TOO_LARGE, node->name, "needed",
-                     upstream->memory ? rules_maxmemory_for(upstream->memory) : NULL);
+                     upstream->memory ? rules_maxmemory_for(upstream->memory) : nullptr);
     if (common_cause(facts) != FINDING_ID_COUNT)
         return;
     if (!has_link || (node->in_report && !upstream->has_lag))

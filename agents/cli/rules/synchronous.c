@@ -55,7 +55,7 @@ void rule_primary_gate(const struct facts *facts, struct findings *findings)
         return;
     if (!gate) {
         if (*list_nodes(facts, uses_gate) && count_confirming(facts) < required_replicas(facts))
-            report_missing_replicas(facts, count_confirming(facts), NULL, findings);
+            report_missing_replicas(facts, count_confirming(facts), nullptr, findings);
         return;
     }
     if (gate->state == GATE_OFF || gate->state == GATE_REFUSED || facts_lack_haproxy(facts))
@@ -168,26 +168,26 @@ void rule_synchronous(const struct facts *facts, struct findings *findings)
         break;
     case SYNCHRONOUS_TURNING_ON:
         if (!report_own_backends(facts, findings))
-            findings_add(findings, FINDING_SYNCHRONOUS_PENDING, NULL, "is_wanted",
+            findings_add(findings, FINDING_SYNCHRONOUS_PENDING, nullptr, "is_wanted",
                          finding_flag(true), "nodes",
                          list_nodes(facts, facts_node_is_asynchronous));
         break;
     case SYNCHRONOUS_TURNING_OFF:
-        findings_add(findings, FINDING_SYNCHRONOUS_PENDING, NULL, "is_unwanted", finding_flag(true),
-                     "nodes", list_nodes(facts, facts_node_is_synchronous));
+        findings_add(findings, FINDING_SYNCHRONOUS_PENDING, nullptr, "is_unwanted",
+                     finding_flag(true), "nodes", list_nodes(facts, facts_node_is_synchronous));
         break;
     case SYNCHRONOUS_REFUSED:
         if (!report_own_backends(facts, findings) ||
             facts_count_replicas(facts) + 1 < SYNCHRONOUS_SERVERS_MIN)
-            findings_add(findings, FINDING_SYNCHRONOUS_REFUSED, NULL);
+            findings_add(findings, FINDING_SYNCHRONOUS_REFUSED, nullptr);
         break;
     case SYNCHRONOUS_NO_HAPROXY:
-        findings_add(findings, FINDING_SYNCHRONOUS_WITHOUT_HAPROXY, NULL);
+        findings_add(findings, FINDING_SYNCHRONOUS_WITHOUT_HAPROXY, nullptr);
         break;
     case SYNCHRONOUS_UNKNOWN:
         /* A voter never knows the state, and rule_local_view() says so. */
         if (facts->watch == FACTS_RESPONDED)
-            findings_add(findings, FINDING_SYNCHRONOUS_UNKNOWN, NULL);
+            findings_add(findings, FINDING_SYNCHRONOUS_UNKNOWN, nullptr);
         break;
     case SYNCHRONOUS_OFF:
     case SYNCHRONOUS_BLOCKED:
@@ -219,7 +219,7 @@ void check_direct_clients(const struct facts *facts, struct findings *findings)
 void check_sentinel_bypass(const struct facts *facts, struct findings *findings)
 {
     if (*facts->sentinel.id && !facts->sentinel.disabled)
-        findings_add(findings, FINDING_SENTINEL_BYPASSES_GATE, NULL);
+        findings_add(findings, FINDING_SENTINEL_BYPASSES_GATE, nullptr);
 }
 
 /* Reports a layout in which the nodes that need not have a write are a quorum by themselves. */
@@ -233,7 +233,7 @@ void check_synchronous_layout(const struct facts *facts, struct findings *findin
         voting += !node->is_proxy;
     smallest_quorum = half_is_quorum ? (voting + 1) / 2 : voting / 2 + 1;
     if (copies + smallest_quorum <= voting)
-        findings_add(findings, FINDING_SYNCHRONOUS_MINORITY, NULL, "copies",
+        findings_add(findings, FINDING_SYNCHRONOUS_MINORITY, nullptr, "copies",
                      format_integer((int64_t)copies), "count", format_integer((int64_t)voting));
 }
 

@@ -15,7 +15,7 @@ static void report_unready(const struct facts *facts, const struct facts_endpoin
     if (!node || !*endpoint->node || !is_settled(facts, node))
         return;
     findings_add(findings, FINDING_VRRP_NOT_READY, node->name, "endpoint", endpoint->id, "ip",
-                 endpoint->ip, "reason", has_failed ? endpoint->failure_reason : NULL);
+                 endpoint->ip, "reason", has_failed ? endpoint->failure_reason : nullptr);
 }
 
 void rule_vrrp(const struct facts *facts, struct findings *findings)
@@ -24,10 +24,10 @@ void rule_vrrp(const struct facts *facts, struct findings *findings)
         return;
     for_each_endpoint (endpoint, facts) {
         if (*endpoint->vrrp.duplicate_nodes)
-            findings_add(findings, FINDING_VRRP_BLOCKED, NULL, "ip", endpoint->ip, "holders",
+            findings_add(findings, FINDING_VRRP_BLOCKED, nullptr, "ip", endpoint->ip, "holders",
                          endpoint->vrrp.duplicate_nodes);
         else if (*endpoint->vrrp.blocked_nodes)
-            findings_add(findings, FINDING_VRRP_BLOCKED, NULL, "ip", endpoint->ip, "nodes",
+            findings_add(findings, FINDING_VRRP_BLOCKED, nullptr, "ip", endpoint->ip, "nodes",
                          endpoint->vrrp.blocked_nodes);
         report_unready(facts, endpoint, findings);
     }

@@ -152,7 +152,7 @@ struct finding *report_primary_at_maxclients(const struct facts *facts, struct f
     bool is_reported = degraded_id(&primary->redis_failure) == FINDING_MAXCLIENTS_REACHED;
 
     if (facts->write != WRITE_MAXCLIENTS && !is_reported)
-        return NULL;
+        return nullptr;
     return add_from_reason(findings, FINDING_MAXCLIENTS_REACHED, primary->name, "");
 }
 

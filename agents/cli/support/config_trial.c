@@ -22,8 +22,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define TEXT_MAX (16 << 20)
-#define ATTEMPTS 3 /* A scratch server may be too slow on a busy machine. */
+constexpr int TEXT_MAX = 16 << 20;
+constexpr int ATTEMPTS = 3; /* A scratch server may be too slow on a busy machine. */
 
 struct trial {
     const char *path, *lines;
@@ -43,7 +43,8 @@ static const char *write_text(const struct trial *trial, const char *text, const
 
     if (!rc && chown(copy, user->uid, user->gid) < 0)
         rc = -errno;
-    return rc ? text_format("cannot write a copy for the test to /tmp: %s", strerror(-rc)) : NULL;
+    return rc ? text_format("cannot write a copy for the test to /tmp: %s", strerror(-rc))
+              : nullptr;
 }
 
 /* Reads a file as Redis's user, who may have replaced it. Returns NULL or the problem. */
@@ -51,7 +52,7 @@ static const char *write_copy(const struct trial *trial, const char *original, c
                               const char *copy)
 {
     const struct privileges *user = &trial->dump.server.privileges;
-    cleanup_secret char *text = NULL, *result = NULL;
+    cleanup_secret char *text = nullptr, *result = nullptr;
     int rc;
 
     {
@@ -83,7 +84,7 @@ static const char *write_copies(const struct trial *trial)
         return write_copy(trial, config, line, trial->config_copy);
     if (file_write_unsynced(trial->config_copy, line, 0444))
         return "cannot write a file for the test to /tmp";
-    return NULL;
+    return nullptr;
 }
 
 static const char *with_name(const char *text, const char *copy, const char *name)
@@ -111,7 +112,7 @@ static struct scratch_result start_scratch(const struct dump *dump, bool *has_st
     struct scratch_result result = {.outcome = SCRATCH_NOT_VERIFIED};
 
     for (int i = 0; i < ATTEMPTS && result.outcome == SCRATCH_NOT_VERIFIED; i++) {
-        cleanup_scratch_config struct scratch_config config = {0};
+        cleanup_scratch_config struct scratch_config config = {};
 
         result = scratch_test_config(dump, &config);
         *has_started = config.has_started;
@@ -135,16 +136,16 @@ static const char *test_start(const struct dump *dump, bool is_resource, const c
         return text_format("the lines cannot be tested: %s", result.reason);
     if (!has_started)
         return with_remedy(text_format("Redis could not start: %s", result.reason));
-    *objection = is_resource ? startable_validate(&dump->server) : NULL;
+    *objection = is_resource ? startable_validate(&dump->server) : nullptr;
     if (is_resource && !*objection)
         *objection = result.reason;
-    return NULL;
+    return nullptr;
 }
 
 static const char *test_copies(const struct trial *trial)
 {
     struct dump copy = trial->dump;
-    const char *problem, *objection = NULL, *earlier_objection = NULL;
+    const char *problem, *objection = nullptr, *earlier_objection = nullptr;
 
     copy.params.config = trial->config_copy;
     redis_server_open(&copy.server, &copy.context, &copy.params);
@@ -154,8 +155,8 @@ static const char *test_copies(const struct trial *trial)
         return problem;
     /* Files that the agent rejects already, perhaps for another file, can be repaired in steps. */
     if (test_start(&trial->dump, true, &earlier_objection) || earlier_objection)
-        return NULL;
-    (void)finding_parse_reason(objection, NULL, &objection);
+        return nullptr;
+    (void)finding_parse_reason(objection, nullptr, &objection);
     return with_remedy(text_format("the cluster could not start Redis: %s", objection));
 }
 
@@ -174,12 +175,12 @@ static const char *test_replacement(const struct trial *trial)
         result = start_scratch(&copy, &has_started);
     redis_server_close(&copy.server);
     if (has_started)
-        return NULL;
+        return nullptr;
     if (result.outcome == SCRATCH_NOT_VERIFIED)
         return text_format("the edit of %s cannot be tested: %s", trial->path, result.reason);
     /* Redis reports only its first error, so one that it had before hides what the edit does. */
     if (start_scratch(&trial->dump, &has_started).outcome == SCRATCH_FAILED && !has_started)
-        return NULL;
+        return nullptr;
     return text_format("Redis could not start after this change: %s", result.reason);
 }
 
@@ -201,7 +202,7 @@ static const char *run_trial(struct trial *trial)
     (void)file_remove(trial->acl_copy);
     (void)rmdir(directory);
     if (!problem)
-        return NULL;
+        return nullptr;
     problem = with_name(problem, trial->config_copy, trial->dump.server.config);
     return with_name(problem, trial->acl_copy, trial->path);
 }
@@ -215,7 +216,7 @@ const char *config_trial_replace(const struct redis_server *server, const char *
         .dump = {.context = *server->context, .params = *server->params, .server = *server}};
 
     if (!server->binary || access(server->binary, F_OK) < 0)
-        return NULL;
+        return nullptr;
     trial.dump.context.deadline = deadline_in(DUMP_OPEN_MS);
     return run_trial(&trial);
 }
@@ -226,8 +227,8 @@ const char *config_trial_replace(const struct redis_server *server, const char *
 static const char *try_server(struct trial *trial, bool *is_used)
 {
     struct redis_server *server = &trial->dump.server;
-    cleanup_free char *aclfile = NULL;
-    const char *problem = NULL;
+    cleanup_free char *aclfile = nullptr;
+    const char *problem = nullptr;
 
     /* This action makes the loader look the user up, and write nothing. */
     trial->dump.context.action = "validate-all";
@@ -246,18 +247,18 @@ static const char *try_server(struct trial *trial, bool *is_used)
 
 static const char *no_parameter(const char *name, void *data)
 {
-    return NULL;
+    return nullptr;
 }
 
 static struct trial new_trial(const char *path, const char *lines, const char *resource)
 {
     struct trial trial = {.path = path, .lines = lines};
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     trial.dump.context = helper_context("redis", resource, "");
     (void)text_own((char *)trial.dump.context.run_dir);
     (void)text_own((char *)trial.dump.context.state_dir);
-    (void)params_parse(redis_param_table, &trial.dump.params, no_parameter, NULL, &problem);
+    (void)params_parse(redis_param_table, &trial.dump.params, no_parameter, nullptr, &problem);
     return trial;
 }
 
@@ -274,23 +275,23 @@ static const char *try_resource(const char *path, const char *lines, const char 
     else if (*saved.config)
         trial.dump.params.config = saved.config;
     else
-        return NULL;
+        return nullptr;
     return try_server(&trial, is_used);
 }
 
 /* Returns the user that a file is private to, or NULL if the default user can read it. */
 static const char *find_reader(const char *path)
 {
-    const char *user = server_user(NULL, product_default_program(PROGRAM_SERVER));
+    const char *user = server_user(nullptr, product_default_program(PROGRAM_SERVER));
     const struct passwd *reader;
     const struct group *group;
     struct stat status;
 
     if (server_user_access(user, path, R_OK) == 0 || stat(path, &status) < 0)
-        return NULL;
+        return nullptr;
     group = getgrgid(status.st_gid);
     reader = status.st_uid || !group ? getpwuid(status.st_uid) : getpwnam(group->gr_name);
-    return reader && reader->pw_uid ? text_format("%s", reader->pw_name) : NULL;
+    return reader && reader->pw_uid ? text_format("%s", reader->pw_name) : nullptr;
 }
 
 /* No resource has run with the file yet. It belongs to the default redis.conf, or stands alone. */
@@ -311,13 +312,13 @@ static const char *try_unused(const char *path, const char *lines)
 
 const char *config_trial_append(const char *path, const char *lines)
 {
-    const char *absolute = text_own(realpath(path, NULL)), *problem = NULL;
-    glob_t resources = {0};
+    const char *absolute = text_own(realpath(path, nullptr)), *problem = nullptr;
+    glob_t resources = {};
     bool is_used = false;
 
     if (!absolute)
         return text_format("cannot resolve %s: %s", path, strerror(errno));
-    (void)glob(REDIS_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &resources);
+    (void)glob(REDIS_RUN_DIRS "*", GLOB_ONLYDIR, nullptr, &resources);
     for (size_t i = 0; !problem && i < resources.gl_pathc; i++)
         problem =
             try_resource(absolute, lines, resources.gl_pathv[i] + strlen(REDIS_RUN_DIRS), &is_used);

@@ -11,7 +11,7 @@
 #include <fcntl.h>
 #include <string.h>
 
-#define PIPE_MS 30000 /* A password manager may ask its user before it writes. */
+constexpr int PIPE_MS = 30000; /* A password manager may ask its user before it writes. */
 
 static bool ask_on_terminal(struct credentials *given, char **problem)
 {
@@ -45,8 +45,8 @@ static bool read_path(const char *path, struct credentials *given, char **proble
 
 const char *given_password_read(const char *path, const char *user, char **password)
 {
-    __attribute__((cleanup(credentials_clear))) struct credentials given = {0};
-    char *problem = NULL;
+    __attribute__((cleanup(credentials_clear))) struct credentials given = {};
+    char *problem = nullptr;
 
     if (!read_path(path, &given, &problem))
         return text_own(problem);
@@ -63,5 +63,5 @@ const char *given_password_read(const char *path, const char *user, char **passw
         return "the administrator's password must not begin with a space or a tab, or have a line "
                "break";
     *password = steal_pointer(&given.password);
-    return NULL;
+    return nullptr;
 }

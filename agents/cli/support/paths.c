@@ -28,8 +28,8 @@ int cli_open_parent(const char *path, const char **name)
 const char *cli_helper_program(const char *program)
 {
     const char *installed = text_format(RHA_LIBEXEC_DIR "/%s", program);
-    cleanup_free char *prefix = realpath("/proc/self/exe", NULL);
-    char *name = prefix ? strstr(prefix, OWN_PATH) : NULL;
+    cleanup_free char *prefix = realpath("/proc/self/exe", nullptr);
+    char *name = prefix ? strstr(prefix, OWN_PATH) : nullptr;
     const char *path;
 
     if (!name || !str_eq(name, OWN_PATH))

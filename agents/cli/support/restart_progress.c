@@ -9,7 +9,7 @@
 #include <errno.h>
 #include <string.h>
 
-#define PROGRESS_MAX 65536
+constexpr int PROGRESS_MAX = 65536;
 
 char *restart_progress_path(const char *resource)
 {
@@ -18,7 +18,7 @@ char *restart_progress_path(const char *resource)
 
 int restart_progress_read(const char *path, const char *command, struct strlist *nodes)
 {
-    cleanup_free char *first_line = xasprintf("%s\n", command), *text = NULL;
+    cleanup_free char *first_line = xasprintf("%s\n", command), *text = nullptr;
     int rc = file_read(path, PROGRESS_MAX, &text);
 
     if (rc)

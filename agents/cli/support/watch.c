@@ -13,10 +13,10 @@
 #include <glob.h>
 #include <string.h>
 
-#define REQUEST_MS    5000
-#define RING_PROBE_MS 1000
-#define STALL_MS      2500 /* A shorter stall only delays a verb. */
-#define POLL_MS       20
+constexpr int REQUEST_MS = 5000;
+constexpr int RING_PROBE_MS = 1000;
+constexpr int STALL_MS = 2500; /* A shorter stall only delays a verb. */
+constexpr int POLL_MS = 20;
 
 /* A reply on the control socket begins with one of these keywords. */
 #define REPLY_ACCEPTED "done"
@@ -46,7 +46,7 @@ int cli_open_dump(struct dump *dump, const char *resource)
 static bool is_socket_of_deleted_resource(const char *path, const char *resource)
 {
     cleanup_close int fd = fd_unix_connect(path);
-    cleanup_strlist struct strlist configured = {0};
+    cleanup_strlist struct strlist configured = {};
 
     if (fd != -ECONNREFUSED)
         return false;
@@ -57,10 +57,10 @@ static bool is_socket_of_deleted_resource(const char *path, const char *resource
 
 struct strlist cli_local_resources(void)
 {
-    struct strlist names = {0};
-    glob_t sockets = {0};
+    struct strlist names = {};
+    glob_t sockets = {};
 
-    (void)glob(REPORT_SOCKET_DIRECTORY "*.sock", 0, NULL, &sockets);
+    (void)glob(REPORT_SOCKET_DIRECTORY "*.sock", 0, nullptr, &sockets);
     for (size_t i = 0; i < sockets.gl_pathc; i++) {
         const char *name = sockets.gl_pathv[i] + strlen(REPORT_SOCKET_DIRECTORY);
         cleanup_free char *resource = strndup(name, strlen(name) - strlen(".sock"));
@@ -90,7 +90,7 @@ const char *cli_find_resource(void)
         fputs("redis-ha: no redis-watch is visible to this user. Run the command as root, on a "
               "node that runs Redis.\n",
               stderr);
-    return NULL;
+    return nullptr;
 }
 
 const char *cli_watch_request(const char *resource, const char *command, const char *node)
@@ -103,7 +103,7 @@ const char *cli_watch_request(const char *resource, const char *command, const c
     if (rc)
         return text_format("redis-watch does not respond on this node: %s", strerror(-rc));
     if (str_starts(reply, REPLY_ACCEPTED))
-        return NULL;
+        return nullptr;
     if (str_starts(reply, REPLY_REFUSED))
         return text_format("%s", reply + strlen(REPLY_REFUSED));
     return text_format("%s", reply);
@@ -129,7 +129,7 @@ static const char *suggest_server(const struct report *report)
         if (node->presence == REPORT_PRESENT)
             return node->name;
     }
-    return report->node_count ? report->nodes[0].name : NULL;
+    return report->node_count ? report->nodes[0].name : nullptr;
 }
 
 int cli_require_server(const char *verb)
@@ -228,7 +228,7 @@ static bool shows_no_difference(const struct report *report, const char *unused)
 
 void cli_wait_for_no_difference(struct report *report)
 {
-    (void)cli_wait(report, CLI_COMPARISON_MS, NULL, shows_no_difference);
+    (void)cli_wait(report, CLI_COMPARISON_MS, nullptr, shows_no_difference);
 }
 
 int cli_confirm(const char *word)

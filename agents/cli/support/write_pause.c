@@ -11,10 +11,10 @@
 #include <pthread.h>
 #include <stdatomic.h>
 
-#define PAUSE_MS   3000
+constexpr int PAUSE_MS = 3000;
 #define PAUSE_TEXT "3000"
-#define RENEW_MS   50
-#define REPLY_MS   2000
+constexpr int RENEW_MS = 50;
+constexpr int REPLY_MS = 2000;
 
 struct write_pause {
     struct redis_endpoint endpoint;
@@ -28,17 +28,17 @@ struct write_pause {
         is_primary_gone; /* The server was demoted or has exited, so it accepts no writes. */
 };
 
-static const char *const pause_command[] = {"CLIENT", "PAUSE", PAUSE_TEXT, "WRITE", NULL};
+static const char *const pause_command[] = {"CLIENT", "PAUSE", PAUSE_TEXT, "WRITE", nullptr};
 
 /* Returns 0 or -errno. */
 static int pause_foreign_server(struct write_pause *pause, struct redis_info *info)
 {
-    cleanup_free char *reply = NULL, *text = NULL;
+    cleanup_free char *reply = nullptr, *text = nullptr;
     int rc =
         inspect_command(&pause->inspector, &pause->endpoint, pause_command, true, REPLY_MS, &reply);
 
     if (!rc)
-        rc = inspect_command(&pause->inspector, &pause->endpoint, NULL, true, REPLY_MS, &text);
+        rc = inspect_command(&pause->inspector, &pause->endpoint, nullptr, true, REPLY_MS, &text);
     return rc ? rc : redis_info_parse(text, info);
 }
 
@@ -46,15 +46,15 @@ static int pause_foreign_server(struct write_pause *pause, struct redis_info *in
 static int pause_and_query_info(struct write_pause *pause, struct redis_info *info)
 {
     struct deadline deadline = deadline_in(REPLY_MS);
-    cleanup_strlist struct strlist reply = {0};
-    cleanup_free char *problem = NULL;
+    cleanup_strlist struct strlist reply = {};
+    cleanup_free char *problem = nullptr;
     int rc = 0;
 
     if (!pause->client)
         rc = redis_client_open(&pause->endpoint, deadline, &pause->client, &problem);
     if (rc)
         return rc;
-    rc = redis_command(pause->client, deadline, NULL, pause_command);
+    rc = redis_command(pause->client, deadline, nullptr, pause_command);
     if (rc)
         return rc;
     rc = redis_command_info(pause->client, deadline, &reply);
@@ -69,7 +69,7 @@ static int pause_and_query_info(struct write_pause *pause, struct redis_info *in
  */
 static bool renew(struct write_pause *pause)
 {
-    struct redis_info info = {0};
+    struct redis_info info = {};
     int64_t sent_ms = clock_ms();
     int rc = pause->inspector.program ? pause_foreign_server(pause, &info)
                                       : pause_and_query_info(pause, &info);
@@ -98,7 +98,7 @@ static void *keep_renewing(void *data)
         (void)renew(pause);
         (void)deadline_sleep(deadline_in(RENEW_MS), RENEW_MS);
     }
-    return NULL;
+    return nullptr;
 }
 
 static void pause_free(struct write_pause *pause)
@@ -113,11 +113,11 @@ struct write_pause *write_pause_open(const struct redis_endpoint *endpoint, bool
     struct write_pause *pause = xcalloc(1, sizeof(*pause));
 
     pause->endpoint = *endpoint;
-    pause->inspector.program = is_foreign ? INSPECT_PROGRAM : NULL;
-    if (renew(pause) && pthread_create(&pause->thread, NULL, keep_renewing, pause) == 0)
+    pause->inspector.program = is_foreign ? INSPECT_PROGRAM : nullptr;
+    if (renew(pause) && pthread_create(&pause->thread, nullptr, keep_renewing, pause) == 0)
         return pause;
     pause_free(pause);
-    return NULL;
+    return nullptr;
 }
 
 bool write_pause_is_intact(const struct write_pause *pause)
@@ -132,7 +132,7 @@ bool write_pause_close(struct write_pause **pause)
     if (!*pause)
         return false;
     (*pause)->is_closing = true;
-    pthread_join((*pause)->thread, NULL);
+    pthread_join((*pause)->thread, nullptr);
     had_gap = (*pause)->had_gap || (!(*pause)->is_primary_gone && !write_pause_is_intact(*pause));
     pause_free(steal_pointer(pause));
     return had_gap;

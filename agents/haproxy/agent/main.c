@@ -24,18 +24,19 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define POLL_MS     20
-#define RESTART_MS  5000 /* The time for haproxy-watch to restart an HAProxy that has exited. */
-#define RESPONSE_MS 8000 /* The same for an HAProxy that hangs. */
-#define CLUSTER_MS  2000
-#define ROUTES_MS   500  /* A running redis-watch sends its route within milliseconds. */
-#define FAILOVER_MS 5000 /* An outage shorter than this is not reported to Pacemaker. */
+constexpr int POLL_MS = 20;
+constexpr int RESTART_MS =
+    5000; /* The time for haproxy-watch to restart an HAProxy that has exited. */
+constexpr int RESPONSE_MS = 8000; /* The same for an HAProxy that hangs. */
+constexpr int CLUSTER_MS = 2000;
+constexpr int ROUTES_MS = 500;    /* A running redis-watch sends its route within milliseconds. */
+constexpr int FAILOVER_MS = 5000; /* An outage shorter than this is not reported to Pacemaker. */
 
 /* ---- validate-all ---- */
 
 static enum ocf_exit validate_all(const struct haproxy_server *server)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     enum ocf_exit outcome = server_check_root_program(server->binary, "haproxy");
     int rc;
 
@@ -51,7 +52,7 @@ static enum ocf_exit validate_all(const struct haproxy_server *server)
 
 static enum ocf_exit haproxy_validate(const struct ocf_context *context, const void *params)
 {
-    cleanup_haproxy_server struct haproxy_server server = {0};
+    cleanup_haproxy_server struct haproxy_server server = {};
 
     haproxy_server_open(&server, context, params);
     return validate_all(&server);
@@ -93,7 +94,7 @@ static void delete_routing_attributes(const struct ocf_context *context)
     for (size_t i = 0; context->in_cluster && i < ARRAY_SIZE(suffixes); i++) {
         cleanup_free char *name = xasprintf("%s%s", context->instance, suffixes[i]);
 
-        (void)attr_set(name, NULL, deadline_in(deadline_left_ms(context->deadline) / 8));
+        (void)attr_set(name, nullptr, deadline_in(deadline_left_ms(context->deadline) / 8));
     }
 }
 
@@ -144,27 +145,27 @@ static enum ocf_exit report_rejected_reload(const char *problem)
 static char *find_unknown_resource(const struct haproxy_server *server)
 {
     cleanup_free struct backends *backends = backends_load(server->context->run_dir);
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
 
     haproxy_config_sections(server->params, &sections);
     backends_declare(backends, &sections);
     for_each_backend (backend, backends) {
-        cleanup_strlist struct strlist ids = {0};
+        cleanup_strlist struct strlist ids = {};
 
         if (!server->context->in_cluster || route_table_find(&backends->routes, backend->resource))
             continue;
         if (cib_resources_of("redis", server->context->deadline, &ids) < 0)
-            return NULL;
+            return nullptr;
         if (!strlist_contains(&ids, backend->resource))
             return xasprintf("config: the backend %s names %s, which is not a Redis resource",
                              backend->name, backend->resource);
     }
-    return NULL;
+    return nullptr;
 }
 
 static enum ocf_exit reload(struct haproxy_server *server)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     int rc = haproxy_config_check(server, &problem);
 
     if (!rc && (problem = find_unknown_resource(server)))
@@ -185,7 +186,7 @@ static enum ocf_exit reload(struct haproxy_server *server)
  */
 static enum ocf_exit reload_on_request(struct haproxy_server *server)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     if (haproxy_certificates_check(server, true, &problem) != TLS_REFUSED)
         return reload(server);
@@ -196,7 +197,7 @@ static enum ocf_exit reload_on_request(struct haproxy_server *server)
 static void reload_for_certificates(struct haproxy_server *server)
 {
     const char *run_dir = server->context->run_dir;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     enum tls_renewal_state state = haproxy_certificates_check(server, false, &problem);
 
     if (state == TLS_SETTLING)
@@ -209,7 +210,7 @@ static void reload_for_certificates(struct haproxy_server *server)
 
 static enum ocf_exit haproxy_reload_agent(const struct ocf_context *context, const void *params)
 {
-    cleanup_haproxy_server struct haproxy_server server = {0};
+    cleanup_haproxy_server struct haproxy_server server = {};
     cleanup_haproxy_instance struct haproxy_instance instance =
         haproxy_instance_read(context->run_dir);
 
@@ -230,7 +231,7 @@ static enum ocf_exit poll_and_publish(struct haproxy_server *server)
 {
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(RESPONSE_MS));
     cleanup_free char *name = xasprintf("%s-status", server->context->instance);
-    cleanup_strlist struct strlist written = {0};
+    cleanup_strlist struct strlist written = {};
     int rc;
 
     state_file_read_pairs(server->context->run_dir, ATTRIBUTES_FILE, &written);
@@ -251,8 +252,8 @@ static enum ocf_exit poll_and_publish(struct haproxy_server *server)
  */
 static char *check_vips(const struct haproxy_server *server)
 {
-    cleanup_free char *unreachable = NULL;
-    char *stale_bind = NULL;
+    cleanup_free char *unreachable = nullptr;
+    char *stale_bind = nullptr;
     int rc = 0;
 
     if (server->context->in_cluster)
@@ -290,7 +291,7 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
     cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics =
         haproxy_diagnostics_read(context->run_dir);
     cleanup_free char *certificate = state_file_read(context->run_dir, CERTIFICATE_REFUSAL_FILE);
-    cleanup_free char *problem = NULL, *stale_bind = NULL;
+    cleanup_free char *problem = nullptr, *stale_bind = nullptr;
 
     if (context->in_cluster && !context->is_probe && !helper_is_running(context))
         return ocf_fail(OCF_DEGRADED, "haproxy-watch does not start; see %s/watch.log",
@@ -313,7 +314,7 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
     }
     if (context->check_level < OCF_CHECK_LEVEL_DEEP)
         return OCF_SUCCESS;
-    problem = context->params_valid ? find_unknown_resource(server) : NULL;
+    problem = context->params_valid ? find_unknown_resource(server) : nullptr;
     if (problem)
         return ocf_fail(OCF_DEGRADED, "%s", problem);
     stale_bind = check_vips(server);
@@ -330,7 +331,7 @@ static enum ocf_exit report_degradation(const struct haproxy_server *server)
 
 static enum ocf_exit haproxy_monitor(const struct ocf_context *context, const void *params)
 {
-    cleanup_haproxy_server struct haproxy_server server = {0};
+    cleanup_haproxy_server struct haproxy_server server = {};
     cleanup_haproxy_instance struct haproxy_instance instance =
         haproxy_instance_read(context->run_dir);
     enum ocf_exit outcome;
@@ -387,12 +388,12 @@ static bool has_routes(const struct ocf_context *context, const struct haproxy_s
 static void fetch_routes(const struct haproxy_server *server)
 {
     const struct ocf_context *context = server->context;
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
     struct deadline deadline;
 
     (void)helper_terminate(context);
     server_remove_record(context);
-    (void)state_file_write(context->run_dir, BACKENDS_FILE, NULL);
+    (void)state_file_write(context->run_dir, BACKENDS_FILE, nullptr);
     if (!context->in_cluster)
         return;
     ensure_helper(server);
@@ -408,7 +409,7 @@ static void fetch_routes(const struct haproxy_server *server)
  */
 static enum ocf_exit haproxy_start(const struct ocf_context *context, const void *params)
 {
-    cleanup_haproxy_server struct haproxy_server server = {0};
+    cleanup_haproxy_server struct haproxy_server server = {};
     enum ocf_exit outcome;
 
     haproxy_server_open(&server, context, params);
@@ -423,7 +424,7 @@ static enum ocf_exit haproxy_start(const struct ocf_context *context, const void
             (void)helper_terminate(context);
             return outcome;
         }
-        record_reload(&server, NULL);
+        record_reload(&server, nullptr);
         free(check_vips(&server));
     }
     outcome = poll_and_publish(&server);
@@ -453,7 +454,7 @@ static void leave_load_balancer(struct haproxy_server *server)
 
 static enum ocf_exit haproxy_stop(const struct ocf_context *context, const void *params)
 {
-    cleanup_haproxy_server struct haproxy_server server = {0};
+    cleanup_haproxy_server struct haproxy_server server = {};
     enum ocf_exit outcome;
 
     haproxy_server_open(&server, context, params);
@@ -484,7 +485,7 @@ static const struct ocf_action haproxy_actions[] = {
     {.name = "monitor", .timeout_s = 20, .interval_s = 19, .depth = 10},
     {.name = "reload-agent", .run = haproxy_reload_agent, .timeout_s = 20},
     {.name = "validate-all", .run = haproxy_validate, .needs_valid_params = true, .timeout_s = 10},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 static const struct ocf_agent haproxy_agent = {

@@ -14,7 +14,7 @@
 const struct route_server *bypass_identify(const struct route *route, const char *name,
                                            const char *address)
 {
-    const struct route_server *by_name = NULL;
+    const struct route_server *by_name = nullptr;
     int port = 0;
     cleanup_free char *host = haproxy_split_address(address, &port);
 
@@ -68,13 +68,13 @@ const char *bypass_server_address(const struct strlist *line)
         position = 2;
     else if (str_eq(line->item[0], "server-template"))
         position = 3;
-    return position && position < line->count ? line->item[position] : NULL;
+    return position && position < line->count ? line->item[position] : nullptr;
 }
 
 static bool line_may_bypass(const struct route *route, bool serves, const struct strlist *line)
 {
     const char *configured = bypass_server_address(line);
-    cleanup_free char *address = configured ? resolve(route, configured) : NULL;
+    cleanup_free char *address = configured ? resolve(route, configured) : nullptr;
 
     return address && bypass_is_possible(route, serves, line->item[1], address);
 }
@@ -86,7 +86,7 @@ static const char *find_bypass(const struct route *route, bool serves,
         for_each_line (line, section)
             if (haproxy_section_is_backend(section) && line_may_bypass(route, serves, line))
                 return section->name;
-    return NULL;
+    return nullptr;
 }
 
 char *bypass_check_config(const struct backends *loaded, const struct haproxy_sections *sections)
@@ -98,10 +98,10 @@ char *bypass_check_config(const struct backends *loaded, const struct haproxy_se
         const struct route *route = &loaded->routes.route[i];
         bool serves = backends_route_writes(loaded, route->resource) ||
                       backends_route_writes(declared, route->resource);
-        const char *backend = route->gate_port ? find_bypass(route, serves, sections) : NULL;
+        const char *backend = route->gate_port ? find_bypass(route, serves, sections) : nullptr;
 
         if (backend)
             return finding_reason(FINDING_HAPROXY_BYPASSES_GATE, "backend", backend);
     }
-    return NULL;
+    return nullptr;
 }

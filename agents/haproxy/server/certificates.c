@@ -12,7 +12,7 @@
 #include <strings.h>
 #include <sys/stat.h>
 
-#define HANDSHAKE_MS 1500
+constexpr int HANDSHAKE_MS = 1500;
 
 struct inspection {
     const struct haproxy_server *server;
@@ -37,7 +37,7 @@ static void inspection_close(struct inspection *inspection)
 /* Returns the reply, which the caller frees, or NULL. */
 static char *query(const struct inspection *inspection, const char *commands)
 {
-    char *reply = NULL;
+    char *reply = nullptr;
 
     (void)haproxy_request(inspection->server->socket, commands,
                           deadline_min(inspection->deadline, deadline_in(SERVER_RESPONSE_MS)),
@@ -64,12 +64,12 @@ static void list_files(const struct inspection *inspection, const char *command,
 static char *loaded_field(const struct inspection *inspection, const char *file, const char *field)
 {
     cleanup_free char *command = xasprintf("show ssl cert %s", file);
-    cleanup_free char *reply = strpbrk(file, "; \n") ? NULL : query(inspection, command);
-    const char *value = NULL;
+    cleanup_free char *reply = strpbrk(file, "; \n") ? nullptr : query(inspection, command);
+    const char *value = nullptr;
 
     for (const char *at = reply; at && (at = strstr(at, field)); at++)
         value = at + strlen(field);
-    return value ? strndup(value, strcspn(value, "\n")) : NULL;
+    return value ? strndup(value, strcspn(value, "\n")) : nullptr;
 }
 
 /* ---- the files on disk ---- */
@@ -80,8 +80,8 @@ static char *loaded_field(const struct inspection *inspection, const char *file,
  */
 static char *key_file_of(const char *certificate)
 {
-    cleanup_secret char *text = NULL;
-    cleanup_free char *appended = xasprintf("%s.key", certificate), *replaced = NULL;
+    cleanup_secret char *text = nullptr;
+    cleanup_free char *appended = xasprintf("%s.key", certificate), *replaced = nullptr;
     const char *extension = strrchr(certificate, '.');
 
     if (file_read(certificate, 1 << 20, &text) == 0 && strstr(text, "PRIVATE KEY-----"))
@@ -98,19 +98,19 @@ static char *key_file_of(const char *certificate)
  */
 static int64_t age_of(const char *certificate, const char *authority)
 {
-    cleanup_free char *key = certificate ? key_file_of(certificate) : NULL;
+    cleanup_free char *key = certificate ? key_file_of(certificate) : nullptr;
     const char *const paths[] = {certificate, key, authority};
 
-    return files_min_age_ms(paths, ARRAY_SIZE(paths), NULL);
+    return files_min_age_ms(paths, ARRAY_SIZE(paths), nullptr);
 }
 
 static int64_t youngest_file_ms(const struct inspection *inspection)
 {
     int64_t youngest_ms = files_min_age_ms((const char *const *)inspection->authorities.item,
-                                           inspection->authorities.count, NULL);
+                                           inspection->authorities.count, nullptr);
 
     for (size_t i = 0; i < inspection->certificates.count; i++) {
-        int64_t age_ms = age_of(inspection->certificates.item[i], NULL);
+        int64_t age_ms = age_of(inspection->certificates.item[i], nullptr);
 
         if (age_ms < youngest_ms)
             youngest_ms = age_ms;
@@ -145,7 +145,7 @@ static bool is_directory(const char *path)
 static char *resolve(const struct inspection *inspection, const char *path,
                      const char *base_keyword)
 {
-    const char *base = NULL;
+    const char *base = nullptr;
 
     if (!path || *path == '/' || *path == '@')
         return xstrdup(path);
@@ -163,10 +163,10 @@ static bool is_trusted_by_a_configured_ca(const struct inspection *inspection,
 {
     for (size_t i = 0; i < inspection->authorities.count; i++) {
         const struct redis_tls_files client = {.ca_file = inspection->authorities.item[i]};
-        cleanup_free char *problem = NULL;
+        cleanup_free char *problem = nullptr;
 
         /* A CA that arrives together with the certificate says nothing about the clients. */
-        if (is_newer_than_worker(inspection, age_of(NULL, client.ca_file)))
+        if (is_newer_than_worker(inspection, age_of(nullptr, client.ca_file)))
             continue;
         if (tls_test_locally(&(struct tls_test){.server = files, .client = &client}, &problem) == 0)
             return true;
@@ -181,21 +181,21 @@ static bool is_trusted_by_a_configured_ca(const struct inspection *inspection,
  */
 static char *test_listener_certificate(const struct inspection *inspection, char *certificate)
 {
-    cleanup_free char *key = key_file_of(certificate), *running_issuer = NULL;
-    cleanup_strlist struct strlist issuers = {0};
-    const struct redis_tls_files files = {.cert_file = certificate, .key_file = key}, client = {0};
+    cleanup_free char *key = key_file_of(certificate), *running_issuer = nullptr;
+    cleanup_strlist struct strlist issuers = {};
+    const struct redis_tls_files files = {.cert_file = certificate, .key_file = key}, client = {};
     const struct tls_test test = {.server = &files, .client = &client, .unknown_issuers = &issuers};
-    char *problem = NULL;
+    char *problem = nullptr;
 
     if (tls_test_locally(&test, &problem))
         return problem;
     if (!issuers.count || inspection->is_requested)
-        return NULL;
+        return nullptr;
     running_issuer = loaded_field(inspection, certificate, "Issuer: ");
     if (running_issuer && strlist_contains(&issuers, running_issuer))
-        return NULL;
+        return nullptr;
     if (is_trusted_by_a_configured_ca(inspection, &files))
-        return NULL;
+        return nullptr;
     return xasprintf("TLS: %s lacks an intermediate certificate or has a different CA (%s); change "
                      "reload_token to load it anyway",
                      certificate, issuers.item[issuers.count - 1]);
@@ -237,12 +237,12 @@ static bool is_listener_certificate(const struct inspection *inspection, const c
 
 static char *test_listeners(const struct inspection *inspection)
 {
-    char *problem = NULL;
+    char *problem = nullptr;
 
     for (size_t i = 0; !problem && i < inspection->certificates.count; i++) {
         char *certificate = inspection->certificates.item[i];
 
-        if (is_newer_than_worker(inspection, age_of(certificate, NULL)) &&
+        if (is_newer_than_worker(inspection, age_of(certificate, nullptr)) &&
             is_listener_certificate(inspection, certificate))
             problem = test_listener_certificate(inspection, certificate);
     }
@@ -252,7 +252,7 @@ static char *test_listeners(const struct inspection *inspection)
 static char *test_new_paths_of_bind_line(const struct inspection *inspection,
                                          const struct strlist *line)
 {
-    char *problem = NULL;
+    char *problem = nullptr;
 
     for (size_t i = 1; !problem && i + 1 < line->count; i++) {
         cleanup_free char *path = resolve(inspection, line->item[i + 1], "crt-base");
@@ -267,7 +267,7 @@ static char *test_new_paths_of_bind_line(const struct inspection *inspection,
 
 static char *test_new_listener_paths(const struct inspection *inspection)
 {
-    char *problem = NULL;
+    char *problem = nullptr;
 
     for_each_section (section, &inspection->sections)
         for_each_line (line, section)
@@ -283,7 +283,7 @@ static void collect_options(const struct haproxy_section *section, const char *s
                             struct strlist *options)
 {
     if (section->defaults)
-        collect_options(section->defaults, NULL, options);
+        collect_options(section->defaults, nullptr, options);
     for_each_line (line, section) {
         bool is_the_server = str_eq(line->item[0], "server") && str_eq(line->item[1], server);
 
@@ -332,8 +332,9 @@ static char *test_shared_certificate(const struct inspection *inspection,
                                      const struct tls_peer *peer)
 {
     cleanup_free char *fingerprint =
-        files->cert_file ? loaded_field(inspection, files->cert_file, "SHA1 FingerPrint: ") : NULL;
-    char *problem = NULL;
+        files->cert_file ? loaded_field(inspection, files->cert_file, "SHA1 FingerPrint: ")
+                         : nullptr;
+    char *problem = nullptr;
 
     if (files->ca_file && fingerprint && strcasecmp(fingerprint, peer->fingerprint) == 0)
         (void)tls_test_locally(&(struct tls_test){.server = files, .client = files}, &problem);
@@ -366,8 +367,8 @@ static void test_server(const struct inspection *inspection, const char *address
 {
     const char *name = row->field[HAPROXY_NAME], *check_port = haproxy_option(options, "port");
     struct deadline deadline = deadline_min(inspection->deadline, deadline_in(HANDSHAKE_MS));
-    cleanup_tls_peer struct tls_peer peer = {0};
-    cleanup_free char *problem = NULL;
+    cleanup_tls_peer struct tls_peer peer = {};
+    cleanup_free char *problem = nullptr;
     int port = 0;
     cleanup_free char *host = haproxy_split_address(address, &port);
 
@@ -401,8 +402,8 @@ static void test_server(const struct inspection *inspection, const char *address
 
 static char *test_loading(const struct redis_tls_files *files)
 {
-    struct redis_tls *tls = NULL;
-    char *problem = redis_tls_new(files, &tls) ? xstrdup(redis_tls_problem(tls)) : NULL;
+    struct redis_tls *tls = nullptr;
+    char *problem = redis_tls_new(files, &tls) ? xstrdup(redis_tls_problem(tls)) : nullptr;
 
     redis_tls_free(tls);
     return problem;
@@ -418,9 +419,9 @@ static char *option_path(const struct inspection *inspection, const struct strli
     cleanup_free char *path = resolve(inspection, haproxy_option(options, keyword), base_keyword);
 
     if (!path || *path != '/')
-        return NULL;
+        return nullptr;
     if (strchr(path, '$') || is_directory(path))
-        return NULL;
+        return nullptr;
     return steal_pointer(&path);
 }
 
@@ -438,12 +439,12 @@ static void check_server_files(const struct inspection *inspection,
                                const struct haproxy_section *backend, const struct haproxy_row *row,
                                struct results *results)
 {
-    cleanup_strlist struct strlist options = {0};
-    struct redis_tls_files files = {0};
+    cleanup_strlist struct strlist options = {};
+    struct redis_tls_files files = {};
 
     collect_options(backend, row->field[HAPROXY_NAME], &options);
     files.cert_file = option_path(inspection, &options, "crt", "crt-base");
-    files.key_file = files.cert_file ? key_file_of(files.cert_file) : NULL;
+    files.key_file = files.cert_file ? key_file_of(files.cert_file) : nullptr;
     if (!str_eq(haproxy_option(&options, "verify"), "none"))
         files.ca_file = option_path(inspection, &options, "ca-file", "ca-base");
     if (are_files_renewed(inspection, &files)) {
@@ -496,8 +497,8 @@ static char *describe_untested(const char *backend)
 /* A backend whose servers are all down relies on a handshake with the same files in another one. */
 static char *test_backends(const struct inspection *inspection)
 {
-    cleanup_strlist struct strlist proven = {0};
-    cleanup_strlist struct strlist untested = {0}; /* Pairs of the files and a backend's name. */
+    cleanup_strlist struct strlist proven = {};
+    cleanup_strlist struct strlist untested = {}; /* Pairs of the files and a backend's name. */
 
     for_each_section (section, &inspection->sections) {
         __attribute__((cleanup(results_clear))) struct results results = {.proven = &proven};
@@ -525,7 +526,7 @@ static char *test_backends(const struct inspection *inspection)
         if (!strlist_contains(&proven, untested.item[i]))
             return describe_untested(untested.item[i + 1]);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* ---- all files ---- */
@@ -533,7 +534,7 @@ static char *test_backends(const struct inspection *inspection)
 /* Asks HAProxy what it has loaded. Returns false if it does not reply. The caller closes it. */
 static bool inspection_open(struct inspection *inspection, const struct haproxy_server *server)
 {
-    cleanup_free char *reply = NULL;
+    cleanup_free char *reply = nullptr;
 
     inspection->server = server;
     inspection->deadline = deadline_in(deadline_left_ms(server->context->deadline) / 2);
@@ -553,7 +554,7 @@ static bool have_files_changed(const struct inspection *inspection)
 
 bool haproxy_certificates_are_current(const struct haproxy_server *server)
 {
-    __attribute__((cleanup(inspection_close))) struct inspection inspection = {0};
+    __attribute__((cleanup(inspection_close))) struct inspection inspection = {};
 
     return inspection_open(&inspection, server) && !have_files_changed(&inspection);
 }

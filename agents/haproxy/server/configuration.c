@@ -19,12 +19,12 @@ void haproxy_command_line(const struct haproxy_server *server, const char *mode,
                           struct strlist *argv)
 {
     bool is_check = str_eq(mode, "-c");
-    const char *const files[] = {is_check ? NULL : server->global_config, server->params->config,
+    const char *const files[] = {is_check ? nullptr : server->global_config, server->params->config,
                                  server->params->extra_config,
                                  is_check ? "/proc/self/fd/0" : server->backends_config};
 
     /* Some sections, such as `program`, are only valid with -W. */
-    strlist_append(argv, server->binary, "-W", mode, NULL);
+    strlist_append(argv, server->binary, "-W", mode, nullptr);
     for (size_t i = 0; i < ARRAY_SIZE(files); i++)
         strlist_add_pair(argv, "-f", files[i]);
 }
@@ -55,19 +55,19 @@ static int list_all_files(const struct haproxy_params *params, struct strlist *f
 
 char *haproxy_config_checksum(const struct haproxy_params *params)
 {
-    cleanup_strlist struct strlist files = {0};
-    cleanup_free char *problem = NULL;
+    cleanup_strlist struct strlist files = {};
+    cleanup_free char *problem = nullptr;
     uint64_t hash = STR_HASH_START;
     int rc = list_all_files(params, &files, &problem);
 
     for (size_t i = 0; !rc && i < files.count; i++) {
-        cleanup_free char *text = NULL;
+        cleanup_free char *text = nullptr;
 
         rc = file_read(files.item[i], HAPROXY_FILE_LIMIT, &text);
         if (!rc)
             hash = str_hash(str_hash(hash, files.item[i]), text);
     }
-    return rc ? NULL : xasprintf("%016" PRIx64, hash);
+    return rc ? nullptr : xasprintf("%016" PRIx64, hash);
 }
 
 bool haproxy_config_has_changed(const struct haproxy_server *server)
@@ -84,8 +84,8 @@ bool haproxy_config_has_changed(const struct haproxy_server *server)
 /* Searches all of the user's files like haproxy_search_files(), or says why they are not found. */
 static char *search_lines(const struct haproxy_params *params, haproxy_line_fn fn, void *data)
 {
-    cleanup_strlist struct strlist files = {0};
-    char *problem = NULL;
+    cleanup_strlist struct strlist files = {};
+    char *problem = nullptr;
 
     if (list_all_files(params, &files, &problem))
         return problem;
@@ -94,8 +94,8 @@ static char *search_lines(const struct haproxy_params *params, haproxy_line_fn f
 
 void haproxy_config_sections(const struct haproxy_params *params, struct haproxy_sections *sections)
 {
-    cleanup_strlist struct strlist files = {0};
-    cleanup_free char *problem = NULL;
+    cleanup_strlist struct strlist files = {};
+    cleanup_free char *problem = nullptr;
 
     if (list_all_files(params, &files, &problem) == 0)
         haproxy_sections_add_files(sections, &files);
@@ -122,12 +122,12 @@ void haproxy_add_generated_sections(const struct haproxy_server *server,
 /* Returns the path of the socket, PID file or chroot directory that a line names, or NULL. */
 static const char *path_in_line(const struct strlist *line)
 {
-    static const char *const keywords[] = {"bind", "pidfile", "chroot", NULL};
+    static const char *const keywords[] = {"bind", "pidfile", "chroot", nullptr};
     char *const *token = line->item;
 
     if (str_eq(token[0], "stats") && str_eq(token[1], "socket"))
         return token[2];
-    return str_is_one_of(token[0], keywords) ? token[1] : NULL;
+    return str_is_one_of(token[0], keywords) ? token[1] : nullptr;
 }
 
 /*
@@ -137,26 +137,26 @@ static const char *path_in_line(const struct strlist *line)
 static char *make_directory(const struct strlist *line, void *data)
 {
     const char *path = path_in_line(line);
-    cleanup_free char *directory = NULL;
+    cleanup_free char *directory = nullptr;
     const char *end;
 
     if (!path || strchr(path, '$'))
-        return NULL;
+        return nullptr;
     end = strrchr(path, '/');
     if (!end)
-        return NULL;
+        return nullptr;
     if (str_eq(line->item[0], "chroot"))
         end = path + strlen(path);
     if (str_starts(path, "unix@"))
         path += strlen("unix@");
     directory = strndup(path, (size_t)(end - path));
-    server_make_run_dir(directory, NULL);
-    return NULL;
+    server_make_run_dir(directory, nullptr);
+    return nullptr;
 }
 
 void haproxy_create_run_directories(const struct haproxy_params *params)
 {
-    free(search_lines(params, make_directory, NULL));
+    free(search_lines(params, make_directory, nullptr));
 }
 
 /*
@@ -169,11 +169,11 @@ static char *find_unset_variable(const struct strlist *line, void *data)
     struct strlist *variables = data;
 
     if (line->count < 2)
-        return NULL;
+        return nullptr;
     if (str_eq(token[0], "setenv") || str_eq(token[0], "presetenv"))
         strlist_assign(variables, xasprintf("%s=", token[1]));
     if (!str_eq(token[0], "bind"))
-        return NULL;
+        return nullptr;
     for (const char *at = token[1]; (at = strchr(at, '$'));) {
         size_t length = 0;
 
@@ -189,7 +189,7 @@ static char *find_unset_variable(const struct strlist *line, void *data)
             return xasprintf("%s is not set in environment; this line would bind all addresses",
                              name);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* ---- validation by HAProxy ---- */
@@ -218,20 +218,20 @@ static char *alert_text(const char *line)
 char *haproxy_alert(const char *output, pid_t pid)
 {
     for (const char *line = output; line && *line; line = strchr(line, '\n')) {
-        cleanup_free char *text = NULL;
+        cleanup_free char *text = nullptr;
         const char *parenthesis;
 
         line += strspn(line, "\n");
-        parenthesis = str_starts(line, "[ALERT]") ? strchr(line, '(') : NULL;
+        parenthesis = str_starts(line, "[ALERT]") ? strchr(line, '(') : nullptr;
         if (!parenthesis)
             continue;
-        if (pid && strtol(parenthesis + 1, NULL, 10) != pid)
+        if (pid && strtol(parenthesis + 1, nullptr, 10) != pid)
             continue;
         text = alert_text(line);
         if (!strstr(text, "Continuing.") && !strstr(text, " in logger #")) /* These are harmless. */
             return steal_pointer(&text);
     }
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -251,8 +251,8 @@ static int run_check(const struct haproxy_server *server, const char *generated,
                                         .deadline = server->context->deadline,
                                         .is_server = true,
                                         .input = input};
-    cleanup_strlist struct strlist argv = {0};
-    cleanup_run struct run_result result = {0};
+    cleanup_strlist struct strlist argv = {};
+    cleanup_run struct run_result result = {};
     int rc;
 
     haproxy_command_line(server, "-c", &argv);
@@ -277,8 +277,8 @@ static int run_check(const struct haproxy_server *server, const char *generated,
 
 static int check_with_backends(const struct haproxy_server *server, char **problem)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
-    cleanup_free char *generated = NULL;
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
+    cleanup_free char *generated = nullptr;
 
     haproxy_config_sections(server->params, &sections);
     generated = generate_backends(server, &sections);
@@ -287,7 +287,7 @@ static int check_with_backends(const struct haproxy_server *server, char **probl
 
 int haproxy_config_check(const struct haproxy_server *server, char **problem)
 {
-    cleanup_strlist struct strlist files = {0}, variables = {0};
+    cleanup_strlist struct strlist files = {}, variables = {};
     int rc = list_all_files(server->params, &files, problem);
 
     if (rc)

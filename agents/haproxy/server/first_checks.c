@@ -13,8 +13,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define REQUEST_MS 1000
-#define POLL_MS    10
+constexpr int REQUEST_MS = 1000;
+constexpr int POLL_MS = 10;
 
 struct step {
     struct first_checks *checks;
@@ -42,7 +42,7 @@ void first_checks_clear(struct first_checks *checks)
 void first_checks_expect(struct first_checks *checks, const struct haproxy_server *server,
                          const char *statistics)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
 
     checks->marks_servers = true;
     if (statistics && haproxy_stat_read(statistics, &checks->previous))
@@ -59,7 +59,7 @@ void first_checks_expect(struct first_checks *checks, const struct haproxy_serve
 static const struct route_server *identify(const struct step *step, const struct haproxy_row *row)
 {
     const struct route_table *routes = &step->backends->routes;
-    const struct route_server *server = NULL;
+    const struct route_server *server = nullptr;
 
     for (size_t i = 0; i < routes->count && !server; i++)
         server = bypass_identify(&routes->route[i], row->field[HAPROXY_NAME],
@@ -101,7 +101,7 @@ static const struct haproxy_row *find_previous(const struct step *step,
         if (is_same(old, row, HAPROXY_PROXY) && is_same(old, row, HAPROXY_NAME) &&
             is_same(old, row, HAPROXY_ADDRESS))
             return old;
-    return NULL;
+    return nullptr;
 }
 
 static bool has_proven_sibling(const struct step *step, const struct haproxy_row *row)
@@ -156,7 +156,7 @@ static void plan_step(struct step *step)
     for_each_row (row, step->stat)
         step->pending += awaits_result(row) && is_own_redis(step, row);
     for_each_row (row, step->stat) {
-        cleanup_free char *name = is_own_redis(step, row) ? haproxy_row_name(row) : NULL;
+        cleanup_free char *name = is_own_redis(step, row) ? haproxy_row_name(row) : nullptr;
         /* A server without a check of its own may track one that has no result yet. */
         bool is_final = *row->field[HAPROXY_CHECK] || !step->pending;
 
@@ -180,7 +180,7 @@ static int execute(const struct step *step, const struct haproxy_server *server)
     cleanup_free char *changes = strlist_join((const char *const *)step->commands.item, "", "");
     cleanup_free char *commands =
         xasprintf("%sshow info%s", changes, step->to_disconnect.count ? ";show sess" : "");
-    cleanup_free char *reply = NULL;
+    cleanup_free char *reply = nullptr;
     int rc;
 
     if (!*changes && !step->to_disconnect.count)
@@ -222,8 +222,8 @@ int first_checks_step(struct first_checks *checks, const struct haproxy_server *
 static int read_and_step(struct first_checks *checks, const struct haproxy_server *server,
                          const struct backends *backends)
 {
-    cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_free char *reply = NULL;
+    cleanup_haproxy_stat struct haproxy_stat stat = {};
+    cleanup_free char *reply = nullptr;
     int rc =
         haproxy_request(server->socket, "show info;show stat", deadline_in(REQUEST_MS), &reply);
 

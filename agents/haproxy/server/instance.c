@@ -14,12 +14,12 @@ static const struct field instance_fields[] = {
     FIELD("unbound-vip", struct haproxy_instance, unbound_vip),
     FIELD("outage-since-ms", struct haproxy_instance, outage_since_ms, .omits_zero = true),
     FIELD("stop-until-ms", struct haproxy_instance, stop_until_ms, .omits_zero = true),
-    {0},
+    {},
 };
 
 struct haproxy_instance haproxy_instance_read(const char *run_dir)
 {
-    struct haproxy_instance record = {0};
+    struct haproxy_instance record = {};
 
     (void)state_record_read(run_dir, INSTANCE_FILE, instance_fields, &record);
     return record;
@@ -32,7 +32,7 @@ void haproxy_instance_clear(struct haproxy_instance *record)
 
 struct state_edit haproxy_instance_edit(const char *run_dir, struct haproxy_instance *record)
 {
-    *record = (struct haproxy_instance){0};
+    *record = (struct haproxy_instance){};
     return state_record_edit(run_dir, INSTANCE_FILE, instance_fields, record);
 }
 

@@ -23,11 +23,12 @@
 #include <signal.h>
 #include <string.h>
 
-#define POLL_MS         2    /* A new worker accepts clients before we have set its servers. */
-#define FIRST_CHECKS_MS 5000 /* A start or reload waits this long for their results. */
-#define TERM_MS         1000 /* SIGTERM closes all sessions, so a healthy HAProxy exits sooner. */
-#define STOP_MARGIN_MS  2000 /* The part of a stop that is reserved for SIGTERM and SIGKILL. */
-#define RESIGNAL_MS     500
+constexpr int POLL_MS = 2; /* A new worker accepts clients before we have set its servers. */
+constexpr int FIRST_CHECKS_MS = 5000; /* A start or reload waits this long for their results. */
+constexpr int TERM_MS = 1000; /* SIGTERM closes all sessions, so a healthy HAProxy exits sooner. */
+constexpr int STOP_MARGIN_MS =
+    2000; /* The part of a stop that is reserved for SIGTERM and SIGKILL. */
+constexpr int RESIGNAL_MS = 500;
 
 #define HOLD_SCRIPT RHA_DATA_DIR "/hold.lua"
 
@@ -82,7 +83,7 @@ static int stop_master(const struct haproxy_server *server)
     int64_t remaining_ms = deadline_left_ms(deadline);
     int64_t margin_ms = remaining_ms / 3 < STOP_MARGIN_MS ? remaining_ms / 3 : STOP_MARGIN_MS;
     struct deadline drained = deadline_in(remaining_ms - margin_ms);
-    cleanup_free char *reply = NULL;
+    cleanup_free char *reply = nullptr;
     int rc;
 
     drained = deadline_min(drained, deadline_in(server->params->drain_timeout_s * 1000));
@@ -103,9 +104,9 @@ static void forget_backend_findings(const struct haproxy_server *server, bool ha
     struct haproxy_diagnostics diagnostics;
     struct state_edit edit = haproxy_diagnostics_edit(server->context->run_dir, &diagnostics);
 
-    str_replace(&diagnostics.mixed, NULL);
+    str_replace(&diagnostics.mixed, nullptr);
     if (has_stopped)
-        str_replace(&diagnostics.not_holding, NULL);
+        str_replace(&diagnostics.not_holding, nullptr);
     (void)state_edit_commit(&edit);
 }
 
@@ -126,9 +127,9 @@ enum ocf_exit haproxy_terminate(struct haproxy_server *server)
     if (rc)
         return ocf_fail(OCF_ERR_GENERIC, "Could not stop HAProxy (PID %d): %s",
                         (int)server->process.pid, proc_terminate_error(rc));
-    haproxy_instance_set_unbound_vip(server->context->run_dir, NULL);
+    haproxy_instance_set_unbound_vip(server->context->run_dir, nullptr);
     forget_backend_findings(server, true);
-    (void)state_file_write(server->context->run_dir, CERTIFICATE_REFUSAL_FILE, NULL);
+    (void)state_file_write(server->context->run_dir, CERTIFICATE_REFUSAL_FILE, nullptr);
     server_remove_record(server->context);
     return OCF_SUCCESS;
 }
@@ -142,8 +143,8 @@ enum ocf_exit haproxy_terminate(struct haproxy_server *server)
 static char *hold_directives(const struct haproxy_sections *sections,
                              const struct backends *generated)
 {
-    cleanup_strlist struct strlist names = {0};
-    cleanup_free char *list = NULL;
+    cleanup_strlist struct strlist names = {};
+    cleanup_free char *list = nullptr;
 
     for_each_section (section, sections)
         if (haproxy_section_is_backend(section) && haproxy_section_holds_connections(section))
@@ -166,7 +167,7 @@ static char *hold_directives(const struct haproxy_sections *sections,
 static int write_global_config(const struct haproxy_server *server, const char *hold)
 {
     const char *user = server->params->user;
-    const struct passwd *pw = user ? getpwnam(user) : NULL;
+    const struct passwd *pw = user ? getpwnam(user) : nullptr;
     cleanup_free char *ids =
         pw ? xasprintf("    uid %u\n    gid %u\n", pw->pw_uid, pw->pw_gid) : xstrdup("");
     cleanup_free char *text =
@@ -187,9 +188,9 @@ static int write_global_config(const struct haproxy_server *server, const char *
  */
 static int generate_files(const struct haproxy_server *server, char **problem)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
     cleanup_free struct backends *backends = backends_load(server->context->run_dir);
-    cleanup_free char *hold = NULL;
+    cleanup_free char *hold = nullptr;
     int rc;
 
     haproxy_config_sections(server->params, &sections);
@@ -213,7 +214,7 @@ static int generate_files(const struct haproxy_server *server, char **problem)
 static int await_worker(struct haproxy_server *server, pid_t old_worker, struct deadline deadline)
 {
     do {
-        cleanup_free char *reply = NULL;
+        cleanup_free char *reply = nullptr;
         int rc = haproxy_request(server->socket, "show info", deadline, &reply);
 
         server->worker = rc ? 0 : haproxy_worker_pid(reply);
@@ -230,8 +231,8 @@ static enum ocf_exit report_failed_start(const struct haproxy_server *server, of
 {
     cleanup_free char *output = server_log_since(server->log_path, log_offset);
     cleanup_free char *alert = haproxy_alert(output, 0);
-    const char *place = alert ? strchr(alert, '[') : NULL;
-    cleanup_free char *conflict = NULL;
+    const char *place = alert ? strchr(alert, '[') : nullptr;
+    cleanup_free char *conflict = nullptr;
 
     /*
      * A virtual IP starts after HAProxy, or on another node. HAProxy's alert has the form "Binding
@@ -255,19 +256,19 @@ static enum ocf_exit report_failed_start(const struct haproxy_server *server, of
 static void set_ports(char **field, const struct backends *backends,
                       const struct haproxy_sections *sections, enum backend_ports wanted)
 {
-    cleanup_strlist struct strlist pairs = {0};
-    cleanup_free char *ports = NULL;
+    cleanup_strlist struct strlist pairs = {};
+    cleanup_free char *ports = nullptr;
 
     backends_list_ports(backends, sections, wanted, &pairs);
     ports = strlist_join((const char *const *)pairs.item, " ", " ");
-    str_replace(field, *ports ? ports : NULL);
+    str_replace(field, *ports ? ports : nullptr);
 }
 
 /* Tells redis-watch how clients reach the generated backends. */
 static void record_frontends(const struct haproxy_server *server)
 {
     cleanup_free struct backends *backends = backends_load(server->context->run_dir);
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
     struct haproxy_diagnostics diagnostics;
     struct state_edit edit;
 
@@ -291,7 +292,7 @@ static void record_loaded(const struct haproxy_server *server, const char *check
     str_replace(&instance.checksum, checksum);
     str_replace(&instance.services, services);
     if (is_start)
-        str_replace(&instance.reload_error, NULL);
+        str_replace(&instance.reload_error, nullptr);
     (void)state_edit_commit(&edit);
     record_frontends(server);
 }
@@ -310,8 +311,8 @@ static void follow_new_worker(const struct haproxy_server *server, struct first_
 
 static enum ocf_exit start_master(struct haproxy_server *server, const struct listeners *others)
 {
-    cleanup_strlist struct strlist argv = {0};
-    cleanup_free char *checksum = haproxy_config_checksum(server->params), *problem = NULL;
+    cleanup_strlist struct strlist argv = {};
+    cleanup_free char *checksum = haproxy_config_checksum(server->params), *problem = nullptr;
     cleanup_close int lock = backends_lock(server->context->run_dir, server->context->deadline);
     off_t log_offset = server_log_end(server->log_path);
     struct proc_spec spec = {.log_path = server->log_path, .environment = &server->environment};
@@ -340,9 +341,9 @@ static enum ocf_exit start_master(struct haproxy_server *server, const struct li
 
 enum ocf_exit haproxy_launch(struct haproxy_server *server)
 {
-    cleanup_free char *foreign = NULL;
-    cleanup_listeners struct listeners others = {0};
-    cleanup_first_checks struct first_checks checks = {0};
+    cleanup_free char *foreign = nullptr;
+    cleanup_listeners struct listeners others = {};
+    cleanup_first_checks struct first_checks checks = {};
     enum ocf_exit outcome;
 
     if (kill_leftovers(server))
@@ -355,7 +356,7 @@ enum ocf_exit haproxy_launch(struct haproxy_server *server)
     /* Under SELinux, HAProxy may not replace the socket of one that an administrator started. */
     (void)file_remove(server->socket);
     (void)listeners_read(&others);
-    first_checks_expect(&checks, server, NULL);
+    first_checks_expect(&checks, server, nullptr);
     outcome = start_master(server, &others);
     if (outcome)
         (void)kill_leftovers(server);
@@ -393,7 +394,7 @@ static int reload_and_wait(struct haproxy_server *server, pid_t old_worker, char
     while (!rc) {
         struct deadline next_signal =
             deadline_min(server->context->deadline, deadline_in(RESIGNAL_MS));
-        cleanup_free char *output = NULL;
+        cleanup_free char *output = nullptr;
 
         rc = await_worker(server, old_worker, next_signal);
         if (rc != -ETIMEDOUT)
@@ -419,7 +420,7 @@ static int replace_worker(struct haproxy_server *server, struct first_checks *ch
                           char **problem)
 {
     cleanup_free char *loaded = state_file_read(server->context->run_dir, BACKENDS_FILE);
-    cleanup_free char *reply = NULL;
+    cleanup_free char *reply = nullptr;
     int rc =
         haproxy_request(server->socket, "show info;show stat", server->context->deadline, &reply);
     pid_t old_worker = rc ? 0 : haproxy_worker_pid(reply);
@@ -460,7 +461,7 @@ static int reload_with_lock(struct haproxy_server *server, struct first_checks *
 
 int haproxy_reload(struct haproxy_server *server, char **problem)
 {
-    cleanup_first_checks struct first_checks checks = {0};
+    cleanup_first_checks struct first_checks checks = {};
     int rc;
 
     *problem = reload_guard_check(server);

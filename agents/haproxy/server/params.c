@@ -116,5 +116,5 @@ const struct param haproxy_param_table[] = {
             "configuration and reload HAProxy without dropping connections. If validation fails, "
             "the running configuration stays in effect and the monitor reports the error.",
     },
-    {.name = NULL},
+    {.name = nullptr},
 };

@@ -32,12 +32,12 @@ static struct haproxy_processes find_processes(const struct haproxy_server *serv
                                                bool (*matches)(const struct haproxy_server *server,
                                                                pid_t pid))
 {
-    struct haproxy_processes found = {0};
+    struct haproxy_processes found = {};
     cleanup_closedir DIR *proc = opendir("/proc");
     const struct dirent *entry;
 
     while (proc && (entry = readdir(proc))) {
-        pid_t pid = (pid_t)strtol(entry->d_name, NULL, 10); /* This is 0 for other entries. */
+        pid_t pid = (pid_t)strtol(entry->d_name, nullptr, 10); /* This is 0 for other entries. */
         struct proc_id id;
 
         if (!pid || !matches(server, pid) || proc_identify(pid, &id))
@@ -68,7 +68,7 @@ struct haproxy_processes haproxy_list_processes(const struct haproxy_server *ser
  */
 static bool is_foreign_instance(const struct haproxy_server *server, pid_t pid)
 {
-    cleanup_strlist struct strlist arguments = {0};
+    cleanup_strlist struct strlist arguments = {};
     struct proc_id id;
 
     if (proc_arguments(pid, &arguments) || !strlist_contains(&arguments, server->params->config))
@@ -83,10 +83,10 @@ static bool is_foreign_instance(const struct haproxy_server *server, pid_t pid)
 char *haproxy_foreign_instance(const struct haproxy_server *server)
 {
     cleanup_free struct proc_id *first = find_processes(server, is_foreign_instance).id;
-    cleanup_free char *stop_command = NULL;
+    cleanup_free char *stop_command = nullptr;
 
     if (!first)
-        return NULL;
+        return nullptr;
     stop_command = server_stop_command(first);
     return xasprintf("Another HAProxy (PID %d) uses this configuration; stop it with: %s",
                      (int)first->pid, stop_command);
@@ -116,10 +116,10 @@ static bool listeners_overlap(const struct listener *a, const struct listener *b
 static char *describe_conflict(const struct haproxy_server *server, struct listener *other)
 {
     const struct listeners single = {.count = 1, .listener = other};
-    cleanup_free char *stop_command = NULL;
+    cleanup_free char *stop_command = nullptr;
     struct proc_id owner;
 
-    if (listeners_owner(&single, NULL, &owner))
+    if (listeners_owner(&single, nullptr, &owner))
         return xasprintf("port %d is in use by a process that could not be identified",
                          other->port);
     if (!proc_runs_binary(&owner, server->binary))
@@ -132,21 +132,21 @@ static char *describe_conflict(const struct haproxy_server *server, struct liste
 
 char *haproxy_port_owner(const struct haproxy_server *server, int port)
 {
-    cleanup_listeners struct listeners all = {0};
+    cleanup_listeners struct listeners all = {};
 
     (void)listeners_read(&all);
     for (size_t i = 0; i < all.count; i++)
         if (all.listener[i].port == port)
             return describe_conflict(server, &all.listener[i]);
-    return NULL;
+    return nullptr;
 }
 
 char *haproxy_shared_port(const struct haproxy_server *server, const struct listeners *before)
 {
-    cleanup_listeners struct listeners now = {0}, ours = {0};
+    cleanup_listeners struct listeners now = {}, ours = {};
 
     if (listeners_read(&now) || listeners_read(&ours))
-        return NULL; /* A failure here must not prevent the start. */
+        return nullptr; /* A failure here must not prevent the start. */
     listeners_keep(&ours, server->worker);
     for (size_t i = 0; i < ours.count; i++) {
         for (size_t j = 0; j < before->count; j++) {
@@ -157,7 +157,7 @@ char *haproxy_shared_port(const struct haproxy_server *server, const struct list
                 return describe_conflict(server, other);
         }
     }
-    return NULL;
+    return nullptr;
 }
 
 /* ---- virtual IPs ---- */
@@ -166,7 +166,7 @@ char *haproxy_shared_port(const struct haproxy_server *server, const struct list
 static bool is_stale_listener(const struct listener *listener, const struct strlist *vips,
                               struct deadline deadline)
 {
-    cleanup_strlist struct strlist configured = {0};
+    cleanup_strlist struct strlist configured = {};
     const char *address = listener->address;
 
     if (str_eq(address, "::") || str_eq(address, "0.0.0.0"))
@@ -188,7 +188,7 @@ static bool has_listener_for(const struct listeners *listeners, const char *addr
 
 static void list_write_ports(const struct haproxy_server *server, struct strlist *pairs)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
     cleanup_free struct backends *backends = xcalloc(1, sizeof(*backends));
 
     haproxy_config_sections(server->params, &sections);
@@ -200,7 +200,7 @@ static void list_write_ports(const struct haproxy_server *server, struct strlist
 static bool writes_miss_ipv6(const struct haproxy_server *server, const struct listeners *listeners,
                              const struct strlist *vips)
 {
-    cleanup_strlist struct strlist write_ports = {0};
+    cleanup_strlist struct strlist write_ports = {};
     bool has_wildcard = false;
 
     for (size_t i = 0; i < vips->count; i++)
@@ -224,8 +224,8 @@ static bool writes_miss_ipv6(const struct haproxy_server *server, const struct l
 int haproxy_check_vips(const struct haproxy_server *server, char **unreachable, char **stale_bind)
 {
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(CIB_QUERY_MS));
-    cleanup_strlist struct strlist vips = {0};
-    cleanup_listeners struct listeners ours = {0};
+    cleanup_strlist struct strlist vips = {};
+    cleanup_listeners struct listeners ours = {};
     int rc = cib_addresses_on(server->context->node, server->context->instance, deadline, &vips);
 
     if (rc)

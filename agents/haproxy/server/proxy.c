@@ -13,11 +13,11 @@
 #include <glob.h>
 #include <string.h>
 
-#define ACTION_MS 5000 /* The timeout for starting or stopping one daemon. */
+constexpr int ACTION_MS = 5000; /* The timeout for starting or stopping one daemon. */
 
 static const struct param owner_table[] = {
     {.name = PROXY_WATCH_OWNER, .type = PARAM_STRING},
-    {0},
+    {},
 };
 
 static struct ocf_context redis_context(const struct ocf_context *haproxy, const char *run_dir)
@@ -51,9 +51,9 @@ static void ensure_running(const struct ocf_context *haproxy, const char *resour
 
 static void stop_all_but(const struct ocf_context *haproxy, const struct strlist *resources)
 {
-    glob_t directories = {0};
+    glob_t directories = {};
 
-    (void)glob(REDIS_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &directories);
+    (void)glob(REDIS_RUN_DIRS "*", GLOB_ONLYDIR, nullptr, &directories);
     for (size_t i = 0; i < directories.gl_pathc; i++) {
         const struct ocf_context redis = redis_context(haproxy, directories.gl_pathv[i]);
         cleanup_free char *owner = proxy_watch_owner(&redis);
@@ -67,7 +67,7 @@ static void stop_all_but(const struct ocf_context *haproxy, const struct strlist
 void proxy_watches_update(const struct ocf_context *haproxy)
 {
     cleanup_free struct backends *backends = backends_load(haproxy->run_dir);
-    cleanup_strlist struct strlist resources = {0};
+    cleanup_strlist struct strlist resources = {};
 
     for_each_backend (backend, backends) {
         if (strlist_contains(&resources, backend->resource) || strchr(backend->resource, '/'))
@@ -80,5 +80,5 @@ void proxy_watches_update(const struct ocf_context *haproxy)
 
 void proxy_watches_stop(const struct ocf_context *haproxy)
 {
-    stop_all_but(haproxy, &(struct strlist){0});
+    stop_all_but(haproxy, &(struct strlist){});
 }

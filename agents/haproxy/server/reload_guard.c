@@ -24,7 +24,7 @@ static struct backends *read_config(const struct haproxy_server *server,
 
 char *reload_guard_describe(const struct haproxy_server *server)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
     cleanup_free struct backends *backends = read_config(server, &sections);
 
     return services_describe(&(struct service_config){&sections, backends});
@@ -34,8 +34,8 @@ static char *compare_with_statistics(const struct haproxy_server *server,
                                      const struct service_config *config)
 {
     const char *backend = server->params->backend;
-    cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_free char *reply = NULL;
+    cleanup_haproxy_stat struct haproxy_stat stat = {};
+    cleanup_free char *reply = nullptr;
     bool had_listener = false, had_backend = false;
     bool is_known =
         haproxy_request(server->socket, "show stat", server->context->deadline, &reply) == 0 &&
@@ -52,18 +52,18 @@ static char *compare_with_statistics(const struct haproxy_server *server,
     if (backend && (had_backend || !is_known) && !services_have_backend(config, backend))
         return xasprintf("backend: \"%s\" is missing from the new configuration, or has no server",
                          backend);
-    return NULL;
+    return nullptr;
 }
 
 /* The CIB is read only if something is missing. If that fails, no resource counts as deleted. */
 static char *compare_with_record(const struct haproxy_server *server, const char *loaded,
                                  const struct service_config *config)
 {
-    cleanup_strlist struct strlist served = {0}, existing = {0};
-    cleanup_free char *problem = NULL;
+    cleanup_strlist struct strlist served = {}, existing = {};
+    cleanup_free char *problem = nullptr;
 
     if (!server->context->in_cluster)
-        return services_find_loss(loaded, config, NULL);
+        return services_find_loss(loaded, config, nullptr);
     services_list_resources(loaded, &served);
     problem = services_find_loss(loaded, config, &served);
     if (!problem || cib_resources_of("redis", server->context->deadline, &existing) < 0)
@@ -76,13 +76,13 @@ char *reload_guard_check(const struct haproxy_server *server)
     cleanup_haproxy_instance struct haproxy_instance instance =
         haproxy_instance_read(server->context->run_dir);
     cleanup_free char *checksum = haproxy_config_checksum(server->params);
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
     cleanup_free struct backends *backends = read_config(server, &sections);
     const struct service_config config = {&sections, backends};
     char *problem;
 
     if (checksum && str_eq(checksum, instance.checksum))
-        return NULL;
+        return nullptr;
     problem = compare_with_statistics(server, &config);
     if (!problem && instance.services)
         problem = compare_with_record(server, instance.services, &config);

@@ -54,13 +54,13 @@ static char *find_connectivity_problem(const struct haproxy_server *server)
     if (instance.unbound_vip)
         return xasprintf("HAProxy does not listen on the virtual IP %s; use `bind :::PORT v4v6`",
                          instance.unbound_vip);
-    return server->judgment.verdict >= VIP_BLOCKED ? xstrdup(server->judgment.reason) : NULL;
+    return server->judgment.verdict >= VIP_BLOCKED ? xstrdup(server->judgment.reason) : nullptr;
 }
 
 int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const char *last)
 {
-    cleanup_haproxy_stat struct haproxy_stat stat = {0};
-    cleanup_free char *reply = NULL;
+    cleanup_haproxy_stat struct haproxy_stat stat = {};
+    cleanup_free char *reply = nullptr;
     bool is_pending, stays_degraded;
     int rc = haproxy_request(server->socket, "show info;show stat", deadline, &reply);
 
@@ -79,7 +79,7 @@ int haproxy_poll(struct haproxy_server *server, struct deadline deadline, const 
     server->is_unreachable = false;
     if (!server->service_problem) {
         server->service_problem = find_connectivity_problem(server);
-        server->is_unreachable = server->service_problem != NULL;
+        server->is_unreachable = server->service_problem != nullptr;
     }
     stays_degraded = is_pending && str_eq(last, "degraded");
     server->status = server->service_problem || stays_degraded ? "degraded" : "up";

@@ -50,7 +50,7 @@ static void add(struct services *services, struct service service)
 /* Returns the last line with that keyword in the section, or else in its defaults, or NULL. */
 static const struct strlist *find_line(const struct haproxy_section *section, const char *keyword)
 {
-    const struct strlist *found = NULL;
+    const struct strlist *found = nullptr;
 
     for (; section && !found; section = section->defaults)
         for_each_line (line, section)
@@ -89,8 +89,8 @@ static bool may_name(const char *token, const char *backend)
 static bool leads_to(const struct haproxy_section *frontend, const char *backend)
 {
     const struct strlist *default_line = find_line(frontend, "default_backend");
-    const char *by_default = default_line ? default_line->item[1] : NULL;
-    cleanup_free char *fallback = NULL;
+    const char *by_default = default_line ? default_line->item[1] : nullptr;
+    cleanup_free char *fallback = nullptr;
 
     if (!by_default && haproxy_section_is_backend(frontend))
         by_default = frontend->name;
@@ -118,15 +118,15 @@ static void match_route(struct service *service, const struct haproxy_section *b
     for_each_line (line, backend) {
         const char *address = bypass_server_address(line);
         const struct route_server *server =
-            address ? bypass_identify(route, line->item[1], address) : NULL;
+            address ? bypass_identify(route, line->item[1], address) : nullptr;
 
-        has_server |= server != NULL;
+        has_server |= server != nullptr;
         may_have_primary |= address && (!server || server == primary);
     }
     if (!has_server)
         return;
     service->resource = route->resource;
-    service->missing_primary = may_have_primary ? NULL : primary->node;
+    service->missing_primary = may_have_primary ? nullptr : primary->node;
 }
 
 static struct service describe_own(const struct haproxy_section *backend,
@@ -142,7 +142,7 @@ static struct service describe_own(const struct haproxy_section *backend,
     else if (role == HAPROXY_ROLE_PRIMARY || *service.resource)
         service.kind = WRITES;
     if (role != HAPROXY_ROLE_PRIMARY)
-        service.missing_primary = NULL;
+        service.missing_primary = nullptr;
     return service;
 }
 
@@ -195,8 +195,8 @@ bool services_have_backend(const struct service_config *config, const char *name
 /* Each service is FRONTEND/BACKEND/KIND/RESOURCE. One of those for other programs is enough. */
 char *services_describe(const struct service_config *config)
 {
-    cleanup_services struct services services = {0};
-    cleanup_strlist struct strlist entries = {0};
+    cleanup_services struct services services = {};
+    cleanup_strlist struct strlist entries = {};
     bool has_other = false;
 
     find_services(config, &services);
@@ -215,7 +215,7 @@ static void parse_description(const char *description, struct services *services
     char *rest = services->text = xstrdup(description), *entry;
 
     while ((entry = strsep(&rest, " "))) {
-        struct service service = {0};
+        struct service service = {};
 
         service.frontend = strsep(&entry, "/");
         service.backend = strsep(&entry, "/");
@@ -228,7 +228,7 @@ static void parse_description(const char *description, struct services *services
 
 void services_list_resources(const char *description, struct strlist *resources)
 {
-    cleanup_services struct services services = {0};
+    cleanup_services struct services services = {};
 
     parse_description(description, &services);
     for_each_service (service, &services)
@@ -290,7 +290,7 @@ static bool has_idle_frontend(const struct comparison *comparison, const char *n
 
 static char *find_loss(const struct comparison *comparison, const struct service *old)
 {
-    const struct service *without_primary = NULL;
+    const struct service *without_primary = nullptr;
 
     if (!str_eq(old->kind, OTHER) && has_idle_frontend(comparison, old->frontend))
         return xasprintf("config: %s has lost its `bind`, its backend or its servers",
@@ -299,7 +299,7 @@ static char *find_loss(const struct comparison *comparison, const struct service
         if (!replaces(comparison, next, old))
             continue;
         if (!next->missing_primary || !str_eq(old->kind, WRITES))
-            return NULL;
+            return nullptr;
         without_primary = next;
     }
     if (without_primary)
@@ -311,7 +311,7 @@ static char *find_loss(const struct comparison *comparison, const struct service
         return xasprintf("config: no frontend takes the writes of %s any more (was %s)",
                          *old->resource ? old->resource : "Redis", old->frontend);
     if (!has_section(comparison->config, "backend", old->backend))
-        return NULL;
+        return nullptr;
     return xasprintf("config: no frontend uses the backend %s; delete it too if that is meant",
                      old->backend);
 }
@@ -320,7 +320,7 @@ char *services_find_loss(const char *loaded, const struct service_config *config
                          const struct strlist *resources)
 {
     struct comparison comparison = {.config = config};
-    char *problem = NULL;
+    char *problem = nullptr;
 
     parse_description(loaded, &comparison.loaded);
     find_services(config, &comparison.next);

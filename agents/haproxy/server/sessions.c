@@ -9,8 +9,8 @@
 #include <errno.h>
 #include <string.h>
 
-#define REQUEST_MS   1000
-#define STATE_CLOSED 10 /* SC_ST_CLO in HAProxy's include/haproxy/stconn-t.h. */
+constexpr int REQUEST_MS = 1000;
+constexpr int STATE_CLOSED = 10; /* SC_ST_CLO in HAProxy's include/haproxy/stconn-t.h. */
 
 /* ---- The newest worker ---- */
 
@@ -83,7 +83,7 @@ static int shutdown_sessions(const char *socket, const struct strlist *servers)
 {
     for (size_t i = 0; i < servers->count; i++) {
         cleanup_free char *command = xasprintf("shutdown sessions server %s", servers->item[i]);
-        cleanup_free char *reply = NULL;
+        cleanup_free char *reply = nullptr;
         int rc = haproxy_request(socket, command, deadline_in(REQUEST_MS), &reply);
 
         if (rc)

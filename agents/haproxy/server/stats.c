@@ -12,9 +12,9 @@
 #include <errno.h>
 #include <string.h>
 
-#define SPARE_DIVISOR   128 /* As in hold.lua. */
-#define REPLY_MAX       (16 * 1024 * 1024)
-#define CONNECT_WAIT_MS 5 /* The retry interval while the socket's backlog is full. */
+constexpr int SPARE_DIVISOR = 128; /* As in hold.lua. */
+constexpr int REPLY_MAX = 16 * 1024 * 1024;
+constexpr int CONNECT_WAIT_MS = 5; /* The retry interval while the socket's backlog is full. */
 
 /* ---- the socket ---- */
 
@@ -43,7 +43,7 @@ int haproxy_request(const char *socket_path, const char *commands, struct deadli
     cleanup_free char *line = xasprintf("%s\n", commands);
     cleanup_close int fd = connect_trusted(socket_path, deadline);
 
-    *reply = NULL;
+    *reply = nullptr;
     return fd < 0 ? fd : fd_request(fd, line, REPLY_MAX, deadline, reply);
 }
 
@@ -54,7 +54,7 @@ static int info_number(const char *reply, const char *prefix)
 {
     const char *line = strstr(reply, prefix);
 
-    return line ? (int)strtol(line + strlen(prefix), NULL, 10) : 0;
+    return line ? (int)strtol(line + strlen(prefix), nullptr, 10) : 0;
 }
 
 pid_t haproxy_worker_pid(const char *reply)
@@ -79,7 +79,7 @@ static char *csv_field(char **rest)
     bool quoted = false;
 
     if (!field)
-        return NULL;
+        return nullptr;
     for (; *from && (quoted || *from != ','); from++) {
         if (*from == '"' && quoted && from[1] == '"')
             *to++ = *from++;
@@ -88,7 +88,7 @@ static char *csv_field(char **rest)
         else if (*from != '\r')
             *to++ = *from;
     }
-    *rest = *from == ',' ? from + 1 : NULL;
+    *rest = *from == ',' ? from + 1 : nullptr;
     *to = '\0';
     return field;
 }
@@ -133,7 +133,7 @@ int haproxy_stat_read(const char *reply, struct haproxy_stat *stat)
     size_t positions[HAPROXY_COLUMNS], lines = 1;
     char *rest, *line;
 
-    *stat = (struct haproxy_stat){0};
+    *stat = (struct haproxy_stat){};
     if (!header)
         return -EINVAL;
     rest = stat->text = xstrdup(strchr(header, '#') + 2);
@@ -200,8 +200,8 @@ char *haproxy_split_address(const char *address, int *port)
     const char *colon = strrchr(address, ':');
 
     if (!colon)
-        return NULL;
-    *port = (int)strtol(colon + 1, NULL, 10);
+        return nullptr;
+    *port = (int)strtol(colon + 1, nullptr, 10);
     if (*address == '[')
         return strndup(address + 1, strcspn(address + 1, "]"));
     return strndup(address, (size_t)(colon - address));
@@ -271,7 +271,7 @@ int haproxy_limit_reached(const char *info, const struct haproxy_stat *stat)
 char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backend,
                               bool *is_pending)
 {
-    const struct haproxy_row *last_closed = NULL;
+    const struct haproxy_row *last_closed = nullptr;
     size_t listeners = 0, closed = 0, servers = 0, usable = 0, pending = 0;
     bool found = !backend;
 
@@ -310,9 +310,9 @@ char *haproxy_service_problem(const struct haproxy_stat *stat, const char *backe
     }
     *is_pending = pending && !usable;
     if (usable || pending)
-        return NULL;
+        return nullptr;
     if (!servers && !backend) /* This configuration does not use any servers. */
-        return NULL;
+        return nullptr;
 
     cleanup_free char *count = xasprintf("%zu", servers);
 

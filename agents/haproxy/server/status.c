@@ -15,7 +15,7 @@
  * This covers the interval of HAProxy's health checks, by default 2 s, and that of our polls. It is
  * the same in both directions, because changing it makes attrd write the values that it holds.
  */
-#define AGREEMENT_MS 5000
+constexpr int AGREEMENT_MS = 5000;
 
 int haproxy_status_set_now(const char *name, const char *value, struct deadline deadline)
 {
@@ -57,7 +57,7 @@ int haproxy_status_set_together(const char *name, const char *value, struct dead
 int haproxy_status_release(const char *node, const char *name, const char *value,
                            struct deadline deadline)
 {
-    cleanup_free char *in_cib = NULL;
+    cleanup_free char *in_cib = nullptr;
     int rc = attr_get(node, name, deadline, &in_cib);
 
     if (rc || str_eq(in_cib, value))

@@ -9,7 +9,7 @@
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include <string.h>
 
-#define REQUEST_MS 1000
+constexpr int REQUEST_MS = 1000;
 
 /*
  * Describes a check that has marked the primary DOWN, as in "L7RSP for writes/n2 at
@@ -31,13 +31,13 @@ static char *find_failed_check(const struct haproxy_stat *stat, const struct rou
             return xasprintf("%s for %s/%s at %s: %s", result, field[HAPROXY_PROXY],
                              field[HAPROXY_NAME], field[HAPROXY_ADDRESS], text + strspn(text, " "));
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Returns false only if HAProxy says that no backend uses the action of hold.lua. */
 static bool holds_connections(const struct haproxy_server *server)
 {
-    cleanup_free char *reply = NULL;
+    cleanup_free char *reply = nullptr;
 
     return haproxy_request(server->socket, "show env REDIS_HA_HOLD", deadline_in(REQUEST_MS),
                            &reply) ||
@@ -47,9 +47,9 @@ static bool holds_connections(const struct haproxy_server *server)
 void diagnostics_write(const struct haproxy_server *server, const struct haproxy_stat *stat,
                        const struct backends *backends, bool *was_mixed)
 {
-    const char *run_dir = server->context->run_dir, *mixed = NULL, *writes = NULL;
-    cleanup_free char *failed_check = NULL, *list = NULL;
-    cleanup_strlist struct strlist served = {0};
+    const char *run_dir = server->context->run_dir, *mixed = nullptr, *writes = nullptr;
+    cleanup_free char *failed_check = nullptr, *list = nullptr;
+    cleanup_strlist struct strlist served = {};
     struct haproxy_diagnostics diagnostics;
     struct state_edit edit;
     bool lacks_hold;
@@ -72,8 +72,8 @@ void diagnostics_write(const struct haproxy_server *server, const struct haproxy
     if (*list)
         str_replace(&diagnostics.resources, list);
     str_replace(&diagnostics.failed_check, failed_check);
-    str_replace(&diagnostics.mixed, *was_mixed ? mixed : NULL);
-    str_replace(&diagnostics.not_holding, lacks_hold ? writes : NULL);
+    str_replace(&diagnostics.mixed, *was_mixed ? mixed : nullptr);
+    str_replace(&diagnostics.not_holding, lacks_hold ? writes : nullptr);
     (void)state_edit_commit(&edit);
     *was_mixed = mixed;
 }

@@ -24,16 +24,16 @@
 #include <errno.h>
 #include <string.h>
 
-#define POLL_MS           1000
-#define RESPONSE_MS       700
-#define RETRY_MS          100   /* The interval after a failed poll. */
-#define HUNG_POLLS        3     /* The number of consecutive failed polls that indicates a hang. */
-#define START_MS          10000 /* The timeout of a restart. */
-#define RELOAD_RETRY_MS   10000
-#define ATTRD_MS          1000  /* The timeout for proposing a new status. */
-#define RELEASE_MS        10000 /* A new status is held back for at most this long. */
-#define RESTARTS_MAX      3     /* The number of restarts allowed within RESTART_WINDOW_MS. */
-#define RESTART_WINDOW_MS 60000
+constexpr int POLL_MS = 1000;
+constexpr int RESPONSE_MS = 700;
+constexpr int RETRY_MS = 100;   /* The interval after a failed poll. */
+constexpr int HUNG_POLLS = 3;   /* The number of consecutive failed polls that indicates a hang. */
+constexpr int START_MS = 10000; /* The timeout of a restart. */
+constexpr int RELOAD_RETRY_MS = 10000;
+constexpr int ATTRD_MS = 1000;    /* The timeout for proposing a new status. */
+constexpr int RELEASE_MS = 10000; /* A new status is held back for at most this long. */
+constexpr int RESTARTS_MAX = 3;   /* The number of restarts allowed within RESTART_WINDOW_MS. */
+constexpr int RESTART_WINDOW_MS = 60000;
 
 struct haproxy_watch {
     struct ocf_context context;
@@ -65,8 +65,8 @@ static int report_failure(struct haproxy_watch *watch)
 {
     const struct ocf_context *context = &watch->context;
     const char *const argv[] = {"crm_resource", "--fail",      "--resource", context->instance,
-                                "--node",       context->node, NULL};
-    cleanup_run struct run_result result = {0};
+                                "--node",       context->node, nullptr};
+    cleanup_run struct run_result result = {};
     int rc = run_program(argv, context->deadline, &result);
 
     if (rc || result.exit_code)
@@ -144,7 +144,7 @@ static void update_status(struct haproxy_watch *watch, const struct haproxy_serv
 /* Returns true if a load balancer would do better with another node. An unknown state does not. */
 static bool is_outdone(const struct haproxy_watch *watch, const struct haproxy_server *server)
 {
-    cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics = {0};
+    cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics = {};
     bool is_up_elsewhere = false;
 
     if (!server->service_problem || server->is_unreachable)
@@ -173,7 +173,7 @@ static void release_overdue_status(struct haproxy_watch *watch)
  */
 static void add_servers(struct haproxy_watch *watch, struct haproxy_server *server)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     if (!watch->needs_reload || clock_ms() < watch->next_reload_ms)
         return;
@@ -221,7 +221,7 @@ static int watch_once(struct haproxy_watch *watch, struct haproxy_server *server
 static int watch_run(void *data)
 {
     struct haproxy_watch *watch = data;
-    cleanup_haproxy_server struct haproxy_server server = {0};
+    cleanup_haproxy_server struct haproxy_server server = {};
     int rc;
 
     watch->context.deadline = deadline_in(START_MS);

@@ -44,12 +44,13 @@ static const struct route_server *identify_own(const struct haproxy_stat *stat,
                                                const struct backends *generated,
                                                const struct route *route)
 {
-    const struct route_server *server = is_own_server(row, generated) ? identify(row, route) : NULL;
+    const struct route_server *server =
+        is_own_server(row, generated) ? identify(row, route) : nullptr;
 
     if (!server || uses_addresses(stat, generated, route, row->field[HAPROXY_PROXY]))
         return server;
     /* Beside a backend with our addresses, one with only our names belongs to another Redis. */
-    return uses_addresses(stat, generated, route, NULL) ? NULL : server;
+    return uses_addresses(stat, generated, route, nullptr) ? nullptr : server;
 }
 
 /* Returns false if an operator has put the server into maintenance or drain mode. */
@@ -71,11 +72,11 @@ static struct summary summarize(const struct haproxy_stat *stat, const struct ha
                                 const struct route *route, const char *ignored,
                                 bool (*is_up)(const struct haproxy_row *row))
 {
-    struct summary summary = {0};
+    struct summary summary = {};
 
     for_each_row (row, stat) {
         bool is_sibling = str_eq(row->field[HAPROXY_PROXY], member->field[HAPROXY_PROXY]);
-        const struct route_server *server = is_sibling ? identify(row, route) : NULL;
+        const struct route_server *server = is_sibling ? identify(row, route) : nullptr;
 
         if (!server || !is_in_service(row))
             continue;
@@ -204,7 +205,7 @@ struct own_backends own_backends_survey(const struct haproxy_stat *stat,
                                         const struct backends *generated, const struct route *route)
 {
     bool serves = backends_route_writes(generated, route->resource);
-    struct own_backends own = {0};
+    struct own_backends own = {};
 
     for_each_row (row, stat) {
         const char *backend = row->field[HAPROXY_PROXY];
@@ -224,6 +225,6 @@ struct own_backends own_backends_survey(const struct haproxy_stat *stat,
             own.writes = backend;
     }
     if (own.writes || serves)
-        own.mixed = NULL;
+        own.mixed = nullptr;
     return own;
 }

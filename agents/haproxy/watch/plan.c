@@ -31,7 +31,7 @@ static bool is_in_backend(const struct haproxy_row *row, const struct backend *b
 static bool assign_rows(const struct haproxy_stat *stat, const struct backend *backend,
                         const struct route *route, const struct haproxy_row **rows)
 {
-    const struct haproxy_row *first = NULL;
+    const struct haproxy_row *first = nullptr;
     bool may_borrow = route_primary(route) && address_is_numeric(route->server->host) &&
                       backend->kind != BACKEND_REPLICAS;
     bool is_complete = true;
@@ -142,7 +142,7 @@ static void plan_server(struct plan *plan, const struct haproxy_row *row,
                         const struct route_server *server, struct transition transition)
 {
     bool is_kept = backend->kind == BACKEND_HEALTH && transition.is_recent;
-    struct backend_target target = {0};
+    struct backend_target target = {};
 
     if (server)
         target = backend_target(backend, route, server);
@@ -164,7 +164,7 @@ void plan_generated(struct plan *plan, const struct haproxy_stat *stat,
                     const struct backend *backend, const struct route *route,
                     struct transition transition)
 {
-    const struct haproxy_row *rows[ROUTE_SERVERS_MAX] = {0};
+    const struct haproxy_row *rows[ROUTE_SERVERS_MAX] = {};
 
     if (!assign_rows(stat, backend, route, rows))
         plan->lacks_server = true;
@@ -174,7 +174,7 @@ void plan_generated(struct plan *plan, const struct haproxy_stat *stat,
         while (i < route->count && rows[i] != row)
             i++;
         if (is_in_backend(row, backend))
-            plan_server(plan, row, backend, route, i < route->count ? &route->server[i] : NULL,
+            plan_server(plan, row, backend, route, i < route->count ? &route->server[i] : nullptr,
                         transition);
     }
 }

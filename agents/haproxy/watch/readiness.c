@@ -8,7 +8,7 @@
 #include "lib/base/log.h"
 #include "lib/ha/routing/vip_verdict.h"
 
-#define CONFIRM_MS 3000 /* This exceeds the spread of the nodes' HAProxy health checks. */
+constexpr int CONFIRM_MS = 3000; /* This exceeds the spread of the nodes' HAProxy health checks. */
 
 static bool are_all_open(const struct route_table *routes)
 {
@@ -49,7 +49,7 @@ static const char *find_obstacle(struct readiness *readiness, const char *run_di
         return "its HAProxy is degraded, and that of another node is not";
     if (!routes->count)
         return "it has no route yet";
-    return are_all_standby(routes) ? "the cluster is a standby" : NULL;
+    return are_all_standby(routes) ? "the cluster is a standby" : nullptr;
 }
 
 void readiness_update(struct readiness *readiness, const char *run_dir, struct backends *backends)

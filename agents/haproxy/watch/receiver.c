@@ -13,9 +13,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define FIRST_INTERVAL_MS 125
+constexpr int FIRST_INTERVAL_MS = 125;
 /* After a handover, slow clients have this long to read what the previous primary sent them. */
-#define FINISH_MS 10000
+constexpr int FINISH_MS = 10000;
 
 struct receiver {
     struct attr_manager *attributes;
@@ -47,7 +47,7 @@ static void send_receipt(struct receiver *receiver, size_t index)
     struct route_receipt *receipt = &state->receipt;
     uint64_t serial =
         result->applied.state == ROUTE_DRAINING ? result->applied.serial : receipt->serial;
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
     if (state->is_receipt_sent && serial == receipt->serial &&
         result->routes_writes == receipt->can_drain)
@@ -65,13 +65,13 @@ static void publish_list(const struct receiver *receiver, const char *suffix,
     cleanup_free char *name = xasprintf("%s%s", receiver->writer.context->instance, suffix);
     cleanup_free char *value = strlist_join((const char *const *)list->item, " ", " ");
 
-    attr_manager_set(receiver->attributes, name, *value ? value : NULL, 0);
+    attr_manager_set(receiver->attributes, name, *value ? value : nullptr, 0);
 }
 
 static void report_pass(struct receiver *receiver)
 {
     const struct writer *writer = &receiver->writer;
-    cleanup_strlist struct strlist gated = {0}, own = {0};
+    cleanup_strlist struct strlist gated = {}, own = {};
 
     for (size_t i = 0; i < writer->routes.count; i++) {
         const struct writer_resource *result = &writer->resource[i];

@@ -14,9 +14,9 @@
 #include <signal.h>
 #include <string.h>
 
-#define REQUEST_MS 1000 /* The timeout of each request to HAProxy. */
-#define LOCK_MS    1000 /* A reload that takes longer does not hold up a failover. */
-#define ROUNDS     4    /* These set an address, the state and the check, and read it all back. */
+constexpr int REQUEST_MS = 1000; /* The timeout of each request to HAProxy. */
+constexpr int LOCK_MS = 1000;    /* A reload that takes longer does not hold up a failover. */
+constexpr int ROUNDS = 4; /* These set an address, the state and the check, and read it all back. */
 #define FAILOVER_MS                                                                                \
     10000 /* A shorter time without a primary does not show in a health backend.                   \
            */
@@ -40,7 +40,7 @@ static void pass_close(struct pass *pass)
 
 static int read_state(struct pass *pass)
 {
-    cleanup_free char *reply = NULL;
+    cleanup_free char *reply = nullptr;
     int rc = haproxy_request(pass->server.socket, "show info;show stat", deadline_in(REQUEST_MS),
                              &reply);
 
@@ -62,7 +62,7 @@ static int send_commands(struct pass *pass, const struct strlist *first,
     /* Clients are waiting, so the same request also lists their sessions. */
     cleanup_free char *commands =
         xasprintf("%s%sshow info%s", head, tail, to_disconnect->count ? ";show sess" : "");
-    cleanup_free char *reply = NULL;
+    cleanup_free char *reply = nullptr;
     int rc;
 
     if (!*head && !*tail && !to_disconnect->count)
@@ -114,7 +114,7 @@ static void plan_resource(const struct pass *pass, size_t index, struct plan *pl
 static int update_own_backends(struct pass *pass)
 {
     const struct route_table *routes = &pass->writer->routes;
-    cleanup_plan struct plan plan = {0};
+    cleanup_plan struct plan plan = {};
 
     for (size_t i = 0; i < routes->count; i++)
         own_backends_plan_incomplete(&plan, &pass->stat, pass->backends, &routes->route[i]);
@@ -125,7 +125,7 @@ static int update_own_backends(struct pass *pass)
 static int converge(struct pass *pass)
 {
     for (int round = 0; round < ROUNDS; round++) {
-        cleanup_plan struct plan plan = {0};
+        cleanup_plan struct plan plan = {};
         int rc = read_state(pass);
         bool evicts;
 

@@ -15,9 +15,9 @@
 #include "lib/pacemaker/cib.h"
 #include <string.h>
 
-#define ADVICE_MS       6000 /* This is longer than redis-watch takes to decide. */
-#define ADVICE_PAUSE_MS 10
-#define UPDATE_MS       2000
+constexpr int ADVICE_MS = 6000; /* This is longer than redis-watch takes to decide. */
+constexpr int ADVICE_PAUSE_MS = 10;
+constexpr int UPDATE_MS = 2000;
 
 enum redis_failure_advice redis_crash_await_advice(const struct redis_server *server)
 {
@@ -58,17 +58,17 @@ char *redis_crash_pending_reason(const struct redis_server *server,
 {
     const struct ocf_context *context = server->context;
     bool role_moves = watch->state == REDIS_WATCH_MOVING || watch->state == REDIS_WATCH_EARLY;
-    cleanup_action_state struct action_state state = {0};
+    cleanup_action_state struct action_state state = {};
 
     /* Without redis-watch it is not known whether the role has moved. */
     if (role_moves || watch->state == REDIS_WATCH_NONE)
-        return NULL;
+        return nullptr;
     /* The deep monitor runs rarely, so its degraded result would be shown for too long. */
     if (!context->interval_ms || context->check_level >= OCF_CHECK_LEVEL_DEEP)
-        return NULL;
+        return nullptr;
     state = action_state_read(context);
     if (!state.pending_crash)
-        return NULL;
+        return nullptr;
     return xasprintf("the primary on this node (pid %s) crashed or hung, and was restarted",
                      state.pending_crash);
 }
@@ -87,6 +87,6 @@ void redis_crash_count_pending(const struct redis_server *server)
         return;
     }
     edit = action_state_edit(context, &state);
-    str_replace(&state.pending_crash, NULL);
+    str_replace(&state.pending_crash, nullptr);
     (void)state_edit_commit(&edit);
 }

@@ -20,7 +20,7 @@
 #include <time.h>
 
 /* A server that is known to be hung still gets a short probe, because it may have recovered. */
-#define HUNG_PROBE_MS 100
+constexpr int HUNG_PROBE_MS = 100;
 
 /* Probes the server. If it cannot be reached, CONFIG SET may have changed its address or port. */
 static void probe_server(struct redis_server *server, int64_t timeout_ms, struct redis_view *view)
@@ -54,7 +54,7 @@ static void query_watch_and_probe(struct redis_server *server, struct redis_watc
 /* Determines the server's address, and checks that the server can be started on this node. */
 static enum ocf_exit check_server(struct redis_server *server)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     enum ocf_exit rc;
 
     if (server->context->is_remote && redis_server_is_watched(server))
@@ -87,7 +87,7 @@ static void kill_outdated_server(const struct redis_server *server, struct redis
 
 static enum ocf_exit redis_validate_all(const struct ocf_context *context, const void *params)
 {
-    cleanup_redis_server struct redis_server server = {0};
+    cleanup_redis_server struct redis_server server = {};
     enum ocf_exit rc;
 
     redis_server_open(&server, context, params);
@@ -119,8 +119,8 @@ static enum ocf_exit ensure_running(const struct redis_server *server, struct re
 
 static enum ocf_exit redis_start(const struct ocf_context *context, const void *params)
 {
-    cleanup_redis_server struct redis_server server = {0};
-    cleanup_redis_view struct redis_view view = {0};
+    cleanup_redis_server struct redis_server server = {};
+    cleanup_redis_view struct redis_view view = {};
     struct redis_watch_status watch = {.state = REDIS_WATCH_NONE};
     enum ocf_exit rc;
     int error;
@@ -170,8 +170,8 @@ static bool is_known_stopped(const struct redis_server *server, const struct red
 
 static enum ocf_exit redis_stop(const struct ocf_context *context, const void *params)
 {
-    cleanup_redis_server struct redis_server server = {0};
-    cleanup_redis_view struct redis_view view = {0};
+    cleanup_redis_server struct redis_server server = {};
+    cleanup_redis_view struct redis_view view = {};
     struct redis_watch_status watch = {.state = REDIS_WATCH_NONE};
     time_t requested;
 
@@ -184,7 +184,7 @@ static enum ocf_exit redis_stop(const struct ocf_context *context, const void *p
         if (redis_server_is_watched(&server))
             redis_watch_announce_stop(&server, watch.state);
     }
-    requested = time(NULL);
+    requested = time(nullptr);
     if ((view.has_process || view.dying) && redis_shutdown(&server, &view))
         return OCF_ERR_GENERIC;
     if (view.saved)
@@ -208,7 +208,7 @@ static enum ocf_exit redis_stop(const struct ocf_context *context, const void *p
 /* Saves the address of an adopted server. A failure is logged. */
 static void save_adopted_address(struct redis_server *server)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     int rc = redis_server_locate(server, &problem);
 
     if (!rc)
@@ -219,8 +219,8 @@ static void save_adopted_address(struct redis_server *server)
 
 static enum ocf_exit redis_monitor(const struct ocf_context *context, const void *params)
 {
-    cleanup_redis_server struct redis_server server = {0};
-    cleanup_redis_view struct redis_view view = {0};
+    cleanup_redis_server struct redis_server server = {};
+    cleanup_redis_view struct redis_view view = {};
     enum ocf_exit rc;
 
     lost_monitor_recover(context);
@@ -242,8 +242,8 @@ static enum ocf_exit redis_monitor(const struct ocf_context *context, const void
 
 static enum ocf_exit redis_promote(const struct ocf_context *context, const void *params)
 {
-    cleanup_redis_server struct redis_server server = {0};
-    cleanup_redis_view struct redis_view view = {0};
+    cleanup_redis_server struct redis_server server = {};
+    cleanup_redis_view struct redis_view view = {};
     enum ocf_exit rc;
 
     redis_server_open(&server, context, params);
@@ -258,8 +258,8 @@ static enum ocf_exit redis_promote(const struct ocf_context *context, const void
 
 static enum ocf_exit redis_demote(const struct ocf_context *context, const void *params)
 {
-    cleanup_redis_server struct redis_server server = {0};
-    cleanup_redis_view struct redis_view view = {0};
+    cleanup_redis_server struct redis_server server = {};
+    cleanup_redis_view struct redis_view view = {};
     struct redis_watch_status watch;
     enum ocf_exit rc;
 
@@ -284,7 +284,7 @@ static enum ocf_exit redis_notify(const struct ocf_context *context, const void 
  */
 static enum ocf_exit redis_reload_agent(const struct ocf_context *context, const void *params)
 {
-    cleanup_redis_server struct redis_server server = {0};
+    cleanup_redis_server struct redis_server server = {};
 
     redis_server_open(&server, context, params);
     if (redis_server_is_watched(&server))
@@ -307,7 +307,7 @@ static const struct ocf_action redis_actions[] = {
      .run = redis_validate_all,
      .needs_valid_params = true,
      .timeout_s = 20},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 static const struct ocf_agent redis_agent = {

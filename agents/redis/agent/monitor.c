@@ -28,25 +28,26 @@
 #include <sys/statvfs.h>
 #include <sys/wait.h>
 
-#define RECHECK_MS    200 /* A server that has completed a slow command responds in this time. */
-#define LINK_GRACE_MS 5000
-#define FILE_CHECK_MS 4000
+constexpr int RECHECK_MS =
+    200; /* A server that has completed a slow command responds in this time. */
+constexpr int LINK_GRACE_MS = 5000;
+constexpr int FILE_CHECK_MS = 4000;
 
 /* After a promotion, min-replicas-to-write rejects writes until the replicas have reconnected. */
-#define RECONNECT_MS      8000
-#define RECONNECT_POLL_MS 100
+constexpr int RECONNECT_MS = 8000;
+constexpr int RECONNECT_POLL_MS = 100;
 
-#define ROLE_MOVE_MS      2000
-#define ROLE_MOVE_POLL_MS 50
+constexpr int ROLE_MOVE_MS = 2000;
+constexpr int ROLE_MOVE_POLL_MS = 50;
 
 /* Credentials are sent for this long after a start, because the first monitors may fail. */
-#define RECENT_START_MS 600000
+constexpr int RECENT_START_MS = 600000;
 
 /* After this time, crm_mon shows that a crashed server is still waiting for its restart. */
-#define DYING_GRACE_MS 10000
+constexpr int DYING_GRACE_MS = 10000;
 
 /* Pacemaker has elected a DC within this time after a change of Corosync's ring. */
-#define DC_ELECTION_MS 3000
+constexpr int DC_ELECTION_MS = 3000;
 
 static bool is_deep_check(const struct redis_server *server)
 {
@@ -120,11 +121,11 @@ static const char *test_write(const struct redis_server *server, struct redis_vi
     const char *error;
 
     do {
-        int rc = redis_command_args(view->client, response_deadline(server), NULL, "SETRANGE",
+        int rc = redis_command_args(view->client, response_deadline(server), nullptr, "SETRANGE",
                                     "redis-ha:write-check", "0", "");
 
         if (rc == 0)
-            return NULL;
+            return nullptr;
         if (rc != -EREMOTEIO)
             return "no response; CLIENT PAUSE may be in effect";
         error = redis_client_error_text(view->client);
@@ -132,7 +133,7 @@ static const char *test_write(const struct redis_server *server, struct redis_vi
          * A client has created the key. Redis checks its type only after it has accepted a write.
          */
         if (str_starts(error, "WRONGTYPE "))
-            return NULL;
+            return nullptr;
     } while (str_starts(error, "NOREPLICAS ") && deadline_sleep(deadline, RECONNECT_POLL_MS));
     return error;
 }
@@ -140,7 +141,7 @@ static const char *test_write(const struct redis_server *server, struct redis_vi
 /* Returns true if a save or an AOF rewrite has failed, and Redis will try it again by itself. */
 static bool has_failed_save(const struct redis_server *server, struct redis_view *view)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
 
     if (view->info.aof_enabled && str_eq(view->info.aof_rewrite_status, "err"))
         return true;
@@ -168,21 +169,21 @@ static bool lacks_inodes(const char *dir)
 static char *find_save_error(const struct redis_server *server, struct redis_view *view)
 {
     const char *dir = redis_conf_value(server->conf, "dir");
-    int rc = redis_command_args(view->client, response_deadline(server), NULL, "PING");
+    int rc = redis_command_args(view->client, response_deadline(server), nullptr, "PING");
     bool rejects_writes =
         rc == -EREMOTEIO && str_starts(redis_client_error_text(view->client), "MISCONF ");
-    const char *rejects = rejects_writes ? "1" : NULL;
+    const char *rejects = rejects_writes ? "1" : nullptr;
     cleanup_free char *logfile = redis_conf_path(server->conf, "logfile");
     const struct save_place place = {server->privileges, dir, logfile};
 
     if (!rejects_writes && (rc || !has_failed_save(server, view)))
-        return NULL;
+        return nullptr;
     if (!dir)
         return finding_reason(FINDING_SAVE_FAILED, "rejects", rejects);
     rc = last_save_check_directory(server->context, &place, view->info.memory_used);
     if (rc == -ENOSPC)
         return finding_reason(FINDING_SAVE_DISK_FULL, "rejects", rejects, "dir", dir,
-                              "lacks_inodes", lacks_inodes(dir) ? "1" : NULL);
+                              "lacks_inodes", lacks_inodes(dir) ? "1" : nullptr);
     if (rc)
         return finding_reason(FINDING_SAVE_DENIED, "rejects", rejects, "user",
                               server_user(server->params->user, server->binary), "dir", dir,
@@ -192,8 +193,8 @@ static char *find_save_error(const struct redis_server *server, struct redis_vie
 
 static bool responds_again(const struct redis_server *server)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
 
     return redis_client_open(&server->endpoint, deadline_in(RECHECK_MS), &client, &problem) == 0;
 }
@@ -218,7 +219,7 @@ static bool is_busy_under_watch(const struct redis_server *server, const struct 
  */
 static int64_t unresponsive_ms(const struct redis_server *server, const struct redis_view *view)
 {
-    cleanup_free char *pid = NULL;
+    cleanup_free char *pid = nullptr;
 
     if (server->response_timeout_ms >= server->params->down_after_ms)
         return server->response_timeout_ms;
@@ -238,16 +239,16 @@ static int64_t unresponsive_ms(const struct redis_server *server, const struct r
 static char *find_replication_error(const struct redis_server *server,
                                     const struct redis_view *view, bool link_lost)
 {
-    cleanup_free char *log = NULL;
+    cleanup_free char *log = nullptr;
 
     if (link_lost) {
         log = redis_log_tail(server);
         return redis_log_link_error(log);
     }
     if (view->state != REDIS_PRIMARY || !is_deep_check(server))
-        return NULL;
+        return nullptr;
     log = redis_log_tail(server);
-    return redis_log_aborted_sync(log, time(NULL), view->info.memory_used);
+    return redis_log_aborted_sync(log, time(nullptr), view->info.memory_used);
 }
 
 /* Runs the checks that apply to the server's role, and adds their results to *input. */
@@ -278,7 +279,7 @@ static enum ocf_exit check_server(const struct redis_server *server, struct redi
                                         .promoted = redis_is_promoted(server),
                                         .view = view,
                                         .watch = watch};
-    cleanup_free char *advice = NULL, *log = NULL, *save_error = NULL;
+    cleanup_free char *advice = nullptr, *log = nullptr, *save_error = nullptr;
 
     if (redis_role_change_is_pending(&input)) {
         log_info("the server is %s; waiting for Pacemaker to update its role",
@@ -340,8 +341,8 @@ static char *find_restart_problem(const struct redis_server *server, const struc
         (void)kill(child, SIGKILL);
         return xstrdup("the data files could not be checked in time; check the disk");
     }
-    (void)waitpid(child, NULL, 0);
-    return read(from_child, reason, sizeof(reason) - 1) > 0 ? xstrdup(reason) : NULL;
+    (void)waitpid(child, nullptr, 0);
+    return read(from_child, reason, sizeof(reason) - 1) > 0 ? xstrdup(reason) : nullptr;
 }
 
 /*
@@ -370,7 +371,7 @@ static enum ocf_exit report_past_crash(const struct redis_server *server, bool i
                                        const char *reason)
 {
     /* The crash remains pending while a success separates it from an earlier degraded result. */
-    if (redis_reason_needs_reset(server, is_promoted ? NULL : reason))
+    if (redis_reason_needs_reset(server, is_promoted ? nullptr : reason))
         return OCF_SUCCESS;
     redis_crash_count_pending(server);
     return ocf_fail(is_promoted ? OCF_DEGRADED_PROMOTED : OCF_DEGRADED, "%s", reason);
@@ -396,7 +397,7 @@ static bool should_defer_degradation(const struct redis_server *server,
 static enum ocf_exit report_state(const struct redis_server *server, struct redis_view *view,
                                   const struct redis_watch_status *watch)
 {
-    cleanup_free char *reason = NULL, *crash = NULL;
+    cleanup_free char *reason = nullptr, *crash = nullptr;
     enum ocf_exit rc = check_server(server, view, watch, &reason);
 
     if (!reason)
@@ -408,11 +409,11 @@ static enum ocf_exit report_state(const struct redis_server *server, struct redi
     if ((rc == OCF_DEGRADED || rc == OCF_DEGRADED_PROMOTED) &&
         should_defer_degradation(server, watch)) {
         log_info("not reported while the cluster's membership is changing: %s", reason);
-        (void)redis_reason_needs_reset(server, NULL);
+        (void)redis_reason_needs_reset(server, nullptr);
         return rc == OCF_DEGRADED ? OCF_SUCCESS : OCF_RUNNING_PROMOTED;
     }
     if (!server->context->is_probe &&
-        redis_reason_needs_reset(server, rc == OCF_DEGRADED ? reason : NULL))
+        redis_reason_needs_reset(server, rc == OCF_DEGRADED ? reason : nullptr))
         return OCF_SUCCESS;
     return reason ? ocf_fail(rc, "%s", reason) : rc;
 }
@@ -559,7 +560,7 @@ static void sync_with_watch(const struct redis_server *server, const struct redi
         redis_status_publish(server, view);
         return;
     }
-    (void)state_file_write(server->context->run_dir, ATTRIBUTES_FILE, NULL);
+    (void)state_file_write(server->context->run_dir, ATTRIBUTES_FILE, nullptr);
     redis_watch_reload(server);
     if (redis_state_is_ready(view->state))
         redis_watch_update_password(server);

@@ -211,7 +211,7 @@ enum ocf_exit redis_monitor_result(const struct redis_monitor_input *input, char
 {
     bool is_promoted = is_assumed_promoted(input);
 
-    *reason = NULL;
+    *reason = nullptr;
     if (redis_role_change_is_pending(input))
         return running_code(input->promoted);
     if (rejects_required_command(input)) {

@@ -41,11 +41,11 @@ void redis_past_failure_on_promote(const struct redis_server *server)
 char *redis_past_failure_reason(const struct redis_server *server)
 {
     const struct ocf_context *context = server->context;
-    cleanup_free char *cause = NULL;
+    cleanup_free char *cause = nullptr;
     int rc;
 
     if (!redis_flag_is_set(server, REDIS_FLAG_CHECK_HISTORY))
-        return NULL;
+        return nullptr;
     rc = cib_last_failure(context->node, context->instance,
                           deadline_min(context->deadline, deadline_in(CIB_QUERY_MS)), &cause);
     /* The flag stays until the CIB has changed, because a canceled monitor's result is dropped. */
@@ -53,5 +53,5 @@ char *redis_past_failure_reason(const struct redis_server *server)
         return xasprintf("recovered from: %s", cause);
     if (!rc)
         redis_flag_set(server, REDIS_FLAG_CHECK_HISTORY, false);
-    return NULL;
+    return nullptr;
 }

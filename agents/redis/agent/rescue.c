@@ -17,15 +17,15 @@
 #include <fcntl.h>
 #include <string.h>
 
-#define LINK_MS      2000
-#define LINK_POLL_MS 10
+constexpr int LINK_MS = 2000;
+constexpr int LINK_POLL_MS = 10;
 #define PAUSE_MS     "86400000" /* The pause ends with the process. */
 #define RESCUED_FILE "rescued.rdb"
 
 static int config_set(struct redis_view *view, struct deadline deadline, const char *name,
                       const char *value)
 {
-    return redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", name, value);
+    return redis_command_args(view->client, deadline, nullptr, "CONFIG", "SET", name, value);
 }
 
 /*
@@ -43,7 +43,7 @@ static int link_to_agent(const struct redis_server *server, struct redis_view *v
         return listener;
     if (server->uses_tls)
         (void)config_set(view, deadline, "tls-replication", "no");
-    (void)redis_command_args(view->client, deadline, NULL, "REPLICAOF", REDIS_EMPTY_SYNC_HOST,
+    (void)redis_command_args(view->client, deadline, nullptr, "REPLICAOF", REDIS_EMPTY_SYNC_HOST,
                              port_text);
     link = redis_empty_sync_accept(listener, deadline);
     while (link >= 0 && redis_view_refresh(view, deadline) == 0 && !view->info.link_up)
@@ -58,7 +58,7 @@ static int prepare_server(const struct redis_server *server, struct redis_view *
 {
     int link;
 
-    (void)redis_command_args(view->client, deadline, NULL, "CLIENT", "PAUSE", PAUSE_MS, "WRITE");
+    (void)redis_command_args(view->client, deadline, nullptr, "CLIENT", "PAUSE", PAUSE_MS, "WRITE");
     (void)config_set(view, deadline, "repl-diskless-sync", "yes");
     (void)config_set(view, deadline, "repl-diskless-sync-delay", "0");
     if (view->info.role != REDIS_ROLE_REPLICA)
@@ -66,7 +66,7 @@ static int prepare_server(const struct redis_server *server, struct redis_view *
     link = link_to_agent(server, view, deadline_min(deadline, deadline_in(LINK_MS)));
     /* A server that has never replicated has no position to lose. */
     if (link < 0)
-        (void)redis_command_args(view->client, deadline, NULL, "REPLICAOF", "NO", "ONE");
+        (void)redis_command_args(view->client, deadline, nullptr, "REPLICAOF", "NO", "ONE");
     return link;
 }
 
@@ -81,7 +81,7 @@ static int download(const struct redis_server *server, int directory, const char
 {
     struct redis_endpoint endpoint = server->endpoint;
     cleanup_privileges struct privileges before = privileges_assume(user);
-    cleanup_free char *partial = xasprintf("%s.partial", name), *problem = NULL;
+    cleanup_free char *partial = xasprintf("%s.partial", name), *problem = nullptr;
     cleanup_close int fd =
         openat(directory, partial, O_WRONLY | O_CREAT | O_TRUNC | O_NONBLOCK | O_CLOEXEC, 0600);
     struct redis_snapshot snapshot = {.fd = fd, .on_progress = keep_downloading};
@@ -129,7 +129,7 @@ static int open_data_dir(const struct redis_server *server, const char *path)
 
 static int save_in_data_dir(const struct redis_server *server, struct deadline deadline)
 {
-    cleanup_strlist struct strlist settings = {0};
+    cleanup_strlist struct strlist settings = {};
     cleanup_close int directory = -1;
 
     if (!server->conf)
@@ -146,7 +146,7 @@ static int save_in_state_dir(const struct redis_server *server, struct deadline 
 {
     const char *path = server->context->state_dir;
     cleanup_close int directory = open(path, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    int rc = directory < 0 ? -errno : download(server, directory, RESCUED_FILE, NULL, deadline);
+    int rc = directory < 0 ? -errno : download(server, directory, RESCUED_FILE, nullptr, deadline);
 
     if (rc)
         log_error("the dataset of this server could not be saved: %s", strerror(-rc));

@@ -16,10 +16,10 @@
 #include <string.h>
 
 /* A restart normally takes 20 to 60 ms, but a failed demotion costs more than a slow one. */
-#define RESTART_MS 10000
+constexpr int RESTART_MS = 10000;
 
 /* A server with a small dataset is gone within this time after SIGKILL. */
-#define EXIT_WAIT_MS 20
+constexpr int EXIT_WAIT_MS = 20;
 
 /*
  * Sends REPLICAOF, and confirms the new role with INFO. A demotion closes the clients first, since
@@ -28,9 +28,9 @@
 static enum ocf_exit change_role(const struct redis_server *server, struct redis_view *view,
                                  enum redis_role role)
 {
-    static const char *const close_clients[] = {"CLIENT", "KILL", "TYPE", "normal", NULL};
+    static const char *const close_clients[] = {"CLIENT", "KILL", "TYPE", "normal", nullptr};
     static const char *const detach[] = {"REPLICAOF", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT,
-                                         NULL};
+                                         nullptr};
     struct deadline deadline =
         deadline_min(server->context->deadline, deadline_in(SERVER_RESPONSE_MS));
     bool is_promotion = role == REDIS_ROLE_PRIMARY;
@@ -38,7 +38,7 @@ static enum ocf_exit change_role(const struct redis_server *server, struct redis
     int rc;
 
     if (is_promotion)
-        rc = redis_command_args(view->client, deadline, NULL, "REPLICAOF", "NO", "ONE");
+        rc = redis_command_args(view->client, deadline, nullptr, "REPLICAOF", "NO", "ONE");
     else
         rc = redis_command_after(view->client, deadline, close_clients, detach);
     if (rc)
@@ -76,7 +76,7 @@ static enum ocf_exit fail_promotion(const struct redis_server *server, const cha
 
 static enum ocf_exit promote_by_watch(const struct redis_server *server, struct redis_view *view)
 {
-    cleanup_free char *reason = NULL;
+    cleanup_free char *reason = nullptr;
 
     /*
      * The agent does not need to know the role itself. redis-watch has its own connection and
@@ -141,7 +141,7 @@ static bool has_died(const struct redis_view *view)
 
 static enum ocf_exit demote_by_watch(const struct redis_server *server, struct redis_view *view)
 {
-    cleanup_free char *reason = NULL;
+    cleanup_free char *reason = nullptr;
     enum redis_watch_reply result = redis_watch_request(server, "demote", &reason);
     struct redis_watch_status watch;
 
@@ -239,7 +239,7 @@ static enum ocf_exit restart_as_replica(const struct redis_server *server,
 
 static bool may_restart(const struct redis_server *server, const struct redis_view *view)
 {
-    cleanup_free char *unusable = NULL;
+    cleanup_free char *unusable = nullptr;
 
     if (!view->crashed || !redis_is_promoted(server))
         return false;
@@ -252,7 +252,7 @@ static bool may_restart(const struct redis_server *server, const struct redis_vi
 enum ocf_exit redis_demote_crashed(const struct redis_server *server,
                                    const struct redis_watch_status *watch, struct redis_view *view)
 {
-    cleanup_free char *reason = NULL;
+    cleanup_free char *reason = nullptr;
 
     if (may_restart(server, view)) {
         bool has_failed = !redis_flag_is_set(server, REDIS_FLAG_DEPOSED);

@@ -25,9 +25,9 @@
 #include <sys/param.h>
 #include <sys/stat.h>
 
-#define START_POLL_MS 3
-#define REASON_SIZE   128   /* Pacemaker keeps this many bytes of an exit reason. */
-#define OPEN_FILES    10032 /* The default maxclients, plus 32 for Redis itself. */
+constexpr int START_POLL_MS = 3;
+constexpr int REASON_SIZE = 128;  /* Pacemaker keeps this many bytes of an exit reason. */
+constexpr int OPEN_FILES = 10032; /* The default maxclients, plus 32 for Redis itself. */
 
 /*
  * Returns the server's oom_score_adj, or 0 if redis.conf decides otherwise. Redis would set its own
@@ -41,7 +41,7 @@ static int choose_oom_score(const struct redis_server *server)
 {
     int64_t memory = memory_limit(getpid());
     int share = 1000 - (int)(redis_usable_memory(memory) * 1000 / memory);
-    cleanup_free char *inherited = NULL;
+    cleanup_free char *inherited = nullptr;
 
     if (redis_conf_equals(server->conf, "oom-score-adj", "no") ||
         redis_conf_equals(server->conf, "oom-score-adj", "absolute"))
@@ -56,31 +56,31 @@ static void add_oom_options(const struct redis_server *server, struct strlist *c
 {
     if (redis_conf_value(server->conf, "oom-score-adj"))
         return;
-    strlist_append(command, "--oom-score-adj", "relative", NULL);
+    strlist_append(command, "--oom-score-adj", "relative", nullptr);
     if (!redis_conf_value(server->conf, "oom-score-adj-values"))
-        strlist_append(command, "--oom-score-adj-values", "0", "0", "1000", NULL);
+        strlist_append(command, "--oom-score-adj-values", "0", "0", "1000", nullptr);
 }
 
 /* Adds the part of the command line that precedes the options of redis_data_prepare(). */
 static void add_base_options(const struct redis_server *server, struct strlist *command)
 {
-    strlist_append(command, server->binary, server->config, NULL);
+    strlist_append(command, server->binary, server->config, nullptr);
     redis_port_options(server, command);
-    strlist_append(command, "--daemonize", "no", "--supervised", "no", NULL);
+    strlist_append(command, "--daemonize", "no", "--supervised", "no", nullptr);
     add_oom_options(server, command);
     /* By default, the primary would report the replica's source address to Sentinel. */
     if (server->mode == REDIS_MODE_PROMOTABLE &&
         str_is_empty(redis_conf_value(server->conf, "replica-announce-ip")))
-        strlist_append(command, "--replica-announce-ip", server->address, NULL);
+        strlist_append(command, "--replica-announce-ip", server->address, nullptr);
 }
 
 static void add_role_options(const struct redis_server *server, struct strlist *command)
 {
     if (server->mode != REDIS_MODE_PLAIN)
-        strlist_append(command, "--replicaof", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT, NULL);
+        strlist_append(command, "--replicaof", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT, nullptr);
     /* These are the values that redis-watch maintains at run time. */
     if (server->mode == REDIS_MODE_PROMOTABLE)
-        strlist_append(command, "--replica-priority", "0", "--repl-backlog-ttl", "0", NULL);
+        strlist_append(command, "--replica-priority", "0", "--repl-backlog-ttl", "0", nullptr);
 }
 
 /* Returns the current size of the server's log file, or 0 if it logs to its standard output. */
@@ -101,8 +101,8 @@ static char *find_exit_cause(const struct redis_server *server, off_t from, bool
 {
     cleanup_free char *output_path = redis_output_path(server->context);
     cleanup_free char *log_path = redis_conf_path(server->conf, "logfile");
-    cleanup_free char *output = NULL, *log = NULL;
-    char *cause = NULL;
+    cleanup_free char *output = nullptr, *log = nullptr;
+    char *cause = nullptr;
 
     (void)file_read(output_path, 1 << 20, &output);
     if (log_path) {
@@ -120,7 +120,7 @@ static char *find_exit_cause(const struct redis_server *server, off_t from, bool
 /* Returns the file or directory that the server has failed to load. The caller frees the path. */
 static char *find_damaged_path(const struct redis_server *server, const char *cause)
 {
-    cleanup_strlist struct strlist settings = {0};
+    cleanup_strlist struct strlist settings = {};
     bool is_aof = redis_stored_load(server->context).from_aof || strstr(cause, "AOF");
     struct stat status;
     const char *dir;
@@ -143,7 +143,7 @@ static char *find_damaged_path(const struct redis_server *server, const char *ca
 /* Returns true if `cause` may only mean that the files need another program or configuration. */
 static bool needs_other_program(const struct redis_server *server, const char *cause)
 {
-    cleanup_strlist struct strlist settings = {0};
+    cleanup_strlist struct strlist settings = {};
 
     if (!strcasestr(cause, "unknown command"))
         return strcasestr(cause, "module") || strstr(cause, "version");
@@ -171,13 +171,13 @@ static void record_unloadable(const struct redis_server *server, const char *cau
  */
 static char *format_corruption_advice(const struct redis_server *server, const char *cause)
 {
-    cleanup_free char *error = cause ? redis_log_describe_damage(cause) : NULL;
-    cleanup_free char *path = NULL;
+    cleanup_free char *error = cause ? redis_log_describe_damage(cause) : nullptr;
+    cleanup_free char *path = nullptr;
     const char *user;
     char *reason;
 
     if (server->mode != REDIS_MODE_PROMOTABLE || !error)
-        return NULL;
+        return nullptr;
     record_unloadable(server, cause);
     user = server_user(server->params->user, server->binary);
     path = find_damaged_path(server, cause);
@@ -197,7 +197,7 @@ char *redis_log_tail(const struct redis_server *server)
 
 char *redis_corruption_advice(const struct redis_server *server)
 {
-    cleanup_free char *log = redis_log_tail(server), *cause = NULL;
+    cleanup_free char *log = redis_log_tail(server), *cause = nullptr;
     bool in_config;
 
     cause = redis_log_exit_reason(log, server->config, &server->privileges, &in_config);
@@ -232,7 +232,7 @@ static enum ocf_exit check_started(const struct redis_server *server, const stru
 {
     bool is_alive = redis_state_is_alive(view->state);
     bool is_candidate = is_alive && redis_server_is_watched(server);
-    cleanup_free char *missing = NULL;
+    cleanup_free char *missing = nullptr;
     int rc;
 
     if (is_candidate || view->state == REDIS_ACCESS_DENIED)
@@ -291,7 +291,7 @@ enum ocf_exit redis_launch(const struct redis_server *server, struct proc_id *id
 {
     const char *user = server_user(server->params->user, server->binary);
     cleanup_free char *output = redis_output_path(server->context);
-    cleanup_strlist struct strlist command = {0};
+    cleanup_strlist struct strlist command = {};
     cleanup_sandbox struct sandbox sandbox = SANDBOX_CLOSED;
     off_t log_end = find_log_end(server);
     enum ocf_exit outcome;
@@ -389,10 +389,10 @@ void redis_set_replication_credentials(const struct redis_server *server, struct
     if (!server->params->auth_file || server->params->upstream)
         return;
     if (credentials->replication_username)
-        rc = redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "masteruser",
+        rc = redis_command_args(view->client, deadline, nullptr, "CONFIG", "SET", "masteruser",
                                 credentials->replication_username);
     if (!rc && credentials->replication_password)
-        rc = redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "masterauth",
+        rc = redis_command_args(view->client, deadline, nullptr, "CONFIG", "SET", "masterauth",
                                 credentials->replication_password);
     if (rc)
         log_warning("auth_file: cannot set the replication credentials: %s",

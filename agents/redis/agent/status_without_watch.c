@@ -8,8 +8,8 @@
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "lib/pacemaker/cib.h"
 
-#define PING_PERIOD_S 10
-#define PING_MARGIN_S 2
+constexpr int PING_PERIOD_S = 10;
+constexpr int PING_MARGIN_S = 2;
 
 /*
  * Redis considers a link up until nothing has arrived for repl-timeout, which is 60 s by default.
@@ -83,5 +83,5 @@ void redis_status_publish(const struct redis_server *server, const struct redis_
 
 void redis_status_publish_stopped(const struct redis_server *server)
 {
-    publish(server, "down", NULL);
+    publish(server, "down", nullptr);
 }

@@ -11,13 +11,14 @@
 #include <errno.h>
 #include <signal.h>
 
-#define RETRY_MS           1000 /* The interval between shutdown requests. */
-#define SAVE_POLL_MS       50
-#define FAILOVER_MS        1000 /* An outage that needs no action by Pacemaker ends within this time. */
-#define TERM_GRACE_MS      2000
-#define KILL_RESERVE_MS    1500
+constexpr int RETRY_MS = 1000; /* The interval between shutdown requests. */
+constexpr int SAVE_POLL_MS = 50;
+constexpr int FAILOVER_MS =
+    1000; /* An outage that needs no action by Pacemaker ends within this time. */
+constexpr int TERM_GRACE_MS = 2000;
+constexpr int KILL_RESERVE_MS = 1500;
 #define DISTANT_SAVE_POINT "86400 1"
-#define WORKING_MS         30000 /* redis-watch tolerates a slow command for the same time. */
+constexpr int WORKING_MS = 30000; /* redis-watch tolerates a slow command for the same time. */
 
 static bool refresh_info(struct redis_view *view)
 {
@@ -30,7 +31,7 @@ static bool refresh_info(struct redis_view *view)
  */
 static bool is_connected(const struct redis_server *server, struct redis_view *view)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     if (!refresh_info(view)) {
         redis_client_close(&view->client);
@@ -98,7 +99,7 @@ static bool save_position(const struct redis_server *server, struct redis_view *
     if (!await_children(server, view, deadline))
         return false;
     offset = redis_info_offset(&view->info);
-    if (redis_command_args(view->client, deadline, NULL, "BGSAVE") ||
+    if (redis_command_args(view->client, deadline, nullptr, "BGSAVE") ||
         !await_children(server, view, deadline))
         return false;
     return str_eq(view->info.rdb_save_status, "ok") && !view->info.changes &&
@@ -128,7 +129,7 @@ static const char *shutdown_mode(const struct redis_server *server, const struct
         return "SAVE";
     if (is_durable(server, view))
         return "NOSAVE";
-    return needs_explicit_save(server, view) ? "SAVE" : NULL;
+    return needs_explicit_save(server, view) ? "SAVE" : nullptr;
 }
 
 static bool has_data_to_save(const struct redis_server *server, const struct redis_view *view)
@@ -158,7 +159,7 @@ static void prepare_shutdown(const struct redis_server *server, struct redis_vie
     view->has_incomplete_aof = redis_data_has_incomplete_aof(server, view);
     /* With any save point, SIGTERM writes an RDB file too. */
     if (view->has_incomplete_aof)
-        (void)redis_command_args(view->client, deadline, NULL, "CONFIG", "SET", "save",
+        (void)redis_command_args(view->client, deadline, nullptr, "CONFIG", "SET", "save",
                                  DISTANT_SAVE_POINT);
     if (view->has_incomplete_aof || *has_tried || !is_durable(server, view))
         return;
@@ -185,7 +186,8 @@ static int send_shutdown(const struct redis_server *server, struct redis_view *v
     /* While its first AOF is only scheduled, Redis would exit without writing it. */
     if (view->info.aof_rewrite_scheduled && !str_eq(view->info.aof_rewrite_status, "err"))
         return 0;
-    rc = redis_command_args(view->client, deadline, NULL, "SHUTDOWN", shutdown_mode(server, view));
+    rc = redis_command_args(view->client, deadline, nullptr, "SHUTDOWN",
+                            shutdown_mode(server, view));
     if (rc == -ECONNRESET || rc == -EPROTO)
         return 0;
     if (rc != -EREMOTEIO)

@@ -14,16 +14,17 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#define DUMPS_KEPT 10 /* This applies to each reason, so that crashes displace no failover. */
+constexpr int DUMPS_KEPT =
+    10; /* This applies to each reason, so that crashes displace no failover. */
 
 /* Names sort by time, but the clock may have been set back before the dump `newest`. */
 static void remove_old_dumps(const char *prefix, const char *newest)
 {
     cleanup_free char *pattern = xasprintf("%s-*", prefix);
-    glob_t dumps = {0};
+    glob_t dumps = {};
     size_t left;
 
-    (void)glob(pattern, 0, NULL, &dumps);
+    (void)glob(pattern, 0, nullptr, &dumps);
     left = dumps.gl_pathc;
     for (size_t i = 0; i < dumps.gl_pathc && left > DUMPS_KEPT; i++) {
         if (!str_eq(dumps.gl_pathv[i], newest) && file_remove(dumps.gl_pathv[i]) == 0)
@@ -34,7 +35,7 @@ static void remove_old_dumps(const char *prefix, const char *newest)
 
 static int copy_dump(int fd, const char *prefix)
 {
-    cleanup_free char *path = NULL;
+    cleanup_free char *path = nullptr;
     char time[32];
     struct stat status;
     void *bytes;
@@ -42,7 +43,7 @@ static int copy_dump(int fd, const char *prefix)
 
     if (fstat(fd, &status) < 0)
         return -errno;
-    bytes = mmap(NULL, (size_t)status.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
+    bytes = mmap(nullptr, (size_t)status.st_size, PROT_READ, MAP_PRIVATE, fd, 0);
     if (bytes == MAP_FAILED)
         return -errno;
     strftime(time, sizeof(time), "%Y%m%dT%H%M%SZ", gmtime(&status.st_mtime));
@@ -88,10 +89,10 @@ static bool move_next_dump(const char *run_dir, const char *state_dir)
     cleanup_free char *pattern = xasprintf("%s/*.blackbox", run_dir);
     cleanup_free char *lock_path = xasprintf("%s/blackbox.lock", run_dir);
     cleanup_close int lock = open(lock_path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
-    glob_t dumps = {0};
+    glob_t dumps = {};
     int rc = -ENOENT;
 
-    if (glob(pattern, 0, NULL, &dumps) == 0 && flock(lock, LOCK_EX | LOCK_NB) == 0) {
+    if (glob(pattern, 0, nullptr, &dumps) == 0 && flock(lock, LOCK_EX | LOCK_NB) == 0) {
         rc = move_dump(dumps.gl_pathv[0], directory);
         if (rc)
             log_warning("cannot move %s to %s: %s", dumps.gl_pathv[0], directory, strerror(-rc));

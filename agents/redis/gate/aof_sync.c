@@ -13,9 +13,10 @@
 #include <libgen.h>
 #include <sys/param.h>
 
-#define BUFFER_WAIT_MS 200 /* After this, the server is asked again, in case it has exited. */
-#define PAUSE_MIN_US   20
-#define PAUSE_MAX_US   5000
+constexpr int BUFFER_WAIT_MS =
+    200; /* After this, the server is asked again, in case it has exited. */
+constexpr int PAUSE_MIN_US = 20;
+constexpr int PAUSE_MAX_US = 5000;
 
 /* ---- The files ---- */
 

@@ -30,10 +30,7 @@ struct aof_sync {
     bool is_unreadable;
 };
 
-#define AOF_SYNC_CLOSED                                                                            \
-    {                                                                                              \
-        .files = AOF_FILES_CLOSED                                                                  \
-    }
+#define AOF_SYNC_CLOSED {.files = AOF_FILES_CLOSED}
 
 /*
  * Syncs the files up to the request's position, and sets the extent in *mark. `previous` is the

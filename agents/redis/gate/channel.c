@@ -18,7 +18,7 @@
 static const struct field mark_fields[] = {
     FIELD("epoch", struct recorder_mark, epoch, .is_required = true),
     FIELD("offset", struct recorder_mark, offset, .is_required = true),
-    {0},
+    {},
 };
 
 bool channel_is_greeting(int fd)

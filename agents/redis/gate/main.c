@@ -19,12 +19,13 @@
 #include <string.h>
 #include <sys/resource.h>
 
-#define FIRST_ADDRESS     5  /* The index in argv. */
-#define LISTENERS_MAX     17 /* Redis binds up to 16 addresses, and one is the Unix socket. */
-#define OWN_DESCRIPTORS   36 /* Apart from the listeners, these are not available to clients. */
-#define REQUEST_TIMEOUT_S 5
-#define KEEPALIVE_S       60
-#define BACKLOG           65535 /* The kernel lowers this to net.core.somaxconn. */
+constexpr int FIRST_ADDRESS = 5;  /* The index in argv. */
+constexpr int LISTENERS_MAX = 17; /* Redis binds up to 16 addresses, and one is the Unix socket. */
+constexpr int OWN_DESCRIPTORS =
+    36; /* Apart from the listeners, these are not available to clients. */
+constexpr int REQUEST_TIMEOUT_S = 5;
+constexpr int KEEPALIVE_S = 60;
+constexpr int BACKLOG = 65535; /* The kernel lowers this to net.core.somaxconn. */
 
 struct gate {
     struct event_base *base;
@@ -103,7 +104,7 @@ static char *complete_request(struct evbuffer *input)
     const char *body = strchr(text, '\n');
 
     if (!body || sscanf(text, "%zu", &length) != 1 || strlen(body + 1) != length)
-        return NULL;
+        return nullptr;
     return xstrdup(body + 1);
 }
 
@@ -112,9 +113,9 @@ static void on_request(struct bufferevent *connection, void *data)
     const struct gate *gate = data;
     cleanup_secret char *body = complete_request(bufferevent_get_input(connection));
     struct gate_status status = {.port = gate->port};
-    struct gate_settings values = {0};
-    struct strlist settings = {0};
-    cleanup_free char *reply = NULL;
+    struct gate_settings values = {};
+    struct strlist settings = {};
+    cleanup_free char *reply = nullptr;
 
     if (!body)
         return;
@@ -145,8 +146,8 @@ static void on_watch(struct evconnlistener *listener, evutil_socket_t fd, struct
 
     if (!connection)
         abort();
-    bufferevent_setcb(connection, on_request, NULL, on_request_failed, gate);
-    bufferevent_set_timeouts(connection, &(struct timeval){.tv_sec = REQUEST_TIMEOUT_S}, NULL);
+    bufferevent_setcb(connection, on_request, nullptr, on_request_failed, gate);
+    bufferevent_set_timeouts(connection, &(struct timeval){.tv_sec = REQUEST_TIMEOUT_S}, nullptr);
     bufferevent_enable(connection, EV_READ);
 }
 
@@ -155,7 +156,7 @@ static void on_watch(struct evconnlistener *listener, evutil_socket_t fd, struct
 /* Listens on a bound socket. `fd` may be a negative errno value, which is logged and returned. */
 static int add_listener(struct gate *gate, int fd, const char *name, evconnlistener_cb on_accept)
 {
-    struct evconnlistener *listener = NULL;
+    struct evconnlistener *listener = nullptr;
 
     if (fd >= 0)
         listener =
@@ -194,7 +195,7 @@ static int drop_privileges(const struct privileges *user)
 static size_t find_client_limit(const struct gate *gate)
 {
     size_t reserved = OWN_DESCRIPTORS + gate->listener_count;
-    struct rlimit limit = {0};
+    struct rlimit limit = {};
 
     (void)getrlimit(RLIMIT_NOFILE, &limit);
     limit.rlim_cur = limit.rlim_max;
@@ -233,7 +234,7 @@ static void serve(struct gate *gate)
     struct event *terminate = evsignal_new(gate->base, SIGTERM, on_signal, gate->base);
     size_t clients_max = find_client_limit(gate);
 
-    if (!terminate || evsignal_add(terminate, NULL))
+    if (!terminate || evsignal_add(terminate, nullptr))
         abort();
     log_notice("listening on port %d for up to %zu clients", gate->port, clients_max);
     gate->relay = gate_relay_open(gate->base, &gate->barrier, clients_max, connect_to_server,
@@ -272,7 +273,7 @@ static bool parse_arguments(int argc, char **argv, struct privileges *user, int 
 
 int main(int argc, char **argv)
 {
-    struct gate gate = {0};
+    struct gate gate = {};
     struct privileges user;
     int rc;
 

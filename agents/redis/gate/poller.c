@@ -15,14 +15,14 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define IDLE_US            200000
-#define FREE_MISSES        4   /* This many misses cause no delay. */
-#define MISS_US            250 /* Each further one adds this to the delay of a query. */
-#define DELAY_MAX_US       10000
-#define FAILURE_US         5000 /* Each failure in a row adds this to the delay of a connection. */
-#define REPLICA_TIMEOUT_US 1500000 /* redis-watch detects a hang of the local server. */
-#define SLOW_REPLY_US      1000000
-#define REFUSED_US         3000000 /* redis-watch has this long to supply new credentials. */
+constexpr int IDLE_US = 200000;
+constexpr int FREE_MISSES = 4; /* This many misses cause no delay. */
+constexpr int MISS_US = 250;   /* Each further one adds this to the delay of a query. */
+constexpr int DELAY_MAX_US = 10000;
+constexpr int FAILURE_US = 5000; /* Each failure in a row adds this to the delay of a connection. */
+constexpr int REPLICA_TIMEOUT_US = 1500000; /* redis-watch detects a hang of the local server. */
+constexpr int SLOW_REPLY_US = 1000000;
+constexpr int REFUSED_US = 3000000; /* redis-watch has this long to supply new credentials. */
 
 struct server {
     struct gate_poller *poller;
@@ -120,7 +120,7 @@ static void on_replica_result(void *data, int rc, const struct barrier_position 
 static void log_in_to(struct server *server)
 {
     struct gate_poller *poller = server->poller;
-    cleanup_login struct login login = {0};
+    cleanup_login struct login login = {};
     struct redis_endpoint endpoint;
 
     login_open(&login, &poller->settings);
@@ -267,7 +267,7 @@ static void set_process(struct gate_poller *poller, int pid)
     poller->server_pid = pid;
 }
 
-_Static_assert(BARRIER_REPLICAS_MAX == GATE_REPLICAS_MAX, "The barrier has a slot for each.");
+static_assert(BARRIER_REPLICAS_MAX == GATE_REPLICAS_MAX, "The barrier has a slot for each.");
 
 static void apply_orders(struct gate_poller *poller, const struct gate_settings *values)
 {
@@ -298,7 +298,7 @@ void gate_poller_configure(struct gate_poller *poller, const struct gate_setting
 {
     strlist_clear(&poller->settings);
     poller->settings = *settings;
-    *settings = (struct strlist){0};
+    *settings = (struct strlist){};
 
     set_process(poller, values->server_pid);
     apply_orders(poller, values);
@@ -367,7 +367,7 @@ struct gate_poller *gate_poller_open(struct event_base *base, struct barrier *ba
     poller->barrier = barrier;
     poller->relay = relay;
     poller->writer = writer;
-    poller->timer = evtimer_new(base, on_timer, NULL);
+    poller->timer = evtimer_new(base, on_timer, nullptr);
     if (!poller->timer)
         abort();
     server_init(&poller->local, poller, base, on_local_result);
@@ -378,7 +378,7 @@ struct gate_poller *gate_poller_open(struct event_base *base, struct barrier *ba
 
 void gate_poller_close(struct gate_poller *poller)
 {
-    gate_poller_configure(poller, &(struct gate_settings){0}, &(struct strlist){0});
+    gate_poller_configure(poller, &(struct gate_settings){}, &(struct strlist){});
     event_free(poller->timer);
     free(poller);
 }

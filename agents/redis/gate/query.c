@@ -22,7 +22,7 @@ static void fail(struct query *query, int rc, const char *problem)
     else
         redis_wire_close(&query->wire);
     query->state = QUERY_CLOSED;
-    query->done(query->data, rc, NULL);
+    query->done(query->data, rc, nullptr);
 }
 
 void query_close(struct query *query, int rc)
@@ -44,7 +44,7 @@ static void await_connection(struct query *query, int fd, event_callback_fn on_e
     query->writable = event_new(query->base, fd, EV_WRITE, on_event, query);
     if (!query->readable || !query->writable)
         abort();
-    if (event_add(query->readable, NULL) || event_add(query->writable, NULL))
+    if (event_add(query->readable, nullptr) || event_add(query->writable, nullptr))
         query_close(query, -ENOMEM);
 }
 
@@ -86,16 +86,17 @@ static void handle_reply(struct query *query, bool is_error, const char *text)
     if (state == QUERY_IDLE) {
         query_close(query, -EPROTO);
     } else if (state == QUERY_CONNECTING) {
-        int rc = redis_wire_check_greeting(query->has_password, is_error ? text : NULL);
+        int rc = redis_wire_check_greeting(query->has_password, is_error ? text : nullptr);
 
         if (rc)
             fail(query, rc, text);
     } else if (!is_error) {
-        cleanup_free char *both = replication && text ? xasprintf("%s%s", replication, text) : NULL;
+        cleanup_free char *both =
+            replication && text ? xasprintf("%s%s", replication, text) : nullptr;
 
         handle_info(query, both ? both : text);
     } else if (redis_error_of(text) == REDIS_ERROR_BUSY) {
-        query->done(query->data, -EBUSY, NULL);
+        query->done(query->data, -EBUSY, nullptr);
     } else {
         fail(query, -EACCES, text);
     }
@@ -104,7 +105,7 @@ static void handle_reply(struct query *query, bool is_error, const char *text)
 /* Handles the next reply. Returns true if it was the first of two. */
 static bool receive(struct query *query)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     int rc = redis_wire_reply(&query->wire, &reply);
 
     if (reply.count)
@@ -120,7 +121,7 @@ static void on_ready(evutil_socket_t fd, short what, void *data)
     int rc = redis_wire_pump(&query->wire);
 
     if (query->wire.wants_write)
-        (void)event_add(query->writable, NULL);
+        (void)event_add(query->writable, nullptr);
     if (rc)
         query_close(query, rc);
     else if (receive(query))
@@ -142,9 +143,9 @@ void query_send(struct query *query, bool wants_persistence)
     query->wants_persistence = wants_persistence;
     query->state = QUERY_PENDING;
     query->started_us = clock_us();
-    redis_wire_queue(&query->wire, (const char *const[]){"INFO", "replication", NULL});
+    redis_wire_queue(&query->wire, (const char *const[]){"INFO", "replication", nullptr});
     if (wants_persistence)
-        redis_wire_queue(&query->wire, (const char *const[]){"INFO", "persistence", NULL});
+        redis_wire_queue(&query->wire, (const char *const[]){"INFO", "persistence", nullptr});
     on_ready(query->wire.fd, EV_WRITE, query);
 }
 
@@ -153,7 +154,7 @@ void query_send(struct query *query, bool wants_persistence)
 /* Returns 0, or the -errno with which the connection must be closed. */
 static int receive_from_gate(struct query *query)
 {
-    struct recorder_mark answer = {0};
+    struct recorder_mark answer = {};
     /* Our greeting must be the first line. */
     int rc = query->channel.lines ? channel_receive(&query->channel, &answer) : -EAGAIN;
 

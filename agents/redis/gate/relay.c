@@ -17,11 +17,11 @@
 #include <sys/queue.h>
 #include <sys/socket.h>
 
-#define READ_MAX    (64 << 10)
-#define SHARE_MIN   512
-#define LARGE_REPLY 1024
+constexpr int READ_MAX = 64 << 10;
+constexpr int SHARE_MIN = 512;
+constexpr int LARGE_REPLY = 1024;
 /* A client that has lost its server is closed if it reads nothing for this long. */
-#define LINGER_S 10
+constexpr int LINGER_S = 10;
 
 struct stream {
     struct event *readable, *writable; /* These watch the source and the destination. */
@@ -143,7 +143,7 @@ static void set_event(struct event *event, bool is_wanted, const struct timeval 
 static void stream_set_events(const struct gate_relay *relay, struct stream *stream, bool may_read,
                               const struct timeval *write_timeout)
 {
-    set_event(stream->readable, may_read && stream_room(relay, stream) > 0, NULL);
+    set_event(stream->readable, may_read && stream_room(relay, stream) > 0, nullptr);
     set_event(stream->writable, stream->sendable > 0, write_timeout);
 }
 
@@ -266,7 +266,7 @@ static void client_close(struct client *client)
     stream_close(client->relay, &client->requests);
     stream_close(client->relay, &client->replies);
     cleanup_closep(&client->server_fd);
-    client_move(client, NULL);
+    client_move(client, nullptr);
     close(client->fd);
     client->relay->clients--;
     free(client);
@@ -296,8 +296,8 @@ static void client_pump(struct client *client)
         client_close(client);
         return;
     }
-    stream_set_events(relay, requests, !client->is_throttled, NULL);
-    stream_set_events(relay, replies, true, replies->has_ended ? &linger : NULL);
+    stream_set_events(relay, requests, !client->is_throttled, nullptr);
+    stream_set_events(relay, replies, true, replies->has_ended ? &linger : nullptr);
 }
 
 static void on_request(evutil_socket_t fd, short what, void *data)
@@ -442,7 +442,7 @@ void gate_relay_add(struct gate_relay *relay, int client_fd)
     client->first_input = event_new(relay->base, client_fd, EV_READ, on_first_input, client);
     if (!client->first_input)
         abort();
-    set_event(client->first_input, true, NULL);
+    set_event(client->first_input, true, nullptr);
 }
 
 bool gate_relay_has_waiting_clients(const struct gate_relay *relay)

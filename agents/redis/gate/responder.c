@@ -12,8 +12,8 @@
 #include <sys/param.h>
 #include <sys/queue.h>
 
-#define STRANGERS_MAX 1024
-#define HANDSHAKE_S   3
+constexpr int STRANGERS_MAX = 1024;
+constexpr int HANDSHAKE_S = 3;
 
 struct peer {
     struct gate_responder *responder;
@@ -51,7 +51,7 @@ static void peer_unlist(struct peer *peer)
 static void peer_close(struct peer *peer)
 {
     if (peer == peer->responder->primary)
-        peer->responder->primary = NULL;
+        peer->responder->primary = nullptr;
     peer_unlist(peer);
     event_free(peer->readable);
     event_free(peer->timeout);
@@ -151,7 +151,7 @@ bool gate_responder_adopt(struct gate_responder *responder, int fd)
     channel_open(&peer->channel, copy, responder->key);
     peer->readable = event_new(responder->base, copy, EV_READ | EV_PERSIST, on_readable, peer);
     peer->timeout = evtimer_new(responder->base, on_timeout, peer);
-    if (!peer->readable || event_add(peer->readable, NULL))
+    if (!peer->readable || event_add(peer->readable, nullptr))
         abort();
     if (!peer->timeout || evtimer_add(peer->timeout, &(struct timeval){.tv_sec = HANDSHAKE_S}))
         abort();

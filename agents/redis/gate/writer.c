@@ -62,7 +62,7 @@ static int run_job(struct job *job)
     struct watermark mark = {.sequence = job->mark.sequence + 1,
                              .epoch = job->next.epoch,
                              .offset = (uint64_t)job->next.offset};
-    struct watermark previous = {0};
+    struct watermark previous = {};
     int rc;
 
     /* Whatever has overwritten the file may have changed `ended` too, so a new one is needed. */
@@ -92,7 +92,7 @@ static void *run_jobs(void *data)
 
         (void)send(job->socket, &rc, sizeof(rc), MSG_NOSIGNAL);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* ---- The event loop ---- */
@@ -113,7 +113,7 @@ static void on_finished(evutil_socket_t fd, short what, void *data)
         log_error("the AOF lacks writes of the server; this node confirms none until it has them");
     writer->lacks_files = rc == -ENODATA;
     if (writer->lacks_files)
-        recorder_on_position(&writer->recorder, NULL);
+        recorder_on_position(&writer->recorder, nullptr);
     else
         writer->error = rc;
 }
@@ -203,9 +203,9 @@ struct gate_writer *gate_writer_open(struct event_base *base, const struct barri
     writer->socket = ends[0];
     writer->job = (struct job){.fd = fd, .socket = ends[1], .aof = AOF_SYNC_CLOSED, .mark = mark};
     writer->finished = event_new(base, ends[0], EV_READ | EV_PERSIST, on_finished, writer);
-    if (!writer->finished || event_add(writer->finished, NULL))
+    if (!writer->finished || event_add(writer->finished, nullptr))
         abort();
-    if (pthread_create(&writer->thread, NULL, run_jobs, &writer->job))
+    if (pthread_create(&writer->thread, nullptr, run_jobs, &writer->job))
         abort();
     return writer;
 }
@@ -214,7 +214,7 @@ void gate_writer_close(struct gate_writer *writer)
 {
     event_free(writer->finished);
     close(writer->socket);
-    (void)pthread_join(writer->thread, NULL);
+    (void)pthread_join(writer->thread, nullptr);
     close(writer->job.socket);
     aof_sync_close(&writer->job.aof);
     free(writer);

@@ -9,10 +9,10 @@
 #include "lib/ha/redis_resource/running/config_history.h"
 #include <string.h>
 
-#define USERS_MAX      20
-#define USER_NAME_MAX  100 /* Longer names are cut in a list. */
-#define DIFFERENCE_MAX 200 /* Longer texts are cut in a list. */
-#define SUMMARY_MAX    700 /* All facts of a self-check have to fit in one message. */
+constexpr int USERS_MAX = 20;
+constexpr int USER_NAME_MAX = 100;  /* Longer names are cut in a list. */
+constexpr int DIFFERENCE_MAX = 200; /* Longer texts are cut in a list. */
+constexpr int SUMMARY_MAX = 700;    /* All facts of a self-check have to fit in one message. */
 
 struct comparison {
     const struct running_config *running;
@@ -30,7 +30,7 @@ struct comparison {
 /* Returns true if `running` only adds optional addresses, as redis-watch does for a virtual IP. */
 static bool has_same_addresses(const char *configured, const char *running)
 {
-    cleanup_strlist struct strlist added = {0};
+    cleanup_strlist struct strlist added = {};
 
     if (!str_starts(running, configured))
         return false;
@@ -57,8 +57,8 @@ static bool is_restored(const char *name, const char *configured, const char *ru
 static void read_files(const struct strlist *request, struct comparison *comparison)
 {
     struct running_config *files = &comparison->files;
-    cleanup_strlist struct strlist info = {0}, alternatives = {0};
-    cleanup_secrets struct strlist users = {0}, settings = {0};
+    cleanup_strlist struct strlist info = {}, alternatives = {};
+    cleanup_secrets struct strlist users = {}, settings = {};
 
     strlist_lookup_all(request, INSPECT_FILES_INFO, &info);
     strlist_lookup_all(request, INSPECT_FILES_USER, &users);
@@ -75,7 +75,7 @@ static void read_files(const struct strlist *request, struct comparison *compari
         char *value = settings.item[i];
         const char *name = strsep(&value, "=");
         const char *running = strlist_lookup(&comparison->running->settings, name);
-        cleanup_secret char *pair = NULL;
+        cleanup_secret char *pair = nullptr;
 
         if (!running || !value)
             continue;
@@ -91,7 +91,7 @@ static void read_files(const struct strlist *request, struct comparison *compari
 
 static struct config_history *open_history(const struct strlist *request)
 {
-    cleanup_strlist struct strlist lines = {0}, checksums = {0};
+    cleanup_strlist struct strlist lines = {}, checksums = {};
 
     strlist_lookup_all(request, INSPECT_FILES_HISTORY, &lines);
     strlist_lookup_all(request, INSPECT_FILES_CHECKSUM, &checksums);
@@ -167,10 +167,10 @@ static void add_harmful(struct comparison *comparison, const struct difference *
     const char *value = strlist_lookup(&comparison->running->settings, name);
 
     if (difference->subject == DIFFERENCE_USER && !running_config_user(&comparison->files, name)) {
-        strlist_append(&comparison->unsaved_users, name, NULL);
+        strlist_append(&comparison->unsaved_users, name, nullptr);
         return;
     }
-    strlist_append(&comparison->harmful, difference->text, NULL);
+    strlist_append(&comparison->harmful, difference->text, nullptr);
     if (difference->subject != DIFFERENCE_SETTING || str_eq(name, comparison->tracked))
         return;
     if (setting_may_be_advised(name, value))
@@ -185,15 +185,15 @@ static void classify(struct comparison *comparison, const struct difference *dif
         difference->subject == DIFFERENCE_SETTING && str_eq(difference->name, comparison->tracked);
 
     if (difference->subject == DIFFERENCE_USER && rules && !str_starts(rules, "off"))
-        strlist_append(&comparison->changed_users, difference->name, NULL);
+        strlist_append(&comparison->changed_users, difference->name, nullptr);
     if (is_tracked && change != CONFIG_CHANGE_UNKNOWN)
         comparison->is_tracked_unsaved = change == CONFIG_CHANGE_IN_SERVER;
     else if (change == CONFIG_CHANGE_IN_FILES)
-        strlist_append(&comparison->pending, difference->text, NULL);
+        strlist_append(&comparison->pending, difference->text, nullptr);
     else if (difference->is_harmful)
         add_harmful(comparison, difference);
     else
-        strlist_append(&comparison->harmless, difference->text, NULL);
+        strlist_append(&comparison->harmless, difference->text, nullptr);
 }
 
 /* ---- The reply ---- */
@@ -201,7 +201,7 @@ static void classify(struct comparison *comparison, const struct difference *dif
 /* The next two functions clear their list. The caller frees the result. */
 static char *summarize(struct strlist *texts)
 {
-    cleanup_strlist struct strlist all = *texts, shown = {0};
+    cleanup_strlist struct strlist all = *texts, shown = {};
     size_t length = 0;
 
     for (size_t i = 0; i < all.count && length < SUMMARY_MAX - DIFFERENCE_MAX; i++) {
@@ -215,7 +215,7 @@ static char *summarize(struct strlist *texts)
 
 static char *list_users(struct strlist *names)
 {
-    cleanup_strlist struct strlist all = *names, shown = {0};
+    cleanup_strlist struct strlist all = *names, shown = {};
     uint64_t hash = STR_HASH_START;
 
     for (size_t i = 0; i < all.count; i++) {
@@ -231,7 +231,7 @@ static char *list_users(struct strlist *names)
 
 static void write_reply(struct comparison *comparison, unsigned unknown, struct strlist *reply)
 {
-    cleanup_strlist struct strlist lines = comparison->lines, history = {0};
+    cleanup_strlist struct strlist lines = comparison->lines, history = {};
     struct inspect_files_result result = {
         .unknown = unknown,
         .harmful = summarize(&comparison->harmful),
@@ -256,10 +256,10 @@ void files_compare(const struct strlist *request, const struct running_config *r
     struct comparison comparison = {.running = running,
                                     .history = open_history(request),
                                     .tracked = strlist_lookup(request, INSPECT_FILES_TRACKED)};
-    cleanup_differences struct differences list = {0};
+    cleanup_differences struct differences list = {};
 
     read_files(request, &comparison);
-    differences_find(&comparison.files, running, NULL, &list);
+    differences_find(&comparison.files, running, nullptr, &list);
     for_each_difference(difference, &list)
     {
         if (!is_due_to_update(&comparison, difference))
@@ -304,7 +304,7 @@ static bool list_changed_settings(const struct comparison *comparison, struct st
         was_compared = true;
         if (config_history_observe_setting(comparison->history, name, value, true) !=
             CONFIG_CHANGE_IN_FILES)
-            strlist_append(changed, name, NULL);
+            strlist_append(changed, name, nullptr);
     }
     return was_compared;
 }
@@ -318,6 +318,6 @@ void files_find_changes(const struct strlist *request, const struct running_conf
     list_changed_users(&comparison, &comparison.harmful);
     was_compared = list_changed_settings(&comparison, &comparison.harmful);
     if (observe_modules(&comparison, true) != CONFIG_CHANGE_IN_FILES)
-        strlist_append(&comparison.harmful, "the modules", NULL);
+        strlist_append(&comparison.harmful, "the modules", nullptr);
     write_reply(&comparison, was_compared ? 0 : REPORT_UNKNOWN_SETTINGS, reply);
 }

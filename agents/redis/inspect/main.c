@@ -21,7 +21,7 @@ struct address {
 /* A malformed address has no port, so a connection to it fails with -EINVAL. */
 static struct address parse_address(const char *text)
 {
-    struct address address = {0};
+    struct address address = {};
 
     if (text)
         (void)sscanf(text, "%255s %d %d", address.host, &address.port, &address.transport);
@@ -58,9 +58,9 @@ static uint32_t checksum_of(const struct strlist *list)
 static void compare(const struct strlist *request, const struct login *login, struct strlist *reply)
 {
     struct deadline deadline = deadline_in(timeout_of(request));
-    cleanup_running_config struct running_config replica = {0}, primary = {0};
-    cleanup_differences struct differences list = {0};
-    struct inspect_comparison result = {0};
+    cleanup_running_config struct running_config replica = {}, primary = {};
+    cleanup_differences struct differences list = {};
+    struct inspect_comparison result = {};
 
     result.error =
         read_server(login, strlist_lookup(request, INSPECT_PRIMARY), false, deadline, &primary);
@@ -120,14 +120,14 @@ static void examine_upstream(const struct strlist *request, const struct login *
         login_endpoint(login, to.host, to.port, strlist_lookup(request, LOGIN_OWNER));
     struct redis_endpoint upstream = login_endpoint(login, from.host, from.port, false);
     struct redis_endpoint as_replica = upstream;
-    struct upstream_status status = {0};
+    struct upstream_status status = {};
 
     upstream.username = strlist_lookup(request, INSPECT_UPSTREAM_USER);
     upstream.password = strlist_lookup(request, INSPECT_UPSTREAM_PASSWORD);
     as_replica.username = strlist_lookup(request, INSPECT_REPLICATION_USER);
     as_replica.password = strlist_lookup(request, INSPECT_REPLICATION_PASSWORD);
-    upstream_examine(&upstream, strlist_lookup(request, INSPECT_TEST) ? &as_replica : NULL, &local,
-                     deadline_in(timeout_of(request)), &status);
+    upstream_examine(&upstream, strlist_lookup(request, INSPECT_TEST) ? &as_replica : nullptr,
+                     &local, deadline_in(timeout_of(request)), &status);
     fields_to_list(upstream_status_fields, &status, reply);
 }
 
@@ -147,7 +147,7 @@ static void add_lines(const char *text, struct strlist *reply)
 static int send_command(struct redis_client *client, const struct strlist *command,
                         struct deadline deadline, struct strlist *reply)
 {
-    cleanup_strlist struct strlist result = {0};
+    cleanup_strlist struct strlist result = {};
     int rc = command->count
                  ? redis_command(client, deadline, &result, (const char *const *)command->item)
                  : redis_command_info(client, deadline, &result);
@@ -157,7 +157,7 @@ static int send_command(struct redis_client *client, const struct strlist *comma
                     xasprintf(INSPECT_LINE "=%s",
                               rc == -EREMOTEIO ? redis_client_error_text(client) : strerror(-rc)));
     else
-        add_lines(result.count ? result.item[0] : NULL, reply);
+        add_lines(result.count ? result.item[0] : nullptr, reply);
     return rc;
 }
 
@@ -168,8 +168,8 @@ static void run_command(const struct strlist *request, const struct login *login
     struct deadline deadline = deadline_in(timeout_of(request));
     struct address address = parse_address(strlist_lookup(request, INSPECT_SERVER));
     struct redis_endpoint endpoint = login_endpoint(login, address.host, address.port, false);
-    cleanup_strlist struct strlist command = {0};
-    cleanup_free char *problem = NULL;
+    cleanup_strlist struct strlist command = {};
+    cleanup_free char *problem = nullptr;
     int rc = client ? 0 : redis_client_open(&endpoint, deadline, &client, &problem);
 
     strlist_lookup_all(request, INSPECT_ARGUMENT, &command);
@@ -252,7 +252,7 @@ static void probe_all(const struct strlist *request, const struct login *login,
 static void handle(const struct strlist *request, struct strlist *reply)
 {
     const char *task = strlist_lookup(request, INSPECT_TASK);
-    cleanup_login struct login login = {0};
+    cleanup_login struct login login = {};
 
     login_open(&login, request);
     if (str_eq(task, INSPECT_TASK_COMPARE))

@@ -15,7 +15,7 @@
 #include <errno.h>
 #include <string.h>
 
-#define REPLY_MS 5000
+constexpr int REPLY_MS = 5000;
 
 struct sync {
     const struct strlist *request;
@@ -51,7 +51,7 @@ static const char *read_server(const struct redis_endpoint *endpoint, struct run
 
     if (rc)
         return rc == -EREMOTEIO ? "it is busy or loading" : strerror(-rc);
-    return config->has_refused_login ? "it rejects the password that this node has" : NULL;
+    return config->has_refused_login ? "it rejects the password that this node has" : nullptr;
 }
 
 /* Sends a command over a connection of its own. Returns 0 or -errno. */
@@ -59,8 +59,8 @@ static int send_once(const struct redis_endpoint *endpoint, const char *const *c
                      struct strlist *reply)
 {
     struct deadline deadline = deadline_in(REPLY_MS);
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
     int rc = redis_client_open(endpoint, deadline, &client, &problem);
 
     return rc ? rc : redis_command(client, deadline, reply, command);
@@ -73,7 +73,7 @@ static const char *replication_setting(const struct target *target, const char *
 {
     const char *value = strlist_lookup(&target->config.settings, name);
 
-    return str_is_empty(value) ? NULL : value;
+    return str_is_empty(value) ? nullptr : value;
 }
 
 static const char *user_or_default(const char *name)
@@ -92,17 +92,18 @@ static bool allows_replication(const struct sync *run, const struct target *targ
 {
     struct redis_endpoint endpoint = run->source_endpoint;
     const char *user = replication_setting(target, "masteruser");
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
 
     endpoint.username = user;
     endpoint.password = replication_setting(target, "masterauth");
-    if (send_once(&endpoint, (const char *const[]){"REPLCONF", "capa", "eof", NULL}, NULL) < 0)
+    if (send_once(&endpoint, (const char *const[]){"REPLCONF", "capa", "eof", nullptr}, nullptr) <
+        0)
         return false;
     /* Redis 6 has no such command, and our user need not be allowed to run it. */
-    if (send_once(
-            &run->source_endpoint,
-            (const char *const[]){"ACL", "DRYRUN", user_or_default(user), "PSYNC", "?", "-1", NULL},
-            &reply) < 0)
+    if (send_once(&run->source_endpoint,
+                  (const char *const[]){"ACL", "DRYRUN", user_or_default(user), "PSYNC", "?", "-1",
+                                        nullptr},
+                  &reply) < 0)
         return true;
     return reply.count > 0 && str_eq(reply.item[0], "OK");
 }
@@ -129,7 +130,7 @@ static bool allows_daemons(const struct sync *run, const struct target *target)
 static bool can_copy_own_users(const struct sync *run, const struct target *target)
 {
     struct redis_server source = {.endpoint = run->source_endpoint};
-    cleanup_free char *missing = NULL;
+    cleanup_free char *missing = nullptr;
 
     if (!allows_daemons(run, target))
         return false;
@@ -153,10 +154,10 @@ static const char *find_user_obstacle(const struct sync *run, const struct targe
     if (target->keeps_own_users && is_own_user(target, difference->name))
         return "that could lock out redis-watch or replication";
     if (!is_on_both || difference->is_harmful)
-        return NULL;
+        return nullptr;
     if (!running_config_prints_same_rules(&target->config, &run->source))
         return "finish the upgrade first";
-    return NULL;
+    return nullptr;
 }
 
 /* Returns why copying a setting could lose the target's data, or NULL if it could not. */
@@ -177,7 +178,7 @@ static const char *find_data_risk(const struct sync *run, const struct target *t
         return "the primary would evict keys or reject writes, because its dataset is larger";
     if (is_memory_limit && has_setting(target, "replica-ignore-maxmemory", "no"))
         return "the replica would evict keys; set `replica-ignore-maxmemory yes` there first";
-    return NULL;
+    return nullptr;
 }
 
 /* Returns why a difference must not be copied, or NULL if it may. */
@@ -194,7 +195,7 @@ static const char *find_obstacle(const struct sync *run, const struct target *ta
     if (difference->subject == DIFFERENCE_USER)
         return find_user_obstacle(run, target, difference);
     if (str_eq(name, "protected-mode") && str_eq(value, "no"))
-        return NULL;
+        return nullptr;
     if (str_starts(name, "tls-") || str_eq(name, "protected-mode") || str_eq(name, "requirepass"))
         return "that could lock out redis-watch or replication";
     if (str_eq(name, "databases"))
@@ -237,12 +238,12 @@ static bool needs_confirmation(const struct sync *run, const struct target *targ
 static void add_reset(const char *actual, const char *wanted, struct strlist *command)
 {
     if (strstr(wanted, "sanitize-payload")) {
-        strlist_append(command, "reset", NULL);
+        strlist_append(command, "reset", nullptr);
         return;
     }
-    strlist_append(command, "resetpass", "resetkeys", "resetchannels", "-@all", NULL);
+    strlist_append(command, "resetpass", "resetkeys", "resetchannels", "-@all", nullptr);
     if (actual && strstr(actual, " ("))
-        strlist_append(command, "clearselectors", NULL);
+        strlist_append(command, "clearselectors", nullptr);
 }
 
 /* Builds the command that removes a difference. ACL SETUSER applies all of its rules or none. */
@@ -251,20 +252,20 @@ static void build_command(const struct sync *run, const struct target *target,
 {
     const char *name = difference->name;
     cleanup_secret char *rules = xstrdup(running_config_user(&run->source, name));
-    char *state = NULL;
+    char *state = nullptr;
 
     if (difference->subject == DIFFERENCE_SETTING) {
         strlist_append(command, "CONFIG", "SET", name, strlist_lookup(&run->source.settings, name),
-                       NULL);
+                       nullptr);
         return;
     }
     if (!rules) {
-        strlist_append(command, "ACL", "DELUSER", name, NULL);
+        strlist_append(command, "ACL", "DELUSER", name, nullptr);
         return;
     }
-    strlist_append(command, "ACL", "SETUSER", name, NULL);
+    strlist_append(command, "ACL", "SETUSER", name, nullptr);
     add_reset(running_config_user(&target->config, name), rules, command);
-    for (char *rule = strtok_r(rules, " ", &state); rule; rule = strtok_r(NULL, " ", &state))
+    for (char *rule = strtok_r(rules, " ", &state); rule; rule = strtok_r(nullptr, " ", &state))
         strlist_add(command, xstrdup(rule));
 }
 
@@ -272,14 +273,14 @@ static void build_command(const struct sync *run, const struct target *target,
 static const char *copy(const struct sync *run, const struct target *target,
                         const struct difference *difference)
 {
-    cleanup_strlist struct strlist command = {0};
+    cleanup_strlist struct strlist command = {};
     int rc;
 
     build_command(run, target, difference, &command);
-    rc = redis_command(target->client, deadline_in(REPLY_MS), NULL,
+    rc = redis_command(target->client, deadline_in(REPLY_MS), nullptr,
                        (const char *const *)command.item);
     if (rc != -EREMOTEIO)
-        return rc ? strerror(-rc) : NULL;
+        return rc ? strerror(-rc) : nullptr;
     if (redis_error_is_permanent(redis_client_error_text(target->client)))
         return text_format("the cluster's user may not run %s %s", command.item[0],
                            command.item[1]);
@@ -362,8 +363,8 @@ static size_t copy_all(struct sync *run, const struct target *target)
 /* Compares the servers again. Only the `skipped` differences should be left. */
 static void read_back(struct sync *run, const struct target *target, size_t skipped)
 {
-    cleanup_running_config struct running_config config = {0};
-    cleanup_differences struct differences list = {0};
+    cleanup_running_config struct running_config config = {};
+    cleanup_differences struct differences list = {};
     const char *error = read_server(&target->endpoint, &config);
     size_t count = 0;
 
@@ -383,7 +384,7 @@ static void read_back(struct sync *run, const struct target *target, size_t skip
 static const char *target_open(const struct sync *run, struct target *target)
 {
     const char *error;
-    char *problem = NULL;
+    char *problem = nullptr;
 
     target->is_primary = strlist_lookup(run->request, INSPECT_SYNC_IS_PRIMARY);
     error = read_server(&target->endpoint, &target->config);
@@ -455,9 +456,9 @@ void sync_serve(const struct strlist *request, const struct redis_endpoint *sour
     else if (run.is_dry_run || str_eq(step, INSPECT_STEP_COPY))
         sync_target(&run, target);
     if (run.changes)
-        strlist_append(reply, INSPECT_SYNC_CHANGED "=1", NULL);
+        strlist_append(reply, INSPECT_SYNC_CHANGED "=1", nullptr);
     if (run.is_incomplete)
-        strlist_append(reply, INSPECT_SYNC_INCOMPLETE "=1", NULL);
+        strlist_append(reply, INSPECT_SYNC_INCOMPLETE "=1", nullptr);
     running_config_clear(&run.source);
     text_free_all();
 }

@@ -14,7 +14,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define MEMORY_TOLERANCE 20 /* The same dataset can be larger by this fraction on a replica. */
+constexpr int MEMORY_TOLERANCE =
+    20; /* The same dataset can be larger by this fraction on a replica. */
 
 #define set_problem(status, ...) snprintf((status)->problem, sizeof((status)->problem), __VA_ARGS__)
 
@@ -51,8 +52,8 @@ static const char *describe_error(const struct redis_client *client, int rc)
 static int read_server(const struct redis_endpoint *endpoint, const char *settings,
                        struct deadline deadline, struct server *server)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_strlist struct strlist reply = {};
     int rc = redis_client_open(endpoint, deadline, &client, &server->problem);
 
     if (rc)
@@ -132,10 +133,10 @@ static void describe(const struct server *upstream, struct upstream_status *stat
 static void check_compatibility(const struct server *own, const struct server *upstream,
                                 struct upstream_status *status)
 {
-    cleanup_differences struct differences modules = {0};
+    cleanup_differences struct differences modules = {};
     int databases = setting_of(own, "databases");
 
-    differences_find(&own->config, &upstream->config, NULL, &modules);
+    differences_find(&own->config, &upstream->config, nullptr, &modules);
     for_each_difference(difference, &modules) if (difference->is_harmful)
         set_problem(status, "%s on this node", difference->text);
     if (upstream->info.is_sentinel || upstream->info.is_cluster_enabled)
@@ -156,15 +157,16 @@ static void check_compatibility(const struct server *own, const struct server *u
 static void check_permission(struct redis_endpoint endpoint, struct deadline deadline,
                              struct upstream_status *status)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
 
     if (redis_client_open(&endpoint, deadline, &client, &problem)) {
         set_problem(status, "the login for replication has failed: %s", problem);
         return;
     }
-    if (redis_command_args(client, deadline, NULL, "REPLCONF") == 0)
-        (void)redis_command_args(client, deadline, NULL, "PSYNC", "redis-ha-test", "0", "FAILOVER");
+    if (redis_command_args(client, deadline, nullptr, "REPLCONF") == 0)
+        (void)redis_command_args(client, deadline, nullptr, "PSYNC", "redis-ha-test", "0",
+                                 "FAILOVER");
     if (str_starts(redis_client_error_text(client), "NOPERM "))
         set_problem(status, "its user needs +replconf +psync: %s", redis_client_error_text(client));
     else if (redis_error_is_permanent(redis_client_error_text(client)))
@@ -189,7 +191,7 @@ void upstream_examine(const struct redis_endpoint *upstream,
                       const struct redis_endpoint *as_replica, const struct redis_endpoint *local,
                       struct deadline deadline, struct upstream_status *status)
 {
-    __attribute__((cleanup(server_clear))) struct server remote = {0}, own = {0};
+    __attribute__((cleanup(server_clear))) struct server remote = {}, own = {};
     int rc =
         read_server(upstream, "repl*", deadline_in(deadline_left_ms(deadline) * 2 / 3), &remote);
 

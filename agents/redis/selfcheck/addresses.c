@@ -19,15 +19,15 @@
 /* Returns the value of "subnet.IP", or NULL if the routes cannot be read. */
 static const char *find_subnet(const char *ip, struct deadline deadline)
 {
-    const char *const argv[] = {"ip", "-o", strchr(ip, ':') ? "-6" : "-4", "route", "list", "match",
-                                ip,   NULL};
-    cleanup_run struct run_result result = {0};
+    const char *const argv[] = {
+        "ip", "-o", strchr(ip, ':') ? "-6" : "-4", "route", "list", "match", ip, nullptr};
+    cleanup_run struct run_result result = {};
     char address[INET6_ADDRSTRLEN];
 
-    if (address_find_in_subnet(ip, (const char *const[]){ip, NULL}, address))
+    if (address_find_in_subnet(ip, (const char *const[]){ip, nullptr}, address))
         return "address";
     if (run_program(argv, deadline, &result) || result.exit_code)
-        return NULL;
+        return nullptr;
     for (char *rest = result.output, *line; (line = strsep(&rest, "\n"));) {
         if (strstr(line, " dev ") && !strstr(line, " via ") && !str_starts(line, "default"))
             return "route";
@@ -56,7 +56,7 @@ static void report_parameter(char *value, struct deadline deadline)
 
 void report_addresses(struct deadline deadline)
 {
-    cleanup_strlist struct strlist values = {0};
+    cleanup_strlist struct strlist values = {};
     int rc = effective_values(PARAMETERS, deadline, &values);
 
     /* Other findings say that Pacemaker is not running. */

@@ -20,12 +20,12 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define RESPONSE_MS    1000
-#define REPLY_MAX      (16 << 20) /* The history has a line for each user. */
-#define LIMITS_MAX     4096
-#define RESERVED_FILES 32 /* This is CONFIG_MIN_RESERVED_FDS in Redis. */
+constexpr int RESPONSE_MS = 1000;
+constexpr int REPLY_MAX = 16 << 20; /* The history has a line for each user. */
+constexpr int LIMITS_MAX = 4096;
+constexpr int RESERVED_FILES = 32; /* This is CONFIG_MIN_RESERVED_FDS in Redis. */
 
-#define is_one_of(name, ...) str_is_one_of(name, (const char *const[]){__VA_ARGS__, NULL})
+#define is_one_of(name, ...) str_is_one_of(name, (const char *const[]){__VA_ARGS__, nullptr})
 
 /* ---- The settings of the next start ---- */
 
@@ -74,7 +74,7 @@ static const char *configured_value(const struct redis_server *server, const cha
     if (is_one_of(name, "dir", "dbfilename", "appendonly", "appendfilename"))
         return strlist_lookup(data_settings, name);
     if (value && str_eq(name, "unixsocketperm"))
-        return text_format("%lo", strtoul(value, NULL, 8));
+        return text_format("%lo", strtoul(value, nullptr, 8));
     if (value && str_eq(name, "oom-score-adj-values"))
         return text_format("%s %s %s", value, redis_conf_argument(server->conf, name, 1),
                            redis_conf_argument(server->conf, name, 2));
@@ -101,17 +101,17 @@ static void add_pair(struct strlist *request, const char *kind, const char *name
 /* Returns how many clients the running server's limit of open files allows, or NULL. */
 static const char *most_clients(const struct redis_server *server, const char *configured)
 {
-    cleanup_free char *limits = NULL;
+    cleanup_free char *limits = nullptr;
     struct proc_id process;
     const char *line;
     long long files;
 
     if (server_recorded(server->context, &process) != PROC_ALIVE ||
         file_read(text_format("/proc/%d/limits", (int)process.pid), LIMITS_MAX, &limits))
-        return NULL;
+        return nullptr;
     line = strstr(limits, "Max open files");
     if (!line || sscanf(line, "Max open files %lld", &files) != 1)
-        return NULL;
+        return nullptr;
     return text_format("%lld", MIN(files - RESERVED_FILES, atoll(configured)));
 }
 
@@ -135,7 +135,7 @@ static void add_alternatives(const struct redis_server *server, const char *name
 static void add_settings(const struct redis_server *server, const struct scratch_config *scratch,
                          bool is_loading, struct strlist *request)
 {
-    cleanup_strlist struct strlist data_settings = {0};
+    cleanup_strlist struct strlist data_settings = {};
 
     redis_data_configured(server, &data_settings);
     for (size_t i = 0; i + 1 < scratch->settings.count; i += 2) {
@@ -179,7 +179,7 @@ static bool compare(const struct redis_server *server, const struct server_state
 {
     cleanup_unprivileged struct unprivileged inspector = {.program = INSPECT_PROGRAM,
                                                           .reply_max = REPLY_MAX};
-    cleanup_strlist struct strlist checksums = {0};
+    cleanup_strlist struct strlist checksums = {};
     int rc;
 
     redis_conf_checksums(server->conf, &checksums);
@@ -194,9 +194,9 @@ static bool compare(const struct redis_server *server, const struct server_state
 void report_file_differences(const struct redis_server *server,
                              const struct scratch_config *scratch, const struct server_state *state)
 {
-    cleanup_strlist struct strlist history = {0}, drift = {0};
-    cleanup_secrets struct strlist request = {0};
-    struct inspect_files_result result = {0};
+    cleanup_strlist struct strlist history = {}, drift = {};
+    cleanup_secrets struct strlist request = {};
+    struct inspect_files_result result = {};
     const char *text;
 
     if (state->drift_reason)
@@ -227,9 +227,9 @@ static void print_changes(const struct inspect_files_result *result)
 
 void report_run_time_changes(const struct redis_server *server, const struct server_state *state)
 {
-    cleanup_strlist struct strlist history = {0};
-    cleanup_secrets struct strlist request = {0};
-    struct inspect_files_result result = {0};
+    cleanup_strlist struct strlist history = {};
+    cleanup_secrets struct strlist request = {};
+    struct inspect_files_result result = {};
 
     inspect_request_files(&server->endpoint, RESPONSE_MS, &request);
     strlist_add_value(&request, INSPECT_FILES_UNUSABLE, "1");

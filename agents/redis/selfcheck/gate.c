@@ -19,8 +19,8 @@
 #include <poll.h>
 #include <string.h>
 
-#define ADDRESSES_MAX 10
-#define BRIEF_S       2 /* A health check from any other address lasts no longer than this. */
+constexpr int ADDRESSES_MAX = 10;
+constexpr int BRIEF_S = 2; /* A health check from any other address lasts no longer than this. */
 
 /* ---- Clients that bypass the gate ---- */
 
@@ -96,16 +96,16 @@ static const char *direct_address(const char *line, const struct local_clients *
     uint16_t port;
 
     if (!*address)
-        return NULL;
+        return nullptr;
     if (strchr(client_field(line, "flags"), 'U'))
-        return may_be_ours(line, true) ? NULL : "the Unix socket";
+        return may_be_ours(line, true) ? nullptr : "the Unix socket";
     if (sscanf(address, *address == '[' ? "[%45[0-9a-f:.]]:%hu" : "%45[0-9.]:%hu", host, &port) !=
         2)
         return "an unknown address";
     if (is_from_own_address(line) && !local->has_port[port])
-        return NULL;
+        return nullptr;
     if (may_be_ours(line, is_from_own_address(line) || is_server_address(report, host)))
-        return NULL;
+        return nullptr;
     return text_format("%s", host);
 }
 
@@ -113,7 +113,7 @@ void report_direct_clients(const struct redis_server *server, struct redis_clien
                            struct deadline deadline)
 {
     cleanup_free struct local_clients *local = xcalloc(1, sizeof(*local));
-    cleanup_strlist struct strlist reply = {0}, addresses = {0};
+    cleanup_strlist struct strlist reply = {}, addresses = {};
     struct report report;
     int64_t count = 0;
 
@@ -169,5 +169,5 @@ void report_gate_ports(const struct report *report, int timeout_ms)
         has_tested = true;
     }
     if (has_tested)
-        SELFCHECK_PRINT(unreachable_gate, NULL);
+        SELFCHECK_PRINT(unreachable_gate, nullptr);
 }

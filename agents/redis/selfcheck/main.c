@@ -40,18 +40,18 @@
 #include <sys/statvfs.h>
 #include <time.h>
 
-#define RESPONSE_MS 500
-#define PEER_MS     1200 /* A lost SYN is retransmitted after a second. */
-#define TOOL_MS     2000
+constexpr int RESPONSE_MS = 500;
+constexpr int PEER_MS = 1200; /* A lost SYN is retransmitted after a second. */
+constexpr int TOOL_MS = 2000;
 
 /* ---- The machine ---- */
 
 static void report_machine(void)
 {
-    cleanup_free char *overcommit = NULL;
-    cleanup_free char *cpuinfo = NULL;
+    cleanup_free char *overcommit = nullptr;
+    cleanup_free char *cpuinfo = nullptr;
 
-    SELFCHECK_PRINT(clock_s, time(NULL));
+    SELFCHECK_PRINT(clock_s, time(nullptr));
     SELFCHECK_PRINT(memory_bytes, memory_limit(getpid()));
     if (file_read("/proc/sys/vm/overcommit_memory", 16, &overcommit) == 0)
         SELFCHECK_PRINT(overcommit, atoi(overcommit));
@@ -81,7 +81,7 @@ static bool is_unmanaged(const struct ocf_context *context, const char *main_pid
  */
 static void report_unit(const struct ocf_context *context, const char *block)
 {
-    cleanup_strlist struct strlist unit = {0};
+    cleanup_strlist struct strlist unit = {};
     const char *id, *state, *file;
 
     strlist_split(block, &unit);
@@ -112,20 +112,20 @@ static bool lacks_systemd(int rc, const struct run_result *result)
 /* Asks for the units of all services that Pacemaker may manage. Returns what run_program() does. */
 static int query_units(struct run_result *result)
 {
-    cleanup_strlist struct strlist argv = {0};
+    cleanup_strlist struct strlist argv = {};
 
     strlist_append(&argv, "systemctl", "show", "--property=Id,ActiveState,UnitFileState,MainPID",
-                   NULL);
+                   nullptr);
     for_each_product (product)
         strlist_append(&argv, product->server_units[0], product->server_units[1],
-                       product->sentinel_unit, NULL);
-    strlist_append(&argv, "haproxy", NULL);
+                       product->sentinel_unit, nullptr);
+    strlist_append(&argv, "haproxy", nullptr);
     return run_program((const char *const *)argv.item, deadline_in(TOOL_MS), result);
 }
 
 static void report_units(const struct ocf_context *context)
 {
-    cleanup_run struct run_result result = {0};
+    cleanup_run struct run_result result = {};
     int rc = query_units(&result);
     char *block;
 
@@ -156,10 +156,10 @@ static void report_program(enum software software, const char *program,
 /* Returns the parameter `binary` of a resource whose run directory matches, or NULL if none. */
 static const char *configured_binary(const char *pattern)
 {
-    const char *binary = NULL;
-    glob_t files = {0};
+    const char *binary = nullptr;
+    glob_t files = {};
 
-    (void)glob(text_format("%s/watch.params", pattern), 0, NULL, &files);
+    (void)glob(text_format("%s/watch.params", pattern), 0, nullptr, &files);
     for (size_t i = 0; !binary && i < files.gl_pathc; i++)
         binary = text_own(helper_params_value(files.gl_pathv[i], "binary"));
     globfree(&files);
@@ -169,12 +169,12 @@ static const char *configured_binary(const char *pattern)
 /* `haproxy` is the ID of that resource, or empty. Only the VRRP agent creates its directory. */
 static void report_programs(const char *haproxy)
 {
-    report_program(SOFTWARE_PACEMAKER, NULL, NULL);
+    report_program(SOFTWARE_PACEMAKER, nullptr, nullptr);
     report_program(SOFTWARE_HAPROXY,
                    configured_binary(text_format(HAPROXY_RUN_DIRS "%s", *haproxy ? haproxy : "*")),
-                   NULL);
+                   nullptr);
     if (access(RHA_RUN_DIR "/vrrp", F_OK) == 0)
-        report_program(SOFTWARE_KEEPALIVED, configured_binary(RHA_RUN_DIR "/vrrp/*"), NULL);
+        report_program(SOFTWARE_KEEPALIVED, configured_binary(RHA_RUN_DIR "/vrrp/*"), nullptr);
 }
 
 /* ---- The running server ---- */
@@ -182,7 +182,7 @@ static void report_programs(const char *haproxy)
 static void report_version(const char *info)
 {
     static const char *const names[] = {"\nvalkey_version:", "\nredis_version:"};
-    const char *found = NULL;
+    const char *found = nullptr;
 
     for (size_t i = 0; !found && i < ARRAY_SIZE(names); i++) {
         found = strstr(info, names[i]);
@@ -195,7 +195,7 @@ static void report_version(const char *info)
 
 static void report_persistence(struct redis_client *client, const struct redis_info *info)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
 
     if (redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "CONFIG", "GET", "save") == 0)
         SELFCHECK_PRINT(persists, info->aof_enabled || !str_is_empty(redis_field(&reply, "save")));
@@ -206,10 +206,10 @@ static void report_persistence(struct redis_client *client, const struct redis_i
 /* Returns the running server's value of a setting, or NULL if the server does not report it. */
 static const char *running_setting(struct redis_client *client, const char *name)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
 
     if (redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "CONFIG", "GET", name) < 0)
-        return NULL;
+        return nullptr;
     return text_own(xstrdup(redis_field(&reply, name)));
 }
 
@@ -315,7 +315,7 @@ static void report_save(const struct redis_server *server, struct redis_client *
  */
 static void report_save_without_login(const struct redis_server *server)
 {
-    cleanup_free char *statm = NULL;
+    cleanup_free char *statm = nullptr;
     struct proc_id process;
     int64_t pages;
 
@@ -324,13 +324,13 @@ static void report_save_without_login(const struct redis_server *server)
         sscanf(statm, "%*s %" SCNd64, &pages) != 1)
         return;
     SELFCHECK_PRINT(save_needed, true);
-    report_last_save(server, NULL);
+    report_last_save(server, nullptr);
     SELFCHECK_PRINT(save_bytes, pages * sysconf(_SC_PAGESIZE));
 }
 
 static void report_running_bind(struct redis_client *client)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
 
     if (redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "CONFIG", "GET", "bind") == 0)
         SELFCHECK_PRINT(running_bind, redis_field(&reply, "bind"));
@@ -338,7 +338,7 @@ static void report_running_bind(struct redis_client *client)
 
 static void report_default_user(struct redis_client *client)
 {
-    cleanup_secrets struct strlist user = {0};
+    cleanup_secrets struct strlist user = {};
     int is_admin = redis_default_user_is_admin(client, deadline_in(RESPONSE_MS));
 
     if (is_admin < 0 ||
@@ -359,9 +359,9 @@ static const char *find_drift(const struct redis_server *server, struct redis_cl
 static void report_running_server(const struct redis_server *server, bool is_background,
                                   struct server_state *state)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
+    cleanup_strlist struct strlist reply = {};
     struct redis_info info;
     int rc = redis_client_open(&server->endpoint, deadline_in(RESPONSE_MS), &client, &problem);
 
@@ -475,10 +475,10 @@ static void report_peers(const struct redis_server *server, const struct report 
             .port = peer->port,
             .username = server->credentials.replication_username,
             .password = server->credentials.replication_password,
-            .tls = server->uses_tls ? &server->tls_files : NULL,
+            .tls = server->uses_tls ? &server->tls_files : nullptr,
         };
-        cleanup_free char *problem = NULL;
-        cleanup_redis_client struct redis_client *client = NULL;
+        cleanup_free char *problem = nullptr;
+        cleanup_redis_client struct redis_client *client = nullptr;
         int rc;
 
         if (!*peer->host || str_eq(peer->name, report->node) || !report_has_dataset(peer))
@@ -492,9 +492,9 @@ static void report_peers(const struct redis_server *server, const struct report 
 /* Reports each backend in which haproxy-watch has found a problem. */
 static void report_haproxy_backends(void)
 {
-    glob_t run_dirs = {0};
+    glob_t run_dirs = {};
 
-    (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &run_dirs);
+    (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, nullptr, &run_dirs);
     for (size_t i = 0; i < run_dirs.gl_pathc; i++) {
         const char *run_dir = run_dirs.gl_pathv[i], *name = run_dir + strlen(HAPROXY_RUN_DIRS);
         cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics =
@@ -536,7 +536,7 @@ static void report_start_unverified(const char *reason)
 /* Returns false, and reports why, if the address that the server would announce is not known. */
 static bool locate_server(struct redis_server *server)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     int rc = str_eq(server->address, "127.0.0.1") ? redis_server_locate(server, &problem) : 0;
 
     /* A query of Pacemaker has failed. The agent would have more time for it than we have. */
@@ -568,7 +568,7 @@ static void report_aof_replay(const struct dump *dump)
  */
 static bool report_scratch_start(const struct dump *dump, const struct server_state *state)
 {
-    cleanup_scratch_config struct scratch_config config = {0};
+    cleanup_scratch_config struct scratch_config config = {};
     struct scratch_result result = scratch_test_config(dump, &config);
 
     if (result.outcome == SCRATCH_NOT_VERIFIED)
@@ -616,9 +616,9 @@ static bool report_start(struct dump *dump, const struct server_state *state)
 /* Returns why the files on disk are faulty, or NULL. The caller frees the text. */
 static char *test_certificates(const struct redis_server *server, const struct proc_id *process)
 {
-    cleanup_tls_renewal struct tls_renewal renewal = {0};
+    cleanup_tls_renewal struct tls_renewal renewal = {};
     struct tls_test test = {.server = &renewal.server, .client = &renewal.client};
-    char *problem = NULL;
+    char *problem = nullptr;
 
     tls_renewal_open(&renewal, server->conf, &server->privileges, server->endpoint.host,
                      server->endpoint.port);
@@ -649,7 +649,7 @@ static void report_from_watch(const struct report *report)
         SELFCHECK_PRINT(certificate_end_s, (int64_t)report->certificate_s,
                         .certificate_file = report->certificate);
     if (report->ticks_since_s)
-        SELFCHECK_PRINT(ticks_observed_s, time(NULL) - (int64_t)report->ticks_since_s,
+        SELFCHECK_PRINT(ticks_observed_s, time(nullptr) - (int64_t)report->ticks_since_s,
                         .ticks_late_ms = report->late_ms);
     if (*report->obstacle)
         SELFCHECK_PRINT(early_promotion_obstacle, report->obstacle);
@@ -719,8 +719,8 @@ static void report_storage(const struct redis_server *server)
 static void report_redis(struct dump *dump, bool is_background)
 {
     const struct redis_server *server = &dump->server;
-    struct report report = {0};
-    struct server_state state = {0};
+    struct report report = {};
+    struct server_state state = {};
     struct nodes nodes;
 
     config_history_load(&dump->context, &state.history);
@@ -759,7 +759,7 @@ static void report_run_directory(void)
 
 static void report_proxy(const struct ocf_context *context)
 {
-    struct report report = {0};
+    struct report report = {};
     struct nodes nodes;
 
     (void)report_query(context->instance, REPORT_NOW, deadline_in(RESPONSE_MS), &report);
@@ -777,7 +777,7 @@ static void report_proxy(const struct ocf_context *context)
 int main(int argc, char **argv)
 {
     bool is_background = argc == 4 && str_eq(argv[3], SELFCHECK_BACKGROUND_OPTION);
-    struct dump dump = {0};
+    struct dump dump = {};
 
     if (argc != 3 && !is_background) {
         fputs("Usage: redis-selfcheck RESOURCE NODE [" SELFCHECK_BACKGROUND_OPTION "]\n"
@@ -787,7 +787,7 @@ int main(int argc, char **argv)
     }
     signal(SIGPIPE, SIG_IGN);
     ocf_complete_path();
-    (void)setvbuf(stdout, NULL, _IOLBF, 0);
+    (void)setvbuf(stdout, nullptr, _IOLBF, 0);
     dump.context = helper_context("redis", argv[1], argv[2]);
     dump.context.deadline = deadline_in(SELFCHECK_MS);
     SELFCHECK_PRINT(package_version, PACKAGE_VERSION);

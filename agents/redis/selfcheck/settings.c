@@ -13,7 +13,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define PROC_MAX  4096
+constexpr int PROC_MAX = 4096;
 #define UNLIMITED INT_MAX
 
 /* The health check of the read port in templates/haproxy.cfg.tmpl, up to its highest digit. */
@@ -22,7 +22,7 @@
 void report_running_settings(struct redis_client *client, struct deadline deadline)
 {
     for (const struct field *field = selfcheck_fields; field->name; field++) {
-        cleanup_strlist struct strlist reply = {0};
+        cleanup_strlist struct strlist reply = {};
 
         if (!str_starts(field->name, SELFCHECK_SETTING))
             continue;
@@ -99,7 +99,7 @@ static int replica_idle_s(const struct haproxy_sections *sections)
     for (const struct haproxy_section *section = sections->first; section; section = section->next)
         for_each_line (line, section) {
             const char *pattern = haproxy_option(line, "rstring");
-            const char *check = pattern ? strstr(pattern, IDLE_CHECK) : NULL;
+            const char *check = pattern ? strstr(pattern, IDLE_CHECK) : nullptr;
 
             if (check)
                 seconds = atoi(check + strlen(IDLE_CHECK));
@@ -109,10 +109,10 @@ static int replica_idle_s(const struct haproxy_sections *sections)
 
 static void report_configuration(pid_t master, const char *resource)
 {
-    cleanup_free char *path = xasprintf("/proc/%d/cmdline", (int)master), *argument = NULL;
+    cleanup_free char *path = xasprintf("/proc/%d/cmdline", (int)master), *argument = nullptr;
     FILE *arguments = fopen(path, "re");
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
-    cleanup_strlist struct strlist files = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
+    cleanup_strlist struct strlist files = {};
     bool is_config = false;
     size_t size = 0;
     int maxconn, idle_s;
@@ -137,7 +137,7 @@ static void report_configuration(pid_t master, const char *resource)
 /* The kernel's IPv4 settings and its count of sockets in TIME_WAIT cover IPv6 as well. */
 static void report_ports(void)
 {
-    cleanup_free char *reuse = NULL, *range = NULL, *sockets = NULL;
+    cleanup_free char *reuse = nullptr, *range = nullptr, *sockets = nullptr;
     int first, last, waiting;
 
     if (file_read("/proc/sys/net/ipv4/tcp_tw_reuse", PROC_MAX, &reuse) == 0)

@@ -15,8 +15,8 @@
 #include <glob.h>
 #include <string.h>
 
-#define MAPS_MAX (64 * 1024 * 1024)
-#define DELETED  " (deleted)"
+constexpr int MAPS_MAX = 64 * 1024 * 1024;
+#define DELETED " (deleted)"
 
 static const struct program {
     const char *name, *agent;
@@ -24,14 +24,14 @@ static const struct program {
     const char *params; /* For a server, the file there that has the parameter `binary`. */
 } programs[] = {
     {"redis", "redis", "process", "watch.params"},
-    {"redis-watch", "redis", "watch.process", NULL},
-    {"redis-gate", "redis", "gate.process", NULL},
+    {"redis-watch", "redis", "watch.process", nullptr},
+    {"redis-gate", "redis", "gate.process", nullptr},
     {"sentinel", "sentinel", "process", "feed.params"},
-    {"sentinel-feed", "sentinel", "feed.process", NULL},
+    {"sentinel-feed", "sentinel", "feed.process", nullptr},
     {"haproxy", "haproxy", "process", "watch.params"},
-    {"haproxy-watch", "haproxy", "watch.process", NULL},
+    {"haproxy-watch", "haproxy", "watch.process", nullptr},
     {"keepalived", "vrrp", "process", "watch.params"},
-    {"vrrp-watch", "vrrp", "watch.process", NULL},
+    {"vrrp-watch", "vrrp", "watch.process", nullptr},
 };
 
 /*
@@ -45,11 +45,11 @@ static const char *deleted_code(const char *line)
     char permissions[5];
 
     if (length <= strlen(DELETED) || !str_eq(path + length - strlen(DELETED), DELETED))
-        return NULL;
+        return nullptr;
     if (sscanf(line, "%*s %4s", permissions) != 1 || !str_eq(permissions, "r-xp"))
-        return NULL;
+        return nullptr;
     if (str_starts(path, "/memfd:") || str_starts(path, "/dev/zero"))
-        return NULL;
+        return nullptr;
     return text_format("%.*s", (int)(length - strlen(DELETED)), path);
 }
 
@@ -57,7 +57,7 @@ static const char *deleted_code(const char *line)
 static const char *find_deleted_file(pid_t pid)
 {
     const char *path = text_format("/proc/%d/maps", (int)pid);
-    cleanup_free char *maps = NULL;
+    cleanup_free char *maps = nullptr;
     int rc = file_read(path, MAPS_MAX, &maps);
     char *rest = maps, *line;
 
@@ -108,7 +108,7 @@ static const char *examine_server(const char *params, const struct proc_id *proc
 
 static void report_program(const struct program *program, const char *run_dir)
 {
-    const char *params = program->params ? text_format("%s/%s", run_dir, program->params) : NULL;
+    const char *params = program->params ? text_format("%s/%s", run_dir, program->params) : nullptr;
     const char *file;
     struct proc_id process;
 
@@ -124,9 +124,9 @@ void report_outdated_programs(const char *redis_resource)
 {
     for (const struct program *each = programs; each < programs + ARRAY_SIZE(programs); each++) {
         const char *resource = str_eq(each->agent, "redis") ? redis_resource : "*";
-        glob_t run_dirs = {0};
+        glob_t run_dirs = {};
 
-        (void)glob(text_format(RHA_RUN_DIR "/%s/%s", each->agent, resource), 0, NULL, &run_dirs);
+        (void)glob(text_format(RHA_RUN_DIR "/%s/%s", each->agent, resource), 0, nullptr, &run_dirs);
         for (size_t i = 0; i < run_dirs.gl_pathc; i++)
             report_program(each, run_dirs.gl_pathv[i]);
         globfree(&run_dirs);

@@ -162,7 +162,7 @@ static void dispatch_event(struct watch *watch, struct protocol_event *event)
     struct protocol_effects effects;
 
     event->now_ms = (uint64_t)clock_ms();
-    event->unix_s = (uint64_t)time(NULL);
+    event->unix_s = (uint64_t)time(nullptr);
     pass_on_requests(&watch->history, machine_of(watch));
     trace_event(event);
     protocol_event(machine_of(watch), event, &effects);
@@ -198,7 +198,7 @@ static void on_wake_timer(void *watch)
 /* The file is removed, because it applies to only one start of the server. */
 static void read_restore_file(struct watch *watch)
 {
-    cleanup_strlist struct strlist pairs = {0};
+    cleanup_strlist struct strlist pairs = {};
     const char *paused;
     int64_t paused_ms;
 
@@ -206,7 +206,7 @@ static void read_restore_file(struct watch *watch)
     paused = strlist_lookup(&pairs, RESTORE_PAUSED_FIELD);
     if (paused && parse_int64(paused, 0, clock_ms(), &paused_ms) == 0)
         history_expect_restore(&watch->history, (uint64_t)paused_ms);
-    (void)state_file_write(watch->context.run_dir, RESTORE_FILE, NULL);
+    (void)state_file_write(watch->context.run_dir, RESTORE_FILE, nullptr);
 }
 
 static void open_server_modules(struct watch *watch)

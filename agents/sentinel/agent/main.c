@@ -18,9 +18,11 @@
 #include <string.h>
 #include <time.h>
 
-#define NAME_CHARS      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_"
-#define DISCOVERY_MS    60000 /* Sentinels that start together need time to find each other. */
-#define RESTART_CYCLE_S 9     /* The period over which the restarts of all Sentinels are spread. */
+#define NAME_CHARS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789.-_"
+constexpr int DISCOVERY_MS =
+    60000; /* Sentinels that start together need time to find each other. */
+constexpr int RESTART_CYCLE_S =
+    9; /* The period over which the restarts of all Sentinels are spread. */
 
 /* ---- sentinel-feed, which writes the attributes ---- */
 
@@ -41,11 +43,11 @@ static void stop_feed(const struct sentinel_server *server)
 
     (void)helper_terminate(server->context);
     /* The record of published values is out of date, because sentinel-feed does not update it. */
-    (void)state_file_write(server->context->run_dir, ATTRIBUTES_FILE, NULL);
+    (void)state_file_write(server->context->run_dir, ATTRIBUTES_FILE, nullptr);
     for (size_t i = 0; i < ARRAY_SIZE(attributes); i++) {
         cleanup_free char *name = xasprintf("%s-%s", server->context->instance, attributes[i]);
 
-        attribute_publish(server->context, name, NULL);
+        attribute_publish(server->context, name, nullptr);
     }
 }
 
@@ -94,9 +96,9 @@ static enum ocf_exit validate_all(const struct sentinel_server *server,
 
 static enum ocf_exit sentinel_validate(const struct ocf_context *context, const void *params)
 {
-    cleanup_sentinel_server struct sentinel_server server = {0};
-    cleanup_sentinel_redis struct sentinel_redis redis = {0};
-    cleanup_redis_conf struct redis_conf *config = NULL;
+    cleanup_sentinel_server struct sentinel_server server = {};
+    cleanup_sentinel_redis struct sentinel_redis redis = {};
+    cleanup_redis_conf struct redis_conf *config = nullptr;
 
     sentinel_server_open(&server, context, params);
     sentinel_redis_read(&server, &redis);
@@ -109,9 +111,9 @@ static enum ocf_exit sentinel_validate(const struct ocf_context *context, const 
 static enum ocf_exit replace_sentinel(struct sentinel_server *server,
                                       const struct sentinel_redis *redis)
 {
-    cleanup_redis_conf struct redis_conf *config = NULL;
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_conf struct redis_conf *config = nullptr;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
     enum ocf_exit rc = validate_all(server, redis, &config);
 
     if (!rc)
@@ -138,8 +140,8 @@ static enum ocf_exit replace_sentinel(struct sentinel_server *server,
 
 static enum ocf_exit sentinel_start(const struct ocf_context *context, const void *params)
 {
-    cleanup_sentinel_server struct sentinel_server server = {0};
-    cleanup_sentinel_redis struct sentinel_redis redis = {0};
+    cleanup_sentinel_server struct sentinel_server server = {};
+    cleanup_sentinel_redis struct sentinel_redis redis = {};
 
     sentinel_server_open(&server, context, params);
     sentinel_redis_read(&server, &redis);
@@ -155,7 +157,7 @@ static enum ocf_exit sentinel_start(const struct ocf_context *context, const voi
 static int query_primary(const struct sentinel_server *server, struct redis_client **client,
                          struct sentinel_entry *primary, char **problem)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     int rc = sentinel_connect(server, client, problem);
 
     if (rc)
@@ -170,7 +172,7 @@ static int query_primary(const struct sentinel_server *server, struct redis_clie
 
 static enum ocf_exit check_quorum(const struct sentinel_server *server, struct redis_client *client)
 {
-    int rc = redis_command_args(client, sentinel_deadline(server), NULL, "SENTINEL", "CKQUORUM",
+    int rc = redis_command_args(client, sentinel_deadline(server), nullptr, "SENTINEL", "CKQUORUM",
                                 server->params->master_name);
 
     if (!rc)
@@ -186,8 +188,8 @@ static enum ocf_exit check_health(const struct sentinel_server *server,
                                   const struct sentinel_redis *redis)
 {
     const struct ocf_context *context = server->context;
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
     struct sentinel_entry primary = {.port = 0};
     int rc = query_primary(server, &client, &primary, &problem);
 
@@ -226,8 +228,9 @@ static void wait_for_restart_slot(const struct sentinel_server *server)
 
     for (const char *key = self->peer_keys; (key = strchr(key, '>')); count++)
         earlier += strncmp(++key, self->key, strlen(self->key)) < 0;
-    wait_s = (RESTART_CYCLE_S + earlier * RESTART_CYCLE_S / count - time(NULL) % RESTART_CYCLE_S) %
-             RESTART_CYCLE_S;
+    wait_s =
+        (RESTART_CYCLE_S + earlier * RESTART_CYCLE_S / count - time(nullptr) % RESTART_CYCLE_S) %
+        RESTART_CYCLE_S;
     (void)deadline_sleep(deadline_in(deadline_left_ms(server->context->deadline) / 2),
                          wait_s * 1000);
 }
@@ -241,12 +244,12 @@ static enum ocf_exit check_tls(const struct sentinel_server *server,
                                const struct sentinel_redis *redis, bool *needs_restart)
 {
     const char *path = server->params->config;
-    const struct redis_conf *tls_conf = redis->uses_tls ? redis->conf : NULL;
-    cleanup_redis_conf struct redis_conf *own = NULL;
-    cleanup_free char *problem = NULL, *read_error = NULL;
+    const struct redis_conf *tls_conf = redis->uses_tls ? redis->conf : nullptr;
+    cleanup_redis_conf struct redis_conf *own = nullptr;
+    cleanup_free char *problem = nullptr, *read_error = nullptr;
     cleanup_sentinel_applied struct sentinel_applied applied =
         sentinel_applied_read(server->context->run_dir);
-    cleanup_tls_renewal struct tls_renewal renewal = {0};
+    cleanup_tls_renewal struct tls_renewal renewal = {};
     enum tls_renewal_state state = TLS_UNCHANGED;
     bool has_mode_changed = applied.knows_tls && applied.uses_tls != redis->uses_tls;
     int rc = path ? redis_conf_read(path, &server->privileges, &own, &read_error) : 0;
@@ -300,9 +303,9 @@ static enum ocf_exit apply_tls_changes(struct sentinel_server *server,
 
 static enum ocf_exit sentinel_monitor(const struct ocf_context *context, const void *params)
 {
-    cleanup_sentinel_server struct sentinel_server server = {0};
-    cleanup_sentinel_redis struct sentinel_redis redis = {0};
-    cleanup_free char *unusable = NULL;
+    cleanup_sentinel_server struct sentinel_server server = {};
+    cleanup_sentinel_redis struct sentinel_redis redis = {};
+    cleanup_free char *unusable = nullptr;
     enum proc_state state;
     enum ocf_exit rc;
 
@@ -349,10 +352,10 @@ static enum ocf_exit sentinel_reload(const struct ocf_context *context, const vo
 
 static enum ocf_exit sentinel_stop(const struct ocf_context *context, const void *params)
 {
-    cleanup_sentinel_server struct sentinel_server server = {0};
+    cleanup_sentinel_server struct sentinel_server server = {};
 
     sentinel_server_open(&server, context, params);
-    (void)state_file_write(context->run_dir, CERTIFICATE_REFUSAL_FILE, NULL);
+    (void)state_file_write(context->run_dir, CERTIFICATE_REFUSAL_FILE, nullptr);
     stop_feed(&server);
     if (server_recorded(context, &server.process) != PROC_UNKNOWN)
         return sentinel_terminate(&server, &server.process);
@@ -369,7 +372,7 @@ static const struct ocf_action sentinel_actions[] = {
     {.name = "monitor", .timeout_s = 20, .interval_s = 23, .depth = 10},
     {.name = "reload-agent", .run = sentinel_reload, .timeout_s = 20},
     {.name = "validate-all", .run = sentinel_validate, .needs_valid_params = true, .timeout_s = 10},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 static const struct ocf_agent sentinel_agent = {

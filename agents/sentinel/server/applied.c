@@ -9,12 +9,12 @@
 static const struct field applied_fields[] = {
     FIELD("settings", struct sentinel_applied, settings, .is_verbatim = true),
     FIELD("tls", struct sentinel_applied, uses_tls, FIELD_IF(struct sentinel_applied, knows_tls)),
-    {0},
+    {},
 };
 
 struct sentinel_applied sentinel_applied_read(const char *run_dir)
 {
-    struct sentinel_applied record = {0};
+    struct sentinel_applied record = {};
 
     (void)state_record_read(run_dir, APPLIED_FILE, applied_fields, &record);
     return record;
@@ -27,7 +27,7 @@ void sentinel_applied_clear(struct sentinel_applied *record)
 
 void sentinel_applied_set_settings(const char *run_dir, const char *settings)
 {
-    struct sentinel_applied record = {0};
+    struct sentinel_applied record = {};
     struct state_edit edit = state_record_edit(run_dir, APPLIED_FILE, applied_fields, &record);
 
     str_replace(&record.settings, settings);
@@ -36,7 +36,7 @@ void sentinel_applied_set_settings(const char *run_dir, const char *settings)
 
 void sentinel_applied_set_tls(const char *run_dir, bool uses_tls)
 {
-    struct sentinel_applied record = {0};
+    struct sentinel_applied record = {};
     struct state_edit edit = state_record_edit(run_dir, APPLIED_FILE, applied_fields, &record);
 
     record.knows_tls = true;

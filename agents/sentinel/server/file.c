@@ -36,7 +36,7 @@ enum ocf_exit sentinel_read_config(const struct sentinel_server *server,
 {
     const char *path = server->params->config;
     int port = (int)server->params->port;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     int rc = path ? redis_conf_read(path, &server->privileges, config, &problem) : 0;
 
     if (rc)
@@ -96,12 +96,12 @@ static int copy_config(const struct sentinel_server *server, const struct sentin
                        FILE *out)
 {
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     int rc = file_read(server->params->config, CONFIG_FILE_MAX, &text);
     char *rest = text, *line;
 
     while ((line = strsep(&rest, "\n"))) {
-        cleanup_strlist struct strlist tokens = {0};
+        cleanup_strlist struct strlist tokens = {};
 
         strlist_split(line, &tokens);
         fprintf(out, "%s\n", is_omitted(&tokens, server, redis) ? "" : line);
@@ -114,7 +114,7 @@ static int copy_config(const struct sentinel_server *server, const struct sentin
 /* Writes nothing if `value` is NULL. */
 static void write_directive(const char *key, const char *value, FILE *out)
 {
-    cleanup_free char *quoted = value ? redis_conf_quote(value) : NULL;
+    cleanup_free char *quoted = value ? redis_conf_quote(value) : nullptr;
 
     if (quoted)
         fprintf(out, "%s %s\n", key, quoted);
@@ -266,7 +266,7 @@ static int complete_identity(struct sentinel_server *server)
 static int generate_config(const struct sentinel_server *server, const struct sentinel_redis *redis,
                            const struct redis_conf *config)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
     int rc = 0;
@@ -290,7 +290,7 @@ enum ocf_exit sentinel_write_config(struct sentinel_server *server,
                                     const struct sentinel_redis *redis,
                                     const struct redis_conf *config)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     int rc = node_address(server->context, server->params->address, server->self.address,
                           sizeof(server->self.address), &problem);
 

@@ -125,5 +125,5 @@ const struct param sentinel_param_table[] = {
             "Everything after the key is taken "
             "literally as the value. Changes are applied by the next monitor operation.",
     },
-    {.name = NULL},
+    {.name = nullptr},
 };

@@ -15,9 +15,9 @@
 #include "lib/redis/tls.h"
 #include <errno.h>
 
-#define DOWN_AFTER_MS 1000
-#define WATCH_MS      200 /* This is enough because redis-watch never blocks. */
-#define CONNECT_MS    500
+constexpr int DOWN_AFTER_MS = 1000;
+constexpr int WATCH_MS = 200; /* This is enough because redis-watch never blocks. */
+constexpr int CONNECT_MS = 500;
 
 static bool read_endpoint(const struct sentinel_server *server, struct redis_saved_endpoint *saved)
 {
@@ -50,7 +50,7 @@ static void read_conf(const struct sentinel_server *server, const char *path,
                       struct sentinel_redis *redis)
 {
     const struct privileges privileges = redis_privileges(server);
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     add_file_stamp(redis, path);
     if (redis_conf_read(path, &privileges, &redis->conf, &problem) < 0)
@@ -61,8 +61,8 @@ static void read_conf(const struct sentinel_server *server, const char *path,
 static void read_resource(const struct sentinel_server *server, struct sentinel_redis *redis)
 {
     struct redis_saved_endpoint saved;
-    cleanup_free char *problem = NULL;
-    struct credentials *own = &redis->credentials, inherited = {0};
+    cleanup_free char *problem = nullptr;
+    struct credentials *own = &redis->credentials, inherited = {};
     const char *auth_file = saved.auth_file, *config = saved.config;
 
     (void)read_endpoint(server, &saved);
@@ -99,7 +99,7 @@ void sentinel_redis_read(const struct sentinel_server *server, struct sentinel_r
 {
     const char *auth_file = server->params->auth_file;
 
-    *redis = (struct sentinel_redis){0};
+    *redis = (struct sentinel_redis){};
     if (auth_file) {
         add_file_stamp(redis, auth_file);
         redis->error = credentials_read(auth_file, &redis->credentials, &redis->problem);
@@ -129,7 +129,7 @@ void sentinel_find_primary(const struct sentinel_server *server, const char *add
                            char node[NODE_NAME_SIZE], char host[HOST_SIZE], int *port)
 {
     struct redis_saved_endpoint saved;
-    const struct report_node *primary = NULL;
+    const struct report_node *primary = nullptr;
     struct report report;
 
     if (report_query(server->redis, REPORT_NOW, deadline_in(WATCH_MS), &report) == 0)
@@ -153,20 +153,20 @@ void sentinel_find_primary(const struct sentinel_server *server, const char *add
 bool sentinel_is_password_rejected(const struct sentinel_server *server,
                                    const struct sentinel_redis *redis, const char *host, int port)
 {
-    cleanup_tls_files struct redis_tls_files files = {0};
+    cleanup_tls_files struct redis_tls_files files = {};
     const struct privileges privileges = redis_privileges(server);
     const struct redis_endpoint endpoint = {
         .host = host,
         .port = port,
         .username = redis->credentials.username,
         .password = redis->credentials.password,
-        .tls = redis->uses_tls ? &files : NULL,
-        .user = address_is_local(host) ? &privileges : NULL,
+        .tls = redis->uses_tls ? &files : nullptr,
+        .user = address_is_local(host) ? &privileges : nullptr,
     };
     struct deadline deadline = deadline_min(server->context->deadline, deadline_in(CONNECT_MS));
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
 
-    redis_tls_files_find(redis->conf, &privileges, NULL, NULL, NULL, false, &files);
+    redis_tls_files_find(redis->conf, &privileges, nullptr, nullptr, nullptr, false, &files);
     return redis_client_open(&endpoint, deadline, &client, &problem) == -EACCES;
 }

@@ -15,11 +15,11 @@
 #include <signal.h>
 #include <string.h>
 
-#define CLONE_SUFFIX "-clone" /* pcs appends this to the ID of a cloned resource. */
-#define FILES_MAX    10032    /* The default maxclients plus 32 reserved descriptors. */
-#define POLL_MS      20
-#define TERM_MS      3000 /* Sentinel has nothing to save, and normally exits within 100 ms. */
-#define KILL_MS      1000
+#define CLONE_SUFFIX "-clone"    /* pcs appends this to the ID of a cloned resource. */
+constexpr int FILES_MAX = 10032; /* The default maxclients plus 32 reserved descriptors. */
+constexpr int POLL_MS = 20;
+constexpr int TERM_MS = 3000; /* Sentinel has nothing to save, and normally exits within 100 ms. */
+constexpr int KILL_MS = 1000;
 
 #define RESOURCE_FILE "redis"
 #define IDENTITY_FILE "identity"
@@ -40,14 +40,14 @@ char *sentinel_find_unusable_state(const struct sentinel_server *server)
 {
     const char *directory = server->context->state_dir, *name = IDENTITY_FILE;
     int rc = state_file_check(directory, name, is_identity);
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     if (!rc) {
         name = RESOURCE_FILE;
         rc = state_file_check(directory, name, is_resource_id);
     }
     if (!rc)
-        return NULL;
+        return nullptr;
     problem = state_file_problem(rc);
     return xasprintf("%s/%s %s; remove it, and the agent writes a new one", directory, name,
                      problem);
@@ -63,7 +63,7 @@ static char *find_only_redis(struct sentinel_server *server)
 {
     const struct ocf_context *context = server->context;
     cleanup_free char *saved = state_file_read(context->state_dir, RESOURCE_FILE);
-    cleanup_strlist struct strlist ids = {0};
+    cleanup_strlist struct strlist ids = {};
 
     if (!context->in_cluster)
         return xstrdup(saved ? saved : "redis");
@@ -176,7 +176,7 @@ int sentinel_connect(const struct sentinel_server *server, struct redis_client *
 static int wait_until_ready(const struct sentinel_server *server, struct redis_client **client)
 {
     do {
-        cleanup_free char *problem = NULL;
+        cleanup_free char *problem = nullptr;
 
         if (sentinel_connect(server, client, &problem) == 0)
             return 0;
@@ -211,7 +211,7 @@ static enum ocf_exit report_failed_launch(const struct sentinel_server *server, 
 
 enum ocf_exit sentinel_launch(struct sentinel_server *server, struct redis_client **client)
 {
-    const char *const argv[] = {server->binary, server->conf_path, NULL};
+    const char *const argv[] = {server->binary, server->conf_path, nullptr};
     const struct proc_spec spec = {
         .argv = argv,
         .user = server_user(server->params->user, server->binary),

@@ -11,7 +11,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define COMMAND_MS 2000 /* The timeout of each command. */
+constexpr int COMMAND_MS = 2000; /* The timeout of each command. */
 
 /*
  * Sentinel does not start a failover until twice the failover-timeout has passed since the previous
@@ -43,7 +43,7 @@
 static int send_command(struct redis_client *client, const struct strlist *command, char **problem)
 {
     int rc =
-        redis_command(client, deadline_in(COMMAND_MS), NULL, (const char *const *)command->item);
+        redis_command(client, deadline_in(COMMAND_MS), nullptr, (const char *const *)command->item);
 
     if (rc)
         *problem = xasprintf("%s %s failed: %s", command->item[0], command->item[1],
@@ -54,7 +54,7 @@ static int send_command(struct redis_client *client, const struct strlist *comma
 static int set_user(struct redis_client *client, const char *acl, const char *password,
                     char **problem)
 {
-    cleanup_secrets struct strlist command = {0};
+    cleanup_secrets struct strlist command = {};
 
     strlist_split(acl, &command);
     strlist_add(&command, password ? xasprintf(">%s", password) : xstrdup("nopass"));
@@ -66,9 +66,9 @@ static int configure_clients(const struct credentials *credentials, struct redis
                              char **problem)
 {
     const char *password = credentials->sentinel_password;
-    const char *name = password ? credentials->sentinel_username : NULL;
+    const char *name = password ? credentials->sentinel_username : nullptr;
     cleanup_free char *named_user_acl =
-        name ? xasprintf("ACL SETUSER %s reset on +@all &*", name) : NULL;
+        name ? xasprintf("ACL SETUSER %s reset on +@all &*", name) : nullptr;
     int rc = set_user(client, name ? named_user_acl : DEFAULT_USER_ACL, password, problem);
 
     if (rc != -EREMOTEIO || !strstr(redis_client_error_text(client), "'-sentinel|"))
@@ -85,14 +85,14 @@ static int renew_file(const struct sentinel_server *server, struct redis_client 
                       char **problem)
 {
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    cleanup_strlist struct strlist command = {0};
+    cleanup_strlist struct strlist command = {};
     int rc = file_remove(server->conf_path);
 
     if (rc) {
         *problem = xasprintf("cannot remove %s: %s", server->conf_path, strerror(-rc));
         return rc;
     }
-    strlist_append(&command, "SENTINEL", "FLUSHCONFIG", NULL);
+    strlist_append(&command, "SENTINEL", "FLUSHCONFIG", nullptr);
     return send_command(client, &command, problem);
 }
 
@@ -112,7 +112,7 @@ int sentinel_configure(const struct sentinel_server *server, const struct sentin
     cleanup_free char *set = xasprintf("SENTINEL SET %s failover-timeout " FAILOVER_TIMEOUT
                                        " " SENTINEL_NO_DEMOTION " %s",
                                        params->master_name, values);
-    cleanup_strlist struct strlist settings = {0};
+    cleanup_strlist struct strlist settings = {};
     cleanup_sentinel_applied struct sentinel_applied applied =
         sentinel_applied_read(server->context->run_dir);
     int rc;
@@ -140,7 +140,7 @@ bool sentinel_has_credentials(const struct sentinel_server *server,
 {
     cleanup_sentinel_applied struct sentinel_applied applied =
         sentinel_applied_read(server->context->run_dir);
-    const char *stamps = applied.settings ? strchr(applied.settings, '\n') : NULL;
+    const char *stamps = applied.settings ? strchr(applied.settings, '\n') : nullptr;
 
     return stamps && str_eq(stamps + 1, redis->file_stamps);
 }

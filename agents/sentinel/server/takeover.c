@@ -18,7 +18,7 @@
 /* Finds the address on which the port is bound. Connecting to 0.0.0.0 or :: reaches this host. */
 static void find_address(int port, char host[HOST_SIZE])
 {
-    cleanup_listeners struct listeners listeners = {0};
+    cleanup_listeners struct listeners listeners = {};
 
     (void)listeners_read(&listeners);
     for (size_t i = 0; i < listeners.count; i++)
@@ -35,24 +35,24 @@ static int find_extra_primaries(const struct sentinel_server *server,
                                 char **names, char **problem)
 {
     bool has_own_tls = redis_conf_number(config, "tls-port", 0, 65535, 0) == server->params->port;
-    cleanup_tls_files struct redis_tls_files files = {0};
+    cleanup_tls_files struct redis_tls_files files = {};
     char host[HOST_SIZE] = "";
     const struct redis_endpoint endpoint = {
         .host = host,
         .port = (int)server->params->port,
         .username = redis->credentials.sentinel_username,
         .password = redis->credentials.sentinel_password,
-        .tls = has_own_tls || redis->uses_tls ? &files : NULL,
+        .tls = has_own_tls || redis->uses_tls ? &files : nullptr,
         .user = &server->privileges,
     };
     struct sentinel_entry entries[SENTINEL_ENTRIES_MAX];
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_strlist struct strlist extra = {0}, reply = {0};
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_strlist struct strlist extra = {}, reply = {};
     size_t count;
     int rc;
 
-    redis_tls_files_find(has_own_tls ? config : redis->conf, &server->privileges, NULL, NULL, NULL,
-                         false, &files);
+    redis_tls_files_find(has_own_tls ? config : redis->conf, &server->privileges, nullptr, nullptr,
+                         nullptr, false, &files);
     find_address(endpoint.port, host);
     rc = redis_client_open(&endpoint, sentinel_deadline(server), &client, problem);
     if (rc)
@@ -74,8 +74,8 @@ static int find_extra_primaries(const struct sentinel_server *server,
 static enum ocf_exit stop_process(const struct sentinel_server *server, const struct proc_id *id)
 {
     cleanup_free char *unit = server_unit(id->pid, sentinel_deadline(server));
-    const char *const stop[] = {"systemctl", "stop", unit, NULL};
-    cleanup_run struct run_result result = {0};
+    const char *const stop[] = {"systemctl", "stop", unit, nullptr};
+    cleanup_run struct run_result result = {};
 
     log_notice("Stopping the running Sentinel (PID %d%s%s) to start this resource's instance",
                (int)id->pid, unit ? ", unit " : "", unit ? unit : "");
@@ -105,10 +105,10 @@ enum ocf_exit sentinel_stop_foreign(const struct sentinel_server *server,
                                     const struct redis_conf *config)
 {
     int port = (int)server->params->port;
-    cleanup_free char *names = NULL, *problem = NULL;
+    cleanup_free char *names = nullptr, *problem = nullptr;
     struct proc_id id;
     bool is_ours;
-    int rc = listener_owner(NULL, NULL, port, server->binary, &id);
+    int rc = listener_owner(nullptr, nullptr, port, server->binary, &id);
 
     if (rc == -ENOENT || rc == -ESRCH) /* The port is free, or its owner has just been killed. */
         return OCF_SUCCESS;

@@ -28,21 +28,22 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define RESPONSE_MS       1000 /* A Sentinel that takes longer to respond is unreachable. */
-#define POLL_MS           1000
-#define RECONNECT_MS      200
-#define NODES_MS          5000 /* The minimum interval between reads of Corosync's node list. */
-#define PEER_READY_MS     500  /* The time for a new peer to learn our key and authorize it. */
-#define DISCONNECT_ROUNDS 2    /* Once immediately, and once when all Sentinels have switched. */
-#define PROBE_MS          5000 /* The interval between runs of probe_sentinel(). */
-#define PROBE_FAILURES    3    /* Sentinel is out of sync after this many failures in a row. */
+constexpr int RESPONSE_MS = 1000; /* A Sentinel that takes longer to respond is unreachable. */
+constexpr int POLL_MS = 1000;
+constexpr int RECONNECT_MS = 200;
+constexpr int NODES_MS = 5000;     /* The minimum interval between reads of Corosync's node list. */
+constexpr int PEER_READY_MS = 500; /* The time for a new peer to learn our key and authorize it. */
+constexpr int DISCONNECT_ROUNDS =
+    2;                            /* Once immediately, and once when all Sentinels have switched. */
+constexpr int PROBE_MS = 5000;    /* The interval between runs of probe_sentinel(). */
+constexpr int PROBE_FAILURES = 3; /* Sentinel is out of sync after this many failures in a row. */
 
 /*
  * The attribute manager collects changes for this long before it writes them to the CIB. Most
  * changes occur during a failover, when every CIB update makes Pacemaker restart its transition,
  * sometimes after a delay of one second.
  */
-#define DAMPEN_MS 2000
+constexpr int DAMPEN_MS = 2000;
 
 /* Another Sentinel of this resource. */
 struct peer {
@@ -97,7 +98,7 @@ static const struct route_server *find_server(const struct route *route, const c
     for (const struct route_server *s = route->server; s < route->server + route->count; s++)
         if (s->port == port && (str_eq(s->host, host) || address_is_name_of(host, s->node)))
             return s;
-    return NULL;
+    return nullptr;
 }
 
 static const char *address_of(const struct feed *feed, const struct sentinel_entry *primary)
@@ -134,14 +135,14 @@ static void publish_view(struct feed *feed)
     const struct sentinel_view *view = &feed->view;
     bool is_known = *view->primary.host && view->primary.port;
     const char *host = address_of(feed, &view->primary);
-    cleanup_free char *primary = is_known ? xasprintf("%s:%d", host, view->primary.port) : NULL;
-    cleanup_free char *usable = view->usable ? xasprintf("%d", view->usable) : NULL;
+    cleanup_free char *primary = is_known ? xasprintf("%s:%d", host, view->primary.port) : nullptr;
+    cleanup_free char *usable = view->usable ? xasprintf("%d", view->usable) : nullptr;
 
     feed->is_unreachable = false;
     publish(feed, "status", sentinel_status(view));
     publish(feed, "master", primary);
     publish(feed, "sentinels", usable);
-    publish(feed, "out-of-sync", view->is_out_of_sync ? "true" : NULL);
+    publish(feed, "out-of-sync", view->is_out_of_sync ? "true" : nullptr);
     if (is_known && view->primary.is_sdown && !view->is_tilt) {
         cleanup_free char *text = xasprintf(WITNESS_MESSAGE, host, view->primary.port);
 
@@ -169,7 +170,7 @@ static const struct peer *find_sender(const struct feed *feed)
     for (size_t i = feed->peer_count; i > 0; i--)
         if (is_peer_ready(&feed->peers[i - 1]))
             return &feed->peers[i - 1];
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -252,7 +253,7 @@ static const struct route *find_route(const struct feed *feed, const struct sent
         if (!is_ours && find_server(route, primary->host, primary->port))
             return route;
     }
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -293,14 +294,14 @@ static bool apply_promotion(struct feed *feed, const struct sentinel_entry *prim
  */
 static void forbid_demotion(struct feed *feed, const struct sentinel_entry *primary)
 {
-    cleanup_strlist struct strlist arguments = {0};
+    cleanup_strlist struct strlist arguments = {};
 
     if (str_eq(primary->name, feed->params.master_name) || !find_route(feed, primary))
         return;
     if (strlist_contains(&feed->protected_names, primary->name))
         return;
-    strlist_append(&feed->protected_names, primary->name, NULL);
-    strlist_append(&arguments, "SENTINEL", "SET", primary->name, NULL);
+    strlist_append(&feed->protected_names, primary->name, nullptr);
+    strlist_append(&arguments, "SENTINEL", "SET", primary->name, nullptr);
     strlist_split(SENTINEL_NO_DEMOTION, &arguments);
     (void)redis_async_command(feed->sentinel, RESPONSE_MS, on_command_reply, feed,
                               (const char *const *)arguments.item);
@@ -319,7 +320,7 @@ static void authorize_peers(struct feed *feed)
 {
     cleanup_free char *command =
         xasprintf("ACL SETUSER " SENTINEL_PEERS "%s", feed->server.self.peer_keys);
-    cleanup_strlist struct strlist arguments = {0};
+    cleanup_strlist struct strlist arguments = {};
 
     strlist_split(command, &arguments);
     if (feed->is_connected)
@@ -387,7 +388,7 @@ static struct peer *find_peer(struct feed *feed, uint32_t node)
     for (size_t i = 0; i < feed->peer_count; i++)
         if (feed->peers[i].node == node)
             return &feed->peers[i];
-    return NULL;
+    return nullptr;
 }
 
 /* Records a peer's introduction. Returns false if the message is something else. */
@@ -498,7 +499,7 @@ static void on_probe_reply(void *data, const struct redis_reply *reply)
     count = sentinel_entries_read(reply->elements, peers, ARRAY_SIZE(peers));
     for (size_t i = 0; i < count; i++)
         was_accepted |= peers[i].hello_age_ms <= probe_age_ms;
-    finish_probe(feed, was_accepted ? NULL : "it ignores our hello messages");
+    finish_probe(feed, was_accepted ? nullptr : "it ignores our hello messages");
 }
 
 /*
@@ -522,7 +523,7 @@ static void probe_sentinel(struct feed *feed)
         return;
     }
     if (!sender) {
-        finish_probe(feed, NULL);
+        finish_probe(feed, nullptr);
         return;
     }
     publish_hello(feed, sender, 0, primary);

@@ -14,12 +14,12 @@
 #include <errno.h>
 #include <string.h>
 
-#define POLL_MS        20
-#define RESTART_MS     3000 /* The time for vrrp-watch to restart keepalived. */
-#define HANDOVER_MS    300  /* keepalived resigns at once, but then sleeps for a second. */
-#define ATTRIBUTE_MS   2000
-#define PRIORITY_MAX   250
-#define PRIORITY_RANGE 240
+constexpr int POLL_MS = 20;
+constexpr int RESTART_MS = 3000; /* The time for vrrp-watch to restart keepalived. */
+constexpr int HANDOVER_MS = 300; /* keepalived resigns at once, but then sleeps for a second. */
+constexpr int ATTRIBUTE_MS = 2000;
+constexpr int PRIORITY_MAX = 250;
+constexpr int PRIORITY_RANGE = 240;
 
 static enum ocf_exit resolve(const struct ocf_context *context, const struct vrrp_params *params,
                              struct keepalived *keepalived)
@@ -68,12 +68,12 @@ static int clean_up(const struct ocf_context *context)
         return rc;
     /* Without that file the address is not ours, and may belong to an IPaddr2 resource. */
     if (router_load(context, &keepalived.router))
-        keepalived.router = (struct router){0};
+        keepalived.router = (struct router){};
     rc = keepalived_stop(&keepalived, HANDOVER_MS, context->deadline);
     if (rc)
         return rc;
     keepalived_clear_peers(context);
-    (void)router_save(context, NULL);
+    (void)router_save(context, nullptr);
     return 0;
 }
 
@@ -182,7 +182,8 @@ static enum ocf_exit vrrp_stop(const struct ocf_context *context, const void *pa
                         proc_terminate_error(rc));
     server_remove_record(context);
     if (context->in_cluster)
-        (void)attr_set(attribute, NULL, deadline_min(context->deadline, deadline_in(ATTRIBUTE_MS)));
+        (void)attr_set(attribute, nullptr,
+                       deadline_min(context->deadline, deadline_in(ATTRIBUTE_MS)));
     return OCF_SUCCESS;
 }
 
@@ -191,7 +192,7 @@ static const struct ocf_action vrrp_actions[] = {
     {.name = "stop", .run = vrrp_stop, .timeout_s = 20},
     {.name = "monitor", .run = vrrp_monitor, .timeout_s = 20, .interval_s = 2},
     {.name = "validate-all", .run = vrrp_validate, .needs_valid_params = true, .timeout_s = 10},
-    {.name = NULL},
+    {.name = nullptr},
 };
 
 static const struct ocf_agent vrrp_agent = {

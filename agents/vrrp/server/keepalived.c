@@ -18,7 +18,7 @@
 #define CHILD_PID_FILE "keepalived.vrrp.pid"
 #define PEERS_FILE     "peers" /* It has lines of NODE_ID=ADDRESS. */
 #define FAULT_FILE     "fault" /* keepalived is in the FAULT state unless this contains 0. */
-#define POLL_MS        10
+constexpr int POLL_MS = 10;
 
 /*
  * Without a peer, keepalived would fall back to multicast and could disturb a router with the same
@@ -86,8 +86,8 @@ static int write_config(const struct keepalived *keepalived, const struct strlis
     const struct router *router = &keepalived->router;
     const char *run_dir = keepalived->context->run_dir;
     bool is_ipv6 = router->family == AF_INET6;
-    cleanup_strlist struct strlist addresses = {0};
-    cleanup_free char *list = NULL, *text = NULL;
+    cleanup_strlist struct strlist addresses = {};
+    cleanup_free char *list = nullptr, *text = nullptr;
 
     for (size_t i = 0; i < peers->count; i++) {
         const char *separator = strchr(peers->item[i], '=');
@@ -109,7 +109,7 @@ int keepalived_set_peer(const struct keepalived *keepalived, uint32_t node, cons
 {
     const struct ocf_context *context = keepalived->context;
     cleanup_free char *entry = xasprintf("%" PRIu32 "=%s", node, address);
-    cleanup_strlist struct strlist peers = {0};
+    cleanup_strlist struct strlist peers = {};
     struct proc_id parent;
     int rc;
 
@@ -129,7 +129,7 @@ int keepalived_set_peer(const struct keepalived *keepalived, uint32_t node, cons
 
 void keepalived_clear_peers(const struct ocf_context *context)
 {
-    (void)state_file_write(context->run_dir, PEERS_FILE, NULL);
+    (void)state_file_write(context->run_dir, PEERS_FILE, nullptr);
 }
 
 int keepalived_set_eligible(const struct ocf_context *context, bool is_eligible)
@@ -150,7 +150,7 @@ bool keepalived_find_child(const struct ocf_context *context, struct proc_id *ch
 {
     cleanup_free char *pid = state_file_read(context->run_dir, CHILD_PID_FILE);
     cleanup_free char *pid_path = keepalived_path(context, "vrrp.pid");
-    cleanup_strlist struct strlist arguments = {0};
+    cleanup_strlist struct strlist arguments = {};
 
     if (!pid || proc_identify((pid_t)atoi(pid), child))
         return false;
@@ -167,14 +167,14 @@ static int launch(const struct keepalived *keepalived, struct proc_id *parent)
     cleanup_free char *log = keepalived_path(context, "log");
     cleanup_free char *pid = keepalived_path(context, "pid");
     cleanup_free char *child_pid = keepalived_path(context, "vrrp.pid");
-    cleanup_strlist struct strlist argv = {0};
+    cleanup_strlist struct strlist argv = {};
 
     /* keepalived would refuse to start if the PID in a stale file had been reused. */
     (void)file_remove(pid);
     (void)file_remove(child_pid);
     strlist_append(&argv, keepalived->binary, "--vrrp", "--dont-fork", "--dont-respawn",
                    "--log-console", "--no-syslog", "--use-file", config, "--pid", pid, "--vrrp_pid",
-                   child_pid, NULL);
+                   child_pid, nullptr);
     return proc_start(&(struct proc_spec){.argv = (const char *const *)argv.item, .log_path = log},
                       parent);
 }
@@ -182,7 +182,7 @@ static int launch(const struct keepalived *keepalived, struct proc_id *parent)
 int keepalived_start(const struct keepalived *keepalived, struct deadline deadline)
 {
     const struct ocf_context *context = keepalived->context;
-    cleanup_strlist struct strlist peers = {0};
+    cleanup_strlist struct strlist peers = {};
     struct proc_id parent, child;
     int rc;
 

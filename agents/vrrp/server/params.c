@@ -64,5 +64,5 @@ const struct param vrrp_param_table[] = {
         .longdesc = "Absolute path of keepalived, version 2.2.7 or later. Set this only if it is "
                     "installed in a non-standard location.",
     },
-    {.name = NULL},
+    {.name = nullptr},
 };

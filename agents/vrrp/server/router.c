@@ -78,7 +78,7 @@ static bool is_own_address(const struct ifaddrs *entry, const struct router *rou
 static int find_interface(const struct ifaddrs *list, const uint8_t *ip, const char *nic,
                           struct router *router)
 {
-    const struct ifaddrs *best = NULL;
+    const struct ifaddrs *best = nullptr;
     int best_length = nic ? -1 : 0;
 
     for (const struct ifaddrs *entry = list; entry; entry = entry->ifa_next) {
@@ -159,13 +159,13 @@ static const struct field router_fields[] = {
     FIELD("source", struct router, source, .is_required = true),
     FIELD("id", struct router, id, .is_required = true),
     FIELD("priority", struct router, priority, .is_required = true),
-    {0},
+    {},
 };
 
 int router_save(const struct ocf_context *context, const struct router *router)
 {
     if (!router)
-        return state_file_write(context->run_dir, VRRP_ROUTER_FILE, NULL);
+        return state_file_write(context->run_dir, VRRP_ROUTER_FILE, nullptr);
     return state_record_write(context->run_dir, VRRP_ROUTER_FILE, router_fields, router);
 }
 
@@ -173,7 +173,7 @@ int router_load(const struct ocf_context *context, struct router *router)
 {
     cleanup_free char *text = state_file_read(context->run_dir, VRRP_ROUTER_FILE);
 
-    *router = (struct router){0};
+    *router = (struct router){};
     if (!text)
         return -ENOENT;
     if (fields_parse(text, router_fields, router))
@@ -221,7 +221,7 @@ int router_remove_address(const struct router *router)
 bool router_has_carrier(const struct router *router)
 {
     cleanup_close int fd = socket(router->family, SOCK_DGRAM | SOCK_CLOEXEC, 0);
-    struct ifreq request = {0};
+    struct ifreq request = {};
 
     memcpy(request.ifr_name, router->nic, sizeof(request.ifr_name));
     return ioctl(fd, SIOCGIFFLAGS, &request) == 0 && (request.ifr_flags & IFF_RUNNING);

@@ -9,10 +9,10 @@
 #include <netdb.h>
 #include <string.h>
 
-#define VRRP_PROTOCOL        112
+constexpr int VRRP_PROTOCOL = 112;
 #define VRRP_3_ADVERTISEMENT 0x31
-#define IPV4_TTL_OFFSET      8
-#define BATCH_MAX            256 /* A flood must not occupy the event loop. */
+constexpr int IPV4_TTL_OFFSET = 8;
+constexpr int BATCH_MAX = 256; /* A flood must not occupy the event loop. */
 
 enum {
     FIELD_TYPE,
@@ -65,7 +65,7 @@ static bool read_packet(struct adverts *adverts, struct vrrp_view *view)
         return true;
     if (offset && packet[IPV4_TTL_OFFSET] != VRRP_TTL)
         return true;
-    if (getnameinfo((struct sockaddr *)&from, size, source, sizeof(source), NULL, 0,
+    if (getnameinfo((struct sockaddr *)&from, size, source, sizeof(source), nullptr, 0,
                     NI_NUMERICHOST))
         return true;
     source[strcspn(source, "%")] = '\0';

@@ -83,7 +83,7 @@ static void append_if_client(void *data, const struct inet_diag_msg *entry)
     struct connections *set = search->set;
     const uint32_t *local = entry->id.idiag_src, *remote = entry->id.idiag_dst;
     size_t size = router_address_size(router);
-    struct connection connection = {0};
+    struct connection connection = {};
 
     /* A socket that accepts both families has IPv4 addresses in the form ::ffff:a.b.c.d. */
     if (entry->idiag_family != router->family) {

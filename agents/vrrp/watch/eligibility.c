@@ -11,9 +11,11 @@
 #include "lib/base/clock.h"
 #include "lib/ha/routing/vrrp.h"
 
-#define FRESH_MS    (3 * STATE_REPEAT_MS)
-#define TAKEOVER_MS 1000 /* A backup has taken a released address and reported that by then. */
-#define CONFIRM_MS  3000 /* This also exceeds the spread of the nodes' HAProxy health checks. */
+#define FRESH_MS (3 * STATE_REPEAT_MS)
+constexpr int TAKEOVER_MS =
+    1000; /* A backup has taken a released address and reported that by then. */
+constexpr int CONFIRM_MS =
+    3000; /* This also exceeds the spread of the nodes' HAProxy health checks. */
 
 static bool is_fresh(const struct vrrp_member *peer, int64_t now_ms)
 {
@@ -210,7 +212,7 @@ void eligibility_update(struct eligibility *state, const struct vrrp_view *view,
     else if (state->is_deferring)
         state->obstacle = "it is waiting for advertisements from the holder";
     else
-        state->obstacle = NULL;
+        state->obstacle = nullptr;
 
     if (view->self.holds)
         state->status = is_duplicate ? VRRP_DUPLICATE : VRRP_HOLDER;

@@ -44,7 +44,7 @@ struct vrrp_view {
 };
 
 #define for_each_peer(peer, view)                                                                  \
-    for (__auto_type peer = &(view)->peers[0]; peer < (view)->peers + (view)->peer_count; peer++)
+    for (auto peer = &(view)->peers[0]; peer < (view)->peers + (view)->peer_count; peer++)
 
 struct eligibility {
     /* The node stays out of VRRP until it receives advertisements, or is the first in line. */

@@ -15,9 +15,10 @@
 #include <errno.h>
 #include <glob.h>
 
-#define POLL_MS      400
-#define RESPONSE_MS  700
-#define FAILED_POLLS 3 /* Fewer failures also occur during a reload or a restart in place. */
+constexpr int POLL_MS = 400;
+constexpr int RESPONSE_MS = 700;
+constexpr int FAILED_POLLS =
+    3; /* Fewer failures also occur during a reload or a restart in place. */
 
 struct fitness_monitor {
     const struct router *router;
@@ -56,7 +57,7 @@ static int poll_instance(struct fitness_monitor *monitor, const char *run_dir)
     cleanup_free char *backend = read_backend(run_dir);
     const struct ocf_context context = {.run_dir = run_dir};
     const struct haproxy_params params = {.binary = "", .backend = backend};
-    cleanup_haproxy_server struct haproxy_server server = {0};
+    cleanup_haproxy_server struct haproxy_server server = {};
     int rc;
 
     haproxy_server_open(&server, &context, &params);
@@ -74,10 +75,10 @@ static int poll_haproxy(void *data)
     struct fitness_monitor *monitor = data;
     const char *id = monitor->haproxy_id;
     cleanup_free char *pattern = xasprintf(HAPROXY_RUN_DIRS "%s", id ? id : "*");
-    glob_t directories = {0};
+    glob_t directories = {};
     int rc = id ? -ENOENT : 0;
 
-    (void)glob(pattern, GLOB_ONLYDIR, NULL, &directories);
+    (void)glob(pattern, GLOB_ONLYDIR, nullptr, &directories);
     for (size_t i = 0; i < directories.gl_pathc; i++) {
         rc = poll_instance(monitor, directories.gl_pathv[i]);
         if (!rc)
@@ -155,7 +156,7 @@ static void on_address_event(void *data)
 {
     struct fitness_monitor *monitor = data;
 
-    (void)recv(monitor->address_events, NULL, 0, MSG_TRUNC);
+    (void)recv(monitor->address_events, nullptr, 0, MSG_TRUNC);
     read_interface(monitor);
     monitor->on_change(monitor->data);
 }
@@ -219,7 +220,7 @@ const char *fitness_monitor_read(const struct fitness_monitor *monitor, struct v
     else if (!monitor->has_carrier)
         reason = "its interface has no carrier";
     else
-        reason = NULL;
+        reason = nullptr;
     self->fitness = reason ? FITNESS_NONE : monitor->haproxy;
     self->verdict = monitor->verdict;
     self->holds = monitor->holds;

@@ -12,12 +12,12 @@
 #include <arpa/inet.h>
 #include <string.h>
 
-#define STATE_SIZE     (256 + NODE_NAME_SIZE)
-#define CONNECTIONS_MS 200
-#define QUIET_MS       1000 /* This interval applies while no client comes or goes. */
-#define ACTIVE_MS      5000 /* It begins this long after the last one did. */
-#define LISTED_PER_MS  5    /* This limits the CPU time that listing many connections takes. */
-#define CHANGES_MAX    ((CPG_GROUP_MESSAGE_MAX - 1) / sizeof(struct connection))
+#define STATE_SIZE (256 + NODE_NAME_SIZE)
+constexpr int CONNECTIONS_MS = 200;
+constexpr int QUIET_MS = 1000;   /* This interval applies while no client comes or goes. */
+constexpr int ACTIVE_MS = 5000;  /* It begins this long after the last one did. */
+constexpr int LISTED_PER_MS = 5; /* This limits the CPU time that listing many connections takes. */
+#define CHANGES_MAX ((CPG_GROUP_MESSAGE_MAX - 1) / sizeof(struct connection))
 
 enum message_kind {
     MESSAGE_STATE = 'S',  /* A record of vrrp_state_fields follows. */
@@ -39,7 +39,7 @@ const struct field vrrp_state_fields[] = {
     FIELD("holds", struct vrrp_member, holds, .is_required = true),
     FIELD("hears", struct vrrp_member, hears, .is_required = true),
     FIELD("verdict", struct vrrp_member, verdict, FIELD_KEYWORDS(vip_verdict_names)),
-    {0},
+    {},
 };
 
 struct vrrp_group {
@@ -152,7 +152,7 @@ static struct vrrp_member *find_peer(struct vrrp_view *view, uint32_t node)
         if (peer->node == node)
             return peer;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void on_state(struct vrrp_group *group, struct vrrp_member *peer, const char *body,
@@ -241,7 +241,7 @@ static void on_up(void *data, struct cpg_group_member self)
 static void on_down(void *data, int rc)
 {
     log_warning("the connection to corosync failed: %s", strerror(-rc));
-    on_members(data, NULL, 0);
+    on_members(data, nullptr, 0);
 }
 
 struct vrrp_group *vrrp_group_open(struct loop *loop, const struct keepalived *keepalived,

@@ -19,10 +19,10 @@
 #include <string.h>
 
 /* After a planned move, the previous holder still delivers pending replies for this long. */
-#define LAST_REPLIES_MS 1000
+constexpr int LAST_REPLIES_MS = 1000;
 
 /* The status of the old and the new holder then reaches the scheduler as one change. */
-#define DAMPENING_MS 200
+constexpr int DAMPENING_MS = 200;
 
 struct vrrp_watch {
     struct ocf_context context;
@@ -116,7 +116,7 @@ static void on_timer(void *data)
 /* Returns the name of the node that holds the address as far as this node can observe, or NULL. */
 static const char *observed_holder(const struct vrrp_view *view)
 {
-    const struct vrrp_member *latest = NULL;
+    const struct vrrp_member *latest = nullptr;
 
     if (view->self.holds)
         return view->self.name;
@@ -124,13 +124,13 @@ static const char *observed_holder(const struct vrrp_view *view)
         if (!latest || peer->advert_ms > latest->advert_ms)
             latest = peer;
     }
-    return latest && latest->advert_ms > clock_ms() - VRRP_HOLDER_DOWN_MS ? latest->name : NULL;
+    return latest && latest->advert_ms > clock_ms() - VRRP_HOLDER_DOWN_MS ? latest->name : nullptr;
 }
 
 static void on_request(void *data, struct request *request, const char *line)
 {
     struct vrrp_watch *watch = data;
-    cleanup_free char *reply = NULL;
+    cleanup_free char *reply = nullptr;
     const char *holder;
 
     if (!str_starts(line, VRRP_HOLDER_REQUEST)) {

@@ -10,10 +10,10 @@
 #include <errno.h>
 #include <string.h>
 
-#define FAILED_CHECKS     10
-#define RESIGN_MS         20
-#define RESTART_MS        2000
-#define RESTART_WINDOW_MS 60000
+constexpr int FAILED_CHECKS = 10;
+constexpr int RESIGN_MS = 20;
+constexpr int RESTART_MS = 2000;
+constexpr int RESTART_WINDOW_MS = 60000;
 
 static void adopt(struct supervisor *supervisor)
 {
@@ -54,7 +54,7 @@ static const char *diagnose(struct supervisor *supervisor, bool is_eligible, boo
         return "is hung";
 
     supervisor->stray_checks = holds && !is_eligible ? supervisor->stray_checks + 1 : 0;
-    return supervisor->stray_checks >= FAILED_CHECKS ? "has not released the virtual IP" : NULL;
+    return supervisor->stray_checks >= FAILED_CHECKS ? "has not released the virtual IP" : nullptr;
 }
 
 int supervisor_check(struct supervisor *supervisor, bool is_eligible, bool holds)

@@ -11,10 +11,10 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
-#define BATCH_SIZE 100
-#define BATCH_MS   5
-#define ROUNDS     6
-#define ROUND_MS   600 /* Linux answers one invalid segment per connection in 500 ms. */
+constexpr int BATCH_SIZE = 100;
+constexpr int BATCH_MS = 5;
+constexpr int ROUNDS = 6;
+constexpr int ROUND_MS = 600; /* Linux answers one invalid segment per connection in 500 ms. */
 
 struct tickler {
     const struct router *router;

@@ -145,7 +145,8 @@ char *template_describe(const char *template, size_t form, const struct template
  * and a value, and a NULL value counts as empty. The caller frees the result. The tag is recognized
  * only at the start of a reason, so nothing may be put in front of it.
  */
-#define finding_reason(id, ...) finding_format_reason(id, (const char *const[]){__VA_ARGS__, NULL})
+#define finding_reason(id, ...)                                                                    \
+    finding_format_reason(id, (const char *const[]){__VA_ARGS__, nullptr})
 char *finding_format_reason(enum finding_id id, const char *const *pairs);
 
 /*

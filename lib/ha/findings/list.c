@@ -74,7 +74,7 @@ struct finding *findings_find(const struct findings *findings, enum finding_id i
         if (finding->id == id && str_eq(finding_arg(finding, "node"), node ? node : ""))
             return finding;
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool lists_id(const char *ids, enum finding_id id)
@@ -191,5 +191,5 @@ void findings_clear(struct findings *findings)
         remove_finding(findings, &findings->first);
     strlist_clear(&findings->context);
     strlist_clear(&findings->passed);
-    *findings = (struct findings){0};
+    *findings = (struct findings){};
 }

@@ -33,7 +33,7 @@ struct findings {
  * NULL for the cluster. It is followed by pairs of a name and a value, as for finding_set().
  */
 #define findings_add(findings, id, ...)                                                            \
-    findings_append(findings, id, (const char *const[]){__VA_ARGS__, NULL})
+    findings_append(findings, id, (const char *const[]){__VA_ARGS__, nullptr})
 struct finding *findings_append(struct findings *findings, enum finding_id id,
                                 const char *const *node_and_pairs);
 
@@ -64,7 +64,7 @@ void findings_clear(struct findings *findings);
 
 /* Sets arguments from pairs of a name and a value. Values are copied, and NULL counts as empty. */
 #define finding_set(finding, ...)                                                                  \
-    finding_set_pairs(finding, (const char *const[]){__VA_ARGS__, NULL})
+    finding_set_pairs(finding, (const char *const[]){__VA_ARGS__, nullptr})
 void finding_set_pairs(struct finding *finding, const char *const *pairs);
 
 /* Returns the value for a boolean argument, which templates can test. */

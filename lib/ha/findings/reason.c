@@ -32,7 +32,7 @@ static void decode(char *text)
         if (is_escape) {
             const char digits[] = {in[1], in[2], '\0'};
 
-            *out++ = (char)strtol(digits, NULL, 16);
+            *out++ = (char)strtol(digits, nullptr, 16);
             in += 2;
         } else {
             *out++ = *in;
@@ -44,7 +44,7 @@ static void decode(char *text)
 
 static struct strlist tag_names(const struct finding_type *type)
 {
-    struct strlist names = {0};
+    struct strlist names = {};
 
     if (type->tag)
         strlist_split(type->tag, &names);
@@ -54,9 +54,9 @@ static struct strlist tag_names(const struct finding_type *type)
 char *finding_format_reason(enum finding_id id, const char *const *pairs)
 {
     const struct finding_type *type = &finding_table[id];
-    cleanup_strlist struct strlist args = {0}, names = tag_names(type);
-    cleanup_free char *text = NULL;
-    char *reason = NULL;
+    cleanup_strlist struct strlist args = {}, names = tag_names(type);
+    cleanup_free char *text = nullptr;
+    char *reason = nullptr;
     size_t size;
     FILE *out = xopen_memstream(&reason, &size);
 
@@ -78,10 +78,10 @@ char *finding_format_reason(enum finding_id id, const char *const *pairs)
 /* Accepts exactly the arguments that the table declares, so that a tag cannot override others. */
 static void read_tag_arguments(const struct finding_type *type, char *words, struct strlist *args)
 {
-    cleanup_strlist struct strlist found = {0}, names = tag_names(type);
-    char *state = NULL;
+    cleanup_strlist struct strlist found = {}, names = tag_names(type);
+    char *state = nullptr;
 
-    for (char *word = strtok_r(words, " ", &state); word; word = strtok_r(NULL, " ", &state)) {
+    for (char *word = strtok_r(words, " ", &state); word; word = strtok_r(nullptr, " ", &state)) {
         decode(word);
         strlist_add(&found, xstrdup(word));
     }
@@ -95,7 +95,7 @@ static void read_tag_arguments(const struct finding_type *type, char *words, str
 enum finding_id finding_parse_reason(const char *reason, struct strlist *args, const char **text)
 {
     const char *end = strchr(reason, ']');
-    cleanup_free char *tag = NULL, *name = NULL;
+    cleanup_free char *tag = nullptr, *name = nullptr;
     enum finding_id id;
 
     *text = reason;
@@ -116,5 +116,5 @@ bool finding_reason_is(const char *reason, enum finding_id id)
 {
     const char *text;
 
-    return finding_parse_reason(reason, NULL, &text) == id;
+    return finding_parse_reason(reason, nullptr, &text) == id;
 }

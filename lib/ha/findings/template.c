@@ -60,7 +60,7 @@ static void print_quoted(FILE *out, const char *word)
 
 static void print_value(const struct expansion *expansion, const char *value, bool is_list)
 {
-    cleanup_strlist struct strlist words = {0};
+    cleanup_strlist struct strlist words = {};
 
     if (expansion->mode == TEMPLATE_TEXT) {
         fputs(value, expansion->out);
@@ -82,7 +82,7 @@ static void expand_range(const struct expansion *expansion, const char *text, co
 {
     while (text < end) {
         struct placeholder placeholder;
-        const char *value = NULL;
+        const char *value = nullptr;
 
         if (parse_placeholder(text, &placeholder))
             value = strlist_lookup(expansion->args, placeholder.name);
@@ -111,7 +111,7 @@ static bool has_all_values(const struct strlist *args, const char *text, const c
 
 char *template_expand(const char *template, const struct strlist *args, enum template_mode mode)
 {
-    char *result = NULL;
+    char *result = nullptr;
     size_t size;
     struct expansion expansion = {xopen_memstream(&result, &size), args, mode};
     const char *begin;
@@ -143,9 +143,9 @@ struct description {
 /* Returns the text after the optional part that `text` begins with, or NULL if there is none. */
 static const char *skip_optional(const char *text)
 {
-    const char *end = str_starts(text, OPTIONAL_BEGIN) ? strstr(text, OPTIONAL_END) : NULL;
+    const char *end = str_starts(text, OPTIONAL_BEGIN) ? strstr(text, OPTIONAL_END) : nullptr;
 
-    return end ? end + strlen(OPTIONAL_END) : NULL;
+    return end ? end + strlen(OPTIONAL_END) : nullptr;
 }
 
 /* Returns the number of adjacent optional parts that `text` begins with. */
@@ -224,7 +224,7 @@ static const char *describe_alternatives(struct description *description, const 
 
 char *template_describe(const char *template, size_t form, const struct template_markup *markup)
 {
-    char *result = NULL;
+    char *result = nullptr;
     size_t size;
     struct description description = {xopen_memstream(&result, &size), markup, false};
     const char *begin;

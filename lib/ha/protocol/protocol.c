@@ -20,7 +20,7 @@ void protocol_init(struct protocol *p, const struct protocol_config *config)
     p->reachability.verified = PATHS_BACKEND; /* The cluster requires these to work. */
     protocol_cluster_init(p);
     if (protocol_runs_on_proxy(p)) /* It has no epoch file to wait for. */
-        protocol_on_file_loaded(p, &(struct protocol_record){0}, (struct quorum_position){0});
+        protocol_on_file_loaded(p, &(struct protocol_record){}, (struct quorum_position){});
 }
 
 void protocol_confirm_promotion(struct protocol *p)
@@ -329,5 +329,5 @@ void protocol_event(struct protocol *p, const struct protocol_event *event,
         reconcile_proxy(p);
     else if (p->file.loaded)
         reconcile(p);
-    p->effects = NULL;
+    p->effects = nullptr;
 }

@@ -11,7 +11,7 @@
 #include <string.h>
 
 #define FALLBACK_ADDRESS "127.0.0.1"
-#define RETRY_MS         100
+constexpr int RETRY_MS = 100;
 
 /*
  * Converts `text` to a numeric address. Host names are resolved here because the helper daemons
@@ -77,10 +77,10 @@ static int link_address(const struct ocf_context *context, char *out, size_t siz
 int node_address(const struct ocf_context *context, const char *param, char *out, size_t size,
                  char **problem)
 {
-    cleanup_free char *override = NULL;
+    cleanup_free char *override = nullptr;
     int rc = 0;
 
-    *problem = NULL;
+    *problem = nullptr;
     if (context->in_cluster)
         rc = attribute_address(context, &override, problem);
     if (rc)

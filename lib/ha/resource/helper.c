@@ -16,12 +16,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define PING_MS       500 /* A helper replies much sooner unless it is stopped or lacks CPU time. */
-#define BUSY_PING_MS  3000
-#define PARAMS_MAX    65536
-#define READY_MS      3000
-#define READY_POLL_MS 20
-#define TERM_GRACE_MS 1000
+constexpr int PING_MS =
+    500; /* A helper replies much sooner unless it is stopped or lacks CPU time. */
+constexpr int BUSY_PING_MS = 3000;
+constexpr int PARAMS_MAX = 65536;
+constexpr int READY_MS = 3000;
+constexpr int READY_POLL_MS = 20;
+constexpr int TERM_GRACE_MS = 1000;
 
 /*
  * A helper needs these capabilities to access the files, processes and IPC of the servers' users
@@ -64,7 +65,7 @@ int helper_request(const struct ocf_context *context, const char *request, struc
                    char line[REQUEST_LINE_SIZE])
 {
     cleanup_free char *path = helper_path(context, "sock");
-    cleanup_free char *text = xasprintf("%s\n", request), *reply = NULL;
+    cleanup_free char *text = xasprintf("%s\n", request), *reply = nullptr;
     cleanup_close int fd = fd_unix_connect(path);
     int rc;
 
@@ -128,7 +129,7 @@ enum proc_state helper_find_server(const struct ocf_context *context, int64_t re
 
 char *helper_params_text(const struct param *table, const void *params)
 {
-    cleanup_strlist struct strlist lines = {0};
+    cleanup_strlist struct strlist lines = {};
 
     for (const struct param *param = table; param->name; param++) {
         cleanup_free char *value = param_text(param, params);
@@ -151,21 +152,21 @@ static const char *param_from_lines(const char *name, void *data)
         if (strncmp(line, name, length) == 0 && line[length] == ' ')
             return strndup(line + length + 1, strcspn(line + length + 1, "\n"));
     }
-    return NULL;
+    return nullptr;
 }
 
 char *helper_params_value(const char *path, const char *name)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
-    return file_read(path, PARAMS_MAX, &text) ? NULL : (char *)param_from_lines(name, text);
+    return file_read(path, PARAMS_MAX, &text) ? nullptr : (char *)param_from_lines(name, text);
 }
 
 int helper_params_read(const struct ocf_context *context, const struct param *table, void *params)
 {
     cleanup_free char *path = helper_path(context, "params");
-    cleanup_free char *text = NULL;
-    cleanup_free char *problems = NULL;
+    cleanup_free char *text = nullptr;
+    cleanup_free char *problems = nullptr;
     int rc = file_read(path, PARAMS_MAX, &text);
 
     if (!rc)
@@ -179,7 +180,7 @@ static int launch_process(const struct ocf_context *context, struct proc_id *id)
 {
     cleanup_free char *program =
         xasprintf(RHA_LIBEXEC_DIR "/%s-%s", context->agent, name_of(context));
-    const char *const argv[] = {program, context->instance, context->node, NULL};
+    const char *const argv[] = {program, context->instance, context->node, nullptr};
     cleanup_free char *log = helper_path(context, "log");
     cleanup_free char *process = helper_path(context, "process");
     struct proc_spec spec = {.argv = argv, .log_path = log, .capabilities = CAPABILITIES};
@@ -246,7 +247,7 @@ static int launch(const struct ocf_context *context, const char *params)
 void helper_launch(const struct ocf_context *context, const struct param *table, const void *params,
                    const char *consequence)
 {
-    cleanup_free char *log = helper_path(context, "log"), *text = NULL;
+    cleanup_free char *log = helper_path(context, "log"), *text = nullptr;
     cleanup_free char *params_path = helper_path(context, "params");
     int rc;
 

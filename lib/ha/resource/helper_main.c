@@ -54,7 +54,7 @@ int helper_serve_pings(struct loop *loop, const struct ocf_context *context)
 {
     cleanup_free char *path = helper_path(context, "sock");
     struct request_server *server;
-    int rc = request_server_open(loop, path, handle_request, NULL, &server);
+    int rc = request_server_open(loop, path, handle_request, nullptr, &server);
 
     if (rc)
         log_error("%s cannot open its request socket: %s", program_invocation_short_name,

@@ -15,7 +15,7 @@
 #include <stdio.h>
 
 #define MONITORS_FILE "monitors"
-#define GRACE_MS      5000
+constexpr int GRACE_MS = 5000;
 
 /*
  * Handles one line of the state file. Returns true if that monitor is overdue, and the history has
@@ -39,7 +39,7 @@ static bool is_settled(const struct ocf_context *context, const char *line,
 
 void lost_monitor_recover(const struct ocf_context *context)
 {
-    cleanup_strlist struct strlist lines = {0}, remaining = {0};
+    cleanup_strlist struct strlist lines = {}, remaining = {};
     struct deadline deadline = deadline_min(context->deadline, deadline_in(CIB_QUERY_MS));
     bool is_recurring = context->interval_ms > 0;
 

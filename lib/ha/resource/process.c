@@ -17,9 +17,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define LOG_READ_MAX (64 * 1024)
-#define LOG_MAX      (8 * 1024 * 1024)
-#define SYSTEMCTL_MS 2000
+constexpr int LOG_READ_MAX = 64 * 1024;
+constexpr int LOG_MAX = 8 * 1024 * 1024;
+constexpr int SYSTEMCTL_MS = 2000;
 
 static char *record_path(const struct ocf_context *context)
 {
@@ -32,7 +32,7 @@ enum proc_state server_recorded(const struct ocf_context *context, struct proc_i
     int rc = proc_load(path, id);
 
     if (rc)
-        *id = (struct proc_id){0};
+        *id = (struct proc_id){};
     if (rc == -ENOENT)
         return PROC_GONE;
     if (rc == -EINVAL) {
@@ -98,7 +98,7 @@ static bool is_record_of(const char *path, const struct proc_id *id)
 bool server_is_claimed(const struct ocf_context *context, const struct proc_id *id)
 {
     cleanup_free char *directory = xstrdup(context->run_dir);
-    cleanup_closedir DIR *dir = NULL;
+    cleanup_closedir DIR *dir = nullptr;
     char *own = strrchr(directory, '/');
     struct dirent *entry;
 
@@ -127,20 +127,20 @@ bool server_is_managed(const struct ocf_context *context, const struct proc_id *
 char *server_unit(pid_t pid, struct deadline deadline)
 {
     static const char *const argv[] = {"systemctl", "show", "--property=Id,MainPID", "*.service",
-                                       NULL};
+                                       nullptr};
     cleanup_free char *wanted = xasprintf("MainPID=%d\n", (int)pid);
-    cleanup_run struct run_result result = {0};
+    cleanup_run struct run_result result = {};
     const char *rest;
 
     if (run_program(argv, deadline, &result) || result.exit_code)
-        return NULL;
+        return nullptr;
     rest = result.output;
     for (;;) {
         cleanup_free char *block = str_paragraph(&rest);
         const char *name;
 
         if (!block)
-            return NULL;
+            return nullptr;
         name = strstr(block, "Id=");
         if (name && strstr(block, wanted)) {
             name += strlen("Id=");
@@ -152,7 +152,7 @@ char *server_unit(pid_t pid, struct deadline deadline)
 char *server_stop_command(const struct proc_id *id)
 {
     cleanup_free char *unit = server_unit(id->pid, deadline_in(SYSTEMCTL_MS));
-    cleanup_free char *quoted = unit ? shell_quote(unit) : NULL;
+    cleanup_free char *quoted = unit ? shell_quote(unit) : nullptr;
 
     return unit ? xasprintf("systemctl disable --now %s", quoted)
                 : xasprintf("kill %d", (int)id->pid);
@@ -185,7 +185,7 @@ enum ocf_exit server_check_program(const char *path, const char *expected)
 
 enum ocf_exit server_check_root_program(const char *path, const char *expected)
 {
-    cleanup_free char *component = NULL;
+    cleanup_free char *component = nullptr;
     enum ocf_exit rc = server_check_program(path, expected);
 
     if (rc || untrusted_find_component(path, &component) != -EPERM)
@@ -258,7 +258,7 @@ static bool has_trusted_parents(const char *path)
 
 void server_make_dir(const char *directory, const char *user, mode_t mode)
 {
-    const struct passwd *pw = user ? getpwnam(user) : NULL;
+    const struct passwd *pw = user ? getpwnam(user) : nullptr;
     int rc;
 
     if (access(directory, F_OK) == 0 || !has_trusted_parents(directory))
@@ -282,7 +282,7 @@ void server_make_run_dir(const char *directory, const char *user)
 
 const char *server_audit_hint(void)
 {
-    cleanup_free char *mode = NULL;
+    cleanup_free char *mode = nullptr;
 
     (void)file_read("/sys/fs/selinux/enforce", 16, &mode);
     return str_starts(mode, "1") ? "; see the audit log for SELinux denials" : "";

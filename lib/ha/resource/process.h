@@ -9,7 +9,6 @@
 #include "lib/base/privileges.h"
 #include "lib/ocf/ocf.h"
 #include "lib/process/proc.h"
-#include <stdbool.h>
 #include <sys/types.h>
 
 /*

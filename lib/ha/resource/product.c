@@ -12,8 +12,9 @@
 
 /* Every release of Valkey looks up this entry point in a module, and no release of Redis does. */
 #define VALKEY_MARK "ValkeyModule_OnLoad"
-#define CHUNK_SIZE  (64 * 1024)
-#define SEARCH_MAX  (32 * 1024 * 1024) /* Only debugging information lies beyond this offset. */
+constexpr int CHUNK_SIZE = 64 * 1024;
+constexpr int SEARCH_MAX =
+    32 * 1024 * 1024; /* Only debugging information lies beyond this offset. */
 
 const struct product products[PRODUCT_COUNT] = {
     [PRODUCT_REDIS] =
@@ -69,7 +70,7 @@ const struct product *product_with_program(enum product_program program, const c
         if (str_eq(product->programs[program], name))
             return product;
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *product_find_program(const struct product *preferred, enum product_program program)
@@ -97,7 +98,7 @@ static char *find_checker_beside(const char *binary, const struct product *produ
     cleanup_free char *path = xasprintf("%.*s%s", (int)(basename(binary) - binary), binary,
                                         product->programs[PROGRAM_RDB_CHECKER]);
 
-    return file_is_program(path) ? steal_pointer(&path) : NULL;
+    return file_is_program(path) ? steal_pointer(&path) : nullptr;
 }
 
 char *product_find_rdb_checker(const char *binary)
@@ -118,7 +119,7 @@ static const char *first_config(const struct product *product)
         if (access(product->configs[i], F_OK) == 0)
             return product->configs[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The first test spares a node without Valkey from reading the program at each monitor. */

@@ -6,8 +6,6 @@
 #ifndef RHA_LIB_HA_RESOURCE_PRODUCT_H
 #define RHA_LIB_HA_RESOURCE_PRODUCT_H
 
-#include <stdbool.h>
-
 enum product_id {
     PRODUCT_REDIS,
     PRODUCT_VALKEY,

@@ -38,20 +38,20 @@ char *risk_reason(const char *split_brain_setting, bool is_unfenced, bool requir
     if (ignores_quorum && requires_quorum)
         return finding_reason(FINDING_FAST_FAILOVER_UNSAFE, "setting", (NO_QUORUM_POLICY "=ignore"),
                               "risk", "both sides of a partition may hold a virtual IP");
-    return ignores_quorum ? finding_reason(FINDING_QUORUM_IGNORED, NULL) : NULL;
+    return ignores_quorum ? finding_reason(FINDING_QUORUM_IGNORED, nullptr) : nullptr;
 }
 
 int cluster_risk(const char *resource, struct deadline deadline, struct cluster_risk *risk)
 {
     cleanup_free char *path =
         xasprintf(RISKY_OPTIONS " | " OWN_REQUIRES " | " ANY_REQUIRES " | " TIME_RULES, resource);
-    cleanup_strlist struct strlist found = {0};
+    cleanup_strlist struct strlist found = {};
     struct nodes nodes;
     struct votes votes;
     bool is_unfenced, ignores_quorum;
     int rc;
 
-    *risk = (struct cluster_risk){0};
+    *risk = (struct cluster_risk){};
     rc = effective_values(path, deadline, &found);
     if (rc)
         return rc;

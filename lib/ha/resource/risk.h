@@ -6,7 +6,6 @@
 #define RHA_LIB_HA_RESOURCE_RISK_H
 
 #include "lib/base/clock.h"
-#include <stdbool.h>
 
 struct cluster_risk {
     char *reason;   /* An exit reason for the most dangerous setting, or NULL if there is none. */

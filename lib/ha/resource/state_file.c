@@ -14,17 +14,18 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#define STATE_FILE_MAX (4 * 1024 * 1024) /* The largest is the one with the generated backends. */
-#define SHORT_FILE_MAX 65536
-#define LOCK_MS        1000
-#define LOCK_POLL_MS   1
+constexpr int STATE_FILE_MAX =
+    4 * 1024 * 1024; /* The largest is the one with the generated backends. */
+constexpr int SHORT_FILE_MAX = 65536;
+constexpr int LOCK_MS = 1000;
+constexpr int LOCK_POLL_MS = 1;
 
 char *state_file_read(const char *directory, const char *name)
 {
     cleanup_free char *path = xasprintf("%s/%s", directory, name);
-    char *text = NULL;
+    char *text = nullptr;
 
-    return file_read(path, STATE_FILE_MAX, &text) == 0 ? text : NULL;
+    return file_read(path, STATE_FILE_MAX, &text) == 0 ? text : nullptr;
 }
 
 int state_file_check(const char *directory, const char *name, state_file_validator *is_valid)
@@ -86,8 +87,8 @@ void state_file_read_pairs(const char *directory, const char *name, struct strli
 
 int state_file_write_pairs(const char *directory, const char *name, const struct strlist *pairs)
 {
-    cleanup_strlist struct strlist lines = {0};
-    cleanup_free char *text = NULL;
+    cleanup_strlist struct strlist lines = {};
+    cleanup_free char *text = nullptr;
 
     for (size_t i = 0; i < pairs->count; i++) {
         char *line = xstrdup(pairs->item[i]);
@@ -192,14 +193,14 @@ char *certificate_refusals(const char *redis_run_dir)
     const char *const sources[][2] = {{"Redis", redis_run_dir},
                                       {"HAProxy", HAPROXY_RUN_DIRS "*"},
                                       {"Sentinel", RHA_RUN_DIR "/sentinel/*"}};
-    cleanup_strlist struct strlist programs = {0};
-    cleanup_free char *reason = NULL, *names = NULL;
+    cleanup_strlist struct strlist programs = {};
+    cleanup_free char *reason = nullptr, *names = nullptr;
 
     for (size_t i = 0; i < ARRAY_SIZE(sources); i++) {
         cleanup_free char *pattern = xasprintf("%s/" CERTIFICATE_REFUSAL_FILE, sources[i][1]);
-        glob_t found = {0};
+        glob_t found = {};
 
-        if (glob(pattern, 0, NULL, &found) == 0) {
+        if (glob(pattern, 0, nullptr, &found) == 0) {
             strlist_add(&programs, xstrdup(sources[i][0]));
             if (!reason)
                 (void)file_read(found.gl_pathv[0], STATE_FILE_MAX, &reason);
@@ -207,7 +208,7 @@ char *certificate_refusals(const char *redis_run_dir)
         globfree(&found);
     }
     if (!reason)
-        return NULL;
+        return nullptr;
     str_one_line(reason);
     names = strlist_join((const char *const *)programs.item, ", ", " and ");
     return xasprintf("new certificates refused for %s: %s", names, reason);
@@ -224,7 +225,7 @@ void attribute_publish_with(const struct ocf_context *context, const char *name,
     /* These actions bypass the cache, because something else may have changed the attribute. */
     bool is_forced =
         context->is_probe || str_eq(context->action, "start") || str_eq(context->action, "stop");
-    cleanup_strlist struct strlist written = {0};
+    cleanup_strlist struct strlist written = {};
     cleanup_free char *pair = xasprintf("%s=%s", name, value ? value : "");
     int rc;
 

@@ -9,7 +9,7 @@
 #include "lib/process/run.h"
 #include <string.h>
 
-#define QUERY_MS 2000
+constexpr int QUERY_MS = 2000;
 
 struct limit {
     const char *version;     /* The first version without the shortcoming. */
@@ -24,7 +24,7 @@ static const struct {
     struct limit limits[2]; /* The newest comes first, and is the minimum. */
 } table[SOFTWARE_COUNT] = {
     [SOFTWARE_REDIS] = {"Redis",
-                        NULL,
+                        nullptr,
                         "--version",
                         " v=",
                         {{"7.0", "synchronous mode can miss that the append-only file is "
@@ -64,21 +64,21 @@ char *software_query_version(enum software software, const char *program,
 {
     const struct run_options options = {
         .deadline = deadline_in(QUERY_MS), .user = user, .is_server = true};
-    const char *argv[] = {program, table[software].option, NULL}, *version;
-    cleanup_run struct run_result result = {0};
+    const char *argv[] = {program, table[software].option, nullptr}, *version;
+    cleanup_run struct run_result result = {};
     int length;
 
     if (!program)
         argv[0] = table[software].program ? run_find_program(table[software].program)
                                           : product_default_program(PROGRAM_SERVER);
     if (!argv[0] || run_program_as(&options, argv, &result) || result.exit_code)
-        return NULL;
+        return nullptr;
     version = strstr(result.output, table[software].prefix);
     if (!version)
-        return NULL;
+        return nullptr;
     version += strlen(table[software].prefix);
     length = (int)strspn(version, "0123456789.");
-    return length ? xasprintf("%.*s", length, version) : NULL;
+    return length ? xasprintf("%.*s", length, version) : nullptr;
 }
 
 const char *software_minimum(enum software software)
@@ -99,7 +99,7 @@ static uint64_t rank_of(const char *version)
 const char *software_shortcoming(enum software software, const char *version)
 {
     const struct limit *limits = table[software].limits;
-    const char *shortcoming = NULL;
+    const char *shortcoming = nullptr;
     uint64_t rank = rank_of(version);
 
     for (size_t i = 0; rank && i < ARRAY_SIZE(table[software].limits); i++) {

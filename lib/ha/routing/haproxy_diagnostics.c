@@ -16,12 +16,12 @@ static const struct field diagnostics_fields[] = {
     FIELD("read-ports", struct haproxy_diagnostics, read_ports),
     FIELD("readiness", struct haproxy_diagnostics, has_readiness, .omits_zero = true),
     FIELD("readiness-port", struct haproxy_diagnostics, readiness_port, .omits_zero = true),
-    {0},
+    {},
 };
 
 struct haproxy_diagnostics haproxy_diagnostics_read(const char *run_dir)
 {
-    struct haproxy_diagnostics record = {0};
+    struct haproxy_diagnostics record = {};
 
     (void)state_record_read(run_dir, DIAGNOSTICS_FILE, diagnostics_fields, &record);
     return record;
@@ -34,6 +34,6 @@ void haproxy_diagnostics_clear(struct haproxy_diagnostics *record)
 
 struct state_edit haproxy_diagnostics_edit(const char *run_dir, struct haproxy_diagnostics *record)
 {
-    *record = (struct haproxy_diagnostics){0};
+    *record = (struct haproxy_diagnostics){};
     return state_record_edit(run_dir, DIAGNOSTICS_FILE, diagnostics_fields, record);
 }

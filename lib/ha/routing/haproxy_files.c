@@ -22,7 +22,7 @@ static int is_config_name(const struct dirent *entry)
 
 int haproxy_expand_path(const char *path, struct strlist *files)
 {
-    struct dirent **entries = NULL;
+    struct dirent **entries = nullptr;
     struct stat st;
     int count;
 
@@ -46,28 +46,28 @@ int haproxy_expand_path(const char *path, struct strlist *files)
 char *haproxy_search_text(const char *name, const char *text, haproxy_line_fn fn, void *data)
 {
     cleanup_free char *copy = xstrdup(text);
-    char *rest = copy, *line, *found = NULL;
+    char *rest = copy, *line, *found = nullptr;
 
     for (int number = 1; !found && (line = strsep(&rest, "\n")); number++) {
-        cleanup_strlist struct strlist tokens = {0};
-        cleanup_free char *output = NULL;
+        cleanup_strlist struct strlist tokens = {};
+        cleanup_free char *output = nullptr;
         const char *at = line;
         char *token;
 
         while ((token = shell_next_word(&at, true)))
             strlist_add(&tokens, token);
-        output = tokens.count ? fn(&tokens, data) : NULL;
-        found = output ? xasprintf("%s:%d: %s", name, number, output) : NULL;
+        output = tokens.count ? fn(&tokens, data) : nullptr;
+        found = output ? xasprintf("%s:%d: %s", name, number, output) : nullptr;
     }
     return found;
 }
 
 char *haproxy_search_files(const struct strlist *files, haproxy_line_fn fn, void *data)
 {
-    char *found = NULL;
+    char *found = nullptr;
 
     for (size_t i = 0; !found && i < files->count; i++) {
-        cleanup_free char *text = NULL;
+        cleanup_free char *text = nullptr;
 
         if (file_read(files->item[i], HAPROXY_FILE_LIMIT, &text) == 0)
             found = haproxy_search_text(files->item[i], text, fn, data);

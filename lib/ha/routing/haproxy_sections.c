@@ -13,14 +13,14 @@ static bool starts_section(const char *keyword)
     static const char *const keywords[] = {
         "global",    "defaults", "frontend", "backend",     "listen", "peers",    "resolvers",
         "userlist",  "mailers",  "program",  "cache",       "ring",   "fcgi-app", "http-errors",
-        "crt-store", "traces",   "acme",     "log-forward", NULL};
+        "crt-store", "traces",   "acme",     "log-forward", nullptr};
 
     return str_is_one_of(keyword, keywords);
 }
 
 const char *haproxy_option(const struct strlist *line, const char *keyword)
 {
-    const char *value = NULL;
+    const char *value = nullptr;
 
     for (size_t i = 0; i + 1 < line->count; i++)
         if (str_eq(line->item[i], keyword))
@@ -38,11 +38,11 @@ static const struct haproxy_section *find_defaults(const struct haproxy_sections
     const char *name = haproxy_option(header, "from");
 
     if (!name)
-        return str_eq(header->item[0], "defaults") ? NULL : earlier->latest_defaults;
+        return str_eq(header->item[0], "defaults") ? nullptr : earlier->latest_defaults;
     for_each_section (section, earlier)
         if (str_eq(section->kind, "defaults") && str_eq(section->name, name))
             return section;
-    return NULL;
+    return nullptr;
 }
 
 static void add_line(struct haproxy_sections *sections, const struct strlist *line)
@@ -65,7 +65,7 @@ static void add_line(struct haproxy_sections *sections, const struct strlist *li
     section->line = reallocarray(section->line, section->count + 1, sizeof(*section->line));
     if (!section->line)
         abort();
-    section->line[section->count] = (struct strlist){0};
+    section->line[section->count] = (struct strlist){};
     for (size_t i = 0; i < line->count; i++)
         strlist_add(&section->line[section->count], xstrdup(line->item[i]));
     section->count++;
@@ -74,7 +74,7 @@ static void add_line(struct haproxy_sections *sections, const struct strlist *li
 static char *add_to_sections(const struct strlist *line, void *sections)
 {
     add_line(sections, line);
-    return NULL;
+    return nullptr;
 }
 
 void haproxy_sections_add_text(struct haproxy_sections *sections, const char *text)
@@ -100,7 +100,7 @@ void haproxy_sections_clear(struct haproxy_sections *sections)
         free(section->name);
         free(section);
     }
-    *sections = (struct haproxy_sections){0};
+    *sections = (struct haproxy_sections){};
 }
 
 bool haproxy_section_is_backend(const struct haproxy_section *section)

@@ -11,9 +11,9 @@
 
 void relay_send_to(const char *pattern, const void *bytes, size_t length)
 {
-    glob_t paths = {0};
+    glob_t paths = {};
 
-    (void)glob(pattern, GLOB_BRACE, NULL, &paths);
+    (void)glob(pattern, GLOB_BRACE, nullptr, &paths);
     for (size_t i = 0; i < paths.gl_pathc; i++) {
         struct sockaddr_un address;
         cleanup_close int fd = fd_unix(paths.gl_pathv[i], SOCK_DGRAM, &address);

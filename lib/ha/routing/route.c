@@ -17,7 +17,7 @@
 #include <errno.h>
 #include <string.h>
 
-#define VERSION 1
+constexpr int VERSION = 1;
 
 /*
  * An epoch that has ended is accepted once nobody has repeated that for this long. The resource
@@ -35,7 +35,7 @@ static const struct field header_fields[] = {
     FIELD("max-clients", struct route, max_clients, .omits_zero = true, .max = INT32_MAX),
     FIELD("standby", struct route, is_standby, .omits_zero = true),
     FIELD("state", struct route, state, .is_required = true, FIELD_KEYWORDS(route_state_names)),
-    {0},
+    {},
 };
 
 #define SERVER_FIELDS                                                                              \
@@ -44,22 +44,22 @@ static const struct field header_fields[] = {
         FIELD("port", struct route_server, port, .is_required = true, .max = UINT16_MAX),          \
         FIELD("stale", struct route_server, is_stale)
 
-static const struct field primary_fields[] = {SERVER_FIELDS, {0}};
+static const struct field primary_fields[] = {SERVER_FIELDS, {}};
 
 static const struct field replica_fields[] = {
     SERVER_FIELDS,
     FIELD("incomplete", struct route_server, is_incomplete, .omits_zero = true),
-    {0},
+    {},
 };
 
 static const struct field gate_fields[] = {
     FIELD("port", struct route, gate_port, .is_required = true, .max = UINT16_MAX),
-    {0},
+    {},
 };
 
 const struct route_server *route_primary(const struct route *route)
 {
-    return route->state == ROUTE_NONE ? NULL : route->server;
+    return route->state == ROUTE_NONE ? nullptr : route->server;
 }
 
 /* ---- Encoding ---- */
@@ -89,7 +89,7 @@ static bool has_valid_names(const struct route *route)
 
 char *route_write(const struct route *route)
 {
-    cleanup_free char *header = xasprintf("redis-ha-route %d", VERSION), *text = NULL;
+    cleanup_free char *header = xasprintf("redis-ha-route %d", VERSION), *text = nullptr;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
 
@@ -103,7 +103,7 @@ char *route_write(const struct route *route)
     if (route->gate_port)
         fields_print(out, "gate", gate_fields, route);
     xclose_memstream(out);
-    return has_valid_names(route) && size < ROUTE_MESSAGE_MAX ? steal_pointer(&text) : NULL;
+    return has_valid_names(route) && size < ROUTE_MESSAGE_MAX ? steal_pointer(&text) : nullptr;
 }
 
 /* ---- Decoding ---- */
@@ -178,7 +178,7 @@ const struct route *route_table_find(const struct route_table *table, const char
     for (size_t i = 0; i < table->count; i++)
         if (str_eq(table->route[i].resource, resource))
             return &table->route[i];
-    return NULL;
+    return nullptr;
 }
 
 bool route_table_is_abandoned(const struct route_table *table, size_t index, int64_t now_ms)
@@ -209,14 +209,14 @@ const struct route *route_table_update(struct route_table *table, const struct r
     bool is_outdated = known && has_ended(route, known);
 
     if (index == ROUTE_RESOURCES_MAX)
-        return NULL;
+        return nullptr;
     if (is_outdated && !route_table_is_abandoned(table, index, now_ms))
-        return NULL;
+        return nullptr;
     table->heard_ms[index] = now_ms;
     if (known && !is_outdated && route->epoch == known->epoch && route->serial < known->serial)
-        return NULL;
+        return nullptr;
     if (known && memcmp((const void *)known, (const void *)route, sizeof(*route)) == 0)
-        return NULL;
+        return nullptr;
     table->count += !known;
     return memcpy(&table->route[index], route, sizeof(*route));
 }
@@ -227,7 +227,7 @@ static const struct field receipt_fields[] = {
     FIELD("resource", struct route_receipt, resource, .is_required = true),
     FIELD("can-drain", struct route_receipt, can_drain, .is_required = true),
     FIELD("serial", struct route_receipt, serial, .is_required = true),
-    {0},
+    {},
 };
 
 char *route_receipt_write(const struct route_receipt *receipt)

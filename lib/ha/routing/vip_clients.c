@@ -15,8 +15,9 @@
 #include "lib/process/sockets.h"
 #include <glob.h>
 
-#define LULL_MS      20  /* A worker that is starting a job pauses for less between two commands. */
-#define LULL_WAIT_MS 500 /* Clients are served as usual meanwhile. */
+constexpr int LULL_MS =
+    20; /* A worker that is starting a job pauses for less between two commands. */
+constexpr int LULL_WAIT_MS = 500; /* Clients are served as usual meanwhile. */
 
 struct search {
     const char *address;
@@ -28,9 +29,9 @@ struct search {
 /* Visits the connections of every HAProxy worker, including those from before a reload. */
 static void visit_haproxy(tcp_connection_fn *visit, struct search *search)
 {
-    glob_t directories = {0};
+    glob_t directories = {};
 
-    (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &directories);
+    (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, nullptr, &directories);
     for (size_t i = 0; i < directories.gl_pathc; i++) {
         const struct ocf_context haproxy = {.run_dir = directories.gl_pathv[i]};
         pid_t workers[HAPROXY_WORKERS_MAX];

@@ -37,7 +37,7 @@ static void on_readable(void *data)
 {
     const struct monitor *monitor = data;
 
-    address_events_read(monitor->fd, on_address_event, NULL);
+    address_events_read(monitor->fd, on_address_event, nullptr);
 }
 
 void vip_clients_monitor(struct loop *loop)

@@ -32,7 +32,7 @@ static const struct field judgment_fields[] = {
     FIELD("vip", struct saved_judgment, judgment.vip),
     FIELD("reason", struct saved_judgment, judgment.reason),
     FIELD("no-majority", struct saved_judgment, judgment.lacks_majority, .omits_zero = true),
-    {0},
+    {},
 };
 
 void vip_judgment_write(const char *redis_run_dir, const char *haproxy,
@@ -50,11 +50,11 @@ struct vip_judgment vip_judgment_read(const char *haproxy_run_dir)
     const char *haproxy = slash ? slash + 1 : haproxy_run_dir;
     struct vip_judgment worst = {.verdict = VIP_UNJUDGED};
     bool lacks_majority = false;
-    glob_t directories = {0};
+    glob_t directories = {};
 
-    (void)glob(REDIS_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &directories);
+    (void)glob(REDIS_RUN_DIRS "*", GLOB_ONLYDIR, nullptr, &directories);
     for (size_t i = 0; i < directories.gl_pathc; i++) {
-        struct saved_judgment saved = {0};
+        struct saved_judgment saved = {};
 
         (void)state_record_read(directories.gl_pathv[i], VERDICT_FILE, judgment_fields, &saved);
         if (saved.expires_ms < clock_ms() || !str_eq(saved.haproxy, haproxy))

@@ -18,9 +18,9 @@
 #include <sys/stat.h>
 #include <sys/statvfs.h>
 
-#define REPLY_MS    3000
-#define VERIFY_MS   (60 * 60 * 1000)
-#define DOWNLOAD_MS (24 * 60 * 60 * 1000)
+constexpr int REPLY_MS = 3000;
+constexpr int VERIFY_MS = 60 * 60 * 1000;
+constexpr int DOWNLOAD_MS = 24 * 60 * 60 * 1000;
 /* A temporary copy must leave this many bytes free for the state files and the CIB. */
 #define DISK_RESERVE (INT64_C(64) << 20)
 
@@ -52,8 +52,8 @@ struct redis_endpoint dump_endpoint(const struct dump *dump, const struct report
 
     endpoint.host = node->host;
     endpoint.port = node->port;
-    endpoint.unix_path = NULL;
-    endpoint.user = NULL; /* The owner of a process on another machine cannot be checked. */
+    endpoint.unix_path = nullptr;
+    endpoint.user = nullptr; /* The owner of a process on another machine cannot be checked. */
     return endpoint;
 }
 
@@ -61,8 +61,8 @@ int dump_command(const struct redis_endpoint *endpoint, const char *const *comma
                  struct strlist *reply, const char **problem)
 {
     struct deadline deadline = deadline_in(REPLY_MS);
-    cleanup_redis_client struct redis_client *client = NULL;
-    char *refusal = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    char *refusal = nullptr;
     int rc = redis_client_open(endpoint, deadline, &client, &refusal);
 
     *problem = text_own(refusal);
@@ -78,9 +78,9 @@ int dump_command(const struct redis_endpoint *endpoint, const char *const *comma
 int dump_query_info(const struct redis_endpoint *endpoint, struct redis_info *info)
 {
     struct deadline deadline = deadline_in(REPLY_MS);
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_strlist struct strlist reply = {0};
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_strlist struct strlist reply = {};
+    cleanup_free char *problem = nullptr;
     int rc = redis_client_open(endpoint, deadline, &client, &problem);
 
     if (rc)
@@ -109,7 +109,7 @@ const char *dump_download(const struct dump *dump, const struct report_node *nod
     struct step step = {dump,
                         progress_begin(text_format("Copying the dataset from %s", node->name))};
     struct redis_snapshot snapshot = {.fd = fd, .on_progress = on_download_progress, .data = &step};
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     int rc;
 
     if (credentials->replication_password) {
@@ -126,7 +126,7 @@ const char *dump_download(const struct dump *dump, const struct report_node *nod
         return DUMP_INTERRUPTED;
     if (snapshot.write_failed)
         return text_format("the file cannot be written: %s", strerror(-rc));
-    return rc ? text_format("the transfer from %s failed: %s", node->name, problem) : NULL;
+    return rc ? text_format("the transfer from %s failed: %s", node->name, problem) : nullptr;
 }
 
 /* Returns the program that verifies RDB files, or the name of the one that is missing. */
@@ -204,14 +204,14 @@ static int reopen_read_only(const struct dump *dump, int fd)
 /* Runs the checker on `input`, which Redis's user has opened. */
 static const char *run_checker(const struct dump *dump, int input, struct rdb_summary *summary)
 {
-    const char *const argv[] = {find_checker(dump), "/proc/self/fd/0", NULL};
+    const char *const argv[] = {find_checker(dump), "/proc/self/fd/0", nullptr};
     struct step step = {dump, progress_begin("Verifying the file")};
     const struct run_options options = {.deadline = deadline_in(VERIFY_MS),
                                         .should_continue = on_verification_progress,
                                         .data = &step,
                                         .user = &dump->server.privileges,
                                         .input = input};
-    cleanup_run struct run_result result = {0};
+    cleanup_run struct run_result result = {};
     int rc = input < 0 ? input : run_program_as(&options, argv, &result);
 
     if (!dump->should_continue(dump->data))
@@ -223,7 +223,7 @@ static const char *run_checker(const struct dump *dump, int input, struct rdb_su
     if (result.exit_code || !parse_summary(result.output, summary))
         return text_format("%s refuses the file: it is damaged, or from a newer server version",
                            argv[0]);
-    return NULL;
+    return nullptr;
 }
 
 /* Copies `size` bytes into the empty file `copy`, with mode 0644. Returns 0 or -errno. */

@@ -12,7 +12,7 @@
 #include <sys/stat.h>
 
 /* A diskless transfer ends with this many hex digits. `redis-cli --rdb -` cannot remove them. */
-#define END_MARK_BYTES 40
+constexpr int END_MARK_BYTES = 40;
 
 #define CONVERT "Load the whole AOF into a server, and restore the RDB file that this saves"
 
@@ -22,11 +22,11 @@ static const char *check_rest(int fd, const struct rdb_summary *summary)
     char rest[END_MARK_BYTES + 1] = "";
 
     if (!length)
-        return NULL;
+        return nullptr;
     if (pread(fd, rest, END_MARK_BYTES, summary->end) < 0)
         return text_format("it cannot be read: %s", strerror(errno));
     if (length == END_MARK_BYTES && strspn(rest, "0123456789abcdef") == END_MARK_BYTES)
-        return NULL;
+        return nullptr;
     if (str_matches(rest, "^(\\*[0-9]+\r\n|#TS:)"))
         return text_format("it is an append-only file (AOF), and the %s of writes after its "
                            "snapshot would be ignored. " CONVERT,
@@ -56,7 +56,7 @@ static struct aof_manifest find_manifest(const char *path)
             return manifest;
         aof_manifest_clear(&manifest);
     }
-    return (struct aof_manifest){0};
+    return (struct aof_manifest){};
 }
 
 static const char *check_other_files(const char *path, const struct rdb_summary *summary)
@@ -84,7 +84,7 @@ static const char *check_other_files(const char *path, const struct rdb_summary 
                                "writes in %s. " CONVERT,
                                later);
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *omission_find(int fd, const char *path, const struct rdb_summary *summary)

@@ -18,9 +18,9 @@
 #include <sys/param.h>
 #include <sys/un.h>
 
-#define LOAD_MS     (60 * 60 * 1000)
-#define START_MS    1500
-#define COMMANDS_MS 500
+constexpr int LOAD_MS = 60 * 60 * 1000;
+constexpr int START_MS = 1500;
+constexpr int COMMANDS_MS = 500;
 #define SCRATCH_AOF "sample.aof"
 /* This many bytes of memory remain for the real server and the rest of the node. */
 #define RESERVE (INT64_C(128) << 20)
@@ -53,7 +53,7 @@ static const char *check_memory(const struct rdb_summary *summary)
     if (available < needed)
         return text_format("a scratch server needs about %s of memory, and %s is available",
                            format_bytes(needed), format_bytes(available));
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -81,7 +81,7 @@ static const char *link_modules(const struct redis_server *server, const char *d
         if (symlink(target, text_format("%s/%s", directory, first)) < 0 && errno != EEXIST)
             return text_format("the module %s cannot be linked: %s", path, strerror(errno));
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool needs_tls(const struct redis_server *server)
@@ -120,25 +120,25 @@ static void build_command(const struct scratch *scratch, const char *directory,
     const struct redis_server *server = &scratch->dump->server;
     cleanup_free char *aclfile = redis_conf_path(server->conf, "aclfile");
 
-    strlist_append(argv, server->binary, server->config, NULL);
-    strlist_append(argv, "--dir", directory, "--dbfilename", SCRATCH_RDB, NULL);
-    strlist_append(argv, "--port", "0", "--unixsocket", scratch->endpoint.unix_path, NULL);
-    strlist_append(argv, "--unixsocketperm", "700", NULL);
+    strlist_append(argv, server->binary, server->config, nullptr);
+    strlist_append(argv, "--dir", directory, "--dbfilename", SCRATCH_RDB, nullptr);
+    strlist_append(argv, "--port", "0", "--unixsocket", scratch->endpoint.unix_path, nullptr);
+    strlist_append(argv, "--unixsocketperm", "700", nullptr);
     /* The agent starts a detached replica, which rejects PSYNC instead of starting a full sync. */
     if (scratch->tests_config)
-        strlist_append(argv, "--replicaof", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT, NULL);
+        strlist_append(argv, "--replicaof", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT, nullptr);
     else
-        strlist_append(argv, "--replicaof", "no", "one", NULL);
+        strlist_append(argv, "--replicaof", "no", "one", nullptr);
     strlist_add_pair(argv, "--appendonly", scratch->replays_sample ? "yes" : "no");
-    strlist_append(argv, "--appendfilename", SCRATCH_AOF, "--pidfile", "", NULL);
-    strlist_append(argv, "--daemonize", "no", "--supervised", "no", NULL);
-    strlist_append(argv, "--logfile", "", "--syslog-enabled", "no", NULL);
+    strlist_append(argv, "--appendfilename", SCRATCH_AOF, "--pidfile", "", nullptr);
+    strlist_append(argv, "--daemonize", "no", "--supervised", "no", nullptr);
+    strlist_append(argv, "--logfile", "", "--syslog-enabled", "no", nullptr);
     /* A server without keys neither saves nor evicts, and is to show what the files say. */
     if (!scratch->config)
-        strlist_append(argv, "--save", "", "--maxmemory-policy", "noeviction", NULL);
+        strlist_append(argv, "--save", "", "--maxmemory-policy", "noeviction", nullptr);
     /* If memory runs out after all, the kernel must kill this server and not the real one. */
-    strlist_append(argv, "--oom-score-adj", "absolute", NULL);
-    strlist_append(argv, "--oom-score-adj-values", "1000", "1000", "1000", NULL);
+    strlist_append(argv, "--oom-score-adj", "absolute", nullptr);
+    strlist_append(argv, "--oom-score-adj-values", "1000", "1000", "1000", nullptr);
     for (size_t i = 0; i < ARRAY_SIZE(other_ports); i++) {
         if (redis_conf_value(server->conf, other_ports[i]))
             strlist_add_pair(argv, text_format("--%s", other_ports[i]), "0");
@@ -169,9 +169,10 @@ static struct scratch_result test_commands(const struct scratch *scratch)
     const char *missing;
 
     server.endpoint = scratch->endpoint;
-    query(scratch, (const char *const[]){"INFO", NULL}, &scratch->config->info);
-    query(scratch, (const char *const[]){"ACL", "LIST", NULL}, &scratch->config->users);
-    query(scratch, (const char *const[]){"CONFIG", "GET", "*", NULL}, &scratch->config->settings);
+    query(scratch, (const char *const[]){"INFO", nullptr}, &scratch->config->info);
+    query(scratch, (const char *const[]){"ACL", "LIST", nullptr}, &scratch->config->users);
+    query(scratch, (const char *const[]){"CONFIG", "GET", "*", nullptr},
+          &scratch->config->settings);
     missing = text_own(redis_missing_permission(&server, deadline));
     if (!missing)
         missing = text_own(redis_missing_replication_permission(&server, deadline));
@@ -194,7 +195,7 @@ static struct scratch_result credentials_rejected(const struct redis_server *ser
 static bool poll_server(void *data)
 {
     struct scratch *scratch = data;
-    struct redis_info info = {0};
+    struct redis_info info = {};
     int rc = dump_query_info(&scratch->endpoint, &info);
 
     if (scratch->tests_config && !scratch->replays_sample && (!rc || rc == -EREMOTEIO)) {
@@ -244,8 +245,8 @@ static struct scratch_result run_server(struct scratch *scratch, const char *dir
                                         .data = scratch,
                                         .user = &server->privileges,
                                         .sandbox = &sandbox};
-    cleanup_strlist struct strlist argv = {0};
-    cleanup_run struct run_result run = {0};
+    cleanup_strlist struct strlist argv = {};
+    cleanup_run struct run_result run = {};
     struct scratch_result failure = {.outcome = SCRATCH_FAILED};
     int rc = redis_sandbox_open_scratch(server, directory, &sandbox);
 
@@ -258,7 +259,7 @@ static struct scratch_result run_server(struct scratch *scratch, const char *dir
     if (scratch->config) {
         scratch->config->has_started = scratch->is_decided;
         scratch->config->command = argv;
-        argv = (struct strlist){0};
+        argv = (struct strlist){};
     }
     if (scratch->is_decided)
         return scratch->result;
@@ -278,8 +279,8 @@ static struct scratch_result run_in(struct scratch *scratch, const char *directo
         return not_verified(obstacle);
     scratch->endpoint = scratch->dump->server.endpoint;
     scratch->endpoint.unix_path = text_format("%s/" SCRATCH_SOCKET, directory);
-    scratch->endpoint.tls = NULL;
-    if (strlen(scratch->endpoint.unix_path) >= sizeof(((struct sockaddr_un *)NULL)->sun_path))
+    scratch->endpoint.tls = nullptr;
+    if (strlen(scratch->endpoint.unix_path) >= sizeof(((struct sockaddr_un *)nullptr)->sun_path))
         return not_verified("the path of the data directory is too long for a Unix socket");
     return run_server(scratch, directory);
 }
@@ -330,7 +331,7 @@ static int write_sample(const struct redis_server *server, const char *directory
     if (!file)
         return -errno;
     for (char *rest = commands, *command; (command = strsep(&rest, ","));) {
-        cleanup_strlist struct strlist arguments = {0};
+        cleanup_strlist struct strlist arguments = {};
 
         strlist_split(command, &arguments);
         fprintf(file, "*%zu\r\n", arguments.count);

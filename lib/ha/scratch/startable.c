@@ -15,21 +15,21 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#define VALIDATE_MS 10000
+constexpr int VALIDATE_MS = 10000;
 
 const char *startable_validate(const struct redis_server *server)
 {
-    char *reason = NULL;
+    char *reason = nullptr;
 
     ocf_capture_reasons(&reason);
     (void)redis_server_validate(server);
-    ocf_capture_reasons(NULL);
+    ocf_capture_reasons(nullptr);
     return text_own(reason);
 }
 
 static const char *validate(struct dump *dump, const char *node)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     dump->context.node = text_format("%s", node);
     dump->context.deadline = deadline_in(VALIDATE_MS);
@@ -43,7 +43,7 @@ static const char *try_bind(const char *address)
 {
     const struct addrinfo hints = {.ai_family = strchr(address, ':') ? AF_INET6 : AF_INET,
                                    .ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
+    struct addrinfo *found = nullptr;
     int rc = getaddrinfo(address, "0", &hints, &found);
     cleanup_close int fd = -1;
 
@@ -53,7 +53,7 @@ static const char *try_bind(const char *address)
     rc = fd < 0 || bind(fd, found->ai_addr, found->ai_addrlen) < 0 ? errno : 0;
     freeaddrinfo(found);
     if (!rc || rc == EAFNOSUPPORT)
-        return NULL; /* Redis skips an address family that the kernel lacks. */
+        return nullptr; /* Redis skips an address family that the kernel lacks. */
     return strerror(rc);
 }
 
@@ -67,13 +67,13 @@ static const char *check_addresses(const struct redis_server *server)
 
     for (size_t i = 0; (address = redis_conf_argument(server->conf, "bind", i)); i++) {
         bool is_required = *address && *address != '-' && !strchr(address, '*');
-        const char *error = is_required ? try_bind(address) : NULL;
+        const char *error = is_required ? try_bind(address) : nullptr;
 
         if (error)
             return text_format("it cannot bind to %s, which %s lists: %s", address, server->config,
                                error);
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *check_port(const struct redis_server *server, bool is_running)
@@ -82,9 +82,9 @@ static const char *check_port(const struct redis_server *server, bool is_running
     bool is_own_port = is_running && port == server->port;
     struct proc_id owner;
 
-    if (!is_own_port && listener_owner(NULL, server->address, port, NULL, &owner) == 0)
+    if (!is_own_port && listener_owner(nullptr, server->address, port, nullptr, &owner) == 0)
         return text_format("process %d listens on port %d", (int)owner.pid, port);
-    return NULL;
+    return nullptr;
 }
 
 static bool is_created_by_agent(const struct redis_server *server, const char *directory)
@@ -100,23 +100,23 @@ static const char *check_writable(const struct redis_server *server, const char 
 {
     const char *user = server_user(server->params->user, server->binary);
     cleanup_free char *path = redis_conf_path(server->conf, setting);
-    cleanup_free char *copy = NULL;
+    cleanup_free char *copy = nullptr;
     const char *directory;
     int rc;
 
     if (!path || str_starts(path, "/dev/"))
-        return NULL;
+        return nullptr;
     copy = xstrdup(path);
     directory = dirname(copy);
     if (is_created_by_agent(server, directory))
-        return NULL;
+        return nullptr;
     /* Redis replaces an existing socket, so only the directory matters for that. */
     rc = str_eq(setting, "unixsocket") ? -ENOENT : server_user_access(user, path, W_OK);
     if (rc == -ENOENT)
         rc = server_user_access(user, directory, W_OK | X_OK);
     return rc ? text_format("user %s cannot write the %s %s: %s", user, setting, path,
                             strerror(-rc))
-              : NULL;
+              : nullptr;
 }
 
 const char *startable_check_system(const struct redis_server *server, bool is_running)

@@ -8,7 +8,7 @@
 #include <time.h>
 
 /* A planned switchover never causes this much write downtime. */
-#define SLOW_SWITCHOVER_MS 10000
+constexpr int SLOW_SWITCHOVER_MS = 10000;
 
 /* A date from last year is unambiguous without its year for this long. */
 #define RECENT_S (300 * DAY_S)
@@ -45,7 +45,7 @@ const char *format_list(const struct strlist *list)
 const char *format_time(uint64_t time_s, uint64_t now_s)
 {
     time_t time = (time_t)time_s, now = (time_t)now_s;
-    struct tm then = {0}, today = {0};
+    struct tm then = {}, today = {};
     const char *format = "%b %e %Y";
     char text[32];
 
@@ -63,7 +63,7 @@ const char *format_time(uint64_t time_s, uint64_t now_s)
 const char *format_utc(uint64_t time_s)
 {
     time_t time = (time_t)time_s;
-    struct tm utc = {0};
+    struct tm utc = {};
     char text[32] = "";
 
     if (time && gmtime_r(&time, &utc))
@@ -114,7 +114,7 @@ const char *format_number(uint64_t number)
 
 const char *format_unknown_parts(unsigned unknown)
 {
-    const char *parts[4] = {0};
+    const char *parts[4] = {};
     size_t count = 0;
 
     if (unknown & REPORT_UNKNOWN_MODULES)

@@ -14,7 +14,7 @@
 
 /* Iterates over the nodes of a struct report or a struct facts. */
 #define for_each_node(node, of)                                                                    \
-    for (__auto_type node = &(of)->nodes[0]; node < (of)->nodes + (of)->node_count; node++)
+    for (auto node = &(of)->nodes[0]; node < (of)->nodes + (of)->node_count; node++)
 
 /* ---- The string pool ---- */
 

@@ -6,9 +6,9 @@
 
 #include "lib/ha/text/format.h"
 
-#define EARLY_INTERVAL_MS 2000
-#define LATE_INTERVAL_MS  15000
-#define EARLY_MS          60000
+constexpr int EARLY_INTERVAL_MS = 2000;
+constexpr int LATE_INTERVAL_MS = 15000;
+constexpr int EARLY_MS = 60000;
 
 struct progress progress_begin(const char *step)
 {

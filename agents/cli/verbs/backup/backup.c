@@ -16,7 +16,7 @@
 #include <sys/file.h>
 #include <time.h>
 
-#define KEEP_MAX 100000
+constexpr int KEEP_MAX = 100000;
 
 struct backup {
     const char *path;
@@ -30,7 +30,7 @@ struct backup {
 /* Returns a connected replica, preferably the local one, or NULL if there is none. */
 static const struct facts_node *find_replica(const struct facts *facts)
 {
-    const struct facts_node *best = NULL;
+    const struct facts_node *best = nullptr;
 
     for_each_node (node, facts) {
         bool is_usable =
@@ -113,7 +113,7 @@ static const char *record_backup(const struct backup *backup)
         if (is_member && attr_set_permanent(node->name, name, value, deadline_in(CLI_PACEMAKER_MS)))
             return tool_failure();
     }
-    return NULL;
+    return nullptr;
 }
 
 static void delete_old_backups(const struct backup *backup)
@@ -141,7 +141,7 @@ static int write_backup(struct backup *backup)
     if (problem)
         return cli_refuse("%s. No backup was written or deleted.", problem);
     if (!backup->summary.saved_s)
-        backup->summary.saved_s = time(NULL);
+        backup->summary.saved_s = time(nullptr);
     rc = backup_dir_publish(&backup->dir, &backup->summary);
     if (rc)
         return cli_refuse("%s/%s: %s. No backup was deleted.", backup->path, backup->dir.name,
@@ -176,8 +176,8 @@ static int run_backup(struct backup *backup)
 int cli_backup(const struct cli_args *args)
 {
     const char *keep = strlist_lookup(&args->options, "keep");
-    cleanup_gathered struct gathered gathered = {0};
-    struct maintenance_lock unused_lock = {0}; /* It is never acquired, and only reports signals. */
+    cleanup_gathered struct gathered gathered = {};
+    struct maintenance_lock unused_lock = {}; /* It is never acquired, and only reports signals. */
     struct backup backup = {
         .path = args->operand,
         .dump = {.should_continue = lock_keep_alive_callback, .data = &unused_lock}};

@@ -20,7 +20,7 @@
 #define UNFINISHED      "unfinished.rdb"
 #define TIME_FORMAT     "%Y-%m-%dT%H-%M-%SZ"
 #define DIRECTORY_FLAGS (O_RDONLY | O_DIRECTORY | O_NOFOLLOW | O_CLOEXEC)
-#define RANDOM_DIGITS   16
+constexpr int RANDOM_DIGITS = 16;
 
 struct backup_file {
     const char *name;
@@ -40,7 +40,7 @@ static uint32_t hash_of(const char *text)
 
 static const char *choose_names(struct backup_dir *dir, const char *resource)
 {
-    cleanup_free char *cluster = NULL, *identity = NULL;
+    cleanup_free char *cluster = nullptr, *identity = nullptr;
     int rc = nodes_read_cluster_identity(&cluster, &identity);
     char *prefix;
 
@@ -56,13 +56,13 @@ static const char *choose_names(struct backup_dir *dir, const char *resource)
     dir->prefix = text_own(prefix);
     dir->suffix =
         text_format("keys-%08" PRIx32 ".rdb", hash_of(text_format("%s %s", identity, resource)));
-    return NULL;
+    return nullptr;
 }
 
 /* Returns the key count if this is the name of one of this resource's backups, and -1 if not. */
 static int64_t parse_name(const struct backup_dir *dir, const char *name)
 {
-    struct tm time = {0};
+    struct tm time = {};
     const char *count;
     char *end;
     int64_t keys;
@@ -85,7 +85,7 @@ static int compare_descending(const void *a, const void *b)
 static struct strlist list_names(const struct backup_dir *dir, const char *prefix)
 {
     cleanup_closedir DIR *listing = opendir(text_format("/proc/self/fd/%d", dir->fd));
-    struct strlist names = {0};
+    struct strlist names = {};
     const struct dirent *entry;
 
     while (listing && (entry = readdir(listing))) {
@@ -135,7 +135,7 @@ static int create_file(struct backup_dir *dir)
 
 const char *backup_dir_open(struct backup_dir *dir, const char *path, const struct facts *facts)
 {
-    cleanup_strlist struct strlist leftovers = {0};
+    cleanup_strlist struct strlist leftovers = {};
     char random[RANDOM_DIGITS + 1] = "";
     const char *problem, *work_prefix;
     int rc;
@@ -159,13 +159,13 @@ const char *backup_dir_open(struct backup_dir *dir, const char *path, const stru
     dir->work_name = text_format("%s%s", work_prefix, random);
     if (!rc)
         rc = create_file(dir);
-    return rc ? text_format("no file can be created in %s: %s", path, strerror(-rc)) : NULL;
+    return rc ? text_format("no file can be created in %s: %s", path, strerror(-rc)) : nullptr;
 }
 
 int backup_dir_publish(struct backup_dir *dir, const struct rdb_summary *summary)
 {
     time_t saved = (time_t)summary->saved_s;
-    struct tm utc = {0};
+    struct tm utc = {};
     struct stat work;
     char time[32] = "";
 
@@ -226,7 +226,7 @@ struct retention backup_dir_prune(const struct backup_dir *dir, size_t keep)
     cleanup_strlist struct strlist names = list_names(dir, dir->prefix);
     cleanup_free struct backup_file *files = xcalloc(names.count + 1, sizeof(*files));
     size_t count = find_backups(dir, &names, files), remaining = 0;
-    struct retention result = {0};
+    struct retention result = {};
 
     /* The files that remain move to the front, because only they can replace an older one. */
     for (size_t i = 0; i < count; i++) {

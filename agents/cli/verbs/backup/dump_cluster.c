@@ -20,7 +20,7 @@ static const char *param_from_cib(const char *name, void *data)
 
 static int open_from_cib(struct dump *dump, const char *resource, const struct gathered *gathered)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     if (!gathered->cluster)
         return cli_refuse("redis-watch does not respond on this node, and %s.",
@@ -68,7 +68,7 @@ void dump_locate_servers(const struct dump *dump, struct facts *facts)
     (void)nodes_read(nodes);
     for_each_node (node, facts) {
         const struct node *member = nodes_find(nodes, node->name);
-        cleanup_free char *address = NULL;
+        cleanup_free char *address = nullptr;
 
         (void)cib_node_attribute(node->name, text_format("%s-address", facts->resource),
                                  deadline_in(DUMP_OPEN_MS), &address);

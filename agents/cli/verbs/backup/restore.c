@@ -28,8 +28,8 @@
 #include <sys/file.h>
 #include <sys/param.h>
 
-#define SCHEDULER_MS 30000
-#define POLL_MS      200
+constexpr int SCHEDULER_MS = 30000;
+constexpr int POLL_MS = 200;
 
 /* ---- The cluster ---- */
 
@@ -84,7 +84,7 @@ static const char *find_local_obstacle(const struct restore *run)
     const struct simulate_goal goal = {
         .resource = facts->resource, .node = facts->here, .promotes = true};
     const char *ban = find_ban(run, facts->here, "true()");
-    cleanup_strlist struct strlist constraints = {0};
+    cleanup_strlist struct strlist constraints = {};
     bool will_start = false;
 
     if (!here || !here->online)
@@ -101,13 +101,13 @@ static const char *find_local_obstacle(const struct restore *run)
         if (!str_eq(constraints.item[i], text_format("%s-restart", facts->resource)))
             return text_format("constraint %s forbids it", constraints.item[i]);
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool is_replicating(const struct restore *run, const struct facts_node *node)
 {
     struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
-    struct redis_info info = {0};
+    struct redis_info info = {};
 
     return !dump_query_info(&endpoint, &info) &&
            (info.link_up || info.sync_in_progress || info.loading);
@@ -122,7 +122,7 @@ static int check_replicas(struct restore *run)
 {
     struct redis_endpoint endpoint = dump_endpoint(&run->dump, &run->primary->redis);
     struct deadline deadline = deadline_in(CLI_SETTLE_MS);
-    struct redis_info info = {0};
+    struct redis_info info = {};
 
     if (dump_query_info(&endpoint, &info))
         return refuse_unchanged("the primary %s does not respond to this node", run->primary->name);
@@ -191,7 +191,7 @@ static int set_target_role(const char *id, const char *role)
 {
     return run_pacemaker_tool((const char *const[]){"crm_resource", "--resource", id, "--meta",
                                                     "--set-parameter", "target-role",
-                                                    "--parameter-value", role, "--force", NULL});
+                                                    "--parameter-value", role, "--force", nullptr});
 }
 
 /*
@@ -210,7 +210,7 @@ static const char *enable_resource(const struct restore *run)
         if (cib_is_disabled(id, deadline_in(CLI_PACEMAKER_MS), &is_disabled))
             break;
         if (!is_disabled)
-            return NULL;
+            return nullptr;
         if (i == ARRAY_SIZE(levels))
             return text_format("%s cannot be enabled: its target-role remains Stopped", clone);
         rc = set_target_role(levels[i], "Started");
@@ -244,7 +244,7 @@ static const char *find_missing_databases(const struct restore *run)
                                "%s`",
                                (long long)last, node->name, setting);
     }
-    return NULL;
+    return nullptr;
 }
 
 static int prove_file_loads(struct restore *run)
@@ -295,7 +295,7 @@ static void describe_cluster(const struct restore *run)
     for_each_node (node, run->facts) {
         struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
         bool is_shown = has_primary ? node == run->primary : node->runs;
-        struct redis_info info = {0};
+        struct redis_info info = {};
 
         if (is_shown && dump_query_info(&endpoint, &info) == 0 && !info.loading)
             printf("Current:  %s on %s\n", format_keys((uint64_t)info.keys), node->name);
@@ -334,7 +334,7 @@ static int ask_for_confirmation(const struct restore *run)
 static const char *back_up_primary(struct restore *run, struct write_pause **pause)
 {
     struct redis_endpoint endpoint = dump_endpoint(&run->dump, &run->primary->redis);
-    struct redis_info before = {0}, after = {0};
+    struct redis_info before = {}, after = {};
     const char *name = run->primary->name, *problem;
 
     printf("Pausing writes on %s to back up the current dataset.\n", name);
@@ -355,7 +355,7 @@ static const char *back_up_primary(struct restore *run, struct write_pause **pau
     if (!write_pause_is_intact(*pause) || after.keys != run->previous.summary.keys)
         return text_format("writes on %s did not stay paused, so the backup may be incomplete",
                            name);
-    return NULL;
+    return nullptr;
 }
 
 static const char *secure_current_data(struct restore *run, struct write_pause **pause)
@@ -367,7 +367,7 @@ static const char *secure_current_data(struct restore *run, struct write_pause *
     problem = run->primary ? back_up_primary(run, pause) : restore_save_volatile_servers(run);
     if (problem)
         return problem;
-    return lock_keep_alive(&run->lock) ? NULL : DUMP_INTERRUPTED;
+    return lock_keep_alive(&run->lock) ? nullptr : DUMP_INTERRUPTED;
 }
 
 /* ---- Steps 3 and 4, and their rollback ---- */
@@ -510,7 +510,7 @@ static void report_success(struct restore *run)
 
 static int replace_dataset(struct restore *run)
 {
-    struct write_pause *pause = NULL;
+    struct write_pause *pause = nullptr;
     const char *problem = secure_current_data(run, &pause);
 
     if (problem) {
@@ -551,7 +551,7 @@ static int run_confirmed(struct restore *run)
     rc = check_cluster(run, PREFLIGHT_REPEATED);
     if (rc)
         return rc;
-    if (had_primary != (run->primary != NULL) || was_disabled != run->facts->disabled)
+    if (had_primary != (run->primary != nullptr) || was_disabled != run->facts->disabled)
         return refuse_unchanged("the state of the cluster has changed; run the command again");
     rc = lock_acquire(&run->lock, run->facts);
     if (rc)
@@ -578,7 +578,7 @@ static int run_restore(struct restore *run)
         return refuse_unchanged("%s", server->conf ? server->auth_problem : server->conf_problem);
     unusable = text_own(redis_find_unusable_state(&run->dump.context));
     if (unusable) {
-        (void)finding_parse_reason(unusable, NULL, &unusable);
+        (void)finding_parse_reason(unusable, nullptr, &unusable);
         return refuse_unchanged("%s; see redis-ha status", unusable);
     }
     rc = check_cluster(run, 0);

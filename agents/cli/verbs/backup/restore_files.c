@@ -81,7 +81,7 @@ static const char *make_staging_dir(struct restore *run, int64_t size)
     if (disk.f_blocks && free_bytes < size)
         return text_format("not enough disk space in %s: the file needs %s, and %s is free", data,
                            format_bytes(size), format_bytes(free_bytes));
-    return mkdir(run->staging_dir, 0700) < 0 ? describe_error(run->staging_dir, errno) : NULL;
+    return mkdir(run->staging_dir, 0700) < 0 ? describe_error(run->staging_dir, errno) : nullptr;
 }
 
 /*
@@ -103,7 +103,7 @@ static const char *copy_file(struct restore *run, int from, int to, int64_t size
     int64_t copied = 0;
 
     while (copied < size) {
-        ssize_t count = sendfile(to, from, NULL, DUMP_COPY_CHUNK);
+        ssize_t count = sendfile(to, from, nullptr, DUMP_COPY_CHUNK);
 
         if (!lock_keep_alive(&run->lock))
             return DUMP_INTERRUPTED;
@@ -115,7 +115,7 @@ static const char *copy_file(struct restore *run, int from, int to, int64_t size
         copied += count;
         progress_update(&progress, copied, size);
     }
-    return fsync(to) < 0 ? describe_error(run->backup.path, errno) : NULL;
+    return fsync(to) < 0 ? describe_error(run->backup.path, errno) : nullptr;
 }
 
 /* `original` is the operator's file, whose directory may have other parts of the dataset. */
@@ -159,7 +159,7 @@ const char *restore_stage_backup(struct restore *run)
 const char *restore_make_kept_dir(struct restore *run)
 {
     cleanup_privileges struct privileges before = privileges_assume(&run->dump.server.privileges);
-    char *path = NULL;
+    char *path = nullptr;
     int rc = set_aside_make_directory(&run->dump.server, SET_ASIDE_NAME, &path);
 
     if (rc)
@@ -167,7 +167,7 @@ const char *restore_make_kept_dir(struct restore *run)
     run->kept_dir = text_own(path);
     if (mkdir(in_kept_dir(run, RESTORE_FAILED_DIR), 0700) < 0)
         return describe_error(run->kept_dir, errno);
-    return NULL;
+    return nullptr;
 }
 
 const char *restore_download_previous(struct restore *run)
@@ -191,7 +191,7 @@ const char *restore_download_previous(struct restore *run)
     if (rc)
         return describe_error(run->kept_dir, -rc);
     run->previous.path = in_kept_dir(run, PREVIOUS_RDB);
-    return NULL;
+    return nullptr;
 }
 
 void restore_discard_previous(struct restore *run)
@@ -202,7 +202,7 @@ void restore_discard_previous(struct restore *run)
         return;
     (void)unlink(in_kept_dir(run, UNFINISHED));
     (void)unlink(in_kept_dir(run, PREVIOUS_RDB));
-    run->previous.path = NULL;
+    run->previous.path = nullptr;
 }
 
 /* ---- The server's files ---- */
@@ -210,7 +210,7 @@ void restore_discard_previous(struct restore *run)
 static const char *install(const struct restore *run, const char *path, const char *old_files_dir)
 {
     const char *data = redis_conf_data_dir(run->dump.server.conf);
-    cleanup_strlist struct strlist settings = {0};
+    cleanup_strlist struct strlist settings = {};
     int rc = set_aside_files(&run->dump.server, old_files_dir);
 
     if (rc)
@@ -218,7 +218,7 @@ static const char *install(const struct restore *run, const char *path, const ch
                            describe_error(old_files_dir, -rc));
     redis_data_configured(&run->dump.server, &settings);
     rc = rename_into(run, path, data, strlist_lookup(&settings, "dbfilename"));
-    return rc ? text_format("the file cannot be moved to %s", describe_error(data, -rc)) : NULL;
+    return rc ? text_format("the file cannot be moved to %s", describe_error(data, -rc)) : nullptr;
 }
 
 const char *restore_install_backup(const struct restore *run)
@@ -248,7 +248,7 @@ const char *restore_reinstall_old_files(const struct restore *run)
         rc = set_aside_files(&run->dump.server, in_kept_dir(run, RESTORE_FAILED_DIR));
     if (!rc)
         rc = set_aside_undo(&run->dump.server, run->kept_dir);
-    return rc ? describe_error(run->kept_dir, -rc) : NULL;
+    return rc ? describe_error(run->kept_dir, -rc) : nullptr;
 }
 
 void restore_remove_temporary_files(const struct restore *run)

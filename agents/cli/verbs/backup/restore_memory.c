@@ -63,7 +63,7 @@ int restore_check_memory(const struct restore *run)
 
 void restore_report_memory(const struct restore *run)
 {
-    struct redis_info info = {0};
+    struct redis_info info = {};
 
     if (dump_query_info(&run->dump.server.endpoint, &info))
         return;

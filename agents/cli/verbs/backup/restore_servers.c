@@ -18,13 +18,13 @@
 #include <string.h>
 #include <time.h>
 
-#define POLL_MS     100
-#define CIB_POLL_MS 1000
-#define IDLE_MS     40000 /* A step fails after this time without any sign of progress. */
-#define PROMOTE_MS  60000
-#define FORCE_MS    3000 /* `force` alone normally takes effect within this time. */
-#define LONGEST_MS  (60 * 60 * 1000)
-#define FULL_SYNCS  4 /* A replica that needs more attempts than this will not succeed. */
+constexpr int POLL_MS = 100;
+constexpr int CIB_POLL_MS = 1000;
+constexpr int IDLE_MS = 40000; /* A step fails after this time without any sign of progress. */
+constexpr int PROMOTE_MS = 60000;
+constexpr int FORCE_MS = 3000; /* `force` alone normally takes effect within this time. */
+constexpr int LONGEST_MS = 60 * 60 * 1000;
+constexpr int FULL_SYNCS = 4; /* A replica that needs more attempts than this will not succeed. */
 
 struct start {
     struct restore *run;
@@ -45,14 +45,14 @@ static const char *save_server(struct restore *run, const struct facts_node *nod
 {
     struct redis_endpoint endpoint = dump_endpoint(&run->dump, &node->redis);
     struct deadline deadline = deadline_in(LONGEST_MS);
-    struct redis_info info = {0};
+    struct redis_info info = {};
     struct progress progress;
     const char *problem;
 
     if (dump_query_info(&endpoint, &info) || info.loading || !info.keys)
-        return NULL;
+        return nullptr;
     progress = progress_begin(text_format("Saving the in-memory dataset of %s", node->name));
-    if (dump_command(&endpoint, (const char *const[]){"BGSAVE", NULL}, NULL, &problem))
+    if (dump_command(&endpoint, (const char *const[]){"BGSAVE", nullptr}, nullptr, &problem))
         return problem;
     for (;;) {
         if (dump_query_info(&endpoint, &info))
@@ -65,28 +65,28 @@ static const char *save_server(struct restore *run, const struct facts_node *nod
             return "the save did not finish in time";
         progress_update(&progress, -1, -1);
     }
-    return str_eq(info.rdb_save_status, "ok") ? NULL : "the save failed; see the server's log";
+    return str_eq(info.rdb_save_status, "ok") ? nullptr : "the save failed; see the server's log";
 }
 
 const char *restore_save_volatile_servers(struct restore *run)
 {
     if (redis_conf_is_persistent(run->dump.server.conf))
-        return NULL;
+        return nullptr;
     for_each_node (node, run->facts) {
-        const char *problem = node->runs ? save_server(run, node) : NULL;
+        const char *problem = node->runs ? save_server(run, node) : nullptr;
 
         if (problem)
             return text_format("Redis on %s cannot save its dataset: %s", node->name, problem);
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *restore_stop_servers(struct restore *run)
 {
     (void)progress_begin("Stopping Redis on all nodes");
     run->lock.bans_promotion_only = false;
-    if (lock_stop_servers(&run->lock, LOCK_BAN_ALL_EXCEPT, NULL))
-        return NULL;
+    if (lock_stop_servers(&run->lock, LOCK_BAN_ALL_EXCEPT, nullptr))
+        return nullptr;
     return lock_keep_alive(&run->lock) ? unless_tool_failed("Pacemaker did not stop all servers")
                                        : DUMP_INTERRUPTED;
 }
@@ -96,7 +96,7 @@ const char *restore_stop_servers(struct restore *run)
 /* Polls the local server. Returns NULL if the attempt can continue. */
 static const char *poll_local(struct start *start)
 {
-    struct redis_info info = {0};
+    struct redis_info info = {};
     int rc = dump_query_info(&start->run->dump.server.endpoint, &info);
     bool has_exited = rc ? rc == -ECONNREFUSED : !str_eq(info.run_id, start->run_id);
 
@@ -109,12 +109,12 @@ static const char *poll_local(struct start *start)
         start->local = info;
         memcpy(start->run_id, info.run_id, sizeof(start->run_id));
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *explain_failed_start(const struct start *start)
 {
-    cleanup_gathered struct gathered gathered = {0};
+    cleanup_gathered struct gathered gathered = {};
     const struct facts_node *node;
 
     gather(start->run->facts->resource, GATHER_WATCH_MS, IDLE_MS, &gathered);
@@ -128,10 +128,10 @@ static const char *explain_failed_start(const struct start *start)
 /* Returns the call ID of the failed start that Pacemaker has recorded for this node, or NULL. */
 static const char *find_failed_start(const struct start *start)
 {
-    cleanup_cluster_status struct cluster_status *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *monitor = nullptr;
 
     if (cluster_status_query(deadline_in(IDLE_MS), &monitor))
-        return NULL;
+        return nullptr;
     return text_own(cluster_status_text(
         monitor, "/all/pacemaker-result/failures/failure[@node='%s'][@op_key='%s_start_0']/@call",
         start->here, start->run->facts->resource));
@@ -147,7 +147,7 @@ static const char *load_local(struct start *start, const struct dataset *dataset
 
     /* Pacemaker may have given up on servers that could not load their old files. */
     (void)run_pacemaker_tool(
-        (const char *const[]){"crm_resource", "--cleanup", "--resource", lock->clone, NULL});
+        (const char *const[]){"crm_resource", "--cleanup", "--resource", lock->clone, nullptr});
     if (!lock_ban(lock, LOCK_BAN_ALL_EXCEPT, start->here))
         return text_format("the constraint cannot be updated in the CIB: %s", tool_failure());
     for (;;) {
@@ -174,7 +174,7 @@ static const char *load_local(struct start *start, const struct dataset *dataset
         return text_format("Redis on %s loaded %s, but the file has %s", start->here,
                            format_keys((uint64_t)start->local.keys),
                            format_keys((uint64_t)dataset->summary.keys));
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -214,7 +214,7 @@ static const char *promote_local(struct start *start)
         /* A server above maxmemory will not accept writes, however long this waits. */
         if (is_promoted(start) &&
             (cli_accepts_writes(report) || redis_info_is_out_of_memory(&start->local)))
-            return NULL;
+            return nullptr;
         if (report->state == REPORT_HAS_PRIMARY)
             continue;
         if (deadline_passed(force_deadline))
@@ -240,7 +240,7 @@ static const char *start_replicas(struct start *start)
 
     if ((!run->previous.path || run->may_lack_writes) && !run->lock.expression_id) {
         const char *request =
-            text_format(SET_ASIDE_REQUEST "%lld", run->facts->resource, (long long)time(NULL));
+            text_format(SET_ASIDE_REQUEST "%lld", run->facts->resource, (long long)time(nullptr));
 
         if (set_aside_mark_done(&run->dump.server, request))
             return text_format("no file can be written in %s", run->dump.context.state_dir);
@@ -248,7 +248,7 @@ static const char *start_replicas(struct start *start)
     }
     run->lock.bans_promotion_only = true;
     return lock_ban(&run->lock, LOCK_BAN_ALL_EXCEPT, start->here)
-               ? NULL
+               ? nullptr
                : text_format("the constraint cannot be updated in the CIB: %s", tool_failure());
 }
 
@@ -256,11 +256,11 @@ static const char *start_replicas(struct start *start)
 static const char *query_set_aside_directory(const struct restore *run, const char *node)
 {
     const char *prefix = text_format("%s:", run->lock.expression_id);
-    cleanup_free char *value = NULL;
+    cleanup_free char *value = nullptr;
 
     (void)attr_get(node, text_format(SET_ASIDE_ATTRIBUTE, run->facts->resource),
                    deadline_in(IDLE_MS), &value);
-    return value && str_starts(value, prefix) ? text_format("%s", value + strlen(prefix)) : NULL;
+    return value && str_starts(value, prefix) ? text_format("%s", value + strlen(prefix)) : nullptr;
 }
 
 void restore_report_replica_files(struct restore *run, FILE *out)
@@ -301,7 +301,7 @@ static enum sync_state poll_replica(const struct start *start, const char *name,
     const struct report *report = &start->run->lock.report;
     const struct report_node *node = report_find(report, name);
     struct redis_endpoint endpoint;
-    struct redis_info info = {0};
+    struct redis_info info = {};
 
     if (!node || node->presence != REPORT_PRESENT)
         return SYNC_IDLE;
@@ -351,7 +351,7 @@ static const char *wait_for_replicas(struct start *start)
     int64_t max_syncs = FULL_SYNCS * (int64_t)start->run->facts->node_count;
 
     for (;;) {
-        cleanup_strlist struct strlist missing = {0};
+        cleanup_strlist struct strlist missing = {};
         bool is_progressing = poll_replicas(start, offset, &missing);
         const char *problem = poll_local(start);
 
@@ -360,7 +360,7 @@ static const char *wait_for_replicas(struct start *start)
         if (start->local.role != REDIS_ROLE_PRIMARY)
             return text_format("Redis on %s was demoted", start->here);
         if (start->responds && !missing.count)
-            return NULL;
+            return nullptr;
         if (is_progressing && start->local.full_syncs <= max_syncs)
             deadline = deadline_min(limit, deadline_in(IDLE_MS));
         if (!deadline_sleep(deadline, POLL_MS))
@@ -383,7 +383,7 @@ static bool poll_votes(const struct start *start, struct strlist *pending)
         struct redis_endpoint endpoint = dump_endpoint(&start->run->dump, node);
         bool is_local = str_eq(node->name, start->here), is_writing;
         bool is_expected = node->vote != REPORT_VOTE_COUNTS && node->vote != REPORT_VOTE_NO_FSYNC;
-        struct redis_info info = {0};
+        struct redis_info info = {};
 
         if (!is_local && !(is_expected && strlist_contains(&start->run->replicas, node->name)))
             continue;
@@ -403,7 +403,7 @@ static void wait_for_votes(const struct start *start)
     struct deadline limit = deadline_in(LONGEST_MS), deadline = deadline_in(IDLE_MS);
 
     for (;;) {
-        cleanup_strlist struct strlist pending = {0};
+        cleanup_strlist struct strlist pending = {};
 
         if (report_query(run->facts->resource, REPORT_NOW, deadline, &run->lock.report))
             strlist_add(&pending, xstrdup(start->here));
@@ -442,7 +442,7 @@ const char *restore_start_servers(struct restore *run, const struct dataset *dat
     problem = load_local(&start, dataset);
     if (!problem)
         problem = promote_local(&start);
-    (void)state_file_write(run_dir, RESTORE_FILE, NULL);
+    (void)state_file_write(run_dir, RESTORE_FILE, nullptr);
     if (problem)
         return problem;
     run->was_promoted = true;

@@ -16,10 +16,10 @@
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#define INPUT_MAX 65536
-#define LOCK_MS   30000
-#define POLL_MS   50
-#define UTF8_BOM  "\xef\xbb\xbf"
+constexpr int INPUT_MAX = 65536;
+constexpr int LOCK_MS = 30000;
+constexpr int POLL_MS = 50;
+#define UTF8_BOM "\xef\xbb\xbf"
 
 /* Returns a descriptor for appending, or -1 after printing why there is none. */
 static int open_config(const char *path)
@@ -54,7 +54,7 @@ static int append(int fd, const char *path, const char *lines)
 {
     off_t size = lseek(fd, 0, SEEK_END);
     char last = '\n';
-    cleanup_secret char *text = NULL;
+    cleanup_secret char *text = nullptr;
     const char *error;
     ssize_t written;
 

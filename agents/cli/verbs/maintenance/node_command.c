@@ -11,8 +11,8 @@
 #include <string.h>
 #include <sys/wait.h>
 
-#define COMMAND_MS (60 * 60 * 1000)
-#define POLL_MS    100
+constexpr int COMMAND_MS = 60 * 60 * 1000;
+constexpr int POLL_MS = 100;
 
 struct supervised {
     struct maintenance_lock *lock;
@@ -31,11 +31,11 @@ static struct node_command_result make_result(enum node_command_outcome outcome,
 static struct node_command_result run_ssh(struct maintenance_lock *lock, const char *node,
                                           const char *command)
 {
-    const char *const argv[] = {"ssh", "-o", "BatchMode=yes", "--", node, command, NULL};
+    const char *const argv[] = {"ssh", "-o", "BatchMode=yes", "--", node, command, nullptr};
     const struct run_options options = {.deadline = deadline_in(COMMAND_MS),
                                         .should_continue = lock_keep_alive_callback,
                                         .data = lock};
-    cleanup_run struct run_result ssh = {0};
+    cleanup_run struct run_result ssh = {};
     int rc = run_program_as(&options, argv, &ssh);
     /* These codes mean that ssh has lost its connection (255), or may have been killed. */
     bool may_still_run = ssh.exit_code > 128;
@@ -53,7 +53,7 @@ const char *node_command_test(struct maintenance_lock *lock, const char *node)
 {
     struct node_command_result result = run_ssh(lock, node, "true");
 
-    return result.outcome == NODE_COMMAND_DONE ? NULL : text_format("%s", result.error);
+    return result.outcome == NODE_COMMAND_DONE ? nullptr : text_format("%s", result.error);
 }
 
 /* Runs in the child. If the parent no longer waits for the result, this releases the lock. */
@@ -87,7 +87,7 @@ static struct node_command_result run_supervised(struct maintenance_lock *lock, 
     }
     if (read(from_child, &result, sizeof(result)) != sizeof(result))
         result = make_result(NODE_COMMAND_UNKNOWN, "the process that ran ssh was killed");
-    (void)waitpid(child, NULL, 0);
+    (void)waitpid(child, nullptr, 0);
     return result;
 }
 

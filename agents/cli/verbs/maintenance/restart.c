@@ -20,12 +20,13 @@
 #include "lib/pacemaker/cib.h"
 #include <string.h>
 
-#define RESUME_MS           (60 * 60 * 1000) /* A later run resumes an earlier one for this long. */
-#define FAILOVER_MS         20000 /* A failed run waits this long for a failover before it reports. */
-#define PROBE_MS            2000 /* A healthy primary may pause this long, for example to fork. */
-#define GATE_MS             5000
-#define POLL_MS             100
-#define SWITCHOVER_ATTEMPTS 3
+constexpr int RESUME_MS = 60 * 60 * 1000; /* A later run resumes an earlier one for this long. */
+constexpr int FAILOVER_MS =
+    20000;                     /* A failed run waits this long for a failover before it reports. */
+constexpr int PROBE_MS = 2000; /* A healthy primary may pause this long, for example to fork. */
+constexpr int GATE_MS = 5000;
+constexpr int POLL_MS = 100;
+constexpr int SWITCHOVER_ATTEMPTS = 3;
 
 struct restart {
     struct maintenance_lock lock;
@@ -86,7 +87,7 @@ static void record_done(struct restart *run, const char *node)
     int rc;
 
     strlist_add(&run->done, xstrdup(node));
-    run->unfinished = NULL;
+    run->unfinished = nullptr;
     if (!records_progress(run))
         return;
     rc = restart_progress_write(run->progress_path, run->command, &run->done);
@@ -146,7 +147,7 @@ static const struct report_node *find_missing_replica(const struct restart *run)
         if (!cli_is_replicating(report, node) && !is_due_and_stuck(run, node))
             return node;
     }
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -156,7 +157,7 @@ static const struct report_node *find_missing_replica(const struct restart *run)
 static const struct report_node *find_next(const struct restart *run)
 {
     const struct report *report = &run->lock.report;
-    const struct report_node *next = NULL;
+    const struct report_node *next = nullptr;
 
     for_each_node (node, report) {
         if (is_due_and_stuck(run, node))
@@ -189,13 +190,13 @@ static const char *find_incident(const struct restart *run, const struct report 
         if (node->presence == REPORT_OFFLINE && !strlist_contains(&run->offline, node->name))
             return text_format("%s went offline during the restart.", node->name);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Stops the run because a server is not replicating, with the best explanation that is known. */
 static bool fail_not_replicating(struct restart *run, const char *name, const char *what)
 {
-    cleanup_gathered struct gathered gathered = {0};
+    cleanup_gathered struct gathered gathered = {};
     const struct facts_node *node;
     const char *incident;
 
@@ -234,8 +235,9 @@ static bool wait_for_replicas(struct restart *run)
 
         /* Pacemaker may have given up on that server. */
         if (missing->presence == REPORT_SILENT || missing->status == PROTOCOL_STATUS_DOWN)
-            (void)run_pacemaker_tool((const char *const[]){
-                "crm_resource", "--cleanup", "--resource", run->lock.clone, "--node", name, NULL});
+            (void)run_pacemaker_tool((const char *const[]){"crm_resource", "--cleanup",
+                                                           "--resource", run->lock.clone, "--node",
+                                                           name, nullptr});
         if (!lock_wait_replicating(&run->lock, name))
             return fail_not_replicating(run, name, "is not replicating from the primary");
     }
@@ -292,7 +294,7 @@ static bool passes_preflight(const struct restart *run, const char *name, unsign
     const struct report *report = &run->lock.report;
     bool includes_primary = str_eq(name, CHANGE_ANY_NODE) || str_eq(name, report->primary);
     const struct change change = {.restarted = name,
-                                  .promoted = includes_primary ? CHANGE_ANY_NODE : NULL,
+                                  .promoted = includes_primary ? CHANGE_ANY_NODE : nullptr,
                                   .runs_command = *run->command,
                                   .is_rolling_restart = true};
 
@@ -345,7 +347,7 @@ static bool verify_dispensable(struct restart *run, const char *name)
  */
 static bool verify_stopped(struct restart *run, const char *name)
 {
-    cleanup_gathered struct gathered gathered = {0};
+    cleanup_gathered struct gathered gathered = {};
     const struct facts_node *node;
     bool is_known;
 
@@ -376,7 +378,7 @@ static bool stop_server(struct restart *run, const char *name)
     if (!verify_other_copy(run, name))
         return false;
     if (!lock_keep_alive(&run->lock))
-        return fail(run, NULL);
+        return fail(run, nullptr);
     begun_ms = clock_ms();
     run->changed = true;
     run->unfinished = name;
@@ -397,7 +399,7 @@ static bool run_command(struct restart *run, const char *name, bool *succeeded)
 
     if (result.outcome == NODE_COMMAND_CONTINUES) {
         print_step(name, "command continues, and Redis starts when it has ended", begun_ms);
-        return fail(run, NULL);
+        return fail(run, nullptr);
     }
     if (result.outcome == NODE_COMMAND_UNKNOWN) {
         print_step(name, text_format("result of the command unknown, %s", result.error), begun_ms);
@@ -414,7 +416,7 @@ static bool start_server(struct restart *run, const char *name)
 {
     int64_t begun_ms = clock_ms();
 
-    if (!lock_ban(&run->lock, LOCK_BAN_NODE, NULL))
+    if (!lock_ban(&run->lock, LOCK_BAN_NODE, nullptr))
         return fail(run, text_format("the change that lets Redis on %s start was not made: %s. "
                                      "The constraint expires within a minute.",
                                      name, tool_failure()));
@@ -455,7 +457,7 @@ static bool switch_over(struct restart *run, const char *name)
     int rc;
 
     if (!lock_keep_alive(&run->lock))
-        return fail(run, NULL);
+        return fail(run, nullptr);
     printf("%s: is the primary, switching over\n", name);
     fflush(stdout);
     rc = cli_switch_to_best_replica(&run->lock, run->is_forced, &other_took_over);
@@ -518,7 +520,7 @@ static int require_ssh(struct restart *run)
     const struct report *report = &run->lock.report;
 
     for_each_node (node, report) {
-        const char *error = is_due(run, node) ? node_command_test(&run->lock, node->name) : NULL;
+        const char *error = is_due(run, node) ? node_command_test(&run->lock, node->name) : nullptr;
 
         if (error)
             return cli_refuse("`ssh %s` failed, %s\n"
@@ -533,7 +535,7 @@ static int require_ssh(struct restart *run)
 static int prepare(struct restart *run)
 {
     const struct report *report = &run->lock.report;
-    const struct report_node *named = run->only ? report_find(report, run->only) : NULL;
+    const struct report_node *named = run->only ? report_find(report, run->only) : nullptr;
 
     if (run->only && !named && !run->only_updated)
         return cli_refuse("%s does not run Redis.", run->only);
@@ -586,7 +588,7 @@ static bool account_for_offline_nodes(struct restart *run)
 /* This comes after all servers, because the command of --run may have updated these programs. */
 static bool restart_services(struct restart *run)
 {
-    cleanup_updates struct updates left = {0};
+    cleanup_updates struct updates left = {};
     const char *problem =
         updates_restart_services(&run->lock, run->only, run->is_forced, &left, &run->changed);
 
@@ -635,7 +637,7 @@ static int report_failure(struct restart *run)
 {
     struct report *report = &run->lock.report;
     struct deadline deadline = deadline_in(FAILOVER_MS);
-    cleanup_strlist struct strlist untouched = {0};
+    cleanup_strlist struct strlist untouched = {};
     int rc;
 
     fflush(stdout);

@@ -17,8 +17,8 @@
 
 #include <string.h>
 
-#define TARGET_MS 120000     /* This is ample for copying tens of thousands of users. */
-#define REPLY_MAX (16 << 20) /* In bytes. */
+constexpr int TARGET_MS = 120000;   /* This is ample for copying tens of thousands of users. */
+constexpr int REPLY_MAX = 16 << 20; /* In bytes. */
 
 struct sync {
     struct dump dump;
@@ -64,8 +64,8 @@ static const char *take_step(struct sync *run, const char *step, const struct re
                              struct strlist *lines)
 {
     struct redis_endpoint target = dump_endpoint(&run->dump, node);
-    cleanup_secrets struct strlist request = {0};
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_secrets struct strlist request = {};
+    cleanup_strlist struct strlist reply = {};
     const char *problem;
     int rc;
 
@@ -85,7 +85,8 @@ static const char *take_step(struct sync *run, const char *step, const struct re
             strlist_add(lines, xasprintf("%s: %s", node->name, strchr(reply.item[i], '=') + 1));
     }
     problem = strlist_lookup(&reply, INSPECT_SYNC_SOURCE_PROBLEM);
-    return problem ? text_format("cannot query Redis on %s: %s", run->source_name, problem) : NULL;
+    return problem ? text_format("cannot query Redis on %s: %s", run->source_name, problem)
+                   : nullptr;
 }
 
 /* Collects the changes that need confirmation. The second pass reports any problem. */
@@ -103,7 +104,7 @@ static void print_problem(struct sync *run, const char *node, const char *proble
 
 static void sync_target(struct sync *run, const struct report_node *node)
 {
-    cleanup_strlist struct strlist lines = {0};
+    cleanup_strlist struct strlist lines = {};
     const char *error;
 
     /* Any user of that node could be listening on the port of a server that is down. */
@@ -230,7 +231,7 @@ static int sync_all(struct sync *run, const char *from)
 {
     int rc;
 
-    (void)cli_wait(&run->report, CLI_COMPARISON_MS, NULL, are_all_compared);
+    (void)cli_wait(&run->report, CLI_COMPARISON_MS, nullptr, are_all_compared);
     rc = open_source(run, from);
     if (!rc && !run->is_dry_run && !run->is_all_confirmed)
         rc = confirm(run);

@@ -9,9 +9,10 @@
 #include "lib/ha/routing/vrrp.h"
 #include "lib/pacemaker/cib.h"
 
-#define EXAMINE_MS 10000 /* A redis-watch that has just started may miss the first request. */
-#define SERVICE_MS 180000
-#define POLL_MS    250
+constexpr int EXAMINE_MS =
+    10000; /* A redis-watch that has just started may miss the first request. */
+constexpr int SERVICE_MS = 180000;
+constexpr int POLL_MS = 250;
 
 /* ---- Finding them ---- */
 
@@ -49,19 +50,19 @@ static void add_note(struct updates *updates, const char *note)
 static struct strlist find_services(const struct gathered *gathered, const char *node)
 {
     const struct facts *facts = gathered->facts[0];
-    cleanup_strlist struct strlist all = {0};
-    struct strlist running = {0};
+    cleanup_strlist struct strlist all = {};
+    struct strlist running = {};
 
-    strlist_append(&all, facts->sentinel.id, facts->haproxy.id, NULL);
+    strlist_append(&all, facts->sentinel.id, facts->haproxy.id, nullptr);
     for_each_endpoint (endpoint, facts) {
         if (*endpoint->vrrp.clone)
-            strlist_append(&all, endpoint->id, NULL);
+            strlist_append(&all, endpoint->id, nullptr);
     }
     for (size_t i = 0; i < all.count; i++) {
         bool is_cloned = !str_eq(pacemaker_clone(gathered->cluster, all.item[i]), all.item[i]);
 
         if (is_cloned && pacemaker_is_active_on(gathered->cluster, all.item[i], node))
-            strlist_append(&running, all.item[i], NULL);
+            strlist_append(&running, all.item[i], nullptr);
     }
     return running;
 }
@@ -79,18 +80,18 @@ static const char *examine_node(struct updates *updates, const struct facts_node
     cleanup_strlist struct strlist services = find_services(&updates->gathered, node->name);
 
     if (!node->runs && !services.count)
-        return NULL;
+        return nullptr;
     if (only_votes(node) && !updates->is_voter) {
         add_note(updates, text_format("%s only votes, and was not examined. Run this there: "
                                       "redis-ha restart --updated --resource %s",
                                       node->name, shell_quoted(facts->resource)));
-        return NULL;
+        return nullptr;
     }
     if (!facts_selfcheck(node)->has_all_programs)
         return text_format("it is not known which programs on %s need a restart, because that node "
                            "has not checked itself. See redis-ha status.",
                            node->name);
-    for (struct facts_program program = {0}; facts_next_program(facts, node, &program);) {
+    for (struct facts_program program = {}; facts_next_program(facts, node, &program);) {
         if (!program.is_known)
             return text_format("it is not known whether %s on %s needs a restart: %s.",
                                program.name, node->name, program.detail);
@@ -102,17 +103,17 @@ static const char *examine_node(struct updates *updates, const struct facts_node
                                           program.resource));
             continue;
         }
-        strlist_append(&updates->nodes, node->name, NULL);
-        strlist_append(&updates->resources, program.resource, NULL);
+        strlist_append(&updates->nodes, node->name, nullptr);
+        strlist_append(&updates->resources, program.resource, nullptr);
     }
-    return NULL;
+    return nullptr;
 }
 
 /* The holder of the virtual IP comes last, so that its clients reconnect only once. */
 static const char *examine_nodes(struct updates *updates, const char *only)
 {
     const struct facts *facts = updates->gathered.facts[0];
-    const char *problem = NULL;
+    const char *problem = nullptr;
 
     for (int wants_holder = 0; wants_holder <= 1; wants_holder++) {
         for_each_node (node, facts) {
@@ -220,7 +221,7 @@ static bool wait_until(const struct instance *instance,
     struct deadline deadline = deadline_in(SERVICE_MS);
 
     while (lock_keep_alive(instance->lock)) {
-        cleanup_cluster_status struct cluster_status *cluster = NULL;
+        cleanup_cluster_status struct cluster_status *cluster = nullptr;
 
         if (!cluster_status_query(deadline_in(CLI_PACEMAKER_MS), &cluster) &&
             condition(instance, cluster))
@@ -246,29 +247,29 @@ static const char *stop_and_start(const struct instance *instance, const char *c
     if (!lock_stop_servers(lock, LOCK_BAN_NODE, node))
         return text_format("%s.", unless_tool_failed(text_format("Pacemaker did not stop %s on %s",
                                                                  resource, node)));
-    lock->service = (struct lock_service){0};
-    if (!lock_ban(lock, LOCK_BAN_NODE, NULL) || !wait_until(instance, works_again))
+    lock->service = (struct lock_service){};
+    if (!lock_ban(lock, LOCK_BAN_NODE, nullptr) || !wait_until(instance, works_again))
         return text_format("%s does not work on %s after its restart.", resource, node);
     printf("%s: %s restarted after an update (%s)\n", node, resource,
            format_duration((uint64_t)(clock_ms() - begun_ms)));
     fflush(stdout);
-    return NULL;
+    return nullptr;
 }
 
 static const char *restart_instance(struct maintenance_lock *lock, const struct gathered *gathered,
                                     const char *node, const char *resource, bool *changed)
 {
     cleanup_strlist struct strlist services = find_services(gathered, node);
-    struct instance instance = {lock, gathered->facts[0], node, resource, {0}};
+    struct instance instance = {lock, gathered->facts[0], node, resource, {}};
     const char *problem;
 
     if (pacemaker_is_unmanaged_on(gathered->cluster, resource, node))
         return text_format("%s on %s was updated, but Pacemaker does not manage it now.", resource,
                            node);
-    strlist_append(&instance.affected, resource, NULL);
+    strlist_append(&instance.affected, resource, nullptr);
     for (size_t i = 0; i < services.count; i++) {
         if (works_on(gathered->cluster, services.item[i], node))
-            strlist_append(&instance.affected, services.item[i], NULL);
+            strlist_append(&instance.affected, services.item[i], nullptr);
     }
     problem = stop_and_start(&instance, pacemaker_clone(gathered->cluster, resource), changed);
     strlist_clear(&instance.affected);
@@ -278,7 +279,7 @@ static const char *restart_instance(struct maintenance_lock *lock, const struct 
 const char *updates_restart_services(struct maintenance_lock *lock, const char *only,
                                      bool is_forced, struct updates *updates, bool *changed)
 {
-    const char *redis = lock->report.resource, *node = NULL, *resource = NULL;
+    const char *redis = lock->report.resource, *node = nullptr, *resource = nullptr;
 
     for (;;) {
         const char *problem = updates_find(redis, only, updates);
@@ -304,5 +305,5 @@ const char *updates_restart_services(struct maintenance_lock *lock, const char *
             return problem;
     }
     updates_print_notes(updates);
-    return NULL;
+    return nullptr;
 }

@@ -34,10 +34,10 @@ static const char *read_params(const struct local_node *node, const char *resour
                                const struct param *table, void *params)
 {
     struct param_lookup lookup = {node->gathered.cluster, resource};
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     if (!*resource || params_parse(table, params, find_param, &lookup, &problem) == 0)
-        return NULL;
+        return nullptr;
     return text_format("%s has an invalid parameter: %s", resource, problem);
 }
 
@@ -59,7 +59,7 @@ static const char *open_resources(struct local_node *node)
     redis_server_open(&node->server, &node->redis_context, &node->redis_params);
     if (!node->self->sentinel.is_excluded || local_node_runs(node, &node->sentinel_context))
         sentinel_server_open(&node->sentinel, &node->sentinel_context, &node->sentinel_params);
-    return NULL;
+    return nullptr;
 }
 
 const char *local_node_open(struct local_node *node, const char *resource)

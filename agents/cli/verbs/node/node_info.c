@@ -20,7 +20,7 @@ static void add_list(json_t *object, const char *key, const struct strlist *list
 
 static json_t *config_to_json(const struct redis_server *server)
 {
-    cleanup_strlist struct strlist addresses = {0};
+    cleanup_strlist struct strlist addresses = {};
     json_t *object = json_object();
 
     strlist_split(text_own(redis_conf_bind_text(server->conf)), &addresses);
@@ -35,9 +35,9 @@ static json_t *config_to_json(const struct redis_server *server)
 static bool has_loaded(const struct ocf_context *context, const struct redis_conf *conf,
                        const struct privileges *user)
 {
-    cleanup_tls_files struct redis_tls_files files = {0};
+    cleanup_tls_files struct redis_tls_files files = {};
 
-    redis_tls_files_find(conf, user, NULL, NULL, NULL, false, &files);
+    redis_tls_files_find(conf, user, nullptr, nullptr, nullptr, false, &files);
     return redis_tls_copies_are_current(context, &files);
 }
 
@@ -45,9 +45,9 @@ static bool has_loaded(const struct ocf_context *context, const struct redis_con
 static bool has_sentinel_loaded(const struct sentinel_server *sentinel)
 {
     const char *path = sentinel->params->config;
-    cleanup_sentinel_redis struct sentinel_redis redis = {0};
-    cleanup_redis_conf struct redis_conf *own = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_sentinel_redis struct sentinel_redis redis = {};
+    cleanup_redis_conf struct redis_conf *own = nullptr;
+    cleanup_free char *problem = nullptr;
 
     if (path && redis_conf_read(path, &sentinel->privileges, &own, &problem) < 0)
         return false;
@@ -78,7 +78,7 @@ static bool awaits_setup(const struct local_node *node, const struct cli_args *a
 
 int cli_node_info(const struct cli_args *args)
 {
-    cleanup_local_node struct local_node node = {0};
+    cleanup_local_node struct local_node node = {};
     const char *problem;
     json_t *info;
 

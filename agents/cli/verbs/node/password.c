@@ -23,7 +23,7 @@ static const char *stage_for(const struct password_run *run, const char *passwor
 {
     if (str_eq(password, run->change.old))
         return STAGE_OLD;
-    return str_eq(password, run->change.new) ? STAGE_NEW : NULL;
+    return str_eq(password, run->change.new) ? STAGE_NEW : nullptr;
 }
 
 static bool uses_only(const struct password_run *run, const char *password)
@@ -51,7 +51,8 @@ static const char *find_obstacle(const struct password_run *run)
     if (!run->in_use.count && !needs_no_password(run))
         return "no file on this node has the current password";
     for (size_t i = 0; i < run->in_use.count; i++) {
-        bool is_expected = run->change.old ? stage_for(run, run->in_use.item[i]) != NULL : i == 0;
+        bool is_expected =
+            run->change.old ? stage_for(run, run->in_use.item[i]) != nullptr : i == 0;
 
         if (!is_expected && run->owner == OWNER_ADMIN)
             return "masteruser and masterauth in redis.conf do not match " ADMIN_AUTH_FILE
@@ -62,13 +63,13 @@ static const char *find_obstacle(const struct password_run *run)
             return "the files on this node have different passwords; expected the same in "
                    "requirepass, masterauth and each auth file";
     }
-    return run->owner == OWNER_ADMIN ? NULL : password_check_haproxy(run);
+    return run->owner == OWNER_ADMIN ? nullptr : password_check_haproxy(run);
 }
 
 /* Clients may depend on a password that somebody has added by hand. */
 static const char *find_third_password(const struct password_run *run)
 {
-    cleanup_secrets struct strlist rules = {0}, known = {0};
+    cleanup_secrets struct strlist rules = {}, known = {};
     const char *problem = password_query_server(run, &rules);
 
     if (problem || is_conversion(run)) /* The user is then of our own making. */
@@ -86,7 +87,7 @@ static const char *find_third_password(const struct password_run *run)
             return "the user has a further password. To remove it, run `redis-ha password finish` "
                    "with the current one";
     }
-    return NULL;
+    return nullptr;
 }
 
 /* ---- The steps ---- */
@@ -106,13 +107,13 @@ static void add_rules(struct password_rules *rules, const char *password)
 static const char *try_config(const struct password_run *run, const char *own, const char *first,
                               const char *second, bool restricts)
 {
-    struct password_rules rules = {0};
+    struct password_rules rules = {};
     const char *problem;
 
     add_rules(&rules, first);
     if (second)
         add_rules(&rules, second);
-    problem = run->has_config ? password_try_config(run, own, &rules, restricts) : NULL;
+    problem = run->has_config ? password_try_config(run, own, &rules, restricts) : nullptr;
     strlist_wipe(&rules.owner);
     strlist_wipe(&rules.monitor);
     return problem;
@@ -128,13 +129,13 @@ static bool ends_restricted(const struct password_run *run, const char *old)
 /* The server then logs in with `own`, and accepts either that alone, or both of the change. */
 static const char *configure_server(struct password_run *run, const char *own, bool accepts_both)
 {
-    struct password_rules rules = {0};
+    struct password_rules rules = {};
     const char *problem;
 
     add_rules(&rules, accepts_both ? run->change.old : own);
     if (accepts_both)
         add_rules(&rules, run->change.new);
-    problem = run->has_config ? password_write_config(run, own, &rules) : NULL;
+    problem = run->has_config ? password_write_config(run, own, &rules) : nullptr;
     if (!problem && run->node.self->has_redis)
         problem = password_update_server(run, own, &rules);
     strlist_wipe(&rules.owner);
@@ -145,7 +146,7 @@ static const char *configure_server(struct password_run *run, const char *own, b
 /* A redis.conf that replicates as the administrator needs that user's auth file to start. */
 static const char *switch_login(struct password_run *run)
 {
-    const char *problem = is_conversion(run) ? password_write_auth_files(run) : NULL;
+    const char *problem = is_conversion(run) ? password_write_auth_files(run) : nullptr;
 
     if (!problem)
         problem = configure_server(run, run->given, true);
@@ -156,7 +157,7 @@ static const char *switch_login(struct password_run *run)
 
 static const char *restrict_clients(struct password_run *run)
 {
-    const char *problem = run->has_config ? password_restrict_config(run) : NULL;
+    const char *problem = run->has_config ? password_restrict_config(run) : nullptr;
 
     if (!problem)
         problem = password_restrict_server(run);
@@ -248,18 +249,18 @@ static const char *step_finish(struct password_run *run)
     if (!problem && restricts)
         problem = password_check_replicas(run);
     if (!problem)
-        problem = try_config(run, run->given, run->given, NULL, restricts);
+        problem = try_config(run, run->given, run->given, nullptr, restricts);
     if (!problem)
         problem = password_update_daemons(run);
     if (!problem)
-        problem = password_publish_stage(run, NULL);
+        problem = password_publish_stage(run, nullptr);
     if (!problem)
         problem = configure_server(run, run->given, false);
     if (!problem && restricts)
         problem = restrict_clients(run);
     if (problem || !run->change.old)
         return problem;
-    problem = password_write_change(run, NULL, NULL);
+    problem = password_write_change(run, nullptr, nullptr);
     if (!problem)
         await_comparison(run);
     return problem;
@@ -270,7 +271,7 @@ static const struct step {
     const char *(*take)(struct password_run *run); /* NULL if the step changes nothing. */
     const char *result;
 } steps[] = {
-    {"check", NULL, NULL},
+    {"check", nullptr, nullptr},
     {"add", step_add, "accepts this password. When all nodes do, take the step `use`"},
     {"use", step_use, "uses this password. When all nodes and clients do, take the step `finish`"},
     {"finish", step_finish, "has no other password than this one"},
@@ -283,13 +284,13 @@ static const char *read_password(struct password_run *run)
     const char *user = run->owner == OWNER_ADMIN ? ADMIN_USER : "default";
     const char *problem = given_password_read(STANDARD_INPUT, user, &run->given);
 
-    return problem ? text_format("standard input: %s", problem) : NULL;
+    return problem ? text_format("standard input: %s", problem) : nullptr;
 }
 
 /* The lock lasts until the process exits. */
 static const char *lock_directory(void)
 {
-    cleanup_free char *component = NULL;
+    cleanup_free char *component = nullptr;
     int fd = untrusted_open_directory(AUTH_DIRECTORY);
 
     if (fd < 0)
@@ -297,7 +298,7 @@ static const char *lock_directory(void)
     if (untrusted_find_component(AUTH_DIRECTORY, &component))
         return "a user other than root can change " AUTH_DIRECTORY;
     if (flock(fd, LOCK_EX | LOCK_NB) == 0)
-        return NULL;
+        return nullptr;
     if (errno == EWOULDBLOCK)
         return "another `redis-ha password` is running on this node";
     return text_format("cannot lock " AUTH_DIRECTORY ": %s", strerror(errno));
@@ -319,7 +320,7 @@ static const char *run_step(struct password_run *run, const struct step *step, c
         return problem;
     /* A password that is to stay as it is need not be changeable. */
     if (!step->take && !run->change.old && strlist_contains(&run->in_use, run->given))
-        return NULL;
+        return nullptr;
     problem = find_obstacle(run);
     if (problem || !step->take)
         return problem;
@@ -327,7 +328,7 @@ static const char *run_step(struct password_run *run, const struct step *step, c
         return "this node has no quorum, so the state of the others is not known";
     run->stage = password_stage_of(run, run->node.self);
     if (needs_no_password(run))
-        return password_publish_stage(run, step->take == step_finish ? NULL : STAGE_NONE);
+        return password_publish_stage(run, step->take == step_finish ? nullptr : STAGE_NONE);
     return step->take(run);
 }
 
@@ -339,7 +340,7 @@ static void print_result(const struct password_run *run, const struct step *step
 
     if (is_json)
         print_json(stdout, json_pack("{sb, sb, sb}", "changed", run->has_changed, "in_use",
-                                     is_in_use, "in_progress", run->change.old != NULL));
+                                     is_in_use, "in_progress", run->change.old != nullptr));
     else if (needs_no_password(run))
         printf("%s has neither a server nor a file with the password.\n", name);
     else if (step->take)
@@ -351,8 +352,8 @@ static void print_result(const struct password_run *run, const struct step *step
 
 int cli_password(const struct cli_args *args)
 {
-    const struct step *step = NULL;
-    struct password_run run = {0};
+    const struct step *step = nullptr;
+    struct password_run run = {};
     const char *problem;
     int rc = CLI_DONE;
 

@@ -17,8 +17,8 @@
 #include <sys/xattr.h>
 
 #define CHANGE_FILE AUTH_DIRECTORY "/password-change"
-#define TEXT_MAX    (16 << 20)
-#define XATTR_MAX   4096
+constexpr int TEXT_MAX = 16 << 20;
+constexpr int XATTR_MAX = 4096;
 #define OWN_USERS                                                                                  \
     "the cluster has an ACL file or logs in with ACL users of its own. See \"Change a "            \
     "password by hand\" in docs/how-to/passwords.md"
@@ -27,7 +27,7 @@ static const struct field change_fields[] = {
     FIELD("old", struct password_change, old, .is_required = true, .is_verbatim = true),
     FIELD("new", struct password_change, new, .is_required = true, .is_verbatim = true),
     FIELD("admin", struct password_change, is_admin, .omits_zero = true),
-    {0},
+    {},
 };
 
 /* ---- Replacing one file ---- */
@@ -80,7 +80,7 @@ static const char *edit_read(struct edit *edit, const struct privileges *user)
     if ((off_t)strlen(edit->text) < edit->status.st_size)
         return text_format("%s has a NUL byte at offset %zu; expected text", edit->path,
                            strlen(edit->text));
-    return NULL;
+    return nullptr;
 }
 
 /* Returns false with errno set. The directory's default ACL must not admit further readers. */
@@ -133,7 +133,7 @@ static const char *edit_commit(struct password_run *run, const struct edit *edit
     }
     if (fsync(edit->directory) < 0)
         return text_format("cannot sync %s: %s", edit->path, strerror(errno));
-    return NULL;
+    return nullptr;
 }
 
 /* ---- Reading ---- */
@@ -149,7 +149,7 @@ static void require_replaceable(struct password_run *run, const char *path)
     cleanup_edit struct edit edit = edit_begin(path);
 
     if (!run->obstacle)
-        run->obstacle = edit_read(&edit, NULL);
+        run->obstacle = edit_read(&edit, nullptr);
 }
 
 /* Applications must not be able to log in as the administrator. */
@@ -165,7 +165,7 @@ static const char *check_config_text(const struct redis_server *server)
     static const char *const keys[] = {"requirepass", "masterauth", "masteruser", "user"};
     static const char *const users[] = {ADMIN_USER, MONITOR_USER};
     cleanup_edit struct edit edit = edit_begin(server->config);
-    const char *problem = edit_read(&edit, &server->privileges), *included = NULL;
+    const char *problem = edit_read(&edit, &server->privileges), *included = nullptr;
 
     for (size_t i = 0; i < ARRAY_SIZE(keys); i++) {
         if (redis_conf_is_included(server->conf, keys[i]))
@@ -191,7 +191,7 @@ static void read_config_passwords(struct password_run *run, const struct redis_c
     switch (run->owner) {
     case OWNER_SHARED:
         add_in_use(run, clients);
-        add_in_use(run, is_admin ? NULL : replicas);
+        add_in_use(run, is_admin ? nullptr : replicas);
         break;
     case OWNER_CLIENTS:
         add_in_use(run, clients);
@@ -228,23 +228,23 @@ static void read_config(struct password_run *run)
 
 static const char *read_auth_file(struct password_run *run, const char *path)
 {
-    __attribute__((cleanup(credentials_clear))) struct credentials file = {0};
-    cleanup_free char *problem = NULL;
+    __attribute__((cleanup(credentials_clear))) struct credentials file = {};
+    cleanup_free char *problem = nullptr;
     bool is_admin;
     int rc;
 
     if (!path || strlist_contains(&run->auth_files, path))
-        return NULL;
+        return nullptr;
     rc = credentials_read(path, &file, &problem);
     if (rc)
-        return rc == -ENOENT ? NULL : text_own(steal_pointer(&problem));
+        return rc == -ENOENT ? nullptr : text_own(steal_pointer(&problem));
     is_admin = run->owner != OWNER_SHARED && str_eq(file.username, ADMIN_USER);
     if ((file.username || file.replication_username) && !is_admin)
         run->obstacle = OWN_USERS;
     require_replaceable(run, path);
     if (is_admin != (run->owner == OWNER_ADMIN)) {
         require_different(run, file.password);
-        return NULL;
+        return nullptr;
     }
     strlist_add(&run->auth_files, xstrdup(path));
     add_in_use(run, file.password);
@@ -254,28 +254,28 @@ static const char *read_auth_file(struct password_run *run, const char *path)
         run->obstacle = text_format("sentinel_password in %s is the same as a Redis password, and "
                                     "would outlive it. Change that line first",
                                     path);
-    return NULL;
+    return nullptr;
 }
 
 static const char *read_change(struct password_run *run)
 {
-    cleanup_secret char *text = NULL;
+    cleanup_secret char *text = nullptr;
     int rc = file_read(CHANGE_FILE, TEXT_MAX, &text);
 
     if (rc == -ENOENT)
-        return NULL;
+        return nullptr;
     if (!rc)
         rc = fields_parse(text, change_fields, &run->change);
     if (rc)
         return text_format("cannot read " CHANGE_FILE ": %s", strerror(-rc));
     if (run->change.is_admin == (run->owner == OWNER_ADMIN))
-        return NULL;
+        return nullptr;
     run->obstacle =
         text_format("a change %s --admin is in progress on this node. Finish that first",
                     run->change.is_admin ? "with" : "without");
     secret_free(steal_pointer(&run->change.old));
     secret_free(steal_pointer(&run->change.new));
-    return NULL;
+    return nullptr;
 }
 
 /* The redis.conf of a voter may be the distribution's, which has nothing of ours. */
@@ -295,9 +295,9 @@ static bool has_config(const struct password_run *run)
 const char *password_read_files(struct password_run *run)
 {
     const char *paths[] = {run->node.redis_params.auth_file, run->node.sentinel_params.auth_file,
-                           CLIENT_AUTH_FILE, NULL};
+                           CLIENT_AUTH_FILE, nullptr};
     bool has_admin_file = access(ADMIN_AUTH_FILE, F_OK) == 0;
-    const char *problem = NULL;
+    const char *problem = nullptr;
 
     run->has_config = has_config(run);
     if (run->owner == OWNER_SHARED && has_admin_file &&
@@ -333,7 +333,7 @@ const char *password_write_change(struct password_run *run, const char *old, con
     run->has_changed = true;
     if (unlinkat(edit.directory, edit.name, 0) < 0 || fsync(edit.directory) < 0)
         return text_format("cannot delete " CHANGE_FILE ": %s", strerror(errno));
-    return NULL;
+    return nullptr;
 }
 
 /* The caller frees the result with secret_free(). */
@@ -364,14 +364,14 @@ const char *password_try_config(const struct password_run *run, const char *own,
 {
     const struct redis_server *server = &run->node.server;
     cleanup_edit struct edit edit = edit_begin(server->config);
-    cleanup_secret char *changed = NULL, *text = NULL;
+    cleanup_secret char *changed = nullptr, *text = nullptr;
     const char *problem = edit_read(&edit, &server->privileges);
 
     if (problem)
         return problem;
     changed = config_with_passwords(run, edit.text, own, rules);
     text = restricts ? redis_conf_with_restricted_default(changed, server->conf) : xstrdup(changed);
-    return str_eq(text, edit.text) ? NULL : config_trial_replace(server, text);
+    return str_eq(text, edit.text) ? nullptr : config_trial_replace(server, text);
 }
 
 const char *password_write_config(struct password_run *run, const char *own,
@@ -379,7 +379,7 @@ const char *password_write_config(struct password_run *run, const char *own,
 {
     const struct redis_server *server = &run->node.server;
     cleanup_edit struct edit edit = edit_begin(server->config);
-    cleanup_secret char *text = NULL;
+    cleanup_secret char *text = nullptr;
     const char *problem = edit_read(&edit, &server->privileges);
 
     if (problem)
@@ -392,7 +392,7 @@ const char *password_restrict_config(struct password_run *run)
 {
     const struct redis_server *server = &run->node.server;
     cleanup_edit struct edit edit = edit_begin(server->config);
-    cleanup_secret char *text = NULL;
+    cleanup_secret char *text = nullptr;
     const char *problem = edit_read(&edit, &server->privileges);
 
     if (problem)
@@ -408,10 +408,10 @@ static const char *write_auth_file(struct password_run *run, const char *path, c
                                    auth_edit_fn *change, const char *password)
 {
     cleanup_edit struct edit edit = edit_begin(path);
-    cleanup_secret char *text = NULL;
+    cleanup_secret char *text = nullptr;
     bool is_new =
         faccessat(edit.directory, edit.name, F_OK, AT_SYMLINK_NOFOLLOW) && errno == ENOENT;
-    const char *problem = is_new ? NULL : edit_read(&edit, NULL);
+    const char *problem = is_new ? nullptr : edit_read(&edit, nullptr);
 
     if (problem)
         return problem;
@@ -427,7 +427,7 @@ static const char *write_admin_files(struct password_run *run)
 {
     const char *sentinel_file = run->node.sentinel_params.auth_file;
     const char *clients =
-        run->has_config ? redis_conf_default_password(run->node.server.conf) : NULL;
+        run->has_config ? redis_conf_default_password(run->node.server.conf) : nullptr;
     cleanup_secret char *initial =
         str_is_empty(clients) ? xstrdup("") : credentials_password_line(clients);
     cleanup_secret char *monitor = redis_monitor_password(run->given);
@@ -446,7 +446,7 @@ static const char *write_admin_files(struct password_run *run)
 
 const char *password_write_auth_files(struct password_run *run)
 {
-    const char *problem = run->owner == OWNER_ADMIN ? write_admin_files(run) : NULL;
+    const char *problem = run->owner == OWNER_ADMIN ? write_admin_files(run) : nullptr;
 
     for (size_t i = 0; !problem && i < run->auth_files.count; i++)
         problem = write_auth_file(run, run->auth_files.item[i], "", credentials_with_password,

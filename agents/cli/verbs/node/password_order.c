@@ -28,17 +28,17 @@ const char *password_publish_stage(struct password_run *run, const char *stage)
 {
     const char *node = run->node.self->name, *name = attribute_name(run);
     struct deadline deadline = deadline_in(CLI_PACEMAKER_LONG_MS);
-    cleanup_free char *stored = NULL;
+    cleanup_free char *stored = nullptr;
 
     if (str_eq(run->stage, stage))
-        return NULL;
+        return nullptr;
     run->has_changed = true;
     if (attr_set_permanent(node, name, stage, deadline) || attr_get(node, name, deadline, &stored))
         return text_format("the node attribute %s cannot be changed: %s", name, tool_failure());
     if (!str_eq(stored, stage))
         return text_format("Pacemaker has not stored the node attribute %s", name);
     run->stage = stage;
-    return NULL;
+    return nullptr;
 }
 
 /* ---- The servers ---- */
@@ -51,15 +51,15 @@ static const char *find_address(const struct password_run *run, const char *name
     const char *attribute = text_format("%s-address", run->node.facts->resource);
     struct deadline deadline = deadline_in(CLI_PACEMAKER_LONG_MS);
     const struct node *member;
-    char *address = NULL;
+    char *address = nullptr;
     struct nodes nodes;
 
     if (cib_node_attribute(name, attribute, deadline, &address) || address)
         return text_own(address);
     if (nodes_read(&nodes) || cib_name_nodes(&nodes, deadline))
-        return NULL;
+        return nullptr;
     member = nodes_find(&nodes, name);
-    return member ? text_format("%s", member->address) : NULL;
+    return member ? text_format("%s", member->address) : nullptr;
 }
 
 /* Any user could listen on the port of a server that is down, so such a port gets no password. */
@@ -69,13 +69,13 @@ static const char *log_in(const struct password_run *run, const struct facts_nod
     const struct redis_server *local = &run->node.server;
     struct redis_endpoint endpoint = {
         .host = node->redis.host, .port = node->redis.port, .tls = local->endpoint.tls};
-    cleanup_tls_files struct redis_tls_files tls = {0};
-    cleanup_free char *problem = NULL;
+    cleanup_tls_files struct redis_tls_files tls = {};
+    cleanup_free char *problem = nullptr;
     int rc;
 
     /* A proxy node has no redis.conf, which would show whether the servers use TLS. */
     if (run->node.self->is_proxy)
-        endpoint.tls = password_find_proxy_tls(run, &tls) ? &tls : NULL;
+        endpoint.tls = password_find_proxy_tls(run, &tls) ? &tls : nullptr;
     if (!node->online || !report_has_dataset(&node->redis))
         return text_format("Redis on %s is down, loading or not responding, so its passwords are "
                            "not known. See redis-ha status",
@@ -93,7 +93,7 @@ static const char *log_in(const struct password_run *run, const struct facts_nod
     if (!rc || rc == -EACCES) {
         redis_client_close(client);
         free(steal_pointer(&problem));
-        endpoint.username = run->owner == OWNER_ADMIN ? ADMIN_USER : NULL;
+        endpoint.username = run->owner == OWNER_ADMIN ? ADMIN_USER : nullptr;
         endpoint.password = run->given;
         rc = redis_client_open(&endpoint, deadline_in(PASSWORD_REPLY_MS), client, &problem);
     }
@@ -101,7 +101,7 @@ static const char *log_in(const struct password_run *run, const struct facts_nod
         return text_format("Redis on %s rejects this password. Run `redis-ha password add` there, "
                            "with the same password",
                            node->name);
-    return rc ? text_format("cannot query Redis on %s: %s", node->name, problem) : NULL;
+    return rc ? text_format("cannot query Redis on %s: %s", node->name, problem) : nullptr;
 }
 
 static const char *advise_use(const struct facts_node *node)
@@ -113,19 +113,19 @@ static const char *advise_use(const struct facts_node *node)
 
 static const char *require_accepted(const struct password_run *run, const struct facts_node *node)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
 
     return log_in(run, node, &client);
 }
 
 static const char *require_used(const struct password_run *run, const struct facts_node *node)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
     const char *problem = log_in(run, node, &client);
 
     if (problem)
         return problem;
-    return password_is_used(run, client, run->given) ? NULL : advise_use(node);
+    return password_is_used(run, client, run->given) ? nullptr : advise_use(node);
 }
 
 /* ---- The rules ---- */
@@ -153,7 +153,7 @@ static bool is_in_other_stage(const char *reached, const char *expected)
 const char *password_may_add(const struct password_run *run)
 {
     bool must_finish = run->change.old && !str_eq(run->change.old, PASSWORD_UNCONVERTED);
-    const char *busy = must_finish ? run->node.self->name : NULL;
+    const char *busy = must_finish ? run->node.self->name : nullptr;
 
     for_each_node (node, run->node.facts) {
         const char *stage = password_stage_of(run, node);
@@ -161,11 +161,11 @@ const char *password_may_add(const struct password_run *run)
         if (node == run->node.self || !is_in_other_stage(stage, STAGE_OLD))
             continue;
         if (node->has_redis && str_eq(stage, STAGE_NEW) && !require_used(run, node))
-            return NULL;
+            return nullptr;
         busy = node->name;
     }
     if (!busy)
-        return NULL;
+        return nullptr;
     return text_format("another change is in progress on %s. Run `redis-ha password finish` there, "
                        "with the password that it uses",
                        busy);
@@ -189,7 +189,7 @@ static bool has_missed_change(const struct password_run *run)
 const char *password_may_use(const struct password_run *run)
 {
     if (run->stage && has_missed_change(run))
-        return NULL;
+        return nullptr;
     for_each_node (node, run->node.facts) {
         const char *problem;
 
@@ -197,11 +197,11 @@ const char *password_may_use(const struct password_run *run)
             return text_format(
                 "%s does not have both passwords. Run `redis-ha password add` on every node",
                 node->name);
-        problem = node->has_redis ? require_accepted(run, node) : NULL;
+        problem = node->has_redis ? require_accepted(run, node) : nullptr;
         if (problem)
             return problem;
     }
-    return NULL;
+    return nullptr;
 }
 
 /* A node without the attribute has finished already, or has never left the old password. */
@@ -212,9 +212,9 @@ const char *password_may_finish(const struct password_run *run, const char *stag
 
         if (stage && is_in_other_stage(reached, stage))
             return advise_use(node);
-        problem = node->has_redis ? require_used(run, node) : NULL;
+        problem = node->has_redis ? require_used(run, node) : nullptr;
         if (problem)
             return problem;
     }
-    return NULL;
+    return nullptr;
 }

@@ -12,17 +12,18 @@
 #include <errno.h>
 #include <string.h>
 
-#define DAEMONS_MS           60000 /* Several of Sentinel's monitors run in this time. */
-#define POLL_MS              100
-#define HAPROXY_VARIABLE     "proc.password"
-#define HAPROXY_PASSWORD_MAX 512 /* In bytes. The command that sets it must fit into a buffer. */
-#define TLS_DIRECTORY        "/etc/redis-tls" /* `setup` installs the certificates here. */
+constexpr int DAEMONS_MS = 60000; /* Several of Sentinel's monitors run in this time. */
+constexpr int POLL_MS = 100;
+#define HAPROXY_VARIABLE "proc.password"
+constexpr int HAPROXY_PASSWORD_MAX =
+    512; /* In bytes. The command that sets it must fit into a buffer. */
+#define TLS_DIRECTORY "/etc/redis-tls" /* `setup` installs the certificates here. */
 
 /* ---- Redis ---- */
 
 static bool is_setting(struct redis_client *client, const char *name, const char *value)
 {
-    cleanup_secrets struct strlist reply = {0};
+    cleanup_secrets struct strlist reply = {};
 
     if (redis_command_args(client, deadline_in(PASSWORD_REPLY_MS), &reply, "CONFIG", "GET", name))
         return false;
@@ -34,13 +35,13 @@ static const char *connect_locally(const struct password_run *run, const char *s
                                    struct redis_client **client)
 {
     struct redis_endpoint endpoint = run->node.server.endpoint;
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     if (run->owner == OWNER_SHARED)
         endpoint.password = shared;
     if (redis_client_open(&endpoint, deadline_in(PASSWORD_REPLY_MS), client, &problem))
         return text_format("cannot log in to Redis on this node: %s", problem);
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -49,7 +50,7 @@ static const char *connect_locally(const struct password_run *run, const char *s
  */
 static int query_rules(struct redis_client *client, const char *user, struct strlist *rules)
 {
-    cleanup_secrets struct strlist reply = {0};
+    cleanup_secrets struct strlist reply = {};
     bool is_hash = false;
     int rc =
         redis_command_args(client, deadline_in(PASSWORD_REPLY_MS), &reply, "ACL", "GETUSER", user);
@@ -66,22 +67,22 @@ static int query_rules(struct redis_client *client, const char *user, struct str
 
 const char *password_query_server(const struct password_run *run, struct strlist *rules)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
     const char *problem;
     int rc;
 
     if (!run->node.self->has_redis)
-        return NULL;
+        return nullptr;
     problem = connect_locally(run, run->in_use.item[0], &client);
     if (problem)
         return problem;
     rc = query_rules(client, run->owner == OWNER_ADMIN ? ADMIN_USER : "default", rules);
-    return rc && rc != -ENOENT ? "ACL GETUSER fails on this node's Redis" : NULL;
+    return rc && rc != -ENOENT ? "ACL GETUSER fails on this node's Redis" : nullptr;
 }
 
 static bool has_rules(struct redis_client *client, const char *user, const struct strlist *rules)
 {
-    cleanup_secrets struct strlist actual = {0};
+    cleanup_secrets struct strlist actual = {};
 
     if (query_rules(client, user, &actual) || actual.count != rules->count)
         return false;
@@ -96,9 +97,9 @@ static bool has_rules(struct redis_client *client, const char *user, const struc
 static void format_setuser(struct redis_client *client, const char *user, const char *permissions,
                            const struct strlist *rules, struct strlist *command)
 {
-    cleanup_secrets struct strlist actual = {0};
+    cleanup_secrets struct strlist actual = {};
 
-    strlist_append(command, "ACL", "SETUSER", user, "resetpass", NULL);
+    strlist_append(command, "ACL", "SETUSER", user, "resetpass", nullptr);
     if (permissions && query_rules(client, user, &actual) == -ENOENT)
         strlist_split(text_format("on %s", permissions), command);
     for (size_t i = 0; i < rules->count; i++)
@@ -154,31 +155,31 @@ static bool is_server_updated(const struct password_run *run, struct redis_clien
 static void send_default_user(const struct password_run *run, struct redis_client *client,
                               const char *own, const struct strlist *rules)
 {
-    const char *const requirepass[] = {"CONFIG", "SET", "requirepass", own, NULL};
+    const char *const requirepass[] = {"CONFIG", "SET", "requirepass", own, nullptr};
     struct deadline deadline = deadline_in(PASSWORD_REPLY_MS);
-    cleanup_secrets struct strlist user = {0};
+    cleanup_secrets struct strlist user = {};
 
-    format_setuser(client, "default", NULL, rules, &user);
-    if (redis_command(client, deadline, NULL, (const char *const *)user.item))
+    format_setuser(client, "default", nullptr, rules, &user);
+    if (redis_command(client, deadline, nullptr, (const char *const *)user.item))
         return;
     if (needs_requirepass(client, own))
         (void)redis_command_after(client, deadline, requirepass, (const char *const *)user.item);
     if (run->owner == OWNER_SHARED && !has_upstream_login(client))
-        (void)redis_command_args(client, deadline, NULL, "CONFIG", "SET", "masterauth", own);
+        (void)redis_command_args(client, deadline, nullptr, "CONFIG", "SET", "masterauth", own);
 }
 
 static void send_admin(const struct password_run *run, struct redis_client *client, const char *own,
                        const struct password_rules *rules)
 {
-    const char *const name[] = {"CONFIG", "SET", "masteruser", ADMIN_USER, NULL};
-    const char *const password[] = {"CONFIG", "SET", "masterauth", own, NULL};
+    const char *const name[] = {"CONFIG", "SET", "masteruser", ADMIN_USER, nullptr};
+    const char *const password[] = {"CONFIG", "SET", "masterauth", own, nullptr};
     struct deadline deadline = deadline_in(PASSWORD_REPLY_MS);
-    cleanup_secrets struct strlist admin = {0}, monitor = {0};
+    cleanup_secrets struct strlist admin = {}, monitor = {};
 
     format_setuser(client, ADMIN_USER, ADMIN_RULES, &rules->owner, &admin);
     format_setuser(client, MONITOR_USER, MONITOR_RULES, &rules->monitor, &monitor);
-    if (redis_command(client, deadline, NULL, (const char *const *)admin.item) ||
-        redis_command(client, deadline, NULL, (const char *const *)monitor.item))
+    if (redis_command(client, deadline, nullptr, (const char *const *)admin.item) ||
+        redis_command(client, deadline, nullptr, (const char *const *)monitor.item))
         return;
     if (replicates_as_admin(run, own))
         (void)redis_command_after(client, deadline, name, password);
@@ -187,7 +188,7 @@ static void send_admin(const struct password_run *run, struct redis_client *clie
 const char *password_update_server(struct password_run *run, const char *own,
                                    const struct password_rules *rules)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
     const char *problem = connect_locally(run, own, &client);
 
     if (problem || is_server_updated(run, client, own, rules))
@@ -198,7 +199,7 @@ const char *password_update_server(struct password_run *run, const char *own,
     else
         send_default_user(run, client, own, &rules->owner);
     if (is_server_updated(run, client, own, rules))
-        return NULL;
+        return nullptr;
     return "Redis on this node does not confirm its passwords. It must respond, and let the "
            "cluster's user run ACL and CONFIG";
 }
@@ -209,43 +210,43 @@ const char *password_update_server(struct password_run *run, const char *own,
 static const char *run_locally(const struct password_run *run, const char *command,
                                struct strlist *reply)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_strlist struct strlist words = {0};
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_strlist struct strlist words = {};
     const char *problem;
 
     if (!run->node.self->has_redis)
-        return NULL;
-    problem = connect_locally(run, NULL, &client);
+        return nullptr;
+    problem = connect_locally(run, nullptr, &client);
     if (problem)
         return problem;
     strlist_split(command, &words);
     if (redis_command(client, deadline_in(PASSWORD_REPLY_MS), reply,
                       (const char *const *)words.item))
         return text_format("`%s` fails on this node's Redis", command);
-    return NULL;
+    return nullptr;
 }
 
 /* The replica reconnects at once, and continues from the primary's backlog. */
 const char *password_relink_server(const struct password_run *run)
 {
-    return run->node.redis_params.upstream ? NULL
-                                           : run_locally(run, "CLIENT KILL TYPE master", NULL);
+    return run->node.redis_params.upstream ? nullptr
+                                           : run_locally(run, "CLIENT KILL TYPE master", nullptr);
 }
 
 bool password_default_is_admin(const struct password_run *run)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
 
-    if (!run->node.self->has_redis || connect_locally(run, NULL, &client))
+    if (!run->node.self->has_redis || connect_locally(run, nullptr, &client))
         return false;
     return redis_default_user_is_admin(client, deadline_in(PASSWORD_REPLY_MS)) > 0;
 }
 
 const char *password_check_replicas(const struct password_run *run)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     const char *problem = run_locally(run, "CLIENT LIST TYPE replica", &reply);
-    char *rest = reply.count ? reply.item[0] : NULL, *line, address[HOST_PORT_SIZE] = "";
+    char *rest = reply.count ? reply.item[0] : nullptr, *line, address[HOST_PORT_SIZE] = "";
 
     while (!problem && (line = strsep(&rest, "\n"))) {
         if (!strstr(line, " user=default "))
@@ -263,14 +264,14 @@ const char *password_check_replicas(const struct password_run *run)
 const char *password_restrict_server(struct password_run *run)
 {
     run->has_changed = true;
-    return run_locally(run, "ACL SETUSER default " CLIENT_RESTRICTIONS, NULL);
+    return run_locally(run, "ACL SETUSER default " CLIENT_RESTRICTIONS, nullptr);
 }
 
 /* ---- HAProxy ---- */
 
 static bool haproxy_config_has(const struct password_run *run, const char *text)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
 
     if (!*run->node.facts->haproxy.id)
         return false;
@@ -289,7 +290,7 @@ static bool haproxy_config_has(const struct password_run *run, const char *text)
 
 bool password_find_proxy_tls(const struct password_run *run, struct redis_tls_files *files)
 {
-    cleanup_haproxy_sections struct haproxy_sections sections = {0};
+    cleanup_haproxy_sections struct haproxy_sections sections = {};
 
     haproxy_config_sections(&run->node.haproxy_params, &sections);
     for (const struct haproxy_section *section = sections.first; section; section = section->next) {
@@ -346,7 +347,7 @@ const char *password_check_haproxy(const struct password_run *run)
                            "generated backends need no password; see docs/how-to/haproxy.md",
                            run->node.haproxy_params.config, HAPROXY_PASSWORD_MAX);
     if (reads_auth_file || !haproxy_config_has(run, "AUTH"))
-        return NULL;
+        return nullptr;
     return text_format("the health checks in %s would be locked out; expected them to use "
                        "`set-var " HAPROXY_VARIABLE " str(password),map(" CLIENT_AUTH_FILE ")`",
                        run->node.haproxy_params.config);
@@ -355,7 +356,7 @@ const char *password_check_haproxy(const struct password_run *run)
 /* HAProxy shows a dot for each byte that is not printable ASCII. */
 static bool haproxy_shows(const char *socket, const char *password)
 {
-    cleanup_secret char *shown = xstrdup(password), *expected = NULL, *reply = NULL;
+    cleanup_secret char *shown = xstrdup(password), *expected = nullptr, *reply = nullptr;
 
     for (char *c = shown; *c; c++) {
         if ((unsigned char)*c < ' ' || (unsigned char)*c > '~')
@@ -373,7 +374,7 @@ static bool update_haproxy(struct password_run *run)
 {
     cleanup_free char *socket = haproxy_socket(&run->node.haproxy_context);
     cleanup_secret char *encoded = xcalloc(3 * strlen(run->given) + 1, 1);
-    cleanup_secret char *command = NULL, *reply = NULL;
+    cleanup_secret char *command = nullptr, *reply = nullptr;
 
     if (run->owner == OWNER_ADMIN || !haproxy_reads_auth_file(run))
         return true;
@@ -400,12 +401,12 @@ static const char *update_watch(const struct password_run *run)
 
     if (rc)
         return text_format("redis-watch does not respond: %s", strerror(-rc));
-    return str_eq(reply, "done") ? NULL : text_format("redis-watch replies: %s", reply);
+    return str_eq(reply, "done") ? nullptr : text_format("redis-watch replies: %s", reply);
 }
 
 static bool has_sentinel_updated(const struct password_run *run)
 {
-    cleanup_sentinel_redis struct sentinel_redis redis = {0};
+    cleanup_sentinel_redis struct sentinel_redis redis = {};
     cleanup_secret char *monitor = redis_monitor_password(run->given);
 
     sentinel_redis_read(&run->node.sentinel, &redis);
@@ -418,7 +419,7 @@ static bool has_sentinel_updated(const struct password_run *run)
 static const char *try_daemons(struct password_run *run)
 {
     const struct local_node *node = &run->node;
-    const char *problem = node->self->has_redis ? update_watch(run) : NULL;
+    const char *problem = node->self->has_redis ? update_watch(run) : nullptr;
 
     if (problem)
         return problem;
@@ -427,7 +428,7 @@ static const char *try_daemons(struct password_run *run)
     if (local_node_runs(node, &node->sentinel_context) && !has_sentinel_updated(run))
         return "Sentinel is not known to have the password. Its monitor passes that on, so the "
                "resource must not be in maintenance mode";
-    return NULL;
+    return nullptr;
 }
 
 const char *password_update_daemons(struct password_run *run)

@@ -7,12 +7,12 @@
 
 #include "agents/cli/verbs/promotion/replica_lag.h"
 
-#define CATCH_UP_MS 120000 /* The longest wait. */
-#define RATE_MS     15000  /* The progress is judged over periods of this length. */
-#define PRINT_MS    2000
-#define POLL_MS     50
+constexpr int CATCH_UP_MS = 120000; /* The longest wait. */
+constexpr int RATE_MS = 15000;      /* The progress is judged over periods of this length. */
+constexpr int PRINT_MS = 2000;
+constexpr int POLL_MS = 50;
 /* A lag that is small but does not vanish is accepted after this many measurements in a row. */
-#define STEADY_COUNT 3
+constexpr int STEADY_COUNT = 3;
 
 struct catch_up {
     struct report *report;
@@ -59,7 +59,7 @@ static const char *judge_progress(struct catch_up *run)
     double needed_ms;
 
     if (run->period_ms && elapsed_ms < RATE_MS)
-        return NULL;
+        return nullptr;
     if (run->period_ms) {
         if (gained <= 0)
             return text_format("has not reduced its lag in %s",
@@ -70,7 +70,7 @@ static const char *judge_progress(struct catch_up *run)
     }
     run->period_ms = clock_ms();
     run->period_bytes = run->lag.bytes;
-    return NULL;
+    return nullptr;
 }
 
 static int refuse_lag(const struct catch_up *run, const char *reason)

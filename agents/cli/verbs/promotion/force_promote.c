@@ -14,12 +14,12 @@
 #include "lib/pacemaker/cib.h"
 #include <string.h>
 
-#define WATCH_START_MS 3000  /* A new redis-watch needs this long to discover its peers. */
-#define ELECTION_MS    15000 /* An election that is in progress may succeed without help. */
-#define PROMOTION_MS   60000 /* redis-watch honors a forced promotion for this long. */
-#define SETTLE_MS      5000  /* Replicas and client endpoints need this long to switch. */
-#define POLL_MS        200
-#define WATCH_MS       5000
+constexpr int WATCH_START_MS = 3000; /* A new redis-watch needs this long to discover its peers. */
+constexpr int ELECTION_MS = 15000;   /* An election that is in progress may succeed without help. */
+constexpr int PROMOTION_MS = 60000;  /* redis-watch honors a forced promotion for this long. */
+constexpr int SETTLE_MS = 5000;      /* Replicas and client endpoints need this long to switch. */
+constexpr int POLL_MS = 200;
+constexpr int WATCH_MS = 5000;
 
 /* What the operator is shown and asked to confirm. */
 struct promotion {
@@ -40,7 +40,7 @@ struct promotion {
  */
 static int require_no_unclean_node(void)
 {
-    cleanup_cluster_status struct cluster_status *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *monitor = nullptr;
     const char *node;
 
     if (cluster_status_query(deadline_in(CLI_PACEMAKER_MS), &monitor))
@@ -338,7 +338,7 @@ static int force(struct facts *facts, const char *name, const struct strlist *op
 
 int cli_force_promote(const struct cli_args *args)
 {
-    cleanup_gathered struct gathered gathered = {0};
+    cleanup_gathered struct gathered gathered = {};
     const char *resource = args->resource, *name = args->operand;
     const struct report *report;
     bool is_other_primary;

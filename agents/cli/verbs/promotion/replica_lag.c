@@ -9,12 +9,12 @@
 #include <sys/param.h>
 
 /* A replica keeps up if it reaches the primary's offset within this time. */
-#define IN_FLIGHT_MS 100
-#define POLL_MS      10
+constexpr int IN_FLIGHT_MS = 100;
+constexpr int POLL_MS = 10;
 
 void lag_meter_open(struct lag_meter *meter, const char *resource)
 {
-    *meter = (struct lag_meter){0};
+    *meter = (struct lag_meter){};
     /* Only root can read the credentials. */
     meter->can_query = geteuid() == 0 && dump_open(&meter->dump, resource) == 0;
 }
@@ -50,7 +50,7 @@ static bool reaches_offset(const struct lag_meter *meter, const struct report_no
                            int64_t offset, int64_t timeout_ms)
 {
     struct deadline deadline = deadline_in(timeout_ms);
-    struct redis_info info = {0};
+    struct redis_info info = {};
 
     while (deadline_sleep(deadline, POLL_MS) && query(meter, replica, &info)) {
         if (redis_info_offset(&info) >= offset)
@@ -63,7 +63,7 @@ struct replica_lag lag_measure(struct lag_meter *meter, const struct report *rep
                                const struct report_node *replica, int64_t close_ms)
 {
     const struct report_node *primary = report_find(report, report->primary);
-    struct redis_info primary_info = {0}, replica_info = {0};
+    struct redis_info primary_info = {}, replica_info = {};
     struct replica_lag lag = {.source = LAG_MEASURED};
 
     if (!primary)
@@ -90,7 +90,7 @@ struct replica_lag lag_measure(struct lag_meter *meter, const struct report *rep
 
 bool lag_meter_contradicts_primary(struct lag_meter *meter, const struct report_node *node)
 {
-    struct redis_info info = {0};
+    struct redis_info info = {};
 
     if (query(meter, node, &info))
         return info.role != REDIS_ROLE_PRIMARY;

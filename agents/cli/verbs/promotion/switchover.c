@@ -20,13 +20,16 @@
 #include <string.h>
 #include <time.h>
 
-#define DEMOTE_MS       (PROTOCOL_SWITCHOVER_MS + 2000) /* The request has expired after this time. */
-#define PROMOTE_MS      60000 /* A script may delay the pause, and Pacemaker the promotion. */
-#define REPLICA_MS      10000 /* The first replica gets this long to connect to the new primary. */
-#define ALL_REPLICAS_MS 2000  /* The others get this much longer before they are listed. */
-#define ENDPOINT_MS     10000 /* The virtual IP must move, or its new constraints take effect. */
-#define SETTLE_MS       10000 /* After a cancellation, Pacemaker promotes the same primary again. */
-#define POLL_MS         20
+#define DEMOTE_MS (PROTOCOL_SWITCHOVER_MS + 2000) /* The request has expired after this time. */
+constexpr int PROMOTE_MS = 60000; /* A script may delay the pause, and Pacemaker the promotion. */
+constexpr int REPLICA_MS =
+    10000; /* The first replica gets this long to connect to the new primary. */
+constexpr int ALL_REPLICAS_MS = 2000; /* The others get this much longer before they are listed. */
+constexpr int ENDPOINT_MS =
+    10000; /* The virtual IP must move, or its new constraints take effect. */
+constexpr int SETTLE_MS =
+    10000; /* After a cancellation, Pacemaker promotes the same primary again. */
+constexpr int POLL_MS = 20;
 
 struct switchover {
     struct report *report;
@@ -130,7 +133,7 @@ static bool is_better_target(const struct switchover *run, const struct report_n
 /* Returns the most up-to-date eligible replica, or NULL if none is eligible. */
 static const struct report_node *find_best_target(const struct switchover *run)
 {
-    const struct report_node *best = NULL;
+    const struct report_node *best = nullptr;
 
     for_each_node (node, run->report) {
         if (!is_eligible(node))
@@ -160,7 +163,7 @@ static int refuse_target(const struct switchover *run, const struct report_node 
                           "write there. See redis-ha status.",
                           node->path.port, node->name);
     if (node->since_s)
-        since = text_format(" (since %s)", format_time(node->since_s, (uint64_t)time(NULL)));
+        since = text_format(" (since %s)", format_time(node->since_s, (uint64_t)time(nullptr)));
     if (best && !is_unfit(run, best))
         alternative =
             text_format("\nTo promote %s instead (%s), run:\nredis-ha switchover %s", best->name,
@@ -187,7 +190,7 @@ static int refuse_unfit(const struct switchover *run, const struct report_node *
 static int choose_target(struct switchover *run, const char *name)
 {
     const struct report *report = run->report;
-    cleanup_preflight struct preflight preflight = {0};
+    cleanup_preflight struct preflight preflight = {};
     const struct report_node *target;
 
     if (report->state != REPORT_HAS_PRIMARY || !*report->primary)
@@ -480,7 +483,7 @@ static bool wait_for_demotion(struct switchover *run)
 /* Confirms that everything is as it was before a switchover that redis-watch has canceled. */
 static int refuse_canceled(const struct switchover *run)
 {
-    bool is_settled = cli_wait(run->report, SETTLE_MS, NULL, is_promoted_again);
+    bool is_settled = cli_wait(run->report, SETTLE_MS, nullptr, is_promoted_again);
 
     if (!is_settled || !str_eq(run->report->primary, run->from))
         return cli_fail(true,
@@ -521,7 +524,7 @@ static int switch_over(struct switchover *run)
         return refuse_not_demoted(run);
     if (!was_canceled(run))
         print_event(run, run->from, "has stopped accepting writes");
-    if (!cli_wait(report, PROMOTE_MS, NULL, accepts_writes)) {
+    if (!cli_wait(report, PROMOTE_MS, nullptr, accepts_writes)) {
         if (!cli_query_report(report->resource, report))
             return CLI_FAILED;
         return cli_fail(true, "no server accepts writes. See redis-ha status.");
@@ -540,7 +543,7 @@ int cli_switch_to_best_replica(struct maintenance_lock *lock, bool is_forced, bo
                              .preflight_flags =
                                  PREFLIGHT_REPEATED | (is_forced ? PREFLIGHT_FORCED : 0),
                              .accepted_risk = is_forced ? TARGET_TOO_SMALL : TARGET_DIFFERS};
-    int rc = choose_target(&run, NULL);
+    int rc = choose_target(&run, nullptr);
 
     *other_took_over = false;
     if (rc)

@@ -13,8 +13,8 @@
 #include <errno.h>
 #include <string.h>
 
-#define READ_MS  3000
-#define RETRY_MS 50
+constexpr int READ_MS = 3000;
+constexpr int RETRY_MS = 50;
 
 /*
  * Updates `result` and `is_too_small`, unless a server cannot be queried. For a second after a role
@@ -27,7 +27,7 @@ static void compare_now(const struct dump *dump, const struct report_node *repli
     struct redis_endpoint replica = dump_endpoint(dump, replica_node);
     cleanup_unprivileged struct unprivileged inspector = {.program =
                                                               cli_helper_program("redis-inspect")};
-    cleanup_secrets struct strlist request = {0};
+    cleanup_secrets struct strlist request = {};
     struct deadline deadline = deadline_in(READ_MS);
     struct inspect_comparison found;
     int rc;
@@ -78,7 +78,7 @@ struct target_check target_check(const struct report *report, const struct repor
     struct report_comparison result = replica->comparison;
     struct target_check check = {.differences = ""};
     bool is_too_small = false, is_too_new = compare_versions(report, replica, &check);
-    struct dump dump = {0};
+    struct dump dump = {};
 
     result.unknown = REPORT_UNKNOWN_ALL; /* The report's result may be older than a difference. */
     if (primary && report_has_dataset(primary) && dump_open(&dump, report->resource) == 0) {

@@ -19,16 +19,17 @@
 #include <sys/file.h>
 #include <time.h>
 
-#define POLL_MS    50
-#define STOP_MS    (10 * 60 * 1000) /* This is allowed on top of the stop timeout. */
-#define IDLE_MS    20000            /* A replica gets this long without any sign of progress. */
-#define SYNC_MS    (60 * 60 * 1000) /* It gets this long while it loads or synchronizes. */
-#define LIFETIME_S 60
-#define RENEW_MS   20000
+constexpr int POLL_MS = 50;
+constexpr int STOP_MS = 10 * 60 * 1000; /* This is allowed on top of the stop timeout. */
+constexpr int IDLE_MS = 20000;          /* A replica gets this long without any sign of progress. */
+constexpr int SYNC_MS = 60 * 60 * 1000; /* It gets this long while it loads or synchronizes. */
+constexpr int LIFETIME_S = 60;
+constexpr int RENEW_MS = 20000;
 
-#define NO_NODE         "-" /* No node can have this name. */
-#define ALREADY_LOCKED  "another restart or restore is in progress."
-#define CIBADMIN_EXISTS 108 /* cibadmin exits with this if an element with that ID exists. */
+#define NO_NODE        "-" /* No node can have this name. */
+#define ALREADY_LOCKED "another restart or restore is in progress."
+constexpr int CIBADMIN_EXISTS =
+    108; /* cibadmin exits with this if an element with that ID exists. */
 
 static volatile sig_atomic_t is_interrupted;
 
@@ -41,7 +42,7 @@ static void on_interrupt(int signal)
 
 int run_pacemaker_tool(const char *const *argv)
 {
-    cleanup_run struct run_result result = {0};
+    cleanup_run struct run_result result = {};
     int rc = run_tool_program(&(struct run_options){.deadline = deadline_in(CLI_PACEMAKER_MS)},
                               argv, &result);
 
@@ -57,7 +58,7 @@ const char *unless_tool_failed(const char *conclusion)
 static int run_cibadmin(const char *action, const char *option, const char *value, const char *xml)
 {
     return run_pacemaker_tool((const char *const[]){"cibadmin", action, option, value,
-                                                    xml ? "--xml-text" : NULL, xml, NULL});
+                                                    xml ? "--xml-text" : nullptr, xml, nullptr});
 }
 
 static const char *constraint_xml(const struct maintenance_lock *lock)
@@ -67,23 +68,23 @@ static const char *constraint_xml(const struct maintenance_lock *lock)
     const char *expression =
         lock->expression_id ? lock->expression_id : text_format("%s-restart-node", id);
     const char *owner = text_format(LOCK_OWNER_ID "%s", id, lock->report.node);
-    xmlDoc *document = xmlNewDoc(NULL);
+    xmlDoc *document = xmlNewDoc(nullptr);
     xmlNode *location = element_add((xmlNode *)document, "rsc_location", "id",
-                                    text_format("%s-restart", id), "rsc", clone, NULL);
+                                    text_format("%s-restart", id), "rsc", clone, nullptr);
     xmlNode *rule = element_add(location, "rule", "id", text_format("%s-restart-rule", id), "score",
                                 "-INFINITY", "boolean-op", "and", "role",
-                                lock->bans_promotion_only ? "Promoted" : NULL, NULL);
+                                lock->bans_promotion_only ? "Promoted" : nullptr, nullptr);
     const char *xml;
 
     element_add(rule, "expression", "id", expression, "attribute", "#uname", "operation",
                 lock->scope == LOCK_BAN_ALL_EXCEPT ? "ne" : "eq", "value",
-                lock->node ? lock->node : NO_NODE, NULL);
+                lock->node ? lock->node : NO_NODE, nullptr);
     if (lock->is_indefinite)
         element_add(rule, "date_expression", "id", owner, "operation", "gt", "start", "2000-01-01",
-                    NULL);
+                    nullptr);
     else
         element_add(rule, "date_expression", "id", owner, "operation", "lt", "end",
-                    format_utc((uint64_t)time(NULL) + LIFETIME_S), NULL);
+                    format_utc((uint64_t)time(nullptr) + LIFETIME_S), nullptr);
     xml = text_own(xml_format(document, "/*"));
     xmlFreeDoc(document);
     return xml;
@@ -109,13 +110,13 @@ static int create_constraint(struct maintenance_lock *lock)
     const char *path = text_format(RHA_STATE_DIR "/redis/%s/restart.lock", lock->report.resource);
     const char *is_obsolete =
         text_format(" and @end or translate(@end, '-:TZ', '') < translate('%s', '-:TZ', '')",
-                    format_utc((uint64_t)time(NULL)));
+                    format_utc((uint64_t)time(nullptr)));
     int fd = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     int rc;
 
     if (fd < 0 || flock(fd, LOCK_EX | LOCK_NB) < 0)
         return errno == EWOULDBLOCK ? CIBADMIN_EXISTS : -errno;
-    rc = run_cibadmin("--delete", "--xpath", constraint_xpath(lock, is_obsolete), NULL);
+    rc = run_cibadmin("--delete", "--xpath", constraint_xpath(lock, is_obsolete), nullptr);
     if (rc)
         return rc;
     rc = run_cibadmin("--create", "--scope", "constraints", constraint_xml(lock));
@@ -178,7 +179,7 @@ static const char *banned_resource(const struct maintenance_lock *lock)
 static bool is_banned_server_running(const struct maintenance_lock *lock)
 {
     const char *id = banned_resource(lock);
-    cleanup_cluster_status struct cluster_status *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *monitor = nullptr;
 
     if (cluster_status_query(deadline_in(CLI_PACEMAKER_MS), &monitor))
         return true;
@@ -195,7 +196,7 @@ static bool is_banned_server_running(const struct maintenance_lock *lock)
  */
 static struct deadline stop_deadline(const struct maintenance_lock *lock)
 {
-    cleanup_cluster_status struct cluster_status *monitor = NULL;
+    cleanup_cluster_status struct cluster_status *monitor = nullptr;
 
     if (cluster_status_query(deadline_in(CLI_PACEMAKER_MS), &monitor) < 0)
         return deadline_in(STOP_MS);
@@ -266,13 +267,13 @@ bool lock_wait_replicating(struct maintenance_lock *lock, const char *name)
 void catch_interrupts(void)
 {
     const struct sigaction action = {.sa_handler = on_interrupt};
-    struct sigaction hangup = {0};
+    struct sigaction hangup = {};
 
-    (void)sigaction(SIGINT, &action, NULL);
-    (void)sigaction(SIGTERM, &action, NULL);
+    (void)sigaction(SIGINT, &action, nullptr);
+    (void)sigaction(SIGTERM, &action, nullptr);
     /* Under nohup, the signal must stay ignored. */
-    if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
-        (void)sigaction(SIGHUP, &action, NULL);
+    if (sigaction(SIGHUP, nullptr, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
+        (void)sigaction(SIGHUP, &action, nullptr);
 }
 
 static int refuse_locked(const struct facts *facts)
@@ -303,7 +304,7 @@ int lock_acquire(struct maintenance_lock *lock, const struct facts *facts)
 
 int lock_begin(struct maintenance_lock *lock, const char *resource)
 {
-    cleanup_gathered struct gathered gathered = {0};
+    cleanup_gathered struct gathered gathered = {};
     int rc;
 
     if (geteuid() != 0)
@@ -334,7 +335,7 @@ int lock_begin(struct maintenance_lock *lock, const char *resource)
 void lock_release(struct maintenance_lock *lock)
 {
     if (must_be_maintained(lock) &&
-        run_cibadmin("--delete", "--xpath", constraint_xpath(lock, ""), NULL))
+        run_cibadmin("--delete", "--xpath", constraint_xpath(lock, ""), nullptr))
         fprintf(stderr, "Warning: the maintenance lock stays until it expires in a minute: %s.\n",
                 tool_failure());
     lock->renewed_ms = 0;

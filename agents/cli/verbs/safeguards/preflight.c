@@ -20,7 +20,7 @@ static const char *describe(const struct finding *finding)
 
 static void print_with_remedy(const struct finding *finding)
 {
-    enum remedy_tool tool = select_remedy_tool(&(struct strlist){0});
+    enum remedy_tool tool = select_remedy_tool(&(struct strlist){});
 
     fprintf(stderr, "%s\n", describe(finding));
     for_each_step (step, finding) {
@@ -119,7 +119,7 @@ bool preflight_decide(const struct preflight *preflight, const struct change *ch
 
 bool preflight_allows(const char *resource, const struct change *change, unsigned flags)
 {
-    cleanup_preflight struct preflight preflight = {0};
+    cleanup_preflight struct preflight preflight = {};
 
     if ((flags & PREFLIGHT_FORCED) && (flags & PREFLIGHT_REPEATED))
         return true;
@@ -129,12 +129,12 @@ bool preflight_allows(const char *resource, const struct change *change, unsigne
 
 const char *preflight_explain_blocked_promotion(const char *resource, const char *node)
 {
-    cleanup_gathered struct gathered gathered = {0};
-    cleanup_findings struct findings findings = {0};
+    cleanup_gathered struct gathered gathered = {};
+    cleanup_findings struct findings findings = {};
     const struct finding *blocker;
 
     gather_for_rules(resource, CLI_PACEMAKER_MS, &gathered);
     rules_evaluate(gathered.facts[0], &findings);
     blocker = change_find_blocker(&findings, node);
-    return blocker ? describe(blocker) : NULL;
+    return blocker ? describe(blocker) : nullptr;
 }

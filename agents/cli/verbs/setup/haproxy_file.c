@@ -15,7 +15,7 @@
 
 static struct strlist split_lines(const char *text)
 {
-    struct strlist lines = {0};
+    struct strlist lines = {};
 
     while (*text) {
         size_t length = strcspn(text, "\n");
@@ -54,7 +54,7 @@ static const char *find_line(const struct strlist *lines, const char *pattern)
         if (matches(lines->item[i], pattern))
             return lines->item[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 bool haproxy_file_has_generated_backends(const char *text)
@@ -77,12 +77,12 @@ static const char *bound_endpoint(const char *line)
     const char *endpoint, *colon, *address;
 
     if (!str_starts(line, "bind "))
-        return NULL;
+        return nullptr;
     line += strlen("bind ");
     endpoint = text_format("%.*s", (int)strcspn(line, BLANKS), line);
     colon = strrchr(endpoint, ':');
     if (!colon)
-        return NULL;
+        return nullptr;
     address = text_format("%.*s", (int)(colon - endpoint), endpoint);
     return text_format("%s%s", text_own(address_canonical(address)), colon);
 }

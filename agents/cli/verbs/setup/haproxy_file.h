@@ -6,8 +6,6 @@
 #ifndef RHA_CLI_VERBS_SETUP_HAPROXY_FILE_H
 #define RHA_CLI_VERBS_SETUP_HAPROXY_FILE_H
 
-#include <stdbool.h>
-
 /* Returns true if the configuration declares a generated backend for a primary. */
 bool haproxy_file_has_generated_backends(const char *text);
 

@@ -13,9 +13,9 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-#define ASSUMED_MAXMEMORY     (INT64_C(1) << 30)
-#define ASSUMED_MEMORY        (INT64_C(8) << 30)
-#define REPLICA_BUFFER_MIN_MB 256 /* This is the default of Redis. */
+#define ASSUMED_MAXMEMORY (INT64_C(1) << 30)
+#define ASSUMED_MEMORY    (INT64_C(8) << 30)
+constexpr int REPLICA_BUFFER_MIN_MB = 256; /* This is the default of Redis. */
 
 const char *plan_server_name(const struct plan *plan)
 {
@@ -59,11 +59,11 @@ static bool has_unrequested_fast_failover(const struct plan *plan)
 const char *plan_profile_obstacle(const struct plan *plan)
 {
     if (!plan->profile.name)
-        return NULL;
+        return nullptr;
     if (plan->declines_haproxy)
         return "includes HAProxy, so it cannot be combined with --no-haproxy";
     if (plan->second)
-        return plan->has.haproxy ? NULL
+        return plan->has.haproxy ? nullptr
                                  : "puts a --second Redis behind the HAProxy of the first, but the "
                                    "cluster has none. Add it first, with --haproxy";
     if (!plan->vip.ip && !plan->has.vip && !plan->wants_load_balancer)
@@ -75,7 +75,7 @@ const char *plan_profile_obstacle(const struct plan *plan)
         return "needs `appendonly yes` and `appendfsync always`, and setup does not change the "
                "redis.conf of an existing cluster. Set both on every node, and run `redis-ha "
                "restart` first";
-    return NULL;
+    return nullptr;
 }
 
 /* ---- What is missing ---- */
@@ -186,7 +186,7 @@ const char *plan_node_down_after_obstacle(const struct plan *plan)
         return "it needs three or more Redis servers";
     if (has_vip_on_primary(plan))
         return "without HAProxy, clients wait until Pacemaker moves the virtual IP";
-    return NULL;
+    return nullptr;
 }
 
 bool plan_sets_node_down_after(const struct plan *plan)
@@ -226,7 +226,7 @@ const char *plan_synchronous_obstacle(const struct plan *plan)
     if (plan_sets_synchronous(plan) && plan->outdated_config && !plan->requests_haproxy)
         return "needs an haproxy.cfg with generated backends, because its own servers would "
                "bypass redis-gate. Replace it first, with --haproxy";
-    return NULL;
+    return nullptr;
 }
 
 /* Returns true for a new asynchronous resource. An existing one keeps its operator's choice. */
@@ -279,7 +279,7 @@ const char *plan_tls_obstacle(const struct plan *plan)
     if (plan->existing_tls == PLAN_TLS_OTHER_FILES && !plan->wants_tls && needs_certificates(plan))
         return "the existing Redis uses TLS, but not with the files in " PLAN_TLS_DIR
                ". Pass its CA, certificate and key with --tls";
-    return NULL;
+    return nullptr;
 }
 
 bool plan_uses_tls(const struct plan *plan)
@@ -564,7 +564,7 @@ static void add_tls(const struct plan *plan, struct strlist *variables)
 /* Adds the password as it is, for an auth file, for redis.conf, and as a rule. It may be NULL. */
 static void add_password(struct strlist *variables, const char *owner, const char *password)
 {
-    cleanup_secret char *line = NULL, *quoted = NULL, *rule = NULL;
+    cleanup_secret char *line = nullptr, *quoted = nullptr, *rule = nullptr;
 
     if (!password)
         return;
@@ -580,7 +580,7 @@ static void add_password(struct strlist *variables, const char *owner, const cha
 static void add_users(const struct plan_passwords *passwords, struct strlist *variables)
 {
     cleanup_secret char *monitor =
-        passwords->admin ? redis_monitor_password(passwords->admin) : NULL;
+        passwords->admin ? redis_monitor_password(passwords->admin) : nullptr;
 
     add_password(variables, "client", passwords->client);
     add_password(variables, "admin", passwords->admin);
@@ -593,7 +593,7 @@ static void add_users(const struct plan_passwords *passwords, struct strlist *va
 const char *plan_render(const struct plan *plan, const char *template,
                         const struct plan_passwords *passwords, FILE *out)
 {
-    cleanup_secrets struct strlist variables = {0};
+    cleanup_secrets struct strlist variables = {};
 
     add_sections(plan, &variables);
     add_nodes(plan, &variables);

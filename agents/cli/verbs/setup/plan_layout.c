@@ -7,8 +7,8 @@
 
 #include "lib/ha/text/format.h"
 
-#define SENTINEL_PORT_OFFSET 20000 /* By convention, 6379 pairs with 26379. */
-#define VOTING_NODES_MIN     3     /* A cluster with proxy nodes needs this many. */
+constexpr int SENTINEL_PORT_OFFSET = 20000; /* By convention, 6379 pairs with 26379. */
+constexpr int VOTING_NODES_MIN = 3;         /* A cluster with proxy nodes needs this many. */
 
 /* ---- Proxy nodes ---- */
 
@@ -31,7 +31,7 @@ static const char *node_obstacle(const struct plan *plan, size_t index)
     const char *name = plan->nodes.node[index].name;
 
     if (!plan->is_proxy[index] && !plan->has.no_vote[index])
-        return NULL;
+        return nullptr;
     if (!plan->is_proxy[index])
         return text_format("node %s has no vote in Corosync, so it can only be a proxy node. Name "
                            "it with --proxy, or give it a vote",
@@ -40,12 +40,12 @@ static const char *node_obstacle(const struct plan *plan, size_t index)
         return text_format("--voter: %s is a proxy node, which must not vote", name);
     if (plan->has.redis || plan->second)
         return plan->has.proxy[index]
-                   ? NULL
+                   ? nullptr
                    : text_format("--proxy: %s is not a proxy node yet, and setup assigns those "
                                  "only in a new cluster. See \"Add a node\" in the documentation "
                                  "of proxy nodes",
                                  name);
-    return NULL;
+    return nullptr;
 }
 
 /* Returns the names of the proxy nodes that have a vote, or "". */
@@ -77,7 +77,7 @@ const char *plan_proxy_obstacle(const struct plan *plan)
             return node_obstacle(plan, i);
     }
     if (!proxy_count)
-        return NULL;
+        return nullptr;
     if (plan->declines_haproxy && !plan->second)
         return "proxy nodes run HAProxy, so they cannot be combined with --no-haproxy";
     if (plan->nodes.count - proxy_count < VOTING_NODES_MIN)
@@ -97,7 +97,7 @@ const char *plan_proxy_obstacle(const struct plan *plan)
     if (plan_is_on_proxy(plan) && examines_server(plan))
         return "this is a proxy node, and setup examines the installed Redis. Run this command on "
                "a server";
-    return NULL;
+    return nullptr;
 }
 
 /* ---- A load balancer ---- */
@@ -105,7 +105,7 @@ const char *plan_proxy_obstacle(const struct plan *plan)
 const char *plan_load_balancer_obstacle(const struct plan *plan)
 {
     if (!plan->wants_load_balancer)
-        return NULL;
+        return nullptr;
     if (plan->declines_haproxy)
         return "needs HAProxy, so it cannot be combined with --no-haproxy";
     if (plan->vip.ip)
@@ -119,7 +119,7 @@ const char *plan_load_balancer_obstacle(const struct plan *plan)
     if (plan->lacks_readiness)
         return "needs the frontend for /ready, and setup does not add that to an existing "
                "haproxy.cfg";
-    return NULL;
+    return nullptr;
 }
 
 /* ---- A second Redis behind HAProxy ---- */
@@ -155,7 +155,7 @@ static const char *port_owner(const struct plan *plan, const int *ports, size_t 
         if (ports[i] == ports[index])
             return plan->second;
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *port_obstacle(const struct plan *plan)
@@ -172,13 +172,13 @@ static const char *port_obstacle(const struct plan *plan)
                                "that is unused, as are the next two",
                                ports[i], port_owner(plan, ports, i));
     }
-    return NULL;
+    return nullptr;
 }
 
 const char *plan_extension_obstacle(const struct plan *plan)
 {
     if (!plan_extends_haproxy(plan))
-        return NULL;
+        return nullptr;
     if (plan->has.redis)
         return "that resource exists already, and setup puts only a new one behind HAProxy";
     if (plan->vip.ip)

@@ -28,11 +28,11 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define OUTPUT_DIR      "files"
-#define TEMPLATE_DIR    RHA_DATA_DIR "/templates"
-#define SYSTEMCTL_MS    5000
-#define TEMPLATE_MAX    65536
-#define SECOND_NAME_MAX 55 /* This leaves room for the suffixes of the resource IDs. */
+#define OUTPUT_DIR   "files"
+#define TEMPLATE_DIR RHA_DATA_DIR "/templates"
+constexpr int SYSTEMCTL_MS = 5000;
+constexpr int TEMPLATE_MAX = 65536;
+constexpr int SECOND_NAME_MAX = 55; /* This leaves room for the suffixes of the resource IDs. */
 
 /* ---- The operator's request ---- */
 
@@ -71,7 +71,7 @@ static int parse_address(const struct plan *plan, const struct cli_args *args, c
         return CLI_DONE;
     slash = strchr(value, '/');
     address->ip = text_own(address_canonical(text_format("%.*s", (int)strcspn(value, "/"), value)));
-    address->prefix_length = slash ? slash + 1 : NULL;
+    address->prefix_length = slash ? slash + 1 : nullptr;
     if (!is_valid_address(address))
         return cli_refuse("--%s: expected an unused address, such as 192.0.2.10/24.", option);
     for (size_t i = 0; i < plan->nodes.count; i++) {
@@ -239,7 +239,7 @@ static int validate_vrrp(const struct plan *plan)
 static bool is_port_in_use(int port)
 {
     struct proc_id owner;
-    int rc = listener_owner(NULL, NULL, port, NULL, &owner);
+    int rc = listener_owner(nullptr, nullptr, port, nullptr, &owner);
 
     if (rc)
         return rc == -ESRCH;
@@ -336,7 +336,7 @@ static int render(const struct plan *plan, const char *name, const struct plan_p
                   char **text)
 {
     const char *path = text_format(TEMPLATE_DIR "/%s.tmpl", name), *problem;
-    cleanup_free char *template = NULL;
+    cleanup_free char *template = nullptr;
     int rc = file_read(path, TEMPLATE_MAX, &template);
     size_t size;
     FILE *out;
@@ -353,7 +353,7 @@ static int write_file(const struct plan *plan, const char *name,
                       const struct plan_passwords *passwords)
 {
     const char *path = text_format(OUTPUT_DIR "/%s", name);
-    cleanup_secret char *text = NULL;
+    cleanup_secret char *text = nullptr;
     int rc = render(plan, name, passwords, &text);
 
     if (rc)
@@ -370,7 +370,7 @@ static bool is_writable_by_others(const struct stat *status)
 /* Returns true if only root can replace the working directory, or what root creates in it. */
 static bool is_working_directory_safe(void)
 {
-    cleanup_free char *working_directory = getcwd(NULL, 0), *component = NULL;
+    cleanup_free char *working_directory = getcwd(nullptr, 0), *component = nullptr;
 
     return working_directory && untrusted_find_component(working_directory, &component) == 0;
 }
@@ -416,11 +416,11 @@ static bool needs_files(const struct plan *plan)
 /* Writes the successor of this node's haproxy.cfg, and sets *lost_lines. Returns an exit code. */
 static int write_haproxy_replacement(const struct plan *plan, const char **lost_lines)
 {
-    cleanup_free char *generated = NULL;
+    cleanup_free char *generated = nullptr;
     const char *merged;
     int rc;
 
-    if (render(plan, "haproxy.cfg", NULL, &generated))
+    if (render(plan, "haproxy.cfg", nullptr, &generated))
         return CLI_NOT_DONE;
     merged = haproxy_file_merge(generated, plan->outdated_config);
     *lost_lines = haproxy_file_lost_lines(merged, plan->outdated_config);
@@ -451,11 +451,11 @@ static int write_files(const struct plan *plan, const struct setup_tls *tls,
         return CLI_NOT_DONE;
     if (!plan->has.redis && write_redis_files(plan, passwords))
         return CLI_NOT_DONE;
-    if (plan_adds_haproxy(plan) && write_file(plan, "haproxy.cfg", NULL))
+    if (plan_adds_haproxy(plan) && write_file(plan, "haproxy.cfg", nullptr))
         return CLI_NOT_DONE;
-    if (plan_extends_haproxy(plan) && write_file(plan, "haproxy-second.cfg", NULL))
+    if (plan_extends_haproxy(plan) && write_file(plan, "haproxy-second.cfg", nullptr))
         return CLI_NOT_DONE;
-    return write_file(plan, "install.sh", NULL);
+    return write_file(plan, "install.sh", nullptr);
 }
 
 /* ---- The instructions ---- */
@@ -716,8 +716,8 @@ static const char *firewalld_command(const struct plan *plan)
 
 static bool is_firewalld_running(void)
 {
-    static const char *const argv[] = {"systemctl", "is-active", "firewalld", NULL};
-    cleanup_run struct run_result result = {0};
+    static const char *const argv[] = {"systemctl", "is-active", "firewalld", nullptr};
+    cleanup_run struct run_result result = {};
 
     return run_program(argv, deadline_in(SYSTEMCTL_MS), &result) == 0 && result.exit_code == 0;
 }
@@ -787,7 +787,7 @@ static void warn_of_foreign_subnet(const struct plan *plan, const char *ip)
     bool may_hold_it = !plan_count_proxies(plan) || plan_is_on_proxy(plan);
     char neighbor[INET6_ADDRSTRLEN];
 
-    if (ip && may_hold_it && !address_find_in_subnet(ip, (const char *const[]){NULL}, neighbor))
+    if (ip && may_hold_it && !address_find_in_subnet(ip, (const char *const[]){nullptr}, neighbor))
         fprintf(
             stderr,
             "Warning: No interface of this node is in the subnet of %s, so that virtual IP may\n"
@@ -831,10 +831,10 @@ static void print_steps(const struct plan *plan, const char *lost_lines)
 
 int cli_setup(const struct cli_args *args)
 {
-    struct plan plan = {0};
-    cleanup_setup_tls struct setup_tls tls = {0};
-    cleanup_setup_passwords struct plan_passwords passwords = {0};
-    cleanup_free char *configuration = NULL;
+    struct plan plan = {};
+    cleanup_setup_tls struct setup_tls tls = {};
+    cleanup_setup_passwords struct plan_passwords passwords = {};
+    cleanup_free char *configuration = nullptr;
     const char *lost_lines = "";
     bool has_files;
 
@@ -853,7 +853,7 @@ int cli_setup(const struct cli_args *args)
     if (!plan_is_needed(&plan) && !has_files)
         return cli_refuse("nothing to add; the cluster already has everything that was requested.");
     if (plan_is_needed(&plan) &&
-        render(&plan, plan.uses_crmsh ? "cluster.crm" : "cluster.pcs", NULL, &configuration))
+        render(&plan, plan.uses_crmsh ? "cluster.crm" : "cluster.pcs", nullptr, &configuration))
         return CLI_NOT_DONE;
     if (has_files && write_files(&plan, &tls, &passwords, &lost_lines))
         return CLI_NOT_DONE;

@@ -10,14 +10,14 @@
 #include <errno.h>
 #include <string.h>
 
-#define GENERATED_SIZE 33 /* This includes the terminating NUL. */
+constexpr int GENERATED_SIZE = 33; /* This includes the terminating NUL. */
 
 /* Sets *password if an earlier run has left one. Returns an exit code. */
 static int read_existing(const char *directory, const char *installed, char **password)
 {
     const char *generated = text_format("%s%s", directory, strrchr(installed, '/'));
-    struct credentials credentials = {0};
-    cleanup_free char *problem = NULL;
+    struct credentials credentials = {};
+    cleanup_free char *problem = nullptr;
     int rc = credentials_read(access(generated, F_OK) == 0 ? generated : installed, &credentials,
                               &problem);
 

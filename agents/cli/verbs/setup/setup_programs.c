@@ -15,25 +15,25 @@
 #include <errno.h>
 #include <string.h>
 
-#define VERSION_MS 10000
+constexpr int VERSION_MS = 10000;
 /* These characters need no quoting in a shell script or in input for crmsh. */
 #define PATH_CHARACTERS "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789/._+-@"
 
 /* Returns the path of a server's Sentinel, or NULL if `binary` does not have a server's name. */
 static const char *sentinel_path(const char *binary)
 {
-    const char *name = binary ? basename(binary) : NULL;
+    const char *name = binary ? basename(binary) : nullptr;
     const struct product *product = product_with_program(PROGRAM_SERVER, name);
 
     if (!product)
-        return NULL;
+        return nullptr;
     return text_format("%.*s%s", (int)(name - binary), binary, product->programs[PROGRAM_SENTINEL]);
 }
 
 /* Whoever can replace a program gets the data and the password of Redis. A missing one passes. */
 static int validate_owner(const char *option, const char *program)
 {
-    cleanup_free char *component = NULL;
+    cleanup_free char *component = nullptr;
     int rc = untrusted_find_component(program, &component);
 
     if (rc == -EPERM)
@@ -51,8 +51,8 @@ static int validate_version(const char *binary, const char *user)
 {
     const struct privileges privileges = privileges_of_user(user);
     const struct run_options options = {.deadline = deadline_in(VERSION_MS), .user = &privileges};
-    const char *const argv[] = {binary, "--version", NULL};
-    cleanup_run struct run_result result = {0};
+    const char *const argv[] = {binary, "--version", nullptr};
+    cleanup_run struct run_result result = {};
     int rc = run_program_as(&options, argv, &result);
 
     if (rc || result.exit_code)
@@ -66,7 +66,7 @@ static int validate_version(const char *binary, const char *user)
 
 static int validate_binary(const struct plan *plan, const char *binary)
 {
-    cleanup_free char *checker = NULL;
+    cleanup_free char *checker = nullptr;
 
     if (binary[strspn(binary, PATH_CHARACTERS)])
         return cli_refuse("--binary: expected a path with only letters, digits and /._+-@ in it.");
@@ -101,7 +101,7 @@ int setup_choose_programs(struct plan *plan, const char *requested)
     /* Redis is the agents' first choice, so installing it later would replace an unnamed Valkey. */
     if (!plan->binary && !plan->has.redis && plan->product == PRODUCT_VALKEY)
         plan->binary = product_find_program(&products[PRODUCT_VALKEY], PROGRAM_SERVER);
-    plan->sentinel_binary = adds_sentinel ? sentinel_path(plan->binary) : NULL;
+    plan->sentinel_binary = adds_sentinel ? sentinel_path(plan->binary) : nullptr;
     if (plan->sentinel_binary && !file_is_program(plan->sentinel_binary))
         return cli_refuse(
             "--sentinel: %s is missing. On every node, install it or run: ln -s %s %s",
@@ -114,7 +114,7 @@ static int require_tls(const char *const *argv, const char *user, const char *pr
 {
     const struct privileges privileges = privileges_of_user(user);
     const struct run_options options = {.deadline = deadline_in(VERSION_MS), .user = &privileges};
-    cleanup_run struct run_result result = {0};
+    cleanup_run struct run_result result = {};
     int rc;
 
     if (!argv[0])
@@ -132,9 +132,13 @@ int setup_require_tls_support(const struct plan *plan)
 {
     const char *installed = product_default_program(PROGRAM_SERVER);
     /* A server with TLS misses its certificate, and exits before it opens a port or any data. */
-    const char *const server[] = {
-        plan->binary ? plan->binary : installed, "--port", "0", "--tls-replication", "yes", NULL};
-    const char *const haproxy[] = {run_find_program("haproxy"), "-vv", NULL};
+    const char *const server[] = {plan->binary ? plan->binary : installed,
+                                  "--port",
+                                  "0",
+                                  "--tls-replication",
+                                  "yes",
+                                  nullptr};
+    const char *const haproxy[] = {run_find_program("haproxy"), "-vv", nullptr};
 
     if (!plan_uses_tls(plan))
         return CLI_DONE;
@@ -150,12 +154,12 @@ static char *query_server_version(const struct plan *plan)
 {
     const struct privileges user = privileges_of_user(plan_server_name(plan));
 
-    return software_query_version(SOFTWARE_REDIS, plan->binary, geteuid() == 0 ? &user : NULL);
+    return software_query_version(SOFTWARE_REDIS, plan->binary, geteuid() == 0 ? &user : nullptr);
 }
 
 int setup_require_server_version(const struct plan *plan)
 {
-    cleanup_free char *version = NULL;
+    cleanup_free char *version = nullptr;
 
     if (plan->has.redis && !plan_sets_synchronous(plan))
         return CLI_DONE;
@@ -180,12 +184,14 @@ static void warn_if_too_old(enum software software, char *found)
 void setup_warn_of_old_programs(const struct plan *plan)
 {
     warn_if_too_old(SOFTWARE_REDIS, query_server_version(plan));
-    warn_if_too_old(SOFTWARE_PACEMAKER, software_query_version(SOFTWARE_PACEMAKER, NULL, NULL));
+    warn_if_too_old(SOFTWARE_PACEMAKER,
+                    software_query_version(SOFTWARE_PACEMAKER, nullptr, nullptr));
     if (plan_count_proxies(plan)) /* The other programs do not run on this node. */
         return;
     if (plan_adds_haproxy(plan))
-        warn_if_too_old(SOFTWARE_HAPROXY, software_query_version(SOFTWARE_HAPROXY, NULL, NULL));
+        warn_if_too_old(SOFTWARE_HAPROXY,
+                        software_query_version(SOFTWARE_HAPROXY, nullptr, nullptr));
     if (plan->wants_vrrp && !plan->has.vrrp)
         warn_if_too_old(SOFTWARE_KEEPALIVED,
-                        software_query_version(SOFTWARE_KEEPALIVED, NULL, NULL));
+                        software_query_version(SOFTWARE_KEEPALIVED, nullptr, nullptr));
 }

@@ -23,7 +23,7 @@ static bool is_missing(const char *path)
 
 static bool is_empty_directory_of(const char *path, uid_t user)
 {
-    cleanup_closedir DIR *directory = NULL;
+    cleanup_closedir DIR *directory = nullptr;
     const struct dirent *entry;
     struct stat status;
 
@@ -35,14 +35,14 @@ static bool is_empty_directory_of(const char *path, uid_t user)
             !str_eq(entry->d_name, "lost+found"))
             return false;
     }
-    return directory != NULL;
+    return directory != nullptr;
 }
 
 /* The first line of a generated file names the path for which it was made. */
 static bool is_generated(const char *path, const struct privileges *user)
 {
     cleanup_privileges struct privileges previous = privileges_assume(user);
-    cleanup_secret char *text = NULL;
+    cleanup_secret char *text = nullptr;
 
     return file_read(path, CONFIG_FILE_MAX, &text) == 0 &&
            str_starts(text, text_format("# Install this file on every node as %s,", path));

@@ -24,10 +24,10 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define EMPTY_RDB_MAX 256 /* Bytes. templates/install.sh.tmpl has the same figure. */
-#define SERVER_MS     2000
+constexpr int EMPTY_RDB_MAX = 256; /* Bytes. templates/install.sh.tmpl has the same figure. */
+constexpr int SERVER_MS = 2000;
 
-#define SENTINEL_PORT 26379
+constexpr int SENTINEL_PORT = 26379;
 
 #define CONFIGURATION "/all/configuration"
 #define PROPERTY      CONFIGURATION "/property"
@@ -137,7 +137,7 @@ static void survey_first_redis(struct plan *plan, const struct cluster_status *c
     const char *vip_id = text_own(cluster_status_text(cib, FIRST_VIP_ID, redis));
 
     plan->has.sentinel = find_resource(cib, "sentinel", "", &plan->sentinel);
-    plan->has.vip = vip_id != NULL;
+    plan->has.vip = vip_id != nullptr;
     plan->has.vrrp = vip_id && cluster_status_has(cib, OUR_RESOURCE "[@id='%s']", "vrrp", vip_id);
     plan->has.vip_on_primary = cluster_status_has(cib, VIP_COLOCATION(THIS_REDIS), redis);
     plan->vip_id = vip_id ? vip_id : unused_id(cib, "floating-ip");
@@ -148,7 +148,7 @@ static void survey_front(struct plan *plan, const struct cluster_status *cib)
 {
     const char *haproxy = plan->haproxy.primitive;
     const char *vip_id = text_own(cluster_status_text(cib, OUR_VIP_ID, "haproxy"));
-    const char *ip = vip_id ? pacemaker_param(cib, vip_id, "ip") : NULL;
+    const char *ip = vip_id ? pacemaker_param(cib, vip_id, "ip") : nullptr;
     const char *token = text_format("added-%s", plan->second);
     bool is_fast = cluster_status_has(
         cib, CONFIGURATION "//primitive[@id='%s'][self::*" CIB_REQUIRES_QUORUM "]", haproxy);
@@ -160,7 +160,7 @@ static void survey_front(struct plan *plan, const struct cluster_status *cib)
         token = text_format("%s-again", token);
     plan->front = (struct plan_front){
         .has_vip = vip_id || has_vip_on_primary,
-        .shared_ip = ip && address_is_numeric(ip) ? ip : NULL,
+        .shared_ip = ip && address_is_numeric(ip) ? ip : nullptr,
         .is_slow = !is_fast || has_slow_vip || has_vip_on_primary,
         .reload_token = token,
     };
@@ -233,7 +233,7 @@ static int validate_prefix_length(const struct cluster_status *cib, const char *
 /* The script never changes an existing address, so another one would be ignored. */
 static int validate_address(const struct plan *plan, const struct cluster_status *cib)
 {
-    const char *existing = plan->has.vip ? pacemaker_param(cib, plan->vip_id, "ip") : NULL;
+    const char *existing = plan->has.vip ? pacemaker_param(cib, plan->vip_id, "ip") : nullptr;
     const char *ip = plan->vip.ip;
 
     if (!ip)
@@ -260,7 +260,7 @@ static int survey_readers(struct plan *plan, const struct cluster_status *cib)
         text_own(cluster_status_text(cib, RESOURCE_WITH_IP "[@id = " READERS_VIP_ID "]/@id", ip));
 
     plan->readers_id = unused_id(cib, id);
-    plan->has.readers = existing != NULL;
+    plan->has.readers = existing != nullptr;
     if (existing)
         return validate_prefix_length(cib, existing, "readers", &plan->readers);
     if (cluster_status_has(cib, RESOURCE_WITH_IP, ip))
@@ -370,12 +370,12 @@ static struct redis_conf *read_conf(const struct plan *plan, const struct cluste
     const char *path = pacemaker_param(cib, redis, "config");
     struct privileges user =
         privileges_of_user(server_user(plan->existing_user, plan->existing_binary));
-    cleanup_redis_conf struct redis_conf *conf = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_conf struct redis_conf *conf = nullptr;
+    cleanup_free char *problem = nullptr;
 
     path = path ? path : redis_config_default();
     if (!path || redis_conf_read(path, &user, &conf, &problem) < 0)
-        return NULL;
+        return nullptr;
     return steal_pointer(&conf);
 }
 
@@ -464,12 +464,12 @@ static void survey_program(struct plan *plan, const struct cluster_status *cib)
 /* Appends a file, or the *.cfg files of a directory, to *text. Returns 0 or -errno. */
 static int read_haproxy_files(const char *path, const char **text, bool *is_directory)
 {
-    glob_t files = {0};
+    glob_t files = {};
     int rc = 0;
 
-    *is_directory = glob(text_format("%s/*.cfg", path), 0, NULL, &files) == 0;
+    *is_directory = glob(text_format("%s/*.cfg", path), 0, nullptr, &files) == 0;
     for (size_t i = 0; !rc && i < (*is_directory ? files.gl_pathc : 1); i++) {
-        cleanup_free char *part = NULL;
+        cleanup_free char *part = nullptr;
 
         rc = file_read(*is_directory ? files.gl_pathv[i] : path, CONFIG_FILE_MAX, &part);
         if (!rc)
@@ -502,14 +502,14 @@ static int survey_haproxy(struct plan *plan, const struct cluster_status *cib)
     if (!haproxy_file_has_generated_backends(text_format("%s%s", text, extra_text)))
         plan->outdated_config = text;
     if (plan->front.shared_ip && !haproxy_file_binds(text, plan->front.shared_ip, REDIS_PORT))
-        plan->front.shared_ip = NULL;
+        plan->front.shared_ip = nullptr;
     plan->lacks_readiness = !haproxy_file_has_readiness(text_format("%s%s", text, extra_text));
     return CLI_DONE;
 }
 
 int setup_survey_cluster(struct plan *plan)
 {
-    cleanup_cluster_status struct cluster_status *cib = NULL;
+    cleanup_cluster_status struct cluster_status *cib = nullptr;
     int rc = cluster_status_query(deadline_in(CLI_PACEMAKER_MS), &cib);
 
     if (rc)
@@ -548,9 +548,9 @@ static bool has_data_files(const char *directory)
 {
     bool has_data = false;
     struct stat status;
-    glob_t found = {0};
+    glob_t found = {};
 
-    (void)glob(text_format("%s/{*.rdb,*.aof,*/*.rdb,*/*.aof}", directory), GLOB_BRACE, NULL,
+    (void)glob(text_format("%s/{*.rdb,*.aof,*/*.rdb,*/*.aof}", directory), GLOB_BRACE, nullptr,
                &found);
     for (size_t i = 0; i < found.gl_pathc && !has_data; i++)
         has_data = stat(found.gl_pathv[i], &status) == 0 && status.st_size > EMPTY_RDB_MAX;
@@ -563,13 +563,13 @@ static bool runs_server_with_keys(int port)
 {
     const struct redis_endpoint endpoint = {.host = "127.0.0.1", .port = port};
     struct deadline deadline = deadline_in(SERVER_MS);
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_strlist struct strlist reply = {0};
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_strlist struct strlist reply = {};
+    cleanup_free char *problem = nullptr;
     struct redis_info info;
     struct proc_id owner;
 
-    if (listener_owner(NULL, NULL, port, NULL, &owner) == -ENOENT)
+    if (listener_owner(nullptr, nullptr, port, nullptr, &owner) == -ENOENT)
         return false;
     if (redis_client_open(&endpoint, deadline, &client, &problem) < 0 ||
         redis_command_info(client, deadline, &reply) < 0 ||
@@ -604,8 +604,8 @@ void setup_survey_node(struct plan *plan)
                                     : redis_config_default();
     /* Redis's user may control the file, so nothing is copied from it as text. */
     struct privileges user = privileges_of_user(server);
-    cleanup_redis_conf struct redis_conf *conf = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_conf struct redis_conf *conf = nullptr;
+    cleanup_free char *problem = nullptr;
 
     if (path)
         (void)redis_conf_read(path, &user, &conf, &problem);

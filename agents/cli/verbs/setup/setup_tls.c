@@ -12,7 +12,7 @@
 #include <fnmatch.h>
 #include <string.h>
 
-#define PEM_MAX (1 << 20) /* In bytes */
+constexpr int PEM_MAX = 1 << 20; /* In bytes */
 
 /* These patterns use the extended syntax of fnmatch(3). */
 #define PEM_SUFFIX ".@(crt|cert|cer|pem)"
@@ -64,15 +64,15 @@ static bool is_candidate(const char *name, enum setup_tls_file file)
 
 static int list_directory(const char *directory, struct strlist *names)
 {
-    struct dirent **entries = NULL;
-    int count = scandir(directory, &entries, NULL, alphasort);
+    struct dirent **entries = nullptr;
+    int count = scandir(directory, &entries, nullptr, alphasort);
 
     if (count < 0)
         return cli_refuse("--tls: \"%s\": %s; expected a directory with ca.crt, redis.crt and "
                           "redis.key.",
                           directory, strerror(errno));
     for (int i = 0; i < count; i++) {
-        strlist_append(names, entries[i]->d_name, NULL);
+        strlist_append(names, entries[i]->d_name, nullptr);
         free(entries[i]);
     }
     free(entries);
@@ -102,7 +102,7 @@ static int find_file(const char *directory, const struct strlist *names, enum se
     }
     for (size_t i = 0; i < names->count; i++) {
         const char *candidate = text_format("%s/%s", directory, names->item[i]);
-        cleanup_secret char *text = NULL;
+        cleanup_secret char *text = nullptr;
         int rc;
 
         if (!is_candidate(names->item[i], file) || !matches(names->item[i], pattern))
@@ -150,11 +150,11 @@ static int validate_format(enum setup_tls_file file, const char *path, const cha
 /* Every node is both a server and a client of the others, so the handshake tests both roles. */
 static int validate_handshake(const char *const *paths)
 {
-    cleanup_tls_files struct redis_tls_files own = {0};
+    cleanup_tls_files struct redis_tls_files own = {};
     const struct tls_test test = {.server = &own, .client = &own, .verifies_client = true};
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
-    redis_tls_files_find(NULL, NULL, paths[SETUP_TLS_CA], paths[SETUP_TLS_CERTIFICATE],
+    redis_tls_files_find(nullptr, nullptr, paths[SETUP_TLS_CA], paths[SETUP_TLS_CERTIFICATE],
                          paths[SETUP_TLS_KEY], true, &own);
     if (tls_test_locally(&test, &problem) == 0)
         return CLI_DONE;
@@ -166,8 +166,8 @@ static int validate_handshake(const char *const *paths)
 
 static int read_files(const char *directory, struct setup_tls *tls)
 {
-    cleanup_strlist struct strlist names = {0};
-    const char *paths[SETUP_TLS_FILES] = {0};
+    cleanup_strlist struct strlist names = {};
+    const char *paths[SETUP_TLS_FILES] = {};
 
     if (list_directory(directory, &names))
         return CLI_NOT_DONE;
@@ -184,7 +184,7 @@ static int validate_unchanged(const char *directory, const struct setup_tls *tls
 {
     for (int file = 0; file < SETUP_TLS_FILES; file++) {
         const char *path = text_format(PLAN_TLS_DIR "/%s", files[file].name);
-        cleanup_secret char *installed = NULL;
+        cleanup_secret char *installed = nullptr;
 
         if (read_pem(path, &installed) == 0 && !str_eq(installed, tls->pem[file]))
             return cli_refuse("--tls: the %s in %s differs from %s, and setup does not replace "
@@ -199,7 +199,7 @@ int setup_tls_choose(struct plan *plan, const char *directory, struct setup_tls 
 {
     const char *obstacle;
 
-    plan->wants_tls = directory != NULL;
+    plan->wants_tls = directory != nullptr;
     obstacle = plan_tls_obstacle(plan);
     if (obstacle)
         return cli_refuse("%s.", obstacle);

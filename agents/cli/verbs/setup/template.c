@@ -9,7 +9,7 @@
 
 #define TAG_OPEN  "{{"
 #define TAG_CLOSE "}}"
-#define DEPTH_MAX 8
+constexpr int DEPTH_MAX = 8;
 
 enum tag_kind {
     TAG_PLACEHOLDER = 0,
@@ -60,7 +60,7 @@ static const char *next_value(const struct strlist *variables, const char *name,
         if (str_starts(variable, name) && variable[length] == '=')
             return variable + length + 1;
     }
-    return NULL;
+    return nullptr;
 }
 
 static const char *current_value(const struct renderer *renderer, const char *name)
@@ -100,7 +100,7 @@ static const char *open_section(struct renderer *renderer, const struct tag *tag
 {
     struct section section = {.name = tag->name, .body = tag->after};
     const char *value = next_value(renderer->variables, tag->name, &section.next);
-    bool is_enabled = tag->kind == TAG_SECTION ? value != NULL : value == NULL;
+    bool is_enabled = tag->kind == TAG_SECTION ? value != nullptr : value == nullptr;
 
     if (renderer->depth == DEPTH_MAX)
         return text_format("the section '%s' is nested too deeply", tag->name);
@@ -108,7 +108,7 @@ static const char *open_section(struct renderer *renderer, const struct tag *tag
     if (!section.is_hidden)
         section.value = value;
     renderer->sections[renderer->depth++] = section;
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -117,7 +117,7 @@ static const char *open_section(struct renderer *renderer, const struct tag *tag
  */
 static const char *close_section(struct renderer *renderer, struct tag *tag)
 {
-    struct section *section = renderer->depth ? &renderer->sections[renderer->depth - 1] : NULL;
+    struct section *section = renderer->depth ? &renderer->sections[renderer->depth - 1] : nullptr;
 
     if (!section || !str_eq(section->name, tag->name))
         return text_format("the end of the section '%s' is misplaced", tag->name);
@@ -127,7 +127,7 @@ static const char *close_section(struct renderer *renderer, struct tag *tag)
         tag->after = section->body;
     else
         renderer->depth--;
-    return NULL;
+    return nullptr;
 }
 
 static const char *print_placeholder(const struct renderer *renderer, const char *name, FILE *out)
@@ -135,11 +135,11 @@ static const char *print_placeholder(const struct renderer *renderer, const char
     const char *value = current_value(renderer, name);
 
     if (is_hidden(renderer))
-        return NULL;
+        return nullptr;
     if (!value)
         return text_format("the placeholder '%s' has no value", name);
     fputs(value, out);
-    return NULL;
+    return nullptr;
 }
 
 const char *template_render(const char *text, const struct strlist *variables, FILE *out)
@@ -168,5 +168,5 @@ const char *template_render(const char *text, const struct strlist *variables, F
     if (renderer.depth > 0)
         return text_format("the section '%s' has no end", renderer.sections[0].name);
     fputs(position, out);
-    return NULL;
+    return nullptr;
 }

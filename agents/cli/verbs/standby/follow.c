@@ -16,8 +16,8 @@
 #include <sys/stat.h>
 
 #define NO_SERVER REDIS_DETACHED_HOST ":3" /* Ports 1 and 2 mark a sealed server. */
-#define POLL_MS   200
-#define SYNC_MS   (6 * 3600000)
+constexpr int POLL_MS = 200;
+constexpr int SYNC_MS = 6 * 3600000;
 
 struct follow {
     struct site site;
@@ -66,8 +66,8 @@ static bool is_own_server(const struct site *site)
  */
 static const char *describe_doubt(const struct follow *run)
 {
-    __attribute__((cleanup(credentials_clear))) struct credentials given = {0};
-    cleanup_free char *problem = NULL;
+    __attribute__((cleanup(credentials_clear))) struct credentials given = {};
+    cleanup_free char *problem = nullptr;
 
     if (!run->auth_file)
         return "";
@@ -102,7 +102,7 @@ static int check_results(const struct follow *run)
 static int confirm_login(const struct follow *run)
 {
     const struct site *site = &run->site;
-    cleanup_upstream_login struct upstream_login login = {0};
+    cleanup_upstream_login struct upstream_login login = {};
     bool is_in_use =
         str_eq(run->address, site->upstream) && str_eq(run->auth_file, site->auth_file);
 
@@ -149,7 +149,7 @@ static const char *set_parameters(const struct follow *run)
 {
     bool has_new_login = !str_eq(run->auth_file, run->site.auth_file);
     bool has_new_address = !str_eq(run->address, run->site.upstream);
-    const char *problem = NULL;
+    const char *problem = nullptr;
 
     if (has_new_login && has_new_address && run->site.upstream)
         problem = site_set_parameter(&run->site, "upstream", NO_SERVER);
@@ -183,11 +183,11 @@ static bool has_handed_over(struct site *site)
 /* A change restarts the monitors, which would hold up the next one if they met the pause. */
 static const char *set_auth_file_early(struct site *site, const char *path)
 {
-    static const char *const wait[] = {"crm_resource", "--wait", "--timeout=5", NULL};
+    static const char *const wait[] = {"crm_resource", "--wait", "--timeout=5", nullptr};
     const char *problem;
 
     if (str_eq(path, site->auth_file))
-        return NULL;
+        return nullptr;
     problem = site_set_parameter(site, "upstream_auth_file", path);
     site->auth_file = path;
     (void)run_pacemaker_tool(wait);
@@ -225,7 +225,7 @@ static int stop_writes(struct follow *run, struct write_pause **pause)
 static int hand_over(struct follow *run)
 {
     struct site *site = &run->site;
-    struct write_pause *pause = NULL;
+    struct write_pause *pause = nullptr;
     struct deadline deadline;
     const char *problem;
 
@@ -293,7 +293,7 @@ static const struct report_node *find_unlinked(const struct follow *run)
         if (!is_linked && (site_runs(node) || str_eq(node->name, report->node)))
             return node;
     }
-    return NULL;
+    return nullptr;
 }
 
 static int wait_for_links(struct follow *run)
@@ -325,7 +325,7 @@ static int wait_for_links(struct follow *run)
 static void report_saved_data(const struct site *site)
 {
     const struct redis_conf *conf = site->dump.server.conf;
-    const char *name = conf ? redis_conf_value(conf, "dbfilename") : NULL;
+    const char *name = conf ? redis_conf_value(conf, "dbfilename") : nullptr;
     const char *path =
         text_format("%s/" SET_ASIDE_EPOCH_NAME "/%s", conf ? redis_conf_data_dir(conf) : "",
                     site->report.standby.replacing_epoch, name ? name : "dump.rdb");

@@ -16,12 +16,13 @@
 #include <string.h>
 #include <sys/file.h>
 
-#define TEST_MS     12000
-#define RETEST_MS   1000  /* A node ignores a request while it runs an earlier test. */
-#define APPROACH_MS 15000 /* The replicas have this long to come close, while clients write. */
-#define CLOSE_MS    700
-#define PAUSE_MS    3000
-#define REPLY_MS    3000
+constexpr int TEST_MS = 12000;
+constexpr int RETEST_MS = 1000; /* A node ignores a request while it runs an earlier test. */
+constexpr int APPROACH_MS =
+    15000; /* The replicas have this long to come close, while clients write. */
+constexpr int CLOSE_MS = 700;
+constexpr int PAUSE_MS = 3000;
+constexpr int REPLY_MS = 3000;
 
 static int check_cluster(const struct gathered *gathered)
 {
@@ -45,12 +46,12 @@ static const char *read_parameter(const struct gathered *gathered, const char *n
 {
     const char *value = pacemaker_param(gathered->cluster, gathered->facts[0]->resource, name);
 
-    return str_is_empty(value) ? NULL : text_format("%s", value);
+    return str_is_empty(value) ? nullptr : text_format("%s", value);
 }
 
 int site_open(struct site *site, const struct cli_args *args)
 {
-    cleanup_gathered struct gathered gathered = {0};
+    cleanup_gathered struct gathered gathered = {};
     int rc;
 
     site->lock_fd = -1;
@@ -58,7 +59,8 @@ int site_open(struct site *site, const struct cli_args *args)
         (struct unprivileged){.program = INSPECT_PROGRAM, .reply_max = INSPECT_COMMAND_MAX};
     if (geteuid() != 0)
         return cli_refuse("run this command as root.");
-    setvbuf(stdout, NULL, _IOLBF, 0); /* The operator needs the output if the command is killed. */
+    setvbuf(stdout, nullptr, _IOLBF,
+            0); /* The operator needs the output if the command is killed. */
     gather(args->resource, GATHER_WATCH_MS, CLI_PACEMAKER_MS, &gathered);
     rc = check_cluster(&gathered);
     if (!rc)
@@ -94,7 +96,7 @@ static bool have_all_tested(const struct report *report, const char *id)
 {
     for_each_node (node, report)
         if ((site_runs(node) || str_eq(node->name, report->node)) &&
-            node->tested.test_id != strtoull(id, NULL, 10))
+            node->tested.test_id != strtoull(id, nullptr, 10))
             return false;
     return report_find(report, report->node);
 }
@@ -157,12 +159,12 @@ const char *site_set_parameter(const struct site *site, const char *name, const 
 {
     const char *const set[] = {
         "crm_resource", "--resource",        site->resource, "--set-parameter",
-        name,           "--parameter-value", value,          NULL};
+        name,           "--parameter-value", value,          nullptr};
     const char *const delete[] = {"crm_resource",       "--resource", site->resource,
-                                  "--delete-parameter", name,         NULL};
+                                  "--delete-parameter", name,         nullptr};
 
     if (run_pacemaker_tool(value ? set : delete) == 0)
-        return NULL;
+        return nullptr;
     return text_format("the parameter %s could not be changed: %s", name, tool_failure());
 }
 
@@ -175,7 +177,7 @@ const char *site_command(struct site *site, const char *const *command, const ch
     if (reply)
         *reply = text;
     (void)text_own(text);
-    return rc ? text : NULL;
+    return rc ? text : nullptr;
 }
 
 static bool is_upstream(const struct site *site, const struct redis_endpoint *server)
@@ -185,12 +187,12 @@ static bool is_upstream(const struct site *site, const struct redis_endpoint *se
 
 int site_query_info(struct site *site, const struct redis_endpoint *server, struct redis_info *info)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     int rc;
 
     if (!is_upstream(site, server))
         return dump_query_info(server, info);
-    rc = inspect_command(&site->inspector, server, NULL, false, REPLY_MS, &text);
+    rc = inspect_command(&site->inspector, server, nullptr, false, REPLY_MS, &text);
     return rc ? rc : redis_info_parse(text, info);
 }
 
@@ -232,7 +234,7 @@ struct write_pause *site_pause(struct site *site, const struct redis_endpoint *p
     *problem = "the standby does not catch up";
     while (!catches_up(site, primary, has_caught_up, CLOSE_MS))
         if (!deadline_sleep(deadline, CLOSE_MS))
-            return NULL;
+            return nullptr;
     puts("Pausing writes.");
     pause = write_pause_open(primary, is_upstream(site, primary));
     if (!pause)

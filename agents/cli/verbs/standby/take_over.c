@@ -15,12 +15,13 @@
 #include "lib/ha/redis_resource/running/own_clients.h"
 #include "lib/ha/redis_resource/running/probe.h"
 
-#define RETIREMENT_MS 2000 /* Only some servers of a cluster may have retired so far. */
-#define FINAL_MS      5000
-#define PROBE_MS      250
-#define AOF_MS        600000 /* A durable server needs its AOF, which a full sync has discarded. */
+constexpr int RETIREMENT_MS = 2000; /* Only some servers of a cluster may have retired so far. */
+constexpr int FINAL_MS = 5000;
+constexpr int PROBE_MS = 250;
+constexpr int AOF_MS =
+    600000; /* A durable server needs its AOF, which a full sync has discarded. */
 
-#define ARGV(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define ARGV(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
 /* ---- The servers ---- */
 
@@ -97,7 +98,7 @@ static bool have_written_aofs(const struct report *report, const char *unused)
  */
 static const char *find_foreign_users(const struct site *site, const char **unknown)
 {
-    cleanup_gathered struct gathered gathered = {0};
+    cleanup_gathered struct gathered gathered = {};
 
     gather_for_rules(site->resource, SITE_CLUSTER_MS, &gathered);
     gather_selfchecks(gathered.facts[0]);
@@ -114,12 +115,12 @@ static const char *find_foreign_users(const struct site *site, const char **unkn
                                "restart that server with redis-ha restart",
                                node->name, shell_quoted(users));
     }
-    return NULL;
+    return nullptr;
 }
 
 static int check_users(const struct site *site, bool is_forced)
 {
-    const char *unknown = NULL, *problem = find_foreign_users(site, &unknown);
+    const char *unknown = nullptr, *problem = find_foreign_users(site, &unknown);
 
     if (problem)
         return refuse_unchanged("%s", problem);
@@ -159,7 +160,7 @@ static void advise_against_restart(const struct site *site)
 /* No other run of this command can have relied on a server that has remained writable. */
 static int undo_retirement(struct site *site)
 {
-    const char *problem = site_command(site, ARGV("REPLICAOF", "NO", "ONE"), NULL);
+    const char *problem = site_command(site, ARGV("REPLICAOF", "NO", "ONE"), nullptr);
 
     if (problem)
         return cli_fail(true, "%s is a writable replica now, and rejects REPLICAOF NO ONE: %s.",
@@ -208,11 +209,12 @@ static int retire_server(struct site *site)
     pause = site_pause(site, &site->login.endpoint, have_caught_up, &problem);
     if (!pause)
         return refuse_unchanged("%s, so writes continue on %s", problem, site->upstream);
-    problem = site_command(site, ARGV("REPLICAOF", REDIS_DETACHED_HOST, REDIS_RETIRED_PORT), NULL);
+    problem =
+        site_command(site, ARGV("REPLICAOF", REDIS_DETACHED_HOST, REDIS_RETIRED_PORT), nullptr);
     rc = verify_retirement(site, problem);
     (void)write_pause_close(&pause);
     if (rc)
-        (void)site_command(site, ARGV("CLIENT", "UNPAUSE"), NULL);
+        (void)site_command(site, ARGV("CLIENT", "UNPAUSE"), nullptr);
     return rc;
 }
 
@@ -225,10 +227,11 @@ static int stop_server(struct site *site)
         return refuse_unchanged(
             "%s is a replica, so it cannot stop the writes. Follow its primary first",
             site->upstream);
-    rc = has_retired ? verify_retirement(site, NULL) : retire_server(site);
+    rc = has_retired ? verify_retirement(site, nullptr) : retire_server(site);
     if (rc)
         return rc;
-    (void)site_command(site, ARGV("CLIENT", "UNPAUSE"), NULL); /* Waiting writers get READONLY. */
+    (void)site_command(site, ARGV("CLIENT", "UNPAUSE"),
+                       nullptr); /* Waiting writers get READONLY. */
     advise_against_restart(site);
     return CLI_DONE;
 }
@@ -275,9 +278,9 @@ static int stop_upstream(struct site *site)
         return CLI_NOT_DONE;
     if (!preflight_allows(site->resource, &change, 0))
         return refuse_unchanged("a takeover would make the problem above worse");
-    if (!have_written_aofs(&site->report, NULL))
+    if (!have_written_aofs(&site->report, nullptr))
         puts("Waiting until the servers have written their AOFs.");
-    if (!cli_wait(&site->report, AOF_MS, NULL, have_written_aofs))
+    if (!cli_wait(&site->report, AOF_MS, nullptr, have_written_aofs))
         return refuse_unchanged("a server has not written its AOF; see redis-ha status");
     rc = site->tested.is_cluster ? await_cluster(site) : stop_server(site);
     if (!rc)
@@ -291,7 +294,7 @@ static int stop_upstream(struct site *site)
 static int confirm_loss(struct site *site)
 {
     const struct report_node *best = report_find_most_data(&site->report);
-    const struct upstream_status *upstream = best ? &best->upstream : NULL;
+    const struct upstream_status *upstream = best ? &best->upstream : nullptr;
 
     if (!best)
         return refuse_unchanged("a server is loading its data, or all are down, syncing, or have "
@@ -344,17 +347,17 @@ static bool is_decided(const struct report *report, const char *unused)
 
 static int promote(struct site *site, bool is_forced)
 {
-    const char *problem = site->upstream ? site_set_parameter(site, "upstream", NULL) : NULL;
+    const char *problem = site->upstream ? site_set_parameter(site, "upstream", nullptr) : nullptr;
     struct report *report = &site->report;
-    const char *unknown = NULL;
+    const char *unknown = nullptr;
 
-    if (!problem && is_forced && cli_wait(report, SITE_CLUSTER_MS, NULL, is_decided) &&
+    if (!problem && is_forced && cli_wait(report, SITE_CLUSTER_MS, nullptr, is_decided) &&
         report->state == REPORT_BLOCKED && report->standby.epoch)
         problem = force_election(site);
-    if (!problem && !cli_wait(report, SITE_CLUSTER_MS, NULL, accepts_writes))
+    if (!problem && !cli_wait(report, SITE_CLUSTER_MS, nullptr, accepts_writes))
         problem = "no server has been promoted";
     if (!problem && site->auth_file)
-        problem = site_set_parameter(site, "upstream_auth_file", NULL);
+        problem = site_set_parameter(site, "upstream_auth_file", nullptr);
     if (problem)
         return cli_fail(true, "%s. See redis-ha status.", problem);
     printf("Takeover complete: %s is the primary. Send the clients to this cluster.\n",
@@ -378,7 +381,7 @@ static bool has_begun(const struct report *report)
 
 int cli_take_over(const struct cli_args *args)
 {
-    cleanup_site struct site site = {0};
+    cleanup_site struct site site = {};
     bool is_forced = strlist_lookup(&args->options, "force");
     int rc = site_open(&site, args);
 

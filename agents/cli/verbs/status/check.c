@@ -28,8 +28,8 @@ static bool has_problems(const struct findings *findings)
 
 int cli_check(const struct cli_args *args)
 {
-    cleanup_gathered struct gathered gathered = {0};
-    cleanup_findings struct findings findings = {0};
+    cleanup_gathered struct gathered gathered = {};
+    cleanup_findings struct findings findings = {};
     struct view view = {.findings = &findings, .tool = select_remedy_tool(&args->options)};
 
     if (geteuid() != 0)

@@ -8,8 +8,8 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define LOAD_MS 5000 /* A redis-watch that has just started needs the CIB first. */
-#define ROW     "%-12s  %-*s  %*s  %*s  %s\n"
+constexpr int LOAD_MS = 5000; /* A redis-watch that has just started needs the CIB first. */
+#define ROW "%-12s  %-*s  %*s  %*s  %s\n"
 
 static void print_table(const struct report *report)
 {
@@ -77,7 +77,7 @@ static const char *cause_keyword(const struct report_promotion *promotion)
     if (promotion->is_restore)
         return "restore";
     if (promotion->cause == REDIS_CAUSE_FIRST && *promotion->from)
-        return NULL;
+        return nullptr;
     return redis_cause_names[promotion->cause];
 }
 
@@ -119,7 +119,7 @@ int cli_history(const struct cli_args *args)
 
     if (!cli_query_report(args->resource, &report))
         return CLI_NOT_DONE;
-    if (!cli_wait(&report, LOAD_MS, NULL, has_history))
+    if (!cli_wait(&report, LOAD_MS, nullptr, has_history))
         return cli_refuse(
             "redis-watch has not loaded the history yet. Try again, or use another node.");
     if (strlist_lookup(&args->options, "json")) {

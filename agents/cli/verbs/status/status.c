@@ -9,11 +9,11 @@
 #include "agents/cli/rules/rules.h"
 #include <string.h>
 
-#define STATUS_PACEMAKER_MS 3000
-#define REFRESH_MS          2000
-#define SETTLE_POLL_MS      500
-#define SELFCHECKS_MS       1000 /* An operator is not kept waiting for longer than this. */
-#define FAILOVER_S          3    /* A fast failover has ended after this time. */
+constexpr int STATUS_PACEMAKER_MS = 3000;
+constexpr int REFRESH_MS = 2000;
+constexpr int SETTLE_POLL_MS = 500;
+constexpr int SELFCHECKS_MS = 1000; /* An operator is not kept waiting for longer than this. */
+constexpr int FAILOVER_S = 3;       /* A fast failover has ended after this time. */
 
 /* The evaluated state of all selected resources. The arrays are indexed like `gathered.facts`. */
 struct status {
@@ -137,7 +137,7 @@ static void print_as_json(const struct status *status)
 
 static int print_status(const struct cli_args *args, bool clears_screen)
 {
-    cleanup_status struct status status = {0};
+    cleanup_status struct status status = {};
 
     status_open(&status, args->resource, select_remedy_tool(&args->options), SELFCHECKS_MS);
     if (clears_screen)
@@ -168,7 +168,7 @@ bool cli_wait_writable(const char *resource, int64_t timeout_ms)
     struct deadline deadline = deadline_in(timeout_ms);
 
     do {
-        cleanup_status struct status status = {0};
+        cleanup_status struct status status = {};
 
         status_open(&status, resource, TOOL_PCS, SELFCHECKS_MS);
         if (!service_state_is_worse(status_state(&status), SERVICE_DEGRADED))
@@ -182,7 +182,7 @@ int cli_print_state(const char *resource, int64_t settle_ms)
     struct deadline deadline = deadline_in(settle_ms);
 
     for (;;) {
-        cleanup_status struct status status = {0};
+        cleanup_status struct status status = {};
 
         status_open(&status, resource, TOOL_PCS, SELFCHECKS_MS);
         if (status_state(&status) != SERVICE_OK && deadline_sleep(deadline, SETTLE_POLL_MS))
@@ -232,20 +232,20 @@ static bool may_be_in_failover(const struct status *status)
  */
 static void open_confirmed_status(struct status *status, enum remedy_tool tool)
 {
-    status_open(status, NULL, tool, GATHER_SELFCHECKS_MS);
+    status_open(status, nullptr, tool, GATHER_SELFCHECKS_MS);
     if (!may_be_in_failover(status))
         return;
     status_close(status);
-    *status = (struct status){0};
+    *status = (struct status){};
     (void)deadline_sleep(deadline_in(INT64_MAX), FAILOVER_S * INT64_C(1000));
-    status_open(status, NULL, tool, GATHER_SELFCHECKS_MS);
+    status_open(status, nullptr, tool, GATHER_SELFCHECKS_MS);
 }
 
 int cli_metrics(const struct cli_args *args)
 {
     const char *path = strlist_lookup(&args->options, "output");
-    cleanup_status struct status status = {0};
-    cleanup_free char *text = NULL;
+    cleanup_status struct status status = {};
+    cleanup_free char *text = nullptr;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
 

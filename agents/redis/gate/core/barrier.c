@@ -124,7 +124,7 @@ static size_t count_confirmations(const struct barrier *barrier, const struct ba
 
 size_t barrier_linked_replicas(const struct barrier *barrier)
 {
-    return barrier->has_session ? count_confirmations(barrier, &(struct barrier_batch){0}) : 0;
+    return barrier->has_session ? count_confirmations(barrier, &(struct barrier_batch){}) : 0;
 }
 
 bool barrier_is_stalled_by_watermark(const struct barrier *barrier)

@@ -18,7 +18,6 @@
 #ifndef RHA_REDIS_GATE_CORE_BARRIER_H
 #define RHA_REDIS_GATE_CORE_BARRIER_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -28,9 +28,9 @@
 #define REASON_SIZE (REQUEST_LINE_SIZE / 2)
 
 /* These tags identify the requests that wait for their reply. */
-#define TAG_DEMOTE_OR_STOP 1
-#define TAG_PROMOTE        2
-#define TAG_RING           3
+constexpr int TAG_DEMOTE_OR_STOP = 1;
+constexpr int TAG_PROMOTE = 2;
+constexpr int TAG_RING = 3;
 
 struct agent_socket {
     struct watch *watch;
@@ -65,7 +65,7 @@ static void handle_ping(struct watch *watch, struct request *request)
     char reason[REASON_SIZE];
     enum redis_watch_state state = decision_log_state(watch->decision_log, reason, sizeof(reason));
     const char *rejection = commands_last_rejection(watch->commands);
-    cleanup_free char *reply = NULL;
+    cleanup_free char *reply = nullptr;
 
     if (rejection && state < REDIS_WATCH_HUNG) {
         state = REDIS_WATCH_REJECTING;
@@ -89,7 +89,7 @@ static bool has_passwords_of(const struct watch *watch, const struct credentials
  */
 static void handle_password(struct watch *watch, struct request *request)
 {
-    cleanup_redis_server struct redis_server files = {0};
+    cleanup_redis_server struct redis_server files = {};
 
     redis_server_open(&files, &watch->context, &watch->params);
     if (!has_passwords_of(watch, &files.credentials) && redis_server_reload(&watch->server))
@@ -109,7 +109,7 @@ static void handle_admin_password(struct watch *watch, struct request *request)
 
     handle_password(watch, request);
     if (login->username && login->password)
-        (void)commands_send(watch->commands, NULL, NULL,
+        (void)commands_send(watch->commands, nullptr, nullptr,
                             COMMAND("AUTH", login->username, login->password));
 }
 
@@ -162,7 +162,7 @@ static void handle_upstream(struct watch *watch, struct request *request, const 
 /* Handles `failure INTERVAL_MS`. Returns false if the line is a different request. */
 static bool handle_failure(struct watch *watch, struct request *request, const char *line)
 {
-    cleanup_free char *reply = NULL;
+    cleanup_free char *reply = nullptr;
     enum redis_failure_advice advice;
     int64_t interval_ms;
 
@@ -265,7 +265,7 @@ static bool handle_operator_command(struct watch *watch, struct request *request
     for (size_t i = 0; i < ARRAY_SIZE(operator_commands); i++) {
         const struct operator_command *command = &operator_commands[i];
         size_t length = strlen(command->keyword);
-        cleanup_free char *reply = NULL;
+        cleanup_free char *reply = nullptr;
 
         if (!str_starts(line, command->keyword) || line[length] != ' ')
             continue;
@@ -323,7 +323,7 @@ void agent_socket_reply(struct agent_socket *agents, const struct protocol_effec
 {
     struct request *request =
         request_find(agents->server, effect->to_promote ? TAG_PROMOTE : TAG_DEMOTE_OR_STOP);
-    cleanup_free char *reply = NULL;
+    cleanup_free char *reply = nullptr;
 
     if (!request)
         return;

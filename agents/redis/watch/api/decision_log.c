@@ -13,9 +13,9 @@
 #include <inttypes.h>
 #include <time.h>
 
-#define TEXT_SIZE 256
+constexpr int TEXT_SIZE = 256;
 /* The intermediate states of a normal failover are shorter than this. */
-#define TRANSIENT_MS 5000
+constexpr int TRANSIENT_MS = 5000;
 
 struct decisions {
     bool is_electing;
@@ -281,7 +281,7 @@ static struct decisions current_decisions(const struct protocol *p, const struct
         .server = p->server.state,
         .lost_node = p->interim_ring.lost,
         .unheard_node = p->heartbeat.unheard_node,
-        .link_end = link_end ? stall_across_link(p, link_end) : NULL,
+        .link_end = link_end ? stall_across_link(p, link_end) : nullptr,
         .resignation = p->resignation.reason,
         .no_primary_ms =
             true_since(!primary && !p->election.is_suspended, last->no_primary_ms, p->now_ms),

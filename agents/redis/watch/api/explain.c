@@ -40,7 +40,7 @@ void explain_member(const struct protocol_member *member, const struct redis_sta
 const char *explain_successor(const struct watch *watch)
 {
     const struct protocol *p = watch->protocol;
-    struct report report = {0};
+    struct report report = {};
     const struct report_node *best;
 
     for_each_member (p, m)

@@ -22,9 +22,9 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define LOSS_EXPIRY_MS   20000
-#define READER_GROUP     "haclient"
-#define TAG_AWAITS_PROBE 1
+constexpr int LOSS_EXPIRY_MS = 20000;
+#define READER_GROUP "haclient"
+constexpr int TAG_AWAITS_PROBE = 1;
 
 struct report_socket {
     struct request_server *server;
@@ -104,7 +104,7 @@ static struct report_comparison current_comparison(const struct watch *watch,
     struct report_comparison result = comparison_of(watch->comparison, m->id);
 
     if (!m->in_group)
-        return (struct report_comparison){0};
+        return (struct report_comparison){};
     /* Of the primary's result, only the users that it lacked at its promotion still matter. */
     if (str_eq(node_map_name(watch->node_map, m->id), report->primary) &&
         result.groups[REPORT_GROUP_USERS].count) {
@@ -127,7 +127,7 @@ static struct packet_loss current_loss(const struct watch *watch, const struct p
     if (m->id == p->config.self)
         return heartbeats_loss(watch->heartbeats);
     if (!m->in_ring || p->now_ms > m->last_ms + LOSS_EXPIRY_MS)
-        return (struct packet_loss){0};
+        return (struct packet_loss){};
     return history_of(&watch->history, p, m)->display.loss;
 }
 
@@ -358,7 +358,7 @@ static struct report_standby describe_standby(const struct protocol *p)
 
     return (struct report_standby){
         .epoch = newest->upstream ? newest->epoch : 0,
-        .retired = newest->is_final ? newest->replid : (struct redis_replid){{0}},
+        .retired = newest->is_final ? newest->replid : (struct redis_replid){{}},
         .replacing_epoch = protocol_is_replaced(p, 0) ? newest->resumption.epoch : 0,
     };
 }
@@ -408,7 +408,7 @@ static void build_report(const struct watch *watch, struct report *report)
 
 static void send_report(const struct watch *watch, struct request *request)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     struct report report;
 
     build_report(watch, &report);

@@ -15,8 +15,8 @@
 #include <signal.h>
 #include <string.h>
 
-#define BUFFER_SIZE (512 * 1024)
-#define ENTRY_SIZE  400 /* qb-blackbox cannot read an entry of QB_LOG_MAX_LEN. */
+constexpr int BUFFER_SIZE = 512 * 1024;
+constexpr int ENTRY_SIZE = 400; /* qb-blackbox cannot read an entry of QB_LOG_MAX_LEN. */
 
 struct blackbox {
     const struct ocf_context *context;
@@ -67,7 +67,7 @@ static int open_buffer(const char *run_dir)
 {
     cleanup_free char *name = xasprintf("%s/blackbox-buffer", run_dir);
     cleanup_free char *pattern = xasprintf("%s-*", name);
-    glob_t files = {0};
+    glob_t files = {};
     int rc;
 
     qb_log_init(name, LOG_DAEMON, LOG_EMERG);
@@ -76,7 +76,7 @@ static int open_buffer(const char *run_dir)
     qb_log_filter_ctl(QB_LOG_BLACKBOX, QB_LOG_FILTER_ADD, QB_LOG_FILTER_FILE, __FILE__, LOG_DEBUG);
     qb_log_ctl(QB_LOG_BLACKBOX, QB_LOG_CONF_SIZE, BUFFER_SIZE);
     rc = qb_log_ctl(QB_LOG_BLACKBOX, QB_LOG_CONF_ENABLED, QB_TRUE);
-    (void)glob(pattern, 0, NULL, &files);
+    (void)glob(pattern, 0, nullptr, &files);
     for (size_t i = 0; i < files.gl_pathc; i++)
         (void)file_remove(files.gl_pathv[i]);
     globfree(&files);
@@ -90,7 +90,7 @@ static int start_saving(void *data)
 {
     const struct ocf_context *context = ((struct blackbox *)data)->context;
     const char *const argv[] = {RHA_LIBEXEC_DIR "/redis-save-blackbox", context->run_dir,
-                                context->state_dir, NULL};
+                                context->state_dir, nullptr};
     cleanup_free char *log = helper_path(context, "log");
     struct proc_id id;
 
@@ -165,9 +165,9 @@ static void handle_crashes(void)
     static char stack[64 * 1024]; /* The crash may be an overflow of the loop's own stack. */
     const struct sigaction action = {.sa_handler = on_crash, .sa_flags = SA_RESETHAND | SA_ONSTACK};
 
-    sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof(stack)}, NULL);
+    sigaltstack(&(stack_t){.ss_sp = stack, .ss_size = sizeof(stack)}, nullptr);
     for (size_t i = 0; i < ARRAY_SIZE(signals); i++)
-        sigaction(signals[i], &action, NULL);
+        sigaction(signals[i], &action, nullptr);
 }
 
 struct blackbox *blackbox_open(struct loop *loop, const struct ocf_context *context)
@@ -182,7 +182,7 @@ struct blackbox *blackbox_open(struct loop *loop, const struct ocf_context *cont
     loop_on_signal(loop, SIGTRAP, on_request, blackbox);
     /* libqb prints statistics with each dump. A buffer for them would be allocated in a crash. */
     if (freopen("/dev/null", "w", stdout))
-        setbuf(stdout, NULL);
+        setbuf(stdout, nullptr);
     if (rc) {
         log_warning("the blackbox is off, because its buffer cannot be created: %s", strerror(-rc));
     } else {

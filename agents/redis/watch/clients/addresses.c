@@ -15,8 +15,8 @@
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>
 
-#define RETAINED_MAX        512 /* Any further connections are reset immediately. */
-#define TAKEOVER_TIMEOUT_MS 1000
+constexpr int RETAINED_MAX = 512; /* Any further connections are reset immediately. */
+constexpr int TAKEOVER_TIMEOUT_MS = 1000;
 
 struct address_monitor {
     struct watch *watch;
@@ -74,7 +74,7 @@ static void retain_if_affected(void *data, struct tcp_connection *connection)
 /* Starts connecting to the local address of a socket. Errors show up when the result is polled. */
 static int connect_to_address_of(int socket_fd)
 {
-    struct sockaddr_storage address = {0};
+    struct sockaddr_storage address = {};
     socklen_t size = sizeof(address);
     int fd;
 

@@ -28,14 +28,16 @@
 #define ROUND_REQUEST_KEYWORD "redis-ha-probe"
 #define ROUND_REQUEST_FORMAT  ROUND_REQUEST_KEYWORD " 1 %s"
 
-#define PERIODIC_PROBE_MS     60000
-#define FIRST_DISCOVERY_MS    1000
-#define DISCOVERY_INTERVAL_MS 5000 /* It also gives the VIPs time to move after a promotion. */
-#define PROBE_TIMEOUT_MS      1500 /* This tolerates one lost SYN, which is resent after 1 s. */
-#define REQUEST_TIMEOUT_MS    250  /* Corosync counts as stalled if our request takes longer. */
-#define ROUND_TIMEOUT_MS      (REPORT_PROBE_MS - 200)
+constexpr int PERIODIC_PROBE_MS = 60000;
+constexpr int FIRST_DISCOVERY_MS = 1000;
+constexpr int DISCOVERY_INTERVAL_MS =
+    5000;                              /* It also gives the VIPs time to move after a promotion. */
+constexpr int PROBE_TIMEOUT_MS = 1500; /* This tolerates one lost SYN, which is resent after 1 s. */
+constexpr int REQUEST_TIMEOUT_MS =
+    250; /* Corosync counts as stalled if our request takes longer. */
+#define ROUND_TIMEOUT_MS (REPORT_PROBE_MS - 200)
 
-_Static_assert(CLIENT_ENDPOINTS_MAX <= INSPECT_TARGETS_MAX, "One request covers all endpoints.");
+static_assert(CLIENT_ENDPOINTS_MAX <= INSPECT_TARGETS_MAX, "One request covers all endpoints.");
 
 /* Probes that run at the same time. The worker owns this while it is busy. */
 struct batch {
@@ -82,8 +84,8 @@ static void on_results(struct endpoint_probes *probes, const struct report *resu
 static void send_results(struct endpoint_probes *probes)
 {
     const struct ocf_context *context = &probes->watch->context;
-    struct report results = {0};
-    cleanup_free char *text = NULL;
+    struct report results = {};
+    cleanup_free char *text = nullptr;
 
     snprintf(results.resource, sizeof(results.resource), "%.63s", context->instance);
     snprintf(results.node, sizeof(results.node), "%s", context->node);
@@ -141,7 +143,7 @@ static bool record_result(const struct endpoint_probes *probes, struct endpoint 
     if (!probe->error) {
         /* A connection to a local VIP does not prove that clients can reach it. */
         if (!endpoint->is_direct || !address_is_local(probe->host))
-            probe->last_success_s = (uint64_t)time(NULL);
+            probe->last_success_s = (uint64_t)time(nullptr);
         return false;
     }
     if (probe->last_success_s)
@@ -345,7 +347,7 @@ static void finish_round(void *data)
     probe_round_fn *on_done = probes->on_done;
 
     loop_timer_stop(probes->round_timer);
-    probes->on_done = NULL;
+    probes->on_done = nullptr;
     if (on_done)
         on_done(probes->watch);
 }

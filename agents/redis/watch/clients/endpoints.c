@@ -16,7 +16,7 @@
 #include <glob.h>
 #include <string.h>
 
-#define DISCOVERY_TIMEOUT_MS 10000
+constexpr int DISCOVERY_TIMEOUT_MS = 10000;
 
 /* How well an HAProxy resource matches this Redis resource, in ascending order. */
 enum haproxy_match {
@@ -56,7 +56,7 @@ const struct endpoint *endpoint_list_find(const struct endpoint_list *list,
         if (str_eq(endpoint->probe.host, probe->host) && endpoint->probe.port == probe->port)
             return endpoint;
     }
-    return NULL;
+    return nullptr;
 }
 
 static void add_client_endpoints(struct endpoint_list *list, const struct strlist *addresses,
@@ -68,7 +68,7 @@ static void add_client_endpoints(struct endpoint_list *list, const struct strlis
 
 static bool has_word(const char *text, const char *word)
 {
-    cleanup_strlist struct strlist words = {0};
+    cleanup_strlist struct strlist words = {};
 
     strlist_split(text ? text : "", &words);
     return strlist_contains(&words, word);
@@ -87,9 +87,9 @@ static enum haproxy_match match_haproxy(const char *served, const char *resource
 static void find_haproxy(const char *resource, char id[REPORT_NAME_SIZE], struct proc_id *master)
 {
     enum haproxy_match best = HAPROXY_UNRELATED;
-    glob_t directories = {0};
+    glob_t directories = {};
 
-    (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, NULL, &directories);
+    (void)glob(HAPROXY_RUN_DIRS "*", GLOB_ONLYDIR, nullptr, &directories);
     for (size_t i = 0; i < directories.gl_pathc; i++) {
         const struct ocf_context haproxy = {.run_dir = directories.gl_pathv[i]};
         cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics =
@@ -101,7 +101,7 @@ static void find_haproxy(const char *resource, char id[REPORT_NAME_SIZE], struct
         if (match <= best)
             continue;
         best = match;
-        *master = is_running ? process : (struct proc_id){0};
+        *master = is_running ? process : (struct proc_id){};
         snprintf(id, REPORT_NAME_SIZE, "%s", haproxy.run_dir + strlen(HAPROXY_RUN_DIRS));
     }
     globfree(&directories);
@@ -110,7 +110,7 @@ static void find_haproxy(const char *resource, char id[REPORT_NAME_SIZE], struct
 /* Just after a start, only the ports show a resource from which no route has arrived yet. */
 static bool serves_others(const struct haproxy_diagnostics *diagnostics, const char *resource)
 {
-    cleanup_strlist struct strlist pairs = {0};
+    cleanup_strlist struct strlist pairs = {};
 
     strlist_split(diagnostics->ports ? diagnostics->ports : "", &pairs);
     for (size_t i = 0; i < pairs.count; i++) {
@@ -138,7 +138,7 @@ static void add_haproxy_endpoints(struct endpoint_list *list, const struct strli
                                   pid_t master, const struct haproxy_diagnostics *diagnostics,
                                   const char *resource)
 {
-    cleanup_listeners struct listeners listeners = {0};
+    cleanup_listeners struct listeners listeners = {};
     bool is_shared = serves_others(diagnostics, resource);
     pid_t workers[HAPROXY_WORKERS_MAX];
     size_t count = proc_children(master, workers, ARRAY_SIZE(workers));
@@ -168,7 +168,7 @@ static void discover_haproxy(struct endpoint_discovery *discovery, const char *r
     cleanup_free char *run_dir = xasprintf(HAPROXY_RUN_DIRS "%s", found->haproxy);
     cleanup_haproxy_diagnostics struct haproxy_diagnostics diagnostics =
         haproxy_diagnostics_read(run_dir);
-    cleanup_strlist struct strlist own = {0};
+    cleanup_strlist struct strlist own = {};
 
     found->is_balanced =
         diagnostics.has_readiness && !found->count && !discovery->haproxy_vips.count;
@@ -192,7 +192,7 @@ int endpoint_discovery_run(struct endpoint_discovery *discovery, const struct wa
 {
     struct deadline deadline = deadline_in(DISCOVERY_TIMEOUT_MS);
     struct endpoint_list *found = &discovery->found;
-    struct proc_id master = {0};
+    struct proc_id master = {};
     char haproxy[REPORT_NAME_SIZE] = "";
     int64_t cib_stamp = cib_change_stamp();
     int rc = 0;

@@ -43,9 +43,9 @@ static void on_bind_set(void *data, const struct redis_reply *reply)
 static void on_bind_read(void *data, const struct redis_reply *reply)
 {
     const struct local_vips *vips = data;
-    const char *current = reply->rc ? NULL : redis_field(reply->elements, "bind");
-    cleanup_strlist struct strlist addresses = {0};
-    cleanup_free char *value = NULL;
+    const char *current = reply->rc ? nullptr : redis_field(reply->elements, "bind");
+    cleanup_strlist struct strlist addresses = {};
+    cleanup_free char *value = nullptr;
 
     if (!current)
         return;
@@ -104,7 +104,7 @@ static const struct endpoint *choose_endpoint(const struct endpoint_list *list)
         if (address_is_local(list->endpoint[i].probe.host))
             return &list->endpoint[i];
     }
-    return list->count ? &list->endpoint[0] : NULL;
+    return list->count ? &list->endpoint[0] : nullptr;
 }
 
 /* Returns the lowest port of `vip` above `after` that may lead to Redis, or 0. */
@@ -133,7 +133,7 @@ static int next_port(const struct endpoint_list *list, const char *vip, int afte
 static void set_client_targets(const struct endpoint_list *list, const char *vip,
                                struct redis_probe_targets *targets)
 {
-    const char *all_vips[CLIENT_ENDPOINTS_MAX + 1] = {NULL};
+    const char *all_vips[CLIENT_ENDPOINTS_MAX + 1] = {nullptr};
     int port = next_port(list, vip, 0);
 
     for (size_t i = 0; i < list->count; i++)
@@ -157,8 +157,8 @@ static void set_client_targets(const struct endpoint_list *list, const char *vip
 
 static enum client_access find_client_access(const struct endpoint_list *list)
 {
-    glob_t files = {0};
-    bool runs_vrrp = glob(VRRP_RUN_DIRS "*/" VRRP_ROUTER_FILE, 0, NULL, &files) == 0;
+    glob_t files = {};
+    bool runs_vrrp = glob(VRRP_RUN_DIRS "*/" VRRP_ROUTER_FILE, 0, nullptr, &files) == 0;
 
     globfree(&files);
     if (list->is_balanced)

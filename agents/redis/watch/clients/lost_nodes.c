@@ -24,9 +24,10 @@
 #include <errno.h>
 #include <string.h>
 
-#define PROBE_MS   100
-#define KILLS_MAX  32     /* No more are sent ahead, so that the protocol's commands find room. */
-#define PROBING_MS 120000 /* A node that still answers may be fenced within this time. */
+constexpr int PROBE_MS = 100;
+constexpr int KILLS_MAX =
+    32; /* No more are sent ahead, so that the protocol's commands find room. */
+constexpr int PROBING_MS = 120000; /* A node that still answers may be fenced within this time. */
 
 struct peer {
     struct watch *watch;
@@ -112,7 +113,7 @@ static void on_killed(void *data, const struct redis_reply *reply)
 static void on_client_list(void *data, const struct redis_reply *reply)
 {
     struct peer *peer = data;
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     char *rest, *client, id[24];
 
     if (reply->rc || !reply->text) {

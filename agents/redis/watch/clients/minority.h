@@ -6,7 +6,6 @@
 #ifndef RHA_REDIS_WATCH_CLIENTS_MINORITY_H
 #define RHA_REDIS_WATCH_CLIENTS_MINORITY_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /*

@@ -64,7 +64,7 @@ struct report_path reachability_describe(const struct watch *watch, const struct
     enum redis_path path;
 
     if (!m->fresh || !(blocked | state->unfit))
-        return (struct report_path){0};
+        return (struct report_path){};
     result.is_unfit_as_primary = state->is_unfit_as_primary;
     path = most_important(blocked ? blocked : state->unfit);
     result.is_inbound = path < PATHS_PROBED;

@@ -31,7 +31,7 @@ int vip_list_query(struct vip_list *vips, const char *resource, struct deadline 
 static bool has_dropped_wildcard(pid_t server, const char *address)
 {
     const char *wildcard = strchr(address, ':') ? "::" : "0.0.0.0";
-    cleanup_listeners struct listeners listeners = {0};
+    cleanup_listeners struct listeners listeners = {};
 
     if (!server || listeners_read(&listeners))
         return false;
@@ -54,8 +54,8 @@ static struct strlist *category_of(struct vip_list *vips, const struct redis_con
 
 void vip_list_classify(struct vip_list *vips)
 {
-    cleanup_redis_conf struct redis_conf *conf = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_conf struct redis_conf *conf = nullptr;
+    cleanup_free char *problem = nullptr;
 
     strlist_clear(&vips->configured);
     strlist_clear(&vips->covered);

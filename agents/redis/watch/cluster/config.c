@@ -31,7 +31,8 @@ static void list_nodes(const struct watch *watch, const struct votes *votes,
     const struct nodes *nodes = &watch->nodes;
 
     for (size_t i = 0; i < nodes->count; i++) {
-        bool is_proxy = i == nodes->local ? watch->proxy_owner != NULL : votes_is_proxy(votes, i);
+        bool is_proxy =
+            i == nodes->local ? watch->proxy_owner != nullptr : votes_is_proxy(votes, i);
         struct protocol_node *node = is_proxy ? &config->proxies[config->proxy_count++]
                                               : &config->nodes[config->node_count++];
 
@@ -87,7 +88,7 @@ int watch_config_load(struct watch *watch)
 
 int watch_config_reload(struct watch *watch)
 {
-    struct redis_params params = {0};
+    struct redis_params params = {};
     int rc = helper_params_read(&watch->context, redis_param_table, &params);
 
     if (rc)

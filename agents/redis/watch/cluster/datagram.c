@@ -12,8 +12,8 @@
 #define SENDER_SIZE sizeof(uint32_t)
 #define CODE_SIZE   HMAC_SIZE
 
-_Static_assert(SENDER_SIZE + REDIS_HEARTBEAT_SIZE + CODE_SIZE <= DATAGRAM_SIZE,
-               "A heartbeat must fit into one datagram.");
+static_assert(SENDER_SIZE + REDIS_HEARTBEAT_SIZE + CODE_SIZE <= DATAGRAM_SIZE,
+              "A heartbeat must fit into one datagram.");
 
 int datagram_write(const struct datagram *datagram, const struct redis_heartbeat_key *key,
                    uint8_t bytes[DATAGRAM_LARGE_SIZE])

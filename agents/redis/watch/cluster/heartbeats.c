@@ -15,7 +15,7 @@
 #include <sys/random.h>
 
 /* This limits the datagrams read at a time, so that a flood cannot delay the loop's timers. */
-#define READ_BATCH 32
+constexpr int READ_BATCH = 32;
 
 struct udp_address {
     struct sockaddr_storage storage;
@@ -56,7 +56,7 @@ static struct redis_heartbeat_key *find_peer_key(struct heartbeats *heartbeats, 
     const struct watch *watch = heartbeats->watch;
     const struct node *node = node_map_find(watch->node_map, id);
 
-    return node ? &heartbeats->peer_keys[node - watch->nodes.node] : NULL;
+    return node ? &heartbeats->peer_keys[node - watch->nodes.node] : nullptr;
 }
 
 const struct redis_heartbeat_key *heartbeats_key(const struct heartbeats *heartbeats)
@@ -117,7 +117,7 @@ static void on_readable(void *data)
 struct packet_loss heartbeats_loss(const struct heartbeats *heartbeats)
 {
     const struct watch *watch = heartbeats->watch;
-    struct packet_loss loss = {0};
+    struct packet_loss loss = {};
 
     for (size_t i = 0; i < watch->nodes.count; i++) {
         unsigned percent = loss_meter_percent(&heartbeats->meters[i], (uint64_t)clock_ms());

@@ -14,7 +14,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define SEND_RETRY_MS     10
+constexpr int SEND_RETRY_MS = 10;
 #define CURRENT_RING_FILE "ring" /* In the run directory. */
 
 struct membership {
@@ -51,8 +51,8 @@ void membership_update(struct membership *membership)
 {
     const struct protocol *p = membership->watch->protocol;
     uint64_t ring = p->ring.current && protocol_quorate(p) ? p->ring.number : 0;
-    cleanup_free char *path = NULL;
-    cleanup_free char *text = NULL;
+    cleanup_free char *path = nullptr;
+    cleanup_free char *text = nullptr;
 
     if (ring == membership->persisted_ring)
         return;
@@ -66,7 +66,7 @@ uint64_t membership_read_persisted_ring(const struct watch *watch)
 {
     cleanup_free char *text = state_file_read(watch->context.run_dir, CURRENT_RING_FILE);
 
-    return text ? strtoull(text, NULL, 10) : 0;
+    return text ? strtoull(text, nullptr, 10) : 0;
 }
 
 static void add_members(struct protocol_members *members, const uint32_t *nodes, size_t count)
@@ -202,7 +202,7 @@ int membership_send_request(struct membership *membership, enum redis_message_ki
 {
     const struct redis_message message = {.kind = kind, .node = node};
 
-    return send_protocol_message(membership->group, &message, NULL);
+    return send_protocol_message(membership->group, &message, nullptr);
 }
 
 /* ---- The quorum and the links ---- */

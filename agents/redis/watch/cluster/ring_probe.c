@@ -11,13 +11,13 @@
 #include <errno.h>
 #include <string.h>
 
-#define TIMEOUT_MS 500
+constexpr int TIMEOUT_MS = 500;
 
 /*
  * One message proves too little. It may return because the token rested on this node when another
  * was lost, or in a new ring that has not been reported yet.
  */
-#define ROUND_TRIPS 2
+constexpr int ROUND_TRIPS = 2;
 
 struct ring_probe {
     struct cpg_group *group;

@@ -13,7 +13,7 @@ int cluster_settings_read(struct cluster_settings *settings, const struct watch 
                           struct deadline deadline)
 {
     struct ocf_context context = watch->context;
-    cleanup_free char *error = NULL;
+    cleanup_free char *error = nullptr;
 
     context.deadline = deadline;
     settings->address[0] = '\0';

@@ -43,7 +43,7 @@ static void record_latency(struct ticks *ticks, int64_t sent_ms)
     int64_t latency_ms = clock_ms() - sent_ms;
 
     if (!diagnostics->ticks_since_s)
-        diagnostics->ticks_since_s = (uint64_t)time(NULL);
+        diagnostics->ticks_since_s = (uint64_t)time(nullptr);
     if (sent_ms > ticks->ring_started_ms && latency_ms > diagnostics->late_ms)
         diagnostics->late_ms = latency_ms;
 }
@@ -75,7 +75,7 @@ void ticks_send_own(struct ticks *ticks)
     const struct redis_message message = {.kind = REDIS_MESSAGE_TICK,
                                           .tick_ms = (uint64_t)clock_ms()};
 
-    (void)send_protocol_message(ticks->group, &message, NULL); /* The next tick is the retry. */
+    (void)send_protocol_message(ticks->group, &message, nullptr); /* The next tick is the retry. */
 }
 
 void ticks_send(struct ticks *ticks)

@@ -13,9 +13,9 @@
 #include <errno.h>
 #include <string.h>
 
-#define MAGIC          "redis-ha-epochs"
-#define FORMAT_VERSION 2
-#define UNKNOWN_NAME   "-" /* No node can have this name. */
+#define MAGIC "redis-ha-epochs"
+constexpr int FORMAT_VERSION = 2;
+#define UNKNOWN_NAME "-" /* No node can have this name. */
 
 struct stored_line {
     struct protocol_position position;
@@ -29,17 +29,17 @@ struct timeline_line {
 
 static const struct field generation_fields[] = {
     FIELD("generation", struct protocol_record, generation),
-    {0},
+    {},
 };
 
 static const struct field over_fields[] = {
     FIELD("ended", struct protocol_record, ended),
-    {0},
+    {},
 };
 
 static const struct field served_fields[] = {
     FIELD("served", struct history_record, served_s),
-    {0},
+    {},
 };
 
 static const struct field stored_fields[] = {
@@ -48,7 +48,7 @@ static const struct field stored_fields[] = {
     FIELD("exact", struct stored_line, position.exact),
     FIELD("unused", struct stored_line, unused),
     FIELD("replid", struct stored_line, position.replid.byte),
-    {0},
+    {},
 };
 
 static const struct field timeline_fields[] = {
@@ -67,14 +67,14 @@ static const struct field timeline_fields[] = {
     FIELD("shared", struct timeline_line, history.last_offset.shared_s),
     FIELD("last", struct timeline_line, history.last_offset.last_s),
     FIELD("last-keys", struct timeline_line, history.last_offset.keys),
-    {0},
+    {},
 };
 
 static const struct field held_fields[] = {
     FIELD("node", struct redis_holder, node),
     FIELD("epoch", struct redis_holder, epoch),
     FIELD("written-off", struct redis_holder, written_off),
-    {0},
+    {},
 };
 
 static const struct field totals_fields[] = {
@@ -82,7 +82,7 @@ static const struct field totals_fields[] = {
     FIELD("failovers", struct redis_totals, failovers),
     FIELD("switchovers", struct redis_totals, switchovers),
     FIELD("downtime", struct redis_totals, downtime_ms),
-    {0},
+    {},
 };
 
 /* This line follows the timeline of a synchronous epoch. */
@@ -92,7 +92,7 @@ static const struct field quorum_fields[] = {
     FIELD("proof", struct redis_timeline, proof, .is_required = true),
     FIELD_LIST("server", struct redis_timeline, servers.node, servers.count, .is_required = true),
     FIELD("given-up", struct redis_timeline, given_up, .omits_zero = true),
-    {0},
+    {},
 };
 
 /* This line follows the other lines of a timeline. */
@@ -100,14 +100,14 @@ static const struct field resumption_fields[] = {
     FIELD("epoch", struct redis_resumption, epoch, .is_required = true),
     FIELD("from", struct redis_resumption, from.epoch, .is_required = true),
     FIELD("offset", struct redis_resumption, from.offset, .is_required = true),
-    {0},
+    {},
 };
 
 /* This line follows the timeline of an upstream. */
 static const struct field upstream_fields[] = {
     FIELD("id", struct redis_timeline, upstream, .is_required = true),
     FIELD("final", struct redis_timeline, is_final),
-    {0},
+    {},
 };
 
 /* This line follows a timeline whose downtime is an upper bound, or is due to an OOM kill or a
@@ -116,28 +116,28 @@ static const struct field outage_fields[] = {
     FIELD("unobserved", struct history_epoch, promotion.is_unobserved),
     FIELD("oom-limit", struct history_epoch, promotion.oom_limit, .omits_zero = true),
     FIELD("restore", struct history_epoch, promotion.is_restore, .omits_zero = true),
-    {0},
+    {},
 };
 
 static const struct field disconnected_fields[] = {
     FIELD("epoch", struct protocol_record, disconnected_epoch, .is_required = true),
     FIELD("offset", struct protocol_record, disconnected.offset, .is_required = true),
     FIELD("holders", struct protocol_record, disconnected.holders, .is_required = true),
-    {0},
+    {},
 };
 
 static const struct field vote_fields[] = {
     FIELD("epoch", struct protocol_record, vote.accepted.epoch, .is_required = true),
     FIELD("offset", struct protocol_record, vote.accepted.offset, .is_required = true),
     FIELD("unmarked", struct protocol_record, vote.unmarked),
-    {0},
+    {},
 };
 
 static const struct field names_fields[] = {
     FIELD("epoch", struct promotion_names, epoch, .is_required = true),
     FIELD("primary", struct promotion_names, primary, .is_required = true),
     FIELD("from", struct promotion_names, from, .is_required = true),
-    {0},
+    {},
 };
 
 static void replace_name(struct promotion_names *names, const char *name, const char *replacement)
@@ -165,7 +165,7 @@ static void print_values(FILE *out, const char *keyword, const struct field *tab
 char *epoch_file_write(const struct epoch_file *file)
 {
     const struct protocol_record *record = &file->protocol;
-    char *text = NULL;
+    char *text = nullptr;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
 
@@ -230,7 +230,7 @@ static int parse_timeline(const char *line, struct epoch_file *file)
     struct redis_timeline *timelines = file->protocol.timelines;
     struct history_epoch *epochs = file->history.epochs;
     size_t count = file->protocol.timeline_count;
-    struct timeline_line parsed = {0};
+    struct timeline_line parsed = {};
 
     if (parse_values(line, timeline_fields, &parsed))
         return -EBADMSG;
@@ -286,7 +286,7 @@ static int parse_holder(const char *line, struct protocol_record *record)
 
 static int parse_stored(const char *line, struct protocol_record *record)
 {
-    struct stored_line parsed = {0};
+    struct stored_line parsed = {};
     int rc = parse_values(line, stored_fields, &parsed);
 
     record->stored = parsed.position;
@@ -373,7 +373,7 @@ int epoch_file_read(const char *text, struct epoch_file *file)
 
 int epoch_file_load(const char *path, struct epoch_file *file)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     int rc = dual_file_read(path, &text);
 
     return rc ? rc : epoch_file_read(text, file);

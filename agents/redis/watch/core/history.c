@@ -9,16 +9,16 @@
 #include <sys/param.h>
 
 /* Write availability is persisted this often, since nothing else records it for a full outage. */
-#define PERSIST_INTERVAL_S 10
+constexpr int PERSIST_INTERVAL_S = 10;
 /* A shorter interruption does not reset a status's age. Every failover interrupts each replica. */
-#define TRANSIENT_S 10
+constexpr int TRANSIENT_S = 10;
 /* The offset in a state message is at most this old: one poll, plus PROTOCOL_STATE_INTERVAL_MS. */
-#define OFFSET_AGE_S 2
+constexpr int OFFSET_AGE_S = 2;
 /* The last probe of an upstream is at most this old, including its timeout. */
-#define UPSTREAM_AGE_S 5
+constexpr int UPSTREAM_AGE_S = 5;
 /* Redis adds a PING to the replication stream periodically. Any write is longer than a PING. */
-#define PING_BYTES      14
-#define PING_INTERVAL_S 10
+constexpr int PING_BYTES = 14;
+constexpr int PING_INTERVAL_S = 10;
 
 /* ---- Members and epochs ---- */
 
@@ -62,7 +62,7 @@ static struct history_epoch *find_epoch(struct history_record *record, uint64_t 
         if (record->epochs[i].promotion.epoch == epoch)
             return &record->epochs[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 const struct promotion_details *history_newest(const struct history *h, const struct protocol *p)
@@ -79,7 +79,7 @@ static struct promotion_details describe_timeline(const struct history *h, const
 {
     const struct protocol_member *source =
         find_member(p, m, display_of(h, p, m)->promotion.epoch == timeline->epoch);
-    struct promotion_details details = {0};
+    struct promotion_details details = {};
 
     if (source)
         details = display_of(h, p, source)->promotion;
@@ -183,7 +183,7 @@ const struct protocol_member *history_writable_member(const struct history *h,
     const struct protocol_member *m = protocol_writable_primary(p);
 
     if (!m || display_of(h, p, m)->status != PROTOCOL_STATUS_PRIMARY)
-        return NULL;
+        return nullptr;
     return m;
 }
 
@@ -464,10 +464,10 @@ static void track_replication(struct history *h, const struct protocol *p)
     struct primary_sample *sample = &h->sample;
 
     if (sample->epoch != p->own.epoch)
-        *sample = (struct primary_sample){0};
+        *sample = (struct primary_sample){};
     if (sample->taken_s && p->own.offset >= sample->offset) {
         h->complete_s = sample->taken_s;
-        *sample = (struct primary_sample){0};
+        *sample = (struct primary_sample){};
     }
     if (!primary || primary->last.offset == h->primary_offset)
         return;
@@ -790,7 +790,7 @@ static uint64_t find_oom_limit(const struct history *h, const struct protocol *p
 {
     const struct redis_timeline *newest = protocol_newest_timeline(p);
     const struct protocol_member *previous = protocol_find_member(p, newest->primary);
-    const struct oom_kills *kills = previous ? &display_of(h, p, previous)->oom : NULL;
+    const struct oom_kills *kills = previous ? &display_of(h, p, previous)->oom : nullptr;
 
     return kills && kills->server_s && kills->server_epoch == newest->epoch ? kills->limit : 0;
 }

@@ -5,9 +5,9 @@
 #include "agents/redis/watch/core/lag.h"
 
 /* The offset in a state message is at most this old: one poll, plus PROTOCOL_STATE_INTERVAL_MS. */
-#define OFFSET_AGE_MS 2000
-#define RATE_MIN_MS   5000
-#define RATE_MAX_MS   60000
+constexpr int OFFSET_AGE_MS = 2000;
+constexpr int RATE_MIN_MS = 5000;
+constexpr int RATE_MAX_MS = 60000;
 
 /* Drops every other sample of the older half, so that only long lags lose precision. */
 static void thin_out(struct lag_log *log)

@@ -7,12 +7,12 @@
 
 #include <sys/param.h>
 
-#define GAP_MAX   10
-#define SILENT_MS 5000
+constexpr int GAP_MAX = 10;
+constexpr int SILENT_MS = 5000;
 
 /* The two thresholds keep a steady loss of a few percent from coming and going. */
-#define LOSSY_GAPS 7
-#define SOUND_GAPS 1
+constexpr int LOSSY_GAPS = 7;
+constexpr int SOUND_GAPS = 1;
 
 void loss_meter_add(struct loss_meter *meter, uint64_t session, uint64_t number, uint64_t now_ms)
 {

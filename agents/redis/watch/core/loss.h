@@ -6,7 +6,6 @@
 #ifndef RHA_REDIS_WATCH_CORE_LOSS_H
 #define RHA_REDIS_WATCH_CORE_LOSS_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

@@ -9,7 +9,7 @@
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 
-#define POLL_INTERVAL_MS 5000
+constexpr int POLL_INTERVAL_MS = 5000;
 
 struct node_map {
     struct watch *watch;
@@ -31,7 +31,7 @@ const struct node *node_map_find(const struct node_map *map, uint32_t id)
         if (nodes->node[i].id == id)
             return &nodes->node[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 int node_map_index(const struct node_map *map, uint32_t id)

@@ -21,7 +21,7 @@ static const struct promotion_names *find_names(const struct past_names *names, 
         if (names->promotions[i].epoch == epoch)
             return &names->promotions[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 /* Returns true if the node that now has the previous primary's ID was a primary before that. */

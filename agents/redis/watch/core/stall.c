@@ -5,13 +5,13 @@
  */
 #include "agents/redis/watch/core/stall.h"
 
-#define LASTING_MS 500
+constexpr int LASTING_MS = 500;
 
 const struct protocol_member *stall_across_link(const struct protocol *p,
                                                 const struct protocol_member *m)
 {
     if (p->now_ms < p->broken_link.since_ms + LASTING_MS)
-        return NULL;
+        return nullptr;
     return protocol_across_broken_link(p, m->id);
 }
 
@@ -37,5 +37,5 @@ bool stall_excludes_local_node(const struct protocol *p)
 bool stall_is_in_progress(const struct protocol *p)
 {
     return stall_excludes_local_node(p) ||
-           find_with_proxies(p, m, stall_is_caused_by(p, m)) != NULL;
+           find_with_proxies(p, m, stall_is_caused_by(p, m)) != nullptr;
 }

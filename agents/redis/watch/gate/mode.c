@@ -20,13 +20,15 @@
 #include <errno.h>
 #include <string.h>
 
-#define POLL_MS       100
-#define FAST_POLL_MS  15   /* This applies in the first second of an outage, to find its end. */
-#define REPEAT_MS     1000 /* The interval for sending an unchanged state, and for new credentials. */
-#define QUIET_MS      3000 /* After this long without activity, polls are REPEAT_MS apart. */
-#define STOP_DELAY_MS 1500
-#define MISSED_MS     1200 /* At least two path probes fail in this time. */
-#define FLUSH_MS      100
+constexpr int POLL_MS = 100;
+constexpr int FAST_POLL_MS =
+    15; /* This applies in the first second of an outage, to find its end. */
+constexpr int REPEAT_MS =
+    1000; /* The interval for sending an unchanged state, and for new credentials. */
+constexpr int QUIET_MS = 3000; /* After this long without activity, polls are REPEAT_MS apart. */
+constexpr int STOP_DELAY_MS = 1500;
+constexpr int MISSED_MS = 1200; /* At least two path probes fail in this time. */
+constexpr int FLUSH_MS = 100;
 
 #define STATUS_PREFIX "redis-ha-gate 1 %s " /* The resource's ID is followed by the status. */
 
@@ -107,7 +109,7 @@ static void send_status_if_due(struct gate_mode *mode)
     const struct gate_status *status = &local_status(mode)->status;
     bool is_undecided = mode->watch->params.synchronous && !local_status(mode)->received_ms;
     bool is_repetition_due = status->state != GATE_OFF && clock_ms() >= mode->sent_ms + REPEAT_MS;
-    cleanup_free char *line = NULL, *text = NULL;
+    cleanup_free char *line = nullptr, *text = nullptr;
 
     if (is_undecided || (!mode->needs_sending && !is_repetition_due))
         return;

@@ -9,7 +9,7 @@
 #include "lib/ha/redis_resource/messages/gate_control.h"
 #include "lib/ha/redis_resource/settings/login.h"
 
-_Static_assert(GATE_REPLICAS_MAX >= QUORUM_SERVERS_MAX, "The gate has a slot for each server.");
+static_assert(GATE_REPLICAS_MAX >= QUORUM_SERVERS_MAX, "The gate has a slot for each server.");
 
 /* A node that has not reported its port yet most likely has the same as this one. */
 static int gate_port_on(const struct watch *watch, uint32_t node)

@@ -15,15 +15,16 @@
 #include <errno.h>
 #include <string.h>
 
-#define RESPONSE_MS      300
-#define HUNG_POLLS       3  /* A gate that uses no CPU is hung after this many failed polls. */
-#define SPINNING_POLLS   25 /* This limit applies to a gate that uses CPU time. */
-#define START_MS         3000
-#define STOP_MS          1000
-#define CIB_MS           1000
-#define RETRY_MS         10000
-#define STARTS_WINDOW_MS 30000
-#define POSTPONE_MS      30000 /* An HAProxy restarts and reports its backends within this time. */
+constexpr int RESPONSE_MS = 300;
+constexpr int HUNG_POLLS = 3; /* A gate that uses no CPU is hung after this many failed polls. */
+constexpr int SPINNING_POLLS = 25; /* This limit applies to a gate that uses CPU time. */
+constexpr int START_MS = 3000;
+constexpr int STOP_MS = 1000;
+constexpr int CIB_MS = 1000;
+constexpr int RETRY_MS = 10000;
+constexpr int STARTS_WINDOW_MS = 30000;
+constexpr int POSTPONE_MS =
+    30000; /* An HAProxy restarts and reports its backends within this time. */
 
 /* This file in the state directory exists from the start of the mode until it is turned off. */
 #define ACCEPTED_FILE "synchronous"
@@ -39,9 +40,9 @@ int gate_supervisor_stop(struct gate_supervisor *supervisor)
 {
     int rc = gate_terminate(supervisor->context, deadline_in(STOP_MS));
 
-    (void)state_file_write(supervisor->context->state_dir, ACCEPTED_FILE, NULL);
-    (void)state_file_write(supervisor->context->state_dir, POSTPONED_FILE, NULL);
-    (void)state_file_write(supervisor->context->state_dir, WATERMARK_FILE, NULL);
+    (void)state_file_write(supervisor->context->state_dir, ACCEPTED_FILE, nullptr);
+    (void)state_file_write(supervisor->context->state_dir, POSTPONED_FILE, nullptr);
+    (void)state_file_write(supervisor->context->state_dir, WATERMARK_FILE, nullptr);
     cleanup_closep(&supervisor->reservation);
     gate_supervisor_open(supervisor, supervisor->context);
     return rc;
@@ -73,7 +74,7 @@ static bool has_bypassing_haproxy(const char *resource)
         xasprintf("//node/transient[contains(@name, '" OWN_BACKENDS_ATTRIBUTE "')]"
                   "[contains(concat(' ', @value), ' %s:')]/@name",
                   resource);
-    cleanup_strlist struct strlist found = {0};
+    cleanup_strlist struct strlist found = {};
 
     (void)effective_values(path, deadline_in(CIB_MS), &found);
     return found.count;
@@ -120,7 +121,7 @@ static bool accept_layout(struct gate_supervisor *supervisor, const struct gate_
         supervisor->retry_ms = clock_ms() + RETRY_MS;
         return false;
     }
-    (void)state_file_write(context->state_dir, POSTPONED_FILE, NULL);
+    (void)state_file_write(context->state_dir, POSTPONED_FILE, nullptr);
     (void)state_file_write(context->state_dir, ACCEPTED_FILE, "");
     return true;
 }
@@ -140,14 +141,14 @@ static int claim_port(struct gate_supervisor *supervisor, int port)
 
     if (rc)
         return rc;
-    return listener_owner(NULL, NULL, port, NULL, &owner) == -ENOENT ? 0 : -EADDRINUSE;
+    return listener_owner(nullptr, nullptr, port, nullptr, &owner) == -ENOENT ? 0 : -EADDRINUSE;
 }
 
 /* Builds the command line. Returns false if the server's addresses are not known yet. */
 static bool make_command_line(const struct gate_supervisor *supervisor,
                               const struct gate_task *task, struct strlist *argv)
 {
-    cleanup_listeners struct listeners listeners = {0};
+    cleanup_listeners struct listeners listeners = {};
     size_t fixed;
 
     if (!task->server_pid || listeners_read(&listeners))
@@ -201,7 +202,7 @@ static int launch(struct gate_supervisor *supervisor, const struct gate_task *ta
 
 static void start(struct gate_supervisor *supervisor, const struct gate_task *task, const char *log)
 {
-    cleanup_strlist struct strlist argv = {0};
+    cleanup_strlist struct strlist argv = {};
     int rc;
 
     supervisor->status.port = task->port;

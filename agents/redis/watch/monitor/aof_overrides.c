@@ -14,7 +14,8 @@
 #include "lib/ha/redis_resource/settings/aof_settings.h"
 #include <errno.h>
 
-#define RETRY_MS 5000 /* The interval between attempts to rewrite the AOF or to save the state. */
+constexpr int RETRY_MS =
+    5000; /* The interval between attempts to rewrite the AOF or to save the state. */
 
 struct watched_setting {
     const struct aof_setting *setting;
@@ -50,7 +51,7 @@ static void on_setting_reply(void *data, const struct redis_reply *reply)
     if (reply->rc)
         return;
     watched->is_known = true;
-    watched->exists = value != NULL;
+    watched->exists = value != nullptr;
     watched->has_conflict = value && !str_eq(value, watched->setting->value);
     if (!watched->has_conflict)
         watched->was_overridden = false;

@@ -16,7 +16,7 @@
 #include <errno.h>
 #include <string.h>
 
-#define TIMEOUT_MS 2000
+constexpr int TIMEOUT_MS = 2000;
 
 struct backlog {
     struct watch *watch;
@@ -77,10 +77,10 @@ static void restore_tls(const struct watch *watch)
 
     if (!watch->server.uses_tls)
         return;
-    rc = commands_send(watch->commands, on_tls_restored, NULL,
+    rc = commands_send(watch->commands, on_tls_restored, nullptr,
                        COMMAND("CONFIG", "SET", "tls-replication", "yes"));
     if (rc)
-        on_tls_restored(NULL, &(struct redis_reply){.rc = rc});
+        on_tls_restored(nullptr, &(struct redis_reply){.rc = rc});
 }
 
 static void on_empty_sync(void *data, int rc)
@@ -93,7 +93,7 @@ static void on_empty_sync(void *data, int rc)
             strerror(-rc));
     if (commands_send(backlog->watch->commands, on_detached, backlog,
                       COMMAND("REPLICAOF", REDIS_DETACHED_HOST, REDIS_DETACHED_PORT)))
-        on_detached(backlog, NULL);
+        on_detached(backlog, nullptr);
 }
 
 /*
@@ -104,7 +104,7 @@ static void attach_to_listener(const struct watch *watch, const char *port)
 {
     if (watch->server.uses_tls)
         commands_config_set(watch->commands, "tls-replication", "no");
-    (void)commands_send(watch->commands, NULL, NULL,
+    (void)commands_send(watch->commands, nullptr, nullptr,
                         COMMAND("REPLICAOF", REDIS_EMPTY_SYNC_HOST, port));
     restore_tls(watch);
 }
@@ -158,7 +158,7 @@ static void on_replconf_reply(void *data, const struct redis_reply *reply)
         return;
     }
     (void)redis_async_command_args(backlog->connection, TIMEOUT_MS, check_for_error, backlog,
-                                   "PSYNC", "?", "-1", NULL);
+                                   "PSYNC", "?", "-1", nullptr);
 }
 
 /*
@@ -170,7 +170,7 @@ static void on_connected(void *data)
     struct backlog *backlog = data;
 
     (void)redis_async_command_args(backlog->connection, TIMEOUT_MS, on_replconf_reply, backlog,
-                                   "REPLCONF", "capa", "eof", NULL);
+                                   "REPLCONF", "capa", "eof", nullptr);
 }
 
 static void on_disconnected(void *backlog, int rc, const char *error)

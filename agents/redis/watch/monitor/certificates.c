@@ -14,8 +14,8 @@
 #include "lib/redis/tls_check.h"
 #include <string.h>
 
-#define POLL_INTERVAL_MS     2000
-#define HANDSHAKE_TIMEOUT_MS 2000
+constexpr int POLL_INTERVAL_MS = 2000;
+constexpr int HANDSHAKE_TIMEOUT_MS = 2000;
 
 struct certificate_monitor {
     struct watch *watch;
@@ -38,7 +38,7 @@ struct certificate_monitor {
 
 static bool can_connect_with(const struct tls_renewal *renewal)
 {
-    cleanup_tls_peer struct tls_peer peer = {0};
+    cleanup_tls_peer struct tls_peer peer = {};
     int rc = tls_test_server(&renewal->client, renewal->host, renewal->port,
                              deadline_in(HANDSHAKE_TIMEOUT_MS), &peer);
 
@@ -91,7 +91,7 @@ static void on_loaded(void *data, const struct redis_reply *reply)
     (void)redis_tls_copies_save(&watch->context, &monitor->sent);
     redis_tls_use_copies(&watch->server);
     monitor->loaded_ms = monitor->load_sent_ms;
-    report_refusal(watch, NULL);
+    report_refusal(watch, nullptr);
     log_notice("Redis has loaded its new certificates");
     /* Reconnecting shows the new certificate's expiry date. */
     commands_disconnect(watch->commands);
@@ -102,12 +102,12 @@ static void load_files(struct certificate_monitor *monitor)
     struct watch *watch = monitor->watch;
     const struct redis_tls_files *files = &monitor->renewal.server;
     /* Setting any TLS file makes the server reload all of them. */
-    const char *const load[] = {
-        "CONFIG", "SET", "tls-cert-file", files->cert_file, "tls-key-file", files->key_file, NULL};
+    const char *const load[] = {"CONFIG",       "SET",           "tls-cert-file", files->cert_file,
+                                "tls-key-file", files->key_file, nullptr};
 
     redis_tls_copies_clear(&monitor->sent);
     monitor->sent = monitor->tested;
-    monitor->tested = (struct redis_tls_copies){0};
+    monitor->tested = (struct redis_tls_copies){};
     if (commands_send(watch->commands, on_loaded, monitor, load) == 0)
         monitor->load_sent_ms = clock_ms();
     else if (monitor->is_usable_now) /* Our previous client certificate may have expired. */
@@ -154,9 +154,9 @@ static void on_timer(void *data)
 
     if (refusal || monitor->has_warning)
         attributes_set_warning(watch->attributes, WARNING_CERTIFICATES, refusal);
-    monitor->has_warning = refusal != NULL;
+    monitor->has_warning = refusal != nullptr;
     if (!uses_tls)
-        report_refusal(watch, NULL);
+        report_refusal(watch, nullptr);
     else if (watch->local.process.pid && !worker_busy(monitor->worker))
         start_check(monitor);
     loop_timer_start(monitor->timer, POLL_INTERVAL_MS);

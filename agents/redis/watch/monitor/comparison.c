@@ -15,10 +15,10 @@
 #include "lib/ha/redis_resource/messages/inspect.h"
 #include <string.h>
 
-#define INTERVAL_MS     8000
-#define IDLE_MS         500 /* The interval while there is nothing to compare with. */
-#define TIMEOUT_MS      5000
-#define EXPIRY_MS       30000 /* After failures for this long, the result becomes unknown. */
+constexpr int INTERVAL_MS = 8000;
+constexpr int IDLE_MS = 500; /* The interval while there is nothing to compare with. */
+constexpr int TIMEOUT_MS = 5000;
+constexpr int EXPIRY_MS = 30000; /* After failures for this long, the result becomes unknown. */
 #define MESSAGE_KEYWORD "redis-ha-compared"
 
 /* The worker owns this while it is busy. */
@@ -51,7 +51,7 @@ struct comparison {
 
 static void publish(struct comparison *comparison)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
 
@@ -70,7 +70,7 @@ static void on_message(void *data, struct cpg_group_member from, const char *tex
     struct comparison *comparison = data;
     const char *resource = comparison->watch->context.instance;
     int index = node_map_index(comparison->watch->node_map, from.node);
-    cleanup_free char *copy = NULL;
+    cleanup_free char *copy = nullptr;
     char *rest, *line;
 
     /* `redis-ha check` must not report what has just been fixed. */
@@ -79,7 +79,7 @@ static void on_message(void *data, struct cpg_group_member from, const char *tex
     if (index < 0 || !request_matches(text, MESSAGE_KEYWORD, resource))
         return;
     rest = copy = xstrdup(text);
-    comparison->received[index] = (struct report_comparison){0};
+    comparison->received[index] = (struct report_comparison){};
     while ((line = strsep(&rest, "\n")))
         report_read_comparison(line, &comparison->received[index]);
 }
@@ -99,7 +99,7 @@ struct report_comparison comparison_of(const struct comparison *comparison, uint
     if (node == comparison->watch->protocol->config.self)
         return comparison->own;
     if (index < 0)
-        return (struct report_comparison){0};
+        return (struct report_comparison){};
     return comparison->received[index];
 }
 
@@ -132,11 +132,11 @@ static const struct protocol_member *find_upstream(const struct watch *watch)
     const struct protocol_member *primary = protocol_writable_primary(p);
 
     if (!primary || !primary->fresh || primary->last.server != MEMBER_SERVER_RESPONDING)
-        return NULL;
+        return nullptr;
     if (!watch->local.is_connected || !p->server.answered)
-        return NULL;
+        return nullptr;
     if (p->server.snapshot.link != MEMBER_LINK_UP || p->server.snapshot.upstream != primary->id)
-        return NULL;
+        return nullptr;
     return primary;
 }
 
@@ -172,7 +172,7 @@ static void on_compared(void *data, int rc)
     }
     if (job->is_with_itself) {
         if (job->result.users_checksum != comparison->users_checksum)
-            set_result(comparison, (struct report_comparison){0});
+            set_result(comparison, (struct report_comparison){});
         return;
     }
     comparison->users_checksum = job->result.users_checksum;
@@ -252,7 +252,7 @@ static void on_timer(void *data)
         watch->local.is_connected)
         primary = writable;
     if (!keeps_result && !is_result_current(comparison))
-        set_result(comparison, (struct report_comparison){0});
+        set_result(comparison, (struct report_comparison){});
     publish(comparison); /* Corosync may have been busy at the last attempt. */
     if (primary)
         start_job(comparison, primary);

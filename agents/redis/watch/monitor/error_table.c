@@ -11,9 +11,9 @@
 #include "lib/base/log.h"
 #include <errno.h>
 
-#define ENTRIES_MAX     10000 /* The server lists this many within a few milliseconds. */
-#define RETRY_MS        100
-#define DENIED_RETRY_MS 5000
+constexpr int ENTRIES_MAX = 10000; /* The server lists this many within a few milliseconds. */
+constexpr int RETRY_MS = 100;
+constexpr int DENIED_RETRY_MS = 5000;
 
 struct error_table {
     struct watch *watch;

@@ -12,8 +12,8 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
-#define CHECK_MS  900   /* This is three polls of the server. */
-#define RETRY_MS  10000 /* The interval between repairs that fail. */
+constexpr int CHECK_MS = 900;   /* This is three polls of the server. */
+constexpr int RETRY_MS = 10000; /* The interval between repairs that fail. */
 #define DISPLAY_S HOUR_S
 
 /* This belongs to the worker while it is busy. */
@@ -114,7 +114,7 @@ static void report_repair(struct file_monitor *monitor)
         log_notice("the files of this node are complete again");
     loss->is_repaired = true;
     if (monitor->watch->protocol->unix_s >= loss->since_s + DISPLAY_S)
-        *loss = (struct file_loss){0};
+        *loss = (struct file_loss){};
 }
 
 /*
@@ -271,9 +271,9 @@ void file_monitor_repair(struct file_monitor *monitor)
     monitor->repair_ms = clock_ms() + RETRY_MS;
     monitor->needs_repair = false;
     if (snapshot->aof)
-        commands_rewrite_aof(monitor->watch->commands, NULL, NULL);
+        commands_rewrite_aof(monitor->watch->commands, nullptr, nullptr);
     else
-        (void)commands_send(monitor->watch->commands, NULL, NULL, COMMAND("BGSAVE"));
+        (void)commands_send(monitor->watch->commands, nullptr, nullptr, COMMAND("BGSAVE"));
 }
 
 struct file_monitor *file_monitor_open(struct watch *watch)

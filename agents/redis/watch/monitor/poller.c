@@ -20,13 +20,13 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define POLL_INTERVAL_MS      300
-#define FAST_POLL_INTERVAL_MS 100 /* This applies while the server does not respond. */
-#define LOOP_STALL_MS         200 /* A poll that is this late shows that the daemon did not run. */
-#define LOADING_GRACE_MS      60000
-#define BUSY_GRACE_MS         30000 /* This equals Sentinel's default down-after-milliseconds. */
-#define SELF_WITNESS_MS       30000 /* After this, a lone watch may be its own second witness. */
-#define PORT_POLL_INTERVAL_MS 10    /* This applies while no server is running. */
+constexpr int POLL_INTERVAL_MS = 300;
+constexpr int FAST_POLL_INTERVAL_MS = 100; /* This applies while the server does not respond. */
+constexpr int LOOP_STALL_MS = 200; /* A poll that is this late shows that the daemon did not run. */
+constexpr int LOADING_GRACE_MS = 60000;
+constexpr int BUSY_GRACE_MS = 30000;   /* This equals Sentinel's default down-after-milliseconds. */
+constexpr int SELF_WITNESS_MS = 30000; /* After this, a lone watch may be its own second witness. */
+constexpr int PORT_POLL_INTERVAL_MS = 10; /* This applies while no server is running. */
 
 struct poller {
     struct watch *watch;

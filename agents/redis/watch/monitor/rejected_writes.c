@@ -15,11 +15,12 @@
 #include <inttypes.h>
 #include <sys/param.h>
 
-#define STATE_FILE       "rejected-writes"
-#define UNKNOWN_RUN      1
-#define SAVE_INTERVAL_MS 5000 /* This limits the writes while the counter keeps rising. */
-#define RESYNC_PAUSE_MS  "1000"
-#define RELINK_MS        30000 /* This limits the full syncs if the primary never accepts PSYNC. */
+#define STATE_FILE "rejected-writes"
+constexpr int UNKNOWN_RUN = 1;
+constexpr int SAVE_INTERVAL_MS = 5000; /* This limits the writes while the counter keeps rising. */
+#define RESYNC_PAUSE_MS "1000"
+constexpr int RELINK_MS =
+    30000; /* This limits the full syncs if the primary never accepts PSYNC. */
 
 struct record {
     uint64_t run;           /* The process that `errors` and the backlog belong to. */
@@ -171,10 +172,11 @@ static void request_full_sync(struct rejected_writes *tracker, const struct redi
 
     log_notice("requesting a full sync, because %s", reason);
     snprintf(port, sizeof(port), "%d", info->primary_port);
-    (void)commands_send(commands, NULL, NULL, COMMAND("CLIENT", "PAUSE", RESYNC_PAUSE_MS, "WRITE"));
+    (void)commands_send(commands, nullptr, nullptr,
+                        COMMAND("CLIENT", "PAUSE", RESYNC_PAUSE_MS, "WRITE"));
     (void)commands_send(commands, on_replid_changed, tracker, COMMAND("REPLICAOF", "NO", "ONE"));
-    (void)commands_send(commands, NULL, NULL, COMMAND("REPLICAOF", info->primary_host, port));
-    (void)commands_send(commands, NULL, NULL, COMMAND("CLIENT", "UNPAUSE"));
+    (void)commands_send(commands, nullptr, nullptr, COMMAND("REPLICAOF", info->primary_host, port));
+    (void)commands_send(commands, nullptr, nullptr, COMMAND("CLIENT", "UNPAUSE"));
 }
 
 /*

@@ -9,8 +9,8 @@
 #include "lib/base/log.h"
 #include <string.h>
 
-#define FIRST_MS 15000 /* The node's other resources have started by then. */
-#define RETRY_MS 15000
+constexpr int FIRST_MS = 15000; /* The node's other resources have started by then. */
+constexpr int RETRY_MS = 15000;
 
 /* One kind of self-check. A complete one never waits for one that runs in the background. */
 struct runner {
@@ -43,7 +43,7 @@ static bool is_valid(const struct result *result)
 
 static void store(struct selfchecks *selfchecks, uint32_t node, const char *text)
 {
-    cleanup_strlist struct strlist facts = {0};
+    cleanup_strlist struct strlist facts = {};
     char name[NODE_NAME_SIZE];
     int index = node_map_index(selfchecks->watch->node_map, node);
 
@@ -53,13 +53,13 @@ static void store(struct selfchecks *selfchecks, uint32_t node, const char *text
     strlist_assign(&facts, xstrdup(SELFCHECK_BACKGROUND "=1"));
     strlist_clear(&selfchecks->results[index].facts);
     selfchecks->results[index] = (struct result){.facts = facts, .received_ms = clock_ms()};
-    facts = (struct strlist){0};
+    facts = (struct strlist){};
 }
 
 char *selfchecks_format(const struct selfchecks *selfchecks)
 {
     const struct watch *watch = selfchecks->watch;
-    char *text = NULL;
+    char *text = nullptr;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
 

@@ -27,8 +27,8 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define DATA_DIR_MS     3000 /* The interval between queries of the data directory. */
-#define BACKLOG_POLL_MS 5    /* The polling interval while a backlog is being created. */
+constexpr int DATA_DIR_MS = 3000;  /* The interval between queries of the data directory. */
+constexpr int BACKLOG_POLL_MS = 5; /* The polling interval while a backlog is being created. */
 
 struct snapshots {
     struct watch *watch;
@@ -157,8 +157,8 @@ static void copy_position(const struct redis_info *info, struct info_snapshot *s
 static struct info_snapshot make_snapshot(const struct snapshots *snapshots,
                                           const struct redis_info *info)
 {
-    static const enum member_role roles[] = {
-        [REDIS_ROLE_PRIMARY] = MEMBER_ROLE_PRIMARY, [REDIS_ROLE_REPLICA] = MEMBER_ROLE_REPLICA};
+    static const enum member_role roles[] = {[REDIS_ROLE_PRIMARY] = MEMBER_ROLE_PRIMARY,
+                                             [REDIS_ROLE_REPLICA] = MEMBER_ROLE_REPLICA};
     const struct watch *watch = snapshots->watch;
     const struct redis_stored *stored = &watch->local.stored;
     int max_lag_s = commands_max_lag_s(watch->commands);
@@ -214,7 +214,7 @@ static struct load_progress read_progress(const struct redis_info *info)
     int64_t total = info->loading ? info->loading_bytes : info->sync_bytes;
 
     if (done <= 0)
-        return (struct load_progress){0};
+        return (struct load_progress){};
     return (struct load_progress){(uint64_t)done, total >= done ? (uint64_t)total : 0};
 }
 
@@ -262,7 +262,7 @@ static void query_handshake(struct snapshots *snapshots, const struct redis_info
 static void on_save_reply(void *data, const struct redis_reply *reply)
 {
     struct snapshots *snapshots = data;
-    const char *value = reply->rc ? NULL : redis_field(reply->elements, "save");
+    const char *value = reply->rc ? nullptr : redis_field(reply->elements, "save");
 
     if (value)
         snapshots->saves_rdb = *value != '\0';
@@ -281,7 +281,7 @@ static void on_dir_reply(void *data, const struct redis_reply *reply)
 static void on_dbfilename_reply(void *data, const struct redis_reply *reply)
 {
     struct snapshots *snapshots = data;
-    const char *name = reply->rc ? NULL : redis_field(reply->elements, "dbfilename");
+    const char *name = reply->rc ? nullptr : redis_field(reply->elements, "dbfilename");
 
     free(steal_pointer(&snapshots->rdb_path));
     if (name && !str_is_empty(snapshots->data_dir))
@@ -320,7 +320,7 @@ static void on_aof_reply(void *data, const struct redis_reply *reply)
 static void on_min_replicas_reply(void *data, const struct redis_reply *reply)
 {
     struct redis_server *server = data;
-    const char *value = reply->rc ? NULL : redis_field(reply->elements, "min-replicas-to-write");
+    const char *value = reply->rc ? nullptr : redis_field(reply->elements, "min-replicas-to-write");
 
     if (!value || atoi(value) >= server->min_replicas)
         return;

@@ -9,10 +9,10 @@
 #include "lib/base/clock.h"
 #include <errno.h>
 
-#define INTERVAL_MS        800
-#define OUTAGE_MIN_MS      1000 /* A shorter wait is latency, not an outage. */
-#define CONNECT_TIMEOUT_MS 60000
-#define REPLY_TIMEOUT_MS   (24 * 3600 * 1000)
+constexpr int INTERVAL_MS = 800;
+constexpr int OUTAGE_MIN_MS = 1000; /* A shorter wait is latency, not an outage. */
+constexpr int CONNECT_TIMEOUT_MS = 60000;
+constexpr int REPLY_TIMEOUT_MS = 24 * 3600 * 1000;
 
 struct write_probe {
     struct watch *watch;

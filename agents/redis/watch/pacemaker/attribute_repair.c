@@ -21,12 +21,12 @@
 #include <string.h>
 
 /* Pacemaker deletes attributes for up to 2 s after a membership change. */
-#define AT_RISK_MS          10000
-#define AT_RISK_INTERVAL_MS 500
-#define QUIET_INTERVAL_MS   10000
-#define SHARED_REFRESH_MS   400
-#define JOIN_MS             15000 /* A join or a refresh replaces the history within this time. */
-#define TOUCH_MS            2000
+constexpr int AT_RISK_MS = 10000;
+constexpr int AT_RISK_INTERVAL_MS = 500;
+constexpr int QUIET_INTERVAL_MS = 10000;
+constexpr int SHARED_REFRESH_MS = 400;
+constexpr int JOIN_MS = 15000; /* A join or a refresh replaces the history within this time. */
+constexpr int TOUCH_MS = 2000;
 
 struct attribute_repair {
     struct watch *watch;
@@ -63,7 +63,7 @@ static void apply_readback(struct attribute_repair *repair)
         log_notice("the CIB has lost the attribute %s; restoring this node's attributes", lost);
         repair->at_risk = deadline_in(AT_RISK_MS);
     }
-    repair->has_loss = lost != NULL;
+    repair->has_loss = lost != nullptr;
     if (lost)
         refresh(repair);
     attr_manager_correct(repair->manager, &repair->readback.values);

@@ -9,15 +9,15 @@
 #include "agents/redis/watch/pacemaker/markers.h"
 #include "lib/pacemaker/cib.h"
 
-#define STATUS_DELAY_MS 500 /* A status must last this long to be written. */
+constexpr int STATUS_DELAY_MS = 500; /* A status must last this long to be written. */
 
 /* Other resources wait for a failover this long at most, and then for its virtual IP to start. */
-#define FAILOVER_WAIT_MS  15000
-#define AFTER_FAILOVER_MS 1500
-#define MARK_INTERVAL_MS  300
+constexpr int FAILOVER_WAIT_MS = 15000;
+constexpr int AFTER_FAILOVER_MS = 1500;
+constexpr int MARK_INTERVAL_MS = 300;
 
 /* In a role change, the scores of two nodes change within 4 ms. One scheduler run handles both. */
-#define SCORE_DAMPENING_MS 8
+constexpr int SCORE_DAMPENING_MS = 8;
 
 struct attributes {
     struct watch *watch;
@@ -141,8 +141,8 @@ void attributes_update_status(struct attributes *attributes)
 void attributes_set_warning(struct attributes *attributes, enum warning_source source,
                             const char *text)
 {
-    cleanup_strlist struct strlist parts = {0};
-    cleanup_free char *value = NULL;
+    cleanup_strlist struct strlist parts = {};
+    cleanup_free char *value = nullptr;
 
     str_replace(&attributes->warnings[source], text);
     for (size_t i = 0; i < WARNING_SOURCE_COUNT; i++) {

@@ -22,18 +22,18 @@ static const struct field value_fields[] = {
     FIELD("epoch", struct protocol_disconnected, epoch, .is_required = true),
     FIELD("offset", struct protocol_disconnected, offset, .is_required = true),
     FIELD_LIST("node", struct protocol_disconnected, node, count),
-    {0},
+    {},
 };
 
 int disconnected_read(const char *resource, struct protocol_disconnected *latest)
 {
     cleanup_free char *name = xasprintf(ATTRIBUTE, resource);
-    cleanup_strlist struct strlist values = {0};
+    cleanup_strlist struct strlist values = {};
     int rc = attr_get_all(name, deadline_in(CIB_PERMANENT_MS), &values);
 
-    *latest = (struct protocol_disconnected){0};
+    *latest = (struct protocol_disconnected){};
     for (size_t i = 0; i < values.count; i++) {
-        struct protocol_disconnected value = {0};
+        struct protocol_disconnected value = {};
 
         if (fields_parse(values.item[i], value_fields, &value) || value.epoch < latest->epoch)
             continue;
@@ -61,7 +61,7 @@ static void on_attribute_written(void *data, int rc)
     if (!rc)
         return;
     log_warning("could not record the disconnected servers in the CIB: %s", strerror(-rc));
-    store->published = (struct protocol_disconnected){0};
+    store->published = (struct protocol_disconnected){};
 }
 
 static bool is_outdated(const struct disconnected_store *store, struct protocol_disconnected *now)

@@ -99,7 +99,7 @@ static void update_absent_nodes(const struct watch *watch)
 {
     const struct protocol *p = watch->protocol;
     bool applies = p->config.requires_quorum && protocol_quorate(p);
-    struct scheduler_absent_nodes absent = {0};
+    struct scheduler_absent_nodes absent = {};
     size_t count = 0;
 
     for_each_member (p, m) {

@@ -17,12 +17,12 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define SLOW_WRITE_MS        5000
-#define CIB_RETRY_MS         500
-#define STARTUP_TIMEOUT_MS   5000 /* After this, a primary's watch starts without the CIB. */
-#define PRIMARY_CIB_DELAY_MS 500
-#define REPLICA_CIB_DELAY_MS 2000
-#define EPOCH_UNKNOWN        (-1)
+constexpr int SLOW_WRITE_MS = 5000;
+constexpr int CIB_RETRY_MS = 500;
+constexpr int STARTUP_TIMEOUT_MS = 5000; /* After this, a primary's watch starts without the CIB. */
+constexpr int PRIMARY_CIB_DELAY_MS = 500;
+constexpr int REPLICA_CIB_DELAY_MS = 2000;
+#define EPOCH_UNKNOWN (-1)
 
 struct epoch_store {
     struct watch *watch;
@@ -59,7 +59,7 @@ static int read_watermark(const struct epoch_store *store, const struct protocol
     bool is_durable =
         record->timeline_count && record->timelines[record->timeline_count - 1].is_durable;
     cleanup_close int fd = watermark_open(directory, is_durable);
-    struct watermark mark = {0};
+    struct watermark mark = {};
     int rc = fd < 0 ? fd : watermark_end_epochs(fd, protocol_ended_in(record), &mark);
 
     position->epoch = rc ? 0 : mark.epoch;
@@ -128,7 +128,7 @@ static int read_file(struct epoch_store *store)
 
     /* This is the first start on this node. A watermark would be that of another cluster. */
     if (rc == -ENOENT)
-        return state_file_write(store->watch->context.state_dir, WATERMARK_FILE, NULL);
+        return state_file_write(store->watch->context.state_dir, WATERMARK_FILE, nullptr);
     if (rc) {
         cleanup_free char *problem = state_file_problem(rc);
 
@@ -181,7 +181,7 @@ static int read_attributes(void *data)
     const struct nodes *nodes = &store->watch->nodes;
 
     for (size_t i = 0; i < nodes->count; i++) {
-        cleanup_free char *value = NULL;
+        cleanup_free char *value = nullptr;
         int rc =
             attr_get(nodes->node[i].name, store->attribute, deadline_in(CIB_PERMANENT_MS), &value);
 

@@ -13,12 +13,13 @@
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/settings/action_state.h"
 
-#define RULES_TIMEOUT_MS     5000 /* The wait for the scheduler's result. */
-#define SUCCESSOR_TIMEOUT_MS 1000 /* The wait for another server's early promotion. */
+constexpr int RULES_TIMEOUT_MS = 5000;     /* The wait for the scheduler's result. */
+constexpr int SUCCESSOR_TIMEOUT_MS = 1000; /* The wait for another server's early promotion. */
 /* The wait for the monitor; less than PROTOCOL_PROMOTE_WAIT_MS. */
-#define MONITOR_TIMEOUT_MS  2000
-#define DEMOTION_TIMEOUT_MS 30000 /* A constraint may keep the score from having any effect. */
-#define SCORE_INFINITY      1000000
+constexpr int MONITOR_TIMEOUT_MS = 2000;
+constexpr int DEMOTION_TIMEOUT_MS =
+    30000; /* A constraint may keep the score from having any effect. */
+constexpr int SCORE_INFINITY = 1000000;
 
 enum failure_state {
     FAILURE_NONE,

@@ -9,10 +9,10 @@
 #include "lib/base/log.h"
 #include "lib/pacemaker/cib.h"
 
-#define POLL_MS    1000
-#define HISTORY_MS 15000 /* The fencers have exchanged their histories within this time. */
+constexpr int POLL_MS = 1000;
+constexpr int HISTORY_MS = 15000; /* The fencers have exchanged their histories within this time. */
 /* A request that is still listed after this time has been abandoned, and no longer counts. */
-#define PENDING_MS 300000
+constexpr int PENDING_MS = 300000;
 
 struct fencing_monitor {
     struct watch *watch;

@@ -17,12 +17,12 @@ struct markers {
 static const struct field marker_fields[] = {
     FIELD("failover-ms", struct markers, set_ms[MARKER_FAILOVER]),
     FIELD("refresh-ms", struct markers, set_ms[MARKER_REFRESH]),
-    {0},
+    {},
 };
 
 void marker_set(const struct ocf_context *context, enum marker marker)
 {
-    struct markers markers = {0};
+    struct markers markers = {};
 
     (void)state_record_read(context->run_dir, MARKERS_FILE, marker_fields, &markers);
     markers.set_ms[marker] = clock_ms();
@@ -31,7 +31,7 @@ void marker_set(const struct ocf_context *context, enum marker marker)
 
 static bool is_recent(const char *run_dir, enum marker marker, int64_t within_ms)
 {
-    struct markers markers = {0};
+    struct markers markers = {};
 
     (void)state_record_read(run_dir, MARKERS_FILE, marker_fields, &markers);
     return markers.set_ms[marker] && markers.set_ms[marker] >= clock_ms() - within_ms;
@@ -40,10 +40,10 @@ static bool is_recent(const char *run_dir, enum marker marker, int64_t within_ms
 bool marker_is_set_by_another(const struct ocf_context *context, enum marker marker,
                               int64_t within_ms)
 {
-    glob_t run_dirs = {0};
+    glob_t run_dirs = {};
     bool is_set = false;
 
-    (void)glob(RHA_RUN_DIR "/redis/*", GLOB_ONLYDIR, NULL, &run_dirs);
+    (void)glob(RHA_RUN_DIR "/redis/*", GLOB_ONLYDIR, nullptr, &run_dirs);
     for (size_t i = 0; i < run_dirs.gl_pathc && !is_set; i++) {
         const char *run_dir = run_dirs.gl_pathv[i];
 

@@ -10,10 +10,10 @@
 #include "lib/base/log.h"
 #include "lib/redis/conf.h"
 
-#define SETTING  "replica-announced"
-#define RETRY_MS 5000
+#define SETTING "replica-announced"
+constexpr int RETRY_MS = 5000;
 /* Sentinel sends INFO every 10 s (SENTINEL_INFO_PERIOD in sentinel.c). */
-#define SENTINEL_REFRESH_MS 11000
+constexpr int SENTINEL_REFRESH_MS = 11000;
 
 struct direct_readers {
     struct watch *watch;
@@ -37,7 +37,8 @@ static void close_readers(void *data)
     if (!must_hide(watch->protocol) || watch->protocol->role.state > PROTOCOL_SEALED)
         return;
     log_notice("closing the clients of the server, because it has rejected writes");
-    (void)commands_send(watch->commands, NULL, NULL, COMMAND("CLIENT", "KILL", "TYPE", "normal"));
+    (void)commands_send(watch->commands, nullptr, nullptr,
+                        COMMAND("CLIENT", "KILL", "TYPE", "normal"));
 }
 
 static void on_reply(void *data, const struct redis_reply *reply)

@@ -32,12 +32,15 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define HAPROXY_WAIT_MS 200 /* A healthy haproxy-watch replies within a few milliseconds. */
-#define PAUSE_LIMIT_MS  800 /* Slow readers are waited for until the pause has lasted this long. */
-#define ROUND_MS        20  /* The interval between checks for pending replies. */
-#define LULL_MS         4   /* This long without a write, clients are taken to be idle. */
-#define LULL_WAIT_MS    60  /* The time limit for finding a lull. It delays only new connections. */
-#define HOLD_LIMIT_MS   150 /* The protocol repeats no order earlier than this. */
+constexpr int HAPROXY_WAIT_MS =
+    200; /* A healthy haproxy-watch replies within a few milliseconds. */
+constexpr int PAUSE_LIMIT_MS =
+    800;                     /* Slow readers are waited for until the pause has lasted this long. */
+constexpr int ROUND_MS = 20; /* The interval between checks for pending replies. */
+constexpr int LULL_MS = 4;   /* This long without a write, clients are taken to be idle. */
+constexpr int LULL_WAIT_MS =
+    60; /* The time limit for finding a lull. It delays only new connections. */
+constexpr int HOLD_LIMIT_MS = 150; /* The protocol repeats no order earlier than this. */
 
 enum step {
     STEP_IDLE,
@@ -152,7 +155,7 @@ static struct drain *finish_query(struct query *query)
     bool is_awaited = drain->step == STEP_QUERYING && query->request == drain->request;
 
     free(query);
-    return is_awaited ? drain : NULL;
+    return is_awaited ? drain : nullptr;
 }
 
 static void on_replica_info(void *query, const struct redis_reply *reply)
@@ -185,7 +188,7 @@ static void update_slow_readers(struct drain *drain, const char *client_list)
 {
     cleanup_free char *text = xstrdup(client_list);
     bool is_first_round = !drain->slow_readers.count;
-    struct strlist remaining = {0};
+    struct strlist remaining = {};
     char *rest = text, *client;
 
     while ((client = strsep(&rest, "\n"))) {
@@ -353,7 +356,7 @@ static size_t count_proxies_before(const struct drain *drain, uint64_t serial)
     for (size_t i = 0; i < drain->receipts.count; i++) {
         const char *applied = strchr(drain->receipts.item[i], '=') + 1;
 
-        count += *applied && strtoull(applied, NULL, 10) < serial;
+        count += *applied && strtoull(applied, nullptr, 10) < serial;
     }
     return count;
 }
@@ -393,7 +396,7 @@ static void on_receipt(void *data, struct cpg_group_member from, const char *tex
 {
     struct drain *drain = data;
     struct route_receipt receipt;
-    cleanup_free char *serial = NULL;
+    cleanup_free char *serial = nullptr;
 
     if (!route_receipt_read(text, &receipt) ||
         !str_eq(receipt.resource, drain->watch->context.instance))

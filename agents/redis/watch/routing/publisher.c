@@ -14,8 +14,9 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define LOCAL_REPEAT_MS  1000 /* The repetition serves a helper daemon that has just started. */
-#define RESERVED_CLIENTS 100  /* For replicas, health checks, our daemons and operators. */
+constexpr int LOCAL_REPEAT_MS =
+    1000; /* The repetition serves a helper daemon that has just started. */
+constexpr int RESERVED_CLIENTS = 100; /* For replicas, health checks, our daemons and operators. */
 
 struct route_publisher {
     struct watch *watch;
@@ -63,7 +64,7 @@ static char *format_route(const struct watch *watch, const struct redis_route *c
     const struct protocol *p = watch->protocol;
     const struct redis_timeline *newest = protocol_newest_timeline(p);
     const struct protocol_member *primary =
-        current->state == ROUTE_NONE ? NULL : protocol_find_member(p, newest->primary);
+        current->state == ROUTE_NONE ? nullptr : protocol_find_member(p, newest->primary);
     struct route route = {.epoch = newest->epoch,
                           .serial = current->serial,
                           .state = current->state,
@@ -75,11 +76,11 @@ static char *format_route(const struct watch *watch, const struct redis_route *c
     if (primary)
         add_server(watch, primary, &route);
     if (primary && !route.count)
-        return NULL;
+        return nullptr;
     for_each_member (p, m)
         if (m != primary && node_map_runs_redis(watch->node_map, m))
             add_server(watch, m, &route);
-    return route.count ? route_write(&route) : NULL;
+    return route.count ? route_write(&route) : nullptr;
 }
 
 /* The primary's daemon speaks for the cluster. Another does while that one is missing. */
@@ -99,7 +100,7 @@ void route_publisher_update(struct route_publisher *publisher)
     const struct watch *watch = publisher->watch;
     uint64_t epoch = protocol_newest_timeline(watch->protocol)->epoch;
     struct redis_route route;
-    char *message = protocol_route(watch->protocol, &route) ? format_route(watch, &route) : NULL;
+    char *message = protocol_route(watch->protocol, &route) ? format_route(watch, &route) : nullptr;
     int64_t now_ms = clock_ms();
 
     direct_readers_update(publisher->direct_readers);

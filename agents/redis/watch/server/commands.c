@@ -17,14 +17,14 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define REPLY_TIMEOUT_MS    60000
-#define REJECTION_RETRY_MS  10000          /* The delay before a rejected order is sent again. */
-#define REJECTION_EXPIRY_MS 60000          /* The server is not promoted for this long. */
-#define MAX_LAG_S           2              /* A replica acknowledges once a second. */
-#define TEN_YEARS_MS        "315360000000" /* Only CLIENT UNPAUSE ends a pause of this length. */
+constexpr int REPLY_TIMEOUT_MS = 60000;
+constexpr int REJECTION_RETRY_MS = 10000;  /* The delay before a rejected order is sent again. */
+constexpr int REJECTION_EXPIRY_MS = 60000; /* The server is not promoted for this long. */
+constexpr int MAX_LAG_S = 2;               /* A replica acknowledges once a second. */
+#define TEN_YEARS_MS "315360000000"        /* Only CLIENT UNPAUSE ends a pause of this length. */
 
-#define REPL_TIMEOUT_S   60 /* The default of Redis, which suits its default ping period. */
-#define PINGS_TO_TIMEOUT 3
+constexpr int REPL_TIMEOUT_S = 60; /* The default of Redis, which suits its default ping period. */
+constexpr int PINGS_TO_TIMEOUT = 3;
 
 /* The replication settings that the local server has. */
 enum link_settings {
@@ -62,7 +62,7 @@ int commands_send(struct commands *commands, redis_reply_fn on_reply, void *data
 
 void commands_config_set(struct commands *commands, const char *name, const char *value)
 {
-    (void)commands_send(commands, NULL, NULL, COMMAND("CONFIG", "SET", name, value));
+    (void)commands_send(commands, nullptr, nullptr, COMMAND("CONFIG", "SET", name, value));
 }
 
 struct pending_rewrite {
@@ -160,7 +160,7 @@ bool commands_server_is_eligible(const struct commands *commands)
 const char *commands_last_rejection(const struct commands *commands)
 {
     if (!was_any_rejected(commands, PROTOCOL_EFFECT_DROP_CLIENTS, REJECTION_EXPIRY_MS))
-        return NULL;
+        return nullptr;
     return commands->rejection;
 }
 
@@ -189,7 +189,7 @@ static void use_upstream_settings(struct commands *commands)
     const struct credentials *login = &commands->watch->upstream_login.credentials;
 
     set_login(commands, SETTINGS_UPSTREAM, login->replication_username,
-              status->needs_password ? login->replication_password : NULL);
+              status->needs_password ? login->replication_password : nullptr);
     set_repl_timeout(commands, MAX(REPL_TIMEOUT_S, PINGS_TO_TIMEOUT * status->ping_period_s));
 }
 
@@ -345,10 +345,11 @@ void commands_close_clients(struct commands *commands, enum protocol_effect_kind
 {
     if (was_rejected(commands, kind, REJECTION_EXPIRY_MS))
         return;
-    (void)commands_send(commands, NULL, NULL, COMMAND("CLIENT", "KILL", "TYPE", "normal"));
+    (void)commands_send(commands, nullptr, nullptr, COMMAND("CLIENT", "KILL", "TYPE", "normal"));
     /* With RESP3, a subscriber can also write and block. */
     if (includes_subscribers)
-        (void)commands_send(commands, NULL, NULL, COMMAND("CLIENT", "KILL", "TYPE", "pubsub"));
+        (void)commands_send(commands, nullptr, nullptr,
+                            COMMAND("CLIENT", "KILL", "TYPE", "pubsub"));
 }
 
 struct commands *commands_open(struct watch *watch)

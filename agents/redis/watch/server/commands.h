@@ -11,7 +11,7 @@
 #include "agents/redis/watch/core/watch.h"
 
 /* Builds the NULL-terminated argument vector of a command. */
-#define COMMAND(...) ((const char *const[]){__VA_ARGS__, NULL})
+#define COMMAND(...) ((const char *const[]){__VA_ARGS__, nullptr})
 
 struct commands *commands_open(struct watch *watch);
 

@@ -31,7 +31,7 @@ static int sync_write(const char *directory, const struct privileges *user)
 static int run_probe(void *data)
 {
     const struct disk_probe *probe = data;
-    int rc = sync_write(probe->watch->context.state_dir, NULL);
+    int rc = sync_write(probe->watch->context.state_dir, nullptr);
 
     return rc ? rc : sync_write(probe->data_dir, &probe->user);
 }

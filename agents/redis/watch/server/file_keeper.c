@@ -10,7 +10,7 @@
 #include <errno.h>
 #include <string.h>
 
-#define DISPLAY_MS 3600000 /* The status mentions the files for this long. */
+constexpr int DISPLAY_MS = 3600000; /* The status mentions the files for this long. */
 
 struct file_keeper {
     struct watch *watch;
@@ -29,7 +29,7 @@ struct file_keeper {
 static int keep_files(void *data)
 {
     const struct file_keeper *keeper = data;
-    cleanup_strlist struct strlist settings = {0};
+    cleanup_strlist struct strlist settings = {};
     cleanup_free char *name = xasprintf(SET_ASIDE_EPOCH_NAME, keeper->epoch);
 
     state_file_read_pairs(keeper->watch->context.state_dir, REDIS_DATA_FILE, &settings);
@@ -86,7 +86,7 @@ static bool save_once(struct file_keeper *keeper, uint64_t epoch)
         log_warning("BGSAVE has failed or is not allowed; only the last RDB file can be set aside");
         return true;
     }
-    if (commands_send(keeper->watch->commands, NULL, NULL, COMMAND("BGSAVE")) == 0)
+    if (commands_send(keeper->watch->commands, nullptr, nullptr, COMMAND("BGSAVE")) == 0)
         keeper->saved_epoch = epoch;
     return false;
 }
@@ -104,7 +104,7 @@ static bool save_before_replacement(struct file_keeper *keeper, uint64_t epoch)
             return true;
         on_files_kept(keeper, -EIO);
     }
-    if (commands_send(keeper->watch->commands, NULL, NULL, COMMAND("BGSAVE")) == 0) {
+    if (commands_send(keeper->watch->commands, nullptr, nullptr, COMMAND("BGSAVE")) == 0) {
         keeper->saved_epoch = epoch;
         keeper->sent_s = p->unix_s;
     }

@@ -12,8 +12,9 @@
 #include <inttypes.h>
 #include <time.h>
 
-#define REAP_MS   3000 /* Redis has reaped even a large fork within this time after the kill. */
-#define LOCATE_MS 3000 /* The interval at which a move to another cgroup is looked for. */
+constexpr int REAP_MS =
+    3000; /* Redis has reaped even a large fork within this time after the kill. */
+constexpr int LOCATE_MS = 3000; /* The interval at which a move to another cgroup is looked for. */
 
 struct oom_monitor {
     struct watch *watch;
@@ -84,7 +85,7 @@ static void judge_fork(struct oom_monitor *monitor, const struct redis_info *inf
 
     if (!lost_sync && !lost_save)
         return;
-    kills->fork_s = (uint64_t)time(NULL);
+    kills->fork_s = (uint64_t)time(nullptr);
     if (lost_sync)
         kills->sync_s = kills->fork_s;
     record(monitor, "a fork of Redis");
@@ -114,7 +115,7 @@ void oom_monitor_on_exit(struct oom_monitor *monitor)
 
     if (!has_risen(monitor))
         return;
-    kills->server_s = (uint64_t)time(NULL);
+    kills->server_s = (uint64_t)time(nullptr);
     kills->server_epoch = monitor->watch->protocol->own.epoch;
     record(monitor, "Redis");
 }

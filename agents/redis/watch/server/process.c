@@ -20,11 +20,11 @@
 #include <signal.h>
 #include <string.h>
 
-#define EXIT_POLL_MIN_MS 10  /* The polling interval for a primary with 1 GiB or more. */
-#define EXIT_POLL_MAX_MS 300 /* Beyond this, the second regular poll is as fast. */
-#define DRAIN_POLL_MS    2
-#define DRAIN_TIMEOUT_MS 50
-#define GIB              (1LL << 30)
+constexpr int EXIT_POLL_MIN_MS = 10;  /* The polling interval for a primary with 1 GiB or more. */
+constexpr int EXIT_POLL_MAX_MS = 300; /* Beyond this, the second regular poll is as fast. */
+constexpr int DRAIN_POLL_MS = 2;
+constexpr int DRAIN_TIMEOUT_MS = 50;
+#define GIB (1LL << 30)
 
 struct process_monitor {
     struct watch *watch;
@@ -144,7 +144,7 @@ bool process_monitor_attach(struct process_monitor *monitor)
     }
     local->process = process;
     oom_monitor_on_attach(watch->oom_monitor);
-    local->stored = is_recorded ? redis_stored_load(&watch->context) : (struct redis_stored){0};
+    local->stored = is_recorded ? redis_stored_load(&watch->context) : (struct redis_stored){};
     local->awaits_aof = is_recorded && redis_data_awaits_aof(&watch->server);
     local->last_response_ms = clock_ms();
     log_notice("monitoring Redis (pid %d)%s", (int)process.pid,

@@ -14,11 +14,11 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define PROBE_TIMEOUT_MS 3000
-#define PROBE_MS         1000
-#define EAGER_PROBE_MS   200   /* This applies while the server is about to attach. */
-#define REQUEST_MS       15000 /* A test's result and the operator's consent last this long. */
-#define MESSAGE_PREFIX   "redis-ha-upstream 1 %s "
+constexpr int PROBE_TIMEOUT_MS = 3000;
+constexpr int PROBE_MS = 1000;
+constexpr int EAGER_PROBE_MS = 200; /* This applies while the server is about to attach. */
+constexpr int REQUEST_MS = 15000;   /* A test's result and the operator's consent last this long. */
+#define MESSAGE_PREFIX "redis-ha-upstream 1 %s "
 
 /* The regular probe, or a test. The worker owns all of this while it is busy. */
 struct job {
@@ -218,12 +218,12 @@ static void on_tested(void *data, int rc)
 
 static void on_test_expired(void *watch)
 {
-    ((struct watch *)watch)->history.display.tested = (struct upstream_status){0};
+    ((struct watch *)watch)->history.display.tested = (struct upstream_status){};
 }
 
 static void start_test(struct job *job, const char *arguments)
 {
-    cleanup_upstream_login struct upstream_login login = {0};
+    cleanup_upstream_login struct upstream_login login = {};
     char address[HOST_PORT_SIZE];
     uint64_t id;
     int end = 0;
@@ -232,7 +232,7 @@ static void start_test(struct job *job, const char *arguments)
         return;
     if (worker_busy(job->worker) || id == job->status.test_id)
         return;
-    prepare_job(job, &login, address, arguments[end] ? arguments + end : NULL, id);
+    prepare_job(job, &login, address, arguments[end] ? arguments + end : nullptr, id);
     (void)worker_start(job->worker, examine, on_tested);
 }
 
@@ -271,7 +271,7 @@ void upstream_update(struct upstream *upstream)
     if (upstream->id == watch->protocol->config.upstream)
         return;
     upstream->id = watch->protocol->config.upstream;
-    *shown = (struct upstream_status){0};
+    *shown = (struct upstream_status){};
     if (upstream->id) {
         snprintf(shown->address, sizeof(shown->address), "%s", watch->params.upstream);
         log_notice("the cluster is a standby of %s, so no server is promoted", shown->address);

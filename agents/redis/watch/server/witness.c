@@ -13,10 +13,11 @@
 #include <errno.h>
 #include <stdio.h>
 
-#define PING_TIMEOUT_MS   300
-#define REPORT_EXPIRY_MS  3000 /* A sentinel-feed would have repeated its report three times. */
-#define QUERY_INTERVAL_MS 1000
-#define LOCAL_SERVER      0 /* Replaces the node ID in a report about the local server. */
+constexpr int PING_TIMEOUT_MS = 300;
+constexpr int REPORT_EXPIRY_MS =
+    3000; /* A sentinel-feed would have repeated its report three times. */
+constexpr int QUERY_INTERVAL_MS = 1000;
+constexpr int LOCAL_SERVER = 0; /* Replaces the node ID in a report about the local server. */
 
 struct witness {
     struct watch *watch;
@@ -153,7 +154,7 @@ void witness_ping(struct witness *witness, uint32_t node)
     const struct watch *watch = witness->watch;
     char host[HOST_SIZE];
     struct redis_endpoint endpoint = {.host = host,
-                                      .tls = watch->server.uses_tls ? &no_certificates : NULL};
+                                      .tls = watch->server.uses_tls ? &no_certificates : nullptr};
     int rc;
 
     if (witness->connection)

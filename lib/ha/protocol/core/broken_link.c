@@ -6,8 +6,10 @@
  */
 #include "lib/ha/protocol/core/core.h"
 
-#define FORGET_MS  10000 /* A link without evidence is forgotten once the ring works this long. */
-#define RELEASE_MS 1500  /* A holder that is vetoed has released the virtual IP after this long. */
+constexpr int FORGET_MS =
+    10000; /* A link without evidence is forgotten once the ring works this long. */
+constexpr int RELEASE_MS =
+    1500; /* A holder that is vetoed has released the virtual IP after this long. */
 
 static bool is_missed(const struct protocol *p, const struct protocol_member *m)
 {
@@ -26,7 +28,7 @@ static uint32_t find_missed(const struct protocol *p)
 static uint32_t find_other_end(const struct protocol *p, const struct protocol_member *m)
 {
     const struct protocol_member *other =
-        m->peer.missed ? protocol_find_member(p, m->peer.missed) : NULL;
+        m->peer.missed ? protocol_find_member(p, m->peer.missed) : nullptr;
 
     if (!other || other->peer.missed != m->id)
         return 0;
@@ -45,7 +47,7 @@ const struct protocol_member *protocol_across_broken_link(const struct protocol 
     const uint32_t *end = p->broken_link.end;
 
     if (node != end[0] && node != end[1])
-        return NULL;
+        return nullptr;
     return protocol_find_member(p, end[node == end[0]]);
 }
 

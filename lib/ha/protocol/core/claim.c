@@ -10,10 +10,11 @@
 #include <errno.h>
 #include <sys/param.h>
 
-#define PERSIST_WAIT_MS  300  /* Longest wait for peers to persist the epoch and for a replica */
-#define REPLICA_POLL_MS  2    /* Interval between checks for a connected replica */
-#define CLAIM_POLL_MS    50   /* Interval between checks while a claim is in progress */
-#define CLAIM_TIMEOUT_MS 5000 /* Time limit for a claim that Pacemaker did not request */
+constexpr int PERSIST_WAIT_MS =
+    300; /* Longest wait for peers to persist the epoch and for a replica */
+constexpr int REPLICA_POLL_MS = 2;     /* Interval between checks for a connected replica */
+constexpr int CLAIM_POLL_MS = 50;      /* Interval between checks while a claim is in progress */
+constexpr int CLAIM_TIMEOUT_MS = 5000; /* Time limit for a claim that Pacemaker did not request */
 
 /* Replies to Pacemaker's promote request, if one is pending. */
 static void reply_to_promote(struct protocol *p, int result)

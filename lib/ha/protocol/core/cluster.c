@@ -17,7 +17,7 @@
 #include <sys/param.h>
 
 /* A server remains current for this long after it loses contact with the primary or with CPG. */
-#define CURRENT_MS 2000
+constexpr int CURRENT_MS = 2000;
 
 /* ---- Membership and quorum ---- */
 
@@ -28,7 +28,7 @@ const struct protocol_member *protocol_find_member(const struct protocol *p, uin
 
 const struct protocol_member *protocol_find_node(const struct protocol *p, uint32_t id)
 {
-    return id ? find_with_proxies(p, m, m->id == id) : NULL;
+    return id ? find_with_proxies(p, m, m->id == id) : nullptr;
 }
 
 /*
@@ -42,7 +42,7 @@ static struct protocol_member *add_member(struct protocol *p, uint32_t id)
     if (m)
         return m;
     if (!id || p->member + p->member_count == first_proxy(p))
-        return NULL;
+        return nullptr;
     m = &p->member[p->member_count++];
     m->id = id;
     return m;
@@ -81,7 +81,7 @@ static bool is_listed(const struct protocol_members *members, uint32_t id)
  */
 static void update_primary(struct protocol *p)
 {
-    p->primary = NULL;
+    p->primary = nullptr;
     for_each_member (p, m) {
         if (!m->has_reported || !responds_as(&m->last, MEMBER_ROLE_PRIMARY))
             continue;
@@ -402,7 +402,7 @@ static bool is_overtaken(const struct protocol_member *m, const struct redis_sta
 static void follow_members(struct protocol *p)
 {
     if (!find_member(p, m, m->last.newest.epoch >= newest_epoch(p)))
-        p->record = (struct protocol_record){0};
+        p->record = (struct protocol_record){};
     for_each_member (p, m)
         if (m->has_state)
             merge_report(p, m);
@@ -686,8 +686,8 @@ const struct protocol_member *protocol_writable_primary(const struct protocol *p
     const struct protocol_member *m = p->primary;
 
     if (!m || m->last.epoch <= p->record.ended)
-        return NULL;
-    return m->last.epoch >= newest_epoch(p) ? m : NULL;
+        return nullptr;
+    return m->last.epoch >= newest_epoch(p) ? m : nullptr;
 }
 
 /* Returns the node that was promoted in the newest epoch, or NULL if it is not known. */

@@ -8,7 +8,7 @@
 #include <string.h>
 
 /* An election waits this long for a running server whose redis-watch is down. */
-#define UNWATCHED_MS 30000
+constexpr int UNWATCHED_MS = 30000;
 
 /*
  * Rule 2: returns true if the position of `m` is final. A replica's seal counts only if it knew

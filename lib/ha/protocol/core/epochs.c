@@ -39,7 +39,7 @@ static const struct redis_timeline *parent_of(const struct protocol *p,
         if (redis_replid_equal(&earlier->replid, &timeline->replid))
             return earlier;
     }
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -50,7 +50,7 @@ static const struct redis_timeline *parent_of(const struct protocol *p,
 static uint64_t epoch_of(const struct protocol *p, const struct redis_replid *replid,
                          uint64_t offset)
 {
-    const struct redis_timeline *timeline = NULL;
+    const struct redis_timeline *timeline = nullptr;
 
     for (size_t i = p->record.timeline_count; i > 0 && !timeline; i--)
         if (redis_replid_equal(&p->record.timelines[i - 1].replid, replid))
@@ -390,7 +390,7 @@ struct redis_holder *protocol_holder_slot(struct protocol_record *record, uint32
     if (record->holder_count < REDIS_MEMBERS_MAX)
         slot = &record->holders[record->holder_count++];
     else if (slot->epoch >= epoch)
-        return NULL;
+        return nullptr;
     *slot = (struct redis_holder){.node = node};
     return slot;
 }

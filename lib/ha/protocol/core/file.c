@@ -5,7 +5,7 @@
  */
 #include "lib/ha/protocol/core/core.h"
 
-#define AOF_CHECKPOINT_MS 2000 /* Interval between stored positions when AOF is enabled */
+constexpr int AOF_CHECKPOINT_MS = 2000; /* Interval between stored positions when AOF is enabled */
 
 /* Adopts the epoch file that was read at startup. */
 void protocol_on_file_loaded(struct protocol *p, const struct protocol_record *record,
@@ -45,7 +45,7 @@ static void set_stored(struct protocol *p, struct protocol_position position, bo
 /* Records that nothing is known about the data files. */
 static void clear_stored(struct protocol *p)
 {
-    set_stored(p, (struct protocol_position){0}, false);
+    set_stored(p, (struct protocol_position){}, false);
 }
 
 /* Rule 3: stores the final position of a server that is about to be stopped. */

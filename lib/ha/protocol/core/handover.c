@@ -19,26 +19,26 @@
 #include <sys/param.h>
 
 /* Once one replica has caught up, the others get this long, so that priority can decide. */
-#define GRACE_MS 100
+constexpr int GRACE_MS = 100;
 /* A primary without a suitable replica waits this long for one to connect. */
-#define CONNECT_WAIT_MS 3000
+constexpr int CONNECT_WAIT_MS = 3000;
 /* The time limit of a pause. It leaves the rest of a second for the promotion. */
-#define PAUSE_MS 700
+constexpr int PAUSE_MS = 700;
 /* redis-ha has seen the target keep up, so a switchover waits only this long for it. */
-#define SWITCHOVER_CATCH_UP_MS 2000
+constexpr int SWITCHOVER_CATCH_UP_MS = 2000;
 /* Any other demotion waits this long for the successors' schedulers, before it pauses. */
-#define PREDICTION_MS 1500
+constexpr int PREDICTION_MS = 1500;
 /* Pacemaker gets this long to notice the restored scores and drop the target's promotion. */
-#define CANCEL_MS 1000
+constexpr int CANCEL_MS = 1000;
 /* A replica waits this long for the end of the stream, in which TCP can retransmit three times. */
-#define END_OF_STREAM_MS 3000
+constexpr int END_OF_STREAM_MS = 3000;
 /* If another replica can take over, it waits only this long to be chosen by Pacemaker. */
-#define BYSTANDER_MS 500
+constexpr int BYSTANDER_MS = 500;
 
-#define STEP_DOWN_MS      8000 /* Time limit for a handover that Pacemaker did not request */
-#define DETACH_RESERVE_MS 500  /* Time before the deadline that is reserved for detaching */
-#define OVERRUN_MS        1000 /* Time after the deadline at which the request fails */
-#define POLL_MS           20   /* Interval between checks during a handover */
+constexpr int STEP_DOWN_MS = 8000; /* Time limit for a handover that Pacemaker did not request */
+constexpr int DETACH_RESERVE_MS = 500; /* Time before the deadline that is reserved for detaching */
+constexpr int OVERRUN_MS = 1000;       /* Time after the deadline at which the request fails */
+constexpr int POLL_MS = 20;            /* Interval between checks during a handover */
 
 /* Returns true if the local server is at any step of a handover. */
 static bool handover_in_progress(const struct protocol *p)

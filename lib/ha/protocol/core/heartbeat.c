@@ -15,19 +15,20 @@
 
 #include <sys/param.h>
 
-#define INTERVAL_MS     100  /* Interval between heartbeats */
-#define JITTER_MS       20   /* A heartbeat is overdue if it is delayed by more than this */
-#define RETRY_MS        40   /* Interval while the heartbeat of a peer is overdue */
-#define LATE_MS         220  /* Silence after which the ring is probed; allows for one loss */
-#define SILENT_MS       80   /* A late peer is silent once the ring has been stalled this long */
-#define PROBE_GAP_MS    10   /* Separates two probes, so that they cannot share a token visit */
-#define OWN_STALL_MS    200  /* A longer gap between events means that this daemon was stalled */
-#define UNHEARD_MS      3000 /* Time without a connection after which a peer is reported */
-#define SILENCE_STEP_MS 50   /* Resolution of the reported silence */
-#define LARGE_EVERY     4    /* One in this many heartbeats is also sent as a large copy */
+constexpr int INTERVAL_MS = 100; /* Interval between heartbeats */
+constexpr int JITTER_MS = 20;    /* A heartbeat is overdue if it is delayed by more than this */
+constexpr int RETRY_MS = 40;     /* Interval while the heartbeat of a peer is overdue */
+constexpr int LATE_MS = 220;     /* Silence after which the ring is probed; allows for one loss */
+constexpr int SILENT_MS = 80; /* A late peer is silent once the ring has been stalled this long */
+constexpr int PROBE_GAP_MS = 10; /* Separates two probes, so that they cannot share a token visit */
+constexpr int OWN_STALL_MS =
+    200; /* A longer gap between events means that this daemon was stalled */
+constexpr int UNHEARD_MS = 3000;    /* Time without a connection after which a peer is reported */
+constexpr int SILENCE_STEP_MS = 50; /* Resolution of the reported silence */
+constexpr int LARGE_EVERY = 4;      /* One in this many heartbeats is also sent as a large copy */
 
 /* One probe may return although a node is lost, if the idle token was resting on this node. */
-#define PROBES_TO_DISCONNECT 2
+constexpr int PROBES_TO_DISCONNECT = 2;
 
 /* ---- Peers ---- */
 

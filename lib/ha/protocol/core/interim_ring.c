@@ -12,7 +12,7 @@
 
 #include <sys/param.h>
 
-#define STALL_MS 300 /* Corosync must have delivered nothing for this long. */
+constexpr int STALL_MS = 300; /* Corosync must have delivered nothing for this long. */
 
 /* This bit distinguishes the number of an interim ring from that of corosync's ring. */
 #define INTERIM_BIT 0x80000000U
@@ -26,7 +26,7 @@ uint64_t protocol_corosync_ring(const struct protocol *p)
 static void switch_ring(struct protocol *p, uint32_t lost, bool includes_lost)
 {
     struct protocol_members ring = {.ring = p->ring.number ^ INTERIM_BIT, .quorum = p->ring.quorum};
-    struct protocol_members group = {0};
+    struct protocol_members group = {};
     struct protocol_event quorum = {.ring = ring.ring, .quorate = true};
 
     for_each_with_proxies (p, m) {

@@ -5,7 +5,7 @@
  */
 #include "lib/ha/protocol/core/core.h"
 
-#define SET_ASIDE_RETRY_MS 5000
+constexpr int SET_ASIDE_RETRY_MS = 5000;
 
 /* Returns the resumption for the timeline of the claimed epoch. */
 struct redis_resumption protocol_next_resumption(const struct protocol *p, bool passes_over_files)

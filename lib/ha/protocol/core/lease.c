@@ -8,11 +8,12 @@
 
 #include <sys/param.h>
 
-#define SLOW_TICK_MS  700 /* Interval between ticks while all grants arrive */
-#define GRANT_LATE_MS 150 /* Age of a grant at which ticks return to their usual interval */
-#define TICK_LATE_MS  50  /* Delay of a tick at which link polling starts */
-#define LINK_POLL_MS  100 /* Interval between link polls */
-#define CONFIRM_MS    200 /* Time allowed for confirming a pause; deducted from the lease */
+constexpr int SLOW_TICK_MS = 700; /* Interval between ticks while all grants arrive */
+constexpr int GRANT_LATE_MS =
+    150;                          /* Age of a grant at which ticks return to their usual interval */
+constexpr int TICK_LATE_MS = 50;  /* Delay of a tick at which link polling starts */
+constexpr int LINK_POLL_MS = 100; /* Interval between link polls */
+constexpr int CONFIRM_MS = 200;   /* Time allowed for confirming a pause; deducted from the lease */
 
 /*
  * With any of these pause reasons, another primary may exist or may soon be promoted. No write may

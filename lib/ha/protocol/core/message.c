@@ -14,12 +14,12 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define VERSION_AT  2
-#define KIND_AT     3
-#define LENGTH_AT   4
-#define HEADER_SIZE 6
+constexpr int VERSION_AT = 2;
+constexpr int KIND_AT = 3;
+constexpr int LENGTH_AT = 4;
+constexpr int HEADER_SIZE = 6;
 
-#define KIND_HEARTBEAT 0 /* The other kinds are those of enum redis_message_kind. */
+constexpr int KIND_HEARTBEAT = 0; /* The other kinds are those of enum redis_message_kind. */
 
 static const uint8_t magic[2] = {'R', 'H'};
 
@@ -53,7 +53,7 @@ static uint64_t walk_number(struct cursor *c, uint64_t value, size_t width, uint
     return le64toh(wire) <= max ? le64toh(wire) : 0;
 }
 
-#define WALK(c, field, width, max) ((field) = (__typeof__(field))walk_number(c, field, width, max))
+#define WALK(c, field, width, max) ((field) = (typeof(field))walk_number(c, field, width, max))
 #define NUMBER(c, field)           WALK(c, field, sizeof(field), UINT64_MAX)
 #define ENUM(c, field, max)        WALK(c, field, 1, max)
 #define FLAG(c, field)             WALK(c, field, 1, 1)
@@ -161,7 +161,7 @@ static void walk_vote(struct cursor *c, struct redis_vote *vote, size_t server_c
 /* A later release may send more holders than this one keeps, and more probe results too. */
 static void walk_holders(struct cursor *c, struct redis_state_message *state)
 {
-    struct redis_holder discarded = {0};
+    struct redis_holder discarded = {};
 
     NUMBER(c, state->holder_count);
     for (size_t i = 0; i < state->holder_count; i++) {
@@ -176,7 +176,7 @@ static void walk_holders(struct cursor *c, struct redis_state_message *state)
 
 static void walk_reachability(struct cursor *c, struct redis_reachability *state)
 {
-    struct redis_probe_result discarded = {0};
+    struct redis_probe_result discarded = {};
 
     for (size_t i = 0; i < PATHS_PROBED; i++)
         NUMBER(c, state->targets.port[i]);

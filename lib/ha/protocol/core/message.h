@@ -14,7 +14,6 @@
 #include "lib/ha/protocol/core/paths.h"
 #include "lib/ha/protocol/core/quorum.h"
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <string.h>

@@ -6,7 +6,6 @@
 #ifndef RHA_LIB_HA_PROTOCOL_CORE_PATHS_H
 #define RHA_LIB_HA_PROTOCOL_CORE_PATHS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 #define PATH_CLIENT_PORTS 2  /* The lowest ones, or the lowest and that of /ready. */

@@ -20,7 +20,7 @@ static struct quorum_position offered_position(const struct redis_vote *vote, ui
                                                uint64_t offset)
 {
     if (vote->has_rejected_writes || !vote->has_position)
-        return (struct quorum_position){0};
+        return (struct quorum_position){};
     return (struct quorum_position){epoch, offset};
 }
 
@@ -31,7 +31,7 @@ static const struct redis_timeline *synchronous_since(const struct protocol *p, 
          i--)
         if (p->record.timelines[i - 1].epoch == epoch)
             return &p->record.timelines[i - 1];
-    return NULL;
+    return nullptr;
 }
 
 /* Only votes from this ring count, because an absent node may have lost its epoch file since. */
@@ -83,7 +83,7 @@ static const struct protocol_member *find_provable(const struct protocol *p,
                                                    const struct rank_input *input,
                                                    const struct rank_result *rank)
 {
-    const struct protocol_member *best = NULL;
+    const struct protocol_member *best = nullptr;
 
     for_each_member (p, m) {
         if (rank->score[m - p->member] <= RANK_SCORE_NEVER || !can_be_proven(p, m))
@@ -153,9 +153,9 @@ static const struct protocol_member *rank_survivors(const struct protocol *p,
     rank_candidates(&input, &result);
     winner = find_provable(p, &input, &result);
     if (!winner || !has_only_proven_successors(p, winner->last.epoch))
-        return NULL;
+        return nullptr;
     if (find_member(p, m, is_stopping_with_more(m, winner)))
-        return NULL;
+        return nullptr;
     *rank = result;
     return winner;
 }
@@ -168,13 +168,13 @@ static const struct protocol_member *overrule_ranking(const struct protocol *p,
     const struct protocol_member *last = protocol_last_primary(p);
 
     if (find_member(p, m, has_unknown_epoch(p, m)))
-        return NULL;
+        return nullptr;
     if (last && last->last.live && can_be_proven(p, last))
         return last;
     if (!protocol_newest_timeline(p)->is_durable)
-        return NULL;
+        return nullptr;
     if (find_member(p, m, is_starting(p, m)) && !find_member(p, m, is_being_promoted(p, m)))
-        return NULL;
+        return nullptr;
     return rank_survivors(p, input, rank);
 }
 
@@ -393,11 +393,11 @@ static const struct protocol_member *find_runner_up(const struct protocol *p,
     struct rank_result unused;
 
     if (!last || !has_recovered_from_aof(p, last))
-        return NULL;
+        return nullptr;
     if (last != &p->member[winner])
         return last;
     if (find_member(p, m, m != last && has_uncertain_data(p, m)))
-        return NULL;
+        return nullptr;
     input = *all;
     input.candidate[winner].epoch = 0;
     return rank_survivors(p, &input, &unused);

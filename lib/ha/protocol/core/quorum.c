@@ -50,7 +50,7 @@ size_t quorum_confirmations(const struct quorum_servers *servers, uint32_t prima
 
 void quorum_forget(struct quorum_memory *memory)
 {
-    *memory = (struct quorum_memory){0};
+    *memory = (struct quorum_memory){};
 }
 
 /* Whatever the server confirmed before it forgot, a primary has had at any later time. */

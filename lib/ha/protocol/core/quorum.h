@@ -14,7 +14,6 @@
 #ifndef RHA_LIB_HA_PROTOCOL_CORE_QUORUM_H
 #define RHA_LIB_HA_PROTOCOL_CORE_QUORUM_H
 
-#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 

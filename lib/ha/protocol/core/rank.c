@@ -183,7 +183,7 @@ static uint32_t find_unsealed(const struct rank_input *input)
  */
 static uint32_t find_unrelated_data(const struct rank_input *input)
 {
-    const struct rank_candidate *previous = NULL;
+    const struct rank_candidate *previous = nullptr;
 
     for_each_candidate (input, c) {
         if (!is_present(c) || c->last->empty)
@@ -201,7 +201,7 @@ static uint32_t find_unrelated_data(const struct rank_input *input)
  */
 static const struct rank_candidate *best_contender(const struct rank_input *input, uint64_t top)
 {
-    const struct rank_candidate *best = NULL;
+    const struct rank_candidate *best = nullptr;
     bool any_data = find_node(input, c, is_present(c) && !c->last->empty);
 
     for_each_candidate (input, c) {
@@ -235,7 +235,7 @@ static bool has_unknown_offset(const struct rank_input *input, uint64_t top)
 static const struct rank_candidate *best_after_restart(const struct rank_input *input, uint64_t top)
 {
     const struct rank_candidate *best = best_contender(input, top);
-    const struct rank_candidate *last_primary = NULL;
+    const struct rank_candidate *last_primary = nullptr;
 
     if (!has_unknown_offset(input, top))
         return best;
@@ -243,13 +243,13 @@ static const struct rank_candidate *best_after_restart(const struct rank_input *
         if (is_contender(c, top) && c->last_primary)
             last_primary = c;
     if (!last_primary)
-        return NULL;
+        return nullptr;
     /* No unknown offset can exceed the known offset of the last primary. */
     if (last_primary->last->exact)
         return best;
     /* A server with a known offset may have more than the last primary is certain to have. */
     if (best && best->last->offset > last_primary->last->offset)
-        return NULL;
+        return nullptr;
     return last_primary;
 }
 
@@ -396,7 +396,7 @@ static const struct rank_candidate *find_forced(const struct rank_input *input)
     for_each_candidate (input, c)
         if (is_responding(c) && c->last->forced)
             return c;
-    return NULL;
+    return nullptr;
 }
 
 /* Rule 3: returns why the best available server must not be promoted, or RANK_REASON_NONE. */
@@ -494,7 +494,7 @@ static const struct rank_candidate *best_by_estimate(const struct rank_input *in
 
     if (best && !best->was_disconnected)
         return best;
-    best = NULL;
+    best = nullptr;
     for_each_candidate (input, c)
         if (is_contender(c, top) && !c->was_disconnected && (!best || rank_is_higher(c, best)))
             best = c;

@@ -7,9 +7,9 @@
 #include <sys/param.h>
 
 /* A server has this long to exit after a stop's deadline. Redis waits up to 10 s for replicas. */
-#define SHUTDOWN_MS 15000
+constexpr int SHUTDOWN_MS = 15000;
 /* A snapshot of at most this age shows that the server is responsive right now. */
-#define RECENT_MS 20
+constexpr int RECENT_MS = 20;
 
 /*
  * Counts consecutive failed full resynchronizations, so that role.c can back off. If the replica's

@@ -7,9 +7,9 @@
 #include "lib/ha/protocol/core/core.h"
 
 /* A server counts as disconnected once it has not been current for this long beside a primary. */
-#define DISCONNECTED_MS 2000
+constexpr int DISCONNECTED_MS = 2000;
 
-_Static_assert(REDIS_MEMBERS_MAX <= 16, "struct redis_disconnected has one bit for each holder");
+static_assert(REDIS_MEMBERS_MAX <= 16, "struct redis_disconnected has one bit for each holder");
 
 /* A node that only votes has never reported. */
 static size_t count_servers(const struct protocol *p)
@@ -29,8 +29,8 @@ static const struct protocol_member *working_primary(const struct protocol *p)
     const struct protocol_member *primary = protocol_writable_primary(p);
 
     if (!primary || !protocol_quorate(p) || newest_servers(p)->count)
-        return NULL;
-    return primary->fresh && primary->last.writable ? primary : NULL;
+        return nullptr;
+    return primary->fresh && primary->last.writable ? primary : nullptr;
 }
 
 /* Records the servers that the primary works without. A new offset alone is not worth a write. */

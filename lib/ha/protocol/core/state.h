@@ -523,22 +523,21 @@ struct protocol {
 };
 
 /* Iterates over all known nodes that have a vote. No rule of the election sees any other. */
-#define for_each_member(p, m)                                                                      \
-    for (__auto_type m = (p)->member; m < (p)->member + (p)->member_count; m++)
+#define for_each_member(p, m) for (auto m = (p)->member; m < (p)->member + (p)->member_count; m++)
 
 #define first_proxy(p) ((p)->member + NODES_MAX - (p)->config.proxy_count)
 
 /* Iterates over the proxy nodes. */
-#define for_each_proxy(p, m) for (__auto_type m = first_proxy(p); m < (p)->member + NODES_MAX; m++)
+#define for_each_proxy(p, m) for (auto m = first_proxy(p); m < (p)->member + NODES_MAX; m++)
 
 /* Iterates over the members, of which there is at least one, and then over the proxy nodes. */
 #define for_each_with_proxies(p, m)                                                                \
-    for (__auto_type m = (p)->member; m < (p)->member + NODES_MAX;                                 \
+    for (auto m = (p)->member; m < (p)->member + NODES_MAX;                                        \
          m = m + 1 == (p)->member + (p)->member_count ? first_proxy(p) : m + 1)
 
 #define find_first(for_each, p, m, condition)                                                      \
     ({                                                                                             \
-        const struct protocol_member *found_ = NULL;                                               \
+        const struct protocol_member *found_ = nullptr;                                            \
         for_each(p, m) if (!found_ && (condition)) found_ = m;                                     \
         found_;                                                                                    \
     })

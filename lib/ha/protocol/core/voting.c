@@ -25,7 +25,7 @@ bool protocol_is_retained(const struct protocol *p, uint32_t node)
 /* Returns the nodes that run Redis or have done so, as far as this one knows. */
 struct quorum_servers protocol_known_servers(const struct protocol *p)
 {
-    struct quorum_servers servers = {0};
+    struct quorum_servers servers = {};
 
     for_each_member (p, m) {
         bool runs_redis = m->in_group || protocol_find_holder(p, m->id)->node;
@@ -58,9 +58,9 @@ static struct quorum_position real_position(const struct protocol *p)
     bool is_known = p->server.answered && p->server.snapshot.run != PROTOCOL_RUN_UNKNOWN;
 
     if (!is_known || p->server.snapshot.loading)
-        return (struct quorum_position){0};
+        return (struct quorum_position){};
     if (!p->own.epoch || !p->own.exact || p->own.files_missing)
-        return (struct quorum_position){0};
+        return (struct quorum_position){};
     return (struct quorum_position){p->own.epoch, p->own.offset};
 }
 

@@ -61,7 +61,7 @@ static bool can_replace_unreachable(const struct protocol *p, const struct proto
  */
 uint32_t protocol_auto_switchover_target(const struct protocol *p)
 {
-    const struct protocol_member *best = NULL;
+    const struct protocol_member *best = nullptr;
     bool interim = protocol_is_interim_primary(p);
     bool is_unreachable = p->reachability.must_hand_over && protocol_has_lease(p);
 

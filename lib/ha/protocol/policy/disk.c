@@ -8,12 +8,13 @@
 
 #include <sys/param.h>
 
-#define STALL_MS 500 /* A write that takes this long has stalled. */
+constexpr int STALL_MS = 500; /* A write that takes this long has stalled. */
 /* A shared stall does not end everywhere at once, so a disk is not trusted for this long. */
-#define RECOVERY_MS 5000
+constexpr int RECOVERY_MS = 5000;
 /* A slower probe counts once the primary has waited this many times as long. */
-#define WAIT_PER_PROBE 4
-#define SLOWEST_MS     2000 /* A longer one is taken for a shared stall that comes in bursts. */
+constexpr int WAIT_PER_PROBE = 4;
+constexpr int SLOWEST_MS =
+    2000; /* A longer one is taken for a shared stall that comes in bursts. */
 
 /* Returns how long a probe may take. A slow disk is better than one that does not return. */
 static uint64_t probe_limit_ms(const struct protocol *p)

@@ -15,11 +15,11 @@
 #include "lib/ha/protocol/policy/policy.h"
 
 /* A barred early primary waits this long, the time of a demotion, for a successor to catch up. */
-#define SUCCESSOR_MS 30000
+constexpr int SUCCESSOR_MS = 30000;
 /* Pacemaker normally promotes within this time after a demotion in the same transition. */
-#define PROMOTION_DELAY_MS 100
+constexpr int PROMOTION_DELAY_MS = 100;
 /* With requires=quorum, a query that did not lead to a promotion is repeated after this time. */
-#define REPEAT_QUERY_MS 300
+constexpr int REPEAT_QUERY_MS = 300;
 
 /*
  * Returns true if Pacemaker has demoted the primary but has not promoted a successor in the usual

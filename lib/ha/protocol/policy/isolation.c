@@ -16,7 +16,7 @@
 #define STALL_MS (2 * PROTOCOL_STATE_INTERVAL_MS + 500)
 
 /* A primary that has served clients alone for this much longer has too much to lose. */
-#define UNREPLICATED_MS 10000
+constexpr int UNREPLICATED_MS = 10000;
 
 /*
  * Records when a client last wrote, and when a replica last made progress or had everything. For a

@@ -15,14 +15,17 @@
 
 #include <sys/param.h>
 
-#define OBSERVERS_MIN 2    /* A single observer cannot determine which side has failed. */
-#define CONFIRM_MS    2000 /* This exceeds the time by which two nodes' reports can differ. */
-#define DECAY         4 /* Time at fault is forgiven this many times more slowly than it adds up. */
-#define PENALTY_MAX   (DECAY * (CONFIRM_MS + PROTOCOL_PROBE_TIMEOUT_MS))
-#define COOLDOWN_MS   10000 /* A node that has lost a job must then be reached for this long. */
-#define EXPIRY_MS     60000 /* A verdict ends after this long without evidence either way. */
-#define STALL_MS      300   /* After a longer stall of the ring, reports may be out of date. */
-#define REPORT_MS     900   /* While a probe fails, a working ring delivers a report this often. */
+constexpr int OBSERVERS_MIN = 2; /* A single observer cannot determine which side has failed. */
+constexpr int CONFIRM_MS = 2000; /* This exceeds the time by which two nodes' reports can differ. */
+constexpr int DECAY =
+    4; /* Time at fault is forgiven this many times more slowly than it adds up. */
+#define PENALTY_MAX (DECAY * (CONFIRM_MS + PROTOCOL_PROBE_TIMEOUT_MS))
+constexpr int COOLDOWN_MS =
+    10000; /* A node that has lost a job must then be reached for this long. */
+constexpr int EXPIRY_MS = 60000; /* A verdict ends after this long without evidence either way. */
+constexpr int STALL_MS = 300;    /* After a longer stall of the ring, reports may be out of date. */
+constexpr int REPORT_MS =
+    900; /* While a probe fails, a working ring delivers a report this often. */
 /* The time from a fault to the verdict, which waits for the observer whose probe comes last. */
 #define DETECTION_MS (PROTOCOL_PROBE_INTERVAL_MS + PROTOCOL_PROBE_TIMEOUT_MS + CONFIRM_MS)
 
@@ -143,7 +146,7 @@ static void add_result(struct tally *tally, const struct protocol_member *from,
 static struct tally tally_probes_of(const struct protocol *p, const struct protocol_member *target,
                                     unsigned paths)
 {
-    struct tally tally = {0};
+    struct tally tally = {};
 
     for_each_peer_report (p, m)
         add_result(&tally, m, target, paths);
@@ -204,7 +207,7 @@ static struct evidence weigh_inbound(const struct protocol *p, enum redis_path p
 
 static bool is_reached_by_proxy(const struct protocol *p, const struct protocol_member *target)
 {
-    struct tally tally = {0};
+    struct tally tally = {};
 
     for_each_proxy (p, m)
         if (m->fresh && !is_self(p, m))
@@ -337,7 +340,7 @@ static bool reports_are_outdated(const struct protocol *p)
 static bool judge_path(struct protocol *p, enum redis_path path, bool has_evidence)
 {
     struct protocol_path *state = &p->reachability.path[path];
-    struct evidence evidence = {0};
+    struct evidence evidence = {};
 
     if (has_evidence)
         evidence = path < PATHS_PROBED ? weigh_inbound(p, path) : weigh_outbound(p, path);

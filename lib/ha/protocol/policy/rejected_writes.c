@@ -30,7 +30,7 @@ static bool has_better_dataset(const struct protocol *p, const struct protocol_m
  */
 void protocol_yield_to_better_dataset(const struct protocol *p, struct redis_state_message *state)
 {
-    const struct protocol_member *best = NULL;
+    const struct protocol_member *best = nullptr;
 
     if (!p->server.snapshot.has_rejected_writes || p->election.forced_ms)
         return;

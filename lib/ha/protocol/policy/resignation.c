@@ -8,12 +8,15 @@
 
 #include <sys/param.h>
 
-#define STALL_MS      300   /* Corosync must have delivered nothing for this long. */
-#define RESPONSIVE_MS 1000  /* A server whose last INFO is older is busy, or waits for its disk. */
-#define IDLE_MS       2500  /* A replica is idle after this time without a byte from its primary. */
-#define STARVED_MS    1500  /* The replicas must then lack writes for this long. */
-#define ELECTION_MS   10000 /* The others get this long to replace a primary that is running. */
-#define COOLDOWN_MS   60000 /* No running primary resigns this soon after any other has. */
+constexpr int STALL_MS = 300; /* Corosync must have delivered nothing for this long. */
+constexpr int RESPONSIVE_MS =
+    1000; /* A server whose last INFO is older is busy, or waits for its disk. */
+constexpr int IDLE_MS =
+    2500; /* A replica is idle after this time without a byte from its primary. */
+constexpr int STARVED_MS = 1500; /* The replicas must then lack writes for this long. */
+constexpr int ELECTION_MS =
+    10000; /* The others get this long to replace a primary that is running. */
+constexpr int COOLDOWN_MS = 60000; /* No running primary resigns this soon after any other has. */
 
 static bool is_responsive(const struct protocol *p)
 {

@@ -9,14 +9,14 @@
 #include <sys/param.h>
 
 /* After this, clients are sent to a new primary even if it lacks replicas. No other is writable. */
-#define REPLICA_WAIT_MS 500
-#define REPLICA_POLL_MS 5
+constexpr int REPLICA_WAIT_MS = 500;
+constexpr int REPLICA_POLL_MS = 5;
 /* A replica may fall behind for this long, as it does while it reconnects, and keep its readers. */
-#define STALE_MS 3000
+constexpr int STALE_MS = 3000;
 /* The last report of a daemon outlasts it until the next monitor can have started another. */
-#define UNWATCHED_MS 3500
+constexpr int UNWATCHED_MS = 3500;
 /* A daemon that has just joined waits this long to learn the state of all servers. */
-#define MEETING_MS 1000
+constexpr int MEETING_MS = 1000;
 
 /* Returns false until it is known whether this node's clients have to pass a gate. */
 static bool knows_mode(const struct protocol *p)
@@ -254,7 +254,7 @@ void protocol_describe_route(const struct protocol *p, struct redis_state_messag
     if (is_own && state->newest.epoch == p->route.reported_epoch)
         state->route = p->route.reported;
     else
-        state->route = (struct redis_route){0};
+        state->route = (struct redis_route){};
 }
 
 bool protocol_route(const struct protocol *p, struct redis_route *route)

@@ -6,10 +6,10 @@
 
 #include <string.h>
 
-#define RESEND_MS 5000  /* Interval at which an unchanged state is sent again */
-#define FORCED_MS 60000 /* Lifetime of a force-promote request */
-#define BUSY_MS   1200  /* Age of the last INFO at which a server counts as busy */
-#define BATCH_MS  200   /* Longest delay of a change that is not urgent */
+constexpr int RESEND_MS = 5000;  /* Interval at which an unchanged state is sent again */
+constexpr int FORCED_MS = 60000; /* Lifetime of a force-promote request */
+constexpr int BUSY_MS = 1200;    /* Age of the last INFO at which a server counts as busy */
+constexpr int BATCH_MS = 200;    /* Longest delay of a change that is not urgent */
 
 /*
  * Returns the process state to report. A replica that refuses our connection cannot be sealed. It

@@ -32,7 +32,7 @@ struct watermark aof_check_watermark(const struct redis_server *server)
 {
     struct watermark mark = watermark_load(server->context->state_dir);
 
-    return server->params->synchronous && mark.aof_base ? mark : (struct watermark){0};
+    return server->params->synchronous && mark.aof_base ? mark : (struct watermark){};
 }
 
 struct watermark aof_check_current_watermark(const char *state_dir,
@@ -43,7 +43,7 @@ struct watermark aof_check_current_watermark(const char *state_dir,
         mark.epoch == stored->watermark.epoch && mark.offset == stored->watermark.offset;
 
     if (predates_start && !stored->has_loaded_watermark)
-        return (struct watermark){0};
+        return (struct watermark){};
     return mark;
 }
 
@@ -61,7 +61,7 @@ static int last_file_open(const char *manifest, struct last_file *last)
     last->path = paths->item[paths->count - 1];
     if (!last->files.last_size)
         return 0;
-    bytes = mmap(NULL, last->files.last_size, PROT_READ, MAP_PRIVATE, last->files.last_fd, 0);
+    bytes = mmap(nullptr, last->files.last_size, PROT_READ, MAP_PRIVATE, last->files.last_fd, 0);
     if (bytes == MAP_FAILED)
         return -errno;
     last->bytes = bytes;

@@ -23,10 +23,7 @@ struct aof_files {
     int last_fd; /* The file to which the server appends, open for reading. */
 };
 
-#define AOF_FILES_CLOSED                                                                           \
-    {                                                                                              \
-        .last_fd = -1                                                                              \
-    }
+#define AOF_FILES_CLOSED {.last_fd = -1}
 
 /*
  * Returns 0, -ENOENT if the manifest or any file is missing, or another -errno. The manifest is

@@ -57,10 +57,10 @@ static void set_newest(struct strlist *settings, bool is_aof)
 
 char *redis_data_find_conflict(const struct redis_server *server, bool may_be_shared)
 {
-    cleanup_strlist struct strlist configured = {0};
+    cleanup_strlist struct strlist configured = {};
 
     if (!server->conf)
-        return NULL;
+        return nullptr;
     redis_data_configured(server, &configured);
     return redis_find_file_conflict(server, &configured, may_be_shared);
 }
@@ -144,8 +144,8 @@ bool redis_data_has_incomplete_aof(const struct redis_server *server, const stru
 {
     struct redis_stored stored = redis_stored_load(server->context);
     struct watermark mark = aof_check_current_watermark(server->context->state_dir, &stored);
-    cleanup_strlist struct strlist running = {0};
-    cleanup_free char *path = NULL;
+    cleanup_strlist struct strlist running = {};
+    cleanup_free char *path = nullptr;
     struct aof_probe probe = {.server = view->process.pid};
     int rc;
 
@@ -166,7 +166,7 @@ bool redis_data_has_incomplete_aof(const struct redis_server *server, const stru
 
 void redis_data_record(const struct redis_server *server, const struct redis_view *view)
 {
-    cleanup_strlist struct strlist running = {0};
+    cleanup_strlist struct strlist running = {};
 
     if (redis_state_check(server->context, REDIS_DATA_FILE))
         return;
@@ -187,7 +187,7 @@ void redis_data_record(const struct redis_server *server, const struct redis_vie
 void redis_data_record_shutdown(const struct redis_server *server, const struct redis_view *view,
                                 time_t requested)
 {
-    cleanup_strlist struct strlist recorded = {0};
+    cleanup_strlist struct strlist recorded = {};
     bool has_saved_rdb;
 
     /* Such a server may have replicated more than any file has. */
@@ -200,7 +200,7 @@ void redis_data_record_shutdown(const struct redis_server *server, const struct 
     if (view->has_incomplete_aof && has_saved_rdb)
         (void)set_aside_aof(server, SET_ASIDE_INCOMPLETE_NAME);
     if (is_aof_enabled(&recorded)) {
-        cleanup_free char *stamp = view->saved_position ? stamp_files(server, &recorded) : NULL;
+        cleanup_free char *stamp = view->saved_position ? stamp_files(server, &recorded) : nullptr;
 
         record_files(server, view, &recorded);
         strlist_assign(&recorded, xasprintf("twins=%s", stamp ? stamp : "no"));
@@ -215,13 +215,13 @@ void redis_data_record_shutdown(const struct redis_server *server, const struct 
 
 char *redis_data_changes(const struct redis_server *server, const struct redis_view *view)
 {
-    cleanup_strlist struct strlist running = {0}, configured = {0};
+    cleanup_strlist struct strlist running = {}, configured = {};
     unsigned int effects = LOCATES_RDB | LOCATES_AOF;
     const char *source = server->config;
-    cleanup_free char *line = NULL, *key = NULL;
+    cleanup_free char *line = nullptr, *key = nullptr;
 
     if (!server->conf)
-        return NULL;
+        return nullptr;
     /* While the flag is set, `appendonly` differs only because the agent has overridden it. */
     if (!redis_flag_is_set(server, REDIS_FLAG_OVERRIDES))
         effects |= SELECTS_FORMAT;
@@ -237,7 +237,7 @@ char *redis_data_changes(const struct redis_server *server, const struct redis_v
             source = "the resource parameters";
     }
     if (!line)
-        return NULL;
+        return nullptr;
     key = xasprintf("%.*s", (int)strcspn(line, " "), line);
     return finding_reason(FINDING_CONFIG_DRIFT, "setting", key, "value", line + strlen(key) + 1,
                           "place", source);
@@ -285,7 +285,7 @@ static char *find_abandoned_data(const struct redis_server *server, const struct
     /* Copying a file may drop the fractional seconds of its modification time. */
     previous_ms -= previous_ms % 1000;
     if (previous_ms <= times->aof_ms || previous_ms <= times->rdb_ms)
-        return NULL;
+        return nullptr;
     return redis_data_find_change(recorded, configured, is_aof ? LOCATES_AOF : LOCATES_RDB);
 }
 
@@ -347,7 +347,7 @@ static void keep_database_count(const struct strlist *recorded, struct strlist *
         return;
     log_warning("redis.conf has fewer databases than the data files; starting with `databases %s`",
                 previous);
-    strlist_append(options, "--databases", previous, NULL);
+    strlist_append(options, "--databases", previous, nullptr);
     copy_pair(recorded, "databases", configured);
 }
 
@@ -355,7 +355,7 @@ static enum ocf_exit check_conflicts(const struct redis_server *server,
                                      const struct strlist *configured)
 {
     cleanup_free char *conflict = redis_find_file_conflict(server, configured, false);
-    cleanup_free char *warning = NULL;
+    cleanup_free char *warning = nullptr;
 
     if (conflict)
         return ocf_fail(OCF_ERR_ARGS, "config: %s", conflict);
@@ -432,7 +432,7 @@ static void check_watermark(const struct redis_server *server, const struct strl
 static bool claim_shutdown_file(const struct redis_server *server, struct strlist *recorded,
                                 const struct strlist *configured, const struct redis_stored *stored)
 {
-    cleanup_free char *stamp = NULL;
+    cleanup_free char *stamp = nullptr;
 
     if (!stored->has_loaded_watermark || stored->files != PROTOCOL_FILES_CLEAN)
         return false;
@@ -459,9 +459,9 @@ static void protect_aof(const struct redis_server *server, struct redis_stored *
 
 enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strlist *options)
 {
-    cleanup_strlist struct strlist recorded = {0}, configured = {0};
+    cleanup_strlist struct strlist recorded = {}, configured = {};
     cleanup_close int lock = redis_lock_starts(server->context);
-    struct redis_stored stored = {0};
+    struct redis_stored stored = {};
     struct file_times times;
     bool loads_aof, needs_override;
     enum ocf_exit rc;
@@ -486,9 +486,9 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
     stored.from_aof = loads_aof && times.aof_ms;
     needs_override = loads_aof != is_aof_enabled(&configured);
     if (needs_override)
-        strlist_append(options, "--appendonly", loads_aof ? "yes" : "no", NULL);
+        strlist_append(options, "--appendonly", loads_aof ? "yes" : "no", nullptr);
     if (stored.from_aof && protects_files(server))
-        strlist_append(options, "--save", "", "--" AUTO_REWRITE, "0", NULL);
+        strlist_append(options, "--save", "", "--" AUTO_REWRITE, "0", nullptr);
     if (protects_files(server) && (loads_aof || is_aof_enabled(&configured)))
         protect_aof(server, &stored, options);
     redis_flag_set(server, REDIS_FLAG_OVERRIDES, needs_override || stored.from_aof);
@@ -505,7 +505,7 @@ enum ocf_exit redis_data_prepare(const struct redis_server *server, struct strli
 
 bool redis_data_uses_aof(const struct redis_server *server)
 {
-    cleanup_strlist struct strlist recorded = {0};
+    cleanup_strlist struct strlist recorded = {};
 
     state_file_read_pairs(server->context->state_dir, REDIS_DATA_FILE, &recorded);
     return is_aof_enabled(&recorded) || redis_conf_equals(server->conf, "appendonly", "yes");
@@ -541,7 +541,7 @@ bool redis_data_has_load_errors(const struct redis_server *server, const struct 
 static bool apply_setting(const struct redis_server *server, const struct redis_view *view,
                           const char *name, const char *value)
 {
-    int rc = redis_command_args(view->client, server->context->deadline, NULL, "CONFIG", "SET",
+    int rc = redis_command_args(view->client, server->context->deadline, nullptr, "CONFIG", "SET",
                                 name, value);
 
     if (rc)
@@ -578,7 +578,7 @@ static bool drop_rejected_commands(const struct redis_server *server, const stru
     if (view->state != REDIS_PRIMARY || !had_errors || view->info.aof_rewriting)
         return true;
     log_notice("rewriting the AOF without the commands that the server has rejected");
-    if (redis_command_args(view->client, server->context->deadline, NULL, "BGREWRITEAOF") == 0)
+    if (redis_command_args(view->client, server->context->deadline, nullptr, "BGREWRITEAOF") == 0)
         return true;
     return apply_setting(server, view, "appendonly", "no") &&
            apply_setting(server, view, "appendonly", "yes");

@@ -7,14 +7,14 @@
 #include "lib/ha/redis_resource/data/file_conflicts.h"
 #include "lib/ha/redis_resource/running/probe.h"
 
-#define CONFIG_GET_MS 500
+constexpr int CONFIG_GET_MS = 500;
 
 static const struct setting {
     const char *key;
     const char *fallback; /* The default of Redis. */
     unsigned int effects;
 } file_settings[] = {
-    {"dir", NULL, LOCATES_RDB | LOCATES_AOF},
+    {"dir", nullptr, LOCATES_RDB | LOCATES_AOF},
     {"dbfilename", "dump.rdb", LOCATES_RDB},
     {"appendonly", "no", SELECTS_FORMAT},
     {"appendfilename", "appendonly.aof", LOCATES_AOF},
@@ -35,7 +35,7 @@ static char *configured_value(const struct redis_server *server, const struct se
         return xstrdup(setting->fallback);
     if (!str_eq(setting->key, "dir"))
         return xstrdup(value ? value : setting->fallback);
-    directory = realpath(redis_conf_data_dir(server->conf), NULL);
+    directory = realpath(redis_conf_data_dir(server->conf), nullptr);
     return directory ? directory : xstrdup(redis_conf_data_dir(server->conf));
 }
 
@@ -58,7 +58,7 @@ bool redis_data_query(const struct redis_server *server, const struct redis_view
 
     for (size_t i = 0; i < ARRAY_SIZE(file_settings); i++) {
         const char *key = file_settings[i].key, *value;
-        cleanup_strlist struct strlist reply = {0};
+        cleanup_strlist struct strlist reply = {};
 
         if (redis_command_args(view->client, deadline, &reply, "CONFIG", "GET", key))
             return false;
@@ -83,5 +83,5 @@ char *redis_data_find_change(const struct strlist *recorded, const struct strlis
         if (value && !str_eq(value, strlist_lookup(configured, key)))
             return xasprintf("%s %s", key, value);
     }
-    return NULL;
+    return nullptr;
 }

@@ -14,8 +14,8 @@
 #include <string.h>
 #include <sys/file.h>
 
-#define LOCK_MS      5000
-#define LOCK_POLL_MS 5
+constexpr int LOCK_MS = 5000;
+constexpr int LOCK_POLL_MS = 5;
 
 struct server_file {
     /* The settings that together locate the file. The user is advised to change the first. */
@@ -36,8 +36,8 @@ void redis_add_auxiliary_files(const struct redis_server *server, struct strlist
 {
     for (size_t i = 0; i < ARRAY_SIZE(server_files); i++) {
         const char *key = server_files[i].keys[0];
-        bool is_data_file = server_files[i].keys[1] != NULL;
-        cleanup_free char *path = is_data_file ? NULL : redis_conf_path(server->conf, key);
+        bool is_data_file = server_files[i].keys[1] != nullptr;
+        cleanup_free char *path = is_data_file ? nullptr : redis_conf_path(server->conf, key);
 
         if (path)
             strlist_assign(settings, xasprintf("%s=%s", key, path));
@@ -79,7 +79,7 @@ static bool resource_exists(const struct redis_server *server, const char *resou
     cleanup_free char *run_dir =
         xasprintf("%.*s/%s", (int)(end - context->run_dir), context->run_dir, resource);
     struct ocf_context other = {.run_dir = run_dir};
-    cleanup_strlist struct strlist ids = {0};
+    cleanup_strlist struct strlist ids = {};
     struct proc_id id;
     int rc;
 
@@ -104,7 +104,7 @@ static const struct server_file *find_shared_file(const struct redis_server *ser
         if (file->may_be_shared == may_be_shared && is_same_file(file, configured, other))
             return file;
     }
-    return NULL;
+    return nullptr;
 }
 
 /*
@@ -115,15 +115,15 @@ static const struct server_file *find_shared_file(const struct redis_server *ser
 static char *find_unmanaged_server(const struct redis_server *server, const char *data_dir)
 {
     pid_t pid = redis_read_pidfile(server);
-    cleanup_free char *command = NULL;
+    cleanup_free char *command = nullptr;
     struct proc_id id;
 
     if (!pid || proc_identify(pid, &id))
-        return NULL;
+        return nullptr;
     if (!proc_runs_binary(&id, server->binary) || !proc_has_cwd(&id, data_dir))
-        return NULL;
+        return nullptr;
     if (server_is_managed(server->context, &id))
-        return NULL;
+        return nullptr;
 
     /* A server with stale data must not get the chance to save it. */
     if (redis_process_is_outdated(server->context, &id))
@@ -138,7 +138,7 @@ char *redis_find_file_conflict(const struct redis_server *server, const struct s
                                bool may_be_shared)
 {
     cleanup_free char *parent = xstrdup(server->context->state_dir);
-    cleanup_closedir DIR *resources = NULL;
+    cleanup_closedir DIR *resources = nullptr;
     const struct dirent *entry;
 
     *strrchr(parent, '/') = '\0';
@@ -146,7 +146,7 @@ char *redis_find_file_conflict(const struct redis_server *server, const struct s
     while (resources && (entry = readdir(resources))) {
         const char *resource = entry->d_name;
         cleanup_free char *state_dir = xasprintf("%s/%s", parent, resource);
-        cleanup_strlist struct strlist recorded = {0};
+        cleanup_strlist struct strlist recorded = {};
         const struct server_file *shared;
 
         if (resource[0] == '.' || str_eq(resource, server->context->instance))
@@ -161,7 +161,7 @@ char *redis_find_file_conflict(const struct redis_server *server, const struct s
         }
     }
     if (may_be_shared)
-        return NULL;
+        return nullptr;
     return find_unmanaged_server(server, strlist_lookup(configured, "dir"));
 }
 

@@ -16,13 +16,13 @@
 #include <sys/stat.h>
 #include <time.h>
 
-#define DIRECTORIES_MAX 10000
-#define CIB_MS          5000
-#define STATE_FILE      "set-aside"
-#define COPY_BYTES      (1 << 30)
+constexpr int DIRECTORIES_MAX = 10000;
+constexpr int CIB_MS = 5000;
+#define STATE_FILE "set-aside"
+constexpr int COPY_BYTES = 1 << 30;
 
 static const char *const keys[] = {"dbfilename", "appenddirname", "appendfilename"};
-#define FIRST_AOF_KEY 1
+constexpr int FIRST_AOF_KEY = 1;
 
 int set_aside_make_directory(const struct redis_server *server, const char *name, char **path)
 {
@@ -46,7 +46,7 @@ int set_aside_make_directory(const struct redis_server *server, const char *name
 static int move_files(const struct redis_server *server, const char *from, const char *to,
                       size_t first_key)
 {
-    cleanup_strlist struct strlist settings = {0};
+    cleanup_strlist struct strlist settings = {};
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
     cleanup_close int source = open(from, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     cleanup_close int target = source < 0 ? -1 : open(to, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
@@ -71,7 +71,7 @@ int set_aside_files(const struct redis_server *server, const char *directory)
 int set_aside_aof(const struct redis_server *server, const char *name)
 {
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    cleanup_free char *directory = NULL;
+    cleanup_free char *directory = nullptr;
     int rc = set_aside_make_directory(server, name, &directory);
 
     if (!rc)
@@ -99,8 +99,8 @@ int set_aside_mark_done(const struct redis_server *server, const char *request)
  */
 static char *make_request_xpath(const char *resource)
 {
-    time_t now = time(NULL);
-    struct tm utc = {0};
+    time_t now = time(nullptr);
+    struct tm utc = {};
     char digits[32] = "";
 
     gmtime_r(&now, &utc);
@@ -116,14 +116,14 @@ static char *find_request(const struct redis_server *server)
     const struct ocf_context *context = server->context;
     cleanup_free char *path = make_request_xpath(context->instance);
     cleanup_free char *done = state_file_read(context->state_dir, STATE_FILE);
-    cleanup_strlist struct strlist ids = {0};
+    cleanup_strlist struct strlist ids = {};
     struct deadline deadline = deadline_min(context->deadline, deadline_in(CIB_MS));
     int rc = cib_values(path, "//expression/@id", deadline, &ids);
 
     /* A slow CIB must not prevent ordinary starts. */
     if (rc)
         log_warning("cannot check whether a restore is in progress: %s", strerror(-rc));
-    return ids.count && !str_eq(ids.item[0], done) ? xstrdup(ids.item[0]) : NULL;
+    return ids.count && !str_eq(ids.item[0], done) ? xstrdup(ids.item[0]) : nullptr;
 }
 
 static void confirm(const struct ocf_context *context, const char *request, const char *directory)
@@ -138,8 +138,8 @@ static void confirm(const struct ocf_context *context, const char *request, cons
 
 enum ocf_exit set_aside_if_requested(const struct redis_server *server)
 {
-    cleanup_free char *request = redis_server_is_watched(server) ? find_request(server) : NULL;
-    cleanup_free char *directory = NULL;
+    cleanup_free char *request = redis_server_is_watched(server) ? find_request(server) : nullptr;
+    cleanup_free char *directory = nullptr;
     int rc;
 
     if (!request)
@@ -170,7 +170,7 @@ static int copy_file(int from, int to, const char *name)
     if (target < 0)
         return -errno;
     do
-        copied = sendfile(target, source, NULL, COPY_BYTES);
+        copied = sendfile(target, source, nullptr, COPY_BYTES);
     while (copied > 0);
     if (copied == 0 && fsync(target) == 0)
         return 0;
@@ -204,7 +204,7 @@ static int open_subdirectory(int parent, const char *name)
 static int keep_entry(int from, int to, const char *name)
 {
     int source = openat(from, name, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
-    cleanup_closedir DIR *files = NULL;
+    cleanup_closedir DIR *files = nullptr;
     cleanup_close int target = -1;
     const struct dirent *entry;
 

@@ -14,8 +14,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#define HEADER_SIZE 256
-#define FILES_MAX   10000
+constexpr int HEADER_SIZE = 256;
+constexpr int FILES_MAX = 10000;
 
 /* Returns the path of the file that the setting `name` refers to. The caller frees it. */
 static char *path_of(const struct strlist *settings, const char *name)
@@ -59,8 +59,8 @@ uint64_t redis_stored_in_aof(const struct redis_server *server, const struct str
     cleanup_free char *directory = path_of(settings, "appenddirname");
     cleanup_free char *single = path_of(settings, "appendfilename");
     const char *name = strlist_lookup(settings, "appendfilename");
-    cleanup_free char *manifest = NULL;
-    cleanup_closedir DIR *files = NULL;
+    cleanup_free char *manifest = nullptr;
+    cleanup_closedir DIR *files = nullptr;
     const struct dirent *entry;
     uint64_t newest_ms, manifest_ms;
 
@@ -162,7 +162,7 @@ static const struct field startup_fields[] = {
     FIELD("watermark-offset", struct redis_stored, watermark.offset, .omits_zero = true),
     FIELD("watermark-loaded", struct redis_stored, has_loaded_watermark, .omits_zero = true),
     FIELD("damaged", struct redis_stored, damaged, .omits_zero = true),
-    {0},
+    {},
 };
 
 void redis_stored_save(const struct redis_server *server, const struct redis_stored *stored)
@@ -173,7 +173,7 @@ void redis_stored_save(const struct redis_server *server, const struct redis_sto
 
 struct redis_stored redis_stored_load(const struct ocf_context *context)
 {
-    struct redis_stored stored = {0};
+    struct redis_stored stored = {};
 
     stored.is_recorded =
         state_record_read(context->run_dir, REDIS_STARTUP_FILE, startup_fields, &stored);

@@ -17,9 +17,9 @@
 #include <sys/mman.h>
 #include <sys/stat.h>
 
-#define BLOCK_BYTES 4096
-#define FILE_BYTES  (3 * BLOCK_BYTES)
-#define SLOT_BYTES  512
+constexpr int BLOCK_BYTES = 4096;
+#define FILE_BYTES (3 * BLOCK_BYTES)
+constexpr int SLOT_BYTES = 512;
 
 static const struct field watermark_fields[] = {
     FIELD("sequence", struct watermark, sequence, .is_required = true, .max = INT64_MAX),
@@ -27,7 +27,7 @@ static const struct field watermark_fields[] = {
     FIELD("offset", struct watermark, offset, .is_required = true, .max = INT64_MAX),
     FIELD("aof-base", struct watermark, aof_base, .is_required = true),
     FIELD("aof-size", struct watermark, aof_size, .is_required = true),
-    {0},
+    {},
 };
 
 static off_t slot_offset(uint64_t sequence)
@@ -86,7 +86,7 @@ static int read_slot(int fd, uint64_t number, struct watermark *mark)
 
     if (pread(fd, text, SLOT_BYTES, slot_offset(number)) != SLOT_BYTES)
         return -EIO;
-    if (memcmp(text, (char[SLOT_BYTES]){0}, SLOT_BYTES) == 0)
+    if (memcmp(text, (char[SLOT_BYTES]){}, SLOT_BYTES) == 0)
         return 0;
     checksum = strtoull(text, &fields, 16);
     fields[strcspn(fields, "\n")] = '\0';
@@ -98,12 +98,12 @@ static int read_slot(int fd, uint64_t number, struct watermark *mark)
 struct watermark watermark_read(int fd)
 {
     const struct watermark unreadable = {.is_unreadable = true};
-    struct watermark slot[2] = {0};
+    struct watermark slot[2] = {};
     size_t torn = 0;
 
     /* The file is empty if the node has lost power while it was created. */
     if (!is_complete(fd))
-        return size_of(fd) ? unreadable : (struct watermark){0};
+        return size_of(fd) ? unreadable : (struct watermark){};
     for (size_t i = 0; i < ARRAY_SIZE(slot); i++) {
         int rc = read_slot(fd, i, &slot[i]);
 
@@ -161,7 +161,7 @@ int watermark_end_epochs(int fd, uint64_t ended, struct watermark *mark)
 const _Atomic uint64_t *watermark_map_ended(int fd)
 {
     void *block =
-        is_complete(fd) ? mmap(NULL, BLOCK_BYTES, PROT_READ, MAP_SHARED, fd, 0) : MAP_FAILED;
+        is_complete(fd) ? mmap(nullptr, BLOCK_BYTES, PROT_READ, MAP_SHARED, fd, 0) : MAP_FAILED;
 
-    return block == MAP_FAILED ? NULL : block;
+    return block == MAP_FAILED ? nullptr : block;
 }

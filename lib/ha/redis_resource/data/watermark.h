@@ -11,7 +11,6 @@
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_DATA_WATERMARK_H
 #define RHA_LIB_HA_REDIS_RESOURCE_DATA_WATERMARK_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* These are in the state directory. */

@@ -49,13 +49,13 @@ bool report_has_more_data(const struct report_node *a, const struct report_node 
 
 const struct report_node *report_find_most_data(const struct report *report)
 {
-    const struct report_node *best = NULL;
+    const struct report_node *best = nullptr;
 
     for (size_t i = 0; i < report->node_count; i++) {
         const struct report_node *node = &report->nodes[i];
 
         if (node->presence == REPORT_PRESENT && node->status == PROTOCOL_STATUS_LOADING)
-            return NULL;
+            return nullptr;
         if (!report_has_dataset(node) || node->dataset.rejects_commands)
             continue;
         if (report->reason == RANK_REASON_DIVERGED && node->awaited)

@@ -5,8 +5,6 @@
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_DATASET_H
 #define RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_DATASET_H
 
-#include <stdbool.h>
-
 struct report;
 struct report_node;
 

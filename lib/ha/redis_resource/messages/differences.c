@@ -39,7 +39,7 @@ static void sort(struct strlist *list, const char *separator)
 
 void running_config_parse_info(struct strlist *reply, struct running_config *config)
 {
-    char *state = NULL, name[128], version[32];
+    char *state = nullptr, name[128], version[32];
     struct redis_info info;
 
     if (redis_info_parse(reply->item[0], &info) < 0)
@@ -47,7 +47,7 @@ void running_config_parse_info(struct strlist *reply, struct running_config *con
     if (info.memory_not_counted >= 0 && info.memory_used >= info.memory_not_counted)
         config->memory_used = info.memory_used - info.memory_not_counted;
     for (char *line = strtok_r(reply->item[0], "\r\n", &state); line;
-         line = strtok_r(NULL, "\r\n", &state)) {
+         line = strtok_r(nullptr, "\r\n", &state)) {
         /* Valkey reports its own version after the Redis version that it is compatible with. */
         if (sscanf(line, "redis_version:%31s", version) == 1)
             snprintf(config->version, sizeof(config->version), "Redis %s", version);
@@ -105,8 +105,8 @@ static const struct part {
 int running_config_read(const struct redis_endpoint *endpoint, struct deadline deadline,
                         struct running_config *config)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
     int rc = redis_client_open(endpoint, deadline, &client, &problem);
 
     config->unknown = REPORT_UNKNOWN_ALL;
@@ -114,7 +114,7 @@ int running_config_read(const struct redis_endpoint *endpoint, struct deadline d
     if (rc)
         return config->has_refused_login ? 0 : rc;
     for (const struct part *part = parts; part < parts + ARRAY_SIZE(parts); part++) {
-        cleanup_secrets struct strlist reply = {0};
+        cleanup_secrets struct strlist reply = {};
 
         rc = part->query(client, deadline, &reply);
         if (rc == -EREMOTEIO && redis_error_is_permanent(redis_client_error_text(client)))
@@ -146,9 +146,9 @@ const char *running_config_user(const struct running_config *config, const char 
     char **found;
 
     if (!users->count)
-        return NULL;
+        return nullptr;
     found = bsearch(prefix, users->item, users->count, sizeof(*users->item), compare_prefix);
-    return found ? *found + strlen(prefix) : NULL;
+    return found ? *found + strlen(prefix) : nullptr;
 }
 
 /* ---- Comparing ---- */
@@ -320,7 +320,7 @@ void differences_clear(struct differences *list)
         free(difference->text);
         free(difference);
     }
-    *list = (struct differences){0};
+    *list = (struct differences){};
 }
 
 /* ---- The summary ---- */
@@ -341,7 +341,7 @@ static void summarize_group(const struct differences *list, enum report_group gr
     uint32_t omitted = 0;
     size_t length = 0;
 
-    *summary = (struct report_differences){0};
+    *summary = (struct report_differences){};
     for_each_difference(difference, list)
     {
         if (group_of(difference) != group)

@@ -67,7 +67,7 @@ const struct field file_loss_fields[] = {
     FIELD("since", struct file_loss, since_s),
     FIELD("file", struct file_loss, file, FIELD_KEYWORDS(lost_file_names)),
     FIELD("repaired", struct file_loss, is_repaired),
-    {0},
+    {},
 };
 
 static const struct field server_fields[] = {
@@ -97,7 +97,7 @@ static const struct field server_fields[] = {
     SPARSE("gate-wait", gate_wait_ms),
     SPARSE("loss", loss.percent),
     SPARSE("loss-at", loss.suspect),
-    {0},
+    {},
 };
 
 static const struct field promotion_fields[] = {
@@ -110,13 +110,13 @@ static const struct field promotion_fields[] = {
     SPARSE("until", promotion.until_s),
     SPARSE("oom-limit", promotion.oom_limit),
     SPARSE("restore", promotion.is_restore),
-    {0},
+    {},
 };
 
 static const struct field ended_fields[] = {
     SPARSE("epoch", primary_epoch),     SPARSE("offset", last_offset.offset),
     SPARSE("keys", last_offset.keys),   SPARSE("shared", last_offset.shared_s),
-    SPARSE("last", last_offset.last_s), {0},
+    SPARSE("last", last_offset.last_s), {},
 };
 
 static const struct field totals_fields[] = {
@@ -124,7 +124,7 @@ static const struct field totals_fields[] = {
     SPARSE("failovers", totals.failovers),
     SPARSE("switchovers", totals.switchovers),
     SPARSE("downtime", totals.downtime_ms),
-    {0},
+    {},
 };
 
 static const struct {
@@ -147,14 +147,14 @@ static const struct {
 
 size_t display_write(const struct display_record *record, void *bytes, size_t size)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     size_t length;
     FILE *out = xopen_memstream(&text, &length);
 
     for (size_t i = 0; i < ARRAY_SIZE(lines); i++) {
         const char *values = (const char *)record + lines[i].offset;
 
-        if (!lines[i].key_size || memcmp(values, &(uint64_t){0}, lines[i].key_size) != 0)
+        if (!lines[i].key_size || memcmp(values, &(uint64_t){}, lines[i].key_size) != 0)
             fields_print(out, lines[i].keyword, lines[i].fields, values);
     }
     xclose_memstream(out);

@@ -11,7 +11,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-#define REPLY_MAX 2048
+constexpr int REPLY_MAX = 2048;
 
 /* The argument of each %s is the resource's ID. `pcs resource ban` creates IDs with "cli-". */
 #define CLONE "//resources/*[.//primitive/@id='%s']"
@@ -55,8 +55,8 @@ int gate_terminate(const struct ocf_context *context, struct deadline deadline)
 
 static char *format_request(const struct strlist *settings)
 {
-    cleanup_strlist struct strlist quoted = {0};
-    cleanup_secret char *body = NULL;
+    cleanup_strlist struct strlist quoted = {};
+    cleanup_secret char *body = nullptr;
 
     for (size_t i = 0; i < settings->count; i++)
         strlist_add(&quoted, shell_quote(settings->item[i]));
@@ -67,7 +67,7 @@ static char *format_request(const struct strlist *settings)
 int gate_request(const struct ocf_context *context, const struct strlist *settings,
                  struct deadline deadline, struct gate_status *status)
 {
-    cleanup_free char *path = gate_path(context, "sock"), *reply = NULL;
+    cleanup_free char *path = gate_path(context, "sock"), *reply = nullptr;
     cleanup_secret char *request = format_request(settings);
     cleanup_close int fd = fd_unix_connect(path);
     int rc = fd < 0 ? fd : fd_request(fd, request, REPLY_MAX, deadline, &reply);
@@ -82,7 +82,7 @@ size_t gate_count_possible_servers(const char *resource, size_t nodes, struct de
     cleanup_free char *banned_path = xasprintf(
         "//nodes/node[not(@type='remote')][@uname=" BANS "/@node]/@uname", resource, resource);
     cleanup_free char *limit_path = xasprintf(CLONE_MAX, resource);
-    cleanup_strlist struct strlist banned = {0}, limits = {0};
+    cleanup_strlist struct strlist banned = {}, limits = {};
     int64_t limit = INT_MAX;
 
     (void)effective_values(banned_path, deadline, &banned);

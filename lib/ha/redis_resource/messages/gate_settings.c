@@ -31,6 +31,6 @@ const struct field gate_setting_fields[] = {
     REPLICA(6),
     REPLICA(7),
     REPLICA(8),
-    {0},
+    {},
 };
-_Static_assert(GATE_REPLICAS_MAX == 9, "The table has the fields of each replica.");
+static_assert(GATE_REPLICAS_MAX == 9, "The table has the fields of each replica.");

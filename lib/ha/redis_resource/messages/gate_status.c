@@ -34,7 +34,7 @@ static const struct field status_fields[] = {
     FIELD("watermark-epoch", struct gate_status, watermark_epoch),
     FIELD("awaits-disk", struct gate_status, awaits_disk),
     STATUS("problem", problem),
-    {0},
+    {},
 };
 
 char *gate_status_write(const struct gate_status *status)

@@ -6,7 +6,6 @@
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_GATE_STATUS_H
 #define RHA_LIB_HA_REDIS_RESOURCE_MESSAGES_GATE_STATUS_H
 
-#include <stdbool.h>
 #include <stdint.h>
 
 /* With fewer servers, the failure of any one would stop all writes. */

@@ -9,7 +9,7 @@
 #define ROW(field)     FIELD(#field, struct info_values, field, .omits_zero = true),
 #define EXTRACT(field) extract(info, "\n" #field ":", values->field);
 
-const struct field info_values_fields[] = {INFO_VALUES(ROW, ROW){0}};
+const struct field info_values_fields[] = {INFO_VALUES(ROW, ROW){}};
 
 static void extract(const char *info, const char *prefix, char value[INFO_VALUE_SIZE])
 {

@@ -10,8 +10,9 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define ERRNO_MAX 4095
-#define MARGIN_MS 1000 /* The program has this long to start, and to evaluate what it has read. */
+constexpr int ERRNO_MAX = 4095;
+constexpr int MARGIN_MS =
+    1000; /* The program has this long to start, and to evaluate what it has read. */
 
 static void begin_request(const char *task, int64_t timeout_ms, struct strlist *request)
 {
@@ -41,13 +42,13 @@ struct errors {
 
 static const struct field error_fields[] = {
     FIELD_LIST(INSPECT_ERROR, struct errors, error, count, .max = ERRNO_MAX),
-    {0},
+    {},
 };
 
 /* Stores 0 or -errno for each server. Returns false unless the reply has exactly `count` values. */
 static bool read_errors(const struct strlist *reply, size_t count, int *results)
 {
-    struct errors errors = {0};
+    struct errors errors = {};
 
     if (fields_from_list(reply, error_fields, &errors) || errors.count != count)
         return false;
@@ -76,7 +77,7 @@ void inspect_request_comparison(const struct redis_endpoint *replica, const char
 void inspect_request_sync(const struct redis_endpoint *target, const char *source_host,
                           int source_port, const char *step, struct strlist *request)
 {
-    strlist_append(request, INSPECT_TASK "=" INSPECT_TASK_SYNC, NULL);
+    strlist_append(request, INSPECT_TASK "=" INSPECT_TASK_SYNC, nullptr);
     strlist_add(request, xasprintf(INSPECT_SYNC_STEP "=%s", step));
     add_servers(target, source_host, source_port, request);
 }
@@ -97,9 +98,9 @@ static const struct field comparison_fields[] = {
     GROUP(2),
     GROUP(3),
     GROUP(4),
-    {0},
+    {},
 };
-_Static_assert(REPORT_GROUPS == 5, "The table has the fields of each group.");
+static_assert(REPORT_GROUPS == 5, "The table has the fields of each group.");
 
 void inspect_write_comparison(const struct inspect_comparison *result, struct strlist *reply)
 {
@@ -109,7 +110,7 @@ void inspect_write_comparison(const struct inspect_comparison *result, struct st
 
 bool inspect_read_comparison(const struct strlist *reply, struct inspect_comparison *result)
 {
-    *result = (struct inspect_comparison){0};
+    *result = (struct inspect_comparison){};
     if (!read_errors(reply, 1, &result->error) ||
         fields_from_list(reply, comparison_fields, result))
         return false;
@@ -125,7 +126,7 @@ bool inspect_read_comparison(const struct strlist *reply, struct inspect_compari
 int inspect_compare(struct unprivileged *inspector, const struct strlist *request,
                     struct inspect_comparison *result)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     int rc = call(inspector, request, &reply);
 
     if (rc)
@@ -154,8 +155,8 @@ void inspect_request_upstream(const struct redis_endpoint *local,
 int inspect_upstream(struct unprivileged *inspector, const struct strlist *request,
                      struct upstream_status *status)
 {
-    cleanup_strlist struct strlist reply = {0};
-    struct upstream_status found = {0};
+    cleanup_strlist struct strlist reply = {};
+    struct upstream_status found = {};
     int rc = call(inspector, request, &reply);
 
     if (rc)
@@ -172,7 +173,7 @@ int inspect_upstream(struct unprivileged *inspector, const struct strlist *reque
 
 static char *join_lines(const struct strlist *reply, const char *separator)
 {
-    cleanup_strlist struct strlist lines = {0};
+    cleanup_strlist struct strlist lines = {};
 
     strlist_lookup_all(reply, INSPECT_LINE, &lines);
     return strlist_join((const char *const *)lines.item, separator, separator);
@@ -182,14 +183,14 @@ int inspect_command(struct unprivileged *inspector, const struct redis_endpoint 
                     const char *const *command, bool keeps_connection, int64_t timeout_ms,
                     char **text)
 {
-    cleanup_secrets struct strlist request = {0};
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_secrets struct strlist request = {};
+    cleanup_strlist struct strlist reply = {};
     int rc, result = 0;
 
     begin_request(INSPECT_TASK_COMMAND, timeout_ms, &request);
     strlist_add(&request, xasprintf(INSPECT_SERVER "=%s %d", server->host, server->port));
     login_export(server, &request);
-    strlist_add_value(&request, INSPECT_KEEPS, keeps_connection ? "1" : NULL);
+    strlist_add_value(&request, INSPECT_KEEPS, keeps_connection ? "1" : nullptr);
     for (size_t i = 0; command && command[i]; i++)
         strlist_add_value(&request, INSPECT_ARGUMENT, command[i]);
     rc = call(inspector, &request, &reply);
@@ -217,7 +218,7 @@ const struct field inspect_files_fields[] = {
     FILES_RESULT("unsaved-users", unsaved_users),
     FILES_RESULT("changed-users", changed_users),
     FILES_RESULT("tracked-unsaved", is_tracked_unsaved),
-    {0},
+    {},
 };
 
 void inspect_request_files(const struct redis_endpoint *server, int64_t timeout_ms,
@@ -231,7 +232,7 @@ void inspect_request_files(const struct redis_endpoint *server, int64_t timeout_
 int inspect_compare_files(struct unprivileged *inspector, const struct strlist *request,
                           struct inspect_files_result *result, struct strlist *history)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     int rc = call(inspector, request, &reply);
 
     if (rc)
@@ -267,7 +268,7 @@ void inspect_request_probes(const struct inspect_target *targets, size_t count,
 int inspect_probe(struct unprivileged *inspector, const struct strlist *request, size_t count,
                   int *results)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     int rc = call(inspector, request, &reply);
 
     if (rc)

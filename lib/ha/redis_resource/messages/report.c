@@ -17,7 +17,7 @@
 #define HEADER REPORT_MAGIC "2"
 
 /* Beyond this size, differences are only counted. Release 3.0.0 reads at most twice as much. */
-#define DETAILS_MAX 32768
+constexpr int DETAILS_MAX = 32768;
 
 static const char *const state_names[] = {
     [REPORT_HAS_PRIMARY] = "has-primary", [REPORT_ELECTING] = "electing",
@@ -95,7 +95,7 @@ static const struct field header_fields[] = {
     FIELD("upstream-epoch", struct report, standby.epoch, .omits_zero = true),
     FIELD("retired", struct report, standby.retired.byte),
     FIELD("replacing-epoch", struct report, standby.replacing_epoch, .omits_zero = true),
-    {0},
+    {},
 };
 
 static const struct field heartbeats_fields[] = {
@@ -105,7 +105,7 @@ static const struct field heartbeats_fields[] = {
     FIELD("can-bind", struct report_heartbeats, can_bind),
     FIELD("needs-majority", struct report_heartbeats, needs_majority),
     FIELD("equal-votes", struct report_heartbeats, has_equal_votes),
-    {0},
+    {},
 };
 
 static const struct field node_fields[] = {
@@ -134,7 +134,7 @@ static const struct field node_fields[] = {
     FIELD("damaged", struct report_node, damaged),
     FIELD("load-done", struct report_node, progress.done),
     FIELD("load-total", struct report_node, progress.total),
-    {0},
+    {},
 };
 
 static const struct field dataset_fields[] = {
@@ -143,7 +143,7 @@ static const struct field dataset_fields[] = {
     FIELD("exact", struct report_dataset, is_exact),
     FIELD("files-missing", struct report_dataset, files_missing),
     FIELD("rejects-commands", struct report_dataset, rejects_commands),
-    {0},
+    {},
 };
 
 static const struct field peer_fields[] = {
@@ -155,7 +155,7 @@ static const struct field peer_fields[] = {
     FIELD("resigned", struct report_peer, has_resigned),
     FIELD("loss", struct report_peer, loss_percent, .omits_zero = true),
     FIELD_NODE_NAME("loss-at", struct report_peer, loss_suspect),
-    {0},
+    {},
 };
 
 static const struct field path_fields[] = {
@@ -166,14 +166,14 @@ static const struct field path_fields[] = {
     FIELD("outbound", struct report_path, is_outbound),
     FIELD("host", struct report_path, host),
     FIELD("port", struct report_path, port),
-    {0},
+    {},
 };
 
 static const struct field compared_fields[] = {
     FIELD("rejected-writes", struct report_comparison, has_rejected_writes),
     FIELD_NODE_NAME("primary", struct report_comparison, primary),
     FIELD("unknown", struct report_comparison, unknown),
-    {0},
+    {},
 };
 
 struct differs_line {
@@ -185,7 +185,7 @@ static const struct field differs_fields[] = {
     FIELD("group", struct differs_line, group, .is_required = true, FIELD_KEYWORDS(group_names)),
     FIELD("count", struct differs_line, found.count),
     FIELD("text", struct differs_line, found.text),
-    {0},
+    {},
 };
 
 static const struct field promotion_fields[] = {
@@ -203,7 +203,7 @@ static const struct field promotion_fields[] = {
     FIELD("last", struct report_promotion, last_s),
     FIELD("oom-limit", struct report_promotion, oom_limit, .omits_zero = true),
     FIELD("restore", struct report_promotion, is_restore, .omits_zero = true),
-    {0},
+    {},
 };
 
 static const char *const port_use_names[] = {
@@ -220,7 +220,7 @@ static const struct field endpoint_fields[] = {
     FIELD("last-success", struct report_endpoint_probe, last_success_s),
     FIELD("use", struct report_endpoint_probe, use, FIELD_KEYWORDS(port_use_names),
           .omits_zero = true),
-    {0},
+    {},
 };
 
 const struct report_node *report_find(const struct report *report, const char *name)
@@ -229,7 +229,7 @@ const struct report_node *report_find(const struct report *report, const char *n
         if (str_eq(report->nodes[i].name, name))
             return &report->nodes[i];
     }
-    return NULL;
+    return nullptr;
 }
 
 bool report_is_handover(enum redis_cause cause)
@@ -279,7 +279,7 @@ static void write_node(FILE *out, const char *keyword, const struct report_node 
 
 char *report_write(const struct report *report)
 {
-    char *text = NULL;
+    char *text = nullptr;
     size_t size;
     FILE *out = xopen_memstream(&text, &size);
 
@@ -303,7 +303,7 @@ char *report_write(const struct report *report)
 
 void report_read_comparison(const char *line, struct report_comparison *result)
 {
-    struct differs_line parsed = {0};
+    struct differs_line parsed = {};
 
     if (str_starts(line, "compared "))
         (void)fields_parse(line, compared_fields, result);
@@ -383,7 +383,7 @@ int report_read(const char *text, struct report *report)
     cleanup_free char *copy = xstrdup(text);
     char *rest = copy, *line;
 
-    *report = (struct report){0};
+    *report = (struct report){};
     if (!str_starts(text, REPORT_MAGIC) || !strchr(text, '\n'))
         return -EBADMSG;
     if (!str_starts(text, HEADER " "))
@@ -413,7 +413,7 @@ int report_request(const char *resource, const char *request, size_t limit,
 int report_query(const char *resource, const char *request, struct deadline deadline,
                  struct report *report)
 {
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     struct report received;
     int rc = report_request(resource, request, REPORT_TEXT_MAX, deadline, &text);
 

@@ -14,7 +14,7 @@
 #define REPLY_HEADER "redis-ha-checked 1 "
 /* The agent's validation functions print why a start would fail with this prefix. */
 #define EXIT_REASON "ocf-exit-reason:"
-#define FACTS_MAX   7000 /* A CPG message is limited to 8192 bytes. */
+constexpr int FACTS_MAX = 7000; /* A CPG message is limited to 8192 bytes. */
 
 /* ---- The records ---- */
 
@@ -24,7 +24,7 @@ const struct field selfcheck_fields[] = {
 #define FACT(type, member, name, ...) FIELD(name, struct selfcheck, member, __VA_ARGS__),
 #include "lib/ha/redis_resource/messages/selfcheck.def"
 #undef FACT
-    {0},
+    {},
 };
 
 /* Versions of clang-format disagree about the colons of _Generic. */
@@ -91,7 +91,7 @@ static void parse_line(struct selfcheck **list, const char *line)
     strsep(&rest, "=");
     for (const struct field *field = selfcheck_fields; field->name && rest; field++) {
         size_t length = strlen(field->name);
-        const char *subject = NULL;
+        const char *subject = nullptr;
         void *member;
 
         if (field->name[length - 1] == '.' && str_starts(name, field->name))
@@ -108,10 +108,10 @@ static void parse_line(struct selfcheck **list, const char *line)
 
 struct selfcheck *selfcheck_parse(const struct strlist *facts)
 {
-    struct selfcheck *list = NULL;
+    struct selfcheck *list = nullptr;
 
     if (facts->count)
-        add_subject(&list, NULL);
+        add_subject(&list, nullptr);
     for (size_t i = 0; i < facts->count; i++)
         parse_line(&list, facts->item[i]);
     return list;
@@ -155,8 +155,8 @@ char *selfcheck_run(const char *resource, const char *node, bool is_background)
 {
     static const char program[] = RHA_LIBEXEC_DIR "/redis-selfcheck";
     const char *const argv[] = {program, resource, node,
-                                is_background ? SELFCHECK_BACKGROUND_OPTION : NULL, NULL};
-    cleanup_run struct run_result result = {0};
+                                is_background ? SELFCHECK_BACKGROUND_OPTION : nullptr, nullptr};
+    cleanup_run struct run_result result = {};
 
     (void)run_program(argv, deadline_in(SELFCHECK_MS), &result);
     return xasprintf(REPLY_HEADER "%s %s\n%.*s", resource, node, FACTS_MAX,
@@ -189,7 +189,7 @@ void selfcheck_add_clock_bounds(struct strlist *facts, time_t started)
     if (parse_int64(strlist_lookup(facts, "clock"), 0, INT64_MAX, &remote_s) < 0)
         return;
     strlist_assign(facts, xstrdup("clock-bounds=1"));
-    strlist_assign(facts, xasprintf("clock-ahead-min=%" PRId64, remote_s - time(NULL)));
+    strlist_assign(facts, xasprintf("clock-ahead-min=%" PRId64, remote_s - time(nullptr)));
     strlist_assign(facts, xasprintf("clock-ahead-max=%" PRId64, remote_s - started));
 }
 

@@ -17,7 +17,7 @@ static bool matches_any(const char *name, const char *const *patterns)
     }
     return false;
 }
-#define matches(name, ...) matches_any(name, (const char *const[]){__VA_ARGS__, NULL})
+#define matches(name, ...) matches_any(name, (const char *const[]){__VA_ARGS__, nullptr})
 
 static bool is_per_node(const char *name)
 {
@@ -81,7 +81,7 @@ static bool lacks_default_password(const struct running_config *config)
 {
     for (size_t i = 0; i < config->users.count; i++) {
         if (str_starts(config->users.item[i], "default "))
-            return strstr(config->users.item[i], " nopass") != NULL;
+            return strstr(config->users.item[i], " nopass") != nullptr;
     }
     return has_value(config, "requirepass", "");
 }
@@ -89,7 +89,7 @@ static bool lacks_default_password(const struct running_config *config)
 /* Returns true if `text` lacks one of the groups of `size` words that `other` has. */
 static bool lacks_words(const char *text, const char *other, size_t size)
 {
-    cleanup_strlist struct strlist words = {0}, wanted = {0};
+    cleanup_strlist struct strlist words = {}, wanted = {};
 
     strlist_split(text, &words);
     strlist_split(other, &wanted);

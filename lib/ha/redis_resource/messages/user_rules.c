@@ -86,9 +86,9 @@ static void add_selector_token(struct strlist *selectors, const char *token)
 static void user_parse(const char *rules, struct user *user)
 {
     cleanup_secret char *copy = xstrdup(rules);
-    char *state = NULL;
+    char *state = nullptr;
 
-    for (char *token = strtok_r(copy, " ", &state); token; token = strtok_r(NULL, " ", &state)) {
+    for (char *token = strtok_r(copy, " ", &state); token; token = strtok_r(nullptr, " ", &state)) {
         if (is_implied(token))
             continue;
         if (user->selectors.count || *token == '(')
@@ -154,7 +154,7 @@ static bool only_adds_denials(const struct strlist *other, const struct strlist 
 
 static struct strlist sorted_copy(const struct strlist *rules)
 {
-    struct strlist copy = {0};
+    struct strlist copy = {};
 
     for (size_t i = 0; i < rules->count; i++)
         strlist_add(&copy, xstrdup(rules->item[i]));
@@ -211,10 +211,10 @@ static bool discard_commands(struct user *a, struct user *b)
 const char *user_rules_compare(const char *replica, const char *primary, bool prints_same_rules,
                                bool *is_harmful)
 {
-    cleanup_user struct user actual = {0}, wanted = {0};
+    cleanup_user struct user actual = {}, wanted = {};
 
     if (str_eq(replica, primary))
-        return NULL;
+        return nullptr;
     user_parse(replica, &actual);
     user_parse(primary, &wanted);
 
@@ -237,12 +237,12 @@ const char *user_rules_compare(const char *replica, const char *primary, bool pr
         return "has an additional password";
     if (!covers(&wanted, &actual))
         return "has additional permissions";
-    return is_comparable ? NULL : "has command rules that cannot be compared across versions";
+    return is_comparable ? nullptr : "has command rules that cannot be compared across versions";
 }
 
 bool user_rules_have_same_login(const char *a, const char *b)
 {
-    cleanup_user struct user first = {0}, second = {0};
+    cleanup_user struct user first = {}, second = {};
 
     user_parse(a, &first);
     user_parse(b, &second);

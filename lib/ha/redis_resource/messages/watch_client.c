@@ -13,12 +13,13 @@
 #include <sys/param.h>
 
 #define REDIS_WATCH_PARAMS "watch.params"
-#define HANDOVER_MS        5000
-#define FORCED_MS          5000 /* An operator is waiting for an action that was run by hand. */
-#define ACL_CHECK_MS       500 /* A hung server must not delay the start of redis-watch for long. */
-#define OLD_MONITOR_MS     5000
-#define RING_PROBE_MS      1500
-#define REPLY_MARGIN_MS    500 /* The reply has to arrive before the action times out. */
+constexpr int HANDOVER_MS = 5000;
+constexpr int FORCED_MS = 5000; /* An operator is waiting for an action that was run by hand. */
+constexpr int ACL_CHECK_MS =
+    500; /* A hung server must not delay the start of redis-watch for long. */
+constexpr int OLD_MONITOR_MS = 5000;
+constexpr int RING_PROBE_MS = 1500;
+constexpr int REPLY_MARGIN_MS = 500; /* The reply has to arrive before the action times out. */
 
 /*
  * Sends a request to redis-watch. *reason is NULL with REDIS_WATCH_DONE, and otherwise a message
@@ -30,7 +31,7 @@ static enum redis_watch_reply send_request(const struct redis_server *server, co
     char line[REQUEST_LINE_SIZE] = "";
     int rc = helper_request(server->context, request, deadline, line);
 
-    *reason = NULL;
+    *reason = nullptr;
     if (rc == -ETIMEDOUT)
         *reason = xstrdup("redis-watch does not respond");
     else if (rc)
@@ -117,7 +118,7 @@ bool redis_watch_is_recovery_urgent(const struct redis_server *server, struct de
 void redis_watch_ensure_running(const struct redis_server *server,
                                 struct redis_watch_status *status)
 {
-    cleanup_free char *missing = NULL;
+    cleanup_free char *missing = nullptr;
 
     redis_watch_query(server, status);
     if (status->state != REDIS_WATCH_NONE)
@@ -153,7 +154,7 @@ void redis_watch_reload(const struct redis_server *server)
     const char *run_dir = server->context->run_dir;
     cleanup_free char *text = helper_params_text(redis_param_table, server->params);
     cleanup_free char *previous = state_file_read(run_dir, REDIS_WATCH_PARAMS);
-    cleanup_free char *reason = NULL, *altered = NULL;
+    cleanup_free char *reason = nullptr, *altered = nullptr;
     bool has_changed = server->has_moved || !str_eq(previous, text);
 
     if (!server->context->params_valid || !has_changed || may_have_outdated_params(server))
@@ -183,7 +184,7 @@ void redis_watch_update_password(const struct redis_server *server)
     const char *auth_file = server->auth_file;
     cleanup_free char *config = server->config ? file_stamp(server->config) : xstrdup("");
     cleanup_free char *auth = auth_file ? file_stamp(auth_file) : xstrdup("");
-    cleanup_free char *stamps = xasprintf("%s%s", config, auth), *reason = NULL;
+    cleanup_free char *stamps = xasprintf("%s%s", config, auth), *reason = nullptr;
     cleanup_action_state struct action_state state = action_state_read(server->context);
 
     if (!server->context->params_valid || str_eq(state.credentials, stamps))
@@ -208,7 +209,7 @@ void redis_watch_announce_stop(const struct redis_server *server, enum redis_wat
     struct deadline deadline =
         deadline_min(server->context->deadline, deadline_in(handover_time_ms(server, state)));
     cleanup_free char *request = xasprintf("stop %lld", (long long)deadline_left_ms(deadline));
-    cleanup_free char *reason = NULL;
+    cleanup_free char *reason = nullptr;
 
     if (send_request(server, request, deadline, &reason) != REDIS_WATCH_DONE)
         log_warning("stopping without confirmation from redis-watch: %s", reason);
@@ -218,7 +219,7 @@ enum redis_watch_reply redis_watch_request(const struct redis_server *server, co
                                            char **reason)
 {
     struct deadline deadline = server->context->deadline;
-    cleanup_free char *request = NULL;
+    cleanup_free char *request = nullptr;
     enum redis_watch_reply reply;
     struct redis_watch_status status;
 

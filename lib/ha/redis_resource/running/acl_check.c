@@ -10,7 +10,7 @@
 #include <errno.h>
 #include <string.h>
 
-#define ARGV_SIZE 5
+constexpr int ARGV_SIZE = 5;
 
 struct required_command {
     const char *rules;           /* The ACL rules that permit the command. */
@@ -68,25 +68,25 @@ static char *format_rejection(const struct redis_endpoint *endpoint,
 static char *find_rejected_command(const struct redis_endpoint *endpoint, struct deadline deadline,
                                    const struct required_command *commands, size_t count)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
 
     if (redis_client_open(endpoint, deadline, &client, &problem))
-        return NULL;
+        return nullptr;
     for (size_t i = 0; i < count; i++) {
-        int rc = redis_command(client, deadline, NULL, commands[i].argv);
+        int rc = redis_command(client, deadline, nullptr, commands[i].argv);
 
         if (rc == 0)
             continue;
         if (rc != -EREMOTEIO)
-            return NULL;
+            return nullptr;
         if (redis_error_is_permanent(redis_client_error_text(client)))
             return format_rejection(endpoint, &commands[i], redis_client_error_text(client));
         /* Without the transaction, the remaining commands would be executed. */
         if (str_eq(commands[i].argv[0], "MULTI"))
-            return NULL;
+            return nullptr;
     }
-    return NULL;
+    return nullptr;
 }
 
 char *redis_missing_permission(const struct redis_server *server, struct deadline deadline)
@@ -101,8 +101,8 @@ char *redis_missing_permission(const struct redis_server *server, struct deadlin
  */
 static char *check_replica_auth(const struct redis_endpoint *endpoint, struct deadline deadline)
 {
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
     int rc = redis_client_open(endpoint, deadline, &client, &problem);
     const char *error;
 
@@ -113,7 +113,7 @@ static char *check_replica_auth(const struct redis_endpoint *endpoint, struct de
     } else if (rc == 0 && str_starts(redis_client_error_text(client), "ERR ")) {
         error = redis_client_error_text(client);
     } else {
-        return NULL;
+        return nullptr;
     }
     return xasprintf("masterauth must match %s, or replicas cannot authenticate: %.*s",
                      endpoint->username ? "the password of masteruser" : "requirepass",
@@ -153,10 +153,10 @@ int redis_default_user_is_admin(struct redis_client *client, struct deadline dea
                                            "DEBUG HELP"};
 
     for (size_t i = 0; i < ARRAY_SIZE(commands); i++) {
-        cleanup_strlist struct strlist words = {0}, reply = {0};
+        cleanup_strlist struct strlist words = {}, reply = {};
         int rc;
 
-        strlist_append(&words, "ACL", "DRYRUN", "default", NULL);
+        strlist_append(&words, "ACL", "DRYRUN", "default", nullptr);
         strlist_split(commands[i], &words);
         rc = redis_command(client, deadline, &reply, (const char *const *)words.item);
         /* Once the server has answered such a question, an error means that the command was

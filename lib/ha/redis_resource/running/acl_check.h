@@ -7,7 +7,6 @@
 #define RHA_LIB_HA_REDIS_RESOURCE_RUNNING_ACL_CHECK_H
 
 #include "lib/base/clock.h"
-#include <stdbool.h>
 
 struct redis_client;
 struct redis_server;

@@ -12,8 +12,8 @@
 #include <string.h>
 
 #define HISTORY_FILE "settings"
-#define HISTORY_MAX  (16 << 20) /* In bytes. */
-#define NOT_SEEN     0
+constexpr int HISTORY_MAX = 16 << 20; /* In bytes. */
+constexpr int NOT_SEEN = 0;
 
 struct item {
     uint64_t id;
@@ -40,7 +40,7 @@ static const struct field item_fields[] = {
     FIELD("lines", struct item, lines, .omits_zero = true),
     FIELD("value", struct item, value, .omits_zero = true),
     FIELD("changed", struct item, change, FIELD_KEYWORDS(change_names), .is_required = true),
-    {0},
+    {},
 };
 
 static int compare_ids(const void *a, const void *b)
@@ -158,7 +158,7 @@ void config_history_close(struct config_history *history, struct strlist *lines)
 
 void config_history_begin(const struct redis_server *server)
 {
-    cleanup_strlist struct strlist checksums = {0}, lines = {0};
+    cleanup_strlist struct strlist checksums = {}, lines = {};
 
     redis_conf_checksums(server->conf, &checksums);
     for (size_t i = 0; i < checksums.count; i++) {
@@ -169,23 +169,23 @@ void config_history_begin(const struct redis_server *server)
     }
     /* The history of the previous server would be worse than none. */
     if (state_file_write_pairs(server->context->run_dir, HISTORY_FILE, &lines))
-        (void)state_file_write(server->context->run_dir, HISTORY_FILE, NULL);
+        (void)state_file_write(server->context->run_dir, HISTORY_FILE, nullptr);
 }
 
 void config_history_load(const struct ocf_context *context, struct strlist *lines)
 {
-    cleanup_free char *path = xasprintf("%s/" HISTORY_FILE, context->run_dir), *text = NULL;
+    cleanup_free char *path = xasprintf("%s/" HISTORY_FILE, context->run_dir), *text = nullptr;
 
     if (file_read(path, HISTORY_MAX, &text))
         return;
     for (char *rest = text, *line; (line = strsep(&rest, "\n"));)
-        strlist_append(lines, line, NULL);
+        strlist_append(lines, line, nullptr);
 }
 
 void config_history_replace(const struct ocf_context *context, const struct strlist *loaded,
                             const struct strlist *lines)
 {
-    cleanup_strlist struct strlist present = {0};
+    cleanup_strlist struct strlist present = {};
 
     config_history_load(context, &present);
     if (present.count != loaded->count)

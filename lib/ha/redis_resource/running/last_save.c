@@ -17,7 +17,7 @@ static const struct field save_fields[] = {
     FIELD("duration-s", struct last_save, duration_s),
     FIELD("bytes", struct last_save, bytes),
     FIELD("forks", struct last_save, forks),
-    {0},
+    {},
 };
 
 struct last_save last_save_update(const struct ocf_context *context, const struct redis_info *info)

@@ -15,14 +15,14 @@
 #include <string.h>
 #include <time.h>
 
-#define QUOTATION           ">>> '"
-#define PANIC               "Guru Meditation: "
-#define RDB_ERROR           "Internal error in RDB reading " /* The server then runs its checker. */
-#define NOT_LOADED          " failed to load: "
-#define RECENT_S            70 /* A replica retries a full sync every 30 seconds. */
-#define TAIL_BYTES          16384
-#define BUFFER_LIMIT_MIN_MB 64
-#define MESSAGE_MAX         90 /* Pacemaker keeps only 128 characters of an exit reason. */
+#define QUOTATION  ">>> '"
+#define PANIC      "Guru Meditation: "
+#define RDB_ERROR  "Internal error in RDB reading " /* The server then runs its checker. */
+#define NOT_LOADED " failed to load: "
+constexpr int RECENT_S = 70; /* A replica retries a full sync every 30 seconds. */
+constexpr int TAIL_BYTES = 16384;
+constexpr int BUFFER_LIMIT_MIN_MB = 64;
+constexpr int MESSAGE_MAX = 90; /* Pacemaker keeps only 128 characters of an exit reason. */
 
 /* The relevant parts of the log of a server that has exited. The pointers refer to the log text. */
 struct exit_log {
@@ -63,7 +63,7 @@ static void parse_line(struct exit_log *parsed, char *line)
     else if (is_warning && str_starts(message, RDB_ERROR))
         parsed->panic = message;
     else if (strstr(message, " is starting "))
-        parsed->panic = NULL;
+        parsed->panic = nullptr;
     if (str_starts(line, "*** FATAL")) {
         parsed->is_config_error = !strstr(line, "AOF MANIFEST");
     } else if (str_starts(line, QUOTATION) && length > strlen(">>> ''")) {
@@ -106,7 +106,7 @@ static void redact_password(char *text)
     static const char *const markers[] = {" declaration '", " operation '"};
 
     for (size_t i = 0; i < ARRAY_SIZE(markers); i++) {
-        char *quote = strstr(text, markers[i]), *end = NULL;
+        char *quote = strstr(text, markers[i]), *end = nullptr;
 
         if (!quote || strchr("+-", quote[strlen(markers[i])]))
             continue;
@@ -140,7 +140,7 @@ static char *extract_acl_error(char *text)
     char *error = strstr(text, marker), *end;
 
     if (!error)
-        return NULL;
+        return nullptr;
     error += strlen(marker);
     end = strstr(error, ". WARNING");
     if (end)
@@ -174,11 +174,11 @@ char *redis_log_link_error(char *log)
 {
     static const char detached[] = " " REDIS_DETACHED_HOST ":" REDIS_DETACHED_PORT;
     static const char retired[] = " " REDIS_DETACHED_HOST ":" REDIS_RETIRED_PORT;
-    const char *error = NULL, *previous_warning = NULL;
+    const char *error = nullptr, *previous_warning = nullptr;
     bool is_detached = false;
-    char *state = NULL;
+    char *state = nullptr;
 
-    for (char *line = strtok_r(log, "\n", &state); line; line = strtok_r(NULL, "\n", &state)) {
+    for (char *line = strtok_r(log, "\n", &state); line; line = strtok_r(nullptr, "\n", &state)) {
         bool is_warning;
         const char *text = skip_prefix(line, &is_warning);
 
@@ -193,9 +193,9 @@ char *redis_log_link_error(char *log)
 
             error = has_earlier_cause ? previous_warning : text;
         }
-        previous_warning = is_warning ? text : NULL;
+        previous_warning = is_warning ? text : nullptr;
     }
-    return error ? xstrdup(shorten(error)) : NULL;
+    return error ? xstrdup(shorten(error)) : nullptr;
 }
 
 /* Returns the timestamp of a log line, or 0 if it has none. */
@@ -222,7 +222,7 @@ static bool is_replica_buffer_overflow(const char *line)
 char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory)
 {
     int64_t buffer_bytes = 0, limit_mb = BUFFER_LIMIT_MIN_MB;
-    cleanup_free char *limit = NULL;
+    cleanup_free char *limit = nullptr;
 
     for (const char *line = log, *end; (end = strchr(line, '\n')); line = end + 1) {
         cleanup_free char *text = strndup(line, (size_t)(end - line));
@@ -234,7 +234,7 @@ char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory)
             (void)sscanf(omem, " omem=%" SCNd64, &buffer_bytes);
     }
     if (!buffer_bytes)
-        return NULL;
+        return nullptr;
 
     /* The suggested limit is at least twice the buffer that overflowed, and fits the dataset. */
     while (limit_mb < buffer_bytes >> 19 || limit_mb < memory >> 20)
@@ -246,15 +246,15 @@ char *redis_log_aborted_sync(const char *log, time_t now, int64_t memory)
 char *redis_log_exit_reason(char *log, const char *config, const struct privileges *privileges,
                             bool *in_config)
 {
-    cleanup_free char *file = NULL;
-    struct exit_log parsed = {0};
-    char *state = NULL, *acl_error;
+    cleanup_free char *file = nullptr;
+    struct exit_log parsed = {};
+    char *state = nullptr, *acl_error;
 
-    for (char *line = strtok_r(log, "\n", &state); line; line = strtok_r(NULL, "\n", &state))
+    for (char *line = strtok_r(log, "\n", &state); line; line = strtok_r(nullptr, "\n", &state))
         parse_line(&parsed, line);
     *in_config = false;
     if (!parsed.last)
-        return NULL;
+        return nullptr;
     if (parsed.panic && !parsed.is_config_error)
         return xstrdup(parsed.panic);
 
@@ -307,9 +307,9 @@ char *redis_log_describe_damage(const char *cause)
     char *text;
 
     for (size_t i = 0; i < ARRAY_SIZE(patterns); i++)
-        is_damaged |= strstr(cause, patterns[i]) != NULL;
+        is_damaged |= strstr(cause, patterns[i]) != nullptr;
     if (!is_damaged || ends_with(cause, strerror(EACCES)))
-        return NULL;
+        return nullptr;
     text = xstrdup(detail ? detail + strlen(" -> ") : cause);
     for (size_t i = 0; i < ARRAY_SIZE(endings); i++) {
         char *end = strstr(text, endings[i]);
@@ -334,7 +334,7 @@ char *redis_log_read_tail(const struct ocf_context *context, const struct privil
                           const char *logfile)
 {
     cleanup_free char *output = redis_output_path(context);
-    cleanup_privileges struct privileges before = privileges_assume(logfile ? user : NULL);
+    cleanup_privileges struct privileges before = privileges_assume(logfile ? user : nullptr);
     const char *path = logfile ? logfile : output;
     off_t end = server_log_end(path);
 

@@ -7,7 +7,6 @@
 
 #include "lib/base/privileges.h"
 #include "lib/ocf/ocf.h"
-#include <stdbool.h>
 #include <stdint.h>
 #include <time.h>
 

@@ -17,12 +17,12 @@ const struct field oom_kills_fields[] = {
     FIELD("epoch", struct oom_kills, server_epoch, .omits_zero = true),
     FIELD("fork", struct oom_kills, fork_s, .omits_zero = true),
     FIELD("sync", struct oom_kills, sync_s, .omits_zero = true),
-    {0},
+    {},
 };
 
 struct oom_kills oom_kills_load(const struct ocf_context *context)
 {
-    struct oom_kills kills = {0};
+    struct oom_kills kills = {};
 
     (void)state_record_read(context->run_dir, STATE_FILE, oom_kills_fields, &kills);
     return kills;

@@ -16,7 +16,7 @@ bool client_has_cluster_command(const char *line)
 {
     static const char *const commands[] = {
         "NULL", "acl",   "auth", "client",   "config",    "hello", "info",     "module", "multi",
-        "ping", "psync", "quit", "replconf", "replicaof", "role",  "setrange", NULL};
+        "ping", "psync", "quit", "replconf", "replicaof", "role",  "setrange", nullptr};
     const char *field = strstr(line, " cmd=");
     char command[32];
 

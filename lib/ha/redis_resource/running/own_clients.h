@@ -5,8 +5,6 @@
 #ifndef RHA_LIB_HA_REDIS_RESOURCE_RUNNING_OWN_CLIENTS_H
 #define RHA_LIB_HA_REDIS_RESOURCE_RUNNING_OWN_CLIENTS_H
 
-#include <stdbool.h>
-
 bool client_is_sentinel(const char *line);
 
 /*

@@ -16,8 +16,8 @@
 #include <string.h>
 
 /* A server opens its port about 10 ms after it starts, before it loads its data. */
-#define STARTING_MS      1000
-#define STARTING_POLL_MS 3
+constexpr int STARTING_MS = 1000;
+constexpr int STARTING_POLL_MS = 3;
 
 const char *const redis_state_names[] = {
     [REDIS_STOPPED] = "stopped",
@@ -125,7 +125,7 @@ void redis_view_close(struct redis_view *view)
 
 int redis_view_refresh(struct redis_view *view, struct deadline deadline)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     int rc = redis_command_info(view->client, deadline, &reply);
 
     if (rc)
@@ -137,7 +137,7 @@ pid_t redis_read_pidfile(const struct redis_server *server)
 {
     cleanup_free char *path = redis_conf_path(server->conf, "pidfile");
     cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
     int64_t number;
 
     if (!path || file_read(path, 64, &text) < 0)
@@ -315,7 +315,7 @@ static enum redis_state adopt_or_reject(const struct redis_server *server, struc
                             server->endpoint.port, pid);
     if (rc == -ENOENT || rc == -ESRCH) {
         /* The pid in INFO is not that of the process that owns the port. */
-        if (find_port_owner(server, NULL, &id) < 0)
+        if (find_port_owner(server, nullptr, &id) < 0)
             id = (struct proc_id){.pid = pid};
         return set_foreign(server, &id, view);
     }
@@ -327,7 +327,7 @@ static enum redis_state adopt_or_reject(const struct redis_server *server, struc
         return REDIS_FOREIGN;
 
     /* The record describes the data that the previous process loaded. */
-    (void)state_file_write(server->context->run_dir, REDIS_STARTUP_FILE, NULL);
+    (void)state_file_write(server->context->run_dir, REDIS_STARTUP_FILE, nullptr);
     if (server_record(server->context, &id) == 0)
         log_notice("adopted the running server, pid %d, as %s", (int)id.pid,
                    view->info.role == REDIS_ROLE_PRIMARY ? "primary" : "replica");
@@ -383,7 +383,7 @@ static enum redis_state state_from_info(const struct redis_server *server, struc
 static enum redis_state query_state(const struct redis_server *server, struct deadline deadline,
                                     struct redis_view *view)
 {
-    cleanup_strlist struct strlist reply = {0};
+    cleanup_strlist struct strlist reply = {};
     int rc = redis_command_info(view->client, deadline, &reply);
 
     if (rc == 0)

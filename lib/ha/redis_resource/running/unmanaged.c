@@ -26,17 +26,17 @@ static bool lacks_password(const struct redis_server *server, struct redis_clien
 
     if (!login->password || login->username || redis_conf_is_passwordless(server->conf))
         return false;
-    if (!redis_command_args(client, query_deadline(server), NULL, "AUTH", login->password))
+    if (!redis_command_args(client, query_deadline(server), nullptr, "AUTH", login->password))
         return false;
-    return strstr(redis_client_error_text(client), "without any password configured") != NULL;
+    return strstr(redis_client_error_text(client), "without any password configured") != nullptr;
 }
 
 /* Repeats the agent's successful login at `address`, where protected mode applies. */
 static char *find_login_defect(const struct redis_server *server, const char *address)
 {
     struct redis_endpoint endpoint = server->endpoint;
-    cleanup_redis_client struct redis_client *client = NULL;
-    cleanup_free char *problem = NULL;
+    cleanup_redis_client struct redis_client *client = nullptr;
+    cleanup_free char *problem = nullptr;
     int rc;
 
     endpoint.host = address;
@@ -45,24 +45,25 @@ static char *find_login_defect(const struct redis_server *server, const char *ad
         return xasprintf("does not listen on %s", address);
     if (rc == -EACCES)
         return xasprintf("denies access at %s", address);
-    return !rc && lacks_password(server, client) ? xstrdup("lacks the cluster's password") : NULL;
+    return !rc && lacks_password(server, client) ? xstrdup("lacks the cluster's password")
+                                                 : nullptr;
 }
 
 char *unmanaged_why_unreachable(const struct redis_server *server, const struct redis_info *info,
                                 const struct proc_id *id)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
     char address[HOST_SIZE];
 
     /* If a server with replicas were left out, one of them would become a second primary. */
     if (server->mode != REDIS_MODE_PROMOTABLE || !server->port || info->replica_count)
-        return NULL;
+        return nullptr;
     if (node_address(server->context, server->params->address, address, sizeof(address), &problem))
-        return NULL;
-    if (listener_check(NULL, address, server->port, id->pid) == -ENOENT)
+        return nullptr;
+    if (listener_check(nullptr, address, server->port, id->pid) == -ENOENT)
         return xasprintf("does not listen on %s", address);
     if (!info->process_id || !address_is_local(address))
-        return NULL;
+        return nullptr;
     return find_login_defect(server, address);
 }
 
@@ -75,7 +76,7 @@ static bool uses_data_dir(const struct redis_server *server, const struct proc_i
 
 bool unmanaged_find_on_port(const struct redis_server *server, struct proc_id *id)
 {
-    cleanup_listeners struct listeners all = {0};
+    cleanup_listeners struct listeners all = {};
 
     (void)listeners_read(&all);
     for (size_t i = 0; i < all.count; i++) {
@@ -106,7 +107,7 @@ static bool runs_a_server(const struct redis_server *server, const struct proc_i
 static char *find_owner(const struct redis_server *server, const struct proc_id *id)
 {
     cleanup_free char *unit = server_unit(id->pid, query_deadline(server));
-    const char *suffix = unit ? strrchr(unit, '.') : NULL;
+    const char *suffix = unit ? strrchr(unit, '.') : nullptr;
 
     if (!suffix)
         return xasprintf("%d", (int)id->pid);
@@ -118,9 +119,9 @@ static char *format_finding(const struct redis_server *server, const struct redi
                             const struct proc_id *id, const char *text)
 {
     bool is_counted = info->process_id == id->pid && !info->loading;
-    cleanup_free char *keys = is_counted ? xasprintf("%" PRId64, info->keys) : NULL;
-    cleanup_free char *owner = runs_a_server(server, id) ? find_owner(server, id) : NULL;
-    const char *dir = NULL;
+    cleanup_free char *keys = is_counted ? xasprintf("%" PRId64, info->keys) : nullptr;
+    cleanup_free char *owner = runs_a_server(server, id) ? find_owner(server, id) : nullptr;
+    const char *dir = nullptr;
 
     if (uses_data_dir(server, id))
         dir = redis_conf_value(server->conf, "dir");
@@ -136,7 +137,7 @@ char *unmanaged_reason(const struct redis_server *server, const struct redis_inf
         id->start_ticks ? xasprintf("process %d on port %d %s", (int)id->pid, server->port, defect)
                         : xasprintf("a server responds on port %d, but its process was not found",
                                     server->port);
-    cleanup_free char *command = NULL;
+    cleanup_free char *command = nullptr;
 
     if (server->mode == REDIS_MODE_PROMOTABLE && server->conf)
         return format_finding(server, info, id, text);

@@ -30,12 +30,12 @@ static const struct field action_fields[] = {
     OPTIONAL("pending-crash", pending_crash),
     FIELD("credentials", struct action_state, credentials, .is_verbatim = true),
     FIELD_LIST("reason", struct action_state, reasons, reason_count),
-    {0},
+    {},
 };
 
 struct action_state action_state_read(const struct ocf_context *context)
 {
-    struct action_state state = {0};
+    struct action_state state = {};
 
     (void)state_record_read(context->run_dir, ACTIONS_FILE, action_fields, &state);
     return state;
@@ -48,7 +48,7 @@ void action_state_clear(struct action_state *state)
 
 struct state_edit action_state_edit(const struct ocf_context *context, struct action_state *state)
 {
-    *state = (struct action_state){0};
+    *state = (struct action_state){};
     return state_record_edit(context->run_dir, ACTIONS_FILE, action_fields, state);
 }
 
@@ -90,7 +90,7 @@ void condition_end(const struct ocf_context *context, enum redis_condition condi
     struct action_state state;
     struct state_edit edit = action_state_edit(context, &state);
 
-    str_replace(&state.timers[condition].subject, NULL);
+    str_replace(&state.timers[condition].subject, nullptr);
     state.timers[condition].since_ms = 0;
     (void)state_edit_commit(&edit);
 }
@@ -111,7 +111,7 @@ bool redis_reason_needs_reset(const struct redis_server *server, const char *rea
 {
     cleanup_free char *prefix = xasprintf("%" PRId64 ":", server->context->interval_ms);
     cleanup_free char *entry =
-        reason ? xasprintf("%s%" PRIx64, prefix, str_hash(STR_HASH_START, reason)) : NULL;
+        reason ? xasprintf("%s%" PRIx64, prefix, str_hash(STR_HASH_START, reason)) : nullptr;
     struct action_state state;
     struct state_edit edit = action_state_edit(server->context, &state);
     char **slot = find_reason(&state, prefix);

@@ -110,7 +110,7 @@ const struct aof_setting aof_settings[] = {
     {"shutdown-on-sigint", .treatment = AOF_HARMLESS},
     {"shutdown-on-sigterm", .treatment = AOF_HARMLESS},
     {"shutdown-timeout", .treatment = AOF_HARMLESS},
-    {0},
+    {},
 };
 
 bool aof_setting_is_enforced(const struct aof_setting *setting, bool is_synchronous)
@@ -133,7 +133,8 @@ const char *aof_setting_conflict(const struct aof_setting *setting, const struct
 
     if (!value)
         return setting->fallback;
-    return setting->value && redis_conf_equals(conf, setting->name, setting->value) ? NULL : value;
+    return setting->value && redis_conf_equals(conf, setting->name, setting->value) ? nullptr
+                                                                                    : value;
 }
 
 bool aof_settings_are_met(const struct strlist *reply)

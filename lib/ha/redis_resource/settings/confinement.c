@@ -14,7 +14,7 @@ static void allow_directory_of(const struct sandbox *sandbox, const char *path,
                                enum sandbox_access access)
 {
     cleanup_free char *copy = xstrdup(path);
-    const char *directory = copy ? dirname(copy) : NULL;
+    const char *directory = copy ? dirname(copy) : nullptr;
 
     /* `logfile /dev/null` must not open up /dev/shm. */
     if (!str_eq(directory, "/dev"))
@@ -25,7 +25,7 @@ static void allow_directory_of(const struct sandbox *sandbox, const char *path,
 static void allow_directory_of_target(const struct sandbox *sandbox, const char *link)
 {
     char target[PATH_MAX] = "";
-    cleanup_free char *copy = xstrdup(link), *path = NULL;
+    cleanup_free char *copy = xstrdup(link), *path = nullptr;
 
     if (!link || str_starts(link, "/dev/") || readlink(link, target, sizeof(target) - 1) < 0)
         return;

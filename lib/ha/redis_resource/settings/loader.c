@@ -23,10 +23,10 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#define LOOPBACK   "127.0.0.1"
-#define LOOPBACK6  "::1"
-#define CONNECT_MS 500 /* The timeout for each listening socket that is tried. */
-#define FILES_MAX  10000
+#define LOOPBACK  "127.0.0.1"
+#define LOOPBACK6 "::1"
+constexpr int CONNECT_MS = 500; /* The timeout for each listening socket that is tried. */
+constexpr int FILES_MAX = 10000;
 
 const char *redis_config_default(void)
 {
@@ -46,7 +46,7 @@ static enum redis_mode find_mode(const struct ocf_context *context)
  */
 static const char *local_host(const struct redis_server *server)
 {
-    const char *first = NULL;
+    const char *first = nullptr;
 
     if (*server->local)
         return server->local;
@@ -65,7 +65,7 @@ static const char *local_host(const struct redis_server *server)
 
 static void find_socket(struct redis_server *server)
 {
-    cleanup_free char *path = NULL;
+    cleanup_free char *path = nullptr;
 
     if (server->port || *server->local || !server->conf)
         return;
@@ -78,10 +78,10 @@ static void fill_endpoint(struct redis_server *server)
     server->endpoint = (struct redis_endpoint){
         .host = local_host(server),
         .port = server->port,
-        .unix_path = server->port == 0 && *server->local ? server->local : NULL,
+        .unix_path = server->port == 0 && *server->local ? server->local : nullptr,
         .username = server->credentials.username,
         .password = server->credentials.password,
-        .tls = server->uses_tls ? &server->tls_files : NULL,
+        .tls = server->uses_tls ? &server->tls_files : nullptr,
         .user = &server->privileges,
     };
 }
@@ -96,8 +96,8 @@ static const char *default_auth_file(const struct redis_conf *conf)
                         str_eq(redis_conf_value(conf, "masteruser"), ADMIN_USER);
 
     if (conf && !redis_conf_has_user(conf, ADMIN_USER))
-        return NULL;
-    return is_converted || access(ADMIN_AUTH_FILE, F_OK) == 0 ? ADMIN_AUTH_FILE : NULL;
+        return nullptr;
+    return is_converted || access(ADMIN_AUTH_FILE, F_OK) == 0 ? ADMIN_AUTH_FILE : nullptr;
 }
 
 /*
@@ -209,13 +209,13 @@ int redis_server_locate(struct redis_server *server, char **problem)
 
 bool redis_server_find_listener(struct redis_server *server, const struct proc_id *id)
 {
-    cleanup_listeners struct listeners all = {0};
+    cleanup_listeners struct listeners all = {};
     int rc = listeners_read(&all);
 
     for (size_t i = 0; i < all.count && !server->has_moved; i++) {
         struct listener *listener = &all.listener[i];
-        cleanup_redis_client struct redis_client *client = NULL;
-        cleanup_free char *problem = NULL;
+        cleanup_redis_client struct redis_client *client = nullptr;
+        cleanup_free char *problem = nullptr;
 
         if (listeners_check(&(struct listeners){.count = 1, .listener = listener}, id->pid))
             continue;
@@ -289,14 +289,14 @@ static char *find_fifo(const struct redis_server *server)
             return steal_pointer(&path);
     }
     if (!files)
-        return NULL;
+        return nullptr;
     for (int i = 0; i < FILES_MAX && (entry = readdir(files)); i++) {
         cleanup_free char *path = xasprintf("%s/%s", directory, entry->d_name);
 
         if (may_block(path))
             return steal_pointer(&path);
     }
-    return NULL;
+    return nullptr;
 }
 
 static bool needs_data_dir(const struct redis_server *server)
@@ -370,7 +370,7 @@ static bool is_protected(const struct redis_conf *conf)
 /* A distribution's redis.conf has both obstacles, and the operator should learn of them at once. */
 static enum ocf_exit validate_not_local_only(const struct redis_server *server)
 {
-    cleanup_free char *detail = NULL, *reason = NULL;
+    cleanup_free char *detail = nullptr, *reason = nullptr;
 
     if (redis_conf_bind(server->conf, server->address) != REDIS_BIND_MISSING ||
         !is_protected(server->conf))

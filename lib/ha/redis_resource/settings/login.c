@@ -53,8 +53,8 @@ void login_open(struct login *login, const struct strlist *settings)
     *login = (struct login){
         .endpoint = {.username = strlist_lookup(settings, LOGIN_USERNAME),
                      .password = strlist_lookup(settings, LOGIN_PASSWORD),
-                     .tls = identity ? &login->tls : NULL},
-        .owner.uid = owner ? (uid_t)strtoul(owner, NULL, 10) : 0,
+                     .tls = identity ? &login->tls : nullptr},
+        .owner.uid = owner ? (uid_t)strtoul(owner, nullptr, 10) : 0,
     };
     login->ca_fd = open_as_file(strlist_lookup(settings, LOGIN_AUTHORITIES), &login->tls.ca_file);
     login->identity_fd = open_as_file(identity, &login->tls.cert_file);
@@ -76,6 +76,6 @@ struct redis_endpoint login_endpoint(const struct login *login, const char *host
 
     endpoint.host = host;
     endpoint.port = port;
-    endpoint.user = is_local ? &login->owner : NULL;
+    endpoint.user = is_local ? &login->owner : nullptr;
     return endpoint;
 }

@@ -277,5 +277,5 @@ const struct param redis_param_table[] = {
         .shortdesc = "Key of the client certificate",
         .longdesc = "Full path of the private key that belongs to tls_cert_file.",
     },
-    {.name = NULL},
+    {.name = nullptr},
 };

@@ -87,7 +87,7 @@ static enum ocf_exit validate_tls(const struct redis_server *server)
 {
     const struct redis_params *params = server->params;
     struct redis_tls_files files;
-    struct redis_tls *tls = NULL;
+    struct redis_tls *tls = nullptr;
     enum ocf_exit code = validate_server_certificates(server);
     int rc;
 
@@ -138,14 +138,14 @@ void redis_port_options(const struct redis_server *server, struct strlist *comma
 {
     cleanup_free char *port = xasprintf("%d", server->port);
 
-    strlist_append(command, server->uses_tls ? "--tls-port" : "--port", port, NULL);
+    strlist_append(command, server->uses_tls ? "--tls-port" : "--port", port, nullptr);
     if (!server->port)
-        strlist_append(command, "--unixsocket", server->endpoint.unix_path, NULL);
+        strlist_append(command, "--unixsocket", server->endpoint.unix_path, nullptr);
     if (!server->uses_tls)
         return;
     if (plain_port(server) == server->port)
-        strlist_append(command, "--port", "0", NULL);
+        strlist_append(command, "--port", "0", nullptr);
     /* The server of a plain resource replicates as its own configuration specifies. */
     if (server->mode != REDIS_MODE_PLAIN)
-        strlist_append(command, "--tls-replication", "yes", NULL);
+        strlist_append(command, "--tls-replication", "yes", nullptr);
 }

@@ -12,7 +12,6 @@
 #include "lib/redis/client.h"
 #include "lib/redis/conf.h"
 #include "lib/redis/credentials.h"
-#include <stdbool.h>
 #include <stdint.h>
 
 #define REDIS_PORT 6379 /* The default port of Redis. */

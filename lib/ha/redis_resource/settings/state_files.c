@@ -12,10 +12,10 @@
 #include <inttypes.h>
 #include <string.h>
 
-#define PRIORITY_DEFAULT  100
-#define CRASHES_WINDOW_S  600
-#define CRASH_LOOP_COUNT  3
-#define CRASH_HISTORY_MAX 100 /* Bytes of earlier entries that are kept. */
+constexpr int PRIORITY_DEFAULT = 100;
+constexpr int CRASHES_WINDOW_S = 600;
+constexpr int CRASH_LOOP_COUNT = 3;
+constexpr int CRASH_HISTORY_MAX = 100; /* Bytes of earlier entries that are kept. */
 
 #define SERVER_FILE       "server"
 #define PROMOTED_FILE     "promoted"
@@ -31,7 +31,7 @@ static const struct field endpoint_fields[] = {
     FIELD("tls", struct redis_saved_endpoint, uses_tls),
     FIELD("config", struct redis_saved_endpoint, config, .is_verbatim = true),
     FIELD("auth-file", struct redis_saved_endpoint, auth_file, .is_verbatim = true),
-    {0},
+    {},
 };
 
 /* The file of a promotion exists until the demotion. The pid is 0 if no server was running. */
@@ -45,12 +45,12 @@ static const struct field promotion_fields[] = {
     FIELD("pid", struct promotion, pid),
     FIELD("start-ticks", struct promotion, start_ticks),
     FIELD("interim", struct promotion, is_interim, .omits_zero = true),
-    {0},
+    {},
 };
 
 bool redis_read_endpoint(const char *run_dir, struct redis_saved_endpoint *saved)
 {
-    *saved = (struct redis_saved_endpoint){0};
+    *saved = (struct redis_saved_endpoint){};
     return state_record_read(run_dir, SERVER_FILE, endpoint_fields, saved);
 }
 
@@ -83,7 +83,7 @@ static void save_promotion(const struct redis_server *server, const char *name, 
 static bool read_promotion(const struct redis_server *server, const char *name,
                            struct promotion *promotion)
 {
-    *promotion = (struct promotion){0};
+    *promotion = (struct promotion){};
     return state_record_read(server->context->run_dir, name, promotion_fields, promotion);
 }
 
@@ -97,10 +97,10 @@ bool redis_is_promoted(const struct redis_server *server)
 size_t redis_count_other_primaries(const struct ocf_context *context)
 {
     cleanup_free char *own = xasprintf("%s/", context->run_dir);
-    glob_t files = {0};
+    glob_t files = {};
     size_t count = 0;
 
-    (void)glob(REDIS_RUN_DIRS "*/" PROMOTED_FILE, 0, NULL, &files);
+    (void)glob(REDIS_RUN_DIRS "*/" PROMOTED_FILE, 0, nullptr, &files);
     for (size_t i = 0; i < files.gl_pathc; i++)
         count += !str_starts(files.gl_pathv[i], own);
     globfree(&files);
@@ -112,7 +112,7 @@ void redis_set_promoted(const struct redis_server *server, bool is_promoted)
     if (is_promoted)
         save_promotion(server, PROMOTED_FILE, false);
     else
-        (void)state_file_write(server->context->run_dir, PROMOTED_FILE, NULL);
+        (void)state_file_write(server->context->run_dir, PROMOTED_FILE, nullptr);
 }
 
 void redis_set_promoted_early(const struct redis_server *server, bool is_early, bool is_interim)
@@ -120,13 +120,13 @@ void redis_set_promoted_early(const struct redis_server *server, bool is_early, 
     if (is_early)
         save_promotion(server, EARLY_FILE, is_interim);
     else
-        (void)state_file_write(server->context->run_dir, EARLY_FILE, NULL);
+        (void)state_file_write(server->context->run_dir, EARLY_FILE, nullptr);
 }
 
 bool redis_process_is_outdated(const struct ocf_context *context, const struct proc_id *id)
 {
     cleanup_free char *path = xasprintf("%s/" REDIS_DATA_FILE, context->state_dir);
-    cleanup_strlist struct strlist recorded = {0};
+    cleanup_strlist struct strlist recorded = {};
 
     state_file_read_pairs(context->state_dir, REDIS_DATA_FILE, &recorded);
     if (!redis_data_had_clean_shutdown(&recorded))
@@ -180,7 +180,7 @@ static int user_setting(const struct redis_server *server, const char *key, int 
     bool is_rewritten = conf_number(server, "repl-backlog-ttl", 1) == 0 &&
                         conf_number(server, "replica-priority", PRIORITY_DEFAULT) == 0 &&
                         redis_conf_may_be_rewritten(server->conf, key);
-    cleanup_free char *text = NULL;
+    cleanup_free char *text = nullptr;
 
     if (value != managed_value || !is_rewritten)
         return value;
@@ -267,7 +267,7 @@ size_t redis_crashes_add(const struct redis_server *server)
 char *redis_crashes_reason(size_t crashes)
 {
     if (crashes < CRASH_LOOP_COUNT)
-        return NULL;
+        return nullptr;
     return xasprintf(
         "the server has crashed %zu times within %d minutes; check the Redis and kernel logs",
         crashes, CRASHES_WINDOW_S / 60);
@@ -275,5 +275,5 @@ char *redis_crashes_reason(size_t crashes)
 
 void redis_crashes_clear(const struct redis_server *server)
 {
-    (void)state_file_write(server->context->run_dir, CRASHES_FILE, NULL);
+    (void)state_file_write(server->context->run_dir, CRASHES_FILE, nullptr);
 }

@@ -30,7 +30,7 @@ static const struct data_key {
 
 static bool is_data(const char *text)
 {
-    cleanup_strlist struct strlist pairs = {0};
+    cleanup_strlist struct strlist pairs = {};
 
     if (!str_matches(text, "^([a-z][a-z0-9_-]*=[^\n]*(\n|$))+$"))
         return false;
@@ -105,5 +105,5 @@ char *redis_state_find_problem(const struct ocf_context *context)
         if (rc)
             return redis_state_reason(context, formats[i].name, rc);
     }
-    return NULL;
+    return nullptr;
 }

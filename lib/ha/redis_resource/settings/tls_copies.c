@@ -23,7 +23,7 @@ static char *describe_origin(const struct ocf_context *context, const struct red
     struct proc_id process;
 
     if (server_recorded(context, &process) != PROC_ALIVE || !files->cert_file || !files->key_file)
-        return NULL;
+        return nullptr;
     return xasprintf("%d %" PRIu64 "\n%s\n%s\n%s\n%s\n", (int)process.pid, process.start_ticks,
                      files->cert_file, files->key_file, files->ca_file ? files->ca_file : "",
                      files->ca_dir ? files->ca_dir : "");
@@ -32,7 +32,7 @@ static char *describe_origin(const struct ocf_context *context, const struct red
 bool redis_tls_has_copies(const struct ocf_context *context, const struct redis_tls_files *files)
 {
     cleanup_free char *saved = state_file_read(context->run_dir, ORIGIN_FILE);
-    cleanup_free char *origin = saved ? describe_origin(context, files) : NULL;
+    cleanup_free char *origin = saved ? describe_origin(context, files) : nullptr;
 
     return origin && str_eq(origin, saved);
 }
@@ -42,7 +42,7 @@ char *redis_tls_ca_copy(const struct ocf_context *context, const struct redis_tl
     bool has_authorities = files->ca_file || files->ca_dir;
 
     if (!has_authorities || !redis_tls_has_copies(context, files))
-        return NULL;
+        return nullptr;
     return xasprintf("%s/" CA_COPY, context->run_dir);
 }
 
@@ -51,7 +51,7 @@ void redis_tls_copies_clear(struct redis_tls_copies *copies)
     free(copies->origin);
     free(copies->authorities);
     secret_free(copies->identity);
-    *copies = (struct redis_tls_copies){0};
+    *copies = (struct redis_tls_copies){};
 }
 
 void redis_tls_copies_read(const struct ocf_context *context, const struct redis_tls_files *files,
@@ -82,7 +82,7 @@ int redis_tls_copies_save(const struct ocf_context *context, const struct redis_
 
 void redis_tls_ensure_copies(const struct ocf_context *context, const struct redis_tls_files *files)
 {
-    struct redis_tls_copies copies = {0};
+    struct redis_tls_copies copies = {};
 
     if (redis_tls_has_copies(context, files))
         return;
@@ -96,7 +96,7 @@ bool redis_tls_copies_are_current(const struct ocf_context *context,
 {
     cleanup_free char *authorities = state_file_read(context->run_dir, CA_COPY);
     cleanup_secret char *identity = state_file_read(context->run_dir, IDENTITY_COPY);
-    __attribute__((cleanup(redis_tls_copies_clear))) struct redis_tls_copies on_disk = {0};
+    __attribute__((cleanup(redis_tls_copies_clear))) struct redis_tls_copies on_disk = {};
 
     redis_tls_copies_read(context, files, &on_disk);
     if (!on_disk.origin || !redis_tls_has_copies(context, files))
@@ -115,7 +115,7 @@ void redis_tls_use_copies(struct redis_server *server)
         return;
     password = steal_pointer(&files->key_password);
     redis_tls_files_clear(files);
-    files->ca_file = has_authorities ? xasprintf("%s/" CA_COPY, run_dir) : NULL;
+    files->ca_file = has_authorities ? xasprintf("%s/" CA_COPY, run_dir) : nullptr;
     files->cert_file = xasprintf("%s/" IDENTITY_COPY, run_dir);
     files->key_file = xstrdup(files->cert_file);
     files->key_password = password;

@@ -6,7 +6,6 @@
 #define RHA_LIB_HA_REDIS_RESOURCE_SETTINGS_TLS_COPIES_H
 
 #include "lib/ocf/ocf.h"
-#include <stdbool.h>
 
 struct redis_server;
 struct redis_tls_files;

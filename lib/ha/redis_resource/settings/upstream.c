@@ -44,13 +44,13 @@ const struct field upstream_status_fields[] = {
     SPARSE("has-lag", has_lag),
     SPARSE("lag-bytes", lag_bytes, .max = INT64_MAX),
     SPARSE("lag", lag_s, .max = INT64_MAX),
-    {0},
+    {},
 };
 
 /* A valid auth file means what it always has, even where the reader for input would have doubts. */
 static bool read_login(const char *path, struct upstream_login *login)
 {
-    cleanup_free char *problem = NULL;
+    cleanup_free char *problem = nullptr;
 
     if (credentials_read(path, &login->credentials, &problem) == 0)
         return true;
