@@ -7,7 +7,8 @@
  */
 #include "lib/base/dual_file.h"
 
-#include "lib/base/util.h"
+#include "lib/base/file.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>

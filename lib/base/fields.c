@@ -5,6 +5,7 @@
  */
 #include "lib/base/fields.h"
 
+#include "lib/base/str.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

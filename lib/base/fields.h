@@ -20,8 +20,10 @@
 #ifndef RHA_LIB_BASE_FIELDS_H
 #define RHA_LIB_BASE_FIELDS_H
 
+#include "lib/base/macros.h"
 #include "lib/base/strlist.h"
-#include "lib/base/util.h"
+#include <stdint.h>
+#include <stdio.h>
 
 enum field_type {
     FIELD_TYPE_BOOL, /* 0 or 1. */

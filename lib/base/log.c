@@ -7,6 +7,8 @@
 #define SYSLOG_NAMES /* This makes <syslog.h> define facilitynames. */
 #include "lib/base/log.h"
 
+#include "lib/base/fd.h"
+#include "lib/base/str.h"
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/un.h>

@@ -7,7 +7,8 @@
 #ifndef RHA_LIB_BASE_LOG_H
 #define RHA_LIB_BASE_LOG_H
 
-#include "lib/base/util.h"
+#include "lib/base/macros.h"
+#include <stddef.h>
 #include <syslog.h>
 
 /* Sets the prefix of each line, and whether debug messages are logged. */

@@ -7,7 +7,8 @@
 #include "lib/base/privileges.h"
 
 #include "lib/base/fields.h"
-#include "lib/base/util.h"
+#include "lib/base/file.h"
+#include "lib/base/memory.h"
 #include <errno.h>
 #include <grp.h>
 #include <libgen.h>

@@ -4,7 +4,7 @@
  */
 #include "lib/base/strlist.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include <string.h>
 
 #define WHITESPACE " \t\r\v\f"

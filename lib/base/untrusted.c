@@ -5,8 +5,9 @@
  */
 #include "lib/base/untrusted.h"
 
+#include "lib/base/fd.h"
 #include "lib/base/privileges.h"
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <limits.h>

@@ -9,10 +9,11 @@
  */
 #include "lib/corosync/cpg_group.h"
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include "lib/corosync/private.h"
 #include <corosync/cpg.h>
 #include <pthread.h>
+#include <unistd.h>
 
 struct cpg_group {
     struct reconnector *reconnector;

@@ -6,7 +6,7 @@
 #include "lib/corosync/nodes.h"
 
 #include "lib/base/library.h"
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/corosync/private.h"
 #include <arpa/inet.h>
 #include <corosync/cmap.h>

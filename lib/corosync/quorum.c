@@ -5,7 +5,7 @@
  */
 #include "lib/corosync/quorum.h"
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include "lib/corosync/private.h"
 #include <corosync/quorum.h>
 

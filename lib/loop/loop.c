@@ -5,11 +5,12 @@
  */
 #include "lib/loop/loop.h"
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include <errno.h>
 #include <event2/event.h>
 #include <signal.h>
 #include <sys/signalfd.h>
+#include <unistd.h>
 
 struct loop {
     struct event_base *base;

@@ -4,9 +4,10 @@
  * watch the descriptor while the thread uses the connection.
  */
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include "lib/loop/loop.h"
 #include <errno.h>
+#include <unistd.h>
 
 constexpr int TIMEOUT_MS = 2000; /* After this long, the daemon is reported as unresponsive. */
 constexpr int RETRY_MS = 250;    /* Delay between connection attempts. */

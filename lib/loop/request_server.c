@@ -10,7 +10,8 @@
 #include "lib/loop/loop.h"
 
 #include "lib/base/log.h"
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
+#include "lib/base/socket.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/socket.h>

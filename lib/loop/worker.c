@@ -5,7 +5,7 @@
  */
 #include "lib/loop/loop.h"
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include <errno.h>
 #include <malloc.h>
 #include <pthread.h>

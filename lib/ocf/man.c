@@ -6,6 +6,7 @@
 
 #include "config.h"
 
+#include "lib/base/memory.h"
 #include <ctype.h>
 #include <string.h>
 

@@ -4,6 +4,7 @@
  */
 #include "lib/ocf/ocf.h"
 
+#include "lib/base/str.h"
 #include <string.h>
 
 constexpr int WRAP_COLUMN = 100;

@@ -5,6 +5,7 @@
  * ocf-tester validates against a DTD, but ships one from 2009, so we install our own
  * resource-agent.dtd. Its declarations cannot be inlined, because Pacemaker would log errors.
  */
+#include "lib/base/str.h"
 #include "lib/ocf/ocf.h"
 
 #include "config.h"

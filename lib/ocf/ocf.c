@@ -10,6 +10,8 @@
 #include "lib/base/log.h"
 #include "lib/base/privileges.h"
 
+#include "lib/base/file.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>

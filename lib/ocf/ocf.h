@@ -8,9 +8,10 @@
 #define RHA_LIB_OCF_OCF_H
 
 #include "lib/base/clock.h"
-#include "lib/base/util.h"
+#include "lib/base/macros.h"
 #include "lib/ocf/param.h"
 #include <stdint.h>
+#include <stdio.h>
 
 /* The exit reason for a directory and its error. The tag is that of a finding of `redis-ha`. */
 #define OCF_STORAGE_REASON "[storage-failed] %s: %s"

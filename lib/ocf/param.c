@@ -4,6 +4,7 @@
  */
 #include "lib/ocf/param.h"
 
+#include "lib/base/str.h"
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>

@@ -6,7 +6,6 @@
 #ifndef RHA_LIB_OCF_PARAM_H
 #define RHA_LIB_OCF_PARAM_H
 
-#include "lib/base/util.h"
 #include <stddef.h>
 #include <stdint.h>
 

@@ -15,7 +15,7 @@
 #include "lib/pacemaker/attr_manager.h"
 
 #include "lib/base/log.h"
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/pacemaker/private.h"
 #include <crm/common/ipc.h>
 #include <crm/crm.h>

@@ -5,6 +5,7 @@
  */
 #include "lib/pacemaker/attr_readback.h"
 
+#include "lib/base/str.h"
 #include "lib/pacemaker/private.h"
 #include <errno.h>
 #include <string.h>

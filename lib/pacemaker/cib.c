@@ -6,7 +6,7 @@
 #include "lib/pacemaker/cib.h"
 
 #include "lib/base/library.h"
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/pacemaker/private.h"
 #include "lib/process/run.h"
 #include <errno.h>

@@ -5,6 +5,7 @@
  */
 #include "lib/pacemaker/private.h"
 
+#include "lib/base/str.h"
 #include <crm/cib.h>
 #include <pthread.h>
 

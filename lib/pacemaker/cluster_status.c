@@ -5,6 +5,7 @@
  */
 #include "lib/pacemaker/cluster_status.h"
 
+#include "lib/base/str.h"
 #include "lib/pacemaker/private.h"
 #include <errno.h>
 #include <libxml/parser.h>

@@ -9,8 +9,9 @@
 #ifndef RHA_LIB_PACEMAKER_CLUSTER_STATUS_H
 #define RHA_LIB_PACEMAKER_CLUSTER_STATUS_H
 
+#include "lib/base/clock.h"
+#include "lib/base/memory.h"
 #include "lib/base/strlist.h"
-#include "lib/base/util.h"
 
 struct cluster_status;
 

@@ -4,10 +4,11 @@
  */
 #include "lib/pacemaker/effective.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/pacemaker/private.h"
 #include <limits.h>
 #include <string.h>
+#include <unistd.h>
 
 static char program[PATH_MAX] = RHA_LIBEXEC_DIR "/" EFFECTIVE_PROGRAM;
 

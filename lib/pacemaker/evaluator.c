@@ -4,6 +4,8 @@
  */
 #include "lib/pacemaker/evaluator.h"
 
+#include "lib/base/str.h"
+
 /* A reference may lead to a rule of a constraint, so it counts as a dependence on the time. */
 #define TIME_RULES "/cib/configuration/*[not(self::constraints)]//rule[date_expression or @id-ref]"
 

@@ -7,6 +7,7 @@
  */
 #include "lib/pacemaker/evaluator.h"
 
+#include "lib/base/str.h"
 #include <limits.h>
 
 struct action {

@@ -6,6 +6,7 @@
  */
 #include "config.h"
 
+#include "lib/base/str.h"
 #include "lib/pacemaker/effective.h"
 #include "lib/pacemaker/evaluator.h"
 #include <crm/cib.h>
@@ -13,6 +14,7 @@
 #include <libxml/xpath.h>
 #include <string.h>
 #include <sys/utsname.h>
+#include <unistd.h>
 
 constexpr int NODE_NAME_MS = 5000;
 

@@ -4,6 +4,7 @@
  * active on a node. The library therefore gets a copy of the CIB whose only history is that of an
  * imaginary node, on which every primitive has started.
  */
+#include "lib/base/str.h"
 #include "lib/pacemaker/evaluator.h"
 
 /* This is the name of that node, and of the agent in its history. */

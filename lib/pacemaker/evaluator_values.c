@@ -4,6 +4,7 @@
  */
 #include "lib/pacemaker/evaluator.h"
 
+#include "lib/base/str.h"
 #include "lib/corosync/nodes.h"
 #include <string.h>
 

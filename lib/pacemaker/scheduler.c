@@ -7,7 +7,7 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/pacemaker/private.h"
 #include "lib/pacemaker/transition.h"
 #include <inttypes.h>

@@ -8,6 +8,7 @@
  */
 #include "lib/pacemaker/cluster_status.h"
 
+#include "lib/base/file.h"
 #include "lib/pacemaker/effective.h"
 #include "lib/pacemaker/private.h"
 #include <errno.h>

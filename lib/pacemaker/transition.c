@@ -9,8 +9,8 @@
  */
 #include "lib/pacemaker/transition.h"
 
+#include "lib/base/str.h"
 #include "lib/base/strlist.h"
-#include "lib/base/util.h"
 #include "lib/pacemaker/private.h"
 #include <strings.h>
 

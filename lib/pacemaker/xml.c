@@ -4,7 +4,7 @@
  */
 #include "lib/pacemaker/xml.h"
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include <libxml/xpath.h>
 
 const char *element_get(const xmlNode *element, const char *name)

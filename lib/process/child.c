@@ -4,7 +4,8 @@
  */
 #include "lib/process/child.h"
 
-#include "lib/base/util.h"
+#include "lib/base/fd.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <grp.h>

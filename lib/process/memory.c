@@ -4,8 +4,9 @@
  */
 #include "lib/process/memory.h"
 
+#include "lib/base/file.h"
+#include "lib/base/str.h"
 #include "lib/base/strlist.h"
-#include "lib/base/util.h"
 #include "lib/process/proc.h"
 #include <ctype.h>
 #include <dirent.h>

@@ -5,6 +5,8 @@
  */
 #include "lib/process/proc.h"
 
+#include "lib/base/file.h"
+#include "lib/base/str.h"
 #include "lib/process/child.h"
 #include <ctype.h>
 #include <errno.h>

@@ -11,7 +11,6 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/strlist.h"
-#include "lib/base/util.h"
 #include <limits.h>
 #include <stdint.h>
 #include <sys/types.h>

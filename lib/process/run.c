@@ -6,7 +6,8 @@
  */
 #include "lib/process/run.h"
 
-#include "lib/base/util.h"
+#include "lib/base/file.h"
+#include "lib/base/str.h"
 #include "lib/process/child.h"
 #include "lib/process/proc.h"
 #include <errno.h>

@@ -6,8 +6,9 @@
  */
 #include "lib/process/sandbox.h"
 
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <linux/landlock.h>

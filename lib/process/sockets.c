@@ -6,7 +6,9 @@
  */
 #include "lib/process/sockets.h"
 
-#include "lib/base/util.h"
+#include "lib/base/file.h"
+#include "lib/base/socket.h"
+#include "lib/base/str.h"
 #include "lib/process/child.h"
 #include <arpa/inet.h>
 #include <errno.h>

@@ -6,7 +6,9 @@
  */
 #include "lib/process/proc.h"
 
+#include "lib/base/fd.h"
 #include "lib/base/privileges.h"
+#include "lib/base/str.h"
 #include "lib/process/child.h"
 #include <errno.h>
 #include <fcntl.h>

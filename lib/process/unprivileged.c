@@ -8,6 +8,8 @@
  */
 #include "lib/process/unprivileged.h"
 
+#include "lib/base/fd.h"
+#include "lib/base/memory.h"
 #include "lib/process/child.h"
 #include <errno.h>
 #include <poll.h>

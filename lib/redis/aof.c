@@ -8,7 +8,8 @@
  */
 #include "lib/redis/aof.h"
 
-#include "lib/base/util.h"
+#include "lib/base/file.h"
+#include "lib/base/memory.h"
 #include <ctype.h>
 #include <hiredis/sds.h>
 #include <string.h>

@@ -5,7 +5,6 @@
  */
 #include "lib/redis/async.h"
 
-#include "lib/base/util.h"
 #include "lib/redis/tls.h"
 #include "lib/redis/wire.h"
 #include <errno.h>

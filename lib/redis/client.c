@@ -5,6 +5,7 @@
  */
 #include "lib/redis/client.h"
 
+#include "lib/base/fd.h"
 #include "lib/redis/info.h"
 #include "lib/redis/wire.h"
 #include <errno.h>

@@ -8,8 +8,8 @@
 
 #include "lib/base/clock.h"
 #include "lib/base/privileges.h"
+#include "lib/base/str.h"
 #include "lib/base/strlist.h"
-#include "lib/base/util.h"
 #include <stddef.h>
 
 /* The TLS settings of a client. Each field may be NULL. */

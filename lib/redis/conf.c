@@ -7,6 +7,8 @@
  */
 #include "lib/redis/conf.h"
 
+#include "lib/base/file.h"
+#include "lib/base/str.h"
 #include <ctype.h>
 #include <dirent.h>
 #include <errno.h>

@@ -9,7 +9,6 @@
 
 #include "lib/base/privileges.h"
 #include "lib/base/strlist.h"
-#include "lib/base/util.h"
 #include <stddef.h>
 
 struct redis_conf;

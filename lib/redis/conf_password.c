@@ -5,6 +5,7 @@
  */
 #include "lib/redis/conf_password.h"
 
+#include "lib/base/str.h"
 #include "lib/redis/credentials.h"
 #include <hiredis/sds.h>
 #include <openssl/sha.h>

@@ -5,9 +5,10 @@
  */
 #include "lib/redis/credentials.h"
 
+#include "lib/base/file.h"
 #include "lib/base/privileges.h"
+#include "lib/base/str.h"
 #include "lib/base/untrusted.h"
-#include "lib/base/util.h"
 #include "lib/redis/conf.h"
 #include <errno.h>
 #include <hiredis/sds.h>

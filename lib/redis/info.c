@@ -5,7 +5,7 @@
  */
 #include "lib/redis/info.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>

@@ -6,8 +6,9 @@
  */
 #include "lib/redis/password_input.h"
 
+#include "lib/base/fd.h"
+#include "lib/base/str.h"
 #include "lib/base/strlist.h"
-#include "lib/base/util.h"
 #include <errno.h>
 #include <iconv.h>
 #include <poll.h>

@@ -5,6 +5,7 @@
  */
 #include "lib/redis/snapshot.h"
 
+#include "lib/base/fd.h"
 #include "lib/redis/wire.h"
 #include <errno.h>
 #include <string.h>

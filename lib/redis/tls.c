@@ -6,8 +6,8 @@
  */
 #include "lib/redis/tls.h"
 
+#include "lib/base/file.h"
 #include "lib/base/library.h"
-#include "lib/base/util.h"
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>

@@ -5,7 +5,7 @@
  */
 #include "lib/redis/tls_check.h"
 
-#include "lib/base/util.h"
+#include "lib/base/socket.h"
 #include <errno.h>
 #include <poll.h>
 #include <string.h>

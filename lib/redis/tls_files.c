@@ -6,6 +6,7 @@
  */
 #include "lib/redis/tls.h"
 
+#include "lib/base/file.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/mman.h>

@@ -6,7 +6,8 @@
  */
 #include "fuzz.h"
 
-#include "lib/base/util.h"
+#include "lib/base/fd.h"
+#include "lib/base/str.h"
 #include "lib/redis/empty_sync.h"
 #include <hiredis/hiredis.h>
 #include <sys/socket.h>

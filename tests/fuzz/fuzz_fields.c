@@ -5,6 +5,7 @@
  */
 #include "fuzz.h"
 
+#include "lib/base/str.h"
 #include "tests/unit/sample_record.h"
 
 static void check_round_trip(const struct sample *sample)

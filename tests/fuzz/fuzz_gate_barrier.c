@@ -7,7 +7,7 @@
 #include "fuzz.h"
 
 #include "agents/redis/gate/core/barrier.h"
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/ha/redis_resource/messages/gate_status.h"
 
 #define CALLS_MAX 2048

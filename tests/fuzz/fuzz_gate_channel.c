@@ -8,8 +8,6 @@
  */
 #include "fuzz.h"
 
-#include "lib/base/util.h"
-
 /* Like random numbers, these are never repeated. They make every run the same. */
 static int next_nonce(char *text, size_t size)
 {

@@ -9,7 +9,7 @@
 #include "fuzz.h"
 
 #include "agents/redis/gate/relay.h"
-#include "lib/base/util.h"
+#include "lib/base/fd.h"
 #include <signal.h>
 #include <sys/socket.h>
 

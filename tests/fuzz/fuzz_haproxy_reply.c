@@ -7,7 +7,7 @@
 
 #include "agents/haproxy/server/sessions.h"
 #include "agents/haproxy/watch/own_backends.h"
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 
 static const struct route sample = {.resource = "redis",
                                     .epoch = 7,

@@ -4,7 +4,7 @@
  */
 #include "fuzz.h"
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include "lib/ha/redis_resource/running/log_parser.h"
 
 static bool is_line(const char *reason)

@@ -5,6 +5,8 @@
  */
 #include "fuzz.h"
 
+#include "lib/base/fd.h"
+#include "lib/base/str.h"
 #include "lib/redis/conf.h"
 #include <string.h>
 #include <sys/mman.h>

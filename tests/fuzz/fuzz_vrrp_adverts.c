@@ -7,6 +7,7 @@
 #include "fuzz.h"
 
 #include "agents/vrrp/watch/adverts.c"
+#include "lib/base/fd.h"
 #include <netinet/ip.h>
 #include <poll.h>
 #include <sys/param.h>

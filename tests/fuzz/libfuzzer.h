@@ -6,7 +6,7 @@
 #ifndef RHA_FUZZ_LIBFUZZER_H
 #define RHA_FUZZ_LIBFUZZER_H
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 
 static void write_seed(const char *directory, size_t index)
 {

@@ -7,7 +7,6 @@
 #ifndef RHA_FUZZ_SCRIPTED_SERVER_H
 #define RHA_FUZZ_SCRIPTED_SERVER_H
 
-#include "lib/base/util.h"
 #include <sys/param.h>
 #include <sys/socket.h>
 

@@ -13,10 +13,11 @@
 #include "lib/loop/loop.h"
 #include "lib/pacemaker/attr_manager.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <stdarg.h>
 #include <string.h>
+#include <unistd.h>
 
 static struct loop *loop;
 static struct cpg_group *group;

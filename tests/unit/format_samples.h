@@ -19,6 +19,7 @@
 #include <stdarg.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <unistd.h>
 // cmocka wants setjmp, stdarg, stddef and stdint before it
 #include <cmocka.h>
 

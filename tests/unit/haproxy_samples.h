@@ -13,6 +13,7 @@
 // cmocka.h requires the headers above.
 #include <cmocka.h>
 
+#include "lib/base/memory.h"
 #include <string.h>
 
 /* This is the header of `show stat`, reduced to the columns that we use. */

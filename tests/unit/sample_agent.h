@@ -6,6 +6,7 @@
 #ifndef RHA_TEST_SAMPLE_AGENT_H
 #define RHA_TEST_SAMPLE_AGENT_H
 
+#include "lib/base/str.h"
 #include "lib/ocf/ocf.h"
 
 struct sample_params {

@@ -6,7 +6,8 @@
 #ifndef RHA_TEST_SCRATCH_H
 #define RHA_TEST_SCRATCH_H
 
-#include "lib/base/util.h"
+#include "lib/base/file.h"
+#include "lib/base/memory.h"
 
 #include <fcntl.h>
 #include <ftw.h>

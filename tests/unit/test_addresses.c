@@ -11,7 +11,7 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
-#include "lib/base/util.h"
+#include "lib/base/socket.h"
 #include "lib/process/run.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>

@@ -15,6 +15,7 @@
 #include "agents/cli/verbs/setup/haproxy_file.h"
 #include "agents/cli/verbs/setup/plan_layout.h"
 #include "agents/cli/verbs/setup/template.h"
+#include "lib/base/file.h"
 #include "lib/ha/text/format.h"
 #include <string.h>
 

@@ -6,6 +6,7 @@
 #include "lib/base/dual_file.h"
 #include "scratch.h"
 
+#include "lib/base/str.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <signal.h>

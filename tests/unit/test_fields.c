@@ -10,6 +10,7 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
+#include "lib/base/memory.h"
 #include <errno.h>
 
 static void assert_formats_as(const struct sample *sample, const char *expected)

@@ -5,7 +5,7 @@
  */
 #include "agents/haproxy/server/configuration.h"
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

@@ -6,7 +6,8 @@
 #include "lib/base/clock.h"
 #include "lib/loop/loop.h"
 
-#include "lib/base/util.h"
+#include "lib/base/fd.h"
+#include "lib/base/macros.h"
 #include <errno.h>
 #include <pthread.h>
 #include <semaphore.h>

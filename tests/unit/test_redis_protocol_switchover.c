@@ -5,7 +5,6 @@
  */
 #include "agents/redis/watch/core/lag.h"
 #include "agents/redis/watch/core/past_names.h"
-#include "lib/base/util.h"
 #include "protocol_machine.h"
 
 #define GATHER_MS 200 /* As in policy/state_message.c */

@@ -13,7 +13,6 @@
 #include "agents/redis/watch/core/epoch_file.h"
 #include "lib/base/dual_file.h"
 
-#include "lib/base/util.h"
 #include <errno.h>
 #include <string.h>
 

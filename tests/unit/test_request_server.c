@@ -4,7 +4,8 @@
  */
 #include "lib/loop/loop.h"
 
-#include "lib/base/util.h"
+#include "lib/base/socket.h"
+#include "lib/base/str.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/process/proc.h"
 #include "scratch.h"

@@ -10,7 +10,7 @@
 // cmocka.h requires the headers above.
 #include <cmocka.h>
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include <errno.h>
 #include <string.h>
 

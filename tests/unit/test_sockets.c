@@ -11,6 +11,7 @@
 // cmocka wants setjmp, stdarg and stddef before it
 #include <cmocka.h>
 
+#include "lib/base/socket.h"
 #include "server_run.h"
 
 /* Listens on a free port of an IPv4 or IPv6 address. */

@@ -4,7 +4,7 @@
  */
 #include "lib/base/strlist.h"
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>

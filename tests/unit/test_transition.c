@@ -3,7 +3,7 @@
  * Reads small transition graphs in the format of crm_simulate. Graphs of a real cluster are covered
  * by tests/cluster/pacemaker/test_pacemaker_settings.py.
  */
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/pacemaker/transition.h"
 
 #include <setjmp.h>

@@ -4,6 +4,7 @@
  */
 #include "scratch.h"
 
+#include "lib/base/str.h"
 #include <errno.h>
 #include <setjmp.h>
 #include <signal.h>

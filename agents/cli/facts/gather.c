@@ -7,6 +7,7 @@
 
 #include "agents/cli/support/cli.h"
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/state_file.h"

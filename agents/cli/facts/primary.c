@@ -12,6 +12,7 @@
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 constexpr int CONNECT_MS = 250;
 #define TEST_KEY "redis-ha:write-check"

@@ -14,6 +14,7 @@
 #include "lib/process/run.h"
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #define RESULTS_MAX ((size_t)NODES_MAX * CPG_GROUP_MESSAGE_MAX)
 

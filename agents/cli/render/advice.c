@@ -4,6 +4,7 @@
  */
 #include "agents/cli/render/render.h"
 
+#include "lib/base/file.h"
 #include <string.h>
 
 static bool is_installed(const char *program)

@@ -6,6 +6,7 @@
 #include "agents/cli/render/render.h"
 
 #include <string.h>
+#include <unistd.h>
 
 constexpr int STATE_WIDTH = 10;
 

@@ -6,6 +6,7 @@
 #include "agents/cli/support/config_trial.h"
 
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/redis_resource/settings/state_files.h"

@@ -6,6 +6,7 @@
 #include "agents/cli/support/given_password.h"
 
 #include "agents/cli/support/cli.h"
+#include "lib/base/fd.h"
 #include "lib/redis/password_input.h"
 #include <errno.h>
 #include <fcntl.h>

@@ -4,6 +4,7 @@
  */
 #include "agents/cli/support/cli.h"
 
+#include "lib/base/file.h"
 #include "lib/base/untrusted.h"
 #include <errno.h>
 #include <string.h>

@@ -5,7 +5,8 @@
 #include "agents/cli/support/restart_progress.h"
 
 #include "config.h"
-#include "lib/base/util.h"
+#include "lib/base/file.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <string.h>
 

@@ -6,6 +6,7 @@
 #include "agents/cli/support/cli.h"
 
 #include "config.h"
+#include "lib/base/socket.h"
 #include "lib/ha/scratch/dump.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"

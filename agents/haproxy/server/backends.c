@@ -5,7 +5,7 @@
 #include "agents/haproxy/server/backends.h"
 
 #include "agents/haproxy/server/stats.h"
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/corosync/nodes.h"
 #include "lib/ha/resource/state_file.h"
 #include <ctype.h>
@@ -13,6 +13,7 @@
 #include <fcntl.h>
 #include <string.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 constexpr int LOCK_POLL_MS = 2;
 

@@ -6,6 +6,7 @@
 #include "agents/haproxy/server/bypass.h"
 
 #include "agents/haproxy/server/stats.h"
+#include "lib/base/str.h"
 #include "lib/corosync/nodes.h"
 #include "lib/ha/findings/findings.h"
 #include <string.h>

@@ -8,6 +8,7 @@
 
 #include "agents/haproxy/server/configuration.h"
 #include "agents/haproxy/server/stats.h"
+#include "lib/base/file.h"
 #include <string.h>
 #include <strings.h>
 #include <sys/stat.h>

@@ -7,6 +7,8 @@
 
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/instance.h"
+#include "lib/base/file.h"
+#include "lib/base/str.h"
 #include "lib/ha/routing/haproxy_files.h"
 #include "lib/process/run.h"
 #include <ctype.h>

@@ -9,6 +9,7 @@
 #include "agents/haproxy/server/configuration.h"
 #include "agents/haproxy/server/sessions.h"
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/param.h>

@@ -4,6 +4,8 @@
  */
 #include "agents/haproxy/server/instance.h"
 
+#include "lib/base/str.h"
+
 #define INSTANCE_FILE "instance"
 
 static const struct field instance_fields[] = {

@@ -14,7 +14,9 @@
 #include "agents/haproxy/server/ports.h"
 #include "agents/haproxy/server/reload_guard.h"
 #include "agents/haproxy/server/stats.h"
+#include "lib/base/file.h"
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/ha/routing/relay.h"
 #include <errno.h>

@@ -8,6 +8,8 @@
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/configuration.h"
 #include "agents/haproxy/server/stats.h"
+#include "lib/base/file.h"
+#include "lib/base/str.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"

@@ -6,6 +6,8 @@
 
 #include "agents/haproxy/server/backends.h"
 #include "config.h"
+#include "lib/base/file.h"
+#include "lib/base/str.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"

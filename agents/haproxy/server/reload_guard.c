@@ -9,6 +9,7 @@
 #include "agents/haproxy/server/instance.h"
 #include "agents/haproxy/server/services.h"
 #include "agents/haproxy/server/stats.h"
+#include "lib/base/str.h"
 #include "lib/pacemaker/effective.h"
 
 /* Reads the configuration on disk. Returns its backends, which the caller frees. */

@@ -7,6 +7,7 @@
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/server/instance.h"
 #include "agents/haproxy/server/stats.h"
+#include "lib/base/str.h"
 #include "lib/process/run.h"
 #include <errno.h>
 

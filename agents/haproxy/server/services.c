@@ -6,7 +6,7 @@
 #include "agents/haproxy/server/services.h"
 
 #include "agents/haproxy/server/bypass.h"
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include <string.h>
 
 #define WRITES "writes"

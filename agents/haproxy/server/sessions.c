@@ -6,6 +6,7 @@
 
 #include "agents/haproxy/server/ports.h"
 #include "agents/haproxy/server/stats.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <string.h>
 

@@ -6,6 +6,8 @@
  */
 #include "agents/haproxy/server/stats.h"
 
+#include "lib/base/socket.h"
+#include "lib/base/str.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>

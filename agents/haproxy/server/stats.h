@@ -5,7 +5,8 @@
 #ifndef RHA_HAPROXY_SERVER_STATS_H
 #define RHA_HAPROXY_SERVER_STATS_H
 
-#include "lib/base/util.h"
+#include "lib/base/clock.h"
+#include <sys/types.h>
 
 /*
  * Sends commands, separated by semicolons, to the stats socket and reads the reply. The socket must

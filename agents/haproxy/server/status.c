@@ -8,7 +8,7 @@
  */
 #include "agents/haproxy/server/status.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/pacemaker/cib.h"
 
 /*

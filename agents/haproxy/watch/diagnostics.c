@@ -6,6 +6,7 @@
 
 #include "agents/haproxy/server/bypass.h"
 #include "agents/haproxy/watch/own_backends.h"
+#include "lib/base/str.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include <string.h>
 

@@ -6,6 +6,7 @@
 #include "agents/haproxy/watch/own_backends.h"
 
 #include "agents/haproxy/server/bypass.h"
+#include "lib/base/str.h"
 #include <string.h>
 
 /* The states of the route's servers in one backend. */

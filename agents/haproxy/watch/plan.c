@@ -4,6 +4,7 @@
  */
 #include "agents/haproxy/watch/plan.h"
 
+#include "lib/base/str.h"
 #include "lib/corosync/nodes.h"
 
 void plan_clear(struct plan *plan)

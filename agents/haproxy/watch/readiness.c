@@ -6,6 +6,7 @@
 
 #include "agents/haproxy/server/instance.h"
 #include "lib/base/log.h"
+#include "lib/base/memory.h"
 #include "lib/ha/routing/vip_verdict.h"
 
 constexpr int CONFIRM_MS = 3000; /* This exceeds the spread of the nodes' HAProxy health checks. */

@@ -8,6 +8,7 @@
 #include "agents/haproxy/server/backends.h"
 #include "agents/haproxy/watch/writer.h"
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/ha/routing/relay.h"
 #include <string.h>

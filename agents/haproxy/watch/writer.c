@@ -8,7 +8,9 @@
 #include "agents/haproxy/server/sessions.h"
 #include "agents/haproxy/watch/diagnostics.h"
 #include "agents/haproxy/watch/own_backends.h"
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <signal.h>

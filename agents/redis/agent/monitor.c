@@ -11,6 +11,7 @@
 #include "agents/redis/agent/redis.h"
 
 #include "agents/redis/watch/core/state_check.h"
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/protocol/protocol.h"

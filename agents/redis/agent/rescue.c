@@ -6,6 +6,7 @@
  */
 #include "agents/redis/agent/redis.h"
 
+#include "lib/base/file.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/data_settings.h"
 #include "lib/ha/resource/helper.h"

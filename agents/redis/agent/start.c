@@ -6,6 +6,7 @@
  */
 #include "agents/redis/agent/redis.h"
 
+#include "lib/base/file.h"
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/data/aof_check.h"

@@ -4,7 +4,9 @@
  * blackbox/REASON-TIME in the state directory, removes old dumps, and exits. This is no thread of
  * redis-watch, because a process cannot exit or restart while one of its threads waits for a disk.
  */
+#include "lib/base/file.h"
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <glob.h>

@@ -6,8 +6,9 @@
  */
 #include "agents/redis/gate/aof_sync.h"
 
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <libgen.h>

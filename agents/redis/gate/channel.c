@@ -6,7 +6,9 @@
  */
 #include "agents/redis/gate/channel.h"
 
+#include "lib/base/fd.h"
 #include "lib/base/hmac.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

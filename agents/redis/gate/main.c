@@ -8,6 +8,8 @@
 #include "agents/redis/gate/poller.h"
 #include "agents/redis/gate/responder.h"
 #include "lib/base/log.h"
+#include "lib/base/socket.h"
+#include "lib/base/str.h"
 #include "lib/process/child.h"
 #include "lib/process/sockets.h"
 #include <errno.h>

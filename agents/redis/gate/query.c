@@ -5,6 +5,7 @@
  */
 #include "agents/redis/gate/query.h"
 
+#include "lib/base/socket.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <string.h>

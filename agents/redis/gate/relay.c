@@ -10,7 +10,8 @@
 #include "agents/redis/gate/relay.h"
 
 #include "lib/base/clock.h"
-#include "lib/base/util.h"
+#include "lib/base/fd.h"
+#include "lib/base/memory.h"
 #include <errno.h>
 #include <event2/buffer.h>
 #include <sys/param.h>

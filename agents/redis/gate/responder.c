@@ -6,6 +6,7 @@
  */
 #include "agents/redis/gate/responder.h"
 
+#include "lib/base/memory.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>

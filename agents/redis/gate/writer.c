@@ -7,11 +7,12 @@
 
 #include "agents/redis/gate/aof_sync.h"
 #include "lib/base/log.h"
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include "lib/ha/redis_resource/data/watermark.h"
 #include <errno.h>
 #include <pthread.h>
 #include <sys/socket.h>
+#include <unistd.h>
 
 /* The thread owns this from the request for a write until it has sent the result. */
 struct job {

@@ -12,6 +12,7 @@
 #include "lib/redis/async.h"
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 struct address {
     char host[HOST_SIZE];

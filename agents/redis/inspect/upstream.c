@@ -13,6 +13,7 @@
 #include <inttypes.h>
 #include <string.h>
 #include <sys/param.h>
+#include <unistd.h>
 
 constexpr int MEMORY_TOLERANCE =
     20; /* The same dataset can be larger by this fraction on a replica. */

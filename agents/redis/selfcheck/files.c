@@ -6,6 +6,7 @@
  */
 #include "agents/redis/selfcheck/private.h"
 
+#include "lib/base/file.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/data/data_files.h"
 #include "lib/ha/redis_resource/data/data_settings.h"

@@ -6,7 +6,7 @@
  */
 #include "agents/redis/selfcheck/private.h"
 
-#include "lib/base/util.h"
+#include "lib/base/fd.h"
 #include "lib/ha/redis_resource/messages/dataset.h"
 #include "lib/ha/redis_resource/messages/gate_control.h"
 #include "lib/ha/redis_resource/running/own_clients.h"

@@ -6,6 +6,7 @@
  */
 #include "agents/redis/selfcheck/private.h"
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/corosync/nodes.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/redis_resource/data/data_files.h"

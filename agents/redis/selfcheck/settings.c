@@ -5,6 +5,7 @@
 #include "agents/redis/selfcheck/private.h"
 
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/ha/routing/haproxy_files.h"

@@ -6,6 +6,7 @@
 #include "agents/redis/selfcheck/private.h"
 
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/text/format.h"

@@ -4,6 +4,8 @@
  */
 #include "agents/sentinel/server/applied.h"
 
+#include "lib/base/str.h"
+
 #define APPLIED_FILE "applied"
 
 static const struct field applied_fields[] = {

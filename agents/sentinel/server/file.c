@@ -9,6 +9,7 @@
 #include "agents/sentinel/server/sentinel.h"
 
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/ha/resource/address.h"
 #include <errno.h>
 #include <string.h>

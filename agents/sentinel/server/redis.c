@@ -7,6 +7,7 @@
 #include "agents/sentinel/server/sentinel.h"
 
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/messages/report.h"
 #include "lib/ha/redis_resource/settings/state_files.h"

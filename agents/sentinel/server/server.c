@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
 #define CLONE_SUFFIX "-clone"    /* pcs appends this to the ID of a cloned resource. */
 constexpr int FILES_MAX = 10032; /* The default maxclients plus 32 reserved descriptors. */

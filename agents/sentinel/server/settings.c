@@ -7,6 +7,7 @@
 #include "agents/sentinel/server/applied.h"
 #include "agents/sentinel/server/sentinel.h"
 
+#include "lib/base/file.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

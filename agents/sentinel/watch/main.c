@@ -16,6 +16,7 @@
 #include "agents/sentinel/server/sentinel.h"
 #include "config.h"
 #include "lib/base/log.h"
+#include "lib/base/socket.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/resource/helper.h"

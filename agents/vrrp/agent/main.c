@@ -5,6 +5,7 @@
  * when it may leave it.
  */
 #include "agents/vrrp/server/keepalived.h"
+#include "lib/base/memory.h"
 #include "lib/corosync/nodes.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/process.h"

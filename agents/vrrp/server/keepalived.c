@@ -5,7 +5,9 @@
  */
 #include "agents/vrrp/server/keepalived.h"
 
+#include "lib/base/file.h"
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/process/run.h"

@@ -4,6 +4,8 @@
  */
 #include "agents/vrrp/server/router.h"
 
+#include "lib/base/fd.h"
+#include "lib/base/str.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/ha/routing/vrrp.h"
 #include <arpa/inet.h>

@@ -5,6 +5,7 @@
  */
 #include "agents/vrrp/watch/adverts.h"
 
+#include "lib/base/str.h"
 #include <errno.h>
 #include <netdb.h>
 #include <string.h>

@@ -9,6 +9,7 @@
 #include <arpa/inet.h>
 #include <linux/inet_diag.h>
 #include <netinet/tcp.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- Sets ---- */

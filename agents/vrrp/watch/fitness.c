@@ -7,6 +7,7 @@
 
 #include "agents/haproxy/server/server.h"
 #include "config.h"
+#include "lib/base/str.h"
 #include "lib/corosync/quorum.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/routing/relay.h"

@@ -7,6 +7,7 @@
 #include "agents/vrrp/watch/group.h"
 
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include "lib/corosync/cpg_group.h"
 #include "lib/ha/routing/vip_verdict.h"
 #include <arpa/inet.h>

@@ -13,6 +13,7 @@
 #include "agents/vrrp/watch/supervisor.h"
 #include "agents/vrrp/watch/tickle.h"
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/routing/vip_clients.h"
 #include "lib/ha/routing/vrrp.h"

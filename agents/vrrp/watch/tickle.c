@@ -5,7 +5,9 @@
  */
 #include "agents/vrrp/watch/tickle.h"
 
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
+#include "lib/base/memory.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/tcp.h>

@@ -5,7 +5,7 @@
  */
 #include "lib/ha/findings/list.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include <string.h>
 
 static void set_argument(struct finding *finding, const char *name, const char *value)

@@ -5,7 +5,7 @@
 #include "lib/ha/findings/findings.h"
 
 #include "config.h"
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 
 #define FINDING_WITH_TEXTS
 

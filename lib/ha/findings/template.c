@@ -5,7 +5,7 @@
  */
 #include "lib/ha/findings/findings.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include <ctype.h>
 #include <string.h>
 #include <sys/param.h>

@@ -4,7 +4,7 @@
  */
 #include "lib/ha/resource/address.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
 #include <errno.h>

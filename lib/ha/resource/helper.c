@@ -6,8 +6,10 @@
 #include "lib/ha/resource/helper.h"
 
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/base/log.h"
-#include "lib/base/util.h"
+#include "lib/base/socket.h"
+#include "lib/base/str.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
 #include <errno.h>

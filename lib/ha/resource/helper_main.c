@@ -6,6 +6,7 @@
 #include "lib/ha/resource/helper.h"
 
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>

@@ -10,6 +10,7 @@
 #include "lib/ha/resource/state_file.h"
 #include "lib/pacemaker/cib.h"
 
+#include "lib/base/memory.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <stdio.h>

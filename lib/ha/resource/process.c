@@ -6,9 +6,10 @@
  */
 #include "lib/ha/resource/process.h"
 
+#include "lib/base/file.h"
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include "lib/base/untrusted.h"
-#include "lib/base/util.h"
 #include "lib/ha/resource/product.h"
 #include "lib/process/run.h"
 #include <errno.h>

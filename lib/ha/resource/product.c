@@ -4,7 +4,8 @@
  */
 #include "lib/ha/resource/product.h"
 
-#include "lib/base/util.h"
+#include "lib/base/file.h"
+#include "lib/base/str.h"
 #include "lib/process/run.h"
 #include <fcntl.h>
 #include <pwd.h>

@@ -6,7 +6,7 @@
  */
 #include "lib/ha/resource/risk.h"
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/pacemaker/effective.h"

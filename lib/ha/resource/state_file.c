@@ -5,7 +5,9 @@
 #include "lib/ha/resource/state_file.h"
 
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>
 #include <fcntl.h>

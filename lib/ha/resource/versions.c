@@ -4,7 +4,7 @@
  */
 #include "lib/ha/resource/versions.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/ha/resource/product.h"
 #include "lib/process/run.h"
 #include <string.h>

@@ -4,7 +4,8 @@
  */
 #include "lib/ha/routing/haproxy_files.h"
 
-#include "lib/base/util.h"
+#include "lib/base/file.h"
+#include "lib/base/memory.h"
 #include <dirent.h>
 #include <errno.h>
 #include <fnmatch.h>

@@ -4,7 +4,7 @@
  */
 #include "lib/ha/routing/haproxy_sections.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/ha/routing/haproxy_files.h"
 #include <string.h>
 

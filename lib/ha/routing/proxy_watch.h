@@ -7,7 +7,7 @@
 #ifndef RHA_LIB_HA_ROUTING_PROXY_WATCH_H
 #define RHA_LIB_HA_ROUTING_PROXY_WATCH_H
 
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include "lib/ha/resource/helper.h"
 
 #define PROXY_WATCH_OWNER "haproxy" /* The name of that parameter. */

@@ -5,7 +5,7 @@
 #include "lib/ha/routing/relay.h"
 
 #include "config.h"
-#include "lib/base/util.h"
+#include "lib/base/socket.h"
 #include <glob.h>
 #include <sys/socket.h>
 

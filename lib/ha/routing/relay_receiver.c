@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* This is separate from relay.c, so that an agent does not load the event loop. */
+#include "lib/base/file.h"
 #include "lib/base/log.h"
+#include "lib/base/memory.h"
+#include "lib/base/socket.h"
 #include "lib/ha/routing/relay.h"
 #include "lib/ha/routing/route.h"
 #include <errno.h>

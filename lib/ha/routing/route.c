@@ -13,7 +13,7 @@
 #include "lib/ha/routing/route.h"
 
 #include "lib/base/fields.h"
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <string.h>
 

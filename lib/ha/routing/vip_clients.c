@@ -10,6 +10,7 @@
 
 #include "config.h"
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/process/sockets.h"

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /* This is separate from vip_clients.c, so that an agent does not load the event loop. */
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
+#include "lib/base/memory.h"
 #include "lib/ha/routing/vip_clients.h"
 #include "lib/process/sockets.h"
 #include <string.h>

@@ -5,6 +5,7 @@
 #include "lib/ha/routing/vip_verdict.h"
 
 #include "config.h"
+#include "lib/base/str.h"
 #include "lib/ha/resource/state_file.h"
 #include <glob.h>
 #include <string.h>

@@ -4,6 +4,7 @@
  */
 #include "lib/ha/scratch/dump.h"
 
+#include "lib/base/fd.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/product.h"

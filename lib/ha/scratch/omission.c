@@ -5,6 +5,7 @@
  */
 #include "lib/ha/scratch/omission.h"
 
+#include "lib/base/file.h"
 #include "lib/redis/aof.h"
 #include <dirent.h>
 #include <errno.h>

@@ -17,6 +17,7 @@
 #include <string.h>
 #include <sys/param.h>
 #include <sys/un.h>
+#include <unistd.h>
 
 constexpr int LOAD_MS = 60 * 60 * 1000;
 constexpr int START_MS = 1500;

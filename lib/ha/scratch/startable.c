@@ -4,6 +4,7 @@
  */
 #include "lib/ha/scratch/startable.h"
 
+#include "lib/base/fd.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/redis_resource/settings/port.h"
 #include "lib/ha/resource/process.h"

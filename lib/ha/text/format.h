@@ -8,7 +8,6 @@
 #ifndef RHA_LIB_HA_TEXT_FORMAT_H
 #define RHA_LIB_HA_TEXT_FORMAT_H
 
-#include "lib/base/util.h"
 #include "lib/ha/redis_resource/messages/report.h"
 #include <stdio.h>
 

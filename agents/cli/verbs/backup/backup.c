@@ -7,6 +7,7 @@
 
 #include "agents/cli/verbs/backup/backup_dir.h"
 #include "agents/cli/verbs/backup/dump_cluster.h"
+#include "lib/base/fd.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>

@@ -7,6 +7,7 @@
  */
 #include "agents/cli/verbs/backup/backup_dir.h"
 
+#include "lib/base/file.h"
 #include "lib/base/untrusted.h"
 #include "lib/corosync/nodes.h"
 #include <ctype.h>

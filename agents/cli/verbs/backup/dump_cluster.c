@@ -5,6 +5,7 @@
 #include "agents/cli/verbs/backup/dump_cluster.h"
 
 #include "agents/cli/support/cli.h"
+#include "lib/base/file.h"
 #include "lib/corosync/nodes.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/pacemaker/effective.h"

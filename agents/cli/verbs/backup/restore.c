@@ -17,6 +17,7 @@
 #include "agents/cli/verbs/backup/dump_cluster.h"
 #include "agents/cli/verbs/safeguards/preflight.h"
 #include "agents/redis/watch/core/state_check.h"
+#include "lib/base/fd.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/scratch/startable.h"

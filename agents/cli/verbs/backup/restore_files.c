@@ -5,6 +5,7 @@
  */
 #include "agents/cli/verbs/backup/restore.h"
 
+#include "lib/base/fd.h"
 #include "lib/base/untrusted.h"
 #include "lib/ha/redis_resource/data/data_settings.h"
 #include "lib/ha/redis_resource/data/set_aside.h"

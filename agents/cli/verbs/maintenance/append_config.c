@@ -10,6 +10,7 @@
 #include "agents/cli/support/config_trial.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 
+#include "lib/base/fd.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <string.h>

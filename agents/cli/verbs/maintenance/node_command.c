@@ -5,6 +5,7 @@
  */
 #include "agents/cli/verbs/maintenance/node_command.h"
 
+#include "lib/base/fd.h"
 #include "lib/process/run.h"
 #include <errno.h>
 #include <poll.h>

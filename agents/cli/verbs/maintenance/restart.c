@@ -16,6 +16,7 @@
 #include "agents/cli/verbs/maintenance/updates.h"
 #include "agents/cli/verbs/safeguards/preflight.h"
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/ha/resource/state_file.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>

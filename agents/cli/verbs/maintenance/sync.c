@@ -16,6 +16,7 @@
 #include "lib/ha/scratch/dump.h"
 
 #include <string.h>
+#include <unistd.h>
 
 constexpr int TARGET_MS = 120000;   /* This is ample for copying tens of thousands of users. */
 constexpr int REPLY_MAX = 16 << 20; /* In bytes. */

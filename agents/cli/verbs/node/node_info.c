@@ -9,6 +9,7 @@
 #include "config.h"
 #include "lib/ha/redis_resource/settings/tls_copies.h"
 #include "lib/redis/tls.h"
+#include <unistd.h>
 
 static void add_list(json_t *object, const char *key, const struct strlist *list)
 {

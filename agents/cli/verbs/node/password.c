@@ -15,6 +15,7 @@
 #include <errno.h>
 #include <string.h>
 #include <sys/file.h>
+#include <unistd.h>
 
 /* ---- What the files say ---- */
 

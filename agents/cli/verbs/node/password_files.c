@@ -8,6 +8,7 @@
 
 #include "agents/cli/support/config_trial.h"
 #include "lib/base/fields.h"
+#include "lib/base/file.h"
 #include "lib/base/untrusted.h"
 #include "lib/redis/conf_password.h"
 #include <errno.h>

@@ -11,6 +11,7 @@
 #include "lib/redis/conf_password.h"
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 constexpr int DAEMONS_MS = 60000; /* Several of Sentinel's monitors run in this time. */
 constexpr int POLL_MS = 100;

@@ -13,6 +13,7 @@
 #include "lib/ha/redis_resource/messages/dataset.h"
 #include "lib/pacemaker/cib.h"
 #include <string.h>
+#include <unistd.h>
 
 constexpr int WATCH_START_MS = 3000; /* A new redis-watch needs this long to discover its peers. */
 constexpr int ELECTION_MS = 15000;   /* An election that is in progress may succeed without help. */

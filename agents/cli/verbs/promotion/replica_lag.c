@@ -7,6 +7,7 @@
 
 #include "lib/ha/redis_resource/settings/loader.h"
 #include <sys/param.h>
+#include <unistd.h>
 
 /* A replica keeps up if it reaches the primary's offset within this time. */
 constexpr int IN_FLIGHT_MS = 100;

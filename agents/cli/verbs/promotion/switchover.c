@@ -19,6 +19,7 @@
 
 #include <string.h>
 #include <time.h>
+#include <unistd.h>
 
 #define DEMOTE_MS (PROTOCOL_SWITCHOVER_MS + 2000) /* The request has expired after this time. */
 constexpr int PROMOTE_MS = 60000; /* A script may delay the pause, and Pacemaker the promotion. */

@@ -9,6 +9,7 @@
 #include "agents/cli/facts/facts.h"
 #include "agents/cli/render/render.h"
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/xml.h"
 #include "lib/process/run.h"

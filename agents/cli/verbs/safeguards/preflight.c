@@ -7,6 +7,7 @@
 #include "agents/cli/facts/save_fit.h"
 #include "agents/cli/render/render.h"
 #include "agents/cli/support/cli.h"
+#include <unistd.h>
 
 /* Returns "n2: text [id]". */
 static const char *describe(const struct finding *finding)

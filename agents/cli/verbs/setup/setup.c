@@ -16,6 +16,7 @@
 #include "agents/cli/verbs/setup/setup_survey.h"
 #include "agents/cli/verbs/setup/setup_tls.h"
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/base/untrusted.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/redis_resource/messages/gate_control.h"

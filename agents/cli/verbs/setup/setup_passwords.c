@@ -9,6 +9,7 @@
 #include "lib/redis/credentials.h"
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 constexpr int GENERATED_SIZE = 33; /* This includes the terminating NUL. */
 

@@ -7,6 +7,7 @@
 
 #include "agents/cli/support/cli.h"
 #include "agents/cli/verbs/setup/plan_layout.h"
+#include "lib/base/file.h"
 #include "lib/base/untrusted.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/resource/product.h"

@@ -7,6 +7,7 @@
 
 #include "agents/cli/support/cli.h"
 #include "config.h"
+#include "lib/base/file.h"
 #include <errno.h>
 #include <fnmatch.h>
 #include <sys/stat.h>

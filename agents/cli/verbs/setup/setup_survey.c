@@ -10,6 +10,7 @@
 #include "agents/cli/verbs/setup/haproxy_file.h"
 #include "agents/cli/verbs/setup/plan_layout.h"
 #include "agents/cli/verbs/setup/setup_tls.h"
+#include "lib/base/file.h"
 #include "lib/ha/redis_resource/running/oom_kills.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/ha/redis_resource/settings/server.h"

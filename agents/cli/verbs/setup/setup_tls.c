@@ -6,6 +6,7 @@
 #include "agents/cli/verbs/setup/setup_tls.h"
 
 #include "agents/cli/support/cli.h"
+#include "lib/base/file.h"
 #include "lib/base/untrusted.h"
 #include "lib/redis/tls_check.h"
 #include <errno.h>

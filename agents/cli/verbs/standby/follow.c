@@ -14,6 +14,7 @@
 #include <inttypes.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #define NO_SERVER REDIS_DETACHED_HOST ":3" /* Ports 1 and 2 mark a sealed server. */
 constexpr int POLL_MS = 200;

@@ -8,6 +8,7 @@
 #include "agents/cli/facts/facts.h"
 #include "agents/cli/rules/rules.h"
 #include "agents/cli/verbs/safeguards/maintenance_lock.h"
+#include "lib/base/fd.h"
 #include "lib/ha/redis_resource/settings/loader.h"
 #include "lib/pacemaker/cib.h"
 #include <errno.h>

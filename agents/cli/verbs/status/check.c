@@ -7,6 +7,7 @@
 
 #include "agents/cli/render/render.h"
 #include "agents/cli/rules/rules.h"
+#include <unistd.h>
 
 /* This verb is not time-critical, so a busy Pacemaker gets more time than from `status`. */
 

@@ -7,6 +7,7 @@
 
 #include "agents/cli/render/render.h"
 #include "agents/cli/rules/rules.h"
+#include "lib/base/file.h"
 #include <string.h>
 
 constexpr int STATUS_PACEMAKER_MS = 3000;

@@ -16,6 +16,7 @@
 #include "agents/redis/watch/monitor/comparison.h"
 #include "agents/redis/watch/monitor/selfchecks.h"
 #include "config.h"
+#include "lib/base/file.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <grp.h>

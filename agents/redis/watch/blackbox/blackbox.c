@@ -6,7 +6,9 @@
  */
 #include "agents/redis/watch/blackbox/blackbox.h"
 
+#include "lib/base/file.h"
 #include "lib/base/log.h"
+#include "lib/base/memory.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/process/proc.h"
 #include <errno.h>

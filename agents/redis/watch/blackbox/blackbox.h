@@ -6,7 +6,6 @@
 #ifndef RHA_REDIS_WATCH_BLACKBOX_BLACKBOX_H
 #define RHA_REDIS_WATCH_BLACKBOX_BLACKBOX_H
 
-#include "lib/base/util.h"
 #include "lib/loop/loop.h"
 #include "lib/ocf/ocf.h"
 

@@ -10,8 +10,8 @@
  */
 #include "agents/redis/watch/clients/addresses.h"
 
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
-#include "lib/base/util.h"
 #include "lib/process/sockets.h"
 #include <arpa/inet.h>
 

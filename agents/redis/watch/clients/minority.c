@@ -5,7 +5,7 @@
 #include "agents/redis/watch/clients/minority.h"
 
 #include "config.h"
-#include "lib/base/util.h"
+#include "lib/base/clock.h"
 #include "lib/ha/routing/relay.h"
 #include "lib/ha/routing/vrrp.h"
 

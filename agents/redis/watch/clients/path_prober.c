@@ -9,6 +9,7 @@
 #include "lib/process/sockets.h"
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 struct attempt {
     struct path_prober *prober;

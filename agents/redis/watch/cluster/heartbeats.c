@@ -7,6 +7,7 @@
 #include "agents/redis/watch/cluster/datagram.h"
 #include "agents/redis/watch/core/loss.h"
 #include "agents/redis/watch/core/node_map.h"
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
 #include <errno.h>
 #include <netdb.h>

@@ -8,6 +8,7 @@
 #include "agents/redis/watch/core/node_map.h"
 #include "agents/redis/watch/pacemaker/attributes.h"
 #include "lib/base/clock.h"
+#include "lib/base/file.h"
 #include "lib/base/log.h"
 #include "lib/corosync/quorum.h"
 #include <errno.h>

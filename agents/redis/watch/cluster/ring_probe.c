@@ -6,7 +6,7 @@
 #include "agents/redis/watch/cluster/ring_probe.h"
 
 #include "lib/base/clock.h"
-#include "lib/base/util.h"
+#include "lib/base/memory.h"
 #include "lib/corosync/cpg_group.h"
 #include <errno.h>
 #include <string.h>

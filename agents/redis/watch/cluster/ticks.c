@@ -9,6 +9,7 @@
 #include "agents/redis/watch/cluster/membership.h"
 #include "lib/base/clock.h"
 #include <time.h>
+#include <unistd.h>
 
 #define SENDER_TIMEOUT_MS (PROTOCOL_TICK_MS + 50)
 

@@ -2,7 +2,7 @@
 /* Passes the events of the CPG group to the modules that have subscribed to them. */
 #include "agents/redis/watch/core/helper_group.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/ha/routing/route.h"
 #include <string.h>
 #include <sys/queue.h>

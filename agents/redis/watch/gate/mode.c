@@ -19,6 +19,7 @@
 #include "lib/process/child.h"
 #include <errno.h>
 #include <string.h>
+#include <unistd.h>
 
 constexpr int POLL_MS = 100;
 constexpr int FAST_POLL_MS =

@@ -5,6 +5,7 @@
  */
 #include "agents/redis/watch/gate/supervisor.h"
 
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/watermark.h"
 #include "lib/ha/resource/process.h"

@@ -10,6 +10,7 @@
 
 #include "agents/redis/watch/server/commands.h"
 #include "lib/base/clock.h"
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/running/probe.h"
 #include "lib/redis/empty_sync.h"

@@ -6,6 +6,7 @@
 #include "agents/redis/watch/monitor/files.h"
 
 #include "agents/redis/watch/server/commands.h"
+#include "lib/base/file.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/aof_check.h"
 #include <errno.h>

@@ -26,6 +26,7 @@
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>
+#include <unistd.h>
 
 constexpr int DATA_DIR_MS = 3000;  /* The interval between queries of the data directory. */
 constexpr int BACKLOG_POLL_MS = 5; /* The polling interval while a backlog is being created. */

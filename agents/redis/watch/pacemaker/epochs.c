@@ -10,6 +10,7 @@
 #include "agents/redis/watch/pacemaker/attributes.h"
 #include "agents/redis/watch/pacemaker/disconnected.h"
 #include "lib/base/dual_file.h"
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/watermark.h"
 #include "lib/pacemaker/cib.h"

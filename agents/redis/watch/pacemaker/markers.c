@@ -5,6 +5,7 @@
 #include "agents/redis/watch/pacemaker/markers.h"
 
 #include "config.h"
+#include "lib/base/str.h"
 #include "lib/ha/resource/state_file.h"
 #include <glob.h>
 

@@ -4,6 +4,7 @@
  */
 #include "agents/redis/watch/server/disk_probe.h"
 
+#include "lib/base/fd.h"
 #include <errno.h>
 #include <fcntl.h>
 

@@ -19,6 +19,7 @@
 #include <errno.h>
 #include <signal.h>
 #include <string.h>
+#include <unistd.h>
 
 constexpr int EXIT_POLL_MIN_MS = 10;  /* The polling interval for a primary with 1 GiB or more. */
 constexpr int EXIT_POLL_MAX_MS = 300; /* Beyond this, the second regular poll is as fast. */

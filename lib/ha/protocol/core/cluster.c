@@ -12,7 +12,7 @@
  */
 #include "lib/ha/protocol/core/core.h"
 
-#include "lib/base/util.h"
+#include "lib/base/macros.h"
 #include <stdio.h>
 #include <sys/param.h>
 

@@ -7,7 +7,7 @@
  */
 #include "lib/ha/protocol/core/core.h"
 
-#include "lib/base/util.h"
+#include "lib/base/macros.h"
 
 /* The delay between full resynchronizations once PROTOCOL_SYNC_ATTEMPTS of them have failed. */
 constexpr int FULL_SYNC_BACKOFF_MS = 30000;

@@ -6,6 +6,7 @@
  */
 #include "lib/ha/redis_resource/data/aof_check.h"
 
+#include "lib/base/fd.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/aof_files.h"
 #include "lib/ha/redis_resource/data/set_aside.h"

@@ -4,7 +4,8 @@
  */
 #include "lib/ha/redis_resource/data/aof_files.h"
 
-#include "lib/base/util.h"
+#include "lib/base/fd.h"
+#include "lib/base/str.h"
 #include "lib/process/proc.h"
 #include <errno.h>
 #include <fcntl.h>

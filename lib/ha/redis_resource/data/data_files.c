@@ -10,6 +10,7 @@
  */
 #include "lib/ha/redis_resource/data/data_files.h"
 
+#include "lib/base/file.h"
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/data/aof_check.h"

@@ -5,6 +5,7 @@
  */
 #include "lib/ha/redis_resource/data/file_conflicts.h"
 
+#include "lib/base/file.h"
 #include "lib/ha/redis_resource/running/probe.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "lib/ha/resource/process.h"

@@ -4,6 +4,7 @@
  */
 #include "lib/ha/redis_resource/data/set_aside.h"
 
+#include "lib/base/file.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/data/data_settings.h"
 #include "lib/ha/redis_resource/settings/state_files.h"

@@ -6,6 +6,7 @@
  */
 #include "lib/ha/redis_resource/data/stored.h"
 
+#include "lib/base/file.h"
 #include "lib/ha/redis_resource/running/config_history.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "lib/redis/aof.h"

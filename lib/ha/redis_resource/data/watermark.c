@@ -7,8 +7,10 @@
  */
 #include "lib/ha/redis_resource/data/watermark.h"
 
+#include "lib/base/fd.h"
 #include "lib/base/fields.h"
 #include "lib/base/log.h"
+#include "lib/base/str.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <inttypes.h>

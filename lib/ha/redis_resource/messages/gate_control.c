@@ -4,6 +4,8 @@
  */
 #include "lib/ha/redis_resource/messages/gate_control.h"
 
+#include "lib/base/file.h"
+#include "lib/base/socket.h"
 #include "lib/corosync/nodes.h"
 #include "lib/pacemaker/effective.h"
 #include <errno.h>

@@ -11,6 +11,7 @@
 
 #include "config.h"
 #include "lib/base/fields.h"
+#include "lib/base/socket.h"
 #include <errno.h>
 #include <string.h>
 

@@ -5,7 +5,7 @@
  */
 #include "lib/ha/redis_resource/messages/selfcheck.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include "lib/process/run.h"
 #include <inttypes.h>
 #include <string.h>

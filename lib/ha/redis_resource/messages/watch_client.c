@@ -4,6 +4,7 @@
  */
 #include "lib/ha/redis_resource/messages/watch_client.h"
 
+#include "lib/base/file.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/running/acl_check.h"
 #include "lib/ha/redis_resource/settings/action_state.h"

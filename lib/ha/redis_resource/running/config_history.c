@@ -6,6 +6,7 @@
  */
 #include "lib/ha/redis_resource/running/config_history.h"
 
+#include "lib/base/file.h"
 #include "lib/ha/resource/state_file.h"
 #include <inttypes.h>
 #include <search.h>

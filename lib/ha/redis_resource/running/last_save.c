@@ -4,11 +4,13 @@
  */
 #include "lib/ha/redis_resource/running/last_save.h"
 
+#include "lib/base/memory.h"
 #include "lib/ha/redis_resource/running/log_parser.h"
 #include "lib/ha/resource/state_file.h"
 #include <errno.h>
 #include <fcntl.h>
 #include <sys/statvfs.h>
+#include <unistd.h>
 
 #define STATE_FILE "last-save"
 

@@ -4,7 +4,7 @@
  */
 #include "lib/ha/redis_resource/running/own_clients.h"
 
-#include "lib/base/util.h"
+#include "lib/base/str.h"
 #include <string.h>
 
 bool client_is_sentinel(const char *line)

@@ -5,6 +5,7 @@
  */
 #include "lib/ha/redis_resource/running/probe.h"
 
+#include "lib/base/file.h"
 #include "lib/base/log.h"
 #include "lib/ha/findings/findings.h"
 #include "lib/ha/redis_resource/running/unmanaged.h"

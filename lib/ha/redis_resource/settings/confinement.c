@@ -9,6 +9,7 @@
 #include <libgen.h>
 #include <limits.h>
 #include <string.h>
+#include <unistd.h>
 
 static void allow_directory_of(const struct sandbox *sandbox, const char *path,
                                enum sandbox_access access)

@@ -7,6 +7,7 @@
 #include "lib/corosync/votes.h"
 #include "lib/ha/findings/findings.h"
 
+#include "lib/base/file.h"
 #include "lib/ha/protocol/protocol.h"
 #include "lib/ha/redis_resource/settings/aof_settings.h"
 #include "lib/ha/redis_resource/settings/port.h"

@@ -4,6 +4,7 @@
  */
 #include "lib/ha/redis_resource/settings/login.h"
 
+#include "lib/base/fd.h"
 #include "lib/redis/tls.h"
 #include <sys/mman.h>
 

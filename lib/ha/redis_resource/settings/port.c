@@ -10,6 +10,7 @@
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/product.h"
 #include "lib/redis/tls.h"
+#include <unistd.h>
 
 static int plain_port(const struct redis_server *server)
 {

@@ -6,6 +6,7 @@
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "config.h"
 
+#include "lib/base/file.h"
 #include "lib/ha/redis_resource/settings/state_formats.h"
 #include "lib/ha/resource/process.h"
 #include <glob.h>
