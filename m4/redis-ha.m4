@@ -65,6 +65,7 @@ AC_DEFUN([RHA_ADD_IF_CC], [RHA_IF_CC([$2], [AS_VAR_APPEND([$1], [" $2"])])])
 # _FORTIFY_SOURCE causes a warning without optimization, and is omitted in that case.
 AC_DEFUN([RHA_COMPILER_FLAGS],
     [RHA_CFLAGS="-std=gnu23 -pthread -Wall -Wextra -Wno-unused-parameter"
+     AS_VAR_APPEND([RHA_CFLAGS], [" -Wshadow -Wmissing-prototypes -Wvla -Wundef"])
      RHA_LDFLAGS=-pthread
      dnl With GCC, an initializer clears only one member of a union unless this flag is given.
      RHA_ADD_IF_CC([RHA_CFLAGS], [-fzero-init-padding-bits=unions])
@@ -79,9 +80,11 @@ AC_DEFUN([RHA_COMPILER_FLAGS],
              SIM_CFLAGS=$RHA_CFLAGS
              SIM_LDFLAGS=$RHA_LDFLAGS],
             [AC_MSG_ERROR([--enable-sanitizers: $CC does not support them: apt-get install gcc (Debian), dnf install libasan libubsan (Fedora)])])],
-        [RHA_ADD_IF_CC([RHA_CFLAGS], [-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=2])
+        [RHA_ADD_IF_CC([RHA_CFLAGS], [-U_FORTIFY_SOURCE -D_FORTIFY_SOURCE=3])
          RHA_ADD_IF_CC([RHA_CFLAGS], [-fstack-protector-strong])
          RHA_ADD_IF_CC([RHA_CFLAGS], [-fstack-clash-protection])
+         RHA_ADD_IF_CC([RHA_CFLAGS], [-fcf-protection])
+         RHA_ADD_IF_CC([RHA_CFLAGS], [-ftrivial-auto-var-init=zero])
          RHA_IF_CC([-fPIE -pie],
             [AS_VAR_APPEND([RHA_CFLAGS], [" -fPIE"])
              AS_VAR_APPEND([RHA_LDFLAGS], [" -pie"])])

@@ -21,7 +21,7 @@ static struct {
     bool debug, is_daemon;
     int facility; /* Syslog facility, or -1 if syslog is not used. */
     void (*copy)(int priority, const char *text);
-} state = {.name = "redis-ha", .facility = -1};
+} logger = {.name = "redis-ha", .facility = -1};
 
 /*
  * Returns the syslog facility that Pacemaker passes in the environment, or -1 if it is "none" or
@@ -41,21 +41,21 @@ static int find_facility(void)
 
 void log_open(const char *name, bool debug)
 {
-    snprintf(state.name, sizeof(state.name), "%s", name);
-    state.debug = debug;
-    state.facility = find_facility();
+    snprintf(logger.name, sizeof(logger.name), "%s", name);
+    logger.debug = debug;
+    logger.facility = find_facility();
 }
 
 void log_open_daemon(const char *name)
 {
-    snprintf(state.name, sizeof(state.name), "%s", name);
-    state.is_daemon = true;
-    state.facility = LOG_DAEMON;
+    snprintf(logger.name, sizeof(logger.name), "%s", name);
+    logger.is_daemon = true;
+    logger.facility = LOG_DAEMON;
 }
 
 void log_copy_to(void (*copy)(int priority, const char *text))
 {
-    state.copy = copy;
+    logger.copy = copy;
 }
 
 /*
@@ -66,7 +66,7 @@ static void syslog_write(int priority, const char *text)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     cleanup_free char *line =
-        xasprintf("<%d>%s[%d]: %s", state.facility | priority, state.name, (int)getpid(), text);
+        xasprintf("<%d>%s[%d]: %s", logger.facility | priority, logger.name, (int)getpid(), text);
     cleanup_close int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0);
 
     snprintf(address.sun_path, sizeof(address.sun_path), "%s", _PATH_LOG);
@@ -84,7 +84,7 @@ static void stderr_write(int priority, const char *text)
     char line[LINE_MAX_LENGTH + 160];
     int length;
 
-    if (state.is_daemon) {
+    if (logger.is_daemon) {
         char timestamp[32] = "";
         struct timespec now;
         struct tm local;
@@ -95,7 +95,7 @@ static void stderr_write(int priority, const char *text)
         length = snprintf(line, sizeof(line), "%s.%03ld %s: %s\n", timestamp, now.tv_nsec / 1000000,
                           names[priority], text);
     } else {
-        length = snprintf(line, sizeof(line), "%s: %s: %s\n", state.name, names[priority], text);
+        length = snprintf(line, sizeof(line), "%s: %s: %s\n", logger.name, names[priority], text);
     }
     if (write(STDERR_FILENO, line, (size_t)length) < 0)
         return; /* There is nowhere to report this failure. */
@@ -103,19 +103,19 @@ static void stderr_write(int priority, const char *text)
 
 void log_write(int priority, const char *format, ...)
 {
-    bool is_for_syslog = !state.is_daemon || priority <= LOG_NOTICE;
+    bool is_for_syslog = !logger.is_daemon || priority <= LOG_NOTICE;
     char text[LINE_MAX_LENGTH];
     va_list args;
 
-    if (priority > (state.debug ? LOG_DEBUG : LOG_INFO))
+    if (priority > (logger.debug ? LOG_DEBUG : LOG_INFO))
         return;
     va_start(args, format);
     vsnprintf(text, sizeof(text), format, args);
     va_end(args);
     str_one_line(text);
-    if (state.facility >= 0 && is_for_syslog)
+    if (logger.facility >= 0 && is_for_syslog)
         syslog_write(priority, text);
-    if (state.copy)
-        state.copy(priority, text);
+    if (logger.copy)
+        logger.copy(priority, text);
     stderr_write(priority, text);
 }

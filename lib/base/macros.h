@@ -8,4 +8,7 @@
 #define ARRAY_SIZE(a)     (sizeof(a) / sizeof((a)[0]))
 #define PRINTF(fmt, args) __attribute__((format(printf, fmt, args)))
 
+/* The build clears all local variables. This exempts a large read buffer on a hot path. */
+#define UNINITIALIZED __attribute__((uninitialized))
+
 #endif

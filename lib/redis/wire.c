@@ -276,7 +276,7 @@ static int feed_reader(struct redis_wire *wire, const char *bytes, size_t size)
 
 int redis_wire_pump(struct redis_wire *wire)
 {
-    char chunk[CHUNK_SIZE];
+    UNINITIALIZED char chunk[CHUNK_SIZE];
     ssize_t received = redis_wire_transfer(wire, chunk, sizeof(chunk));
     size_t skipped;
 

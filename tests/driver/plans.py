@@ -185,7 +185,7 @@ PARTS = {
     "unit": [
         UNIT_SANITIZED,
         UNPRIVILEGED,
-        make("valgrind", "plain", "check-valgrind"),
+        make("valgrind", "valgrind", "check-valgrind"),
     ],
     "fuzz": make("fuzz", "fuzz", "check-fuzz"),
     "protocol": [simulation("protocol", "SIM_TIMES=10", "SIM_RULES=1"), pytest("model", "tests/model")],

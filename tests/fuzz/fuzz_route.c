@@ -8,6 +8,7 @@
 
 #include "lib/ha/redis_resource/messages/report.h"
 #define main feed_main
+int feed_main(int argc, char **argv);
 #include "agents/sentinel/watch/main.c"
 #undef main
 

@@ -11,6 +11,7 @@
 #define fd_unix_connect     record_disconnect
 #define cpg_group_send      record_message
 #define main                feed_main
+int feed_main(int argc, char **argv);
 static int record_command(struct redis_async *connection, int64_t deadline_ms, redis_reply_fn fn,
                           void *data, const char *const *elements);
 static int record_disconnect(const char *path);

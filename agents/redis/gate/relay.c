@@ -89,7 +89,7 @@ static size_t stream_room(const struct gate_relay *relay, const struct stream *s
 /* Reads up to `limit` bytes, and returns their number. An error ends the stream. */
 static size_t stream_receive(struct gate_relay *relay, struct stream *stream, size_t limit)
 {
-    char bytes[READ_MAX];
+    UNINITIALIZED char bytes[READ_MAX];
     size_t room = MIN(stream_room(relay, stream), MIN(limit, sizeof(bytes)));
     ssize_t count;
 
