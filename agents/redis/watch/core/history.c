@@ -564,10 +564,7 @@ static void merge_last_offset(struct history *h, uint64_t epoch,
     h->needs_write = true;
 }
 
-/*
- * The downtime becomes known after the promotion. A full heartbeat may have lacked all details, and
- * a node with release 3.0.0 does not pass on that the promotion was a restore.
- */
+/* The downtime becomes known after the promotion. A full heartbeat may have lacked all details. */
 static void merge_promotion(struct history *h, const struct promotion_details *reported)
 {
     struct history_epoch *known = find_epoch(&h->record, reported->epoch);
@@ -578,8 +575,6 @@ static void merge_promotion(struct history *h, const struct promotion_details *r
         known->promotion = *reported;
     else if (reported->downtime_ms && !known->promotion.downtime_ms)
         known->promotion.downtime_ms = reported->downtime_ms;
-    else if (reported->is_restore && !known->promotion.is_restore)
-        known->promotion.is_restore = true;
     else
         return;
     h->needs_write = true;
