@@ -8,7 +8,7 @@
 #include "lib/redis/wire.h"
 
 #include "lib/base/socket.h"
-#include "lib/process/sockets.h"
+#include "lib/process/listeners.h"
 #include "lib/redis/tls.h"
 #include <errno.h>
 #include <poll.h>

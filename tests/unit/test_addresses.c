@@ -12,8 +12,10 @@
 #include <cmocka.h>
 
 #include "lib/base/socket.h"
+#include "lib/process/connections.h"
+#include "lib/process/interfaces.h"
+#include "lib/process/ports.h"
 #include "lib/process/run.h"
-#include "lib/process/sockets.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <poll.h>

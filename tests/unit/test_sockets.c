@@ -2,7 +2,9 @@
 /*
  * Tests finding the listener on a port or Unix socket, and resetting another process's connection.
  */
-#include "lib/process/sockets.h"
+#include "lib/process/connections.h"
+#include "lib/process/listeners.h"
+#include "lib/process/ports.h"
 
 #include <poll.h>
 #include <setjmp.h>

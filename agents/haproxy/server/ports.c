@@ -13,6 +13,7 @@
 #include "lib/ha/findings/findings.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
+#include "lib/process/interfaces.h"
 #include <dirent.h>
 #include <string.h>
 

@@ -6,7 +6,7 @@
 #define RHA_HAPROXY_SERVER_PORTS_H
 
 #include "agents/haproxy/server/server.h"
-#include "lib/process/sockets.h"
+#include "lib/process/listeners.h"
 
 /*
  * Checks for a port conflict. HAProxy binds with SO_REUSEPORT, so a port conflict does not fail:

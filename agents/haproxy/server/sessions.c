@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: GPL-2.0-or-later
 /*
- * Connections are reset through a duplicate of HAProxy's own descriptor (lib/process/sockets.h).
+ * Connections are reset through a duplicate of HAProxy's own descriptor (process/connections.h).
  */
 #include "agents/haproxy/server/sessions.h"
 
 #include "agents/haproxy/server/ports.h"
 #include "agents/haproxy/server/stats.h"
 #include "lib/base/str.h"
+#include "lib/process/connections.h"
 #include <errno.h>
 #include <string.h>
 

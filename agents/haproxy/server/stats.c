@@ -9,7 +9,7 @@
 #include "lib/base/socket.h"
 #include "lib/base/str.h"
 #include "lib/ha/findings/findings.h"
-#include "lib/process/sockets.h"
+#include "lib/process/listeners.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <string.h>

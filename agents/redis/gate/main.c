@@ -11,7 +11,8 @@
 #include "lib/base/socket.h"
 #include "lib/base/str.h"
 #include "lib/process/child.h"
-#include "lib/process/sockets.h"
+#include "lib/process/connections.h"
+#include "lib/process/ports.h"
 #include <errno.h>
 #include <event2/buffer.h>
 #include <event2/bufferevent.h>

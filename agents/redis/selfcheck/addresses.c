@@ -7,7 +7,7 @@
 #include "lib/ha/text/format.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
-#include "lib/process/sockets.h"
+#include "lib/process/interfaces.h"
 #include <errno.h>
 #include <net/if.h>
 #include <string.h>

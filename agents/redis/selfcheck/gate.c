@@ -11,7 +11,8 @@
 #include "lib/ha/redis_resource/messages/gate_control.h"
 #include "lib/ha/redis_resource/running/own_clients.h"
 #include "lib/ha/text/format.h"
-#include "lib/process/sockets.h"
+#include "lib/process/ports.h"
+#include "lib/process/tcp_sockets.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <linux/inet_diag.h>

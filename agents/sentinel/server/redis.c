@@ -12,7 +12,7 @@
 #include "lib/ha/redis_resource/messages/report.h"
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "lib/ha/resource/helper.h"
-#include "lib/process/sockets.h"
+#include "lib/process/interfaces.h"
 #include "lib/redis/tls.h"
 #include <errno.h>
 

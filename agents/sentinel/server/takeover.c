@@ -7,8 +7,8 @@
 #include "agents/sentinel/server/sentinel.h"
 
 #include "lib/base/log.h"
+#include "lib/process/listeners.h"
 #include "lib/process/run.h"
-#include "lib/process/sockets.h"
 #include "lib/redis/tls.h"
 #include <errno.h>
 #include <string.h>

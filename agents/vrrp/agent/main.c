@@ -11,7 +11,7 @@
 #include "lib/ha/resource/process.h"
 #include "lib/ha/routing/vip_clients.h"
 #include "lib/pacemaker/cib.h"
-#include "lib/process/sockets.h"
+#include "lib/process/interfaces.h"
 #include <errno.h>
 #include <string.h>
 

@@ -5,7 +5,7 @@
  */
 #include "agents/vrrp/watch/connections.h"
 
-#include "lib/process/sockets.h"
+#include "lib/process/tcp_sockets.h"
 #include <arpa/inet.h>
 #include <linux/inet_diag.h>
 #include <netinet/tcp.h>

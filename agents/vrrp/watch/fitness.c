@@ -12,7 +12,7 @@
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/routing/relay.h"
 #include "lib/ha/routing/vrrp.h"
-#include "lib/process/sockets.h"
+#include "lib/process/interfaces.h"
 #include <errno.h>
 #include <glob.h>
 

@@ -8,6 +8,7 @@
 #include "lib/base/fd.h"
 #include "lib/base/log.h"
 #include "lib/base/memory.h"
+#include "lib/process/tcp_sockets.h"
 #include <arpa/inet.h>
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -27,20 +28,14 @@ struct tickler {
     struct connections set;
 };
 
-union socket_address {
-    struct sockaddr_in6 ipv6;
-    struct sockaddr_in ipv4;
-    struct sockaddr any;
-};
-
 static union socket_address socket_address(int family, const uint8_t *ip)
 {
-    union socket_address address = {.ipv6.sin6_family = (sa_family_t)family};
+    union socket_address address = {.v6.sin6_family = (sa_family_t)family};
 
     if (family == AF_INET)
-        memcpy(&address.ipv4.sin_addr, ip, sizeof(address.ipv4.sin_addr));
+        memcpy(&address.v4.sin_addr, ip, sizeof(address.v4.sin_addr));
     else
-        memcpy(&address.ipv6.sin6_addr, ip, sizeof(address.ipv6.sin6_addr));
+        memcpy(&address.v6.sin6_addr, ip, sizeof(address.v6.sin6_addr));
     return address;
 }
 

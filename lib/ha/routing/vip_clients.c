@@ -13,7 +13,9 @@
 #include "lib/base/str.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
-#include "lib/process/sockets.h"
+#include "lib/process/connections.h"
+#include "lib/process/interfaces.h"
+#include "lib/process/listeners.h"
 #include <glob.h>
 
 constexpr int LULL_MS =

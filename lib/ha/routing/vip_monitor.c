@@ -4,7 +4,8 @@
 #include "lib/base/log.h"
 #include "lib/base/memory.h"
 #include "lib/ha/routing/vip_clients.h"
-#include "lib/process/sockets.h"
+#include "lib/process/connections.h"
+#include "lib/process/interfaces.h"
 #include <string.h>
 
 struct monitor {

@@ -9,7 +9,7 @@
 #include "lib/ha/redis_resource/settings/port.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/product.h"
-#include "lib/process/sockets.h"
+#include "lib/process/listeners.h"
 #include <errno.h>
 #include <libgen.h>
 #include <netdb.h>

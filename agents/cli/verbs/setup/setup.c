@@ -21,8 +21,9 @@
 #include "lib/corosync/votes.h"
 #include "lib/ha/redis_resource/messages/gate_control.h"
 #include "lib/pacemaker/cib.h"
+#include "lib/process/interfaces.h"
+#include "lib/process/listeners.h"
 #include "lib/process/run.h"
-#include "lib/process/sockets.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <limits.h>

@@ -17,7 +17,7 @@
 #include "lib/ha/resource/product.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
-#include "lib/process/sockets.h"
+#include "lib/process/listeners.h"
 #include "lib/redis/conf.h"
 #include "lib/redis/info.h"
 #include <errno.h>

@@ -12,7 +12,8 @@
 
 #include "lib/base/fd.h"
 #include "lib/base/log.h"
-#include "lib/process/sockets.h"
+#include "lib/process/connections.h"
+#include "lib/process/interfaces.h"
 #include <arpa/inet.h>
 
 constexpr int RETAINED_MAX = 512; /* Any further connections are reset immediately. */

@@ -19,7 +19,7 @@
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/messages/inspect.h"
 #include "lib/pacemaker/cib.h"
-#include "lib/process/sockets.h"
+#include "lib/process/interfaces.h"
 #include <errno.h>
 #include <string.h>
 #include <time.h>

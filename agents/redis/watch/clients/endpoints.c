@@ -11,7 +11,7 @@
 #include "lib/ha/routing/haproxy_diagnostics.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/pacemaker/effective.h"
-#include "lib/process/sockets.h"
+#include "lib/process/listeners.h"
 #include <errno.h>
 #include <glob.h>
 #include <string.h>

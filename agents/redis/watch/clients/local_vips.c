@@ -11,7 +11,8 @@
 #include "lib/base/log.h"
 #include "lib/base/strlist.h"
 #include "lib/ha/routing/vrrp.h"
-#include "lib/process/sockets.h"
+#include "lib/process/interfaces.h"
+#include "lib/process/ports.h"
 #include <glob.h>
 #include <string.h>
 

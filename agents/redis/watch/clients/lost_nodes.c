@@ -20,7 +20,8 @@
 #include "lib/ha/redis_resource/running/own_clients.h"
 #include "lib/ha/routing/vip_verdict.h"
 #include "lib/ha/routing/vrrp.h"
-#include "lib/process/sockets.h"
+#include "lib/process/connections.h"
+#include "lib/process/ports.h"
 #include <errno.h>
 #include <string.h>
 

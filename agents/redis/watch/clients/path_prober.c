@@ -6,7 +6,7 @@
 #include "agents/redis/watch/clients/path_prober.h"
 
 #include "agents/redis/watch/core/node_map.h"
-#include "lib/process/sockets.h"
+#include "lib/process/ports.h"
 #include <errno.h>
 #include <string.h>
 #include <unistd.h>

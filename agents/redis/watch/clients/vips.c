@@ -9,7 +9,7 @@
 #include "agents/redis/watch/clients/vips.h"
 
 #include "lib/pacemaker/effective.h"
-#include "lib/process/sockets.h"
+#include "lib/process/listeners.h"
 #include <string.h>
 
 int vip_list_query(struct vip_list *vips, const char *resource, struct deadline deadline)

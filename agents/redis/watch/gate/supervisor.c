@@ -12,7 +12,8 @@
 #include "lib/ha/resource/state_file.h"
 #include "lib/ha/routing/route.h"
 #include "lib/pacemaker/effective.h"
-#include "lib/process/sockets.h"
+#include "lib/process/listeners.h"
+#include "lib/process/ports.h"
 #include <errno.h>
 #include <string.h>
 

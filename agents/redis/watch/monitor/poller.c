@@ -15,7 +15,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/ha/redis_resource/settings/loader.h"
-#include "lib/process/sockets.h"
+#include "lib/process/ports.h"
 #include <errno.h>
 #include <string.h>
 #include <sys/param.h>

@@ -26,7 +26,7 @@
 #include "lib/base/clock.h"
 #include "lib/base/log.h"
 #include "lib/ha/routing/route.h"
-#include "lib/process/sockets.h"
+#include "lib/process/connections.h"
 #include "lib/redis/info.h"
 #include <errno.h>
 #include <inttypes.h>

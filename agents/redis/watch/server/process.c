@@ -15,7 +15,7 @@
 #include "lib/ha/redis_resource/running/probe.h"
 #include "lib/ha/resource/process.h"
 #include "lib/process/child.h"
-#include "lib/process/sockets.h"
+#include "lib/process/connections.h"
 #include <errno.h>
 #include <signal.h>
 #include <string.h>

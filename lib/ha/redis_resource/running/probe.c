@@ -12,7 +12,7 @@
 #include "lib/ha/redis_resource/settings/state_files.h"
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/state_file.h"
-#include "lib/process/sockets.h"
+#include "lib/process/listeners.h"
 #include <errno.h>
 #include <string.h>
 

@@ -9,7 +9,8 @@
 #include "lib/ha/resource/address.h"
 #include "lib/ha/resource/process.h"
 #include "lib/pacemaker/cib.h"
-#include "lib/process/sockets.h"
+#include "lib/process/interfaces.h"
+#include "lib/process/listeners.h"
 #include <errno.h>
 #include <inttypes.h>
 #include <string.h>

@@ -16,7 +16,7 @@
 #include "lib/ha/resource/process.h"
 #include "lib/ha/resource/product.h"
 #include "lib/pacemaker/cib.h"
-#include "lib/process/sockets.h"
+#include "lib/process/listeners.h"
 #include "lib/redis/tls.h"
 #include <errno.h>
 #include <fcntl.h>
