@@ -21,7 +21,7 @@
 #include <string.h>
 #include <sys/param.h>
 
-constexpr int RESPONSE_MS = 1000;
+constexpr int COMPARISON_MS = 1000;
 constexpr int REPLY_MAX = 16 << 20; /* The history has a line for each user. */
 constexpr int LIMITS_MAX = 4096;
 constexpr int RESERVED_FILES = 32; /* This is CONFIG_MIN_RESERVED_FDS in Redis. */
@@ -202,7 +202,7 @@ void report_file_differences(const struct redis_server *server,
 
     if (state->drift_reason)
         (void)finding_parse_reason(state->drift_reason, &drift, &text);
-    inspect_request_files(&server->endpoint, RESPONSE_MS, &request);
+    inspect_request_files(&server->endpoint, COMPARISON_MS, &request);
     add_all(&request, INSPECT_FILES_INFO, &scratch->info);
     add_all(&request, INSPECT_FILES_USER, &scratch->users);
     add_settings(server, scratch, redis_flag_is_set(server, REDIS_FLAG_OVERRIDES), &request);
@@ -232,7 +232,7 @@ void report_run_time_changes(const struct redis_server *server, const struct ser
     cleanup_secrets struct strlist request = {};
     struct inspect_files_result result = {};
 
-    inspect_request_files(&server->endpoint, RESPONSE_MS, &request);
+    inspect_request_files(&server->endpoint, COMPARISON_MS, &request);
     strlist_add_value(&request, INSPECT_FILES_UNUSABLE, "1");
     if (compare(server, state, &request, &result, &history))
         print_changes(&result);

@@ -5,5 +5,7 @@ agents_redis_redis_selfcheck_SOURCES = \
 	%D%/files.c \
 	%D%/gate.c \
 	%D%/main.c %D%/private.h \
+	%D%/save.c \
 	%D%/settings.c \
+	%D%/start.c \
 	%D%/updates.c

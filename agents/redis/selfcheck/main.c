@@ -5,18 +5,16 @@
  * is killed after SELFCHECK_MS.
  */
 #include "agents/redis/selfcheck/private.h"
+
 #include "config.h"
 #include "lib/base/file.h"
-#include "lib/corosync/nodes.h"
 #include "lib/corosync/votes.h"
 #include "lib/ha/redis_resource/data/data_files.h"
 #include "lib/ha/redis_resource/messages/dataset.h"
 #include "lib/ha/redis_resource/running/acl_check.h"
 #include "lib/ha/redis_resource/running/config_history.h"
-#include "lib/ha/redis_resource/running/last_save.h"
 #include "lib/ha/redis_resource/running/probe.h"
 #include "lib/ha/redis_resource/settings/loader.h"
-#include "lib/ha/redis_resource/settings/server.h"
 #include "lib/ha/redis_resource/settings/tls_copies.h"
 #include "lib/ha/resource/helper.h"
 #include "lib/ha/resource/process.h"
@@ -24,8 +22,6 @@
 #include "lib/ha/resource/state_file.h"
 #include "lib/ha/resource/versions.h"
 #include "lib/ha/routing/haproxy_diagnostics.h"
-#include "lib/ha/scratch/scratch.h"
-#include "lib/ha/scratch/startable.h"
 #include "lib/pacemaker/cib.h"
 #include "lib/process/memory.h"
 #include "lib/process/run.h"
@@ -33,15 +29,11 @@
 #include "lib/redis/tls_check.h"
 #include <errno.h>
 #include <glob.h>
-#include <inttypes.h>
 #include <signal.h>
 #include <string.h>
-#include <sys/param.h>
-#include <sys/stat.h>
 #include <sys/statvfs.h>
 #include <time.h>
 
-constexpr int RESPONSE_MS = 500;
 constexpr int PEER_MS = 1200; /* A lost SYN is retransmitted after a second. */
 constexpr int TOOL_MS = 2000;
 
@@ -200,133 +192,6 @@ static void report_persistence(struct redis_client *client, const struct redis_i
 
     if (redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "CONFIG", "GET", "save") == 0)
         SELFCHECK_PRINT(persists, info->aof_enabled || !str_is_empty(redis_field(&reply, "save")));
-}
-
-/* ---- The save at the next stop (cli/facts/save_fit.c evaluates these facts) ---- */
-
-/* Returns the running server's value of a setting, or NULL if the server does not report it. */
-static const char *running_setting(struct redis_client *client, const char *name)
-{
-    cleanup_strlist struct strlist reply = {};
-
-    if (redis_command_args(client, deadline_in(RESPONSE_MS), &reply, "CONFIG", "GET", name) < 0)
-        return nullptr;
-    return text_own(xstrdup(redis_field(&reply, name)));
-}
-
-static bool aof_has_failed(const struct redis_info *info)
-{
-    return str_eq(info->aof_write_status, "err") || str_eq(info->aof_rewrite_status, "err");
-}
-
-/*
- * Returns true if the append-only file may be incomplete. After a full sync or `appendonly yes`,
- * the append-only file lacks data until it has been rewritten. INFO does not distinguish that from
- * a routine rewrite, but since Redis 7 only this rewrite collects new writes in a temporary file.
- * With older servers every rewrite counts.
- */
-static bool aof_is_incomplete(const struct redis_server *server, struct redis_client *client,
-                              const struct redis_info *info)
-{
-    const char *dir = running_setting(client, "dir");
-    const char *subdir = running_setting(client, "appenddirname");
-    const char *name = running_setting(client, "appendfilename");
-    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    struct stat file;
-
-    if (!info->aof_rewriting)
-        return info->aof_rewrite_scheduled;
-    if (!dir || !subdir || !name)
-        return true;
-    return stat(text_format("%s/%s/temp-%s.incr", dir, subdir, name), &file) == 0 ||
-           errno != ENOENT;
-}
-
-/* Returns true if a stop has to write the whole dataset. This mirrors send_shutdown() in stop.c. */
-static bool stop_needs_save(const struct redis_server *server, struct redis_client *client,
-                            const struct redis_info *info)
-{
-    if (info->aof_enabled)
-        return aof_has_failed(info) || aof_is_incomplete(server, client, info);
-    return !str_eq(running_setting(client, "save"), "") ||
-           (server->conf && redis_conf_is_persistent(server->conf));
-}
-
-/*
- * Returns true if the disk has no space for a save. Redis writes the new RDB file before it removes
- * the old one, so it needs that space again.
- */
-static bool lacks_space_for_save(const struct redis_server *server, struct redis_client *client)
-{
-    const char *dir = running_setting(client, "dir");
-    const char *name = running_setting(client, "dbfilename");
-    cleanup_privileges struct privileges before = privileges_assume(&server->privileges);
-    struct statvfs disk;
-    struct stat file;
-
-    if (!dir || !name || statvfs(dir, &disk) < 0)
-        return false;
-    if (stat(text_format("%s/%s", dir, name), &file) < 0)
-        file.st_size = 0;
-    return (uint64_t)disk.f_bavail * disk.f_frsize <= (uint64_t)file.st_size;
-}
-
-static bool save_would_fail(const struct redis_server *server, struct redis_client *client,
-                            const struct redis_info *info)
-{
-    if (info->aof_enabled)
-        return aof_has_failed(info);
-    return str_eq(info->rdb_save_status, "err") || lacks_space_for_save(server, client);
-}
-
-/* Returns a lower bound: the age of a save in progress, or the configured delay for all keys. */
-static int64_t least_save_ms(struct redis_client *client, const struct redis_info *info)
-{
-    const char *delay = running_setting(client, "rdb-key-save-delay");
-    int64_t delay_us = delay ? atoi(delay) : 0;
-
-    return MAX(MAX(info->rdb_current_duration_s, 0) * 1000, delay_us * info->keys / 1000);
-}
-
-static void report_last_save(const struct redis_server *server, const struct redis_info *info)
-{
-    struct last_save last = last_save_update(server->context, info);
-
-    if (last.duration_s < 0)
-        return;
-    SELFCHECK_PRINT(last_save_s, last.duration_s);
-    SELFCHECK_PRINT(last_save_bytes, last.bytes);
-}
-
-static void report_save(const struct redis_server *server, struct redis_client *client,
-                        const struct redis_info *info)
-{
-    SELFCHECK_PRINT(save_needed, stop_needs_save(server, client, info));
-    SELFCHECK_PRINT(save_fails, save_would_fail(server, client, info));
-    SELFCHECK_PRINT(save_least_ms, least_save_ms(client, info));
-    SELFCHECK_PRINT(save_child_s, MAX(info->rdb_last_duration_s, info->aof_last_duration_s));
-    report_last_save(server, info);
-    SELFCHECK_PRINT(save_bytes, info->memory_used);
-}
-
-/*
- * Reports the facts about saving for a server that cannot be queried. A server may refuse us, for
- * example because redis.conf already has a new password. A restart is the remedy for that, so the
- * size of its process stands in for the size of the dataset.
- */
-static void report_save_without_login(const struct redis_server *server)
-{
-    cleanup_free char *statm = nullptr;
-    struct proc_id process;
-    int64_t pages;
-
-    if (server_recorded(server->context, &process) != PROC_ALIVE ||
-        file_read(text_format("/proc/%d/statm", (int)process.pid), 256, &statm) < 0 ||
-        sscanf(statm, "%*s %" SCNd64, &pages) != 1)
-        return;
-    SELFCHECK_PRINT(save_needed, true);
-    report_last_save(server, nullptr);
-    SELFCHECK_PRINT(save_bytes, pages * sysconf(_SC_PAGESIZE));
 }
 
 static void report_running_bind(struct redis_client *client)
@@ -508,108 +373,6 @@ static void report_haproxy_backends(void)
                             .not_holding_backend = diagnostics.not_holding);
     }
     globfree(&run_dirs);
-}
-
-/* ---- The next start ---- */
-
-/* Reports what the remedy needs if the agent's validation has failed for a known reason. */
-static void report_remedy(const struct redis_server *server)
-{
-    if (server->auth_error == -EPERM) {
-        /* The remedy is chown and chmod, which another user must not be able to redirect. */
-        if (path_is_root_controlled(server->auth_file))
-            SELFCHECK_PRINT(can_fix_auth_file, true);
-    } else if (server->conf &&
-               redis_conf_bind(server->conf, server->address) == REDIS_BIND_MISSING) {
-        SELFCHECK_PRINT(
-            needed_bind,
-            text_format("%s %s", text_own(redis_conf_bind_text(server->conf)), server->address));
-    }
-}
-
-/* The rules evaluate `start_unverified` only if `start_problem` is known and empty. */
-static void report_start_unverified(const char *reason)
-{
-    SELFCHECK_PRINT(start_unverified, reason);
-    SELFCHECK_PRINT(start_problem, "");
-}
-
-/* Returns false, and reports why, if the address that the server would announce is not known. */
-static bool locate_server(struct redis_server *server)
-{
-    cleanup_free char *problem = nullptr;
-    int rc = str_eq(server->address, "127.0.0.1") ? redis_server_locate(server, &problem) : 0;
-
-    /* A query of Pacemaker has failed. The agent would have more time for it than we have. */
-    if (rc == -EIO)
-        report_start_unverified(problem);
-    else if (rc < 0)
-        SELFCHECK_PRINT(start_problem, problem);
-    return rc == 0;
-}
-
-/* Only a line `user default` can restrict the user with whose permissions an AOF is replayed. */
-static void report_aof_replay(const struct dump *dump)
-{
-    struct scratch_result result;
-
-    if (!redis_conf_value(dump->server.conf, "user") || !redis_data_uses_aof(&dump->server))
-        return;
-    result = scratch_test_replay(dump);
-    if (result.outcome == SCRATCH_LOADED)
-        SELFCHECK_PRINT(aof_replay_errors, result.load_errors);
-    else
-        SELFCHECK_PRINT(start_unverified,
-                        text_format("the test with an append-only file failed: %s", result.reason));
-}
-
-/*
- * Tests redis.conf with a scratch server, because only redis-server knows all directives. Returns
- * false if that has failed before it showed its settings.
- */
-static bool report_scratch_start(const struct dump *dump, const struct server_state *state)
-{
-    cleanup_scratch_config struct scratch_config config = {};
-    struct scratch_result result = scratch_test_config(dump, &config);
-
-    if (result.outcome == SCRATCH_NOT_VERIFIED)
-        report_start_unverified(result.reason);
-    else
-        SELFCHECK_PRINT(start_problem, result.outcome == SCRATCH_FAILED ? result.reason : "");
-    if (state->responds && result.outcome == SCRATCH_NOT_VERIFIED)
-        SELFCHECK_PRINT(comparison_failure, result.reason);
-    else if (state->responds && config.settings.count)
-        report_file_differences(&dump->server, &config, state);
-    else if (state->responds && result.outcome == SCRATCH_LOADED)
-        SELFCHECK_PRINT(comparison_failure, "the scratch server did not show its settings");
-    if (result.outcome == SCRATCH_LOADED)
-        report_aof_replay(dump);
-    return result.outcome != SCRATCH_FAILED || config.settings.count;
-}
-
-/* Returns true if it has also reported on the comparison of a running server with its files. */
-static bool report_start(struct dump *dump, const struct server_state *state)
-{
-    struct redis_server *server = &dump->server;
-    struct proc_id process;
-    const char *obstacle;
-
-    if (!locate_server(server))
-        return false;
-    /* This prints its exit reason, which selfcheck_read() takes as `start_problem`. */
-    if (redis_server_validate(server) != OCF_SUCCESS) {
-        report_remedy(server);
-        return false;
-    }
-    SELFCHECK_PRINT(shared_file, text_own(redis_data_find_conflict(server, true)));
-    obstacle = text_own(redis_data_find_conflict(server, false));
-    if (!obstacle)
-        obstacle = startable_check_system(server,
-                                          server_recorded(server->context, &process) == PROC_ALIVE);
-    if (!obstacle)
-        return report_scratch_start(dump, state);
-    SELFCHECK_PRINT(start_problem, obstacle);
-    return false;
 }
 
 /* ---- Certificates ---- */

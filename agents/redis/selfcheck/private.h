@@ -9,12 +9,32 @@
 #include "lib/ha/redis_resource/messages/selfcheck.h"
 #include "lib/ha/scratch/scratch.h"
 
+constexpr int RESPONSE_MS = 500; /* The time limit of one query on this node. */
+
 /* What the self-check has learned about the running server before it tests the files. */
 struct server_state {
     bool responds;
     const char *drift_reason; /* The result of redis_data_changes(). */
     struct strlist history;   /* The result of config_history_load(). */
 };
+
+/* Prints what the save at the next stop needs. cli/facts/save_fit.c evaluates these facts. */
+void report_save(const struct redis_server *server, struct redis_client *client,
+                 const struct redis_info *info);
+/*
+ * Takes its place for a server that cannot be queried. A server may refuse us, for example because
+ * redis.conf already has a new password. A restart is the remedy for that, so the size of its
+ * process stands in for the size of the dataset.
+ */
+void report_save_without_login(const struct redis_server *server);
+
+/*
+ * Prints what would keep the next start from succeeding. Returns true if it has also reported on
+ * the comparison of a running server with its files.
+ */
+bool report_start(struct dump *dump, const struct server_state *state);
+/* Prints that the next start could not be tested, and why. */
+void report_start_unverified(const char *reason);
 
 /* Prints how the running server differs from the files that a scratch server has just read. */
 void report_file_differences(const struct redis_server *server,
