@@ -15,4 +15,5 @@ lib_librha_a_SOURCES += \
 	%D%/socket.c %D%/socket.h \
 	%D%/str.c %D%/str.h \
 	%D%/strlist.c %D%/strlist.h \
-	%D%/untrusted.c %D%/untrusted.h
+	%D%/untrusted.c %D%/untrusted.h \
+	%D%/wrap.c %D%/wrap.h

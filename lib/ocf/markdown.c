@@ -5,6 +5,7 @@
 #include "lib/ocf/ocf.h"
 
 #include "lib/base/str.h"
+#include "lib/base/wrap.h"
 #include <string.h>
 
 constexpr int WRAP_COLUMN = 100;
@@ -37,7 +38,7 @@ static bool is_block_marker(const char *word)
 }
 
 /* Returns the length of the first word of `text`, including any block markers that follow it. */
-static size_t unbreakable_length(const char *text)
+static int unbreakable_length(const char *text)
 {
     size_t length = strcspn(text, " ");
 
@@ -49,30 +50,18 @@ static size_t unbreakable_length(const char *text)
             break;
         length += 1 + strlen(word);
     }
-    return length;
+    return (int)length;
 }
 
-/* Prints one line of prose, wrapped. Continuation lines start with `indent`. */
-static void print_wrapped(FILE *out, const char *text, const char *indent)
+/* Prints one line of prose, wrapped. The further lines of a list item are indented. */
+static void print_prose(FILE *out, const char *text)
 {
     cleanup_free char *escaped = escape(text);
-    size_t column = 0;
 
-    for (const char *word = escaped; *word; word += strspn(word, " ")) {
-        size_t length = unbreakable_length(word);
-
-        if (column > 0 && column + 1 + length > WRAP_COLUMN) {
-            fprintf(out, "\n%s", indent);
-            column = strlen(indent);
-        } else if (column > 0) {
-            fputc(' ', out);
-            column++;
-        }
-        fwrite(word, 1, length, out);
-        column += length;
-        word += length;
-    }
-    fputc('\n', out);
+    wrap_print(out, escaped,
+               (struct wrap){.width = WRAP_COLUMN,
+                             .indent = *text == '-' ? 2 : 0,
+                             .word_length = unbreakable_length});
 }
 
 /*
@@ -101,7 +90,7 @@ static void print_description(FILE *out, const char *text)
         if (kind == LINE_CODE)
             fprintf(out, "    %s\n", line + strspn(line, " "));
         else
-            print_wrapped(out, line, *line == '-' ? "  " : "");
+            print_prose(out, line);
         previous = kind;
     }
 }
@@ -143,7 +132,7 @@ static void print_property(FILE *out, const char *label, const char *value)
 {
     cleanup_free char *item = xasprintf("- %s: %s", label, value);
 
-    print_wrapped(out, item, "  ");
+    print_prose(out, item);
 }
 
 static void print_param(FILE *out, const struct param *param)

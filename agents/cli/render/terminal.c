@@ -4,6 +4,7 @@
  */
 #include "agents/cli/render/render.h"
 
+#include "lib/base/wrap.h"
 #include <string.h>
 #include <sys/param.h>
 
@@ -14,19 +15,7 @@ constexpr int COMMAND_INDENT = 2;
 
 void print_wrapped(FILE *out, const char *text, int indent)
 {
-    int column = indent;
-
-    while (*text) {
-        int length = (int)strcspn(text, " ");
-
-        if (column > indent && column + 1 + length > WIDTH) {
-            fprintf(out, "\n%*s", indent, "");
-            column = indent;
-        }
-        column += fprintf(out, "%s%.*s", column > indent ? " " : "", length, text);
-        text += length + (text[length] == ' ');
-    }
-    fputc('\n', out);
+    wrap_print(out, text, (struct wrap){.width = WIDTH, .column = indent, .indent = indent});
 }
 
 void print_commands(FILE *out, const char *commands, int indent)
